@@ -49,7 +49,7 @@ pub const NAMED_PEERS_ONLY: [&str; 4] = [
 ///
 /// # Errors
 /// The command's stderr, if it fails.
-pub fn verb(program: &Path, home: &Path, words: &[&str]) -> Result<()> {
+pub fn subcommand(program: &Path, home: &Path, words: &[&str]) -> Result<()> {
     let mut command = Command::new(program);
     let done = command.env("OURSPACE_HOME", home).args(words).output()?;
     let complaint = String::from_utf8_lossy(&done.stderr);

@@ -122,11 +122,11 @@ pub fn row(bytes: &[u8]) {
         nearer: 0,
         followed: false,
     };
-    let mut keeper = Rows::new([0; 32], Room::default());
+    let mut holder = Rows::new([0; 32], Room::default());
     let mut gone = Vec::new();
-    if keeper.put(key, rest, situation, &mut gone).is_ok() {
-        let kept = keeper.get(&key).map(<[u8]>::to_vec).unwrap_or_default();
-        let again = keeper.put(key, &kept, situation, &mut gone);
+    if holder.put(key, rest, situation, &mut gone).is_ok() {
+        let kept = holder.get(&key).map(<[u8]>::to_vec).unwrap_or_default();
+        let again = holder.put(key, &kept, situation, &mut gone);
         assert_eq!(again, Ok(rows::Put::Known), "a row that is not itself");
     }
 }

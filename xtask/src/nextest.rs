@@ -48,14 +48,14 @@ impl Nextest {
         })
     }
 
-    fn command(&self, verb: &str, profile: &str) -> Command {
+    fn command(&self, subcommand: &str, profile: &str) -> Command {
         // Run the cached binary directly: cargo would search `PATH`, which the caller may change.
         let mut nextest = match &self.built {
             Some(program) => run::like_cargo(program),
             None => run::cargo(),
         };
         // `--tests` leaves out examples and benchmarks, which need not be linked.
-        nextest.args(["nextest", verb, "--workspace", "--tests"]);
+        nextest.args(["nextest", subcommand, "--workspace", "--tests"]);
         nextest.args(["--profile", profile]);
         nextest
     }

@@ -15,7 +15,7 @@ use anyhow::{Result, ensure};
 use ourspace_bench::{
     Goal, TABLE, line, median,
     place::make_as,
-    program::{self, NAMED_PEERS_ONLY, Running, verb},
+    program::{self, NAMED_PEERS_ONLY, Running, subcommand},
     share,
 };
 use ourspace_protocol::time::Millis;
@@ -74,7 +74,7 @@ impl Bench {
         let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH)?;
         let now = Millis::try_from(now.as_millis())? - 1_000;
         let (_, account) = make_as(folder.path(), &host.address().to_string(), now)?;
-        verb(&self.program, folder.path(), &["post", POST])?;
+        subcommand(&self.program, folder.path(), &["post", POST])?;
         let options = [&NAMED_PEERS_ONLY, options].concat();
         Ok(Home {
             running: Running::start(host.command(&self.program), folder.path(), &options)?,
@@ -89,7 +89,7 @@ impl Bench {
         let (author, follower) = (self.home(&ON_IPFS)?, self.home(&ON_IPFS)?);
         thread::sleep(wait);
         let (home, start) = (follower.folder.path(), Instant::now());
-        verb(&self.program, home, &["follow", &author.account])?;
+        subcommand(&self.program, home, &["follow", &author.account])?;
         while !self.has_post(home, &author.account)? {
             ensure!(start.elapsed() < TIMEOUT, "the post did not arrive");
             thread::sleep(Duration::from_millis(100));

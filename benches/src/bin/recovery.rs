@@ -83,7 +83,7 @@ impl Lab {
             &[&ALONE[..], &["--no-tox"]].concat(),
         )?;
         if let Some(peer) = peer {
-            program::verb(
+            program::subcommand(
                 &self.program,
                 &home,
                 &[
@@ -178,7 +178,7 @@ fn main() -> Result<()> {
     let old = lab.create("lost", &["init"], &format!("{}\n{}", *recovery, *successor))?;
     lab.create("mirror", &["init"], &phrase()?)?;
     fill(&lab.folder.join("lost"))?;
-    program::verb(
+    program::subcommand(
         &lab.program,
         &lab.folder.join("mirror"),
         &["follow", &old.to_string()],

@@ -67,7 +67,7 @@ impl User {
 
     fn befriend(&self, other: &Self) -> Result<()> {
         for (one, other) in [(self, other), (other, self)] {
-            program::verb(
+            program::subcommand(
                 &one.program,
                 &one.home,
                 &[
@@ -76,7 +76,7 @@ impl User {
                     other.node.listen.first().context("no address")?,
                 ],
             )?;
-            program::verb(&one.program, &one.home, &["follow", &other.account])?;
+            program::subcommand(&one.program, &one.home, &["follow", &other.account])?;
         }
         Ok(())
     }

@@ -81,9 +81,11 @@ impl Resolution {
         let way = timeout_at(self.until, self.told.recv()).await.ok()??;
         if let ResolverKind::Found(found) = &way {
             self.until = self.until.min(Instant::now() + SETTLE);
-            if let (Some(inputs), Ok(news)) =
+            if let (Some(inputs), Ok(announcement)) =
                 (&self.inputs, Announcement::of(found.record.clone(), None))
-                && inputs.try_send(Input::News(Arc::new(news))).is_err()
+                && inputs
+                    .try_send(Input::News(Arc::new(announcement)))
+                    .is_err()
             {
                 tracing::debug!("could not pass a resolved record to the node");
             }

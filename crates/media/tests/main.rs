@@ -9,8 +9,8 @@ mod support;
 
 // Tests. Modules named `peers_*` need third-party programs.
 mod bombs;
-mod films;
 mod peers_pictures;
 mod peers_streams;
 mod pictures;
 mod sniffing;
+mod videos;

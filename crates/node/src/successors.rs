@@ -185,7 +185,7 @@ pub(crate) fn learn(home: &Home, claim: &Claim, now: Millis) -> Result<bool, Rea
             })?;
         }
         put(writer, &new)?;
-        let is_news = old
+        let is_new = old
             .as_ref()
             .is_none_or(|old| old.claims.len() < new.claims.len());
         let reason = match new.state {
@@ -193,7 +193,7 @@ pub(crate) fn learn(home: &Home, claim: &Claim, now: Millis) -> Result<bool, Rea
             MoveState::Moved if old.is_none_or(|old| old.state != new.state) => alerts::MOVED,
             _ => alerts::MOVE_CONFLICT,
         };
-        if is_news && !new.is_own && (account == own || writer.follow(account)?.is_some()) {
+        if is_new && !new.is_own && (account == own || writer.follow(account)?.is_some()) {
             alerts::raise(writer, own, (reason, account), now)?;
         }
         Ok(true)

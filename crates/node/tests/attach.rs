@@ -8,7 +8,7 @@ use std::{
     process::Command,
 };
 
-use crate::place::Place;
+use crate::setup::Setup;
 use image::{ImageFormat, Rgb, RgbImage};
 use ourspace_node::{
     attach::{AttachError, Attacher, open},
@@ -41,9 +41,9 @@ fn draft(attachments: Vec<Attachment>) -> Draft {
 }
 
 /// The stored bytes of a feed's media file.
-fn kept(place: &Place, path: &str) -> Option<Vec<u8>> {
+fn kept(setup: &Setup, path: &str) -> Option<Vec<u8>> {
     let cid = media_cid(path).unwrap().parse().unwrap();
-    let file = place.home.store().read().unwrap().file(cid).unwrap();
+    let file = setup.home.store().read().unwrap().file(cid).unwrap();
     file.map(|mut file| {
         let mut bytes = Vec::new();
         file.read_to_end(&mut bytes).unwrap();
@@ -53,9 +53,9 @@ fn kept(place: &Place, path: &str) -> Option<Vec<u8>> {
 
 #[test]
 fn image_is_stored_with_its_post() {
-    let place = Place::new();
+    let setup = Setup::new();
     let date = NOW - 400 * DAY;
-    let mut attacher = Attacher::new(&place.home, date).unwrap();
+    let mut attacher = Attacher::new(&setup.home, date).unwrap();
     let jpeg = picture(2_000, 1_000, ImageFormat::Jpeg);
     let attachment = attacher
         .add(Cursor::new(&jpeg), " Many\r\ncolours ", true)
@@ -65,8 +65,8 @@ fn image_is_stored_with_its_post() {
         date: Some(date),
         ..draft(vec![attachment.clone()])
     };
-    let posted = post(&place.home, NOW, draft, Some(attacher.finish())).unwrap();
-    let view = read::item(&place.home, posted.account, posted.id);
+    let posted = post(&setup.home, NOW, draft, Some(attacher.finish())).unwrap();
+    let view = read::item(&setup.home, posted.account, posted.id);
     let view = view.unwrap().unwrap().content.attachments.remove(0);
     assert_eq!(
         (view.file.width, view.file.height),
@@ -81,21 +81,21 @@ fn image_is_stored_with_its_post() {
     );
     for file in attachment.files() {
         assert!(file.path.starts_with("media/2024/10/"), "{}", file.path);
-        let bytes = kept(&place, &file.path).unwrap();
+        let bytes = kept(&setup, &file.path).unwrap();
         assert_eq!(bytes.len() as u64, file.size);
         let pixels = image::load_from_memory(&bytes).unwrap();
         assert_eq!(file.pixels, Some((pixels.width(), pixels.height())));
     }
-    let holdings = status::status(&place.home, NOW).unwrap().holdings;
+    let holdings = status::status(&setup.home, NOW).unwrap().holdings;
     let bytes: u64 = attachment.files().map(|file| file.size).sum();
     assert_eq!((holdings.media_files, holdings.media_bytes), (3, bytes));
 
-    delete(&place.home, NOW + 1, &[posted.id]).unwrap();
+    delete(&setup.home, NOW + 1, &[posted.id]).unwrap();
     for file in attachment.files() {
-        assert_eq!(kept(&place, &file.path), None);
+        assert_eq!(kept(&setup, &file.path), None);
     }
     assert_eq!(
-        status::status(&place.home, NOW)
+        status::status(&setup.home, NOW)
             .unwrap()
             .holdings
             .media_files,
@@ -105,38 +105,38 @@ fn image_is_stored_with_its_post() {
 
 #[test]
 fn shared_file_is_kept_until_last_post_is_deleted() {
-    let place = Place::new();
+    let setup = Setup::new();
     let png = picture(300, 200, ImageFormat::Png);
     let mut ids = Vec::new();
     let mut path = String::new();
     for n in 0..2 {
-        let mut attacher = Attacher::new(&place.home, NOW).unwrap();
+        let mut attacher = Attacher::new(&setup.home, NOW).unwrap();
         let attachment = attacher.add(Cursor::new(&png), "", false).unwrap();
         path.clone_from(&attachment.file.path);
         let draft = draft(vec![attachment]);
-        let posted = post(&place.home, NOW + n, draft, Some(attacher.finish())).unwrap();
+        let posted = post(&setup.home, NOW + n, draft, Some(attacher.finish())).unwrap();
         ids.push(posted.id);
     }
-    delete(&place.home, NOW + 5, &ids[..1]).unwrap();
-    assert!(kept(&place, &path).is_some());
-    delete(&place.home, NOW + 6, &ids[1..]).unwrap();
-    assert!(kept(&place, &path).is_none());
+    delete(&setup.home, NOW + 5, &ids[..1]).unwrap();
+    assert!(kept(&setup, &path).is_some());
+    delete(&setup.home, NOW + 6, &ids[1..]).unwrap();
+    assert!(kept(&setup, &path).is_none());
 }
 
 #[test]
 fn rejected_attachments_leave_no_files() {
-    let place = Place::new();
-    let home = || files(place.home.path());
-    let before = (place.state(), home());
+    let setup = Setup::new();
+    let home = || files(setup.home.path());
+    let before = (setup.state(), home());
     let png = picture(300, 200, ImageFormat::Png);
-    let mut attacher = Attacher::new(&place.home, NOW).unwrap();
+    let mut attacher = Attacher::new(&setup.home, NOW).unwrap();
     let attachment = attacher.add(Cursor::new(&png), "", false).unwrap();
     let many = vec![attachment; limits::ATTACHMENTS + 1];
-    let error = post(&place.home, NOW, draft(many), Some(attacher.finish())).unwrap_err();
+    let error = post(&setup.home, NOW, draft(many), Some(attacher.finish())).unwrap_err();
     assert!(error.to_string().contains("33 files"), "{error}");
-    assert_eq!((place.state(), home()), before);
+    assert_eq!((setup.state(), home()), before);
 
-    let mut attacher = Attacher::new(&place.home, NOW).unwrap();
+    let mut attacher = Attacher::new(&setup.home, NOW).unwrap();
     let alt = "x".repeat(limits::ALT_BYTES + 1);
     let long = attacher.add(Cursor::new(&png), &alt, false);
     assert!(matches!(long, Err(AttachError::Alt(4097))));
@@ -154,13 +154,13 @@ fn rejected_attachments_leave_no_files() {
         assert!(error.to_string().contains(words), "{words}: {error}");
     }
     drop(attacher);
-    assert_eq!((place.state(), home()), before);
+    assert_eq!((setup.state(), home()), before);
 }
 
 #[test]
 fn only_regular_files_can_be_attached() {
-    let place = Place::new();
-    let folder = place.folder.path();
+    let setup = Setup::new();
+    let folder = setup.folder.path();
     assert!(matches!(
         open(&folder.join("none")),
         Err(AttachError::Absent(_))
@@ -171,26 +171,26 @@ fn only_regular_files_can_be_attached() {
     assert!(made.success());
     let error = open(&pipe).unwrap_err();
     assert!(error.to_string().contains("a pipe"), "{error}");
-    let reader = ourspace_node::Home::open_reader(place.home.path()).unwrap();
+    let reader = ourspace_node::Home::open_reader(setup.home.path()).unwrap();
     let error = Attacher::new(&reader, NOW).unwrap_err();
     assert!(matches!(error, AttachError::Store(StoreError::ReadersOnly)));
 }
 
 #[test]
 fn avatar_and_banner_can_be_set_and_cleared() {
-    let place = Place::new();
+    let setup = Setup::new();
     let png = picture(640, 480, ImageFormat::Png);
     let set = |now| {
-        let mut attacher = Attacher::new(&place.home, now).unwrap();
+        let mut attacher = Attacher::new(&setup.home, now).unwrap();
         let change = ProfileEdit {
             avatar: Some(Some(attacher.add_avatar(Cursor::new(&png)).unwrap())),
             banner: Some(Some(attacher.add_banner(Cursor::new(&png)).unwrap())),
             ..ProfileEdit::default()
         };
-        edit_profile(&place.home, now, change, Some(attacher.finish())).unwrap()
+        edit_profile(&setup.home, now, change, Some(attacher.finish())).unwrap()
     };
     assert!(set(NOW).changed);
-    let pictures = read::profile(&place.home).unwrap().pictures;
+    let pictures = read::profile(&setup.home).unwrap().pictures;
     let (avatar, banner) = (pictures.avatar.unwrap(), pictures.banner.unwrap());
     assert_eq!(avatar.file.width, avatar.file.height);
     assert_eq!(banner.file.width, Some(640));
@@ -200,9 +200,9 @@ fn avatar_and_banner_can_be_set_and_cleared() {
         avatar: Some(None),
         ..ProfileEdit::default()
     };
-    edit_profile(&place.home, NOW + 61 * DAY, clear, None).unwrap();
-    assert_eq!(kept(&place, &avatar.file.url), None);
-    assert!(kept(&place, &banner.file.url).is_some());
+    edit_profile(&setup.home, NOW + 61 * DAY, clear, None).unwrap();
+    assert_eq!(kept(&setup, &avatar.file.url), None);
+    assert!(kept(&setup, &banner.file.url).is_some());
 }
 
 /// Paths and contents of all files under `folder`, except the database, which any writer may touch.

@@ -6,7 +6,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use crate::place::Place;
+use crate::setup::Setup;
 use ourspace_node::{
     Home,
     backup::{BackupError, Options, backup, restore},
@@ -52,26 +52,26 @@ fn entries(folder: &Path) -> Vec<PathBuf> {
 
 #[test]
 fn backup_optionally_includes_media() {
-    let place = Place::new();
+    let setup = Setup::new();
     let (small, large) = (vec![7; 5_000], vec![9; 3 << 20]);
-    let cids = [keep(&place.home, &small), keep(&place.home, &large)];
+    let cids = [keep(&setup.home, &small), keep(&setup.home, &large)];
     let draft = Draft {
         text: "kept".to_owned(),
         ..Draft::default()
     };
-    let id = post(&place.home, NOW + 1, draft).unwrap().id;
+    let id = post(&setup.home, NOW + 1, draft).unwrap().id;
     let folder = tempfile::tempdir().unwrap();
-    let before = entries(place.home.path());
+    let before = entries(setup.home.path());
     for media in [true, false] {
         let file = folder.path().join(format!("media-{media}"));
         let mut last = (0, 1);
-        let made = backup(&place.home, &file, options(media), &mut |done, total| {
+        let made = backup(&setup.home, &file, options(media), &mut |done, total| {
             assert!(done >= last.0);
             last = (done, total);
         })
         .unwrap();
         assert_eq!(last.0, last.1, "all is told");
-        assert_eq!(made.account, place.account());
+        assert_eq!(made.account, setup.account());
         assert_eq!(made.bytes > large.len() as u64, media);
         let home = folder.path().join(format!("home-{media}"));
         let mut read = 0;
@@ -93,7 +93,7 @@ fn backup_optionally_includes_media() {
         post(&home, NOW + 2, draft).unwrap();
         keep(&home, &[3; 100]);
     }
-    assert_eq!(entries(place.home.path()), before, "no copy is left");
+    assert_eq!(entries(setup.home.path()), before, "no copy is left");
 }
 
 #[test]
@@ -111,9 +111,9 @@ fn restoring_invalid_archive_leaves_no_files() {
 
 #[test]
 fn truncated_media_file_fails_backup() {
-    let place = Place::new();
-    keep(&place.home, &vec![9; 3 << 20]);
-    let files = entries(&place.home.path().join("files"));
+    let setup = Setup::new();
+    keep(&setup.home, &vec![9; 3 << 20]);
+    let files = entries(&setup.home.path().join("files"));
     let large = files
         .iter()
         .find(|path| path.extension().unwrap() == "file");
@@ -122,25 +122,25 @@ fn truncated_media_file_fails_backup() {
     shorter.set_len(1000).unwrap();
     let folder = tempfile::tempdir().unwrap();
     let target = folder.path().join("backup");
-    let error = backup(&place.home, &target, options(true), &mut |_, _| {}).unwrap_err();
+    let error = backup(&setup.home, &target, options(true), &mut |_, _| {}).unwrap_err();
     assert!(matches!(error, BackupError::Shortened(_)), "{error}");
     assert_eq!(entries(folder.path()), Vec::<PathBuf>::new());
-    backup(&place.home, &target, options(false), &mut |_, _| {}).unwrap();
+    backup(&setup.home, &target, options(false), &mut |_, _| {}).unwrap();
 }
 
 #[test]
 fn succession_statement_is_validated_against_record() {
-    let place = Place::new();
+    let setup = Setup::new();
     let draft = Draft {
         text: "a first post".to_owned(),
         ..Draft::default()
     };
-    post(&place.home, NOW, draft).unwrap();
-    let reader = place.home.store().read().unwrap();
-    let heads = reader.heads(place.account()).unwrap();
+    post(&setup.home, NOW, draft).unwrap();
+    let reader = setup.home.store().read().unwrap();
+    let heads = reader.heads(setup.account()).unwrap();
     let record = heads.newest().unwrap().get().to_bytes();
     let stranger = SecretKey::generate().unwrap();
-    let claimed = recover::statement(&stranger, place.account(), NOW).unwrap();
+    let claimed = recover::statement(&stranger, setup.account(), NOW).unwrap();
     let error = recover::check(&claimed, &record, NOW).unwrap_err();
     assert!(
         matches!(
@@ -161,8 +161,8 @@ fn succession_statement_is_validated_against_record() {
     assert!(matches!(own, RecoverError::NotLost(_)), "{own}");
     // The phrase alone yields the same statement on every device.
     let list = ourspace_wallet::Mnemonic::generate(Length::Twelve).unwrap();
-    let statement = || recover::statement(&list.account_key().unwrap(), place.account(), NOW);
+    let statement = || recover::statement(&list.account_key().unwrap(), setup.account(), NOW);
     assert_eq!(statement().unwrap(), statement().unwrap());
-    recover::keep(&place.home, &claimed).unwrap();
-    assert_eq!(recover::kept(&place.home).unwrap(), Some(claimed));
+    recover::keep(&setup.home, &claimed).unwrap();
+    assert_eq!(recover::kept(&setup.home).unwrap(), Some(claimed));
 }

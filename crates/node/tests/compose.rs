@@ -1,6 +1,6 @@
 //! Posting, editing and deleting in a real data directory.
 
-use crate::place::Place;
+use crate::setup::Setup;
 use ourspace_node::{
     Home,
     compose::{
@@ -45,30 +45,30 @@ fn edit_words(home: &Home, now: Millis, edit: ProfileEdit) -> Result<Published, 
     edit_profile(home, now, edit, None)
 }
 
-fn write(place: &Place, now: Millis, draft: Draft) -> ItemId {
-    post_text(&place.home, now, draft).unwrap().id
+fn write(setup: &Setup, now: Millis, draft: Draft) -> ItemId {
+    post_text(&setup.home, now, draft).unwrap().id
 }
 
-fn shown(place: &Place, id: ItemId) -> ItemView {
-    read::item(&place.home, place.account(), id)
+fn shown(setup: &Setup, id: ItemId) -> ItemView {
+    read::item(&setup.home, setup.account(), id)
         .unwrap()
         .unwrap()
 }
 
 /// Returns a rejected change's error message, asserting that the state is unchanged.
 fn refused<T: std::fmt::Debug>(
-    place: &Place,
-    change: impl FnOnce(&Place) -> Result<T, PublishError>,
+    setup: &Setup,
+    change: impl FnOnce(&Setup) -> Result<T, PublishError>,
 ) -> String {
-    let before = place.state();
-    let error = change(place).unwrap_err().to_string();
-    assert_eq!(place.state(), before, "{error}");
+    let before = setup.state();
+    let error = change(setup).unwrap_err().to_string();
+    assert_eq!(setup.state(), before, "{error}");
     error
 }
 
 #[test]
 fn post_appears_in_timeline_search_and_record() {
-    let place = Place::new();
+    let setup = Setup::new();
     let draft = Draft {
         title: Some(" A  title ".to_owned()),
         labels: Labels {
@@ -78,87 +78,87 @@ fn post_appears_in_timeline_search_and_record() {
         },
         ..text("\r\nGrüße an #Garden und #Rust\r\n")
     };
-    let posted = post_text(&place.home, NOW, draft).unwrap();
-    let view = shown(&place, posted.id);
+    let posted = post_text(&setup.home, NOW, draft).unwrap();
+    let view = shown(&setup, posted.id);
     assert_eq!(view.content.title.as_deref(), Some("A title"));
     assert_eq!(view.content.content_text, "Grüße an #Garden und #Rust");
     assert_eq!(view.content.tags, ["garden", "Rust"]);
     assert_eq!(view.url, format!("posts/{}/", posted.id));
     assert_eq!(
         view.uri,
-        format!("ourspace:{}/{}", place.account(), posted.id)
+        format!("ourspace:{}/{}", setup.account(), posted.id)
     );
     assert!(view.content.content_html.starts_with("<details>"));
     assert_eq!(
-        read::timeline(&place.home, None, None, 9).unwrap(),
+        read::timeline(&setup.home, None, None, 9).unwrap(),
         std::slice::from_ref(&view)
     );
-    let (found, next) = read::search(&place.home, "gruße gar", None, 9).unwrap();
+    let (found, next) = read::search(&setup.home, "gruße gar", None, 9).unwrap();
     assert_eq!(
         (found.as_slice(), next),
         (std::slice::from_ref(&view), None)
     );
-    let (root, timestamp, outbox) = place.state();
+    let (root, timestamp, outbox) = setup.state();
     assert_eq!(root, Some(posted.published.root.to_string()));
     assert_eq!((timestamp, outbox), (Some(NOW), 1));
 }
 
 #[test]
 fn reply_references_parent_and_thread_root() {
-    let place = Place::new();
-    let own = |id| Target::Item(place.account(), id);
-    let first = write(&place, NOW, text("first"));
+    let setup = Setup::new();
+    let own = |id| Target::Item(setup.account(), id);
+    let first = write(&setup, NOW, text("first"));
     let second = write(
-        &place,
+        &setup,
         NOW + 1,
         about(Relation::Reply(own(first)), "second"),
     );
     let third = write(
-        &place,
+        &setup,
         NOW + 2,
         about(Relation::Reply(own(second)), "third"),
     );
     let fourth = write(
-        &place,
+        &setup,
         NOW + 3,
         about(Relation::Reply(own(third)), "fourth"),
     );
     let thread = |id| {
-        let about = shown(&place, id).about.unwrap();
+        let about = shown(&setup, id).about.unwrap();
         (about.target, about.thread)
     };
     assert_eq!(thread(second), (own(first), None));
     assert_eq!(thread(third), (own(second), Some(own(first))));
     assert_eq!(thread(fourth), (own(third), Some(own(first))));
     let page = Target::Url("https://example.org/a".to_owned());
-    let reply = write(&place, NOW + 4, about(Relation::Reply(page.clone()), "hm"));
+    let reply = write(&setup, NOW + 4, about(Relation::Reply(page.clone()), "hm"));
     assert_eq!(thread(reply), (page.clone(), None));
-    let below = write(&place, NOW + 5, about(Relation::Reply(own(reply)), "hm!"));
+    let below = write(&setup, NOW + 5, about(Relation::Reply(own(reply)), "hm!"));
     assert_eq!(thread(below), (own(reply), Some(page)));
     // Another account's item need not be stored locally.
     let other = Target::Item(Account([7; 20]), first);
     let like = Relation::Like(other.clone(), Some("🎉".to_owned()));
-    let like = write(&place, NOW + 6, about(like, ""));
-    let view = shown(&place, like);
+    let like = write(&setup, NOW + 6, about(like, ""));
+    let view = shown(&setup, like);
     assert_eq!(view.kind, "like");
     assert_eq!(view.about.unwrap().value.as_deref(), Some("🎉"));
-    let repost = write(&place, NOW + 7, about(Relation::Repost(other), ""));
-    assert_eq!(shown(&place, repost).kind, "repost");
+    let repost = write(&setup, NOW + 7, about(Relation::Repost(other), ""));
+    assert_eq!(shown(&setup, repost).kind, "repost");
     let gone = ItemId([9; 10]);
-    let error = refused(&place, |p| {
+    let error = refused(&setup, |p| {
         post_text(&p.home, NOW + 8, about(Relation::Reply(own(gone)), "x"))
     });
     assert_eq!(error, format!("{gone} was not found in your feed"));
-    let counts = status::status(&place.home, NOW).unwrap().holdings;
+    let counts = status::status(&setup.home, NOW).unwrap().holdings;
     assert_eq!((counts.posts, counts.reactions), (7, 1));
 }
 
 #[test]
 fn likes_and_reposts_are_idempotent() {
-    let place = Place::new();
-    let own = write(&place, NOW, text("one"));
+    let setup = Setup::new();
+    let own = write(&setup, NOW, text("one"));
     let targets = [
-        Target::Item(place.account(), own),
+        Target::Item(setup.account(), own),
         Target::Url("https://example.org/".to_owned()),
     ];
     let mut now = NOW;
@@ -171,34 +171,34 @@ fn likes_and_reposts_are_idempotent() {
             like(Some("\u{1f389}")),
         ] {
             now += 10;
-            let first = post_text(&place.home, now, about(relation.clone(), "")).unwrap();
+            let first = post_text(&setup.home, now, about(relation.clone(), "")).unwrap();
             assert!(first.published.changed && !seen.contains(&first.id));
             // Add more than a page of other likes in between.
             for n in 0..80 {
                 now += 1;
                 let url = Target::Url(format!("https://example.org/{now}/{n}"));
-                write(&place, now, about(Relation::Like(url, None), ""));
+                write(&setup, now, about(Relation::Like(url, None), ""));
             }
-            let before = place.state();
-            let again = post_text(&place.home, now + 5, about(relation, "")).unwrap();
+            let before = setup.state();
+            let again = post_text(&setup.home, now + 5, about(relation, "")).unwrap();
             assert_eq!((again.id, again.published.changed), (first.id, false));
-            assert_eq!(place.state(), before);
+            assert_eq!(setup.state(), before);
             seen.push(first.id);
         }
     }
     // A deleted like can be made again.
     let url = Target::Url("https://example.org/once".to_owned());
     let like = || about(Relation::Like(url.clone(), None), "");
-    let old = write(&place, now + 10, like());
-    delete(&place.home, now + 20, &[old]).unwrap();
-    assert_ne!(write(&place, now + 30, like()), old);
+    let old = write(&setup, now + 10, like());
+    delete(&setup.home, now + 20, &[old]).unwrap();
+    assert_ne!(write(&setup, now + 30, like()), old);
 }
 
 #[test]
 fn invalid_posts_are_rejected_without_side_effects() {
-    let place = Place::new();
-    write(&place, NOW, text("there is something"));
-    let try_post = |draft| refused(&place, |p| post_text(&p.home, NOW + 1, draft));
+    let setup = Setup::new();
+    write(&setup, NOW, text("there is something"));
+    let try_post = |draft| refused(&setup, |p| post_text(&p.home, NOW + 1, draft));
     assert!(try_post(text(" \n ")).contains("the post is empty"));
     let page = Target::Url("https://example.org/".to_owned());
     let quote = about(Relation::Quote(page.clone()), "");
@@ -233,32 +233,32 @@ fn invalid_posts_are_rejected_without_side_effects() {
 
 #[test]
 fn posts_can_be_backdated_but_records_stay_monotonic() {
-    let place = Place::new();
-    let now = write(&place, NOW, text("now"));
+    let setup = Setup::new();
+    let now = write(&setup, NOW, text("now"));
     let old = Draft {
         date: Some(NOW - 5_000 * DAY),
         ..text("then")
     };
-    let old = write(&place, NOW + 1, old);
-    let order: Vec<ItemId> = read::timeline(&place.home, None, None, 9)
+    let old = write(&setup, NOW + 1, old);
+    let order: Vec<ItemId> = read::timeline(&setup.home, None, None, 9)
         .unwrap()
         .iter()
         .map(|view| view.id)
         .collect();
     assert_eq!(order, [now, old]);
-    assert_eq!(shown(&place, old).content.edited, None);
+    assert_eq!(shown(&setup, old).content.edited, None);
     // A small step back is drift, and records stay ordered. A large one is a clock error.
-    let drift = post_text(&place.home, NOW - 60_000, text("drift")).unwrap();
+    let drift = post_text(&setup.home, NOW - 60_000, text("drift")).unwrap();
     assert_eq!(drift.published.timestamp, NOW + 2);
-    let error = refused(&place, |p| post_text(&p.home, NOW - DAY, text("wrong")));
+    let error = refused(&setup, |p| post_text(&p.home, NOW - DAY, text("wrong")));
     assert!(error.contains("correct the clock"), "{error}");
-    let report = status::status(&place.home, NOW - DAY).unwrap();
+    let report = status::status(&setup.home, NOW - DAY).unwrap();
     assert!(report.warnings[0].contains("clock"), "{report:?}");
-    let late = refused(&place, |p| {
+    let late = refused(&setup, |p| {
         post_text(&p.home, NOW + 301 * DAY, text("late"))
     });
     assert!(late.contains("device renew"), "{late}");
-    let state = status::status(&place.home, NOW + 280 * DAY)
+    let state = status::status(&setup.home, NOW + 280 * DAY)
         .unwrap()
         .grant
         .state;
@@ -267,7 +267,7 @@ fn posts_can_be_backdated_but_records_stay_monotonic() {
 
 #[test]
 fn edit_preserves_unspecified_fields() {
-    let place = Place::new();
+    let setup = Setup::new();
     let draft = Draft {
         title: Some("Title".to_owned()),
         labels: Labels {
@@ -276,13 +276,13 @@ fn edit_preserves_unspecified_fields() {
         },
         ..text("one #gone")
     };
-    let id = write(&place, NOW, draft);
+    let id = write(&setup, NOW, draft);
     let new_text = Edit {
         text: Some("two #come".to_owned()),
         ..Edit::default()
     };
-    edit(&place.home, NOW - 1_000, id, new_text.clone()).unwrap();
-    let view = shown(&place, id);
+    edit(&setup.home, NOW - 1_000, id, new_text.clone()).unwrap();
+    let view = shown(&setup, id);
     assert_eq!(view.content.title.as_deref(), Some("Title"));
     assert_eq!(view.content.content_text, "two #come");
     assert_eq!(view.content.tags, ["kept", "come"]);
@@ -291,15 +291,15 @@ fn edit_preserves_unspecified_fields() {
         view.content.edited,
         Some("2025-11-24T16:00:00.001Z".to_owned())
     );
-    let again = edit(&place.home, NOW + 9, id, new_text).unwrap();
+    let again = edit(&setup.home, NOW + 9, id, new_text).unwrap();
     assert!(!again.published.changed);
     let clear = Edit {
         title: Some(String::new()),
         tags: Some(Vec::new()),
         ..Edit::default()
     };
-    edit(&place.home, NOW + 10, id, clear).unwrap();
-    let view = shown(&place, id);
+    edit(&setup.home, NOW + 10, id, clear).unwrap();
+    let view = shown(&setup, id);
     assert_eq!(
         (view.content.title, view.content.tags),
         (None, vec!["come".to_owned()])
@@ -308,35 +308,35 @@ fn edit_preserves_unspecified_fields() {
         text: Some(String::new()),
         ..Edit::default()
     };
-    assert!(refused(&place, |p| edit(&p.home, NOW + 11, id, empty)).contains("the post is empty"));
+    assert!(refused(&setup, |p| edit(&p.home, NOW + 11, id, empty)).contains("the post is empty"));
     let alt = Edit {
         alts: vec![(1, "x".to_owned())],
         ..Edit::default()
     };
-    assert!(refused(&place, |p| edit(&p.home, NOW + 11, id, alt)).contains("no attachment"));
+    assert!(refused(&setup, |p| edit(&p.home, NOW + 11, id, alt)).contains("no attachment"));
 }
 
 #[test]
 fn deleted_posts_stay_deleted() {
-    let place = Place::new();
+    let setup = Setup::new();
     let (one, two) = (
-        write(&place, NOW, text("one")),
-        write(&place, NOW, text("two")),
+        write(&setup, NOW, text("one")),
+        write(&setup, NOW, text("two")),
     );
-    let error = refused(&place, |p| {
+    let error = refused(&setup, |p| {
         delete(&p.home, NOW + 1, &[one, ItemId([3; 10])])
     });
     assert!(error.contains("was not found in your feed"), "{error}");
-    delete(&place.home, NOW + 1, &[one, two, one]).unwrap();
-    assert_eq!(read::timeline(&place.home, None, None, 9).unwrap(), []);
-    let error = refused(&place, |p| edit(&p.home, NOW + 2, one, Edit::default()));
+    delete(&setup.home, NOW + 1, &[one, two, one]).unwrap();
+    assert_eq!(read::timeline(&setup.home, None, None, 9).unwrap(), []);
+    let error = refused(&setup, |p| edit(&p.home, NOW + 2, one, Edit::default()));
     assert!(error.contains("was deleted on 2025-11-24"), "{error}");
     assert!(matches!(
-        item_ref::own_item(&place.home, &one.to_string()),
+        item_ref::own_item(&setup.home, &one.to_string()),
         Err(WhichError::Deleted { .. })
     ));
     assert_eq!(
-        status::status(&place.home, NOW)
+        status::status(&setup.home, NOW)
             .unwrap()
             .holdings
             .tombstones,
@@ -346,10 +346,10 @@ fn deleted_posts_stay_deleted() {
 
 #[test]
 fn items_resolve_by_id_prefix_uri_or_url() {
-    let place = Place::new();
-    let id = write(&place, NOW, text("find me"));
+    let setup = Setup::new();
+    let id = write(&setup, NOW, text("find me"));
     let full = id.to_string();
-    let account = place.account();
+    let account = setup.account();
     for name in [
         full.clone(),
         full.to_uppercase(),
@@ -361,36 +361,36 @@ fn items_resolve_by_id_prefix_uri_or_url() {
         format!("posts/{full}/index.html"),
     ] {
         assert_eq!(
-            item_ref::own_item(&place.home, &name).unwrap(),
+            item_ref::own_item(&setup.home, &name).unwrap(),
             id,
             "{name}"
         );
-        let target = item_ref::target(&place.home, &name).unwrap();
+        let target = item_ref::target(&setup.home, &name).unwrap();
         assert_eq!(target, Target::Item(account, id), "{name}");
     }
     for name in ["", "abc", "0189abcdefgh", "posts/x/", "\u{1b}[31m"] {
-        let error = item_ref::own_item(&place.home, name).unwrap_err();
+        let error = item_ref::own_item(&setup.home, name).unwrap_err();
         assert!(matches!(error, WhichError::Form(_)), "{name}: {error}");
         assert!(!error.to_string().contains('\u{1b}'));
     }
     let foreign = format!("ourspace:{}/{full}", Account([1; 20]));
     assert!(matches!(
-        item_ref::own_item(&place.home, &foreign),
+        item_ref::own_item(&setup.home, &foreign),
         Err(WhichError::NotOwn(_))
     ));
     let elsewhere = "https://example.org/posts/abcdefgh23456722/ü";
     assert_eq!(
-        item_ref::target(&place.home, elsewhere)
+        item_ref::target(&setup.home, elsewhere)
             .unwrap()
             .to_string(),
         "https://example.org/posts/abcdefgh23456722/%C3%BC"
     );
     // Enough posts that two IDs share their first character.
     let many: Vec<ItemId> = (0..40)
-        .map(|n| write(&place, NOW + n, text("more")))
+        .map(|n| write(&setup, NOW + n, text("more")))
         .collect();
     let (first, last) = (ItemId([0; 10]), ItemId([255; 10]));
-    let reader = place.home.store().read().unwrap();
+    let reader = setup.home.store().read().unwrap();
     assert_eq!(reader.ids(account, (first, last), 100).unwrap().len(), 41);
     assert_eq!(
         reader.ids(account, (many[3], many[3]), 9).unwrap(),
@@ -400,7 +400,7 @@ fn items_resolve_by_id_prefix_uri_or_url() {
 
 #[test]
 fn profile_edit_applies_only_changed_fields() {
-    let place = Place::new();
+    let setup = Setup::new();
     let change = ProfileEdit {
         display_name: Some("Ada".to_owned()),
         bio: Some("I write.\r\n".to_owned()),
@@ -414,19 +414,19 @@ fn profile_edit_applies_only_changed_fields() {
         ..ProfileEdit::default()
     };
     assert!(
-        edit_words(&place.home, NOW, change.clone())
+        edit_words(&setup.home, NOW, change.clone())
             .unwrap()
             .changed
     );
-    assert!(!edit_words(&place.home, NOW + 1, change).unwrap().changed);
-    let id = write(&place, NOW + 2, text("Hallo"));
-    assert_eq!(shown(&place, id).content.language.as_deref(), Some("de"));
+    assert!(!edit_words(&setup.home, NOW + 1, change).unwrap().changed);
+    let id = write(&setup, NOW + 2, text("Hallo"));
+    assert_eq!(shown(&setup, id).content.language.as_deref(), Some("de"));
     let clear = ProfileEdit {
         email: Some(String::new()),
         ..ProfileEdit::default()
     };
-    edit_words(&place.home, NOW + 3, clear).unwrap();
-    let view = read::profile(&place.home).unwrap();
+    edit_words(&setup.home, NOW + 3, clear).unwrap();
+    let view = read::profile(&setup.home).unwrap();
     assert_eq!(
         (view.display_name.as_str(), view.bio.as_str()),
         ("Ada", "I write.")
@@ -449,26 +449,26 @@ fn profile_edit_applies_only_changed_fields() {
             ..ProfileEdit::default()
         },
     ] {
-        refused(&place, |p| edit_words(&p.home, NOW + 4, wrong));
+        refused(&setup, |p| edit_words(&p.home, NOW + 4, wrong));
     }
 }
 
 #[test]
 fn follow_and_unfollow_update_follow_list() {
-    let place = Place::new();
+    let setup = Setup::new();
     let who = Followee::Account(Account([5; 20]));
-    follow(&place.home, NOW, &who, Some("Eve")).unwrap();
-    assert!(!follow(&place.home, NOW + 1, &who, None).unwrap().changed);
-    let follows = read::profile(&place.home).unwrap().follows;
+    follow(&setup.home, NOW, &who, Some("Eve")).unwrap();
+    assert!(!follow(&setup.home, NOW + 1, &who, None).unwrap().changed);
+    let follows = read::profile(&setup.home).unwrap().follows;
     assert_eq!(
         (follows.len(), follows[0].title.as_deref()),
         (1, Some("Eve"))
     );
-    unfollow(&place.home, NOW + 2, &who).unwrap();
-    assert_eq!(read::profile(&place.home).unwrap().follows, []);
-    let error = refused(&place, |p| unfollow(&p.home, NOW + 3, &who));
+    unfollow(&setup.home, NOW + 2, &who).unwrap();
+    assert_eq!(read::profile(&setup.home).unwrap().follows, []);
+    let error = refused(&setup, |p| unfollow(&p.home, NOW + 3, &who));
     assert!(error.contains("do not follow"), "{error}");
-    let own = Followee::Account(place.account());
-    let error = refused(&place, |p| follow(&p.home, NOW + 3, &own, None));
+    let own = Followee::Account(setup.account());
+    let error = refused(&setup, |p| follow(&p.home, NOW + 3, &own, None));
     assert!(error.contains("your own"), "{error}");
 }

@@ -21,7 +21,7 @@ use ourspace_wallet::{KeystoreError, SecretKey, join, keystore, successor::Succe
 use tempfile::TempDir;
 
 /// A data directory with an external wallet. It needs no password, so setup is fast.
-struct Place {
+struct Setup {
     _folder: TempDir,
     home: Home,
     wallet: SecretKey,
@@ -37,7 +37,7 @@ fn signed(wallet: &SecretKey, value: &impl TypedData, scheme: Scheme) -> String 
     wallet.sign_digest(&value.signing_hash(scheme)).to_string()
 }
 
-impl Place {
+impl Setup {
     fn new() -> Self {
         let (folder, home) = empty();
         let wallet = SecretKey::generate().unwrap();
@@ -184,10 +184,10 @@ fn interrupted_init_resumes_without_data_loss() {
 /// Tests the error message's advice for a clock that was six months ahead.
 #[test]
 fn future_dated_signature_is_recoverable() {
-    let place = Place::new();
+    let setup = Setup::new();
     let ahead = NOW + 200 * DAY;
-    place.post(ahead, "from the future").unwrap();
-    let said = place.post(NOW + DAY, "today").unwrap_err();
+    setup.post(ahead, "from the future").unwrap();
+    let said = setup.post(NOW + DAY, "today").unwrap_err();
     assert!(
         matches!(said, PublishError::SignedAhead { last, .. } if last == ahead),
         "{said}"
@@ -196,10 +196,10 @@ fn future_dated_signature_is_recoverable() {
     assert!(said.contains("repair --clock"));
     // Another device can publish immediately; this one must wait.
     let (_folder, other) = empty();
-    let answer = place.allow(&other, NOW + DAY);
+    let answer = setup.allow(&other, NOW + DAY);
     devices::join(&other, &answer, None, NOW + DAY).unwrap();
     post(&other, NOW + DAY, text("today")).unwrap();
-    place.post(ahead + 1, "when the time has come").unwrap();
+    setup.post(ahead + 1, "when the time has come").unwrap();
 }
 
 #[test]
@@ -221,75 +221,75 @@ fn account_cannot_be_its_own_successor() {
 
 #[test]
 fn publishing_requires_grant_valid_at_current_time() {
-    let place = Place::new();
-    let warnings = |now| account::warnings(&place.home, now).unwrap();
+    let setup = Setup::new();
+    let warnings = |now| account::warnings(&setup.home, now).unwrap();
     let end = NOW + GRANT_LIFE;
-    place.post(NOW + 1, "one").unwrap();
-    let before = place.post(NOW - DAY, "before the grant").unwrap_err();
+    setup.post(NOW + 1, "one").unwrap();
+    let before = setup.post(NOW - DAY, "before the grant").unwrap_err();
     assert!(
         matches!(before, PublishError::SignedAhead { .. }),
         "{before}"
     );
     assert_eq!(warnings(end - 31 * DAY), Vec::<String>::new());
     assert!(warnings(end - 29 * DAY)[0].contains("in 29 days"));
-    place.post(end, "at the last instant").unwrap();
-    let after = place.post(end + 1, "too late").unwrap_err();
+    setup.post(end, "at the last instant").unwrap();
+    let after = setup.post(end + 1, "too late").unwrap_err();
     assert!(matches!(after, PublishError::Expired(at) if at == end));
     assert!(warnings(end + 1)[0].contains("device renew"));
-    let this = device(&place.home);
-    let state = |now| devices::list(&place.home, now).unwrap()[0].state;
+    let this = device(&setup.home);
+    let state = |now| devices::list(&setup.home, now).unwrap()[0].state;
     assert_eq!(state(end + 1), DeviceState::Expired);
 
     // Drafting again returns the same grant, so the external wallet signs only once.
-    let draft = devices::draft(&place.home, this, true, end + DAY).unwrap();
-    let again = devices::draft(&place.home, this, true, end + 2 * DAY).unwrap();
+    let draft = devices::draft(&setup.home, this, true, end + DAY).unwrap();
+    let again = devices::draft(&setup.home, this, true, end + 2 * DAY).unwrap();
     assert_eq!(draft, again);
     let stranger = SecretKey::generate().unwrap();
     let wrong = [signed(&stranger, &draft, Scheme::TypedData)];
     let error =
-        devices::grant(&place.home, draft.clone(), Consent::Signatures(&wrong)).unwrap_err();
+        devices::grant(&setup.home, draft.clone(), Consent::Signatures(&wrong)).unwrap_err();
     assert!(matches!(error, DevicesError::Elsewhere(_)), "{error}");
-    devices::waits(&place.home, this).unwrap();
-    let right = [signed(&place.wallet, &draft, Scheme::TypedData)];
-    devices::grant(&place.home, draft, Consent::Signatures(&right)).unwrap();
-    assert!(devices::waits(&place.home, this).is_err());
+    devices::waits(&setup.home, this).unwrap();
+    let right = [signed(&setup.wallet, &draft, Scheme::TypedData)];
+    devices::grant(&setup.home, draft, Consent::Signatures(&right)).unwrap();
+    assert!(devices::waits(&setup.home, this).is_err());
     assert_eq!(state(end + 2 * DAY), DeviceState::Valid);
-    place.post(end + 2 * DAY, "renewed").unwrap();
+    setup.post(end + 2 * DAY, "renewed").unwrap();
 }
 
 #[test]
 fn clock_rollback_blocks_grant_renewal() {
-    let place = Place::new();
-    let own = device(&place.home);
-    let renew = |now| devices::draft(&place.home, own, true, now);
+    let setup = Setup::new();
+    let own = device(&setup.home);
+    let renew = |now| devices::draft(&setup.home, own, true, now);
     let set_back =
         |now| matches!(renew(now), Err(DevicesError::ClockSetBack { device, .. }) if device == own);
     // A week before the grant was issued: the renewal would expire a week early.
     assert!(set_back(NOW - 7 * DAY));
     let (_other, other) = empty();
     let request = devices::ask_to_join(&other).unwrap();
-    let added = devices::draft(&place.home, request.device(), false, NOW - 7 * DAY);
+    let added = devices::draft(&setup.home, request.device(), false, NOW - 7 * DAY);
     assert!(matches!(added, Err(DevicesError::ClockSetBack { .. })));
     // Before its last record.
-    place.post(NOW + 30 * DAY, "later").unwrap();
+    setup.post(NOW + 30 * DAY, "later").unwrap();
     assert!(set_back(NOW + 20 * DAY));
     assert!(
-        account::waiting(&place.home.store().read().unwrap())
+        account::waiting(&setup.home.store().read().unwrap())
             .unwrap()
             .is_empty()
     );
     // Small clock skew is tolerated, and the new grant outlasts the old one.
     let renewed = renew(NOW + 30 * DAY - 1000).unwrap();
     assert!(renewed.issued_at >= NOW + 30 * DAY);
-    let grant = devices::grant(&place.home, renewed, Consent::Key(&place.wallet)).unwrap();
+    let grant = devices::grant(&setup.home, renewed, Consent::Key(&setup.wallet)).unwrap();
     assert!(grant.get().grant.expires_at >= NOW + 30 * DAY + GRANT_LIFE);
     assert!(set_back(NOW + 29 * DAY));
-    place.post(NOW + 31 * DAY, "and on").unwrap();
+    setup.post(NOW + 31 * DAY, "and on").unwrap();
 }
 
 #[test]
 fn second_device_joins_and_publishes() {
-    let first = Place::new();
+    let first = Setup::new();
     first.post(NOW + 1, "from the first").unwrap();
     let (_folder, second) = empty();
     let answer = first.allow(&second, NOW + 2);
@@ -339,7 +339,7 @@ fn second_device_joins_and_publishes() {
 }
 
 /// The stolen device learns of its revocation.
-fn learn_of_it(first: &Place, stolen: &Home) {
+fn learn_of_it(first: &Setup, stolen: &Home) {
     tell(&first.home, stolen);
     let error = post(stolen, NOW + DAY + 5, text("once more")).unwrap_err();
     assert!(matches!(error, PublishError::Refused(_)), "{error}");
@@ -348,7 +348,7 @@ fn learn_of_it(first: &Place, stolen: &Home) {
 
 #[test]
 fn revoked_device_is_rejected_and_other_devices_continue() {
-    let first = Place::new();
+    let first = Setup::new();
     first.post(NOW + 1, "kept").unwrap();
     let (_a, stolen) = empty();
     let (_b, staying) = empty();
@@ -417,7 +417,7 @@ fn revoked_device_is_rejected_and_other_devices_continue() {
 
 #[test]
 fn redrafted_revocation_includes_newer_posts() {
-    let first = Place::new();
+    let first = Setup::new();
     let (_folder, second) = empty();
     let answer = first.allow(&second, NOW + 1);
     devices::join(&second, &answer, None, NOW + 1).unwrap();
@@ -433,7 +433,7 @@ fn redrafted_revocation_includes_newer_posts() {
 
 #[test]
 fn ninth_device_is_rejected() {
-    let first = Place::new();
+    let first = Setup::new();
     for number in 1..=7 {
         let other = Account([number; 20]);
         let draft = devices::draft(&first.home, other, false, NOW).unwrap();

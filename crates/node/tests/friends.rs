@@ -20,7 +20,7 @@ use ourspace_protocol::dag::BlockSource as _;
 
 use crate::{
     peer,
-    place::{Place, picture},
+    setup::{Setup, picture},
     user::{User, audio, befriend, requests, sync, target, three_friends},
 };
 
@@ -387,7 +387,7 @@ fn an_export_carries_the_encrypted_files() {
         &mut |_| ControlFlow::Continue(()),
     )
     .unwrap();
-    let (other, options) = (Place::of("ada"), import::Options::default());
+    let (other, options) = (Setup::of("ada"), import::Options::default());
     let source = import::Source::Path(&folder);
     import::import(&other.home, ada.now(), source, options, &mut |_| {}).unwrap();
     let stored =

@@ -13,13 +13,13 @@ use ourspace_protocol::{account::Account, feed::pages::List};
 use ourspace_testkit::signing::{TestKey, sign_grant, sign_record};
 
 use crate::{
-    place::Place,
+    setup::Setup,
     user::{User, audio, befriend, sync, three_friends},
 };
 
 /// Another device of Ada's. The two have approved each other.
 fn second_device(first: &User) -> User {
-    let second = User::of(Place::of("ada"));
+    let second = User::of(Setup::of("ada"));
     for (one, other) in [(first, &second), (&second, first)] {
         let grant = Identity::load(other.home()).unwrap().grant;
         one.home()
@@ -240,7 +240,7 @@ fn a_restored_backup_reads_old_posts_and_learns_of_later_removals() {
 
     backup::restore(&path, &file, (password, now), &mut |_| {}).unwrap();
     let home = Home::open(&path).unwrap();
-    let restored = User::of(Place { folder, home });
+    let restored = User::of(Setup { folder, home });
     assert_eq!(restored.texts(), ["old", "from Bea"]);
     assert_eq!(restored.attachment(old), Some(sound));
     let kind = (Some("friends"), Default::default());

@@ -3,7 +3,7 @@
 use std::{fs::OpenOptions, os::unix::fs::FileExt as _, path::Path};
 
 use crate::filled::filled;
-use crate::place::Place;
+use crate::setup::Setup;
 use ourspace_node::{
     Home,
     publish::publish,
@@ -19,9 +19,9 @@ fn check(home: &Home, now: Millis) -> Report {
 }
 
 /// Closes a data directory, flushing the database, without deleting it.
-fn closed(place: Place) -> (TempDir, std::path::PathBuf) {
-    let path = place.home.path().to_owned();
-    let Place { folder, home } = place;
+fn closed(setup: Setup) -> (TempDir, std::path::PathBuf) {
+    let path = setup.home.path().to_owned();
+    let Setup { folder, home } = setup;
     drop(home);
     (folder, path)
 }
@@ -44,13 +44,13 @@ fn damage(home: &Path, name: &str) {
 
 #[test]
 fn intact_data_directory_is_valid() {
-    let place = filled();
-    let report = check(&place.home, NOW + 100);
+    let setup = filled();
+    let report = check(&setup.home, NOW + 100);
     assert!(report.valid, "{report:?}");
-    assert_eq!(report.account, Some(place.account()));
+    assert_eq!(report.account, Some(setup.account()));
     assert!(report.root.is_some());
     // An account that has published nothing is valid.
-    let report = check(&Place::new().home, NOW);
+    let report = check(&Setup::new().home, NOW);
     assert!(report.valid, "{report:?}");
 }
 
@@ -96,11 +96,11 @@ fn a_feed_without_a_record_is_an_error() {
 
 #[test]
 fn a_record_from_the_future_is_an_error() {
-    let place = Place::new();
+    let setup = Setup::new();
     let later = NOW + limits::CLOCK_SKEW + 1;
-    publish(&place.home, later, |_| Ok(Changes::default())).unwrap();
-    assert!(check(&place.home, NOW + 1).valid);
-    let report = check(&place.home, NOW);
+    publish(&setup.home, later, |_| Ok(Changes::default())).unwrap();
+    assert!(check(&setup.home, NOW + 1).valid);
+    let report = check(&setup.home, NOW);
     assert!(!report.valid, "{report:?}");
     assert_eq!(report.errors.len(), 1, "{report:?}");
     let said = &report.errors[0].error;

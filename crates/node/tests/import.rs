@@ -17,17 +17,17 @@ use ourspace_protocol::{
 use ourspace_testkit::signing::NOW;
 use tempfile::TempDir;
 
-use crate::place::Place;
+use crate::setup::Setup;
 
 struct Fixture {
-    place: Place,
+    setup: Setup,
     folder: TempDir,
 }
 
 impl Fixture {
     fn new() -> Self {
         Self {
-            place: Place::new(),
+            setup: Setup::new(),
             folder: TempDir::new().unwrap(),
         }
     }
@@ -42,7 +42,7 @@ impl Fixture {
     fn import_at(&self, now: Millis, bytes: &str) -> Report {
         let path = self.write("feed", bytes);
         import(
-            &self.place.home,
+            &self.setup.home,
             now,
             Source::Path(&path),
             Options::default(),
@@ -57,22 +57,22 @@ impl Fixture {
 
     /// Returns a rejected import's error message, asserting that the state is unchanged.
     fn refused(&self, bytes: impl AsRef<[u8]>) -> String {
-        let before = self.place.state();
+        let before = self.setup.state();
         let path = self.write("feed", bytes);
         let result = import(
-            &self.place.home,
+            &self.setup.home,
             NOW,
             Source::Path(&path),
             Options::default(),
             &mut |_| {},
         );
-        assert_eq!(self.place.state(), before);
+        assert_eq!(self.setup.state(), before);
         result.unwrap_err().to_string()
     }
 
     fn versions(&self, id: ItemId) -> Vec<Item> {
-        let reader = self.place.home.store().read().unwrap();
-        let feed = reader.feed(self.place.account()).unwrap();
+        let reader = self.setup.home.store().read().unwrap();
+        let feed = reader.feed(self.setup.account()).unwrap();
         feed.versions(id).unwrap()
     }
 
@@ -96,30 +96,30 @@ const TWO: &str = "<item><guid>https://b.example/1</guid><title>One</title><desc
 
 #[test]
 fn a_second_import_adds_nothing() {
-    let desk = Fixture::new();
-    let report = desk.import(&rss(TWO));
+    let fixture = Fixture::new();
+    let report = fixture.import(&rss(TWO));
     assert_eq!(counts(&report), [2, 2, 0, 0]);
     assert_eq!(report.linked_media, 1);
-    let one = desk.item("https://b.example/1");
+    let one = fixture.item("https://b.example/1");
     assert_eq!(one.title.as_deref(), Some("One"));
     assert_eq!(one.text, "a **b**\n\n[a.mp3](https://b.example/a.mp3)");
     assert_eq!(one.date, 1_763_953_594_000);
     assert_eq!(one.origin.as_deref(), Some("https://b.example/1"));
-    let state = desk.place.state();
-    let report = desk.import_at(NOW + 1000, &rss(TWO));
+    let state = fixture.setup.state();
+    let report = fixture.import_at(NOW + 1000, &rss(TWO));
     assert_eq!(counts(&report), [2, 0, 0, 2]);
-    assert_eq!(desk.place.state(), state);
+    assert_eq!(fixture.setup.state(), state);
 }
 
 #[test]
 fn reimport_applies_source_edits_and_preserves_local_edits() {
-    let desk = Fixture::new();
-    desk.import(&rss(TWO));
+    let fixture = Fixture::new();
+    fixture.import(&rss(TWO));
     let edited = TWO.replace(">c<", ">c edited<");
-    let report = desk.import_at(NOW + 1000, &rss(&edited));
+    let report = fixture.import_at(NOW + 1000, &rss(&edited));
     assert_eq!(counts(&report), [2, 0, 1, 1]);
     let id = ItemId::of_import("https://b.example/2");
-    let versions = desk.versions(id);
+    let versions = fixture.versions(id);
     assert_eq!(versions.len(), 2);
     assert_eq!(
         (versions[0].text.as_str(), versions[0].edits),
@@ -127,7 +127,7 @@ fn reimport_applies_source_edits_and_preserves_local_edits() {
     );
     assert_eq!(versions[0].written(), NOW + 1000);
     // The author edits the post locally; the source is unchanged.
-    publish(&desk.place.home, NOW + 2000, |_| {
+    publish(&fixture.setup.home, NOW + 2000, |_| {
         let mut item = versions[0].clone();
         item.text = "mine".to_owned();
         item.written = Some(NOW + 2000);
@@ -138,18 +138,18 @@ fn reimport_applies_source_edits_and_preserves_local_edits() {
     })
     .unwrap();
     assert_eq!(
-        counts(&desk.import_at(NOW + 3000, &rss(&edited))),
+        counts(&fixture.import_at(NOW + 3000, &rss(&edited))),
         [2, 0, 0, 2]
     );
-    assert_eq!(desk.versions(id)[0].text, "mine");
+    assert_eq!(fixture.versions(id)[0].text, "mine");
 }
 
 #[test]
 fn reimport_skips_locally_deleted_posts() {
-    let desk = Fixture::new();
-    desk.import(&rss(TWO));
+    let fixture = Fixture::new();
+    fixture.import(&rss(TWO));
     let id = ItemId::of_import("https://b.example/2");
-    publish(&desk.place.home, NOW + 1, |_| {
+    publish(&fixture.setup.home, NOW + 1, |_| {
         let tombstones = vec![Tombstone { date: NOW + 1, id }];
         Ok(Changes {
             tombstones,
@@ -157,7 +157,7 @@ fn reimport_skips_locally_deleted_posts() {
         })
     })
     .unwrap();
-    let report = desk.import_at(NOW + 2, &rss(TWO));
+    let report = fixture.import_at(NOW + 2, &rss(TWO));
     assert_eq!(counts(&report), [2, 0, 0, 2]);
     assert!(
         report
@@ -166,20 +166,20 @@ fn reimport_skips_locally_deleted_posts() {
             .any(|w| w.contains("previously deleted")),
         "{report:?}"
     );
-    assert!(desk.versions(id).is_empty());
+    assert!(fixture.versions(id).is_empty());
 }
 
 #[test]
 fn dry_run_changes_nothing() {
-    let desk = Fixture::new();
-    let before = desk.place.state();
-    let path = desk.write("feed", rss(TWO));
+    let fixture = Fixture::new();
+    let before = fixture.setup.state();
+    let path = fixture.write("feed", rss(TWO));
     let options = Options {
         dry_run: true,
         ..Options::default()
     };
     let report = import(
-        &desk.place.home,
+        &fixture.setup.home,
         NOW,
         Source::Path(&path),
         options,
@@ -187,14 +187,14 @@ fn dry_run_changes_nothing() {
     )
     .unwrap();
     assert_eq!(counts(&report), [2, 2, 0, 0]);
-    assert_eq!(desk.place.state(), before);
+    assert_eq!(fixture.setup.state(), before);
     let options = Options {
         dry_run: true,
         since: Some(NOW - 1),
         ..Options::default()
     };
     let report = import(
-        &desk.place.home,
+        &fixture.setup.home,
         NOW,
         Source::Path(&path),
         options,
@@ -206,7 +206,7 @@ fn dry_run_changes_nothing() {
 
 #[test]
 fn import_preserves_reply_threads() {
-    let desk = Fixture::new();
+    let fixture = Fixture::new();
     let entry = |id: &str, more: &str| {
         format!(
             "<entry><id>{id}</id><title>{id}</title><content>text of {id}</content><published>2024-01-01T00:00:00Z</published>{more}</entry>"
@@ -214,29 +214,29 @@ fn import_preserves_reply_threads() {
     };
     let reply =
         |to: &str| format!("<thr:in-reply-to ref=\"{to}\" href=\"https://x.example/{to}\"/>");
-    desk.import(&format!(
+    fixture.import(&format!(
         "<feed xmlns=\"http://www.w3.org/2005/Atom\" xmlns:thr=\"http://purl.org/syndication/thread/1.0\"><id>f</id>{}{}{}</feed>",
         entry("tag:1", &reply("tag:2")), entry("tag:2", ""), entry("tag:3", &reply("tag:9"))
     ));
-    let own = |id: &str| Target::Item(desk.place.account(), ItemId::of_import(id));
-    let answer = desk.item("tag:1");
+    let own = |id: &str| Target::Item(fixture.setup.account(), ItemId::of_import(id));
+    let answer = fixture.item("tag:1");
     assert_eq!(answer.kind, Kind::Reply);
     assert_eq!(answer.about.unwrap().target, own("tag:2"));
-    let foreign = desk.item("tag:3").about.unwrap().target;
+    let foreign = fixture.item("tag:3").about.unwrap().target;
     assert_eq!(foreign, Target::Url("https://x.example/tag:9".to_owned()));
 }
 
 #[test]
 fn json_feed_items_are_imported() {
-    let desk = Fixture::new();
-    let report = desk.import(
+    let fixture = Fixture::new();
+    let report = fixture.import(
         r#"{"version":"https://jsonfeed.org/version/1","title":"t","home_page_url":"https://b.example/","items":[
         {"id":7,"content_text":"*plain*\nline","date_published":"2024-01-01T00:00:00+01:00","date_modified":"2024-02-01T00:00:00Z","tags":["a b","a b"],
          "attachments":[{"url":"/e.mp3","mime_type":"audio/mpeg","title":"Episode","duration_in_seconds":61}]},
         {"id":"https://b.example/8","url":"https://b.example/8","content_html":"<p>x</p>","language":"pt_BR","external_url":"https://other.example/?a=1&b=2"}]}"#,
     );
     assert_eq!(counts(&report), [2, 2, 0, 0]);
-    let seven = desk.item("b.example\n7");
+    let seven = fixture.item("b.example\n7");
     assert_eq!(
         seven.text,
         "\\*plain\\*\nline\n\n[Episode](https://b.example/e.mp3) (1:01)"
@@ -246,28 +246,28 @@ fn json_feed_items_are_imported() {
         (1_704_063_600_000, Some(1_706_745_600_000))
     );
     assert_eq!(seven.labels.tags, ["a-b"]);
-    let eight = desk.item("https://b.example/8");
+    let eight = fixture.item("https://b.example/8");
     assert_eq!(eight.labels.language.as_deref(), Some("pt-BR"));
     assert_eq!(eight.text, "x\n\n<https://other.example/?a=1&b=2>");
 }
 
 #[test]
 fn distinct_posts_sharing_a_guid_are_all_imported() {
-    let desk = Fixture::new();
+    let fixture = Fixture::new();
     let item = |link: &str, text: &str| {
         format!(
             "<item><guid isPermaLink='false'>same</guid><link>https://b.example/{link}</link><description>{text}</description></item>"
         )
     };
     let feed = rss(&(item("1", "a") + &item("2", "b") + &item("2", "b")));
-    let report = desk.import(&feed);
+    let report = fixture.import(&feed);
     assert_eq!(counts(&report), [3, 2, 0, 1]);
-    assert_eq!(counts(&desk.import(&feed)), [3, 0, 0, 3]);
+    assert_eq!(counts(&fixture.import(&feed)), [3, 0, 0, 3]);
 }
 
 #[test]
 fn invalid_dates_and_oversized_text_are_normalized() {
-    let desk = Fixture::new();
+    let fixture = Fixture::new();
     let item = |id: u32, date: &str, text: &str| {
         format!(
             "<item><guid>https://b.example/{id}</guid><pubDate>{date}</pubDate><description>{text}</description></item>"
@@ -282,20 +282,20 @@ fn invalid_dates_and_oversized_text_are_normalized() {
         item(6, "99999", "\u{7f} \u{0085} \u{202e}x"),
     ]
     .concat());
-    let report = desk.import(&feed);
+    let report = fixture.import(&feed);
     assert_eq!(counts(&report), [6, 5, 0, 1], "{report:?}");
-    assert_eq!(desk.item("https://b.example/1").date, NOW - 1);
-    assert_eq!(desk.item("https://b.example/2").date, NOW - 2);
-    assert_eq!(desk.item("https://b.example/3").date, 0);
-    let long = desk.item("https://b.example/4").text;
+    assert_eq!(fixture.item("https://b.example/1").date, NOW - 1);
+    assert_eq!(fixture.item("https://b.example/2").date, NOW - 2);
+    assert_eq!(fixture.item("https://b.example/3").date, 0);
+    let long = fixture.item("https://b.example/4").text;
     assert!(long.len() <= 128 * 1024 && long.ends_with("\n\n[…](https://b.example/4)"));
-    assert_eq!(counts(&desk.import_at(NOW + 5000, &feed)), [6, 0, 0, 6]);
+    assert_eq!(counts(&fixture.import_at(NOW + 5000, &feed)), [6, 0, 0, 6]);
 }
 
 #[test]
 fn invalid_feeds_are_rejected_without_side_effects() {
-    let desk = Fixture::new();
-    desk.import(&rss(TWO));
+    let fixture = Fixture::new();
+    fixture.import(&rss(TWO));
     for (what, says) in [
         (b"".to_vec(), "the file is empty"),
         (b"{\"a\":1}".to_vec(), "this is JSON, but not a JSON Feed"),
@@ -312,11 +312,11 @@ fn invalid_feeds_are_rejected_without_side_effects() {
         (rss(&format!("<item><description>{}</description></item>", "x".repeat(100_000_000))).into_bytes(), "larger than 32 MiB"),
         (format!("{{\"version\":\"https://jsonfeed.org/version/1\",\"items\":[{{\"content_text\":\"{}\"}}]}}", "x".repeat(40_000_000)).into_bytes(), "larger than 32 MiB"),
     ] {
-        let said = desk.refused(&what);
+        let said = fixture.refused(&what);
         assert!(said.contains(says), "{said}");
         assert!(said.contains("nothing was imported"), "{said}");
     }
-    let folder = desk.folder.path();
+    let folder = fixture.folder.path();
     fs::create_dir_all(folder.join("empty")).unwrap();
     fs::create_dir_all(folder.join("odd/feed.xml")).unwrap();
     std::os::unix::fs::symlink("loop", folder.join("loop")).unwrap();
@@ -328,7 +328,7 @@ fn invalid_feeds_are_rejected_without_side_effects() {
         ("odd", "no feed found (looked for outbox.json"),
     ] {
         let result = import(
-            &desk.place.home,
+            &fixture.setup.home,
             NOW,
             Source::Path(&folder.join(name)),
             Options::default(),
@@ -345,8 +345,8 @@ fn invalid_feeds_are_rejected_without_side_effects() {
 
 #[test]
 fn import_reads_from_named_pipe() {
-    let desk = Fixture::new();
-    let pipe = desk.folder.path().join("pipe");
+    let fixture = Fixture::new();
+    let pipe = fixture.folder.path().join("pipe");
     let mode = rustix::fs::Mode::from_raw_mode(0o600);
     rustix::fs::mknodat(rustix::fs::CWD, &pipe, rustix::fs::FileType::Fifo, mode, 0).unwrap();
     let writer = {
@@ -354,7 +354,7 @@ fn import_reads_from_named_pipe() {
         std::thread::spawn(move || fs::write(pipe, rss(TWO)).unwrap())
     };
     let report = import(
-        &desk.place.home,
+        &fixture.setup.home,
         NOW,
         Source::Path(&pipe),
         Options::default(),
@@ -366,14 +366,14 @@ fn import_reads_from_named_pipe() {
 
 #[test]
 fn a_million_empty_posts_are_skipped() {
-    let desk = Fixture::new();
-    let report = desk.import(&rss(&"<item/>".repeat(1_000_000)));
+    let fixture = Fixture::new();
+    let report = fixture.import(&rss(&"<item/>".repeat(1_000_000)));
     assert_eq!(counts(&report), [1_000_000, 0, 0, 1_000_000]);
 }
 
 #[test]
 fn truncated_titles_and_dropped_tags_produce_warnings() {
-    let desk = Fixture::new();
+    let fixture = Fixture::new();
     let item = |id: u32, title: &str, tags: usize| {
         let tags: String = (0..tags)
             .map(|n| format!("<category>tag{n}</category>"))
@@ -389,7 +389,7 @@ fn truncated_titles_and_dropped_tags_produce_warnings() {
         item(4, &"x".repeat(512), 0),
     ]
     .concat());
-    let report = desk.import(&feed);
+    let report = fixture.import(&feed);
     assert_eq!(counts(&report), [4, 4, 0, 0], "{report:?}");
     for says in [
         "1 post had a title or content warning shortened",
@@ -398,7 +398,7 @@ fn truncated_titles_and_dropped_tags_produce_warnings() {
         let found = report.warnings.iter().any(|text| text.starts_with(says));
         assert!(found, "{says}: {:?}", report.warnings);
     }
-    assert_eq!(desk.item("https://b.example/3").labels.tags.len(), 64);
+    assert_eq!(fixture.item("https://b.example/3").labels.tags.len(), 64);
 }
 
 /// An endless reader that panics if more is read than format detection needs.
@@ -415,12 +415,12 @@ impl std::io::Read for Endless {
 
 #[test]
 fn endless_non_feed_input_is_rejected_early() {
-    let desk = Fixture::new();
+    let fixture = Fixture::new();
     for byte in [0, b'x', b' '] {
         let mut pipe = Endless(byte, 0);
         let source = Source::Pipe(&mut pipe);
         let result = import(
-            &desk.place.home,
+            &fixture.setup.home,
             NOW,
             source,
             Options::default(),

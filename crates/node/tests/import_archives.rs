@@ -28,13 +28,13 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 use zip::{ZipWriter, write::SimpleFileOptions};
 
-use crate::place::{Place, picture};
+use crate::setup::{Setup, picture};
 
 const PUBLIC: &str = "https://www.w3.org/ns/activitystreams#Public";
 const ME: &str = "https://social.example/users/me";
 
-fn run(place: &Place, path: &Path, options: Options) -> Result<Report, ImportError> {
-    import(&place.home, NOW, Source::Path(path), options, &mut |_| {})
+fn run(setup: &Setup, path: &Path, options: Options) -> Result<Report, ImportError> {
+    import(&setup.home, NOW, Source::Path(path), options, &mut |_| {})
 }
 
 fn note(number: u32, more: &Value) -> Value {
@@ -144,24 +144,24 @@ fn write(folder: &TempDir, name: &str, bytes: &[u8]) -> PathBuf {
     path
 }
 
-fn item(place: &Place, name: &str) -> Item {
-    let reader = place.home.store().read().unwrap();
-    let feed = reader.feed(place.account()).unwrap();
+fn item(setup: &Setup, name: &str) -> Item {
+    let reader = setup.home.store().read().unwrap();
+    let feed = reader.feed(setup.account()).unwrap();
     feed.versions(ItemId::of_import(name)).unwrap().remove(0)
 }
 
-fn status(place: &Place, number: u32) -> Item {
-    item(place, &format!("{ME}/statuses/{number}"))
+fn status(setup: &Setup, number: u32) -> Item {
+    item(setup, &format!("{ME}/statuses/{number}"))
 }
 
-fn check_posts(place: &Place) {
+fn check_posts(setup: &Setup) {
     let own = |number: u32| {
         Target::Item(
-            place.account(),
+            setup.account(),
             ItemId::of_import(&format!("{ME}/statuses/{number}")),
         )
     };
-    let first = status(place, 1);
+    let first = status(setup, 1);
     assert_eq!(first.text, "note 1");
     assert_eq!(first.labels.tags, ["hills"]);
     assert_eq!(first.labels.language.as_deref(), Some("en"));
@@ -180,38 +180,38 @@ fn check_posts(place: &Place) {
         attachment.file.path.starts_with("media/2024/01/"),
         "{attachment:?}"
     );
-    let third = status(place, 3);
+    let third = status(setup, 3);
     assert_eq!(third.kind, Kind::Reply);
     let about = third.about.unwrap();
     assert_eq!((about.target, about.thread), (own(2), Some(own(1))));
     assert_eq!(third.written, Some(1_706_745_600_000));
-    assert_eq!(status(place, 2).text, "second\nline");
+    assert_eq!(status(setup, 2).text, "second\nline");
     let other = Target::Url("https://other.example/users/you/statuses/9".into());
-    assert_eq!(status(place, 4).about.unwrap().target, other);
-    assert_eq!(status(place, 7).labels.warning.as_deref(), Some("spiders"));
+    assert_eq!(status(setup, 4).about.unwrap().target, other);
+    assert_eq!(status(setup, 7).labels.warning.as_deref(), Some("spiders"));
     assert_eq!(
-        status(place, 8).text,
+        status(setup, 8).text,
         "note 8\n\n- tea & \\<cake> (3)\n- none (0)"
     );
-    let boost = item(place, &format!("{ME}/statuses/10/activity"));
+    let boost = item(setup, &format!("{ME}/statuses/10/activity"));
     assert_eq!(boost.kind, Kind::Repost);
 }
 
-fn check_profile(place: &Place) {
-    let reader = place.home.store().read().unwrap();
-    let profile = reader.feed(place.account()).unwrap().profile().unwrap();
+fn check_profile(setup: &Setup) {
+    let reader = setup.home.store().read().unwrap();
+    let profile = reader.feed(setup.account()).unwrap().profile().unwrap();
     assert_eq!(profile.display_name.value, "Me Myself");
     assert_eq!(profile.bio.value, "About **me**");
     assert_eq!(profile.links.value[0].url, "https://b.example/?a=1&b=2");
     assert!(profile.avatar.value.is_some() && profile.banner.value.is_some());
 }
 
-fn check_mastodon(place: &Place, path: &Path) {
+fn check_mastodon(setup: &Setup, path: &Path) {
     let options = Options {
         profile: true,
         ..Options::default()
     };
-    let report = run(place, path, options).unwrap();
+    let report = run(setup, path, options).unwrap();
     assert_eq!(
         [report.found, report.added, report.updated, report.skipped],
         [10, 7, 0, 3],
@@ -225,44 +225,44 @@ fn check_mastodon(place: &Place, path: &Path) {
             .any(|w| w.starts_with("3 posts skipped: not public")),
         "{report:?}"
     );
-    check_posts(place);
-    check_profile(place);
-    let state = place.state();
-    let again = run(place, path, options).unwrap();
+    check_posts(setup);
+    check_profile(setup);
+    let state = setup.state();
+    let again = run(setup, path, options).unwrap();
     assert_eq!(
         (again.added, again.updated, again.media),
         (0, 0, 0),
         "{again:?}"
     );
-    assert_eq!(place.state(), state);
+    assert_eq!(setup.state(), state);
 }
 
 #[test]
 fn mastodon_archive_imports_from_zip_tar_or_directory() {
     let folder = TempDir::new().unwrap();
     let zip = write(&folder, "a.zip", &zipped(&archive_files()));
-    check_mastodon(&Place::new(), &zip);
+    check_mastodon(&Setup::new(), &zip);
     let tar = write(&folder, "a.tar.gz", &tarred(&archive_files()));
-    check_mastodon(&Place::new(), &tar);
+    check_mastodon(&Setup::new(), &tar);
     let within = |(name, bytes): (String, Vec<u8>)| (format!("archive-20241124/{name}"), bytes);
     let files: Vec<_> = archive_files().into_iter().map(within).collect();
-    check_mastodon(&Place::new(), &write(&folder, "b", &zipped(&files)));
+    check_mastodon(&Setup::new(), &write(&folder, "b", &zipped(&files)));
     for (name, bytes) in archive_files() {
         write(&folder, &format!("plain/{name}"), &bytes);
     }
-    check_mastodon(&Place::new(), &folder.path().join("plain"));
-    check_mastodon(&Place::new(), &folder.path().join("plain/outbox.json"));
+    check_mastodon(&Setup::new(), &folder.path().join("plain"));
+    check_mastodon(&Setup::new(), &folder.path().join("plain/outbox.json"));
 }
 
-fn refused(place: &Place, bytes: &[u8]) -> String {
+fn refused(setup: &Setup, bytes: &[u8]) -> String {
     let folder = TempDir::new().unwrap();
     let path = write(&folder, "archive", bytes);
-    let (before, files) = (place.state(), names(place.home.path()));
-    let said = run(place, &path, Options::default())
+    let (before, files) = (setup.state(), names(setup.home.path()));
+    let said = run(setup, &path, Options::default())
         .unwrap_err()
         .to_string();
-    assert_eq!(place.state(), before);
-    assert_eq!(names(place.home.path()), files);
+    assert_eq!(setup.state(), before);
+    assert_eq!(names(setup.home.path()), files);
     assert!(said.contains("nothing was imported"), "{said}");
     said
 }
@@ -278,7 +278,7 @@ fn names(folder: &Path) -> Vec<PathBuf> {
 
 #[test]
 fn unsafe_or_corrupt_archives_are_rejected() {
-    let place = Place::new();
+    let setup = Setup::new();
     for name in [
         "../x",
         "a/../../x",
@@ -290,31 +290,31 @@ fn unsafe_or_corrupt_archives_are_rejected() {
     ] {
         let mut files = archive_files();
         files.push((name.to_owned(), b"x".to_vec()));
-        let said = refused(&place, &tarred(&files));
+        let said = refused(&setup, &tarred(&files));
         assert!(
             said.contains("points outside the archive"),
             "{name}: {said}"
         );
         // The zip library may sanitize or reject such a name first.
         if !name.starts_with('/') {
-            refused(&place, &zipped(&files));
+            refused(&setup, &zipped(&files));
         }
     }
     let mut twice = archive_files();
     twice.push(("outbox.json".to_owned(), outbox()));
-    assert!(refused(&place, &tarred(&twice)).contains("same name"));
-    assert!(refused(&place, &tarred(&[("x".into(), vec![])])).contains("no feed found"));
+    assert!(refused(&setup, &tarred(&twice)).contains("same name"));
+    assert!(refused(&setup, &tarred(&[("x".into(), vec![])])).contains("no feed found"));
     let whole = tarred(&archive_files());
-    refused(&place, &whole[..whole.len() / 2]);
+    refused(&setup, &whole[..whole.len() / 2]);
     let whole = zipped(&archive_files());
-    refused(&place, &whole[..whole.len() / 2]);
-    refused(&place, b"PK\x03\x04 and nothing more");
-    refused(&place, b"\x1f\x8b and nothing more");
+    refused(&setup, &whole[..whole.len() / 2]);
+    refused(&setup, b"PK\x03\x04 and nothing more");
+    refused(&setup, b"\x1f\x8b and nothing more");
 }
 
 #[test]
 fn archives_with_links_or_device_files_are_rejected() {
-    let place = Place::new();
+    let setup = Setup::new();
     for kind in [
         tar::EntryType::Symlink,
         tar::EntryType::Link,
@@ -327,30 +327,30 @@ fn archives_with_links_or_device_files_are_rejected() {
         header.set_size(0);
         tar.append_link(&mut header, "outbox.json", "/etc/passwd")
             .unwrap();
-        let said = refused(&place, &tar.into_inner().unwrap());
+        let said = refused(&setup, &tar.into_inner().unwrap());
         assert!(said.contains("links or device files"), "{said}");
     }
     let mut zip = ZipWriter::new(Cursor::new(Vec::new()));
     zip.add_symlink("outbox.json", "/etc/passwd", SimpleFileOptions::default())
         .unwrap();
-    let said = refused(&place, &zip.finish().unwrap().into_inner());
+    let said = refused(&setup, &zip.finish().unwrap().into_inner());
     assert!(said.contains("contains links"), "{said}");
 }
 
 #[test]
 fn decompression_bombs_are_rejected() {
-    let place = Place::new();
+    let setup = Setup::new();
     // 150 MB of one letter compresses to 150 kB. It is never inflated into memory.
     let mut gzip = GzEncoder::new(Vec::new(), Compression::fast());
     let blank = vec![b'x'; 1 << 20];
     (0..150).for_each(|_| gzip.write_all(&blank).unwrap());
-    let said = refused(&place, &gzip.finish().unwrap());
+    let said = refused(&setup, &gzip.finish().unwrap());
     assert!(
         said.contains("100 times") || said.contains("damaged"),
         "{said}"
     );
     let big = ("outbox.json".to_owned(), vec![b' '; 150 << 20]);
-    assert!(refused(&place, &zipped(&[big])).contains("100 times"));
+    assert!(refused(&setup, &zipped(&[big])).contains("100 times"));
     // Nested archives are not opened.
     let mut inner = zipped(&[("0".into(), vec![0; 1 << 20])]);
     for _ in 0..5 {
@@ -359,12 +359,12 @@ fn decompression_bombs_are_rejected() {
             .collect();
         inner = zipped(&copies);
     }
-    assert!(refused(&place, &inner).contains("no feed found"));
+    assert!(refused(&setup, &inner).contains("no feed found"));
 }
 
 #[test]
 fn directory_import_ignores_symlinks_to_outside_files() {
-    let (place, folder) = (Place::new(), TempDir::new().unwrap());
+    let (setup, folder) = (Setup::new(), TempDir::new().unwrap());
     let secret = write(&folder, "secret.png", &picture(9));
     for (name, bytes) in archive_files() {
         write(&folder, &format!("plain/{name}"), &bytes);
@@ -373,14 +373,14 @@ fn directory_import_ignores_symlinks_to_outside_files() {
         .path()
         .join("plain/media_attachments/files/1/original/gone.png");
     std::os::unix::fs::symlink(&secret, &inside).unwrap();
-    let report = run(&place, &folder.path().join("plain"), Options::default()).unwrap();
+    let report = run(&setup, &folder.path().join("plain"), Options::default()).unwrap();
     assert_eq!(report.media, 1, "{report:?}");
 }
 
 /// Writes the items' files as an export would.
-fn export(place: &Place, folder: &Path) {
-    let account = place.account();
-    let reader = place.home.store().read().unwrap();
+fn export(setup: &Setup, folder: &Path) {
+    let account = setup.account();
+    let reader = setup.home.store().read().unwrap();
     let feed = reader.feed(account).unwrap();
     let all = Span {
         after: None,
@@ -410,7 +410,7 @@ fn export(place: &Place, folder: &Path) {
 
 #[test]
 fn own_export_round_trips() {
-    let (first, folder) = (Place::new(), TempDir::new().unwrap());
+    let (first, folder) = (Setup::new(), TempDir::new().unwrap());
     let id = |n: u64| ItemId::of_import(&format!("own {n}"));
     publish(&first.home, NOW - 9, |_| {
         let items =
@@ -438,7 +438,7 @@ fn own_export_round_trips() {
     })
     .unwrap();
     export(&first, folder.path());
-    let second = Place::new();
+    let second = Setup::new();
     let report = run(&second, folder.path(), Options::default()).unwrap();
     assert_eq!((report.found, report.added), (299, 299), "{report:?}");
     assert_eq!(second.state().0, first.state().0);
@@ -452,12 +452,12 @@ fn own_export_round_trips() {
 
 #[test]
 fn export_from_another_account_imports_as_posts() {
-    let (place, folder) = (Place::new(), TempDir::new().unwrap());
+    let (setup, folder) = (Setup::new(), TempDir::new().unwrap());
     let media = sample::MediaSet::stand_in();
     let theirs = sample(&media);
     sample::write_tree(&theirs, &media, folder.path()).unwrap();
-    let report = run(&place, folder.path(), Options::default()).unwrap();
+    let report = run(&setup, folder.path(), Options::default()).unwrap();
     assert!(report.added > 5 && report.updated == 0, "{report:?}");
-    let again = run(&place, folder.path(), Options::default()).unwrap();
+    let again = run(&setup, folder.path(), Options::default()).unwrap();
     assert_eq!((again.added, again.updated), (0, 0), "{again:?}");
 }

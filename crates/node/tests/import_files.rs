@@ -18,16 +18,16 @@ use ourspace_testkit::signing::NOW;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::place::{Place, picture};
+use crate::setup::{Setup, picture};
 
 const ME: &str = "https://social.example/users/me";
 
-fn run(place: &Place, now: Millis, path: &Path, dry_run: bool) -> Report {
+fn run(setup: &Setup, now: Millis, path: &Path, dry_run: bool) -> Report {
     let options = Options {
         dry_run,
         ..Options::default()
     };
-    import(&place.home, now, Source::Path(path), options, &mut |_| {}).unwrap()
+    import(&setup.home, now, Source::Path(path), options, &mut |_| {}).unwrap()
 }
 
 fn counts(report: &Report) -> [u64; 5] {
@@ -78,9 +78,9 @@ fn archives() -> (TempDir, [std::path::PathBuf; 2]) {
     (folder, paths)
 }
 
-fn versions(place: &Place, number: u32) -> Vec<Item> {
-    let reader = place.home.store().read().unwrap();
-    let feed = reader.feed(place.account()).unwrap();
+fn versions(setup: &Setup, number: u32) -> Vec<Item> {
+    let reader = setup.home.store().read().unwrap();
+    let feed = reader.feed(setup.account()).unwrap();
     let id = ItemId::of_import(&format!("{ME}/statuses/{number}"));
     feed.versions(id).unwrap()
 }
@@ -93,8 +93,8 @@ fn alts(item: &Item) -> Vec<&str> {
 }
 
 /// Edits a post's newest version locally.
-fn edit(place: &Place, now: Millis, number: u32, change: impl FnOnce(&mut Item)) {
-    let mut item = versions(place, number).remove(0);
+fn edit(setup: &Setup, now: Millis, number: u32, change: impl FnOnce(&mut Item)) {
+    let mut item = versions(setup, number).remove(0);
     change(&mut item);
     item.written = Some(now);
     item.edits += 1;
@@ -102,50 +102,50 @@ fn edit(place: &Place, now: Millis, number: u32, change: impl FnOnce(&mut Item))
         items: vec![item],
         ..Changes::default()
     };
-    publish(&place.home, now, |_| Ok(changes)).unwrap();
+    publish(&setup.home, now, |_| Ok(changes)).unwrap();
 }
 
 #[test]
 fn reimport_adds_previously_missing_attachments() {
-    let (place, (_folder, [bare, full])) = (Place::new(), archives());
-    let first = run(&place, NOW, &bare, false);
+    let (setup, (_folder, [bare, full])) = (Setup::new(), archives());
+    let first = run(&setup, NOW, &bare, false);
     assert_eq!(counts(&first), [5, 5, 0, 0, 0]);
-    edit(&place, NOW + 10, 3, |item| {
+    edit(&setup, NOW + 10, 3, |item| {
         item.text = "my own words".to_owned();
     });
 
-    let dry = run(&place, NOW + 20, &full, true);
-    let second = run(&place, NOW + 20, &full, false);
+    let dry = run(&setup, NOW + 20, &full, true);
+    let second = run(&setup, NOW + 20, &full, false);
     assert_eq!(counts(&second), [5, 0, 4, 1, 5], "{:?}", second.warnings);
     assert_eq!(counts(&dry)[..4], counts(&second)[..4]);
-    let newest = |number| versions(&place, number).remove(0);
+    let newest = |number| versions(&setup, number).remove(0);
     assert_eq!(alts(&newest(1)), ["a.png", "b.png"]);
     assert_eq!(alts(&newest(2)), ["c.png"]);
     assert_eq!(alts(&newest(3)), ["d.png"]);
     assert_eq!(newest(3).text, "my own words");
-    assert_eq!(versions(&place, 4).len(), 1);
+    assert_eq!(versions(&setup, 4).len(), 1);
     let path = &newest(1).attachments[0].file.path;
     let cid = ourspace_protocol::feed::check::forms::media_cid(path).unwrap();
-    let reader = place.home.store().read().unwrap();
+    let reader = setup.home.store().read().unwrap();
     assert!(reader.has_file(cid.parse().unwrap()).unwrap());
     drop(reader);
 
     // Nothing is left to import, and attachments that the user removes stay removed.
-    edit(&place, NOW + 30, 5, |item| item.attachments.clear());
-    edit(&place, NOW + 31, 3, |item| item.attachments.clear());
-    let root = place.state().0;
+    edit(&setup, NOW + 30, 5, |item| item.attachments.clear());
+    edit(&setup, NOW + 31, 3, |item| item.attachments.clear());
+    let root = setup.state().0;
     for source in [&full, &bare, &full] {
-        let third = run(&place, NOW + 40, source, false);
+        let third = run(&setup, NOW + 40, source, false);
         assert_eq!(counts(&third), [5, 0, 0, 5, 0], "{:?}", third.warnings);
     }
-    assert_eq!(place.state().0, root);
+    assert_eq!(setup.state().0, root);
 }
 
 #[test]
 fn reimport_without_files_keeps_existing_attachments() {
-    let (place, (_folder, [bare, full])) = (Place::new(), archives());
-    let first = run(&place, NOW, &full, false);
+    let (setup, (_folder, [bare, full])) = (Setup::new(), archives());
+    let first = run(&setup, NOW, &full, false);
     assert_eq!(counts(&first), [5, 5, 0, 0, 5]);
-    let second = run(&place, NOW + 10, &bare, false);
+    let second = run(&setup, NOW + 10, &bare, false);
     assert_eq!(counts(&second), [5, 0, 0, 5, 0], "{:?}", second.warnings);
 }

@@ -14,26 +14,26 @@ use ourspace_protocol::{
 use ourspace_testkit::signing::NOW;
 use tempfile::TempDir;
 
-use crate::place::Place;
+use crate::setup::Setup;
 
 const DATED: &str = "Mon, 24 Nov 2014 03:06:34 GMT";
 
 struct Fixture {
-    place: Place,
+    setup: Setup,
     folder: TempDir,
 }
 
 impl Fixture {
     fn new() -> Self {
         Self {
-            place: Place::new(),
+            setup: Setup::new(),
             folder: TempDir::new().unwrap(),
         }
     }
 
     fn import_from(&self, now: Millis, path: &Path) -> Report {
         import(
-            &self.place.home,
+            &self.setup.home,
             now,
             Source::Path(path),
             Options::default(),
@@ -50,8 +50,8 @@ impl Fixture {
 
     /// All posts, sorted by text.
     fn posts(&self) -> Vec<Item> {
-        let reader = self.place.home.store().read().unwrap();
-        let feed = reader.feed(self.place.account()).unwrap();
+        let reader = self.setup.home.store().read().unwrap();
+        let feed = reader.feed(self.setup.account()).unwrap();
         let all = Span {
             after: None,
             until: None,
@@ -88,38 +88,38 @@ fn counts(report: &Report) -> [u64; 3] {
 fn undated_duplicate_keeps_original_date() {
     // Twice in one source, in either order.
     for turned in [false, true] {
-        let desk = Fixture::new();
+        let fixture = Fixture::new();
         let mut both = [item("1", "dated", DATED), item("1", "dated", "")];
         if turned {
             both.reverse();
         }
         assert_eq!(
-            counts(&desk.import(NOW, &rss("", &both.concat()))),
+            counts(&fixture.import(NOW, &rss("", &both.concat()))),
             [1, 0, 1]
         );
-        assert_eq!(desk.texts(), ["dated"]);
-        assert_eq!(desk.posts()[0].date, 1_416_798_394_000);
+        assert_eq!(fixture.texts(), ["dated"]);
+        assert_eq!(fixture.posts()[0].date, 1_416_798_394_000);
     }
     // In two sources.
-    let desk = Fixture::new();
-    desk.import(NOW, &rss("", &item("1", "text", DATED)));
-    let same = desk.import(NOW + 1_000, &rss("", &item("1", "text", "")));
+    let fixture = Fixture::new();
+    fixture.import(NOW, &rss("", &item("1", "text", DATED)));
+    let same = fixture.import(NOW + 1_000, &rss("", &item("1", "text", "")));
     assert_eq!(counts(&same), [0, 0, 1]);
-    let other = desk.import(NOW + 2_000, &rss("", &item("1", "new text", "")));
+    let other = fixture.import(NOW + 2_000, &rss("", &item("1", "new text", "")));
     assert_eq!(counts(&other), [0, 1, 0]);
-    let post = desk.posts().remove(0);
+    let post = fixture.posts().remove(0);
     assert_eq!(
         (post.text.as_str(), post.date),
         ("new text", 1_416_798_394_000)
     );
-    let again = desk.import(NOW + 3_000, &rss("", &item("1", "new text", "")));
+    let again = fixture.import(NOW + 3_000, &rss("", &item("1", "new text", "")));
     assert_eq!(counts(&again), [0, 0, 1]);
 }
 
 #[test]
 fn bare_guids_are_scoped_to_their_feed() {
     const ATOM: &str = "http://www.w3.org/2005/Atom";
-    let desk = Fixture::new();
+    let fixture = Fixture::new();
     let feeds = [
         rss("<title>A</title>", &item("1", "of a title", DATED)),
         rss("<title>B</title>", &item("1", "of another title", DATED)),
@@ -146,43 +146,43 @@ fn bare_guids_are_scoped_to_their_feed() {
         ),
     ];
     for feed in &feeds {
-        assert_eq!(counts(&desk.import(NOW, feed)), [1, 0, 0], "{feed}");
+        assert_eq!(counts(&fixture.import(NOW, feed)), [1, 0, 0], "{feed}");
     }
-    assert_eq!(desk.posts().len(), feeds.len());
+    assert_eq!(fixture.posts().len(), feeds.len());
     // Importing the same feed from another path adds nothing.
     for (at, feed) in feeds.iter().enumerate() {
-        let path = desk.folder.path().join(format!("moved/{at}/other.name"));
+        let path = fixture.folder.path().join(format!("moved/{at}/other.name"));
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(&path, feed).unwrap();
-        let report = desk.import_from(NOW + 1_000, &path);
+        let report = fixture.import_from(NOW + 1_000, &path);
         assert_eq!(counts(&report), [0, 0, 1], "{feed}");
     }
     // A site that moves to HTTPS is the same site.
     let moved = feeds[2].replace("https:", "http:");
-    assert_eq!(counts(&desk.import(NOW + 1_000, &moved)), [0, 0, 1]);
+    assert_eq!(counts(&fixture.import(NOW + 1_000, &moved)), [0, 0, 1]);
 }
 
 #[test]
 fn url_guids_are_deduplicated_across_feeds() {
-    let desk = Fixture::new();
+    let fixture = Fixture::new();
     for (title, added) in [("A", 1), ("B", 0)] {
         let feed = rss(
             &format!("<title>{title}</title>"),
             &item("https://x.example/1", "text", DATED),
         );
-        assert_eq!(desk.import(NOW, &feed).added, added);
+        assert_eq!(fixture.import(NOW, &feed).added, added);
     }
 }
 
 #[test]
 fn replies_resolve_parents_by_bare_guid() {
-    let desk = Fixture::new();
+    let fixture = Fixture::new();
     let entry = |id: &str, more: &str| {
         format!(
             "<entry><id>{id}</id><content>{id}</content><published>2024-01-01</published>{more}</entry>"
         )
     };
-    desk.import(
+    fixture.import(
         NOW,
         &format!(
             "<feed xmlns='http://www.w3.org/2005/Atom' xmlns:thr='http://purl.org/syndication/thread/1.0'>{}{}<title>T</title></feed>",
@@ -190,14 +190,14 @@ fn replies_resolve_parents_by_bare_guid() {
             entry("1", ""),
         ),
     );
-    let posts = desk.posts();
+    let posts = fixture.posts();
     let answered = posts[1].about.as_ref().unwrap().target.to_string();
     assert!(answered.ends_with(&posts[0].id.to_string()), "{answered}");
 }
 
 #[test]
 fn dates_before_1970_are_clamped_with_warning() {
-    let desk = Fixture::new();
+    let fixture = Fixture::new();
     let old = "Thu, 01 Jan 1931 00:00:00 GMT";
     let feed = rss(
         "",
@@ -208,10 +208,10 @@ fn dates_before_1970_are_clamped_with_warning() {
         ]
         .concat(),
     );
-    let report = desk.import(NOW, &feed);
+    let report = fixture.import(NOW, &feed);
     assert_eq!(
         report.warnings,
         ["2 posts had a date before 1970, which feeds do not support: changed to 1970-01-01"]
     );
-    assert_eq!(desk.posts()[0].date, 0);
+    assert_eq!(fixture.posts()[0].date, 0);
 }

@@ -4,18 +4,18 @@ use ourspace_node::import::{Options, Report, Source, import};
 use ourspace_protocol::feed::model::Item;
 use ourspace_testkit::signing::NOW;
 
-use crate::place::Place;
+use crate::setup::Setup;
 
 fn imported(export: &str, dry_run: bool) -> (Report, Vec<Item>) {
-    let place = Place::new();
+    let setup = Setup::new();
     let options = Options {
         dry_run,
         ..Options::default()
     };
     let source = Source::Pipe(&mut export.as_bytes());
-    let report = import(&place.home, NOW, source, options, &mut |_| {}).unwrap();
-    let account = place.home.account().unwrap();
-    let reader = place.home.store().read().unwrap();
+    let report = import(&setup.home, NOW, source, options, &mut |_| {}).unwrap();
+    let account = setup.home.account().unwrap();
+    let reader = setup.home.store().read().unwrap();
     (report, reader.timeline(account, None, 100).unwrap())
 }
 
@@ -138,7 +138,7 @@ fn blogger_exports_from_google_takeout() {
 
 #[test]
 fn private_posts_that_an_earlier_import_published_are_named() {
-    let place = Place::new();
+    let setup = Setup::new();
     let run = |status: &str| {
         let export = format!(
             "<rss xmlns:wp='http://wordpress.org/export/1.2/'><channel><title>Blog</title>
@@ -146,14 +146,14 @@ fn private_posts_that_an_earlier_import_published_are_named() {
              <item><guid>2</guid><description>secret</description>{status}</item></channel></rss>"
         );
         let source = Source::Pipe(&mut export.as_bytes());
-        let report = import(&place.home, NOW, source, Options::default(), &mut |_| {});
+        let report = import(&setup.home, NOW, source, Options::default(), &mut |_| {});
         report.unwrap().warnings.join("\n")
     };
     let draft = "<wp:status>draft</wp:status>";
     assert!(!run(draft).contains("earlier import"));
     run("");
-    let account = place.home.account().unwrap();
-    let reader = place.home.store().read().unwrap();
+    let account = setup.home.account().unwrap();
+    let reader = setup.home.store().read().unwrap();
     let items = reader.timeline(account, None, 100).unwrap();
     let secret = items.iter().find(|item| item.text == "secret").unwrap();
     let command = format!("run: ourspace delete {}\n", secret.id);

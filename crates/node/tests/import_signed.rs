@@ -13,11 +13,11 @@ use ourspace_protocol::feed::state::FeedState as _;
 use ourspace_testkit::signing::NOW;
 use tempfile::TempDir;
 
-use crate::{place, place::Place};
+use crate::{setup, setup::Setup};
 
-fn run(place: &Place, path: &Path) -> Result<Report, ImportError> {
+fn run(setup: &Setup, path: &Path) -> Result<Report, ImportError> {
     import(
-        &place.home,
+        &setup.home,
         NOW + 100,
         Source::Path(path),
         Options::default(),
@@ -29,7 +29,7 @@ fn run(place: &Place, path: &Path) -> Result<Report, ImportError> {
 fn tampered_export_is_rejected() {
     let (first, folder) = (filled(), TempDir::new().unwrap());
     exported(&first, folder.path());
-    let second = Place::new();
+    let second = Setup::new();
     assert_eq!(second.account(), first.account());
     let before = second.state();
 
@@ -68,7 +68,7 @@ fn export_without_record_imports_with_warning() {
     let (first, folder) = (filled(), TempDir::new().unwrap());
     exported(&first, folder.path());
     fs::remove_dir_all(folder.path().join(".well-known")).unwrap();
-    let report = run(&Place::new(), folder.path()).unwrap();
+    let report = run(&Setup::new(), folder.path()).unwrap();
     let said = &report.warnings[0];
     assert!(
         said.starts_with("this copy of the feed has no signed record"),
@@ -80,7 +80,7 @@ fn export_without_record_imports_with_warning() {
 fn profile_of_another_account_is_imported_only_on_request() {
     let (first, folder) = (filled(), TempDir::new().unwrap());
     let mut attacher = Attacher::new(&first.home, NOW + 50).unwrap();
-    let face = attacher.add_avatar(Cursor::new(place::picture(3))).unwrap();
+    let face = attacher.add_avatar(Cursor::new(setup::picture(3))).unwrap();
     let who = ProfileEdit {
         display_name: Some("Ada".to_owned()),
         avatar: Some(Some(face)),
@@ -88,10 +88,10 @@ fn profile_of_another_account_is_imported_only_on_request() {
     };
     edit_profile(&first.home, NOW + 50, who, Some(attacher.finish())).unwrap();
     exported(&first, folder.path());
-    let second = Place::of("somebody else");
-    let profile = |place: &Place| {
-        let reader = place.home.store().read().unwrap();
-        reader.feed(place.account()).unwrap().profile().unwrap()
+    let second = Setup::of("somebody else");
+    let profile = |setup: &Setup| {
+        let reader = setup.home.store().read().unwrap();
+        reader.feed(setup.account()).unwrap().profile().unwrap()
     };
     for (requested, at) in [(false, NOW + 100), (true, NOW + 200)] {
         let options = Options {

@@ -7,7 +7,7 @@ mod filled;
 mod follower;
 mod hosts;
 mod peer;
-mod place;
+mod setup;
 mod user;
 
 // Tests. Modules named `peers_*` need third-party programs.

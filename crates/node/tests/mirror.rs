@@ -3,7 +3,7 @@
 use crate::{
     filled::{change, filled, id},
     peer::{Line, all_blocks, announce, fetch_one, newest, pull, pull_media, root, served, tell},
-    place::Place,
+    setup::Setup,
 };
 use ourspace_node::{
     compose::{self, Draft},
@@ -18,22 +18,22 @@ use ourspace_protocol::{
 use ourspace_testkit::signing::NOW;
 
 /// A node that follows `of`.
-fn follower(of: &Place, quiet: bool) -> Place {
-    let place = Place::of("follower");
+fn follower(of: &Setup, quiet: bool) -> Setup {
+    let setup = Setup::of("follower");
     let options = AccountOptions {
         quiet,
         ..AccountOptions::default()
     };
-    follow(&place.home, NOW, of.account(), options).unwrap();
-    place
+    follow(&setup.home, NOW, of.account(), options).unwrap();
+    setup
 }
 
-fn post(place: &Place, now: u64, words: &str) {
+fn post(setup: &Setup, now: u64, words: &str) {
     let draft = Draft {
         text: words.to_owned(),
         ..Draft::default()
     };
-    compose::post(&place.home, now, draft, None).unwrap();
+    compose::post(&setup.home, now, draft, None).unwrap();
 }
 
 #[test]
@@ -72,7 +72,7 @@ fn mirror_serves_feed_after_author_grant_expires() {
     let account = author.account();
     tell(&author.home, &mirror.home, account);
     pull(&served(&author.home), &mirror.home, account).unwrap();
-    let late = Place::of("late");
+    let late = Setup::of("late");
     follow(&late.home, NOW, account, AccountOptions::default()).unwrap();
     let bytes = newest(&mirror.home, account).get().to_bytes();
     let context = Context {
@@ -187,8 +187,8 @@ fn quietly_followed_feed_is_not_served() {
     pull(&source, &reader.home, account).unwrap();
     pull_media(&source, &reader.home, account, Quotas::default());
     let all = all_blocks(&source, root(&author.home, account).unwrap());
-    let given = |place: &Place| {
-        let served = served(&place.home);
+    let given = |setup: &Setup| {
+        let served = served(&setup.home);
         all.keys()
             .filter(|cid| served.get(cid).unwrap().is_some())
             .count()

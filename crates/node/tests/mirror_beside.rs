@@ -3,7 +3,7 @@
 use crate::{
     filled::{filled, id, publish},
     peer::{Line, all_blocks, pull, root, served, tell},
-    place::Place,
+    setup::Setup,
 };
 use futures::executor::block_on;
 use ourspace_node::{
@@ -19,22 +19,22 @@ use ourspace_protocol::{
 use ourspace_store::StoreError;
 use ourspace_testkit::signing::NOW;
 
-fn follower(author: &Place) -> Place {
-    let place = Place::of("follower");
+fn follower(author: &Setup) -> Setup {
+    let setup = Setup::of("follower");
     follow(
-        &place.home,
+        &setup.home,
         NOW,
         author.account(),
         AccountOptions::default(),
     )
     .unwrap();
-    tell(&author.home, &place.home, author.account());
-    place
+    tell(&author.home, &setup.home, author.account());
+    setup
 }
 
-fn files(place: &Place) -> Vec<(Cid, u64)> {
+fn files(setup: &Setup) -> Vec<(Cid, u64)> {
     let mut files = Vec::new();
-    let reader = place.home.store().read().unwrap();
+    let reader = setup.home.store().read().unwrap();
     let note = |cid, size| {
         files.push((cid, size));
         Ok::<_, StoreError>(())

@@ -6,7 +6,7 @@ use crate::{
     filled::{id, item},
     peer,
     peer::{Line, all_blocks, newest, pull, root, served, tell},
-    place::Place,
+    setup::Setup,
 };
 use futures::executor::block_on;
 use ourspace_node::{
@@ -26,7 +26,7 @@ use ourspace_protocol::{
 };
 use ourspace_testkit::signing::{NOW, TestKey};
 
-fn put(place: &Place, now: Millis, items: Vec<Item>, dead: &[u32]) {
+fn put(setup: &Setup, now: Millis, items: Vec<Item>, dead: &[u32]) {
     let tombstones = dead.iter().map(|n| Tombstone {
         date: now,
         id: id(*n),
@@ -36,16 +36,16 @@ fn put(place: &Place, now: Millis, items: Vec<Item>, dead: &[u32]) {
         tombstones: tombstones.collect(),
         ..Changes::default()
     };
-    publish(&place.home, now, |_| Ok(changes)).unwrap();
+    publish(&setup.home, now, |_| Ok(changes)).unwrap();
 }
 
-fn shown(place: &Place) -> BTreeSet<String> {
-    let (posts, _) = read::home_timeline(&place.home, None, 1_000).unwrap();
+fn shown(setup: &Setup) -> BTreeSet<String> {
+    let (posts, _) = read::home_timeline(&setup.home, None, 1_000).unwrap();
     posts.into_iter().map(|post| post.id.to_string()).collect()
 }
 
 /// Merges the heads of `from` into `to`.
-fn merge_from(from: &Place, to: &Place, now: Millis) -> Merged {
+fn merge_from(from: &Setup, to: &Setup, now: Millis) -> Merged {
     tell(&from.home, &to.home, to.account());
     let source = served(&from.home);
     let mut line = Line::new(&source);
@@ -58,7 +58,7 @@ fn merge_from(from: &Place, to: &Place, now: Millis) -> Merged {
 
 #[test]
 fn new_device_adopts_feed_and_both_devices_publish() {
-    let (phone, laptop) = (Place::of("owner"), Place::of("owner"));
+    let (phone, laptop) = (Setup::of("owner"), Setup::of("owner"));
     let account = phone.account();
     put(&phone, NOW, (1..80).map(item).collect(), &[]);
     // The new device is empty, so it adopts the tree without signing.
@@ -90,7 +90,7 @@ fn new_device_adopts_feed_and_both_devices_publish() {
 
 #[test]
 fn posts_published_during_merge_are_in_signed_feed() {
-    let (phone, laptop) = (Place::of("owner"), Place::of("owner"));
+    let (phone, laptop) = (Setup::of("owner"), Setup::of("owner"));
     // Many pages, with all posts dated in the past.
     let now = NOW + 80_000_000;
     put(&phone, now, (1..1_500).map(item).collect(), &[]);
@@ -113,7 +113,7 @@ fn posts_published_during_merge_are_in_signed_feed() {
     let merged = fetch(usize::MAX, now + 3, Some(item(1_501))).unwrap();
     assert!(matches!(merged, Merged::Published(_)), "{merged:?}");
     // The same posts produce the same tree, however they arrived.
-    let other = Place::of("owner");
+    let other = Setup::of("owner");
     let all = (1..1_502).map(item).collect();
     put(&other, now + 3, all, &[]);
     put(&other, now + 3, vec![], &[7]);
@@ -126,11 +126,11 @@ fn posts_published_during_merge_are_in_signed_feed() {
 
 #[test]
 fn feed_locations_propagate_to_all_devices() {
-    let (phone, laptop) = (Place::of("owner"), Place::of("owner"));
+    let (phone, laptop) = (Setup::of("owner"), Setup::of("owner"));
     put(&phone, NOW, vec![item(1)], &[]);
     merge_from(&phone, &laptop, NOW + 1);
-    let place = "https://ada.example/".to_owned();
-    let twice = [place.clone(), place.clone()];
+    let setup = "https://ada.example/".to_owned();
+    let twice = [setup.clone(), setup.clone()];
     assert!(lies_at(&phone.home, NOW + 2, &twice).is_err());
     lies_at(&phone.home, NOW + 2, &twice[..1]).unwrap();
     assert_eq!(merge_from(&phone, &laptop, NOW + 3), Merged::Here);
@@ -145,8 +145,8 @@ fn feed_locations_propagate_to_all_devices() {
 
 #[test]
 fn followers_show_union_of_unmerged_heads() {
-    let (phone, laptop) = (Place::of("owner"), Place::of("owner"));
-    let reader = Place::of("follower");
+    let (phone, laptop) = (Setup::of("owner"), Setup::of("owner"));
+    let reader = Setup::of("follower");
     let account = phone.account();
     follow(&reader.home, NOW, account, AccountOptions::default()).unwrap();
     put(&phone, NOW, (1..80).map(item).collect(), &[]);
@@ -171,8 +171,8 @@ fn followers_show_union_of_unmerged_heads() {
     assert!(all.contains(&id(102).to_string()) && !all.contains(&id(101).to_string()));
     // Each head's directories are stored and served.
     let mirror = served(&reader.home);
-    for place in [&phone, &laptop] {
-        let cid = root(&place.home, account).unwrap();
+    for setup in [&phone, &laptop] {
+        let cid = root(&setup.home, account).unwrap();
         let block = ourspace_protocol::dag::load(&mirror, cid);
         assert!(block.is_ok(), "{block:?}");
     }
@@ -192,15 +192,15 @@ fn followers_show_union_of_unmerged_heads() {
 }
 
 /// The recipient and item of each pending notice.
-fn owed(place: &Place) -> BTreeSet<(Account, ItemId)> {
-    let reader = place.home.store().read().unwrap();
+fn owed(setup: &Setup) -> BTreeSet<(Account, ItemId)> {
+    let reader = setup.home.store().read().unwrap();
     let all = reader.owed(NOW + 1_000, 100).unwrap().into_iter();
     all.map(|owed| (owed.target, owed.key.1)).collect()
 }
 
 #[test]
 fn deletion_notifies_accounts_mentioned_from_another_device() {
-    let (phone, laptop) = (Place::of("owner"), Place::of("owner"));
+    let (phone, laptop) = (Setup::of("owner"), Setup::of("owner"));
     let [friend, other] = ["friend", "other"].map(|name| TestKey::named(name).address());
     let about = |n: u32, mentions: &[Account]| {
         let mut item = item(n);
@@ -224,7 +224,7 @@ fn deletion_notifies_accounts_mentioned_from_another_device() {
 
 #[test]
 fn merge_leaves_no_redundant_head() {
-    let (phone, laptop) = (Place::of("owner"), Place::of("owner"));
+    let (phone, laptop) = (Setup::of("owner"), Setup::of("owner"));
     let account = phone.account();
     put(&phone, NOW, (1..20).map(item).collect(), &[]);
     merge_from(&phone, &laptop, NOW + 1);
@@ -253,15 +253,15 @@ fn merge_leaves_no_redundant_head() {
         Merged::Published(root(&phone.home, account).unwrap())
     );
     assert_eq!(merge_from(&laptop, &phone, NOW + 16), Merged::Here);
-    for place in [&phone, &laptop] {
-        let heads = place.home.store().read().unwrap().heads(account).unwrap();
+    for setup in [&phone, &laptop] {
+        let heads = setup.home.store().read().unwrap().heads(account).unwrap();
         assert_eq!(heads.frontier().len(), 1);
     }
 }
 
 /// Two devices and a follower. Only the second device lacks the newest post.
-fn parted() -> (Place, Place, Place) {
-    let (phone, laptop, ben) = (Place::of("owner"), Place::of("owner"), Place::of("ben"));
+fn parted() -> (Setup, Setup, Setup) {
+    let (phone, laptop, ben) = (Setup::of("owner"), Setup::of("owner"), Setup::of("ben"));
     let account = phone.account();
     follow(&ben.home, NOW, account, AccountOptions::default()).unwrap();
     put(&phone, NOW, (1..40).map(item).collect(), &[]);
@@ -283,7 +283,7 @@ fn follower_serves_heads_of_both_devices() {
     assert!(shown(&ben).contains(&id(101).to_string()));
     pull(&served(&laptop.home), &ben.home, account).unwrap();
     // With both devices offline, a new follower gets everything, as does the laptop on its return.
-    let cleo = Place::of("cleo");
+    let cleo = Setup::of("cleo");
     follow(&cleo.home, NOW, account, AccountOptions::default()).unwrap();
     tell(&ben.home, &cleo.home, account);
     pull(&served(&ben.home), &cleo.home, account).unwrap();
@@ -307,7 +307,7 @@ fn follower_rebuilds_merged_tree_from_local_data() {
     assert_eq!(merged.record().parents.len(), 2);
     assert!(rebuild(&ben.home, &merged, 500).unwrap());
     assert_eq!(root(&ben.home, account), root(&laptop.home, account));
-    let cleo = Place::of("cleo");
+    let cleo = Setup::of("cleo");
     follow(&cleo.home, NOW, account, AccountOptions::default()).unwrap();
     tell(&ben.home, &cleo.home, account);
     pull(&served(&ben.home), &cleo.home, account).unwrap();
@@ -332,8 +332,8 @@ fn follower_rebuilds_merged_tree_from_local_data() {
 
 #[test]
 fn posts_from_deltas_stay_visible_until_tree_arrives() {
-    let [phone, laptop, tablet] = ["owner"; 3].map(Place::of);
-    let ben = Place::of("ben");
+    let [phone, laptop, tablet] = ["owner"; 3].map(Setup::of);
+    let ben = Setup::of("ben");
     let account = phone.account();
     follow(&ben.home, NOW, account, AccountOptions::default()).unwrap();
     put(&phone, NOW, (1..40).map(item).collect(), &[]);
@@ -356,7 +356,7 @@ fn posts_from_deltas_stay_visible_until_tree_arrives() {
 }
 
 /// Keeps, edits or deletes each of the first 27 posts, according to one base-3 digit of its number.
-fn rework(place: &Place, now: Millis, digit: u32) {
+fn rework(setup: &Setup, now: Millis, digit: u32) {
     let with = |what| (1..=27).filter(move |n| n / 3_u32.pow(digit) % 3 == what);
     let edit = |n| Item {
         text: format!("as of {now}"),
@@ -365,7 +365,7 @@ fn rework(place: &Place, now: Millis, digit: u32) {
         ..item(n)
     };
     let items = with(1).map(edit).chain([item(200 + digit)]);
-    put(place, now, items.collect(), &with(2).collect::<Vec<_>>());
+    put(setup, now, items.collect(), &with(2).collect::<Vec<_>>());
 }
 
 #[test]
@@ -381,7 +381,7 @@ fn diverged_heads_with_edits_and_deletions_replicate_across_mirrors() {
             pull(&served(&device.home), &mirror.home, account).unwrap();
         }
         for name in ["cleo", "dora"] {
-            let next = Place::of(name);
+            let next = Setup::of(name);
             follow(&next.home, NOW, account, AccountOptions::default()).unwrap();
             tell(&mirror.home, &next.home, account);
             pull(&served(&mirror.home), &next.home, account).unwrap();

@@ -5,7 +5,7 @@ use crate::{
     follower::{LARGE, SMALL, bytes, files, follower},
     peer,
     peer::{Line, all_blocks, pull_media, root, served, tell},
-    place::Place,
+    setup::Setup,
 };
 use ourspace_node::{
     follows::{AccountOptions, FollowError, follow, unfollow},
@@ -111,17 +111,17 @@ fn unfollow_removes_all_account_data() {
 }
 
 /// Asserts that no rows or files of `account` remain.
-fn nothing_left(place: &Place, account: Account) {
-    assert_eq!(files(place), []);
-    let reader = place.home.store().read().unwrap();
+fn nothing_left(setup: &Setup, account: Account) {
+    assert_eq!(files(setup), []);
+    let reader = setup.home.store().read().unwrap();
     assert!(!reader.holds_feed(account).unwrap());
     assert_eq!(reader.integrity().unwrap(), [""; 0]);
     drop(reader);
-    let (posts, _) = read::home_timeline(&place.home, None, 500).unwrap();
+    let (posts, _) = read::home_timeline(&setup.home, None, 500).unwrap();
     assert!(posts.is_empty());
-    let (found, _) = read::search(&place.home, "number", None, 10).unwrap();
+    let (found, _) = read::search(&setup.home, "number", None, 10).unwrap();
     assert!(found.is_empty());
-    let conn = rusqlite::Connection::open(place.home.path().join("store.db")).unwrap();
+    let conn = rusqlite::Connection::open(setup.home.path().join("store.db")).unwrap();
     let gone: bool = conn
         .query_row(
             "SELECT NOT EXISTS (SELECT 1 FROM account WHERE address = ?)",

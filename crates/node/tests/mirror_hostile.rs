@@ -6,7 +6,7 @@ use crate::{
     filled,
     filled::{filled, id, item},
     peer::{Line, all_blocks, fetch_one, pull_media, root, served},
-    place::Place,
+    setup::Setup,
 };
 use ourspace_node::{
     follows::{AccountOptions, follow},
@@ -56,10 +56,10 @@ fn signed(n: u64, root: Cid, delta: &[u8]) -> Verified<SignedRecord> {
     verify(&bytes, context, &mut KnownGrants::new()).unwrap()
 }
 
-fn follower(of: Account) -> Place {
-    let place = Place::of("follower");
-    follow(&place.home, NOW, of, AccountOptions::default()).unwrap();
-    place
+fn follower(of: Account) -> Setup {
+    let setup = Setup::of("follower");
+    follow(&setup.home, NOW, of, AccountOptions::default()).unwrap();
+    setup
 }
 
 /// A copy of a feed's blocks to corrupt.
@@ -69,7 +69,7 @@ struct Spoilt {
 }
 
 impl Spoilt {
-    fn of(author: &Place) -> Self {
+    fn of(author: &Setup) -> Self {
         let root = author.home.store().read().unwrap().root(author.account());
         let root = root.unwrap().unwrap();
         Self {
@@ -128,7 +128,7 @@ impl Spoilt {
     }
 
     /// Signs the tree and has `reader` fetch it.
-    fn fetched(&self, reader: &Place, n: u64) -> Result<Fetched, MirrorError> {
+    fn fetched(&self, reader: &Setup, n: u64) -> Result<Fetched, MirrorError> {
         let record = signed(n, self.root.cid, &[]);
         take(&reader.home, std::slice::from_ref(&record)).unwrap();
         fetch_one(&reader.home, &record, &mut Line::new(&self.blocks))

@@ -14,7 +14,7 @@ use std::{
 use crate::{
     filled::{change, date, filled, item},
     peer::{Line, all_blocks, root, served, tell},
-    place::Place,
+    setup::Setup,
 };
 use futures::executor::block_on;
 use ourspace_node::{
@@ -125,10 +125,10 @@ fn mirroring_recovers_after_kill() {
     println!("seed {}", std::process::id());
     let mut at_work = 0;
     while at_work < 5 {
-        let reader = Place::of("follower");
+        let reader = Setup::of("follower");
         follow(&reader.home, NOW, account, AccountOptions::default()).unwrap();
         tell(&author.home, &reader.home, account);
-        let Place { folder, home } = reader;
+        let Setup { folder, home } = reader;
         drop(home);
         let path = folder.path().join("home");
         let (mut taken, mut kills) = (0, 0);

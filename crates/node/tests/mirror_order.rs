@@ -6,7 +6,7 @@ use crate::{
     filled,
     filled::{change, date, filled, id, item, like},
     peer::{Line, all_blocks, fetch_one, newest, pull, pull_media, root, served, tell},
-    place::Place,
+    setup::Setup,
 };
 use ourspace_node::{
     follows::{AccountOptions, follow},
@@ -25,10 +25,10 @@ use ourspace_protocol::{
 use ourspace_store::Outgoing;
 use ourspace_testkit::{random::Random, signing::NOW};
 
-fn follower(of: &Place) -> Place {
-    let place = Place::of("follower");
-    follow(&place.home, NOW, of.account(), AccountOptions::default()).unwrap();
-    place
+fn follower(of: &Setup) -> Setup {
+    let setup = Setup::of("follower");
+    follow(&setup.home, NOW, of.account(), AccountOptions::default()).unwrap();
+    setup
 }
 
 /// A post with an old date.
@@ -94,7 +94,7 @@ fn interrupted_fetch_resumes() {
 }
 
 /// Publishes a random change.
-fn random_change(author: &Place, random: &mut Random, n: u32, now: Millis) {
+fn random_change(author: &Setup, random: &mut Random, n: u32, now: Millis) {
     let feed = |id: u32| {
         let reader = author.home.store().read().unwrap();
         let feed = reader.feed(author.account()).unwrap();
@@ -143,7 +143,7 @@ fn random_change(author: &Place, random: &mut Random, n: u32, now: Millis) {
 
 /// Randomly delivers an announcement, runs a partial fetch or does nothing. Returns whether a delta
 /// sufficed.
-fn hear(author: &Place, reader: &Place, news: &[Outgoing], random: &mut Random) -> bool {
+fn hear(author: &Setup, reader: &Setup, news: &[Outgoing], random: &mut Random) -> bool {
     let account = author.account();
     let source = served(&author.home);
     match random.below(4) {

@@ -4,7 +4,7 @@ use crate::{
     filled::{change, filled, id, item, publish, sound},
     follower::{LARGE, SMALL, bytes, files, follower, follows},
     peer::{Line, Slow, all_blocks, pull, pull_media, root, served, tell},
-    place::Place,
+    setup::Setup,
 };
 use futures::{FutureExt as _, executor::block_on};
 use ourspace_node::{
@@ -78,7 +78,7 @@ fn media_are_kept_within_the_quota_newest_first() {
 
 #[test]
 fn a_large_download_resumes_and_fetches_a_repeated_piece_once() {
-    let author = Place::new();
+    let author = Setup::new();
     let salts = [1, 1, 2, 1].into_iter().chain(3..22).chain([1]);
     let mut long: Vec<u8> = salts.flat_map(|salt| vec![salt; 1 << 20]).collect();
     long.extend(b"and its end");
@@ -173,7 +173,7 @@ fn paused_media_downloads_resume() {
 
 #[test]
 fn concurrent_feed_downloads_share_global_quota() {
-    let (one, other) = (filled(), Place::of("other"));
+    let (one, other) = (filled(), Setup::of("other"));
     let changes = Changes {
         items: (1..4).map(item).collect(),
         ..Changes::default()
@@ -215,7 +215,7 @@ fn pinned_account_downloads_respect_quota() {
         ..AccountOptions::default()
     };
     let author = |name, first: u64| {
-        let author = Place::of(name);
+        let author = Setup::of(name);
         let changes = Changes {
             items: (1..4).map(item).collect(),
             ..Changes::default()
@@ -256,7 +256,7 @@ fn pinned_account_downloads_respect_quota() {
 
 #[test]
 fn full_store_evicts_older_media_from_other_feeds() {
-    let (one, other) = (filled(), Place::of("other"));
+    let (one, other) = (filled(), Setup::of("other"));
     let reader = follower(&one, AccountOptions::default());
     pull_media(
         &served(&one.home),
@@ -283,7 +283,7 @@ fn full_store_evicts_older_media_from_other_feeds() {
 
 #[test]
 fn unavailable_media_causes_no_eviction() {
-    let (one, other) = (filled(), Place::of("other"));
+    let (one, other) = (filled(), Setup::of("other"));
     let reader = follower(&one, AccountOptions::default());
     let source = served(&one.home);
     pull_media(&source, &reader.home, one.account(), Quotas::default());
@@ -306,7 +306,7 @@ fn unavailable_media_causes_no_eviction() {
 
 #[test]
 fn shared_media_survives_when_one_feed_becomes_text_only() {
-    let (one, other) = (filled(), Place::of("other"));
+    let (one, other) = (filled(), Setup::of("other"));
     let reader = follower(&one, AccountOptions::default());
     pull_media(
         &served(&one.home),

@@ -7,7 +7,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use crate::place::Place;
+use crate::setup::Setup;
 use ourspace_node::{
     Home,
     compose::{self, Draft, ProfileEdit, Relation},
@@ -85,14 +85,14 @@ impl Mailer for Carrier {
             wires.notices += usize::from(matches!(mail, Mail::Notice { .. }));
             wires.rooms.get(&peer).cloned()
         };
-        let letter = Letter::Mail {
+        let input = Letter::Mail {
             from: self.name.clone(),
             origin: 1,
             mail,
         };
         Box::pin(async move {
             if let Some(room) = room {
-                drop(room.send(letter).await);
+                drop(room.send(input).await);
             }
         })
     }
@@ -106,7 +106,7 @@ impl Mailer for Carrier {
 /// A data directory with a running notice service.
 struct TestNode {
     home: Arc<Home>,
-    letters: mpsc::Sender<Letter>,
+    inputs: mpsc::Sender<Letter>,
     stop: CancellationToken,
     _folder: tempfile::TempDir,
 }
@@ -119,22 +119,22 @@ impl Drop for TestNode {
 
 /// Starts a notice service that also stores the mailbox of `of`.
 fn start_node(
-    place: Place,
+    setup: Setup,
     name: &str,
     wires: &Arc<Mutex<Wires>>,
     of: Option<Account>,
 ) -> TestNode {
-    let account = place.account();
+    let account = setup.account();
     if let Some(of) = of {
-        follow(&place.home, NOW, of, AccountOptions::default()).unwrap();
+        follow(&setup.home, NOW, of, AccountOptions::default()).unwrap();
     }
-    let Place { folder, home } = place;
+    let Setup { folder, home } = setup;
     let home = Arc::new(home);
     let carrier = Arc::new(Carrier {
         name: name.to_owned(),
         wires: Arc::clone(wires),
     });
-    let (notice_service, letters) = NoticeService::new(
+    let (notice_service, inputs) = NoticeService::new(
         Arc::clone(&home),
         Arc::new(NetworkStore::open(home.path()).unwrap()),
         carrier,
@@ -142,7 +142,7 @@ fn start_node(
         EventBus::new(),
     );
     let mut all = wires.lock().unwrap();
-    all.rooms.insert(name.to_owned(), letters.clone());
+    all.rooms.insert(name.to_owned(), inputs.clone());
     for account in [Some(account), of].into_iter().flatten() {
         all.members
             .entry(account)
@@ -155,7 +155,7 @@ fn start_node(
     tokio::spawn(notice_service.run(token));
     TestNode {
         home,
-        letters,
+        inputs,
         stop,
         _folder: folder,
     }
@@ -189,7 +189,7 @@ fn reply_in((key, epoch): (&TestKey, u64), by: &str, to: (Account, ItemId)) -> (
     (sign_record(record, None, key).to_bytes(), delta)
 }
 
-fn letter(by: &str, to: (Account, ItemId), origin: u64) -> Letter {
+fn input(by: &str, to: (Account, ItemId), origin: u64) -> Letter {
     envelope(reply(by, to), to.0, origin)
 }
 
@@ -229,8 +229,8 @@ fn waiting(room: &TestNode, of: Account) -> usize {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn spam_does_not_evict_friend_notices_and_forgers_are_reported() {
     let wires = Arc::new(Mutex::new(Wires::default()));
-    let author = Place::of("author");
-    let friend = Place::of("friend");
+    let author = Setup::of("author");
+    let friend = Setup::of("friend");
     follow(
         &author.home,
         NOW,
@@ -247,11 +247,11 @@ async fn spam_does_not_evict_friend_notices_and_forgers_are_reported() {
     until("the friend's reply", || waiting(&author, to.0) == 1).await;
     // Each is signed by a different key, and verified.
     for at in 0..SPAM {
-        let spam = letter(&format!("spammer {at}"), to, at % 2);
-        author.letters.send(spam).await.unwrap();
+        let spam = input(&format!("spammer {at}"), to, at % 2);
+        author.inputs.send(spam).await.unwrap();
     }
-    let honest = letter("an honest stranger", to, 99);
-    author.letters.send(honest).await.unwrap();
+    let honest = input("an honest stranger", to, 99);
+    author.inputs.send(honest).await.unwrap();
     let all = 1 + limits::MAILBOX_STRANGERS;
     until("a full share", || waiting(&author, to.0) == all).await;
     let seen = |by: &str| {
@@ -280,8 +280,8 @@ async fn spam_does_not_evict_friend_notices_and_forgers_are_reported() {
             delta,
         };
         let (from, origin) = ("a forger".to_owned(), 1);
-        let letter = Letter::Mail { from, origin, mail };
-        author.letters.send(letter).await.unwrap();
+        let input = Letter::Mail { from, origin, mail };
+        author.inputs.send(input).await.unwrap();
     }
     until("two faults", || wires.lock().unwrap().faults.len() == 2).await;
 }
@@ -289,19 +289,19 @@ async fn spam_does_not_evict_friend_notices_and_forgers_are_reported() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn mirrors_converge_on_notices_and_deletions() {
     let wires = Arc::new(Mutex::new(Wires::default()));
-    let author = Place::of("author");
+    let author = Setup::of("author");
     let item = post(&author.home, "what do you think?", Relation::Post);
     let to = (author.account(), item);
     drop(author);
-    let first = start_node(Place::of("first"), "first", &wires, Some(to.0));
+    let first = start_node(Setup::of("first"), "first", &wires, Some(to.0));
     for at in 0..40 {
-        let one = letter(&format!("stranger {at}"), to, at);
-        first.letters.send(one).await.unwrap();
+        let one = input(&format!("stranger {at}"), to, at);
+        first.inputs.send(one).await.unwrap();
     }
     // Each mirror adds one notice of its own, for following the author.
     until("all", || waiting(&first, to.0) == 41).await;
-    let second = start_node(Place::of("second"), "second", &wires, Some(to.0));
-    let stranger = start_node(Place::of("somebody"), "somebody", &wires, None);
+    let second = start_node(Setup::of("second"), "second", &wires, Some(to.0));
+    let stranger = start_node(Setup::of("somebody"), "somebody", &wires, None);
     let target = Target::Item(to.0, to.1);
     let named = ProfileEdit {
         display_name: Some("Somebody New".to_owned()),
@@ -313,8 +313,8 @@ async fn mirrors_converge_on_notices_and_deletions() {
         peer: peer.to_owned(),
         accounts: vec![to.0],
     };
-    first.letters.send(meet("second")).await.unwrap();
-    second.letters.send(meet("first")).await.unwrap();
+    first.inputs.send(meet("second")).await.unwrap();
+    second.inputs.send(meet("first")).await.unwrap();
     until("the same in both", || {
         waiting(&first, to.0) == 43 && waiting(&second, to.0) == 43
     })
@@ -348,7 +348,7 @@ async fn mirrors_converge_on_notices_and_deletions() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn notices_from_known_revoked_epochs_are_ignored() {
-    let author = start_node(Place::of("author"), "author", &Arc::default(), None);
+    let author = start_node(Setup::of("author"), "author", &Arc::default(), None);
     let home = &author.home;
     let to = (home.account().unwrap(), post(home, "well?", Relation::Post));
     let [by_notice, by_row, by_feed] = ["a", "b", "c"].map(TestKey::named);
@@ -374,8 +374,8 @@ async fn notices_from_known_revoked_epochs_are_ignored() {
         ((&by_row, 0), "another thief"),
         ((&by_feed, 0), "an early thief"),
     ] {
-        let letter = envelope(reply_in(signer, by, to), to.0, 1);
-        author.letters.send(letter).await.unwrap();
+        let input = envelope(reply_in(signer, by, to), to.0, 1);
+        author.inputs.send(input).await.unwrap();
     }
     let shown = || -> Vec<String> {
         let all = notifications(home, None, 10).unwrap().into_iter();
@@ -392,8 +392,8 @@ async fn notices_from_known_revoked_epochs_are_ignored() {
 
 #[test]
 fn bulk_deletion_notifies_reply_recipient() {
-    let place = Place::of("author");
-    let (home, other) = (&place.home, TestKey::named("other").address());
+    let setup = Setup::of("author");
+    let (home, other) = (&setup.home, TestKey::named("other").address());
     let item = |at: u64| {
         Item::new(
             ItemId::of_import(&at.to_string()),
@@ -417,6 +417,6 @@ fn bulk_deletion_notifies_reply_recipient() {
         .store()
         .read()
         .unwrap()
-        .notice(other, (place.account(), answer));
+        .notice(other, (setup.account(), answer));
     assert!(told.unwrap().unwrap().entry.gone);
 }

@@ -12,7 +12,7 @@ use ourspace_testkit::signing::NOW;
 use crate::{
     filled::{files, item, publish},
     peer::served,
-    place::Place,
+    setup::Setup,
 };
 
 fn damage_the_large_file(home: &Path) {
@@ -24,7 +24,7 @@ fn damage_the_large_file(home: &Path) {
 
 #[test]
 fn a_damaged_piece_is_sent_at_most_once() {
-    let author = Place::new();
+    let author = Setup::new();
     let pieces = [1, 2, 3].map(|salt| vec![salt; 1 << 20]);
     let items = vec![item(1), item(2)];
     publish(

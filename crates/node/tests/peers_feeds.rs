@@ -19,7 +19,7 @@ use ourspace_protocol::feed::{
 use ourspace_testkit::signing::NOW;
 use serde_json::Value;
 
-use crate::place::Place;
+use crate::setup::Setup;
 
 fn peers() -> PathBuf {
     let path = std::env::var_os("OURSPACE_PEERS").unwrap_or_else(|| {
@@ -86,19 +86,19 @@ for line in open(sys.argv[1]):
 }
 
 /// Counts a source's posts with a dry run.
-fn counted(place: &Place, path: &Path) -> Result<u64, ImportError> {
+fn counted(setup: &Setup, path: &Path) -> Result<u64, ImportError> {
     let options = Options {
         dry_run: true,
         ..Options::default()
     };
-    let report = import(&place.home, NOW, Source::Path(path), options, &mut |_| {})?;
+    let report = import(&setup.home, NOW, Source::Path(path), options, &mut |_| {})?;
     Ok(report.found)
 }
 
 /// Titles and dates of the imported posts. Empty posts get a placeholder title, because most date
 /// test feeds have no other content.
 fn imported(path: &Path, wordless: bool) -> Vec<(String, u64)> {
-    let (place, folder) = (Place::new(), tempfile::TempDir::new().unwrap());
+    let (setup, folder) = (Setup::new(), tempfile::TempDir::new().unwrap());
     let mut source = path.to_owned();
     if wordless && let Ok(mut text) = fs::read_to_string(path) {
         for tag in ["<entry>", "<item>"] {
@@ -108,9 +108,9 @@ fn imported(path: &Path, wordless: bool) -> Vec<(String, u64)> {
         fs::write(&source, text).unwrap();
     }
     let source = Source::Path(&source);
-    import(&place.home, NOW, source, Options::default(), &mut |_| {}).unwrap();
-    let reader = place.home.store().read().unwrap();
-    let feed = reader.feed(place.account()).unwrap();
+    import(&setup.home, NOW, source, Options::default(), &mut |_| {}).unwrap();
+    let reader = setup.home.store().read().unwrap();
+    let feed = reader.feed(setup.account()).unwrap();
     let all = Span {
         after: None,
         until: None,
@@ -135,11 +135,11 @@ fn real_feed_parsing_matches_feedparser() {
     let paths = feeds();
     let theirs = found_by_feedparser(&paths);
     assert_eq!(theirs.len(), paths.len());
-    let place = Place::new();
+    let setup = Setup::new();
     let (mut compared, mut dates, mut titles, mut other) = (0, 0, 0, Vec::new());
     for (path, theirs) in paths.iter().zip(&theirs) {
         let entries = theirs["entries"].as_array().unwrap();
-        let ours = counted(&place, path);
+        let ours = counted(&setup, path);
         let name = path.display().to_string().replace('_', "-");
         let version = theirs["version"].as_str().unwrap();
         let left_out = OLDER.iter().any(|part| name.contains(part)) || name.contains("/x80");

@@ -1,6 +1,6 @@
 //! A record is dated after all of its parents, even across devices.
 
-use crate::place::Place;
+use crate::setup::Setup;
 use ourspace_node::publish::{PublishError, publish};
 use ourspace_protocol::{
     feed::{
@@ -19,12 +19,12 @@ fn post(n: u8) -> Changes {
     }
 }
 
-fn put(place: &Place, now: Millis, n: u8) -> Result<Millis, PublishError> {
-    publish(&place.home, now, |_| Ok(post(n))).map(|done| done.timestamp)
+fn put(setup: &Setup, now: Millis, n: u8) -> Result<Millis, PublishError> {
+    publish(&setup.home, now, |_| Ok(post(n))).map(|done| done.timestamp)
 }
 
 /// Copies the newest record from one device to another.
-fn tell(from: &Place, to: &Place) -> [u8; 32] {
+fn tell(from: &Setup, to: &Setup) -> [u8; 32] {
     let heads = from.home.store().read().unwrap();
     let heads = heads.heads(from.account()).unwrap();
     let head = heads.newest().unwrap();
@@ -42,7 +42,7 @@ fn tell(from: &Place, to: &Place) -> [u8; 32] {
 
 #[test]
 fn record_timestamp_is_later_than_its_parents() {
-    let (phone, laptop) = (Place::new(), Place::new());
+    let (phone, laptop) = (Setup::new(), Setup::new());
     // The laptop's clock is two minutes ahead; the phone receives its record.
     put(&laptop, NOW + 120_000, 1).unwrap();
     let ahead = tell(&laptop, &phone);
@@ -60,7 +60,7 @@ fn record_timestamp_is_later_than_its_parents() {
 
 #[test]
 fn publish_fails_while_parent_is_far_in_the_future() {
-    let (phone, laptop) = (Place::new(), Place::new());
+    let (phone, laptop) = (Setup::new(), Setup::new());
     put(&laptop, NOW + 3_600_000, 1).unwrap();
     tell(&laptop, &phone);
     put(&phone, NOW, 1).unwrap();

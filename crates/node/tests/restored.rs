@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, path::Path};
 
 use crate::{
     peer::{Line, pull, root, served, tell},
-    place::Place,
+    setup::Setup,
 };
 use futures::executor::block_on;
 use ourspace_node::{
@@ -60,14 +60,14 @@ fn restore(file: &Path, to: &Path) -> Home {
 }
 
 /// A new follower that has synced `account` from each node in `from`.
-fn follower(name: &str, account: Account, from: &[&Home]) -> Place {
-    let place = Place::of(name);
-    follow(&place.home, NOW, account, AccountOptions::default()).unwrap();
+fn follower(name: &str, account: Account, from: &[&Home]) -> Setup {
+    let setup = Setup::of(name);
+    follow(&setup.home, NOW, account, AccountOptions::default()).unwrap();
     for home in from {
-        tell(home, &place.home, account);
-        pull(&served(home), &place.home, account).unwrap();
+        tell(home, &setup.home, account);
+        pull(&served(home), &setup.home, account).unwrap();
     }
-    place
+    setup
 }
 
 /// Merges a follower's copy of the user's feed into `to`.
@@ -124,7 +124,7 @@ fn restore_with_account_key_creates_new_device() {
 #[test]
 fn restore_with_external_wallet_blocks_publishing_until_synced() {
     let folder = tempfile::tempdir().unwrap();
-    let lost = Place::of("owner");
+    let lost = Setup::of("owner");
     let account = lost.account();
     post(&lost.home, NOW + 1, "before").unwrap();
     let file = folder.path().join("backup");

@@ -7,7 +7,7 @@ use crate::{
     filled::{id, item},
     peer,
     peer::{Line, newest, pull, root, served, tell},
-    place::Place,
+    setup::Setup,
 };
 use futures::executor::block_on;
 use ourspace_node::{
@@ -35,12 +35,12 @@ use ourspace_protocol::{
 use ourspace_testkit::signing::{NOW, TestKey, sign_grant, sign_record};
 use ourspace_wallet::join::encode_answer;
 
-fn put(place: &Place, now: Millis, items: Vec<Item>, dead: &[u32]) {
-    try_put(place, now, items, dead).unwrap();
+fn put(setup: &Setup, now: Millis, items: Vec<Item>, dead: &[u32]) {
+    try_put(setup, now, items, dead).unwrap();
 }
 
 fn try_put(
-    place: &Place,
+    setup: &Setup,
     now: Millis,
     items: Vec<Item>,
     dead: &[u32],
@@ -54,25 +54,25 @@ fn try_put(
         tombstones: tombstones.collect(),
         ..Changes::default()
     };
-    publish(&place.home, now, |_| Ok(changes))
+    publish(&setup.home, now, |_| Ok(changes))
 }
 
-fn call(place: &Place, now: Millis, name: &str) {
+fn call(setup: &Setup, now: Millis, name: &str) {
     let edit = ProfileEdit {
         display_name: Some(name.to_owned()),
         ..ProfileEdit::default()
     };
-    edit_profile(&place.home, now, edit, None).unwrap();
+    edit_profile(&setup.home, now, edit, None).unwrap();
 }
 
-fn name(place: &Place) -> String {
-    let reader = place.home.store().read().unwrap();
-    let feed = reader.feed(place.account()).unwrap();
+fn name(setup: &Setup) -> String {
+    let reader = setup.home.store().read().unwrap();
+    let feed = reader.feed(setup.account()).unwrap();
     feed.profile().unwrap().display_name.value
 }
 
-fn shown(place: &Place) -> BTreeSet<String> {
-    let (posts, _) = read::home_timeline(&place.home, None, 1_000).unwrap();
+fn shown(setup: &Setup) -> BTreeSet<String> {
+    let (posts, _) = read::home_timeline(&setup.home, None, 1_000).unwrap();
     posts.into_iter().map(|post| post.id.to_string()).collect()
 }
 
@@ -80,7 +80,7 @@ fn ids(numbers: impl IntoIterator<Item = u32>) -> BTreeSet<String> {
     numbers.into_iter().map(|n| id(n).to_string()).collect()
 }
 
-fn merge_from(from: &Place, to: &Place, now: Millis) -> Result<Merged, MirrorError> {
+fn merge_from(from: &Setup, to: &Setup, now: Millis) -> Result<Merged, MirrorError> {
     tell(&from.home, &to.home, to.account());
     let source = served(&from.home);
     let mut line = Line::new(&source);
@@ -92,36 +92,36 @@ fn merge_from(from: &Place, to: &Place, now: Millis) -> Result<Merged, MirrorErr
 }
 
 /// Creates a device of the owner and exchanges grants with `others`.
-fn owned(others: &[&Place]) -> Place {
-    let place = Place::of("owner");
-    let grant = |place: &Place| Identity::load(&place.home).unwrap().grant;
+fn owned(others: &[&Setup]) -> Setup {
+    let setup = Setup::of("owner");
+    let grant = |setup: &Setup| Identity::load(&setup.home).unwrap().grant;
     for other in others {
-        for (one, another) in [(&place, *other), (*other, &place)] {
+        for (one, another) in [(&setup, *other), (*other, &setup)] {
             let known = |writer: &ourspace_store::Writer<'_>| writer.put_grant(&grant(one));
             another.home.store().write(known).unwrap();
         }
     }
-    place
+    setup
 }
 
-fn devices() -> [Place; 3] {
+fn devices() -> [Setup; 3] {
     let phone = owned(&[]);
     let laptop = owned(&[&phone]);
     let lost = owned(&[&phone, &laptop]);
     [phone, laptop, lost]
 }
 
-fn device(place: &Place) -> Account {
-    Identity::load(&place.home).unwrap().device.address()
+fn device(setup: &Setup) -> Account {
+    Identity::load(&setup.home).unwrap().device.address()
 }
 
 /// Revokes `gone`. Returns the confirmation codes for the remaining devices.
-fn revoke(from: &Place, gone: Account, now: Millis) -> Vec<(Account, String)> {
+fn revoke(from: &Setup, gone: Account, now: Millis) -> Vec<(Account, String)> {
     let plan = devices::draft_revocation(&from.home, (gone, Keep::Newest), now).unwrap();
     sign(from, &plan, now)
 }
 
-fn sign(from: &Place, plan: &Revocation, now: Millis) -> Vec<(Account, String)> {
+fn sign(from: &Setup, plan: &Revocation, now: Millis) -> Vec<(Account, String)> {
     let wallet = TestKey::named("owner");
     let mut consent = vec![sign_record(plan.record.clone(), None, &wallet).signature];
     let signed = |grant: &_| sign_grant(Clone::clone(grant), &wallet).signature;
@@ -142,9 +142,9 @@ fn answer(answers: &[(Account, String)], device: Account) -> &str {
 
 /// Two remaining devices and a stolen one.
 struct Story {
-    phone: Place,
-    laptop: Place,
-    lost: Place,
+    phone: Setup,
+    laptop: Setup,
+    lost: Setup,
 }
 
 /// The thief has deleted, edited and added posts and changed the display name. Only the laptop has
@@ -344,7 +344,7 @@ fn followers_keep_old_feed_until_retained_version_arrives() {
         lost,
     } = story();
     let account = phone.account();
-    let [ben, cleo] = ["ben", "cleo"].map(Place::of);
+    let [ben, cleo] = ["ben", "cleo"].map(Setup::of);
     for follower in [&ben, &cleo] {
         follow(&follower.home, NOW, account, AccountOptions::default()).unwrap();
     }
@@ -388,7 +388,7 @@ fn follower_with_retained_version_rolls_back_without_fetch() {
     // Both publish concurrently.
     put(&phone, NOW + 2, vec![item(300)], &[]);
     put(&lost, NOW + 3, vec![item(301)], &[7, 150]);
-    let ben = Place::of("ben");
+    let ben = Setup::of("ben");
     follow(&ben.home, NOW, account, AccountOptions::default()).unwrap();
     for device in [&phone, &lost] {
         tell(&device.home, &ben.home, account);
@@ -412,7 +412,7 @@ fn revocation_discards_partial_fetch_from_stolen_device() {
     let now = NOW + 90_000_000;
     put(&phone, now, (1..1_500).map(item).collect(), &[]);
     merge_from(&phone, &lost, now + 1).unwrap();
-    let ben = Place::of("ben");
+    let ben = Setup::of("ben");
     follow(&ben.home, now, account, AccountOptions::default()).unwrap();
     tell(&phone.home, &ben.home, account);
     pull(&served(&phone.home), &ben.home, account).unwrap();

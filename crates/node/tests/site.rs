@@ -22,15 +22,15 @@ use tempfile::TempDir;
 
 #[test]
 fn export_verifies_and_writes_only_changes() {
-    let place = filled();
+    let setup = filled();
     let folder = TempDir::new().unwrap();
     let site = folder.path().join("new/site");
-    let home = place.state();
-    let first = exported(&place, &site);
-    assert_eq!(place.state(), home);
+    let home = setup.state();
+    let first = exported(&setup, &site);
+    assert_eq!(setup.state(), home);
     assert_complete(&site);
     let report = verified(&site);
-    assert_eq!(report.account, Some(place.account()));
+    assert_eq!(report.account, Some(setup.account()));
     assert_eq!(report.root, Some(first.root));
     assert_eq!(report.timestamp, Some(first.timestamp));
     assert_ne!(report.signer, report.account);
@@ -41,7 +41,7 @@ fn export_verifies_and_writes_only_changes() {
     assert_eq!(first.files, tree.count() as u64);
     assert!(before.keys().any(|path| path.starts_with("archive/")));
 
-    let again = exported(&place, &site);
+    let again = exported(&setup, &site);
     assert_eq!((again.written, again.removed), (0, 0));
     let lists = |path: &String| path.ends_with("ourspace/files");
     let mut after = files(&site);
@@ -50,8 +50,8 @@ fn export_verifies_and_writes_only_changes() {
     same.retain(|path, _| !lists(path));
     assert_eq!(after, same, "an unchanged file was touched");
 
-    change(&place);
-    let changed = exported(&place, &site);
+    change(&setup);
+    let changed = exported(&setup, &site);
     assert!(changed.removed > 2, "{changed:?}");
     assert!(changed.written < 120, "{changed:?}");
     assert_complete(&site);
@@ -59,10 +59,10 @@ fn export_verifies_and_writes_only_changes() {
 
     // The next export drops the old content of changed files, after which the site matches a fresh
     // export.
-    let again = exported(&place, &site);
+    let again = exported(&setup, &site);
     assert!(again.written == 0 && again.removed > 2, "{again:?}");
     let fresh = folder.path().join("fresh");
-    exported(&place, &fresh);
+    exported(&setup, &fresh);
     let names = |site: &Path| files(site).into_keys().collect::<Vec<_>>();
     assert_eq!(names(&site), names(&fresh));
     for name in names(&fresh).iter().filter(|name| !lists(name)) {
@@ -76,12 +76,12 @@ fn export_verifies_and_writes_only_changes() {
 
 #[test]
 fn export_rejects_directories_it_does_not_own() {
-    let place = filled();
+    let setup = filled();
     let folder = TempDir::new().unwrap();
     fs::write(folder.path().join("thesis.txt"), "x").unwrap();
     let to = |folder: &Path| {
         export(
-            &place.home,
+            &setup.home,
             folder,
             None,
             &mut |_| ControlFlow::Continue(()),
@@ -91,12 +91,12 @@ fn export_rejects_directories_it_does_not_own() {
     assert_eq!(files(folder.path()).len(), 1);
 
     let site = TempDir::new().unwrap();
-    exported(&place, site.path());
+    exported(&setup, site.path());
     fs::write(site.path().join("CNAME"), "example.org").unwrap();
     let list = site.path().join(".well-known/ourspace/files");
     let text = fs::read_to_string(&list).unwrap();
     let other = "0x7E5F4552091A69125d5DfCb7b8C2659029395Bdf";
-    fs::write(&list, text.replacen(&place.account().to_string(), other, 1)).unwrap();
+    fs::write(&list, text.replacen(&setup.account().to_string(), other, 1)).unwrap();
     assert!(matches!(
         to(site.path()),
         Err(ExportError::OtherAccount { .. })
@@ -124,9 +124,9 @@ fn export_rejects_directories_it_does_not_own() {
 
 #[test]
 fn verify_reports_first_modified_file() {
-    let place = filled();
+    let setup = filled();
     let site = TempDir::new().unwrap();
-    exported(&place, site.path());
+    exported(&setup, site.path());
     let names: Vec<String> = files(site.path()).into_keys().collect();
     let one = |prefix: &str, end: &str| {
         let found = names
@@ -205,10 +205,10 @@ fn extra_files_are_named(site: &Path) {
 
 #[test]
 fn a_copy_without_blocks_is_checked_by_its_root() {
-    let place = filled();
+    let setup = filled();
     let folder = TempDir::new().unwrap();
     let (site, beside) = (folder.path().join("site"), folder.path().join("my.record"));
-    exported(&place, &site);
+    exported(&setup, &site);
     fs::copy(site.join(RECORD), &beside).unwrap();
     fs::remove_dir_all(site.join(".well-known")).unwrap();
     let check = || verify::site(&site, Some(&beside), NOW + 100, &mut || {}).unwrap();
@@ -232,9 +232,9 @@ fn a_copy_without_blocks_is_checked_by_its_root() {
 
 #[test]
 fn verify_handles_symlinks_fifos_and_huge_files() {
-    let place = filled();
+    let setup = filled();
     let site = TempDir::new().unwrap();
-    exported(&place, site.path());
+    exported(&setup, site.path());
     let at = |name: &str| site.path().join(name);
     // A link to the real file, a pipe in place of a page, a file too large to read.
     let original: PathBuf = at("profile.json");
@@ -269,7 +269,7 @@ fn verify_handles_symlinks_fifos_and_huge_files() {
     assert!(said.contains_key("zz"));
     // The next export repairs the site without writing through the symlink.
     let mut kept = String::new();
-    exported(&place, site.path());
+    exported(&setup, site.path());
     fs::File::open(at("zz"))
         .unwrap()
         .read_to_string(&mut kept)
@@ -291,11 +291,11 @@ impl Encoded for std::ffi::OsStr {
 #[test]
 fn verify_detects_files_that_differ_from_rendered_sources() {
     // The tree matches the record, but podcast.xml must also match the sources.
-    let place = filled();
+    let setup = filled();
     let site = TempDir::new().unwrap();
-    exported(&place, site.path());
+    exported(&setup, site.path());
     let base = BaseUrl::new("https://example.org/blog").unwrap();
-    export(&place.home, site.path(), Some(&base), &mut |_| {
+    export(&setup.home, site.path(), Some(&base), &mut |_| {
         ControlFlow::Continue(())
     })
     .unwrap();
@@ -308,7 +308,7 @@ fn verify_detects_files_that_differ_from_rendered_sources() {
     fs::write(&podcast, text.replace("number", "cucumber")).unwrap();
     let report = verified(site.path());
     assert_eq!(report.errors[0].path, "podcast.xml");
-    exported(&place, site.path());
+    exported(&setup, site.path());
     assert!(!podcast.exists());
 }
 
@@ -341,7 +341,7 @@ fn base_url_must_be_a_plain_http_directory_url() {
 
 #[test]
 fn a_second_export_renders_only_what_changed_and_repairs_what_was_touched() {
-    let place = filled();
+    let setup = filled();
     let folder = TempDir::new().unwrap();
     let site = folder.path().join("site");
     // The posts that an export renders, and the files that it writes.
@@ -351,7 +351,7 @@ fn a_second_export_renders_only_what_changed_and_repairs_what_was_touched() {
             rendered += u32::from(matches!(step, Step::Done));
             ControlFlow::Continue(())
         };
-        let written = export(&place.home, &site, None, &mut watch)
+        let written = export(&setup.home, &site, None, &mut watch)
             .unwrap()
             .written;
         (rendered, written)
@@ -359,7 +359,7 @@ fn a_second_export_renders_only_what_changed_and_repairs_what_was_touched() {
     let all = run().0;
     let items = vec![item(330)];
     publish(
-        &place,
+        &setup,
         NOW + 20,
         Changes {
             items,

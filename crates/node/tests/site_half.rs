@@ -85,12 +85,12 @@ fn copy(from: &Path, to: &Path) {
 
 #[test]
 fn interrupted_export_leaves_site_consistent() {
-    let place = filled();
+    let setup = filled();
     let folder = TempDir::new().unwrap();
     let (old, site) = (folder.path().join("old"), folder.path().join("site"));
-    exported(&place, &old);
+    exported(&setup, &old);
     let before = ByRecord(&old).read();
-    change(&place);
+    change(&setup);
     let mut stop = 0;
     let mut seen = [0, 0];
     loop {
@@ -100,7 +100,7 @@ fn interrupted_export_leaves_site_consistent() {
             copy(&old, &site);
         }
         let mut steps = 0;
-        let result = export(&place.home, &site, None, &mut |step| {
+        let result = export(&setup.home, &site, None, &mut |step| {
             if matches!(step, Step::Write(_) | Step::Remove(_)) {
                 steps += 1;
             }
@@ -137,11 +137,11 @@ fn interrupted_export_leaves_site_consistent() {
 
 #[test]
 fn interrupted_first_export_is_detected_and_resumes() {
-    let place = filled();
+    let setup = filled();
     let folder = TempDir::new().unwrap();
     for stop in [0, 1, 7, 100] {
         let mut steps = 0;
-        let result = export(&place.home, folder.path(), None, &mut |step| {
+        let result = export(&setup.home, folder.path(), None, &mut |step| {
             steps += usize::from(matches!(step, Step::Write(_)));
             if steps > stop {
                 ControlFlow::Break(())
@@ -153,7 +153,7 @@ fn interrupted_first_export_is_detected_and_resumes() {
         let report = verified(folder.path());
         assert!(report.errors[0].error.contains("interrupted"), "{report:?}");
     }
-    exported(&place, folder.path());
+    exported(&setup, folder.path());
     assert_complete(folder.path());
 }
 
@@ -210,18 +210,18 @@ fn one_record_comes_first(site: &Path, host: &Path) {
 /// never damaged.
 #[test]
 fn staged_upload_is_incomplete_until_last_step() {
-    let place = filled();
+    let setup = filled();
     let folder = TempDir::new().unwrap();
     let (site, host) = (folder.path().join("site"), folder.path().join("host"));
-    exported(&place, &site);
+    exported(&setup, &site);
     copy(&site, &host);
     assert_complete(&host);
     // A new post with a file, an edit, two deletions, a name; then a reply.
-    change(&place);
-    exported(&place, &site);
+    change(&setup);
+    exported(&setup, &site);
     let mut reply = filled::item(320);
     reply.kind = ourspace_protocol::feed::model::Kind::Reply;
-    reply.about = filled::like(&place, 341).about;
+    reply.about = filled::like(&setup, 341).about;
     let changes = ourspace_protocol::feed::set::Changes {
         items: vec![reply],
         ..Default::default()
@@ -229,12 +229,12 @@ fn staged_upload_is_incomplete_until_last_step() {
     for second in [false, true] {
         if second {
             publish(
-                &place,
+                &setup,
                 ourspace_testkit::signing::NOW + 30,
                 changes.clone(),
                 &[],
             );
-            exported(&place, &site);
+            exported(&setup, &site);
         }
         let before = ByRecord(&host).read();
         copy_but_records(&site, &host);

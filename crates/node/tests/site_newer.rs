@@ -3,7 +3,7 @@
 use std::{ops::ControlFlow, path::Path};
 
 use crate::filled::{files, id, item};
-use crate::place::Place;
+use crate::setup::Setup;
 use ourspace_node::{
     import::{ImportError, Options, Source, import},
     publish::publish,
@@ -19,23 +19,23 @@ use ourspace_protocol::{
 use ourspace_testkit::signing::NOW;
 use tempfile::TempDir;
 
-fn post(place: &Place, now: Millis, n: u32) {
+fn post(setup: &Setup, now: Millis, n: u32) {
     let changes = Changes {
         items: vec![item(n)],
         ..Changes::default()
     };
-    publish(&place.home, now, |_| Ok(changes)).unwrap();
+    publish(&setup.home, now, |_| Ok(changes)).unwrap();
 }
 
-fn to(place: &Place, site: &Path) -> Result<Exported, ExportError> {
-    export(&place.home, site, None, &mut |_| ControlFlow::Continue(()))
+fn to(setup: &Setup, site: &Path) -> Result<Exported, ExportError> {
+    export(&setup.home, site, None, &mut |_| ControlFlow::Continue(()))
 }
 
 #[test]
 fn export_does_not_overwrite_posts_from_another_device() {
     let folder = TempDir::new().unwrap();
     let site = folder.path().join("site");
-    let (phone, laptop) = (Place::new(), Place::new());
+    let (phone, laptop) = (Setup::new(), Setup::new());
     post(&laptop, NOW + 1, 1);
     post(&phone, NOW + 2, 2);
     to(&phone, &site).unwrap();
@@ -77,13 +77,13 @@ fn export_does_not_overwrite_posts_from_another_device() {
     assert!(!site.join(format!("posts/{}", id(2))).exists());
 }
 
-fn bring(place: &Place, now: Millis, site: &Path) {
+fn bring(setup: &Setup, now: Millis, site: &Path) {
     let source = Source::Path(site);
-    import(&place.home, now, source, Options::default(), &mut |_| {}).unwrap();
+    import(&setup.home, now, source, Options::default(), &mut |_| {}).unwrap();
 }
 
-fn change(place: &Place, now: Millis, changes: Changes) {
-    publish(&place.home, now, |_| Ok(changes)).unwrap();
+fn change(setup: &Setup, now: Millis, changes: Changes) {
+    publish(&setup.home, now, |_| Ok(changes)).unwrap();
 }
 
 /// An edit, a deletion, a profile and a follow.
@@ -127,7 +127,7 @@ fn everything(now: Millis) -> Changes {
 fn export_protects_unmerged_edits_deletions_profile_and_follows() {
     let folder = TempDir::new().unwrap();
     let site = folder.path().join("site");
-    let (phone, laptop) = (Place::new(), Place::new());
+    let (phone, laptop) = (Setup::new(), Setup::new());
     for n in [1, 2] {
         post(&phone, NOW + u64::from(n), n);
     }
@@ -159,7 +159,7 @@ fn export_protects_unmerged_edits_deletions_profile_and_follows() {
     to(&phone, &site).unwrap();
     bring(&laptop, NOW + 23, &site);
     to(&laptop, &site).unwrap();
-    let roots = [&phone, &laptop].map(|place| place.state().0);
+    let roots = [&phone, &laptop].map(|setup| setup.state().0);
     assert_eq!(roots[0], roots[1]);
     let profile = std::fs::read_to_string(site.join("profile.json")).unwrap();
     assert!(profile.contains("Eve"));
@@ -171,16 +171,16 @@ fn export_protects_unmerged_edits_deletions_profile_and_follows() {
 fn importing_single_file_of_own_export_is_rejected() {
     let folder = TempDir::new().unwrap();
     let site = folder.path().join("site");
-    let place = Place::new();
-    post(&place, NOW + 1, 1);
-    to(&place, &site).unwrap();
-    let before = place.state();
+    let setup = Setup::new();
+    post(&setup, NOW + 1, 1);
+    to(&setup, &site).unwrap();
+    let before = setup.state();
     for name in ["feed.json", "feed.xml"] {
         let path = site.join(name);
         let source = Source::Path(&path);
         let options = Options::default();
-        let refused = import(&place.home, NOW + 2, source, options, &mut |_| {}).unwrap_err();
+        let refused = import(&setup.home, NOW + 2, source, options, &mut |_| {}).unwrap_err();
         assert!(matches!(refused, ImportError::OwnPart), "{name}: {refused}");
     }
-    assert_eq!(place.state(), before);
+    assert_eq!(setup.state(), before);
 }

@@ -4,7 +4,7 @@ use std::{fs, ops::ControlFlow, os::unix::fs::symlink, path::Path};
 
 use crate::filled;
 use crate::filled::{exported, files, filled, verified};
-use crate::place::Place;
+use crate::setup::Setup;
 use ourspace_node::{
     site::{BLOCKS, ExportError, Exported, RECORD, RECORD_JSON, export},
     verify,
@@ -13,9 +13,9 @@ use ourspace_protocol::{dag::Cid, record::Record};
 use ourspace_testkit::signing::{NOW, TestKey, sign_record};
 use tempfile::TempDir;
 
-fn to(place: &Place, folder: &Path) -> Result<Exported, ExportError> {
+fn to(setup: &Setup, folder: &Path) -> Result<Exported, ExportError> {
     let mut watch = |_: ourspace_node::site::Step<'_>| ControlFlow::Continue(());
-    export(&place.home, folder, None, &mut watch)
+    export(&setup.home, folder, None, &mut watch)
 }
 
 fn errors(site: &Path) -> Vec<(String, String)> {
@@ -25,9 +25,9 @@ fn errors(site: &Path) -> Vec<(String, String)> {
 
 #[test]
 fn export_rejects_data_directory_or_file_as_target() {
-    let place = filled();
+    let setup = filled();
     let folder = TempDir::new().unwrap();
-    let home = place.home.path();
+    let home = setup.home.path();
     symlink(home, folder.path().join("way")).unwrap();
     let before = files(home);
     for inside in [
@@ -37,7 +37,7 @@ fn export_rejects_data_directory_or_file_as_target() {
         folder.path().join("way/site"),
         folder.path().join("new/../way/site"),
     ] {
-        let said = to(&place, &inside).unwrap_err().to_string();
+        let said = to(&setup, &inside).unwrap_err().to_string();
         assert!(
             said.contains("could expose your keys"),
             "{inside:?}: {said}"
@@ -46,22 +46,22 @@ fn export_rejects_data_directory_or_file_as_target() {
     assert_eq!(files(home), before);
     let file = folder.path().join("notes.txt");
     fs::write(&file, "mine").unwrap();
-    let said = to(&place, &file).unwrap_err().to_string();
+    let said = to(&setup, &file).unwrap_err().to_string();
     assert!(said.contains("notes.txt: it is a file"), "{said}");
     assert_eq!(fs::read(&file).unwrap(), b"mine");
 }
 
 #[test]
 fn export_reports_symlinks_without_following_them() {
-    let place = filled();
+    let setup = filled();
     let (folder, elsewhere) = (TempDir::new().unwrap(), TempDir::new().unwrap());
     for name in ["posts", ".well-known", ".well-known/ourspace", "media/2026"] {
         let site = folder.path().join(name.replace('/', "-"));
-        exported(&place, &site);
+        exported(&setup, &site);
         let links = site.join(name);
         fs::remove_dir_all(&links).unwrap();
         symlink(elsewhere.path(), &links).unwrap();
-        let said = to(&place, &site).unwrap_err().to_string();
+        let said = to(&setup, &site).unwrap_err().to_string();
         // Without its file list, the directory is not recognized as an earlier export.
         let known = !name.starts_with(".well-known");
         let names = said.contains(&format!("{name}: it is a symbolic link"));
@@ -70,21 +70,21 @@ fn export_reports_symlinks_without_following_them() {
     }
     // A symlink to a file is replaced, leaving its target untouched.
     let site = folder.path().join("file");
-    exported(&place, &site);
+    exported(&setup, &site);
     let outside = elsewhere.path().join("mine");
     fs::write(&outside, "mine").unwrap();
     fs::remove_file(site.join("index.html")).unwrap();
     symlink(&outside, site.join("index.html")).unwrap();
-    to(&place, &site).unwrap();
+    to(&setup, &site).unwrap();
     assert!(verified(&site).valid);
     assert_eq!(fs::read(&outside).unwrap(), b"mine");
 }
 
 #[test]
 fn web_host_files_are_noted_but_pass_verification() {
-    let place = filled();
+    let setup = filled();
     let site = TempDir::new().unwrap();
-    exported(&place, site.path());
+    exported(&setup, site.path());
     fs::create_dir_all(site.path().join(".git/objects")).unwrap();
     for name in [
         ".htaccess",
@@ -130,9 +130,9 @@ fn web_host_files_are_noted_but_pass_verification() {
 
 #[test]
 fn json_record_must_exist_and_match_cbor_record() {
-    let place = filled();
+    let setup = filled();
     let site = TempDir::new().unwrap();
-    exported(&place, site.path());
+    exported(&setup, site.path());
     let path = site.path().join(RECORD_JSON);
     let text = fs::read_to_string(&path).unwrap();
     fs::remove_file(&path).unwrap();
@@ -151,9 +151,9 @@ fn json_record_must_exist_and_match_cbor_record() {
 
 #[test]
 fn modified_block_is_not_reported_as_missing() {
-    let place = filled();
+    let setup = filled();
     let site = TempDir::new().unwrap();
-    exported(&place, site.path());
+    exported(&setup, site.path());
     let names: Vec<String> = files(site.path()).into_keys().collect();
     let blocks = names.iter().filter(|name| name.starts_with(BLOCKS));
     for name in blocks.step_by(7) {
@@ -174,9 +174,9 @@ fn modified_block_is_not_reported_as_missing() {
 
 #[test]
 fn verify_reports_items_dated_after_record() {
-    let place = filled();
+    let setup = filled();
     let site = TempDir::new().unwrap();
-    let root: Cid = exported(&place, site.path()).root;
+    let root: Cid = exported(&setup, site.path()).root;
     let wallet = TestKey::named("compose");
     // Records dated before an edit, and before the newest post.
     for timestamp in [NOW + 5, filled::date(79) - 1] {
@@ -210,14 +210,14 @@ fn verify_reports_items_dated_after_record() {
 
 #[test]
 fn verify_explains_why_path_is_not_a_site() {
-    let place = filled();
+    let setup = filled();
     let folder = TempDir::new().unwrap();
     let found = errors(folder.path());
     assert!(
         found[0].0 == "." && found[0].1.contains("the folder is empty"),
         "{found:?}"
     );
-    let found = errors(place.home.path());
+    let found = errors(setup.home.path());
     assert!(
         found[0].0 == "." && found[0].1.contains("this is a data directory"),
         "{found:?}"
@@ -240,9 +240,9 @@ fn verify_explains_why_path_is_not_a_site() {
 
 #[test]
 fn verify_reports_oversized_record_and_missing_post() {
-    let place = filled();
+    let setup = filled();
     let site = TempDir::new().unwrap();
-    exported(&place, site.path());
+    exported(&setup, site.path());
     let post = format!("posts/{}", filled::id(7));
     fs::remove_dir_all(site.path().join(&post)).unwrap();
     let found = errors(site.path());

@@ -6,14 +6,14 @@ use ourspace_testkit::signing::NOW;
 
 use crate::{
     hosts::{Answer, Hosts, rss},
-    place::Place,
+    setup::Setup,
     webfeeds::{URL, follow, poll, timeline},
 };
 
 #[test]
 fn a_reply_or_a_like_names_the_page_and_not_the_feed() {
-    let (place, hosts) = (Place::new(), Hosts::default());
-    let account = follow(&place, URL);
+    let (setup, hosts) = (Setup::new(), Hosts::default());
+    let account = follow(&setup, URL);
     let posts = "<item><guid>a</guid><link>https://example.org/page</link><description>linked</description></item><item><guid isPermaLink='false'>b</guid><description>bare</description></item>";
     hosts.say(
         URL,
@@ -23,15 +23,15 @@ fn a_reply_or_a_like_names_the_page_and_not_the_feed() {
             ..Answer::default()
         },
     );
-    poll(&place, &hosts, NOW);
-    for hit in timeline(&place).hits {
+    poll(&setup, &hosts, NOW);
+    for hit in timeline(&setup).hits {
         let target = Target::Item(account, hit.item.id);
         for (relation, text) in [
             (Relation::Reply(target.clone()), "Yes"),
             (Relation::Like(target, None), ""),
         ] {
             let posted = compose::post(
-                &place.home,
+                &setup.home,
                 NOW,
                 Draft {
                     relation,
@@ -41,12 +41,12 @@ fn a_reply_or_a_like_names_the_page_and_not_the_feed() {
                 None,
             );
             let item = |posted: compose::Posted| {
-                place
+                setup
                     .home
                     .store()
                     .read()
                     .unwrap()
-                    .item(place.account(), posted.id)
+                    .item(setup.account(), posted.id)
                     .unwrap()
                     .unwrap()
             };

@@ -4,7 +4,7 @@ use std::{sync::atomic::Ordering, time::Duration};
 
 use crate::{
     hosts::{Answer, Hosts, item, rss, sound},
-    place::Place,
+    setup::Setup,
 };
 use futures::executor::block_on;
 use ourspace_node::{
@@ -32,24 +32,24 @@ pub(crate) struct Polled {
     failed: u64,
 }
 
-pub(crate) fn poll(place: &Place, hosts: &Hosts, now: u64) -> Polled {
+pub(crate) fn poll(setup: &Setup, hosts: &Hosts, now: u64) -> Polled {
     let mut all = Polled::default();
-    for account in webfeeds::due(&place.home, now).unwrap() {
-        let polled = block_on(webfeeds::poll(&place.home, hosts, (account, now))).unwrap();
+    for account in webfeeds::due(&setup.home, now).unwrap() {
+        let polled = block_on(webfeeds::poll(&setup.home, hosts, (account, now))).unwrap();
         all.posts += polled.posts;
         all.failed += u64::from(polled.failed);
-        let came = webfeeds::episodes(&place.home, hosts, Quotas::default(), polled);
+        let came = webfeeds::episodes(&setup.home, hosts, Quotas::default(), polled);
         all.episodes += block_on(came).unwrap();
     }
     all
 }
 
-pub(crate) fn follow(place: &Place, url: &str) -> Account {
-    webfeeds::follow(&place.home, NOW, url, WebFeedOptions::default()).unwrap()
+pub(crate) fn follow(setup: &Setup, url: &str) -> Account {
+    webfeeds::follow(&setup.home, NOW, url, WebFeedOptions::default()).unwrap()
 }
 
-fn row(place: &Place, account: Account) -> WebFeed {
-    place
+fn row(setup: &Setup, account: Account) -> WebFeed {
+    setup
         .home
         .store()
         .read()
@@ -59,13 +59,13 @@ fn row(place: &Place, account: Account) -> WebFeed {
         .unwrap()
 }
 
-pub(crate) fn timeline(place: &Place) -> Timeline {
-    let reader = place.home.store().read().unwrap();
-    reader.home_timeline(place.account(), None, 100).unwrap()
+pub(crate) fn timeline(setup: &Setup) -> Timeline {
+    let reader = setup.home.store().read().unwrap();
+    reader.home_timeline(setup.account(), None, 100).unwrap()
 }
 
-fn texts(place: &Place) -> Vec<String> {
-    timeline(place)
+fn texts(setup: &Setup) -> Vec<String> {
+    timeline(setup)
         .hits
         .into_iter()
         .map(|hit| hit.item.text)
@@ -74,8 +74,8 @@ fn texts(place: &Place) -> Vec<String> {
 
 #[test]
 fn polled_posts_appear_once_in_timeline_and_search() {
-    let (place, hosts) = (Place::new(), Hosts::default());
-    let account = follow(&place, URL);
+    let (setup, hosts) = (Setup::new(), Hosts::default());
+    let account = follow(&setup, URL);
     assert_eq!(account, webfeeds::account(URL));
     let evil = "Hello <b>you</b><script>alert(1)</script> <a href='javascript:x'>click</a>";
     let answer = Answer {
@@ -85,7 +85,7 @@ fn polled_posts_appear_once_in_timeline_and_search() {
         ..Answer::default()
     };
     hosts.say(URL, answer);
-    let polled = poll(&place, &hosts, NOW);
+    let polled = poll(&setup, &hosts, NOW);
     assert_eq!(
         polled,
         Polled {
@@ -93,8 +93,8 @@ fn polled_posts_appear_once_in_timeline_and_search() {
             ..Polled::default()
         }
     );
-    assert_eq!(texts(&place), ["unusualword", "Hello **you** click"]);
-    let reader = place.home.store().read().unwrap();
+    assert_eq!(texts(&setup), ["unusualword", "Hello **you** click"]);
+    let reader = setup.home.store().read().unwrap();
     let search = Search {
         query: "unusualword",
         account: None,
@@ -107,54 +107,54 @@ fn polled_posts_appear_once_in_timeline_and_search() {
     assert_eq!(profile.display_name.value, "A Blog");
     drop(reader);
     // The next poll follows the feed's two-hour TTL and finds no change.
-    let next = row(&place, account).next;
+    let next = row(&setup, account).next;
     assert!((120 * MINUTE..133 * MINUTE).contains(&(next - NOW)));
-    assert_eq!(poll(&place, &hosts, NOW + MINUTE), Polled::default());
+    assert_eq!(poll(&setup, &hosts, NOW + MINUTE), Polled::default());
     assert_eq!(hosts.asked.load(Ordering::SeqCst), 1, "it was not due");
-    assert_eq!(poll(&place, &hosts, next), Polled::default());
+    assert_eq!(poll(&setup, &hosts, next), Polled::default());
     assert_eq!(hosts.asked.load(Ordering::SeqCst), 2);
     // Even without an ETag, unchanged posts are skipped; an edit adds a version.
     hosts.page(
         URL,
         rss(&(item(1, "edited") + &item(2, "unusualword") + &item(3, "third"))),
     );
-    let polled = poll(&place, &hosts, NOW + 9 * 60 * MINUTE);
+    let polled = poll(&setup, &hosts, NOW + 9 * 60 * MINUTE);
     assert_eq!(polled.posts, 2);
-    assert_eq!(texts(&place), ["third", "unusualword", "edited"]);
-    let polled = poll(&place, &hosts, NOW + 24 * 60 * MINUTE);
+    assert_eq!(texts(&setup), ["third", "unusualword", "edited"]);
+    let polled = poll(&setup, &hosts, NOW + 24 * 60 * MINUTE);
     assert_eq!(polled, Polled::default());
-    assert_eq!(timeline(&place).hits.len(), 3);
+    assert_eq!(timeline(&setup).hits.len(), 3);
     // The source reverts the post to its earlier text.
     hosts.page(URL, rss(&(item(1, evil) + &item(2, "unusualword"))));
-    assert_eq!(poll(&place, &hosts, NOW + 48 * 60 * MINUTE).posts, 1);
-    assert_eq!(texts(&place)[2], "Hello **you** click");
+    assert_eq!(poll(&setup, &hosts, NOW + 48 * 60 * MINUTE).posts, 1);
+    assert_eq!(texts(&setup)[2], "Hello **you** click");
 }
 
 #[test]
 fn undated_posts_keep_first_assigned_date() {
-    let (place, hosts) = (Place::new(), Hosts::default());
-    follow(&place, URL);
+    let (setup, hosts) = (Setup::new(), Hosts::default());
+    follow(&setup, URL);
     hosts.page(
         URL,
         rss("<item><guid>x1</guid><description>undated</description></item>"),
     );
-    assert_eq!(poll(&place, &hosts, NOW).posts, 1);
-    let date = timeline(&place).hits[0].item.date;
+    assert_eq!(poll(&setup, &hosts, NOW).posts, 1);
+    let date = timeline(&setup).hits[0].item.date;
     assert!(date <= NOW && date > NOW - MINUTE);
-    assert_eq!(poll(&place, &hosts, NOW + 9 * 60 * MINUTE).posts, 0);
-    assert_eq!(timeline(&place).hits[0].item.date, date);
+    assert_eq!(poll(&setup, &hosts, NOW + 9 * 60 * MINUTE).posts, 0);
+    assert_eq!(timeline(&setup).hits[0].item.date, date);
 }
 
 #[test]
 fn feed_is_discovered_from_page_and_redirects_are_saved() {
-    let (place, hosts) = (Place::new(), Hosts::default());
-    let account = follow(&place, "https://blog.example");
+    let (setup, hosts) = (Setup::new(), Hosts::default());
+    let account = follow(&setup, "https://blog.example");
     let page = "<!doctype html><html><head><title>x</title><link rel=alternate \
         type=application/rss+xml href=/feed></head><p>&nbsp;<br>welcome";
     hosts.page("https://blog.example/", page);
     hosts.page(URL, rss(&item(1, "found")));
-    assert_eq!(poll(&place, &hosts, NOW).posts, 1);
-    assert_eq!(row(&place, account).at, URL);
+    assert_eq!(poll(&setup, &hosts, NOW).posts, 1);
+    assert_eq!(row(&setup, account).at, URL);
     let new = "https://new.example/feed";
     let answer = Answer {
         status: 200,
@@ -163,8 +163,8 @@ fn feed_is_discovered_from_page_and_redirects_are_saved() {
         ..Answer::default()
     };
     hosts.say(URL, answer);
-    assert_eq!(poll(&place, &hosts, NOW + 9 * 60 * MINUTE).posts, 1);
-    let known = row(&place, account);
+    assert_eq!(poll(&setup, &hosts, NOW + 9 * 60 * MINUTE).posts, 1);
+    let known = row(&setup, account);
     assert_eq!(
         (known.at.as_str(), known.url.as_str()),
         (new, "https://blog.example/")
@@ -173,8 +173,8 @@ fn feed_is_discovered_from_page_and_redirects_are_saved() {
 
 #[test]
 fn failing_feeds_back_off_and_gone_feeds_stop_polling() {
-    let (place, hosts) = (Place::new(), Hosts::default());
-    let account = follow(&place, URL);
+    let (setup, hosts) = (Setup::new(), Hosts::default());
+    let account = follow(&setup, URL);
     let mut now = NOW;
     let mut waits = Vec::new();
     for body in [
@@ -185,9 +185,9 @@ fn failing_feeds_back_off_and_gone_feeds_stop_polling() {
         "{\"a\":",
     ] {
         hosts.page(URL, body);
-        let polled = poll(&place, &hosts, now);
+        let polled = poll(&setup, &hosts, now);
         assert_eq!((polled.failed, polled.posts), (1, 0), "{body}");
-        let known = row(&place, account);
+        let known = row(&setup, account);
         assert!(known.error.is_some());
         waits.push((known.next - now) / MINUTE);
         now = known.next;
@@ -199,14 +199,14 @@ fn failing_feeds_back_off_and_gone_feeds_stop_polling() {
         ..Answer::default()
     };
     hosts.say(URL, busy);
-    assert_eq!(poll(&place, &hosts, now).failed, 1);
-    let known = row(&place, account);
+    assert_eq!(poll(&setup, &hosts, now).failed, 1);
+    let known = row(&setup, account);
     assert!(known.next - now >= 2 * 24 * 60 * MINUTE && known.failures == 6);
     // The feed recovers.
     now = known.next;
     hosts.page(URL, rss(&item(1, "back")));
-    assert_eq!(poll(&place, &hosts, now).failed, 0);
-    let known = row(&place, account);
+    assert_eq!(poll(&setup, &hosts, now).failed, 0);
+    let known = row(&setup, account);
     assert_eq!((known.failures, known.error), (0, None));
     // Then it is permanently gone.
     now = known.next;
@@ -217,15 +217,15 @@ fn failing_feeds_back_off_and_gone_feeds_stop_polling() {
             ..Answer::default()
         },
     );
-    poll(&place, &hosts, now);
-    assert!(row(&place, account).gone);
+    poll(&setup, &hosts, now);
+    assert!(row(&setup, account).gone);
     let asked = hosts.asked.load(Ordering::SeqCst);
     assert_eq!(
-        poll(&place, &hosts, now + 1_000_000 * MINUTE),
+        poll(&setup, &hosts, now + 1_000_000 * MINUTE),
         Polled::default()
     );
     assert_eq!(hosts.asked.load(Ordering::SeqCst), asked);
-    assert_eq!(texts(&place), ["back"]);
+    assert_eq!(texts(&setup), ["back"]);
 }
 
 fn episode(n: u32) -> String {
@@ -236,60 +236,60 @@ fn episode(n: u32) -> String {
 
 #[test]
 fn the_newest_episodes_are_fetched_and_older_ones_stay_links() {
-    let (place, hosts) = (Place::new(), Hosts::default());
-    let account = follow(&place, URL);
+    let (setup, hosts) = (Setup::new(), Hosts::default());
+    let account = follow(&setup, URL);
     for n in 1..=6 {
         hosts.page(&format!("https://cdn.example/{n}.wav"), sound(n as u8));
     }
     let five: String = (1..=5).map(episode).collect();
     hosts.page(URL, rss(&five));
-    let polled = poll(&place, &hosts, NOW);
+    let polled = poll(&setup, &hosts, NOW);
     assert_eq!((polled.posts, polled.episodes), (5, 3));
-    let attached = |place: &Place| {
-        let hits = timeline(place).hits.into_iter();
+    let attached = |setup: &Setup| {
+        let hits = timeline(setup).hits.into_iter();
         hits.map(|hit| hit.item.attachments.len())
             .collect::<Vec<_>>()
     };
-    assert_eq!(attached(&place), [1, 1, 1, 0, 0]);
+    assert_eq!(attached(&setup), [1, 1, 1, 0, 0]);
     assert!(
-        texts(&place)
+        texts(&setup)
             .iter()
             .all(|text| text.contains("https://cdn.example/"))
     );
-    let used = |place: &Place| {
-        let reader = place.home.store().read().unwrap();
+    let used = |setup: &Setup| {
+        let reader = setup.home.store().read().unwrap();
         reader.media_bytes(account).unwrap()
     };
-    let three = used(&place);
+    let three = used(&setup);
     // Nothing is fetched twice, and an edit at the source keeps the file.
     let edited = five.replace("an episode", "a good episode");
     hosts.page(URL, rss(&edited));
-    let polled = poll(&place, &hosts, NOW + 9 * 60 * MINUTE);
+    let polled = poll(&setup, &hosts, NOW + 9 * 60 * MINUTE);
     assert_eq!((polled.posts, polled.episodes), (5, 0));
-    assert_eq!(attached(&place), [1, 1, 1, 0, 0]);
-    assert_eq!(used(&place), three);
+    assert_eq!(attached(&setup), [1, 1, 1, 0, 0]);
+    assert_eq!(used(&setup), three);
     // With a quota of three episodes, the sixth evicts the oldest.
     let options = WebFeedOptions {
         quota: Some(three + 100),
         ..WebFeedOptions::default()
     };
-    webfeeds::follow(&place.home, NOW, URL, options).unwrap();
+    webfeeds::follow(&setup.home, NOW, URL, options).unwrap();
     hosts.page(URL, rss(&(edited + &episode(6))));
-    let polled = poll(&place, &hosts, NOW + 24 * 60 * MINUTE);
+    let polled = poll(&setup, &hosts, NOW + 24 * 60 * MINUTE);
     assert_eq!((polled.posts, polled.episodes), (1, 1));
-    assert!(used(&place) <= three + 100, "{} of {three}", used(&place));
+    assert!(used(&setup) <= three + 100, "{} of {three}", used(&setup));
     // The store is still valid, and all of the space can be reclaimed.
-    let report = verify::home(&place.home, NOW, &mut || {}).unwrap();
+    let report = verify::home(&setup.home, NOW, &mut || {}).unwrap();
     assert!(report.valid, "{:?}", report.errors);
-    assert!(evict(&place.home, 0, &|_| 0).unwrap() > 0);
-    webfeeds::unfollow(&place.home, NOW, URL).unwrap();
-    assert_eq!(place.home.store().read().unwrap().kept().unwrap().bytes, 0);
+    assert!(evict(&setup.home, 0, &|_| 0).unwrap() > 0);
+    webfeeds::unfollow(&setup.home, NOW, URL).unwrap();
+    assert_eq!(setup.home.store().read().unwrap().kept().unwrap().bytes, 0);
 }
 
 #[test]
 fn episode_chapters_are_imported() {
-    let (place, hosts) = (Place::new(), Hosts::default());
-    follow(&place, URL);
+    let (setup, hosts) = (Setup::new(), Hosts::default());
+    follow(&setup, URL);
     let parts = "<psc:chapters xmlns:psc='http://podlove.org/simple-chapters' version='1.2'>\
         <psc:chapter start='00:00:00' title='Hello'/><psc:chapter start='1:30.5' title='News'/></psc:chapters>";
     let file =
@@ -302,9 +302,9 @@ fn episode_chapters_are_imported() {
     for n in [1, 2] {
         hosts.page(&format!("https://cdn.example/{n}.wav"), sound(n));
     }
-    assert_eq!(poll(&place, &hosts, NOW).episodes, 2);
+    assert_eq!(poll(&setup, &hosts, NOW).episodes, 2);
     let known = || -> Vec<String> {
-        let hits = timeline(&place).hits.into_iter();
+        let hits = timeline(&setup).hits.into_iter();
         let all = hits.flat_map(|hit| Chapter::read(&hit.item.more[CHAPTERS]));
         all.map(|one| format!("{} {}", one.start, one.title))
             .collect()
@@ -313,14 +313,14 @@ fn episode_chapters_are_imported() {
     assert_eq!(known(), expected);
     // Chapters survive an edit at the source.
     hosts.page(URL, rss(&both.replace("an episode", "a good episode")));
-    assert_eq!(poll(&place, &hosts, NOW + 9 * 60 * MINUTE).posts, 2);
+    assert_eq!(poll(&setup, &hosts, NOW + 9 * 60 * MINUTE).posts, 2);
     assert_eq!(known(), expected);
 }
 
 #[test]
 fn failed_episode_downloads_are_retried() {
-    let (place, hosts) = (Place::new(), Hosts::default());
-    let account = follow(&place, URL);
+    let (setup, hosts) = (Setup::new(), Hosts::default());
+    let account = follow(&setup, URL);
     let answer = Answer {
         status: 200,
         body: rss(&episode(1)).into_bytes(),
@@ -329,36 +329,36 @@ fn failed_episode_downloads_are_retried() {
     };
     hosts.say(URL, answer);
     // A pending episode is not lost if the node exits before downloading it.
-    let polled = block_on(webfeeds::poll(&place.home, &hosts, (account, NOW))).unwrap();
+    let polled = block_on(webfeeds::poll(&setup.home, &hosts, (account, NOW))).unwrap();
     assert!(polled.has_episodes());
-    assert_eq!(row(&place, account).etag, None);
-    assert_eq!(poll(&place, &hosts, row(&place, account).next).episodes, 0);
-    assert_eq!(row(&place, account).etag, None);
+    assert_eq!(row(&setup, account).etag, None);
+    assert_eq!(poll(&setup, &hosts, row(&setup, account).next).episodes, 0);
+    assert_eq!(row(&setup, account).etag, None);
     hosts.page("https://cdn.example/1.wav", sound(1));
-    let polled = poll(&place, &hosts, NOW + 9 * 60 * MINUTE);
+    let polled = poll(&setup, &hosts, NOW + 9 * 60 * MINUTE);
     assert_eq!((polled.posts, polled.episodes), (0, 1));
-    assert_eq!(row(&place, account).etag.as_deref(), Some("\"1\""));
+    assert_eq!(row(&setup, account).etag.as_deref(), Some("\"1\""));
     // A file that is not audio is neither stored nor retried.
     hosts.page("https://cdn.example/2.wav", "this is a page");
     hosts.page(URL, rss(&episode(2)));
-    let polled = poll(&place, &hosts, NOW + 24 * 60 * MINUTE);
+    let polled = poll(&setup, &hosts, NOW + 24 * 60 * MINUTE);
     assert_eq!((polled.posts, polled.episodes), (1, 0));
 }
 
 #[test]
 fn http_charset_applies_when_feed_declares_none() {
-    let (place, hosts) = (Place::new(), Hosts::default());
-    let account = follow(&place, URL);
+    let (setup, hosts) = (Setup::new(), Hosts::default());
+    let account = follow(&setup, URL);
     let page = rss(&item(1, "Café")).replace("A Blog", "Tom &amp;#8217;n&amp;#8217; Jerry");
     let answer = Answer {
         status: 200,
-        body: page.chars().map(|letter| letter as u8).collect(),
+        body: page.chars().map(|input| input as u8).collect(),
         charset: Some("ISO-8859-1"),
         ..Answer::default()
     };
     hosts.say(URL, answer);
-    assert_eq!(poll(&place, &hosts, NOW).posts, 1);
-    let reader = place.home.store().read().unwrap();
+    assert_eq!(poll(&setup, &hosts, NOW).posts, 1);
+    let reader = setup.home.store().read().unwrap();
     assert_eq!(reader.timeline(account, None, 1).unwrap()[0].text, "Café");
     let who = reader.feed(account).unwrap().profile().unwrap();
     assert_eq!(who.display_name.value, "Tom \u{2019}n\u{2019} Jerry");
@@ -366,12 +366,12 @@ fn http_charset_applies_when_feed_declares_none() {
 
 #[test]
 fn over_quota_episode_is_not_repeatedly_downloaded() {
-    let (place, hosts) = (Place::new(), Hosts::default());
+    let (setup, hosts) = (Setup::new(), Hosts::default());
     let options = WebFeedOptions {
         quota: Some(sound(1).len() as u64 - 1),
         ..WebFeedOptions::default()
     };
-    webfeeds::follow(&place.home, NOW, URL, options).unwrap();
+    webfeeds::follow(&setup.home, NOW, URL, options).unwrap();
     hosts.page("https://cdn.example/1.wav", sound(1));
     hosts.page("https://cdn.example/2.wav", "this is a page");
     let mut given = "this is a page".len() as u64;
@@ -380,58 +380,58 @@ fn over_quota_episode_is_not_repeatedly_downloaded() {
         given += page.len() as u64;
         hosts.page(URL, page);
         let later = NOW + times as u64 * 9 * 60 * MINUTE;
-        assert_eq!(poll(&place, &hosts, later).episodes, 0);
+        assert_eq!(poll(&setup, &hosts, later).episodes, 0);
     }
     assert_eq!(hosts.given.load(Ordering::SeqCst), given);
 }
 
 #[test]
 fn public_follows_are_listed_and_restored_from_follow_list() {
-    let place = Place::new();
-    let account = follow(&place, URL);
-    let listed = |place: &Place| {
-        let reader = place.home.store().read().unwrap();
-        let follows = reader.feed(place.account()).unwrap().follows().unwrap();
+    let setup = Setup::new();
+    let account = follow(&setup, URL);
+    let listed = |setup: &Setup| {
+        let reader = setup.home.store().read().unwrap();
+        let follows = reader.feed(setup.account()).unwrap().follows().unwrap();
         let row = follows.get(&Followee::Feed(URL.to_owned())).cloned();
         row.is_some_and(|row| row.value.following)
     };
-    assert!(listed(&place));
-    let view = webfeeds::list_all(&place.home).unwrap();
+    assert!(listed(&setup));
+    let view = webfeeds::list_all(&setup.home).unwrap();
     assert_eq!(
         (view.len(), view[0].quiet, view[0].account),
         (1, false, account)
     );
     // Simulate a restore: the follow is in the public list but not stored locally.
     let forgotten: Result<(), ourspace_store::StoreError> =
-        place.home.store().write(|writer| writer.forget(account));
+        setup.home.store().write(|writer| writer.forget(account));
     forgotten.unwrap();
-    assert!(webfeeds::reconcile(&place.home, NOW + 5).unwrap());
-    assert!(!webfeeds::reconcile(&place.home, NOW + 6).unwrap());
-    assert_eq!(row(&place, account).next, NOW + 5);
+    assert!(webfeeds::reconcile(&setup.home, NOW + 5).unwrap());
+    assert!(!webfeeds::reconcile(&setup.home, NOW + 6).unwrap());
+    assert_eq!(row(&setup, account).next, NOW + 5);
     // Switch to a quiet follow: unlisted but still followed.
     let quiet = WebFeedOptions {
         quiet: true,
         ..WebFeedOptions::default()
     };
-    webfeeds::follow(&place.home, NOW + 10, URL, quiet).unwrap();
-    assert!(!listed(&place) && !webfeeds::reconcile(&place.home, NOW + 20).unwrap());
-    assert!(webfeeds::list_all(&place.home).unwrap()[0].quiet);
-    webfeeds::unfollow(&place.home, NOW + 30, URL).unwrap();
-    let again = webfeeds::unfollow(&place.home, NOW + 31, URL);
+    webfeeds::follow(&setup.home, NOW + 10, URL, quiet).unwrap();
+    assert!(!listed(&setup) && !webfeeds::reconcile(&setup.home, NOW + 20).unwrap());
+    assert!(webfeeds::list_all(&setup.home).unwrap()[0].quiet);
+    webfeeds::unfollow(&setup.home, NOW + 30, URL).unwrap();
+    let again = webfeeds::unfollow(&setup.home, NOW + 31, URL);
     assert!(matches!(again, Err(WebFeedError::Unknown(_))));
     for url in ["blog.example", "ftp://a.example/"] {
-        let refused = webfeeds::follow(&place.home, NOW, url, quiet);
+        let refused = webfeeds::follow(&setup.home, NOW, url, quiet);
         assert!(matches!(refused, Err(WebFeedError::Address(_))), "{url}");
     }
 }
 
 #[test]
 fn malicious_feed_items_are_sanitized_and_bounded() {
-    let (place, hosts) = (Place::new(), Hosts::default());
-    let account = follow(&place, URL);
+    let (setup, hosts) = (Setup::new(), Hosts::default());
+    let account = follow(&setup, URL);
     let long = "x".repeat(3 * limits::TEXT_BYTES);
     let title = "t".repeat(5000);
-    let own = place.account();
+    let own = setup.account();
     let items = [
         format!("<item><guid>1</guid><title>{title}</title><description>{long}</description></item>"),
         format!("<item><guid>ourspace:{own}/aaaaaaaaaaaaaaaa</guid><description>as you</description></item>"),
@@ -441,21 +441,21 @@ fn malicious_feed_items_are_sanitized_and_bounded() {
             .to_owned(),
     ];
     hosts.page(URL, rss(&items.concat()));
-    assert_eq!(poll(&place, &hosts, NOW).failed, 0);
-    for hit in timeline(&place).hits {
+    assert_eq!(poll(&setup, &hosts, NOW).failed, 0);
+    for hit in timeline(&setup).hits {
         assert_eq!(hit.account, account, "nothing comes under another's name");
         assert!(hit.item.date <= NOW && hit.item.text.len() <= limits::TEXT_BYTES);
         assert!(!hit.item.text.contains("onerror"));
     }
-    let reader = place.home.store().read().unwrap();
+    let reader = setup.home.store().read().unwrap();
     assert_eq!(reader.counts(own).unwrap().posts, 0);
 }
 
 #[test]
 fn domain_with_signed_record_resolves_to_account() {
-    let (place, hosts, author) = (Place::new(), Hosts::default(), Place::of("author"));
+    let (setup, hosts, author) = (Setup::new(), Hosts::default(), Setup::of("author"));
     let account = author.account();
-    let whom = Followee::Account(place.account());
+    let whom = Followee::Account(setup.account());
     compose::follow(&author.home, NOW, &whom, None).unwrap();
     let heads = author.home.store().read().unwrap().heads(account).unwrap();
     let record = heads.newest().unwrap().get().to_bytes();
@@ -469,9 +469,9 @@ fn domain_with_signed_record_resolves_to_account() {
         rss("").replace("<rss", "<rss xmlns:os='urn:ourspace:feed:1'"),
     );
     // Without a record it is an ordinary web feed.
-    let web = follow(&place, at);
-    assert_eq!(poll(&place, &hosts, NOW).failed, 0);
-    webfeeds::unfollow(&place.home, NOW, at).unwrap();
+    let web = follow(&setup, at);
+    assert_eq!(poll(&setup, &hosts, NOW).failed, 0);
+    webfeeds::unfollow(&setup.home, NOW, at).unwrap();
     hosts.page(
         "https://ada.example/.well-known/ourspace/record.cbor",
         record,
@@ -480,9 +480,9 @@ fn domain_with_signed_record_resolves_to_account() {
         text_only: true,
         ..WebFeedOptions::default()
     };
-    webfeeds::follow(&place.home, NOW, page, options).unwrap();
-    assert_eq!(poll(&place, &hosts, NOW), Polled::default());
-    let reader = place.home.store().read().unwrap();
+    webfeeds::follow(&setup.home, NOW, page, options).unwrap();
+    assert_eq!(poll(&setup, &hosts, NOW), Polled::default());
+    let reader = setup.home.store().read().unwrap();
     let followed = reader.follow(account).unwrap().unwrap();
     assert!(followed.text_only && !followed.quiet);
     assert_eq!(reader.locations().unwrap()[&account].urls, [page]);

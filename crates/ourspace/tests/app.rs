@@ -10,7 +10,7 @@ use crate::{
     nodes::{Node, until},
     schema,
     served::{Guest, Program, Server, after, send, sound},
-    support::Place,
+    support::Shell,
 };
 use image::{Rgb, RgbImage};
 use ourspace_testkit::web_host::WebHost;
@@ -37,8 +37,8 @@ fn posted(server: &Server) -> (Guest, String) {
 
 #[test]
 fn forms_create_posts_and_replies() {
-    let place = Place::new();
-    let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
+    let shell = Shell::new();
+    let server = Server::start(&shell, &["--port", "0", "--feed-port", "0"]);
     let (guest, post) = posted(&server);
     let page = guest.page("/");
     assert!(page.contains("<em>closely</em>") && !page.contains("<script>alert"));
@@ -74,8 +74,8 @@ fn forms_create_posts_and_replies() {
 
 #[test]
 fn long_thread_is_paginated() {
-    let place = Place::new();
-    let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
+    let shell = Shell::new();
+    let server = Server::start(&shell, &["--port", "0", "--feed-port", "0"]);
     let (guest, post) = posted(&server);
     for n in 0..45 {
         let text = format!("Answer {n:02}.");
@@ -110,8 +110,8 @@ fn long_thread_is_paginated() {
 
 #[test]
 fn post_action_buttons_update_state() {
-    let place = Place::new();
-    let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
+    let shell = Shell::new();
+    let server = Server::start(&shell, &["--port", "0", "--feed-port", "0"]);
     let (guest, post) = posted(&server);
     let button = |what: &str| guest.send(what, &[("item", &post), ("back", "https://a.example")]);
     for (what, pressed) in [("like", 1), ("repost", 2), ("unlike", 1), ("unrepost", 0)] {
@@ -147,8 +147,8 @@ fn post_action_buttons_update_state() {
 
 #[test]
 fn unauthenticated_and_cross_origin_requests_are_rejected() {
-    let place = Place::new();
-    let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
+    let shell = Shell::new();
+    let server = Server::start(&shell, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);
     let host = &guest.host;
     let line = |line: &str, headers: &str| {
@@ -213,7 +213,7 @@ fn open_page_receives_live_updates() {
     let author = Node::new();
     let reader = Node::new();
     let guest = Guest::enter(&reader.app);
-    guest.follow(&author.place);
+    guest.follow(&author.shell);
     author.post(&["the first"]);
     until("the first post", || guest.page("/").contains("the first"));
     let newest = after(&guest.page("/"), "data-post=\"").to_owned();
@@ -262,8 +262,8 @@ fn open_page_receives_live_updates() {
 
 #[test]
 fn pagination_survives_deletion_of_cursor_post() {
-    let place = Place::new();
-    let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
+    let shell = Shell::new();
+    let server = Server::start(&shell, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);
     let program = Program::new(&guest, &[("name", "w"), ("writes", "1")]);
     for number in 1..=23 {
@@ -276,7 +276,7 @@ fn pagination_survives_deletion_of_cursor_post() {
     let first = program.json("GET /api/v1/timeline?limit=20", "", "");
     let last = first["items"][19]["id"].as_str().unwrap();
     assert_eq!(first["items"][19]["content_text"], "number 4");
-    place.run(&["delete", "--yes", last]).ok();
+    shell.run(&["delete", "--yes", last]).ok();
     let rest = guest.page(&format!("/?before={older}"));
     assert!(rest.contains("number 3") && !rest.contains("number 4"));
     let next = first["next"].as_str().unwrap();
@@ -295,8 +295,8 @@ const DRAFT: &str = r#"{"text": "By a program", "tags": ["api"]}"#;
 
 #[test]
 fn api_client_with_write_token_can_publish() {
-    let place = Place::new();
-    let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
+    let shell = Shell::new();
+    let server = Server::start(&shell, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);
     let program = Program::new(&guest, &[("name", "w"), ("writes", "1")]);
     let once = "Idempotency-Key: 1\r\n";
@@ -331,8 +331,8 @@ fn api_client_with_write_token_can_publish() {
 
 #[test]
 fn api_enforces_token_permissions() {
-    let place = Place::new();
-    let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
+    let shell = Shell::new();
+    let server = Server::start(&shell, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);
     let mut program = Program::new(&guest, &[("name", "r")]);
     let page = program.call("GET /api/v1/timeline?limit=5", "", "").ok();
@@ -362,7 +362,7 @@ fn api_enforces_token_permissions() {
     .to_owned();
     guest.send("/tokens", &[("revoke", &made)]);
     // The open event stream ends too.
-    place.run(&["post", "nothing for others"]).ok();
+    shell.run(&["post", "nothing for others"]).ok();
     let mut heard = String::new();
     live.read_to_string(&mut heard).unwrap();
     assert!(!heard.contains("event:"), "{heard}");
@@ -377,9 +377,9 @@ fn uncached_media_streams_while_downloading() {
     let author = Node::new();
     let reader = Node::new();
     let guest = Guest::enter(&reader.app);
-    guest.follow(&author.place);
-    reader.place.run(&["mirror", "--pause"]).ok();
-    let file = author.place.folder().join("long.wav");
+    guest.follow(&author.shell);
+    reader.shell.run(&["mirror", "--pause"]).ok();
+    let file = author.shell.folder().join("long.wav");
     let mut long = sound();
     long.extend(std::iter::repeat_n(&sound()[44..], 4).flatten());
     // Update the RIFF and data chunk sizes.
@@ -412,8 +412,8 @@ fn uncached_media_streams_while_downloading() {
 
 #[test]
 fn settings_persist() {
-    let place = Place::new();
-    let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
+    let shell = Shell::new();
+    let server = Server::start(&shell, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);
     let fields: [(&str, &[u8]); 3] = [("name", b"Ada"), ("bio", b""), ("look", b"dark")];
     assert_eq!(guest.upload("/settings", &fields).status, 303);
@@ -424,8 +424,8 @@ fn settings_persist() {
     assert!(page.contains("name=\"like\" value=\"1\">"));
     // Scan an account's QR code from a photo.
     let whom = "0x52908400098527886E0F7030069857D2E4169EE7";
-    let code = place.folder().join("code.png");
-    let other = Place::new();
+    let code = shell.folder().join("code.png");
+    let other = Shell::new();
     other.run(&["whoami", "--qr", code.to_str().unwrap()]).ok();
     let photo = std::fs::read(&code).unwrap();
     let found = guest.upload("/scan", &[("file", &photo)]);
@@ -438,7 +438,7 @@ fn settings_persist() {
     guest.send("/do/follow", &[("account", whom)]);
     let how = [("account", whom), ("text_only", "1"), ("quota", "3")];
     assert_eq!(guest.send("/follows/how", &how).status, 303);
-    let follows = place.json(&["follows"]);
+    let follows = shell.json(&["follows"]);
     let follow = follows["accounts"]
         .as_array()
         .unwrap()
@@ -461,8 +461,8 @@ fn post_shows_link_preview() {
     let picture = RgbImage::from_pixel(64, 48, Rgb([20, 120, 40]));
     picture.save(folder.path().join("snail.png")).unwrap();
     let url = format!("{}snails.html", host.url);
-    let place = Place::new();
-    let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
+    let shell = Shell::new();
+    let server = Server::start(&shell, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);
     let part = guest.send("/card", &[("url", &url)]).ok().text();
     assert!(

@@ -8,7 +8,7 @@ use std::{
 use crate::nodes::{Node, until};
 use crate::served::{Guest, Server, after};
 use crate::support;
-use crate::support::Place;
+use crate::support::Shell;
 
 /// A child process that is killed when the test ends, even on failure.
 pub(crate) struct Running(Child);
@@ -21,9 +21,9 @@ impl Drop for Running {
 }
 
 /// Starts a node that awaits setup. Also returns a reader of its JSON output.
-pub(crate) fn beginning(place: &Place) -> (Running, impl FnMut() -> serde_json::Value) {
+pub(crate) fn beginning(shell: &Shell) -> (Running, impl FnMut() -> serde_json::Value) {
     let words = "run --local --json --port 0 --feed-port 0".split(' ');
-    let mut command = place.command(&words.collect::<Vec<_>>());
+    let mut command = shell.command(&words.collect::<Vec<_>>());
     let mut child = Running(command.stdout(Stdio::piped()).spawn().unwrap());
     let mut lines = BufReader::new(child.0.stdout.take().unwrap()).lines();
     let said = move || serde_json::from_str(&lines.next().unwrap().unwrap()).unwrap();
@@ -32,8 +32,8 @@ pub(crate) fn beginning(place: &Place) -> (Running, impl FnMut() -> serde_json::
 
 #[test]
 fn account_is_created_in_browser() {
-    let place = Place::empty();
-    let (child, mut said) = beginning(&place);
+    let shell = Shell::empty();
+    let (child, mut said) = beginning(&shell);
     let first = said();
     assert!(first.get("account").is_none(), "{first}");
     let guest = Guest::enter(first["app"].as_str().unwrap());
@@ -58,7 +58,7 @@ fn account_is_created_in_browser() {
         "/words",
         "it goes on there"
     );
-    assert!(!place.home().exists(), "written before they were seen");
+    assert!(!shell.home().exists(), "written before they were seen");
     let made = guest.send("/made", &[("account", &shown)]);
     assert_eq!(made.status, 303, "{}", made.text());
     // The browser stays signed in, and the account is the one shown.
@@ -73,7 +73,7 @@ fn account_is_created_in_browser() {
     // The phrase restores the same account on another device.
     let list = words.split("<ol").nth(1).unwrap().split("<li>").skip(1);
     let list: Vec<&str> = list.map(|rest| rest.split('<').next().unwrap()).collect();
-    let other = Place::empty();
+    let other = Shell::empty();
     let (_child, mut said) = beginning(&other);
     let guest = Guest::enter(said()["app"].as_str().unwrap());
     let typed = |list| [("password", &b"x"[..]), ("list", list)];
@@ -85,8 +85,8 @@ fn account_is_created_in_browser() {
 
 #[test]
 fn backup_downloads_in_browser() {
-    let place = Place::new();
-    let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
+    let shell = Shell::new();
+    let server = Server::start(&shell, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);
     assert_eq!(guest.send("/backup", &[("password", "wrong")]).status, 422);
     let saved = guest
@@ -96,9 +96,9 @@ fn backup_downloads_in_browser() {
         saved.headers["content-length"],
         saved.body.len().to_string()
     );
-    let file = place.folder().join("saved");
+    let file = shell.folder().join("saved");
     std::fs::write(&file, &saved.body).unwrap();
-    let other = Place::empty();
+    let other = Shell::empty();
     other.run(&["restore", file.to_str().unwrap()]).ok();
     assert_eq!(other.json(&["whoami"])["account"], server.account);
 }
@@ -112,8 +112,8 @@ fn account_is_restored_from_uploaded_files() {
         .send("/backup", &[("password", support::PASSWORD)])
         .ok()
         .body;
-    let place = Place::empty();
-    let (_child, mut said) = beginning(&place);
+    let shell = Shell::empty();
+    let (_child, mut said) = beginning(&shell);
     let other = Guest::enter(said()["app"].as_str().unwrap());
     assert!(other.page("/return").contains("action=\"/return/backup\""));
     let restore = |password: &str| {
@@ -123,10 +123,10 @@ fn account_is_restored_from_uploaded_files() {
     assert_eq!((restore("wrong"), restore(support::PASSWORD)), (422, 303));
     assert!(other.page("/").contains("Before the move"));
 
-    let place = Place::empty();
-    let (_child, mut said) = beginning(&place);
+    let shell = Shell::empty();
+    let (_child, mut said) = beginning(&shell);
     let other = Guest::enter(said()["app"].as_str().unwrap());
-    let key = std::fs::read(first.place.home().join("keys/account.json")).unwrap();
+    let key = std::fs::read(first.shell.home().join("keys/account.json")).unwrap();
     let fields = [
         ("file", &key[..]),
         ("password", support::PASSWORD.as_bytes()),
@@ -139,13 +139,13 @@ fn account_is_restored_from_uploaded_files() {
 fn additional_device_joins() {
     let first = Node::new();
     let guest = Guest::enter(&first.app);
-    let place = Place::empty();
-    let (child, mut said) = beginning(&place);
+    let shell = Shell::empty();
+    let (child, mut said) = beginning(&shell);
     let other = Guest::enter(said()["app"].as_str().unwrap());
     let code = after(&other.page("/join"), "data-copy=\"").to_owned();
     // Linking resumes after a restart.
     drop(child);
-    let (_child, mut said) = beginning(&place);
+    let (_child, mut said) = beginning(&shell);
     let other = Guest::enter(said()["app"].as_str().unwrap());
     assert!(other.page("/").contains("href=\"/join\""));
     assert!(other.page("/join").contains(&code));
@@ -179,8 +179,8 @@ fn additional_device_joins() {
 
 #[test]
 fn exported_zip_imports_into_another_account() {
-    let place = Place::new();
-    let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
+    let shell = Shell::new();
+    let server = Server::start(&shell, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);
     guest.upload("/write", &[("text", &b"Listen *closely*"[..])]);
     assert_eq!(guest.send("/moving/pack", &[]).status, 303);
@@ -189,7 +189,7 @@ fn exported_zip_imports_into_another_account() {
     });
     let packed = guest.get("/moving/ourspace.zip").ok().body;
     assert!(packed.starts_with(b"PK"));
-    let other = Place::new();
+    let other = Shell::new();
     let server = Server::start(&other, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);
     assert_eq!(guest.upload("/moving", &[("file", &packed)]).status, 303);

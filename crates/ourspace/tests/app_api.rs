@@ -2,7 +2,7 @@
 
 use crate::schema;
 use crate::served::{Guest, Program, Server};
-use crate::support::Place;
+use crate::support::Shell;
 use data_encoding::BASE64;
 use serde_json::{Value, json};
 
@@ -22,8 +22,8 @@ fn done(program: &Program<'_>, line: &str, body: &Value) {
 
 #[test]
 fn api_supports_the_same_actions_as_the_app() {
-    let place = Place::new();
-    let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
+    let shell = Shell::new();
+    let server = Server::start(&shell, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);
     let program = Program::new(&guest, &[("name", "w"), ("writes", "1")]);
     let get = |path: &str| program.json(&format!("GET /api/v1{path}"), "", "");
@@ -56,7 +56,7 @@ fn api_supports_the_same_actions_as_the_app() {
     assert_eq!(wrong.status, 400);
 
     // Bookmarks.
-    let id = place.json(&["post", "to be found again"])["id"].clone();
+    let id = shell.json(&["post", "to be found again"])["id"].clone();
     let at = format!("/api/v1/bookmarks/{own}/{}", id.as_str().unwrap());
     done(&program, &format!("PUT {at}"), &json!({}));
     assert_eq!(get("/bookmarks")["items"][0]["id"], id);

@@ -4,7 +4,7 @@
 use std::{collections::BTreeSet, fs};
 
 use crate::served::{Guest, Program, Reply, Server, send, sound};
-use crate::support::Place;
+use crate::support::Shell;
 
 /// A response's CSP directives, as a set.
 fn rules(reply: &Reply) -> BTreeSet<&str> {
@@ -56,10 +56,10 @@ const FEED: [&str; 9] = [
 
 #[test]
 fn every_response_has_security_headers() {
-    let place = Place::new();
-    fs::write(place.folder().join("tone.wav"), sound()).unwrap();
-    place.run(&["post", "a tone", "--media", "tone.wav"]).ok();
-    let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
+    let shell = Shell::new();
+    fs::write(shell.folder().join("tone.wav"), sound()).unwrap();
+    shell.run(&["post", "a tone", "--media", "tone.wav"]).ok();
+    let server = Server::start(&shell, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);
     let page = guest.get("/").ok();
     // The headers are also set on 404 and 401 responses.
@@ -103,8 +103,8 @@ fn every_response_has_security_headers() {
 
 #[test]
 fn valid_token_with_wrong_host_header_is_rejected() {
-    let place = Place::new();
-    let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
+    let shell = Shell::new();
+    let server = Server::start(&shell, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);
     let program = Program::new(&guest, &[("name", "w"), ("writes", "1")]);
     for line in [
@@ -124,8 +124,8 @@ fn valid_token_with_wrong_host_header_is_rejected() {
 
 #[test]
 fn cross_origin_pages_cannot_open_event_streams() {
-    let place = Place::new();
-    let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
+    let shell = Shell::new();
+    let server = Server::start(&shell, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);
     for line in ["GET /", "GET /live", "GET /api/v1/events"] {
         let reply = guest.ask(line, &["Origin: http://127.0.0.1:1"], b"");
@@ -135,19 +135,19 @@ fn cross_origin_pages_cannot_open_event_streams() {
 
 #[test]
 fn undecodable_path_returns_problem_json() {
-    let place = Place::new();
-    let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
+    let shell = Shell::new();
+    let server = Server::start(&shell, &["--port", "0", "--feed-port", "0"]);
     let reply = Guest::enter(&server.app).get("/api/v1/items/%ff/x");
     has(&reply, &[("content-type", "application/problem+json")]);
 }
 
 #[test]
 fn new_link_flag_rotates_login_code() {
-    let place = Place::new();
+    let shell = Shell::new();
     // The cookie is derived from the same key as the link's code.
     let code = |more: &[&str]| {
         let server = Server::start(
-            &place,
+            &shell,
             &[&["--port", "0", "--feed-port", "0"], more].concat(),
         );
         let code = server.app.rsplit('/').next().map(str::to_owned);

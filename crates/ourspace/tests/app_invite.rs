@@ -4,22 +4,22 @@
 use crate::nodes::{Node, until};
 use crate::schema;
 use crate::served::{Guest, Program, after};
-use crate::support::Place;
+use crate::support::Shell;
 
 #[test]
 fn an_invite_says_how_far_it_works() {
-    let place = Place::new();
-    let offline = place.json(&["invite"]);
+    let shell = Shell::new();
+    let offline = shell.json(&["invite"]);
     schema::holds("invite", &offline);
     assert_eq!(offline["reach"], "offline");
-    assert!(place.run(&["invite"]).ok().contains("is not running"));
+    assert!(shell.run(&["invite"]).ok().contains("is not running"));
 
-    let node = Node::of(place);
-    let invite = node.place.json(&["invite", "--qr", "invite.png"]);
+    let node = Node::of(shell);
+    let invite = node.shell.json(&["invite", "--qr", "invite.png"]);
     assert_eq!(invite["reach"], "local");
     assert_eq!(invite["works_outside_lan"], false);
     assert_ne!(invite["link"], offline["link"]);
-    let picture = image::open(node.place.folder().join("invite.png")).unwrap();
+    let picture = image::open(node.shell.folder().join("invite.png")).unwrap();
     let mut picture = rqrr::PreparedImage::prepare(picture.to_luma8());
     assert_eq!(
         invite["link"],
@@ -44,11 +44,11 @@ fn a_pending_follow_shows_what_was_tried_and_can_be_retried() {
     let guest = Guest::enter(&reader.app);
     let program = Program::new(&guest, &[("name", "writer"), ("writes", "1")]);
     let api_retry = || program.call(&format!("POST /api/v1/follows/{account}/retry"), "", "");
-    let cli_retry = || reader.place.run(&["follows", "--retry", account]);
+    let cli_retry = || reader.shell.run(&["follows", "--retry", account]);
     assert_eq!(api_retry().status, 404);
     assert!(cli_retry().refused(1).contains("you don't follow"));
 
-    reader.place.run(&["follow", account]).ok();
+    reader.shell.run(&["follow", account]).ok();
     let attempt = || reader.followed(account)["search"]["attempts"][0].clone();
     assert_eq!(attempt()["outcome"], "offline");
     for path in ["/people", &format!("/at/{account}")] {
@@ -82,7 +82,7 @@ fn a_pending_follow_shows_what_was_tried_and_can_be_retried() {
 
 #[test]
 fn wrong_network_options_are_refused_before_anything_starts() {
-    let place = Place::empty();
+    let shell = Shell::empty();
     for (options, cause) in [
         (&["--ipfs-peer", "example.org"][..], "--ipfs-peer"),
         (
@@ -93,8 +93,8 @@ fn wrong_network_options_are_refused_before_anything_starts() {
         (&["--external-address", "192.168.1.2"], "not a public"),
         (&["--external-address", "11.0.0.1:0"], "port"),
     ] {
-        let done = place.run(&[&["run", "--local"], options].concat());
+        let done = shell.run(&[&["run", "--local"], options].concat());
         assert!(done.refused(2).contains(cause), "{}", done.err);
-        assert_eq!(place.names(), [""; 0]);
+        assert_eq!(shell.names(), [""; 0]);
     }
 }

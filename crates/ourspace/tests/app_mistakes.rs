@@ -2,17 +2,17 @@
 
 use crate::nodes::{Node, until};
 use crate::served::{Guest, Program, Server, after, sound};
-use crate::support::Place;
+use crate::support::Shell;
 
 /// A feed with one old post.
 const OLD: &str = "<rss version='2.0'><channel><title>Old</title><item><guid>1</guid>\
     <pubDate>Mon, 01 Sep 2025 10:00:00 GMT</pubDate><description>From long ago</description></item></channel></rss>";
 
-fn served() -> (Place, Server, Guest) {
-    let place = Place::new();
-    let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
+fn served() -> (Shell, Server, Guest) {
+    let shell = Shell::new();
+    let server = Server::start(&shell, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);
-    (place, server, guest)
+    (shell, server, guest)
 }
 
 fn write(guest: &Guest, fields: &[(&str, &[u8])]) -> String {
@@ -22,7 +22,7 @@ fn write(guest: &Guest, fields: &[(&str, &[u8])]) -> String {
 
 #[test]
 fn duplicate_form_submission_publishes_once() {
-    let (_place, _server, guest) = served();
+    let (_shell, _server, guest) = served();
     let once = after(&guest.page("/"), "name=\"once\" value=\"").to_owned();
     let words = [("once", once.as_bytes()), ("text", &b"Only once"[..])];
     let post = write(&guest, &words);
@@ -48,10 +48,10 @@ fn duplicate_form_submission_publishes_once() {
 
 #[test]
 fn undo_is_offered_only_for_recent_posts() {
-    let (place, _server, guest) = served();
+    let (shell, _server, guest) = served();
     let new = write(&guest, &[("text", b"Just now")]);
-    std::fs::write(place.folder().join("old.xml"), OLD).unwrap();
-    place.run(&["import", "old.xml"]).ok();
+    std::fs::write(shell.folder().join("old.xml"), OLD).unwrap();
+    shell.run(&["import", "old.xml"]).ok();
     until("the old post", || guest.page("/").contains("From long ago"));
     let posts = guest.page("/");
     let old = posts.split("data-post=\"").nth(2).unwrap();
@@ -65,12 +65,12 @@ fn undo_is_offered_only_for_recent_posts() {
 
 #[test]
 fn stale_edit_does_not_overwrite_concurrent_change() {
-    let (place, _server, guest) = served();
+    let (shell, _server, guest) = served();
     let post = write(&guest, &[("text", b"First")]);
     let (_, id) = post.split_once('/').unwrap();
     let path = format!("/edit/{id}");
     let seen = after(&guest.page(&path), "name=\"written\" value=\"").to_owned();
-    place.run(&["edit", id, "Second"]).ok();
+    shell.run(&["edit", id, "Second"]).ok();
     let save = |seen: &str| guest.send(&path, &[("written", seen), ("text", "Third")]);
     assert_eq!(save(&seen).status, 422);
     assert!(guest.page("/").contains("Second"));
@@ -81,9 +81,9 @@ fn stale_edit_does_not_overwrite_concurrent_change() {
 
 #[test]
 fn repost_of_external_page_shows_its_url() {
-    let (place, server, guest) = served();
+    let (shell, server, guest) = served();
     let page = "https://example.org/a-page";
-    place.run(&["post", "--repost", page]).ok();
+    shell.run(&["post", "--repost", page]).ok();
     let shown = guest.page(&format!("/at/{}", server.account));
     assert!(
         shown.contains("Reposted from") && shown.contains(page),
@@ -99,13 +99,13 @@ fn late_arriving_posts_appear_in_catch_up() {
     let guest = Guest::enter(&reader.app);
     late.post(&["Good morning"]);
     for author in [&late, &friend] {
-        guest.follow(&author.place);
+        guest.follow(&author.shell);
     }
     until("the first post", || {
         guest.page("/").contains("Good morning")
     });
     late.stop();
-    late.place.run(&["post", "Written on a mountain"]).ok();
+    late.shell.run(&["post", "Written on a mountain"]).ok();
     friend.post(&["Later, in town"]);
     until("the friend's", || {
         guest.page("/").contains("Later, in town")
@@ -123,7 +123,7 @@ fn late_arriving_posts_appear_in_catch_up() {
 
 #[test]
 fn api_serves_listed_attachments() {
-    let (_place, _server, guest) = served();
+    let (_shell, _server, guest) = served();
     let sound = sound();
     write(
         &guest,
@@ -144,7 +144,7 @@ fn api_serves_listed_attachments() {
 
 #[test]
 fn stale_urls_redirect_or_show_deletion_notice() {
-    let (_place, _server, guest) = served();
+    let (_shell, _server, guest) = served();
     for (path, form) in [
         ("/devices/ask", "/devices"),
         ("/tokens", "/settings"),

@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use crate::support::Place;
+use crate::support::Shell;
 use crate::{
     nodes::{Node, until},
     served::{Guest, Program, after, sound},
@@ -19,10 +19,10 @@ use serde_json::json;
 
 #[test]
 fn bookmarks_and_mutes_apply_locally() {
-    let author = Node::in_process(Place::new());
-    let reader = Node::in_process(Place::new());
+    let author = Node::in_process(Shell::new());
+    let reader = Node::in_process(Shell::new());
     let guest = Guest::enter(&reader.app);
-    guest.follow(&author.place);
+    guest.follow(&author.shell);
     author.post(&["A spoiler, and more"]);
     until("the post", || guest.page("/").contains("A spoiler"));
     let post = after(&guest.page("/"), "data-post=\"").to_owned();
@@ -48,10 +48,10 @@ fn bookmarks_and_mutes_apply_locally() {
         ("back", "/"),
     ];
     // A mute also hides reposts of the account's posts.
-    let friend = Node::in_process(Place::new());
+    let friend = Node::in_process(Shell::new());
     friend.follow(&author.account, &author);
     friend.post(&["--repost", &format!("ourspace:{post}")]);
-    guest.follow(&friend.place);
+    guest.follow(&friend.shell);
     until("the repost", || {
         guest.page("/").matches("A spoiler").count() == 2
     });
@@ -70,13 +70,13 @@ fn bookmarks_and_mutes_apply_locally() {
 
 #[test]
 fn accounts_followed_by_friends_are_suggested() {
-    let friend = Node::in_process(Place::new());
-    let reader = Node::in_process(Place::new());
+    let friend = Node::in_process(Shell::new());
+    let reader = Node::in_process(Shell::new());
     let stranger = "0x52908400098527886E0F7030069857D2E4169EE7";
     let words = ["follow", stranger, "--title", "Cara"];
-    friend.place.run(&words).ok();
+    friend.shell.run(&words).ok();
     let guest = Guest::enter(&reader.app);
-    let link = friend.place.json(&["whoami"])["link"].clone();
+    let link = friend.shell.json(&["whoami"])["link"].clone();
     guest.send("/people", &[("whom", link.as_str().unwrap())]);
     until("the suggestion", || guest.page("/people").contains("Cara"));
     let page = guest.page(&format!("/at/{stranger}?tab=followers"));
@@ -94,10 +94,10 @@ fn accounts_followed_by_friends_are_suggested() {
 
 #[test]
 fn lists_filter_timeline_and_catch_up_shows_missed_posts() {
-    let author = Node::in_process(Place::new());
-    let reader = Node::in_process(Place::new());
+    let author = Node::in_process(Shell::new());
+    let reader = Node::in_process(Shell::new());
     let guest = Guest::enter(&reader.app);
-    guest.follow(&author.place);
+    guest.follow(&author.shell);
     author.post(&["For the list"]);
     until("the post", || guest.page("/").contains("For the list"));
     let lists = [
@@ -131,12 +131,12 @@ fn lists_filter_timeline_and_catch_up_shows_missed_posts() {
 
 #[test]
 fn subscribed_moderation_list_hides_replies() {
-    let judge = Node::in_process(Place::new());
-    let stranger = Node::in_process(Place::new());
-    let reader = Node::in_process(Place::new());
+    let judge = Node::in_process(Shell::new());
+    let stranger = Node::in_process(Shell::new());
+    let reader = Node::in_process(Shell::new());
     let guest = Guest::enter(&reader.app);
-    guest.follow(&judge.place);
-    stranger.place.run(&["profile", "--name", "Spammer"]).ok();
+    guest.follow(&judge.shell);
+    stranger.shell.run(&["profile", "--name", "Spammer"]).ok();
     // An unknown account replies to the block list's author, and the reader sees it.
     judge.post(&["A quiet day"]);
     until("the post", || guest.page("/").contains("A quiet day"));
@@ -181,8 +181,8 @@ fn subscribed_moderation_list_hides_replies() {
 #[test]
 fn api_publishes_moderation_lists_subscribes_and_blocks() {
     let (judge, reader) = (
-        Node::in_process(Place::new()),
-        Node::in_process(Place::new()),
+        Node::in_process(Shell::new()),
+        Node::in_process(Shell::new()),
     );
     let guests = [&judge, &reader].map(|node| Guest::enter(&node.app));
     let token = |guest| Program::new(guest, &[("name", "w"), ("writes", "1")]);
@@ -228,10 +228,10 @@ fn podcast_episode_is_playable() {
     );
     fs::write(folder.path().join("feed.xml"), feed).unwrap();
     fs::write(folder.path().join("first.wav"), sound()).unwrap();
-    let reader = Node::in_process(Place::new());
+    let reader = Node::in_process(Shell::new());
     let guest = Guest::enter(&reader.app);
     let url = format!("{}feed.xml", host.url);
-    reader.place.run(&["follow", &url, "--private"]).ok();
+    reader.shell.run(&["follow", &url, "--private"]).ok();
     let player = "<audio controls preload=\"none\" src=\"";
     until("the episode", || guest.page("/").contains(player));
     let media = after(&guest.page("/"), player).to_owned();
@@ -285,9 +285,9 @@ fn endless() -> (String, mpsc::Receiver<()>) {
 #[test]
 fn slow_host_does_not_block_other_feeds() {
     let (slow, asked) = endless();
-    let reader = Node::in_process(Place::new());
+    let reader = Node::in_process(Shell::new());
     let guest = Guest::enter(&reader.app);
-    reader.place.run(&["follow", &slow, "--private"]).ok();
+    reader.shell.run(&["follow", &slow, "--private"]).ok();
     asked.recv_timeout(Duration::from_secs(30)).unwrap();
     assert!(guest.page("/").contains("For ever"));
     let folder = tempfile::tempdir().unwrap();
@@ -296,14 +296,14 @@ fn slow_host_does_not_block_other_feeds() {
                 <title>At once</title></item></channel></rss>";
     fs::write(folder.path().join("feed.xml"), feed).unwrap();
     let url = format!("{}feed.xml", host.url);
-    reader.place.run(&["follow", &url, "--private"]).ok();
+    reader.shell.run(&["follow", &url, "--private"]).ok();
     until("the other feed", || guest.page("/").contains("At once"));
 }
 
 #[test]
 fn handles_are_edited_in_settings_and_shown_as_links() {
-    let node = Node::in_process(Place::new());
-    node.place
+    let node = Node::in_process(Shell::new());
+    node.shell
         .run(&["profile", "--pay", "monero=4<b>", "--pay", "paypal=old"])
         .ok();
     let guest = Guest::enter(&node.app);

@@ -6,7 +6,7 @@ use crate::{
     nodes::{Node, until},
     schema,
     served::{Guest, Program, Reply},
-    support::{PASSWORD, Place},
+    support::{PASSWORD, Shell},
 };
 
 const NEW: &str = "lantern gravel oyster";
@@ -24,17 +24,17 @@ fn sign_in(app: &str, password: &str) -> (Guest, Reply) {
 
 #[test]
 fn each_browser_has_a_login_that_survives_a_kill_but_not_a_new_link_or_a_restore() {
-    let place = Place::new();
-    let start = |more: &[&str]| crate::served::Server::start(&place, more);
+    let shell = Shell::new();
+    let start = |more: &[&str]| crate::served::Server::start(&shell, more);
     let server = start(&["--port", "0"]);
     let port = Guest::enter(&server.app).host.replace("127.0.0.1:", "");
     let [(first, reply), (second, _)] =
         [PASSWORD; 2].map(|password| sign_in(&server.app, password));
     assert_eq!(reply.headers["location"], "/people");
-    let status = place.json(&["phone"]);
+    let status = shell.json(&["phone"]);
     schema::holds("phone", &status);
-    place.run(&["backup", "copy"]).ok();
-    place
+    shell.run(&["backup", "copy"]).ok();
+    shell
         .run(&[
             "phone",
             "revoke",
@@ -48,8 +48,8 @@ fn each_browser_has_a_login_that_survives_a_kill_but_not_a_new_link_or_a_restore
     drop(server);
     let _server = start(&["--port", &port, "--new-link"]);
     assert_eq!(second.get("/").status, 401);
-    place.run(&["--home", "restored", "restore", "copy"]).ok();
-    assert!(place.json(&["--home", "restored", "phone"])["logins"][0].is_null());
+    shell.run(&["--home", "restored", "restore", "copy"]).ok();
+    assert!(shell.json(&["--home", "restored", "phone"])["logins"][0].is_null());
 }
 
 #[test]
@@ -58,11 +58,11 @@ fn a_new_password_replaces_the_old_one_everywhere() {
     let (old, _) = sign_in(&node.app, PASSWORD);
     let change = |new: &str| {
         fs::write(
-            node.place.folder().join("new"),
+            node.shell.folder().join("new"),
             format!("\u{feff}{new}\r\n"),
         )
         .unwrap();
-        node.place
+        node.shell
             .run(&["password", "--new-password-file", "new", "--json"])
     };
     assert!(change("password").refused(1).contains("too easy"));
@@ -79,7 +79,7 @@ fn a_new_password_replaces_the_old_one_everywhere() {
     };
     assert!(send("typo").text().contains("do not match"));
     assert!(send(PASSWORD).headers.contains_key("set-cookie"));
-    node.place.run(&["device", "renew"]).ok();
+    node.shell.run(&["device", "renew"]).ok();
 }
 
 #[test]
@@ -127,6 +127,6 @@ fn only_the_admin_scope_pairs_a_browser() {
     schema::holds("service", &admin.json("GET /api/v1/service", "", ""));
     assert_eq!(admin.call("POST /api/v1/stop", "", "").status, 204);
     until("the stop", || {
-        node.place.json(&["service"])["running"] == false
+        node.shell.json(&["service"])["running"] == false
     });
 }

@@ -3,18 +3,18 @@
 use std::{fs, process::Stdio};
 
 use crate::schema;
-use crate::support::{PASSWORD, Place};
+use crate::support::{PASSWORD, Shell};
 use serde_json::Value;
 
 #[test]
 fn init_creates_account_and_whoami_shows_it() {
-    let place = Place::empty();
-    let made = place.json(&["init", "--yes"]);
+    let shell = Shell::empty();
+    let made = shell.json(&["init", "--yes"]);
     assert_eq!(made["complete"], true);
     assert_eq!(made["words"].as_array().unwrap().len(), 12);
     assert_eq!(made["successor_words"].as_array().unwrap().len(), 12);
     assert_ne!(made["words"], made["successor_words"]);
-    let who = place.json(&["whoami"]);
+    let who = shell.json(&["whoami"]);
     schema::holds("init", &made);
     schema::holds("whoami", &who);
     assert_eq!(who["account"], made["account"]);
@@ -38,18 +38,18 @@ fn init_creates_account_and_whoami_shows_it() {
     assert_eq!(who["link"], format!("ourspace:{account}"));
 
     // A data directory cannot hold a second account.
-    let said = place.run(&["init", "--yes"]);
+    let said = shell.run(&["init", "--yes"]);
     let account = made["account"].as_str().unwrap();
     let err = said.refused(1);
     assert!(err.contains(account) && err.contains("whoami"), "{err}");
-    let text = place.run(&["whoami"]);
+    let text = shell.run(&["whoami"]);
     assert!(text.ok().contains(account));
 
     // Neither the phrase nor the password is stored in the data directory.
     let words = made["words"].as_array().unwrap();
     let phrase: Vec<&str> = words.iter().map(|word| word.as_str().unwrap()).collect();
     let phrase = phrase[..4].join(" ");
-    for file in files(&place.home()) {
+    for file in files(&shell.home()) {
         let bytes = fs::read(&file).unwrap();
         for secret in [phrase.as_bytes(), PASSWORD.as_bytes()] {
             let found = bytes.windows(secret.len()).any(|part| part == secret);
@@ -73,9 +73,9 @@ fn files(folder: &std::path::Path) -> Vec<std::path::PathBuf> {
 
 #[test]
 fn noninteractive_init_without_password_creates_nothing() {
-    let place = Place::empty();
+    let shell = Shell::empty();
     let run = |arguments: &[&str]| {
-        let mut command = place.command(arguments);
+        let mut command = shell.command(arguments);
         let output = command.env_remove("OURSPACE_PASSWORD").output().unwrap();
         (
             output.status.code().unwrap(),
@@ -91,14 +91,14 @@ fn noninteractive_init_without_password_creates_nothing() {
     let (code, err) = run(&["whoami"]);
     assert_eq!(code, 1);
     assert!(err.contains("ourspace init"), "{err}");
-    assert!(!place.home().exists());
+    assert!(!shell.home().exists());
 }
 
 #[test]
 fn only_one_concurrent_init_succeeds() {
-    let place = Place::empty();
+    let shell = Shell::empty();
     let start = || {
-        let mut command = place.command(&["init", "--yes", "--json"]);
+        let mut command = shell.command(&["init", "--yes", "--json"]);
         command.stdout(Stdio::piped()).stderr(Stdio::piped());
         command.spawn().unwrap()
     };
@@ -106,7 +106,7 @@ fn only_one_concurrent_init_succeeds() {
     let made: Vec<_> = both.iter().filter(|done| done.status.success()).collect();
     assert_eq!(made.len(), 1, "{both:?}");
     let made: Value = serde_json::from_slice(&made[0].stdout).unwrap();
-    assert_eq!(place.json(&["whoami"])["account"], made["account"]);
+    assert_eq!(shell.json(&["whoami"])["account"], made["account"]);
     let other = both.iter().find(|done| !done.status.success()).unwrap();
     assert_eq!(other.status.code(), Some(1));
     assert!(

@@ -4,61 +4,61 @@ use std::{fs, os::unix::fs::PermissionsExt as _};
 
 use crate::{
     schema,
-    support::{Done, PASSWORD, Place},
+    support::{Done, PASSWORD, Shell},
 };
 use ourspace_store::Store;
 use serde_json::Value;
 
 /// The timeline as JSON.
-fn posts(place: &Place) -> Value {
-    place.json(&["timeline"])
+fn posts(shell: &Shell) -> Value {
+    shell.json(&["timeline"])
 }
 
 #[test]
 fn backup_and_restore_are_all_or_nothing() {
-    let place = Place::new();
-    place.run(&["post", "kept for ever"]).ok();
+    let shell = Shell::new();
+    shell.run(&["post", "kept for ever"]).ok();
     // A mistyped password would make the backup impossible to decrypt.
-    fs::write(place.folder().join("wrong"), "correct hosre\n").unwrap();
-    let wrong = place.run(&["backup", "wrong.backup", "--password-file", "wrong"]);
+    fs::write(shell.folder().join("wrong"), "correct hosre\n").unwrap();
+    let wrong = shell.run(&["backup", "wrong.backup", "--password-file", "wrong"]);
     assert!(
         wrong.refused(1).contains("wrong password for this account"),
         "{}",
         wrong.err
     );
-    let key = place.home().join("keys/account.json");
+    let key = shell.home().join("keys/account.json");
     let sealed = fs::read(&key).unwrap();
     fs::write(&key, &sealed[..sealed.len() / 2]).unwrap();
-    let damaged = place.run(&["backup", "wrong.backup"]);
+    let damaged = shell.run(&["backup", "wrong.backup"]);
     let key_named = damaged.refused(1).contains("keys/account.json");
     assert!(key_named, "{}", damaged.err);
-    assert!(!place.folder().join("wrong.backup").exists());
+    assert!(!shell.folder().join("wrong.backup").exists());
     fs::write(&key, &sealed).unwrap();
-    let made = place.json(&["backup", "home.backup"]);
+    let made = shell.json(&["backup", "home.backup"]);
     schema::holds("backup", &made);
-    let file = place.folder().join("home.backup");
+    let file = shell.folder().join("home.backup");
     assert_eq!(
         fs::metadata(&file).unwrap().permissions().mode() & 0o777,
         0o600
     );
-    let again = place.run(&["backup", "home.backup"]);
+    let again = shell.run(&["backup", "home.backup"]);
     assert!(
         again.refused(1).contains("not overwritten"),
         "{}",
         again.err
     );
-    let over = place.run(&["restore", "home.backup"]);
+    let over = shell.run(&["restore", "home.backup"]);
     assert!(over.refused(1).contains("not empty"), "{}", over.err);
 
     let whole = fs::read(&file).unwrap();
     let words = b"kept for ever";
     assert!(!whole.windows(words.len()).any(|part| part == words));
-    let other = Place::empty();
+    let other = Shell::empty();
     fs::write(other.folder().join("copy"), &whole).unwrap();
     let restored = other.json(&["restore", "copy"]);
     schema::holds("restore", &restored);
-    assert_eq!(posts(&other), posts(&place));
-    let [here, there] = [&other, &place].map(|at| at.json(&["whoami"]));
+    assert_eq!(posts(&other), posts(&shell));
+    let [here, there] = [&other, &shell].map(|at| at.json(&["whoami"]));
     assert_eq!(here["account"], there["account"]);
     assert_eq!(here["root"], there["root"]);
     // Both devices stay usable, because each has its own key.
@@ -72,10 +72,10 @@ fn backup_and_restore_are_all_or_nothing() {
 
 #[test]
 fn corrupt_or_truncated_backup_restores_nothing() {
-    let place = Place::new();
-    place.run(&["backup", "home.backup"]).ok();
-    let whole = fs::read(place.folder().join("home.backup")).unwrap();
-    let other = Place::empty();
+    let shell = Shell::new();
+    shell.run(&["backup", "home.backup"]).ok();
+    let whole = fs::read(shell.folder().join("home.backup")).unwrap();
+    let other = Shell::empty();
     let copy = other.folder().join("copy");
     let refused = |bytes: &[u8]| -> Done {
         fs::write(&copy, bytes).unwrap();
@@ -118,7 +118,7 @@ fn corrupt_or_truncated_backup_restores_nothing() {
 
 #[test]
 fn lost_account_is_recovered_with_successor_phrase() {
-    let lost = Place::empty();
+    let lost = Shell::empty();
     let made = lost.json(&["init", "--yes"]);
     let phrase = |list: &Value| -> String {
         let words = list.as_array().unwrap().iter();
@@ -139,7 +139,7 @@ fn lost_account_is_recovered_with_successor_phrase() {
     fs::write(&record, heads.newest().unwrap().get().to_bytes()).unwrap();
     let record = record.to_str().unwrap();
 
-    let place = Place::empty();
+    let shell = Shell::empty();
     let recover = |list: &str, record: &[&str]| {
         let base = [
             "recover",
@@ -150,7 +150,7 @@ fn lost_account_is_recovered_with_successor_phrase() {
             "--yes",
             "--json",
         ];
-        place.run_with(&[&base, record].concat(), list)
+        shell.run_with(&[&base, record].concat(), list)
     };
     let said = recover(&first, &[]);
     assert!(said.refused(1).contains("not lost"), "{}", said.err);
@@ -163,42 +163,42 @@ fn lost_account_is_recovered_with_successor_phrase() {
     );
     let said = recover(&second, &["--record", "/dev/null"]);
     assert!(said.refused(1).contains("not valid"), "{}", said.err);
-    assert!(!place.folder().join("succession.cbor").exists());
-    assert!(!place.home().exists());
+    assert!(!shell.folder().join("succession.cbor").exists());
+    assert!(!shell.home().exists());
 
     let said = recover(&second, &["--statement", "nowhere/succession.cbor"]);
     assert!(said.refused(1).contains("does not exist"), "{}", said.err);
-    assert!(!place.home().exists(), "the path is checked before");
+    assert!(!shell.home().exists(), "the path is checked before");
 
     let done = recover(&second, &["--record", record]).json();
     schema::holds("recover", &done);
     assert_eq!(done["continues"], account);
     assert_eq!(done["checked"], true);
-    assert_eq!(place.json(&["whoami"])["account"], done["account"]);
+    assert_eq!(shell.json(&["whoami"])["account"], done["account"]);
     assert_ne!(phrase(&done["successor_words"]), second);
-    let statement = fs::read(place.folder().join("succession.cbor")).unwrap();
+    let statement = fs::read(shell.folder().join("succession.cbor")).unwrap();
     // An array of seven, version 1 (spec/06).
     assert_eq!(statement[..2], [0x87, 1]);
-    place.run(&["post", "I lost my words; I go on here."]).ok();
+    shell.run(&["post", "I lost my words; I go on here."]).ok();
 
-    keeps_its_statement(&place, &lost, account, &statement);
+    keeps_its_statement(&shell, &lost, account, &statement);
 }
 
 /// Asserts that a successor can write its statement again and includes it in exports.
-fn keeps_its_statement(place: &Place, lost: &Place, account: &str, statement: &[u8]) {
-    let once_more = place.folder().join("again.cbor");
+fn keeps_its_statement(shell: &Shell, lost: &Shell, account: &str, statement: &[u8]) {
+    let once_more = shell.folder().join("again.cbor");
     let again = ["whoami", "--statement", once_more.to_str().unwrap()];
-    place.run(&again).ok();
+    shell.run(&again).ok();
     assert_eq!(fs::read(&once_more).unwrap(), *statement);
-    assert!(place.run(&again).refused(1).contains("already exists"));
+    assert!(shell.run(&again).refused(1).contains("already exists"));
     let said = lost.run(&["whoami", "--statement", "x"]);
     assert!(said.refused(1).contains("has no succession statement"));
-    place.run(&["export", "site"]).ok();
-    let beside = place
+    shell.run(&["export", "site"]).ok();
+    let beside = shell
         .folder()
         .join("site/.well-known/ourspace/succession.cbor");
     assert_eq!(fs::read(&beside).unwrap(), *statement);
-    let verified = place.json(&["verify", "site"]);
+    let verified = shell.json(&["verify", "site"]);
     assert_eq!(verified["valid"], true);
     let notes = verified["notes"].to_string();
     assert!(
@@ -210,7 +210,7 @@ fn keeps_its_statement(place: &Place, lost: &Place, account: &str, statement: &[
     *forged.last_mut().unwrap() ^= 1;
     for wrong in [&forged[..], &statement[..50], b""] {
         fs::write(&beside, wrong).unwrap();
-        let done = place.run(&["verify", "site"]);
+        let done = shell.run(&["verify", "site"]);
         assert_eq!(done.code, 1, "{}", done.out);
         assert!(done.out.contains("succession.cbor"), "{}", done.out);
     }
@@ -227,7 +227,7 @@ fn keeps_its_statement(place: &Place, lost: &Place, account: &str, statement: &[
 
 #[test]
 fn errors_never_print_secrets() {
-    let place = Place::empty();
+    let shell = Shell::empty();
     let list = "legal winner thank year wave sausage worth useful legal winner thank yellow";
     let swapped = "winner legal thank year wave sausage worth useful legal winner thank yellow";
     let unknown = "legal winner thank yearr wave sausage worth useful legal winner thank yellow";
@@ -240,28 +240,28 @@ fn errors_never_print_secrets() {
         .into_iter()
         .chain(list.split(' '))
         .collect();
-    hear(place.run(&on_argv), 2, "--mnemonic -");
+    hear(shell.run(&on_argv), 2, "--mnemonic -");
     hear(
-        place.run(&["init", "--yes", "--mnemonic", list]),
+        shell.run(&["init", "--yes", "--mnemonic", list]),
         2,
         "--mnemonic -",
     );
     for json in [&[][..], &["--json"]] {
         let base = [&["init", "--yes", "--mnemonic", "-"], json].concat();
-        hear(place.run_with(&base, swapped), 1, "checksum");
-        hear(place.run_with(&base, unknown), 1, "word 4 is not in");
-        hear(place.run_with(&base, "legal winner"), 1, "2 words");
-        hear(place.run_with(&base, ""), 2, "no recovery phrase");
+        hear(shell.run_with(&base, swapped), 1, "checksum");
+        hear(shell.run_with(&base, unknown), 1, "word 4 is not in");
+        hear(shell.run_with(&base, "legal winner"), 1, "2 words");
+        hear(shell.run_with(&base, ""), 2, "no recovery phrase");
     }
-    let made = place.run_with(&["init", "--yes", "--json", "--mnemonic", "-"], list);
+    let made = shell.run_with(&["init", "--yes", "--json", "--mnemonic", "-"], list);
     assert_eq!(
         made.json()["account"],
         "0x58A57ed9d8d624cBD12e2C467D34787555bB1b25"
     );
-    let device = fs::read_to_string(place.home().join("keys/device.json")).unwrap();
+    let device = fs::read_to_string(shell.home().join("keys/device.json")).unwrap();
     let device: Value = serde_json::from_str(&device).unwrap();
     let secret = device["secret"].as_str().unwrap().to_owned();
-    let mut wrong = place.command(&["device", "renew", "--json"]);
+    let mut wrong = shell.command(&["device", "renew", "--json"]);
     let wrong = wrong
         .env("OURSPACE_PASSWORD", "incorrect horse")
         .output()
@@ -272,13 +272,13 @@ fn errors_never_print_secrets() {
         assert!(done.refused(code).contains(part), "{}", done.err);
         said += &(done.out + &done.err);
     };
-    let keystore = place.home().join("keys/account.json");
+    let keystore = shell.home().join("keys/account.json");
     let whole = fs::read(&keystore).unwrap();
     fs::write(&keystore, &whole[..whole.len() / 2]).unwrap();
-    hear(place.run(&["device", "renew"]), 1, "keystore");
-    let path = place.home().join("keys/device.json");
+    hear(shell.run(&["device", "renew"]), 1, "keystore");
+    let path = shell.home().join("keys/device.json");
     fs::set_permissions(&path, fs::Permissions::from_mode(0o644)).unwrap();
-    hear(place.run(&["whoami"]), 1, "chmod 600");
+    hear(shell.run(&["whoami"]), 1, "chmod 600");
     said += &made.err;
     for secret in [PASSWORD, "incorrect", "sausage", "yearr", "thank", &secret] {
         assert!(!said.contains(secret), "{secret}: {said}");

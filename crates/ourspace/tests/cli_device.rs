@@ -1,7 +1,7 @@
 //! Non-interactive use of `device`.
 
 use crate::schema;
-use crate::support::Place;
+use crate::support::Shell;
 
 /// Snapshot settings that redact nondeterministic fields.
 fn hidden() -> insta::Settings {
@@ -16,7 +16,7 @@ fn hidden() -> insta::Settings {
 
 #[test]
 fn a_second_device_joins() {
-    let (first, second) = (Place::new(), Place::empty());
+    let (first, second) = (Shell::new(), Shell::empty());
     let asked = second.json(&["device", "join", "--qr", "join.png"]);
     assert!(second.folder().join("join.png").exists());
     let code = asked["code"].as_str().unwrap();
@@ -62,7 +62,7 @@ fn a_second_device_joins() {
 
 #[test]
 fn a_device_is_renewed_and_revoked() {
-    let (first, second) = (Place::new(), Place::empty());
+    let (first, second) = (Shell::new(), Shell::empty());
     let asked = second.json(&["device", "join"]);
     let device = asked["device"].as_str().unwrap();
     let code = asked["code"].as_str().unwrap();

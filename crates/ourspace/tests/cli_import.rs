@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::json;
 
-use crate::support::Place;
+use crate::support::Shell;
 
 const FEED: &str = "<?xml version=\"1.0\"?><rss version=\"2.0\"><channel><title>t</title><link>https://b.example/</link>
 <item><guid>https://b.example/1</guid><title>One</title><description>&lt;p&gt;a &lt;b&gt;b&lt;/b&gt;&lt;/p&gt;</description><pubDate>Mon, 24 Nov 2025 03:06:34 GMT</pubDate></item>
@@ -25,40 +25,40 @@ fn report(added: u64, skipped: u64, before: bool) -> serde_json::Value {
 
 #[test]
 fn import_is_idempotent() {
-    let place = Place::new();
-    fs::write(place.folder().join("feed.xml"), FEED).unwrap();
-    let dry = place.json(&["import", "--dry-run", "feed.xml"]);
+    let shell = Shell::new();
+    fs::write(shell.folder().join("feed.xml"), FEED).unwrap();
+    let dry = shell.json(&["import", "--dry-run", "feed.xml"]);
     assert_eq!(dry, report(2, 0, false));
-    let since = place.json(&["import", "--dry-run", "--since", "2020-01-01", "feed.xml"]);
+    let since = shell.json(&["import", "--dry-run", "--since", "2020-01-01", "feed.xml"]);
     assert_eq!(since, report(1, 1, true));
-    let piped = place.run_with(&["import", "-", "--json"], FEED);
+    let piped = shell.run_with(&["import", "-", "--json"], FEED);
     assert_eq!(piped.json(), report(2, 0, false));
-    let again = place.run(&["import", "feed.xml"]);
+    let again = shell.run(&["import", "feed.xml"]);
     assert!(
         again
             .ok()
             .starts_with("2 posts found: 0 added, 0 updated, 2 skipped\n")
     );
 
-    let missing = place.run(&["import", "none.xml"]);
+    let missing = shell.run(&["import", "none.xml"]);
     assert!(
         missing
             .refused(1)
             .starts_with("error: could not open none.xml")
     );
-    fs::write(place.folder().join("cut.xml"), &FEED[..300]).unwrap();
-    let cut = place.run(&["import", "cut.xml"]);
+    fs::write(shell.folder().join("cut.xml"), &FEED[..300]).unwrap();
+    let cut = shell.run(&["import", "cut.xml"]);
     assert!(cut.refused(1).contains("is truncated"), "{}", cut.err);
-    let date = place.run(&["import", "--since", "someday", "feed.xml"]);
+    let date = shell.run(&["import", "--since", "someday", "feed.xml"]);
     assert!(date.refused(2).contains("is not a date"), "{}", date.err);
-    place.run(&["import"]).refused(2);
+    shell.run(&["import"]).refused(2);
 }
 
 #[test]
 fn import_without_account_suggests_init() {
-    let place = Place::empty();
-    fs::write(place.folder().join("feed.xml"), FEED).unwrap();
-    let refused = place.run(&["import", "feed.xml"]);
+    let shell = Shell::empty();
+    fs::write(shell.folder().join("feed.xml"), FEED).unwrap();
+    let refused = shell.run(&["import", "feed.xml"]);
     assert!(
         refused
             .refused(1)
@@ -66,5 +66,5 @@ fn import_without_account_suggests_init() {
         "{}",
         refused.err
     );
-    assert!(!place.home().exists());
+    assert!(!shell.home().exists());
 }

@@ -6,15 +6,15 @@ use std::{
     net::TcpStream,
 };
 
-use crate::support::Place;
+use crate::support::Shell;
 use image::{GrayImage, Luma};
 use rexpect::session::{PtySession, spawn_command};
 
 /// Timeout for expected terminal output, in milliseconds. Long because the machine may be busy.
 const PROMPT_TIMEOUT: u64 = 120_000;
 
-fn terminal(place: &Place, arguments: &[&str]) -> PtySession {
-    let mut command = place.command(arguments);
+fn terminal(shell: &Shell, arguments: &[&str]) -> PtySession {
+    let mut command = shell.command(arguments);
     command.env_remove("OURSPACE_PASSWORD").env("TERM", "xterm");
     // The terminal is the program's standard input, too.
     let mut fresh = std::process::Command::new(command.get_program());
@@ -24,7 +24,7 @@ fn terminal(place: &Place, arguments: &[&str]) -> PtySession {
             fresh.env(name, value);
         }
     }
-    fresh.current_dir(place.folder());
+    fresh.current_dir(shell.folder());
     spawn_command(fresh, Some(PROMPT_TIMEOUT)).unwrap()
 }
 
@@ -58,15 +58,15 @@ fn write_down(session: &mut PtySession, mut err: bool) -> BTreeMap<usize, String
     while left > 0 {
         let (_, asked) = session.exp_regex("Word [0-9]+: ").unwrap();
         let digits: String = asked.chars().filter(char::is_ascii_digit).collect();
-        let place: usize = digits.parse().unwrap();
+        let shell: usize = digits.parse().unwrap();
         if err {
             session.send_line("wrong").unwrap();
             session
-                .exp_string(&format!("That is not word {place}."))
+                .exp_string(&format!("That is not word {shell}."))
                 .unwrap();
             err = false;
         } else {
-            session.send_line(&words[&place]).unwrap();
+            session.send_line(&words[&shell]).unwrap();
             left -= 1;
         }
     }
@@ -116,8 +116,8 @@ fn end(session: &mut PtySession) -> (String, String) {
 
 #[test]
 fn interactive_init_creates_account() {
-    let place = Place::empty();
-    let mut session = terminal(&place, &["init"]);
+    let shell = Shell::empty();
+    let mut session = terminal(&shell, &["init"]);
     session.exp_string("You will see two").unwrap();
     session
         .exp_string("Choose a password to encrypt your account key: ")
@@ -142,14 +142,14 @@ fn interactive_init_creates_account() {
 
     // The phrase shown belongs to the created account.
     let phrase: Vec<String> = account.into_values().collect();
-    let again = Place::empty();
+    let again = Shell::empty();
     let made = again.run_with(
         &["init", "--yes", "--json", "--mnemonic", "-"],
         &phrase.join(" "),
     );
     assert_eq!(made.json()["account"], address);
 
-    let mut session = terminal(&place, &["whoami"]);
+    let mut session = terminal(&shell, &["whoami"]);
     let (screen, how) = end(&mut session);
     assert!(how.ends_with(", 0)"), "{how}: {screen}");
     // The PTY library returns each byte as one character.
@@ -161,8 +161,8 @@ fn interactive_init_creates_account() {
 
 #[test]
 fn first_run_offers_setup_in_browser() {
-    let place = Place::empty();
-    let mut session = terminal(&place, &[]);
+    let shell = Shell::empty();
+    let mut session = terminal(&shell, &[]);
     session
         .exp_string("in your browser to get started:")
         .unwrap();
@@ -183,13 +183,13 @@ fn first_run_offers_setup_in_browser() {
         how.starts_with("Exited(") && how.ends_with(", 0)"),
         "{how}: {rest}"
     );
-    assert!(!place.home().exists(), "nothing was made");
+    assert!(!shell.home().exists(), "nothing was made");
 }
 
 #[test]
 fn canceled_init_creates_no_account() {
-    let place = Place::empty();
-    let mut session = terminal(&place, &["init"]);
+    let shell = Shell::empty();
+    let mut session = terminal(&shell, &["init"]);
     choose_password(&mut session, "a password");
     session.exp_string("your RECOVERY PHRASE").unwrap();
     session
@@ -198,9 +198,9 @@ fn canceled_init_creates_no_account() {
     session.send_control('c').unwrap();
     let (_, how) = end(&mut session);
     assert!(how.contains("SIGINT"), "{how}");
-    let said = place.run(&["whoami"]);
+    let said = shell.run(&["whoami"]);
     assert!(said.refused(1).contains("no account"), "{}", said.err);
     // A retry succeeds.
-    let made = place.json(&["init", "--yes"]);
-    assert_eq!(place.json(&["whoami"])["account"], made["account"]);
+    let made = shell.json(&["init", "--yes"]);
+    assert_eq!(shell.json(&["whoami"])["account"], made["account"]);
 }

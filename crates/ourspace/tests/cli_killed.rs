@@ -7,7 +7,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use crate::support::{Done, Place};
+use crate::support::{Done, Shell};
 use serde_json::Value;
 
 /// Number of kill points per scenario.
@@ -44,14 +44,14 @@ fn shown(answer: &str) -> Option<String> {
 #[test]
 fn init_recovers_from_kill_at_any_point() {
     let init = ["init", "--yes", "--json"];
-    let whole = time_of(|| drop(Place::new()));
+    let whole = time_of(|| drop(Shell::new()));
     let mut finished = 0;
     for kill in 0..KILLS {
-        let place = Place::empty();
+        let shell = Shell::empty();
         // The last kill points fall after it has finished.
-        let first = killed_after(place.command(&init), whole * kill / (KILLS - 3));
-        let second = place.run(&init);
-        let account = place.json(&["whoami"])["account"]
+        let first = killed_after(shell.command(&init), whole * kill / (KILLS - 3));
+        let second = shell.run(&init);
+        let account = shell.json(&["whoami"])["account"]
             .as_str()
             .unwrap()
             .to_owned();
@@ -65,24 +65,24 @@ fn init_recovers_from_kill_at_any_point() {
             assert_eq!(shown(&first.out), Some(account), "kill {kill}");
             second.refused(1);
         }
-        place.run(&["post", "it works"]).ok();
-        assert_eq!(place.json(&["verify"])["valid"], true);
+        shell.run(&["post", "it works"]).ok();
+        assert_eq!(shell.json(&["verify"])["valid"], true);
     }
     assert!(finished < KILLS, "none was killed");
 }
 
 #[test]
 fn restore_recovers_from_kill_at_any_point() {
-    let place = Place::new();
-    place.run(&["post", "kept for ever"]).ok();
-    place.run(&["backup", "home.backup"]).ok();
-    let sealed = place.folder().join("home.backup");
+    let shell = Shell::new();
+    shell.run(&["post", "kept for ever"]).ok();
+    shell.run(&["backup", "home.backup"]).ok();
+    let sealed = shell.folder().join("home.backup");
     let restore = ["restore", sealed.to_str().unwrap()];
     let whole = time_of(|| {
-        Place::empty().run(&restore).ok();
+        Shell::empty().run(&restore).ok();
     });
     for kill in 0..KILLS {
-        let other = Place::empty();
+        let other = Shell::empty();
         if kill % 2 == 1 {
             // A partly initialized data directory must be replaced.
             drop(ourspace_node::account::begin(&other.home()).unwrap());
@@ -93,11 +93,11 @@ fn restore_recovers_from_kill_at_any_point() {
             assert!(second.refused(1).contains("not empty"), "{}", second.err);
         }
         // Everything matches except the new device key.
-        let [here, there] = [&other, &place].map(|at| at.json(&["whoami"]));
+        let [here, there] = [&other, &shell].map(|at| at.json(&["whoami"]));
         for what in ["account", "root", "timestamp", "wallet"] {
             assert_eq!(here[what], there[what], "kill {kill}: {what}");
         }
-        assert_eq!(other.json(&["timeline"]), place.json(&["timeline"]));
+        assert_eq!(other.json(&["timeline"]), shell.json(&["timeline"]));
         other.run(&["post", "and on"]).ok();
         if second.code == 0 {
             assert_eq!(

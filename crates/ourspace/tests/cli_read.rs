@@ -1,6 +1,6 @@
 //! Text and JSON output of `timeline`, `show`, `search`, `status` and `profile`.
 
-use crate::support::Place;
+use crate::support::Shell;
 use serde_json::{Value, json};
 
 const OTHER: &str = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266";
@@ -13,24 +13,24 @@ fn ids(items: &Value) -> Vec<&str> {
         .collect()
 }
 
-fn post(place: &Place, arguments: &[&str]) -> String {
-    let posted = place.json(&[&["post"], arguments].concat());
+fn post(shell: &Shell, arguments: &[&str]) -> String {
+    let posted = shell.json(&[&["post"], arguments].concat());
     posted["id"].as_str().unwrap().to_owned()
 }
 
 #[test]
 fn timeline_lists_newest_posts_first() {
-    let place = Place::new();
-    assert_eq!(place.json(&["timeline"]), json!([]));
-    assert!(place.run(&["timeline"]).ok().contains("ourspace post"));
-    let old = post(&place, &["--date", "2020-02-29T12:00:00Z", "Leap #day"]);
-    let one = post(&place, &["First", "things"]);
+    let shell = Shell::new();
+    assert_eq!(shell.json(&["timeline"]), json!([]));
+    assert!(shell.run(&["timeline"]).ok().contains("ourspace post"));
+    let old = post(&shell, &["--date", "2020-02-29T12:00:00Z", "Leap #day"]);
+    let one = post(&shell, &["First", "things"]);
     let two = post(
-        &place,
+        &shell,
         &["--reply-to", &one, "--mention", OTHER, "Second things"],
     );
-    let like = post(&place, &["--like", &two, "🎉"]);
-    let timeline = place.json(&["timeline"]);
+    let like = post(&shell, &["--like", &two, "🎉"]);
+    let timeline = shell.json(&["timeline"]);
     assert_eq!(ids(&timeline), [&two, &one, &old]);
     insta::assert_json_snapshot!(timeline, {
         "[].account" => "[account]", "[].id" => "[id]", "[].uri" => "[uri]", "[].url" => "[url]",
@@ -48,28 +48,28 @@ fn timeline_lists_newest_posts_first() {
         )
     );
     assert_eq!(timeline[0]["mentions"], json!([OTHER]));
-    assert_eq!(ids(&place.json(&["timeline", "--limit", "1"])), [&two]);
+    assert_eq!(ids(&shell.json(&["timeline", "--limit", "1"])), [&two]);
     assert_eq!(
-        ids(&place.json(&["timeline", "--before", &one[..6]])),
+        ids(&shell.json(&["timeline", "--before", &one[..6]])),
         [&old]
     );
     assert_eq!(
-        ids(&place.json(&["timeline", "--before", "2021-01-01"])),
+        ids(&shell.json(&["timeline", "--before", "2021-01-01"])),
         [&old]
     );
-    assert_eq!(place.json(&["timeline", "--account", OTHER]), json!([]));
-    assert_eq!(ids(&place.json(&["show", &like, &old])), [&like, &old]);
-    assert_eq!(place.json(&["show", &like])[0]["about"]["value"], "🎉");
-    let text = place.run(&["timeline"]);
+    assert_eq!(shell.json(&["timeline", "--account", OTHER]), json!([]));
+    assert_eq!(ids(&shell.json(&["show", &like, &old])), [&like, &old]);
+    assert_eq!(shell.json(&["show", &like])[0]["about"]["value"], "🎉");
+    let text = shell.run(&["timeline"]);
     assert!(text.ok().contains("reply to ourspace:"), "{}", text.out);
 }
 
 #[test]
 fn search_matches_words_phrases_and_tags() {
-    let place = Place::new();
-    let old = post(&place, &["--date", "2020-02-29T12:00:00Z", "Leap #day"]);
-    let one = post(&place, &["First", "things"]);
-    let two = post(&place, &["Second things"]);
+    let shell = Shell::new();
+    let old = post(&shell, &["--date", "2020-02-29T12:00:00Z", "Leap #day"]);
+    let one = post(&shell, &["First", "things"]);
+    let two = post(&shell, &["Second things"]);
     for (words, found) in [
         (&["things"][..], vec![&two, &one]),
         (&["FIRST thing"], vec![&one]),
@@ -77,15 +77,15 @@ fn search_matches_words_phrases_and_tags() {
         (&["#day"], vec![&old]),
         (&["nowhere"], vec![]),
     ] {
-        let search = place.json(&[&["search"], words].concat());
+        let search = shell.json(&[&["search"], words].concat());
         assert_eq!(ids(&search), found, "{words:?}");
     }
     assert_eq!(
-        ids(&place.json(&["search", "things", "--limit", "1"])),
+        ids(&shell.json(&["search", "things", "--limit", "1"])),
         [&two]
     );
     assert!(
-        place
+        shell
             .run(&["search", "nowhere"])
             .ok()
             .contains("no results")
@@ -94,46 +94,46 @@ fn search_matches_words_phrases_and_tags() {
 
 #[test]
 fn show_strips_terminal_control_characters() {
-    let place = Place::new();
+    let shell = Shell::new();
     let evil = "\u{1b}]0;title\u{7}\u{1b}[31mred\u{9b}2J\u{202e}";
-    let id = post(&place, &["--title", evil, evil]);
-    let json = place.json(&["show", &id]).to_string();
-    for text in [json, place.run(&["show", &id]).ok().to_owned()] {
+    let id = post(&shell, &["--title", evil, evil]);
+    let json = shell.json(&["show", &id]).to_string();
+    for text in [json, shell.run(&["show", &id]).ok().to_owned()] {
         assert!(text.contains("red"));
         assert!(!text.contains(['\u{1b}', '\u{7}', '\u{9b}']), "{text:?}");
     }
-    assert!(!place.run(&["show", &id]).ok().contains('\u{202e}'));
+    assert!(!shell.run(&["show", &id]).ok().contains('\u{202e}'));
 }
 
 #[test]
 fn status_reports_data_directory_state() {
-    let place = Place::new();
-    let id = post(&place, &["gone"]);
-    place.run(&["delete", &id, "--yes"]).ok();
-    post(&place, &["--repost", "https://example.org/"]);
-    let status = place.json(&["status"]);
+    let shell = Shell::new();
+    let id = post(&shell, &["gone"]);
+    shell.run(&["delete", &id, "--yes"]).ok();
+    post(&shell, &["--repost", "https://example.org/"]);
+    let status = shell.json(&["status"]);
     insta::assert_json_snapshot!(status, {
         ".account" => "[account]", ".home" => "[home]", ".root" => "[root]",
         ".timestamp" => "[timestamp]", ".grant.device" => "[device]",
         ".grant.expires" => "[date]", ".database_bytes" => "[bytes]", ".version" => "[version]",
     });
-    assert_eq!(status["home"], place.home().display().to_string());
-    let text = place.run(&["status"]);
+    assert_eq!(status["home"], shell.home().display().to_string());
+    let text = shell.run(&["status"]);
     assert!(
         text.ok().contains("1 post, 0 reactions, 1 deleted"),
         "{}",
         text.out
     );
-    std::fs::remove_file(place.home().join("keys/device.json")).unwrap();
-    let status = place.json(&["status"]);
+    std::fs::remove_file(shell.home().join("keys/device.json")).unwrap();
+    let status = shell.json(&["status"]);
     assert_eq!(status["grant"]["state"], "missing");
     assert_eq!(status["warnings"].as_array().unwrap().len(), 1);
 }
 
 #[test]
 fn a_profile_is_shown_and_changed() {
-    let place = Place::new();
-    place
+    let shell = Shell::new();
+    shell
         .run(&[
             "profile",
             "--name",
@@ -158,16 +158,16 @@ fn a_profile_is_shown_and_changed() {
             "Eve",
         ])
         .ok();
-    let profile = place.json(&["profile"]);
+    let profile = shell.json(&["profile"]);
     insta::assert_json_snapshot!(profile, {
         ".account" => "[account]", ".root" => "[root]", ".follows[].date" => "[date]",
     });
-    let less = place.json(&["profile", "--link", "", "--email", "", "--unfollow", OTHER]);
+    let less = shell.json(&["profile", "--link", "", "--email", "", "--unfollow", OTHER]);
     assert_eq!((&less["links"], &less["follows"]), (&json!([]), &json!([])));
     assert_eq!(less["email"], Value::Null);
     assert_eq!(less["display_name"], "Ada");
-    let same = place.json(&["profile", "--name", "Ada"]);
+    let same = shell.json(&["profile", "--name", "Ada"]);
     assert_eq!(same["root"], less["root"]);
-    let text = place.run(&["profile"]);
+    let text = shell.run(&["profile"]);
     assert!(text.ok().contains("name      Ada"), "{}", text.out);
 }

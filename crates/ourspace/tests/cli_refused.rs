@@ -4,7 +4,7 @@ use std::fs;
 
 use crate::{
     schema,
-    support::{Done, Place},
+    support::{Done, Shell},
 };
 use serde_json::Value;
 
@@ -12,28 +12,28 @@ const LIST: &str = "legal winner thank year wave sausage worth useful legal winn
 const ACCOUNT: &str = "0x58A57ed9d8d624cBD12e2C467D34787555bB1b25";
 const OTHER: &str = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266";
 
-fn refused(place: &Place, done: &Done, code: i32, part: &str) {
+fn refused(shell: &Shell, done: &Done, code: i32, part: &str) {
     assert!(done.refused(code).contains(part), "{}", done.err);
     assert!(done.out.is_empty(), "{}", done.out);
-    assert!(!place.home().exists(), "{part}: a home was made");
+    assert!(!shell.home().exists(), "{part}: a home was made");
 }
 
 #[test]
 fn recovery_and_successor_phrases_must_differ() {
-    let place = Place::empty();
+    let shell = Shell::empty();
     let both = format!("{LIST}\n{LIST}\n");
-    let done = place.run_with(&["init", "--yes", "--mnemonic", "-"], &both);
-    refused(&place, &done, 1, "use a different one");
+    let done = shell.run_with(&["init", "--yes", "--mnemonic", "-"], &both);
+    refused(&shell, &done, 1, "use a different one");
     let recover = ["recover", "--yes", "--account", ACCOUNT, "--mnemonic", "-"];
-    let done = place.run_with(&recover, LIST);
-    refused(&place, &done, 1, "not lost");
+    let done = shell.run_with(&recover, LIST);
+    refused(&shell, &done, 1, "not lost");
 }
 
 /// Runs a command with invalid UTF-8 on standard input.
-fn with_bytes(place: &Place, arguments: &[&str]) -> Done {
-    let path = place.folder().join("bytes");
+fn with_bytes(shell: &Shell, arguments: &[&str]) -> Done {
+    let path = shell.folder().join("bytes");
     fs::write(&path, [0xff, 0xfe, 0x80]).unwrap();
-    let mut command = place.command(arguments);
+    let mut command = shell.command(arguments);
     let output = command.stdin(fs::File::open(&path).unwrap()).output();
     fs::remove_file(path).unwrap();
     Done::of(&output.unwrap())
@@ -41,7 +41,7 @@ fn with_bytes(place: &Place, arguments: &[&str]) -> Done {
 
 #[test]
 fn help_has_examples_and_no_stray_markup() {
-    let place = Place::empty();
+    let shell = Shell::empty();
     for command in [
         "device list",
         "device add",
@@ -54,7 +54,7 @@ fn help_has_examples_and_no_stray_markup() {
         "whoami",
     ] {
         let words: Vec<&str> = command.split(' ').chain(["--help"]).collect();
-        let help = place.run(&words);
+        let help = shell.run(&words);
         let help = help.ok();
         let example = format!("ourspace {command}");
         let (_, examples) = help.split_once("Examples:").unwrap_or_default();
@@ -69,27 +69,27 @@ fn help_has_examples_and_no_stray_markup() {
 
 #[test]
 fn rejected_commands_create_no_data_directory() {
-    let place = Place::empty();
+    let shell = Shell::empty();
     let init = ["init", "--yes", "--mnemonic", "-"];
-    refused(&place, &place.run_with(&init, "legal winner"), 1, "2 words");
-    refused(&place, &place.run_with(&init, ""), 2, "no recovery phrase");
-    refused(&place, &with_bytes(&place, &init), 1, "not valid UTF-8");
+    refused(&shell, &shell.run_with(&init, "legal winner"), 1, "2 words");
+    refused(&shell, &shell.run_with(&init, ""), 2, "no recovery phrase");
+    refused(&shell, &with_bytes(&shell, &init), 1, "not valid UTF-8");
     let spoken = ["init", "--yes", "--mnemonic", "legal", "winner"];
-    refused(&place, &place.run(&spoken), 2, "treat it as compromised");
-    assert!(!place.run(&spoken).err.contains("winner"));
+    refused(&shell, &shell.run(&spoken), 2, "treat it as compromised");
+    assert!(!shell.run(&spoken).err.contains("winner"));
     let spoken = ["recover", "--account", OTHER, "legal", "winner"];
-    refused(&place, &place.run(&spoken), 2, "treat it as compromised");
-    fs::write(place.folder().join("key.json"), "{}").unwrap();
+    refused(&shell, &shell.run(&spoken), 2, "treat it as compromised");
+    fs::write(shell.folder().join("key.json"), "{}").unwrap();
     let import = ["init", "--yes", "--import-keystore", "key.json"];
-    refused(&place, &place.run(&import), 1, "key.json");
+    refused(&shell, &shell.run(&import), 1, "key.json");
     let import = ["init", "--yes", "--import-keystore", "none.json"];
-    refused(&place, &place.run(&import), 1, "none.json");
-    let sealed = Place::new();
+    refused(&shell, &shell.run(&import), 1, "none.json");
+    let sealed = Shell::new();
     let key = sealed.home().join("keys/account.json");
     let import = ["init", "--yes", "--import-keystore", key.to_str().unwrap()];
-    let mut wrong = place.command(&import);
+    let mut wrong = shell.command(&import);
     let wrong = Done::of(&wrong.env("OURSPACE_PASSWORD", "another").output().unwrap());
-    refused(&place, &wrong, 1, "account.json");
+    refused(&shell, &wrong, 1, "account.json");
     assert!(
         wrong.err.contains("--keystore-password-file"),
         "{}",
@@ -97,43 +97,43 @@ fn rejected_commands_create_no_data_directory() {
     );
     let signed = ["init", "--wallet", OTHER, "--signature", "0x00"];
     refused(
-        &place,
-        &place.run(&signed),
+        &shell,
+        &shell.run(&signed),
         1,
         "no device authorization is waiting",
     );
 
     let recover = ["recover", "--yes", "--account", OTHER, "--mnemonic", "-"];
     refused(
-        &place,
-        &place.run_with(&recover, "legal winner"),
+        &shell,
+        &shell.run_with(&recover, "legal winner"),
         1,
         "2 words",
     );
     let with_record = [&recover[..], &["--record", "none.cbor"]].concat();
-    refused(&place, &place.run_with(&with_record, LIST), 1, "none.cbor");
-    fs::write(place.folder().join("succession.cbor"), "mine").unwrap();
-    refused(&place, &place.run_with(&recover, LIST), 1, "already exists");
+    refused(&shell, &shell.run_with(&with_record, LIST), 1, "none.cbor");
+    fs::write(shell.folder().join("succession.cbor"), "mine").unwrap();
+    refused(&shell, &shell.run_with(&recover, LIST), 1, "already exists");
 
     let answer = ["device", "join", "--answer", "ourspace-grant:aaaa"];
     refused(
-        &place,
-        &place.run(&answer),
+        &shell,
+        &shell.run(&answer),
         1,
         "is not waiting for a confirmation code",
     );
     let picture = ["device", "join", "--qr", "code.gif"];
-    refused(&place, &place.run(&picture), 2, ".svg or .png");
+    refused(&shell, &shell.run(&picture), 2, ".svg or .png");
     // The failed attempts do not block a valid one.
-    let made = place.run_with(&[&init[..], &["--json"]].concat(), LIST);
+    let made = shell.run_with(&[&init[..], &["--json"]].concat(), LIST);
     assert_eq!(made.json()["account"], ACCOUNT);
 }
 
 #[test]
 fn directory_with_unrelated_files_is_not_initialized() {
-    let place = Place::empty();
-    fs::create_dir(place.home()).unwrap();
-    let novel = place.home().join("novel.txt");
+    let shell = Shell::empty();
+    fs::create_dir(shell.home()).unwrap();
+    let novel = shell.home().join("novel.txt");
     fs::write(&novel, "Once").unwrap();
     let commands: [&[&str]; 4] = [
         &["init", "--yes"],
@@ -142,9 +142,9 @@ fn directory_with_unrelated_files_is_not_initialized() {
         &["recover", "--yes", "--account", OTHER, "--mnemonic", "-"],
     ];
     for command in commands {
-        let done = place.run_with(command, LIST);
+        let done = shell.run_with(command, LIST);
         let err = done.refused(1);
-        let home = place.home();
+        let home = shell.home();
         assert!(err.contains(home.to_str().unwrap()), "{err}");
         assert!(
             err.contains("contains other files") && err.contains("--home"),
@@ -153,15 +153,15 @@ fn directory_with_unrelated_files_is_not_initialized() {
         assert_eq!(fs::read_dir(&home).unwrap().count(), 1);
     }
     fs::remove_file(novel).unwrap();
-    fs::remove_dir(place.home()).unwrap();
-    fs::write(place.home(), "a file").unwrap();
-    let done = place.run(&["init", "--yes"]);
+    fs::remove_dir(shell.home()).unwrap();
+    fs::write(shell.home(), "a file").unwrap();
+    let done = shell.run(&["init", "--yes"]);
     assert!(done.refused(1).contains("is not a folder"), "{}", done.err);
 }
 
 #[test]
 fn usage_errors_honor_json_flag() {
-    let place = Place::empty();
+    let shell = Shell::empty();
     let wrong: [(&[&str], &str); 7] = [
         (&["--json", "pst"], "pst"),
         (&["post", "--json", "--nothing"], "--nothing"),
@@ -172,7 +172,7 @@ fn usage_errors_honor_json_flag() {
         (&["show", "--json"], "<POST>"),
     ];
     for (arguments, part) in wrong {
-        let done = place.run(arguments);
+        let done = shell.run(arguments);
         let said: Value = serde_json::from_str(done.refused(2)).unwrap();
         schema::holds("error", &said);
         assert_eq!(said["code"], 2);
@@ -186,20 +186,20 @@ fn usage_errors_honor_json_flag() {
     }
     // Errors are plain text if `--json` is absent or follows `--`.
     for arguments in [&["pst"][..], &["post", "--nothing", "--", "--json"]] {
-        let done = place.run(arguments);
+        let done = shell.run(arguments);
         assert!(done.refused(2).contains("Usage:"), "{}", done.err);
     }
     for arguments in [&["--help", "--json"][..], &["--version", "--json"]] {
-        assert!(place.run(arguments).ok().contains("ourspace"));
+        assert!(shell.run(arguments).ok().contains("ourspace"));
     }
 }
 
 #[test]
 fn wallet_init_prints_only_typed_data_to_stdout() {
-    let place = Place::empty();
-    let unasked = place.run(&["init", "--wallet", OTHER]);
-    refused(&place, &unasked, 2, "--yes");
-    let asked = place.run(&["init", "--yes", "--wallet", OTHER]);
+    let shell = Shell::empty();
+    let unasked = shell.run(&["init", "--wallet", OTHER]);
+    refused(&shell, &unasked, 2, "--yes");
+    let asked = shell.run(&["init", "--yes", "--wallet", OTHER]);
     let typed: Value = serde_json::from_str(asked.ok()).unwrap();
     assert_eq!(typed["primaryType"], "DeviceKey");
     assert!(
@@ -209,13 +209,13 @@ fn wallet_init_prints_only_typed_data_to_stdout() {
     );
     let words = asked.err.lines().find(|line| line.split(' ').count() == 12);
     assert!(words.is_some(), "{}", asked.err);
-    let again = place.run(&["init", "--yes", "--wallet", OTHER]);
+    let again = shell.run(&["init", "--yes", "--wallet", OTHER]);
     assert_eq!(again.ok(), asked.out);
 }
 
 #[test]
 fn device_without_account_key_explains_where_to_sign() {
-    let (first, second) = (Place::new(), Place::empty());
+    let (first, second) = (Shell::new(), Shell::empty());
     let code = second.json(&["device", "join"]);
     let device = code["device"].as_str().unwrap();
     let code = code["code"].as_str().unwrap();

@@ -2,15 +2,15 @@
 
 use std::fs;
 
-use crate::support::Place;
+use crate::support::Shell;
 use serde_json::json;
 
 #[test]
 fn a_feed_is_exported_and_verified() {
-    let place = Place::new();
-    place.json(&["post", "Hello there", "--title", "A beginning"]);
-    let exported = place.json(&["export", "site", "--base-url", "https://example.org/blog"]);
-    let who = place.json(&["whoami"]);
+    let shell = Shell::new();
+    shell.json(&["post", "Hello there", "--title", "A beginning"]);
+    let exported = shell.json(&["export", "site", "--base-url", "https://example.org/blog"]);
+    let who = shell.json(&["whoami"]);
     assert_eq!(exported["account"], who["account"]);
     assert_eq!(exported["root"], who["root"]);
     assert_eq!(exported["timestamp"], who["timestamp"]);
@@ -18,7 +18,7 @@ fn a_feed_is_exported_and_verified() {
         ".account" => "[account]", ".root" => "[root]", ".timestamp" => "[timestamp]",
         ".bytes" => "[bytes]",
     });
-    let verified = place.json(&["verify", "site"]);
+    let verified = shell.json(&["verify", "site"]);
     assert_eq!(verified["account"], who["account"]);
     assert_eq!(verified["root"], who["root"]);
     assert_eq!(verified["signer"], who["device"]);
@@ -26,10 +26,10 @@ fn a_feed_is_exported_and_verified() {
         ".account" => "[account]", ".root" => "[root]", ".timestamp" => "[timestamp]",
         ".signer" => "[signer]",
     });
-    let home = place.json(&["verify"]);
+    let home = shell.json(&["verify"]);
     assert_eq!(home["valid"], true);
     assert_eq!(home["root"], who["root"]);
-    let text = place.run(&["verify", "site"]);
+    let text = shell.run(&["verify", "site"]);
     assert!(
         text.ok()
             .ends_with("valid: everything matches the signed record\n"),
@@ -38,8 +38,8 @@ fn a_feed_is_exported_and_verified() {
     );
 
     // Verifying a site gives the same result without a data directory.
-    let stranger = Place::empty();
-    let site = place.folder().join("site");
+    let stranger = Shell::empty();
+    let site = shell.folder().join("site");
     let path = site.to_str().unwrap();
     assert_eq!(stranger.json(&["verify", path]), verified);
 
@@ -49,7 +49,7 @@ fn a_feed_is_exported_and_verified() {
         fs::read_to_string(&page).unwrap().replace("Hello", "Hullo"),
     )
     .unwrap();
-    let said = place.run(&["verify", "site", "--json"]);
+    let said = shell.run(&["verify", "site", "--json"]);
     assert_eq!(said.code, 1);
     let said: serde_json::Value = serde_json::from_str(&said.out).unwrap();
     assert_eq!(said["valid"], false);
@@ -57,35 +57,35 @@ fn a_feed_is_exported_and_verified() {
         said["errors"],
         json!([{ "path": "index.html", "error": "it does not match the signed file" }])
     );
-    let text = place.run(&["verify", "site"]);
+    let text = shell.run(&["verify", "site"]);
     assert!(
         text.out
             .contains("index.html: it does not match the signed file")
             && text.out.ends_with("NOT VALID\n")
     );
-    place.run(&["export", "site"]).ok();
-    place.run(&["verify", "site"]).ok();
+    shell.run(&["export", "site"]).ok();
+    shell.run(&["verify", "site"]).ok();
     assert!(!site.join("podcast.xml").exists());
     assert!(site.join(".nojekyll").is_file());
 }
 
 #[test]
 fn invalid_export_and_verify_arguments_are_reported() {
-    let place = Place::new();
-    fs::write(place.folder().join("notes.txt"), "mine").unwrap();
-    let said = place.run(&["export", "."]);
+    let shell = Shell::new();
+    fs::write(shell.folder().join("notes.txt"), "mine").unwrap();
+    let said = shell.run(&["export", "."]);
     assert!(said.refused(1).contains("not empty"), "{}", said.err);
-    let said = place.run(&["export", "site", "--base-url", "example.org"]);
+    let said = shell.run(&["export", "site", "--base-url", "example.org"]);
     assert!(
         said.refused(2).contains("https://example.org/blog/"),
         "{}",
         said.err
     );
-    assert!(!place.folder().join("site").exists());
-    let said = place.run(&["verify", "nowhere"]);
+    assert!(!shell.folder().join("site").exists());
+    let said = shell.run(&["verify", "nowhere"]);
     assert!(said.refused(1).contains("nowhere"), "{}", said.err);
-    fs::create_dir(place.folder().join("empty")).unwrap();
-    let said = place.run(&["verify", "empty"]);
+    fs::create_dir(shell.folder().join("empty")).unwrap();
+    let said = shell.run(&["verify", "empty"]);
     assert_eq!(said.code, 1);
     assert!(
         said.out

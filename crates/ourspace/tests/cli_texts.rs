@@ -8,7 +8,7 @@ use std::{
     time::{SystemTime, UNIX_EPOCH},
 };
 
-use crate::support::{Done, PASSWORD, Place};
+use crate::support::{Done, PASSWORD, Shell};
 use ourspace_node::{
     account,
     devices::{self, Consent},
@@ -39,23 +39,23 @@ fn permissions(folder: &Path) -> Vec<(String, u32)> {
 
 #[test]
 fn data_directory_has_owner_only_permissions() {
-    let place = Place::empty();
-    fs::create_dir(place.home()).unwrap();
-    fs::set_permissions(place.home(), fs::Permissions::from_mode(0o755)).unwrap();
-    place.run(&["init", "--yes"]).ok();
-    place.run(&["post", "hello"]).ok();
-    for (name, mode) in permissions(&place.home()) {
+    let shell = Shell::empty();
+    fs::create_dir(shell.home()).unwrap();
+    fs::set_permissions(shell.home(), fs::Permissions::from_mode(0o755)).unwrap();
+    shell.run(&["init", "--yes"]).ok();
+    shell.run(&["post", "hello"]).ok();
+    for (name, mode) in permissions(&shell.home()) {
         assert_eq!(mode & 0o077, 0, "{name}: {mode:o}");
     }
 }
 
 #[test]
 fn missing_or_corrupt_key_errors_name_file_and_fix() {
-    let place = Place::new();
-    let keys = place.home().join("keys");
+    let shell = Shell::new();
+    let keys = shell.home().join("keys");
     let whole = fs::read(keys.join("account.json")).unwrap();
     fs::write(keys.join("account.json"), &whole[..40]).unwrap();
-    let done = place.run(&["device", "renew"]);
+    let done = shell.run(&["device", "renew"]);
     assert!(
         done.refused(1).contains("keys/account.json: "),
         "{}",
@@ -63,7 +63,7 @@ fn missing_or_corrupt_key_errors_name_file_and_fix() {
     );
     fs::rename(keys.join("device.json"), keys.join("moved")).unwrap();
     for command in [&["post", "x"][..], &["whoami"]] {
-        let done = place.run(command);
+        let done = shell.run(command);
         let err = done.refused(1);
         assert!(err.contains("keys/device.json is missing"), "{err}");
         assert!(
@@ -71,20 +71,20 @@ fn missing_or_corrupt_key_errors_name_file_and_fix() {
             "{err}"
         );
     }
-    let status = place.json(&["status"]);
+    let status = shell.json(&["status"]);
     let warning = status["warnings"][0].as_str().unwrap();
     assert!(warning.contains("is missing"), "{warning}");
 }
 
 #[test]
 fn lost_database_is_not_replaced_with_empty_feed() {
-    let place = Place::new();
-    place.run(&["post", "not to be written over"]).ok();
-    let (home, keys) = (place.home(), place.home().join("keys"));
+    let shell = Shell::new();
+    shell.run(&["post", "not to be written over"]).ok();
+    let (home, keys) = (shell.home(), shell.home().join("keys"));
     let database = home.join("store.db");
     let before = permissions(&keys);
-    let sealed = place.folder().join("home.backup");
-    place.run(&["backup", sealed.to_str().unwrap()]).ok();
+    let sealed = shell.folder().join("home.backup");
+    shell.run(&["backup", sealed.to_str().unwrap()]).ok();
     let restore = ["restore", sealed.to_str().unwrap()];
     for log in ["store.db-wal", "store.db-shm"] {
         fs::remove_file(home.join(log)).ok();
@@ -110,7 +110,7 @@ fn lost_database_is_not_replaced_with_empty_feed() {
             &[],
         ];
         for command in commands {
-            let done = place.run(command);
+            let done = shell.run(command);
             let err = done.refused(1);
             assert!(
                 err.contains("damaged or missing"),
@@ -119,12 +119,12 @@ fn lost_database_is_not_replaced_with_empty_feed() {
             assert!(err.contains("restore FILE"), "{lost} {command:?}: {err}");
         }
         // It is not mistaken for an unfinished setup, which a restore would replace.
-        assert!(place.run(&restore).refused(1).contains("not empty"));
+        assert!(shell.run(&restore).refused(1).contains("not empty"));
         let size = fs::metadata(&database).map_or(0, |file| file.len());
         assert_eq!((size, keys.join("device.json").exists()), (0, true));
     }
     assert_eq!(permissions(&keys).len() + 1, before.len());
-    let other = Place::empty();
+    let other = Shell::empty();
     other.run(&restore).ok();
     assert_eq!(
         other.json(&["timeline"])[0]["content_text"],
@@ -134,9 +134,9 @@ fn lost_database_is_not_replaced_with_empty_feed() {
 
 #[test]
 fn invalid_arguments_are_rejected() {
-    let place = Place::new();
+    let shell = Shell::new();
     let refused = |arguments: &[&str], code: i32, part: &str| {
-        let done = place.run(arguments);
+        let done = shell.run(arguments);
         let err = done.refused(code);
         assert!(err.contains(part), "{err}");
         assert!(!err.contains("--home"), "{err}");
@@ -172,20 +172,20 @@ fn invalid_arguments_are_rejected() {
     refused(&["search", " "], 2, "the search query is empty");
     refused(&["device", "join", "--answer"], 2, "--answer");
     refused(&["edit", "abcd"], 1, "post abcd was not found");
-    assert_eq!(place.json(&["timeline"]), serde_json::json!([]));
+    assert_eq!(shell.json(&["timeline"]), serde_json::json!([]));
     // An empty result prints a message.
-    let done = place.run(&["timeline", "--account", OTHER]);
+    let done = shell.run(&["timeline", "--account", OTHER]);
     assert!(
         done.ok().contains("no posts from that account"),
         "{}",
         done.out
     );
-    let done = place.run(&["whoami", "--qr", "card.svg"]);
+    let done = shell.run(&["whoami", "--qr", "card.svg"]);
     done.ok();
     assert!(done.err.contains("card.svg"), "{}", done.err);
     // The help documents the exit codes.
     assert!(
-        place
+        shell
             .run(&["help"])
             .ok()
             .contains("Exit codes:\n  0  Success\n  1  The command failed or was refused")
@@ -194,9 +194,9 @@ fn invalid_arguments_are_rejected() {
 
 #[test]
 fn debug_log_shows_activity_without_secrets() {
-    let place = Place::new();
+    let shell = Shell::new();
     let log = |level: &str| {
-        let mut command = place.command(&["post", "a private thought"]);
+        let mut command = shell.command(&["post", "a private thought"]);
         let output = command.env("OURSPACE_LOG", level).output().unwrap();
         String::from_utf8(output.stderr).unwrap()
     };
@@ -217,12 +217,12 @@ fn debug_log_shows_activity_without_secrets() {
 
 #[test]
 fn timeline_shows_reply_and_repost_targets() {
-    let place = Place::new();
-    let first = place.json(&["post", "one"]);
+    let shell = Shell::new();
+    let first = shell.json(&["post", "one"]);
     let id = first["id"].as_str().unwrap();
-    place.run(&["post", "--reply-to", id, "two"]).ok();
-    place.run(&["post", "--repost", id]).ok();
-    let done = place.run(&["timeline"]);
+    shell.run(&["post", "--reply-to", id, "two"]).ok();
+    shell.run(&["post", "--repost", id]).ok();
+    let done = shell.run(&["timeline"]);
     let target = format!("ourspace:{}/{id}", first["account"].as_str().unwrap());
     let said = done.ok();
     assert!(said.contains(&format!("reply to {target}")), "{said}");
@@ -231,25 +231,25 @@ fn timeline_shows_reply_and_repost_targets() {
 
 #[test]
 fn pending_setup_errors_show_next_step() {
-    let place = Place::empty();
-    place.run(&["init", "--yes", "--wallet", OTHER]).ok();
+    let shell = Shell::empty();
+    shell.run(&["init", "--yes", "--wallet", OTHER]).ok();
     for command in [&["whoami"][..], &["post", "x"], &["status"]] {
-        let done = place.run(command);
+        let done = shell.run(command);
         let err = done.refused(1);
         assert!(err.contains(&format!("init --wallet {OTHER}")), "{err}");
         assert!(err.contains("--signature"), "{err}");
     }
-    let place = Place::empty();
-    place.run(&["device", "join"]).ok();
-    let done = place.run(&["whoami"]);
+    let shell = Shell::empty();
+    shell.run(&["device", "join"]).ok();
+    let done = shell.run(&["whoami"]);
     assert!(done.refused(1).contains("device join"), "{}", done.err);
 }
 
 #[test]
 fn byte_order_mark_is_stripped_from_input() {
-    let place = Place::empty();
+    let shell = Shell::empty();
     let list = "legal winner thank year wave sausage worth useful legal winner thank yellow";
-    let password = place.folder().join("password");
+    let password = shell.folder().join("password");
     fs::write(&password, format!("\u{feff}{PASSWORD}\r\n")).unwrap();
     let init = [
         "init",
@@ -259,22 +259,22 @@ fn byte_order_mark_is_stripped_from_input() {
         "--password-file",
         "password",
     ];
-    place.run_with(&init, &format!("\u{feff}{list}\r\n")).ok();
+    shell.run_with(&init, &format!("\u{feff}{list}\r\n")).ok();
     // The environment has the same password, without the BOM.
-    place.run(&["device", "renew"]).ok();
-    place.run_with(&["post"], "\u{feff}Hello").ok();
-    assert_eq!(place.json(&["timeline"])[0]["content_text"], "Hello");
+    shell.run(&["device", "renew"]).ok();
+    shell.run_with(&["post"], "\u{feff}Hello").ok();
+    assert_eq!(shell.json(&["timeline"])[0]["content_text"], "Hello");
 }
 
 #[test]
 fn success_is_reported_on_stderr_when_stdout_fails() {
-    let place = Place::new();
+    let shell = Shell::new();
     for arguments in [&["post", "into the void"][..], &["post", "again", "--json"]] {
         let full = fs::OpenOptions::new()
             .write(true)
             .open("/dev/full")
             .unwrap();
-        let mut command = place.command(arguments);
+        let mut command = shell.command(arguments);
         let output = command
             .stdout(full)
             .stderr(Stdio::piped())
@@ -285,40 +285,40 @@ fn success_is_reported_on_stderr_when_stdout_fails() {
         assert!(err.contains("the command succeeded (published "), "{err}");
         assert!(err.contains("could not write to standard output"), "{err}");
     }
-    assert_eq!(place.json(&["timeline"]).as_array().unwrap().len(), 2);
+    assert_eq!(shell.json(&["timeline"]).as_array().unwrap().len(), 2);
 }
 
 #[test]
 fn no_media_backup_warns_and_failed_backup_leaves_no_files() {
-    let place = Place::new();
-    place.run(&["backup", "--no-media", "small.backup"]).ok();
-    let other = Place::empty();
-    let from = place.folder().join("small.backup");
+    let shell = Shell::new();
+    shell.run(&["backup", "--no-media", "small.backup"]).ok();
+    let other = Shell::empty();
+    let from = shell.folder().join("small.backup");
     let done = other.run(&["restore", from.to_str().unwrap()]);
     done.ok();
     assert!(done.err.contains("--no-media"), "{}", done.err);
 
     // The next backup removes a killed attempt's partial file.
-    fs::write(place.folder().join(".home.backup.x1.partial"), "half").unwrap();
-    fs::write(place.folder().join(".other.partial"), "not ours").unwrap();
-    place.run(&["backup", "home.backup"]).ok();
+    fs::write(shell.folder().join(".home.backup.x1.partial"), "half").unwrap();
+    fs::write(shell.folder().join(".other.partial"), "not ours").unwrap();
+    shell.run(&["backup", "home.backup"]).ok();
     assert_eq!(
-        place.names(),
+        shell.names(),
         [".other.partial", "home", "home.backup", "small.backup"]
     );
     // Replace a key file with a directory, so that the backup fails midway.
-    let place_of = |name: &str| place.home().join(name);
-    fs::create_dir(place_of("keys/successor.new")).unwrap();
-    fs::remove_file(place_of("keys/successor.json")).unwrap();
+    let shell_of = |name: &str| shell.home().join(name);
+    fs::create_dir(shell_of("keys/successor.new")).unwrap();
+    fs::remove_file(shell_of("keys/successor.json")).unwrap();
     fs::rename(
-        place_of("keys/successor.new"),
-        place_of("keys/successor.json"),
+        shell_of("keys/successor.new"),
+        shell_of("keys/successor.json"),
     )
     .unwrap();
-    let done = place.run(&["backup", "third.backup"]);
+    let done = shell.run(&["backup", "third.backup"]);
     done.refused(1);
     assert_eq!(
-        place.names(),
+        shell.names(),
         [".other.partial", "home", "home.backup", "small.backup"]
     );
 }
@@ -345,7 +345,7 @@ fn ending(first: &Path, second: &Path) -> Account {
 
 #[test]
 fn grant_expiry_warning_appears_once_with_renewal_steps() {
-    let (first, second) = (Place::empty(), Place::empty());
+    let (first, second) = (Shell::empty(), Shell::empty());
     let device = ending(&first.home(), &second.home());
     for command in [
         &["post", "x"][..],

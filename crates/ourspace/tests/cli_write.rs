@@ -9,7 +9,7 @@ use std::{
     time::{SystemTime, UNIX_EPOCH},
 };
 
-use crate::support::Place;
+use crate::support::Shell;
 use image::{ImageFormat, Rgb, RgbImage};
 use rexpect::session::spawn_command;
 use serde_json::{Value, json};
@@ -26,16 +26,16 @@ fn id(answer: &Value) -> &str {
     answer["id"].as_str().unwrap()
 }
 
-fn shown(place: &Place, id: &str) -> Value {
-    place.json(&["show", id])[0].clone()
+fn shown(shell: &Shell, id: &str) -> Value {
+    shell.json(&["show", id])[0].clone()
 }
 
 /// A snapshot of the root, counts, outbox, and all files except the database.
-fn state(place: &Place) -> (Value, BTreeSet<String>) {
-    let mut status = place.json(&["status"]);
+fn state(shell: &Shell) -> (Value, BTreeSet<String>) {
+    let mut status = shell.json(&["status"]);
     status["database_bytes"] = json!(null);
     let mut files = BTreeSet::new();
-    list(&place.home(), &mut files);
+    list(&shell.home(), &mut files);
     (status, files)
 }
 
@@ -55,8 +55,8 @@ fn list(folder: &Path, files: &mut BTreeSet<String>) {
 
 #[test]
 fn posts_can_be_created_edited_and_deleted() {
-    let place = Place::new();
-    let posted = place.json(&["post", "--title", "A title", "Hello", "#world"]);
+    let shell = Shell::new();
+    let posted = shell.json(&["post", "--title", "A title", "Hello", "#world"]);
     insta::assert_json_snapshot!(posted, {
         ".account" => "[account]", ".id" => "[id]", ".uri" => "[uri]", ".url" => "[url]",
         ".root" => "[root]", ".timestamp" => "[timestamp]",
@@ -68,48 +68,48 @@ fn posts_can_be_created_edited_and_deleted() {
 
     // From standard input, with and without `-`.
     for arguments in [&["post", "--json"][..], &["post", "-", "--json"]] {
-        let piped = place.run_with(arguments, "One\r\n\r\n*two*\n").json();
-        let item = shown(&place, id(&piped));
+        let piped = shell.run_with(arguments, "One\r\n\r\n*two*\n").json();
+        let item = shown(&shell, id(&piped));
         assert_eq!(item["content_text"], "One\n\n*two*");
         assert_eq!(item["content_html"], "<p>One</p>\n<p><em>two</em></p>");
     }
 
     let begin = &id(&posted)[..8];
-    let edited = place.json(&["edit", begin, "--tag", "#new", "--lang", "en", "Bye"]);
+    let edited = shell.json(&["edit", begin, "--tag", "#new", "--lang", "en", "Bye"]);
     assert_eq!(edited["changed"], true);
-    let again = place.json(&["edit", begin, "Bye"]);
+    let again = shell.json(&["edit", begin, "Bye"]);
     assert_eq!(
         (&again["changed"], &again["root"]),
         (&json!(false), &edited["root"])
     );
-    let item = shown(&place, begin);
+    let item = shown(&shell, begin);
     assert_eq!(item["title"], "A title");
     assert_eq!(item["tags"], json!(["new"]));
     assert_eq!(item["language"], "en");
     assert!(item["edited"].as_str().unwrap() > item["date"].as_str().unwrap());
-    place.run_with(&["edit", begin], "from a pipe").ok();
-    assert_eq!(shown(&place, begin)["content_text"], "from a pipe");
+    shell.run_with(&["edit", begin], "from a pipe").ok();
+    assert_eq!(shown(&shell, begin)["content_text"], "from a pipe");
 
-    let unsure = place.run(&["delete", begin]);
+    let unsure = shell.run(&["delete", begin]);
     assert!(unsure.refused(2).contains("--yes"));
-    let deleted = place.json(&["delete", begin, id(&posted), "--yes"]);
+    let deleted = shell.json(&["delete", begin, id(&posted), "--yes"]);
     insta::assert_json_snapshot!(deleted, {
         ".account" => "[account]", ".ids" => "[ids]", ".root" => "[root]",
         ".timestamp" => "[timestamp]",
     });
     assert_eq!(deleted["ids"], json!([id(&posted)]));
-    let gone = place.run(&["show", id(&posted)]);
+    let gone = shell.run(&["show", id(&posted)]);
     assert!(gone.refused(1).contains("was deleted on"), "{}", gone.err);
-    let human = place.run(&["delete", id(&place.json(&["post", "x"])), "--yes"]);
+    let human = shell.run(&["delete", id(&shell.json(&["post", "x"])), "--yes"]);
     assert!(human.ok().contains("copies"));
 }
 
 #[test]
 fn each_attachment_gets_its_own_alt_text() {
-    let place = Place::new();
-    fs::write(place.folder().join("a.png"), picture(ImageFormat::Png)).unwrap();
+    let shell = Shell::new();
+    fs::write(shell.folder().join("a.png"), picture(ImageFormat::Png)).unwrap();
     // The file name does not determine the type.
-    fs::write(place.folder().join("b.txt"), picture(ImageFormat::Jpeg)).unwrap();
+    fs::write(shell.folder().join("b.txt"), picture(ImageFormat::Jpeg)).unwrap();
     let files = ["--media", "a.png", "--media", "b.txt", "--alt", "Jpeg"];
     let dated = [
         "--date",
@@ -117,8 +117,8 @@ fn each_attachment_gets_its_own_alt_text() {
         "--warning",
         "Colours",
     ];
-    let posted = place.json(&[&["post"][..], &files, &dated].concat());
-    let item = shown(&place, id(&posted));
+    let posted = shell.json(&[&["post"][..], &files, &dated].concat());
+    let item = shown(&shell, id(&posted));
     assert_eq!(item["date"], "2019-05-18T01:30:00.000Z");
     let files = item["attachments"].as_array().unwrap();
     assert_eq!(
@@ -138,31 +138,31 @@ fn each_attachment_gets_its_own_alt_text() {
         );
         assert_eq!(file["mime_type"], "image/webp");
     }
-    assert_eq!(place.json(&["status"])["media_files"], 2);
-    let text = place.run(&["show", id(&posted)]);
+    assert_eq!(shell.json(&["status"])["media_files"], 2);
+    let text = shell.run(&["show", id(&posted)]);
     let (warning, file) = (text.ok().find("Colours"), text.out.find("image/webp"));
     assert!(warning.is_some() && warning < file, "{}", text.out);
-    place.run(&["edit", id(&posted), "--alt", "1=Png"]).ok();
-    assert_eq!(shown(&place, id(&posted))["attachments"][0]["alt"], "Png");
+    shell.run(&["edit", id(&posted), "--alt", "1=Png"]).ok();
+    assert_eq!(shown(&shell, id(&posted))["attachments"][0]["alt"], "Png");
 }
 
 /// Arguments, standard input, exit code and expected error substring.
 type Case<'c> = (&'c [&'c str], &'c str, i32, &'c str);
 
 /// Asserts that each case is rejected and leaves the data directory unchanged.
-fn refused(place: &Place, cases: &[Case<'_>]) {
-    let before = state(place);
+fn refused(shell: &Shell, cases: &[Case<'_>]) {
+    let before = state(shell);
     for (arguments, input, code, words) in cases {
-        let done = place.run_with(arguments, input);
+        let done = shell.run_with(arguments, input);
         let err = done.refused(*code);
         assert!(err.contains(words), "{words}: {err}");
-        assert_eq!(state(place), before, "{words}");
+        assert_eq!(state(shell), before, "{words}");
     }
 }
 
 #[test]
 fn invalid_media_is_rejected() {
-    let place = Place::new();
+    let shell = Shell::new();
     let png = picture(ImageFormat::Png);
     let svg = &b"<svg xmlns=\"http://www.w3.org/2000/svg\"/>"[..];
     let heic = &b"\0\0\0\x18ftypheic\0\0\0\0mif1heic"[..];
@@ -172,10 +172,10 @@ fn invalid_media_is_rejected() {
         ("a.svg", svg),
         ("a.jpg", heic),
     ] {
-        fs::write(place.folder().join(name), bytes).unwrap();
+        fs::write(shell.folder().join(name), bytes).unwrap();
     }
     refused(
-        &place,
+        &shell,
         &[
             (
                 &["post", "--media", "none.jpg"],
@@ -217,13 +217,13 @@ fn invalid_media_is_rejected() {
 
 #[test]
 fn invalid_posts_are_rejected() {
-    let place = Place::new();
-    place.run(&["post", "kept"]).ok();
+    let shell = Shell::new();
+    shell.run(&["post", "kept"]).ok();
     let giant = "x".repeat(3 << 20);
     let long = "\u{f6}".repeat(33 * 1024);
     let (one, two) = ("https://a.org/", "https://b.org/");
     refused(
-        &place,
+        &shell,
         &[
             (&["post"], "", 2, "nothing to publish"),
             (&["post", "  "], "", 2, "nothing to publish"),
@@ -265,16 +265,16 @@ fn invalid_posts_are_rejected() {
             ),
         ],
     );
-    let nowhere = Place::empty().run(&["post", "x"]);
+    let nowhere = Shell::empty().run(&["post", "x"]);
     assert!(nowhere.refused(1).contains("ourspace init"));
 }
 
 #[test]
 fn conflicting_post_options_are_rejected() {
-    let place = Place::new();
+    let shell = Shell::new();
     let one = "https://a.org/";
     refused(
-        &place,
+        &shell,
         &[
             (
                 &["post", "--repost", one, "x"],
@@ -319,12 +319,12 @@ fn conflicting_post_options_are_rejected() {
 
 #[test]
 fn invalid_post_and_profile_edits_are_rejected() {
-    let place = Place::new();
-    let kept = place.json(&["post", "kept"]);
+    let shell = Shell::new();
+    let kept = shell.json(&["post", "kept"]);
     let kept = id(&kept);
     let long = "x".repeat(8193);
     refused(
-        &place,
+        &shell,
         &[
             (&["edit", "zzzz", "x"], "", 1, "post zzzz was not found"),
             (&["edit", kept, "--alt", "1=x"], "", 1, "no attachment"),
@@ -356,35 +356,35 @@ fn invalid_post_and_profile_edits_are_rejected() {
             (&["profile", "--bio", &long], "", 2, "shorten it"),
         ],
     );
-    let error = place.run(&["edit", "zzzz", "x", "--json"]);
+    let error = shell.run(&["edit", "zzzz", "x", "--json"]);
     let error: Value = serde_json::from_str(error.refused(1)).unwrap();
     assert_eq!(error["code"], 1);
 }
 
 #[test]
 fn posts_can_be_written_in_external_editor() {
-    let place = Place::new();
-    let written = place.folder().join("words.md");
+    let shell = Shell::new();
+    let written = shell.folder().join("words.md");
     fs::write(&written, "# Written\n\nby hand\n").unwrap();
     let edit = |arguments: &[&str], editor: &str| {
-        let mut command = place.command(arguments);
+        let mut command = shell.command(arguments);
         command
             .env("EDITOR", editor)
             .env("TERM", "dumb")
-            .env("TMPDIR", place.folder())
+            .env("TMPDIR", shell.folder())
             .stdin(Stdio::inherit());
         let mut session = spawn_command(command, Some(60_000)).unwrap();
         session.exp_eof().unwrap()
     };
     let said = edit(&["post"], "cp words.md");
     assert!(said.contains("published"), "{said}");
-    let item = &place.json(&["timeline"])[0];
+    let item = &shell.json(&["timeline"])[0];
     assert_eq!(item["content_text"], "# Written\n\nby hand");
     let id = item["id"].as_str().unwrap();
     // The editor gets the old text, and the help comment is not published.
     let said = edit(&["edit", id], "sed -i -e s/hand/heart/");
     assert!(said.contains("edited"), "{said}");
-    assert_eq!(shown(&place, id)["content_text"], "# Written\n\nby heart");
+    assert_eq!(shown(&shell, id)["content_text"], "# Written\n\nby heart");
     for (editor, words) in [
         ("true", "nothing was published"),
         ("false", "the editor false failed"),
@@ -393,7 +393,7 @@ fn posts_can_be_written_in_external_editor() {
         assert!(said.contains(words), "{said}");
     }
     let drafts = || {
-        let names = fs::read_dir(place.folder()).unwrap();
+        let names = fs::read_dir(shell.folder()).unwrap();
         let names = names.map(|entry| entry.unwrap().file_name().into_string().unwrap());
         names.filter(|name| name.starts_with("ourspace-")).count()
     };
@@ -407,15 +407,15 @@ fn posts_can_be_written_in_external_editor() {
     let said = edit(&["post"], "cp words.md");
     assert!(said.contains("has a typo"), "{said}");
     assert_eq!(drafts(), 2);
-    assert_eq!(place.json(&["timeline"]).as_array().unwrap().len(), 1);
+    assert_eq!(shell.json(&["timeline"]).as_array().unwrap().len(), 1);
 }
 
 #[test]
 fn concurrent_posts_are_all_published() {
-    let place = Place::new();
+    let shell = Shell::new();
     let children: Vec<_> = (0..8)
         .map(|n| {
-            let mut command = place.command(&["post", &format!("number {n}")]);
+            let mut command = shell.command(&["post", &format!("number {n}")]);
             command.stdout(Stdio::piped()).stderr(Stdio::piped());
             command.spawn().unwrap()
         })
@@ -425,7 +425,7 @@ fn concurrent_posts_are_all_published() {
         let err = String::from_utf8_lossy(&output.stderr);
         assert!(output.status.success(), "{err}");
     }
-    let timeline = place.json(&["timeline"]);
+    let timeline = shell.json(&["timeline"]);
     let texts: BTreeSet<&str> = timeline
         .as_array()
         .unwrap()
@@ -433,5 +433,5 @@ fn concurrent_posts_are_all_published() {
         .map(|item| item["content_text"].as_str().unwrap())
         .collect();
     assert_eq!(texts.len(), 8, "{texts:?}");
-    assert_eq!(place.json(&["status"])["outbox"], 9);
+    assert_eq!(shell.json(&["status"])["outbox"], 9);
 }

@@ -7,19 +7,19 @@ use crate::{
     contacts,
     nodes::{self, Node, until},
     observed,
-    support::Place,
+    support::Shell,
 };
 
-fn released() -> Place {
-    let place = Place::with_program(env::var_os("OURSPACE_RELEASED").unwrap().into());
-    place.run(&["init", "--yes"]).ok();
-    place
+fn released() -> Shell {
+    let shell = Shell::with_program(env::var_os("OURSPACE_RELEASED").unwrap().into());
+    shell.run(&["init", "--yes"]).ok();
+    shell
 }
 
 /// Posts with media, edits, deletions and replies reach a follower, whose mirror then serves
 /// a newcomer while the author is offline.
 fn follow_and_mirror(mut author: Node, follower: &Node, newcomer: &Node) {
-    fs::write(author.place.folder().join("a.wav"), nodes::sound(1)).unwrap();
+    fs::write(author.shell.folder().join("a.wav"), nodes::sound(1)).unwrap();
     let first = author.post(&["Before the follow", "--media", "a.wav"]);
     let account = author.account.clone();
     follower.follow(&account, &author);
@@ -32,8 +32,8 @@ fn follow_and_mirror(mut author: Node, follower: &Node, newcomer: &Node) {
 
     let second = author.post(&["Pushed"]);
     has(follower, &["Pushed", "Before the follow"]);
-    author.place.run(&["edit", &first, "Edited"]).ok();
-    author.place.run(&["delete", "--yes", &second]).ok();
+    author.shell.run(&["edit", &first, "Edited"]).ok();
+    author.shell.run(&["delete", "--yes", &second]).ok();
     has(follower, &["Edited"]);
 
     let target = format!("ourspace:{account}/{first}");
@@ -47,14 +47,14 @@ fn follow_and_mirror(mut author: Node, follower: &Node, newcomer: &Node) {
     newcomer.follow(&account, follower);
     has(newcomer, &["Edited"]);
     for node in [follower, newcomer] {
-        node.place.run(&["verify"]).ok();
+        node.shell.run(&["verify"]).ok();
     }
 }
 
 #[test]
 fn a_released_node_follows_and_mirrors_a_current_one() {
     // Its records have a location that the release does not know.
-    let author = crate::gittorrent::seeder(Place::new());
+    let author = crate::gittorrent::seeder(Shell::new());
     follow_and_mirror(author, &Node::of(released()), &Node::new());
 }
 
@@ -65,7 +65,7 @@ fn a_current_node_follows_and_mirrors_a_released_one() {
 
 #[test]
 fn the_release_verifies_a_current_export() {
-    let (current, old) = (Place::new(), released());
+    let (current, old) = (Shell::new(), released());
     current.run(&["post", "Exported today"]).ok();
     let site = current.folder().join("site");
     current.run(&["export", site.to_str().unwrap()]).ok();
@@ -77,8 +77,8 @@ fn the_release_verifies_a_current_export() {
 fn a_released_node_mirrors_a_long_screenshot_and_a_large_file() {
     let (author, old) = (Node::new(), Node::of(released()));
     let image = image::RgbImage::new(400, 4_000);
-    image.save(author.place.folder().join("long.png")).unwrap();
-    let large = crate::gittorrent::recording(&author.place, 12_000_000);
+    image.save(author.shell.folder().join("long.png")).unwrap();
+    let large = crate::gittorrent::recording(&author.shell, 12_000_000);
     author.post(&[
         "Both",
         "--media",
@@ -90,7 +90,7 @@ fn a_released_node_mirrors_a_long_screenshot_and_a_large_file() {
     until("the media", || {
         crate::gittorrent::has_media(&old, &author.account)
     });
-    old.place.run(&["verify"]).ok();
+    old.shell.run(&["verify"]).ok();
 }
 
 /// What only release 0.1.0 lacks.
@@ -99,7 +99,7 @@ mod only_0_1 {
 
     #[test]
     fn an_upgraded_home_is_indexed_again_and_updates_its_old_export() {
-        let (old, mut new) = (released(), Place::empty());
+        let (old, mut new) = (released(), Shell::empty());
         let id = old.json(&["post", "我们去公园散步"])["id"].clone();
         assert_eq!(old.json(&["search", "公园"]), serde_json::json!([]));
         let site = old.folder().join("site").display().to_string();
@@ -124,11 +124,11 @@ mod only_0_1 {
     #[test]
     fn an_upgraded_node_reads_the_request_and_the_posts_that_it_stored_before() {
         let (ada, mut old, sound) = (Node::new(), Node::of(released()), crate::served::sound());
-        fs::write(ada.place.folder().join("a.wav"), &sound).unwrap();
+        fs::write(ada.shell.folder().join("a.wav"), &sound).unwrap();
         let id = ada.post(&["--audience", "friends", "Encrypted", "--media", "a.wav"]);
         ada.post(&["Public"]);
         old.follow(&ada.account, &ada);
-        ada.place
+        ada.shell
             .run(&["friend", "add", &old.account, "--history"])
             .ok();
         until("the hint to upgrade", || {
@@ -137,16 +137,16 @@ mod only_0_1 {
         });
 
         // The new program reads a data directory that the released node is still using.
-        let mut place = Place::empty();
-        place
+        let mut shell = Shell::empty();
+        shell
             .env
-            .push(("OURSPACE_HOME", old.place.home().display().to_string()));
-        assert_eq!(place.json(&["timeline"])[0]["content_text"], "Public");
+            .push(("OURSPACE_HOME", old.shell.home().display().to_string()));
+        assert_eq!(shell.json(&["timeline"])[0]["content_text"], "Public");
         old.stop();
-        let new = Node::of(place);
+        let new = Node::of(shell);
         new.dial(&ada);
         observed::reaches(&new, &ada, "incoming");
-        new.place.run(&["friend", "add", &ada.account]).ok();
+        new.shell.run(&["friend", "add", &ada.account]).ok();
         until("the post", || {
             new.texts(&ada.account) == ["Public", "Encrypted"]
         });
@@ -164,9 +164,9 @@ mod only_0_1 {
         old.follow(&hub.account, &hub);
         let (ada, _) = contacts::find_each_other(&hub);
 
-        let preview = ada.place.json(&["preview", &hub.account]);
+        let preview = ada.shell.json(&["preview", &hub.account]);
         assert_eq!(preview["items"][0]["content_text"], "From the release");
-        ada.place
+        ada.shell
             .run(&["pack", "share", "Pack", &holder.account])
             .ok();
         old.follow(&ada.account, &ada);
@@ -176,7 +176,7 @@ mod only_0_1 {
                 && old.texts(&ada.account).concat().contains(&holder.account)
         });
         for node in [&hub, &old] {
-            let counts = node.place.json(&["status"])["counts"].clone();
+            let counts = node.shell.json(&["status"])["counts"].clone();
             for name in [
                 "rows_forged",
                 "rows_refused",
@@ -186,7 +186,7 @@ mod only_0_1 {
                 assert!(counts[name].is_null(), "{counts}");
             }
             assert_eq!(
-                fs::read_to_string(node.place.folder().join("node.log")).unwrap(),
+                fs::read_to_string(node.shell.folder().join("node.log")).unwrap(),
                 ""
             );
         }
@@ -204,9 +204,9 @@ mod since_0_2 {
 
     #[test]
     fn a_released_friend_reads_posts_and_messages_and_follows_a_move_after_its_upgrade() {
-        let (phrases, place) = Phrases::create();
+        let (phrases, shell) = Phrases::create();
         let (mut ada, mut old, other) =
-            (without_tox(place), without_tox(released()), owner::node());
+            (without_tox(shell), without_tox(released()), owner::node());
         old.follow(&ada.account, &ada);
         observed::befriend(&ada, &old);
         observed::befriend(&ada, &other);
@@ -220,7 +220,7 @@ mod since_0_2 {
             "--mnemonic",
             "-",
         ];
-        ada.place.run_with(&set, &phrases.successor).ok();
+        ada.shell.run_with(&set, &phrases.successor).ok();
         ada.post(&["Public"]);
         ada.post(&["--audience", "friends", "Encrypted"]);
         send(&ada, &old.account, "Hello");
@@ -229,7 +229,7 @@ mod since_0_2 {
                 && conversation(&old, &ada.account, "text") == ["Hello"]
         });
         assert!(reaches_reader(&old, &ada, "From the release"));
-        assert_eq!(old.place.json(&["friend", "stats"])["invalid"], 0);
+        assert_eq!(old.shell.json(&["friend", "stats"])["invalid"], 0);
         ada.kill();
 
         // The release mirrors the old feed for the successor, and can follow it by hand.
@@ -242,34 +242,34 @@ mod since_0_2 {
         });
 
         old.stop();
-        let mut place = Place::empty();
-        place
+        let mut shell = Shell::empty();
+        shell
             .env
-            .push(("OURSPACE_HOME", old.place.home().display().to_string()));
-        let new = beside(place, &heir);
+            .push(("OURSPACE_HOME", old.shell.home().display().to_string()));
+        let new = beside(shell, &heir);
         until("the move", || !follow_of(&new, &heir.account).is_null());
         until("the share", || {
-            new.place.json(&["guardians"])["guarding"][0]["account"] == ada.account
+            new.shell.json(&["guardians"])["guarding"][0]["account"] == ada.account
         });
-        assert_eq!(new.place.json(&["vault"])["state"], "not_set_up");
-        assert_eq!(new.place.json(&["vault", "on"])["state"], "on");
+        assert_eq!(new.shell.json(&["vault"])["state"], "not_set_up");
+        assert_eq!(new.shell.json(&["vault", "on"])["state"], "on");
     }
 
     #[test]
     fn an_upgraded_node_offers_the_vault_and_reports_a_friends_new_device() {
-        let (phrases, place) = Phrases::create();
-        let (mut ada, mut old) = (without_tox(place), without_tox(released()));
+        let (phrases, shell) = Phrases::create();
+        let (mut ada, mut old) = (without_tox(shell), without_tox(released()));
         observed::befriend(&ada, &old);
         assert!(reaches_reader(&ada, &old, "Before the upgrade"));
         ada.kill();
         old.stop();
-        let mut place = Place::empty();
-        place
+        let mut shell = Shell::empty();
+        shell
             .env
-            .push(("OURSPACE_HOME", old.place.home().display().to_string()));
-        let new = without_tox(place);
+            .push(("OURSPACE_HOME", old.shell.home().display().to_string()));
+        let new = without_tox(shell);
         assert!(owner::has_banner(&new, "Turn the vault on"));
-        let home = ourspace_node::Home::open_reader(&old.place.home()).unwrap();
+        let home = ourspace_node::Home::open_reader(&old.shell.home()).unwrap();
         let known = format!("friends.devices/{}", ada.account);
         until("the list of devices", || {
             home.store()

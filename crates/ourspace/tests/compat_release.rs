@@ -10,14 +10,14 @@ use serde_json::Value;
 use crate::{
     nodes::Node,
     served::{self, Guest, Reply, after},
-    support::Place,
+    support::Shell,
 };
 
 const ARCHIVES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/releases");
 const RELEASES: [&str; 2] = ["0.1.0", "0.2.0"];
 
 /// Unpacks one artefact, and returns what the release answered.
-fn unpack(place: &Place, release: &str, artefact: &str) -> Value {
+fn unpack(shell: &Shell, release: &str, artefact: &str) -> Value {
     let mut tar = Command::new("tar");
     tar.args([
         "-xzf",
@@ -25,9 +25,9 @@ fn unpack(place: &Place, release: &str, artefact: &str) -> Value {
         artefact,
         "expected.json",
     ]);
-    assert!(tar.current_dir(place.folder()).status().unwrap().success());
+    assert!(tar.current_dir(shell.folder()).status().unwrap().success());
     let mut expected: Value =
-        serde_json::from_slice(&fs::read(place.folder().join("expected.json")).unwrap()).unwrap();
+        serde_json::from_slice(&fs::read(shell.folder().join("expected.json")).unwrap()).unwrap();
     // A node with friends publishes by itself, also after these answers were recorded.
     for pointer in ["/cli/profile", "/api/~1me"]
         .into_iter()
@@ -93,14 +93,14 @@ fn a_released_home_answers_as_before_and_still_publishes() {
 }
 
 fn check_home(release: &str) {
-    let place = Place::empty();
-    let expected = unpack(&place, release, "home");
+    let shell = Shell::empty();
+    let expected = unpack(&shell, release, "home");
     for (command, released) in entries(&expected["cli"]) {
         let words: Vec<&str> = command.split(' ').collect();
-        assert_extends(&place.json(&words), released, command);
+        assert_extends(&shell.json(&words), released, command);
     }
-    place.run(&["verify"]).ok();
-    let node = Node::of(place);
+    shell.run(&["verify"]).ok();
+    let node = Node::of(shell);
     for (path, _) in entries(&expected["api"]) {
         assert_api(&node, &expected, path);
     }
@@ -108,10 +108,10 @@ fn check_home(release: &str) {
         assert_media(&node, &expected, path);
     }
     // The device's first authorization ends a year after the archive was made.
-    node.place.run(&["device", "renew"]).ok();
+    node.shell.run(&["device", "renew"]).ok();
     node.post(&["After the upgrade"]);
     assert_eq!(node.texts(&node.account)[0], "After the upgrade");
-    node.place.run(&["verify"]).ok();
+    node.shell.run(&["verify"]).ok();
 }
 
 #[test]
@@ -120,15 +120,15 @@ fn a_released_backup_is_restored_whole() {
 }
 
 fn check_backup(release: &str) {
-    let place = Place::empty();
-    let mut expected = unpack(&place, release, "backup");
+    let shell = Shell::empty();
+    let mut expected = unpack(&shell, release, "backup");
     // Restored friends wait for a mirror, in case they have been removed since.
     if let Some(unconfirmed) = expected.pointer_mut("/api/~1friends/0/unconfirmed") {
         *unconfirmed = true.into();
     }
-    place.run(&["restore", "backup"]).ok();
-    place.run(&["verify"]).ok();
-    let node = Node::of(place);
+    shell.run(&["restore", "backup"]).ok();
+    shell.run(&["verify"]).ok();
+    let node = Node::of(shell);
     assert_eq!(node.account, expected["account"]);
     // The token may have been revoked since, so it works only once the user enables it.
     assert_eq!(get(&node, &expected, "/api/v1/me").status, 401);
@@ -150,13 +150,13 @@ fn a_released_site_is_valid_and_imports_whole() {
 }
 
 fn check_site(release: &str) {
-    let place = Place::new();
-    let expected = unpack(&place, release, "site");
+    let shell = Shell::new();
+    let expected = unpack(&shell, release, "site");
     assert_eq!(
-        place.json(&["verify", "site"])["account"],
+        shell.json(&["verify", "site"])["account"],
         expected["account"]
     );
-    place.run(&["import", "site"]).ok();
+    shell.run(&["import", "site"]).ok();
     let posts = |timeline: &Value, account: &Value| -> Vec<(Value, Value)> {
         let items = timeline.as_array().unwrap().iter();
         let own = items.filter(|item| item["account"] == *account && item["audience"].is_null());
@@ -165,6 +165,6 @@ fn check_site(release: &str) {
     };
     let released = posts(&expected["cli"]["timeline"], &expected["account"]);
     assert_eq!(released.len(), 2);
-    let own = &place.json(&["whoami"])["account"];
-    assert_eq!(posts(&place.json(&["timeline"]), own), released);
+    let own = &shell.json(&["whoami"])["account"];
+    assert_eq!(posts(&shell.json(&["timeline"]), own), released);
 }

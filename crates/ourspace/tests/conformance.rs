@@ -5,7 +5,7 @@ use std::fs;
 use crate::{
     nodes::Node,
     served::{Guest, Program},
-    support::Place,
+    support::Shell,
 };
 
 #[test]
@@ -38,14 +38,14 @@ fn uploads_check_the_tus_version_and_accept_a_method_override() {
 
 #[test]
 fn verify_accepts_the_json_copy_of_a_record() {
-    let place = Place::new();
-    place.run(&["export", "site"]).ok();
+    let shell = Shell::new();
+    shell.run(&["export", "site"]).ok();
     for name in ["record.cbor", "record.json"] {
-        let from = place.folder().join("site/.well-known/ourspace").join(name);
-        fs::rename(from, place.folder().join(name)).unwrap();
+        let from = shell.folder().join("site/.well-known/ourspace").join(name);
+        fs::rename(from, shell.folder().join(name)).unwrap();
     }
-    place.run(&["verify", "site"]).refused(1);
-    place
+    shell.run(&["verify", "site"]).refused(1);
+    shell
         .run(&["verify", "site", "--record", "record.json"])
         .ok();
 }

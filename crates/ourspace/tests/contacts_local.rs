@@ -10,55 +10,55 @@ use crate::{
     nodes::until,
     observed::containing,
     schema,
-    support::Place,
+    support::Shell,
 };
 
 #[test]
 fn a_deleted_address_book_leaves_nothing_on_disk() {
-    let node = without_tox(Place::new());
-    let (place, secrets) = (
-        &node.place,
+    let node = without_tox(Shell::new());
+    let (shell, secrets) = (
+        &node.shell,
         ["Grace Brewster Hopper", "grace.hopper@example.org"],
     );
-    place.run(&["contacts", "me", "+44 20 7946 0958"]).ok();
+    shell.run(&["contacts", "me", "+44 20 7946 0958"]).ok();
     import(
-        place,
+        shell,
         &["Old Name,grace.hopper@example.org", "Bo,020 7946 0000"],
     );
-    import(place, &[&secrets.join(",")]);
-    let book = place.json(&["contacts", "list"]);
+    import(shell, &[&secrets.join(",")]);
+    let book = shell.json(&["contacts", "list"]);
     schema::holds("address-book", &book);
     assert_eq!(
         book,
         json!([{"name": "Bo", "identifiers": ["+442079460000"]}, {"name": secrets[0], "identifiers": [secrets[1]]}])
     );
     assert!(
-        place
+        shell
             .run(&["contacts", "find", secrets[1]])
             .refused(1)
             .contains("not connected")
     );
-    assert!(!containing(&place.home(), secrets[0].as_bytes()).is_empty());
+    assert!(!containing(&shell.home(), secrets[0].as_bytes()).is_empty());
 
     // A follower makes the node keep a snapshot of its database.
     node.post(&["Hello"]);
-    let follower = without_tox(Place::new());
+    let follower = without_tox(Shell::new());
     follower.follow(&node.account, &node);
     until("the post", || follower.texts(&node.account) == ["Hello"]);
-    place
+    shell
         .run(&["contacts", "remove", "020", "7946", "0000"])
         .ok();
-    assert_eq!(status(place)["contacts"], 1);
-    place.run(&["contacts", "delete"]).ok();
-    assert_eq!(status(place)["total"], 0);
+    assert_eq!(status(shell)["contacts"], 1);
+    shell.run(&["contacts", "delete"]).ok();
+    assert_eq!(status(shell)["total"], 0);
     for secret in secrets {
-        assert_eq!(containing(&place.home(), secret.as_bytes()), [""; 0]);
+        assert_eq!(containing(&shell.home(), secret.as_bytes()), [""; 0]);
     }
 }
 
 #[test]
 fn mistakes_name_their_cause_and_change_nothing() {
-    let place = Place::new();
+    let shell = Shell::new();
     let book = |from: usize| {
         (from..from + 10_001)
             .map(|n| format!("P{n},p{n}@example.org\n"))
@@ -70,15 +70,15 @@ fn mistakes_name_their_cause_and_change_nothing() {
         ("c.csv", "Name,Phone\nA,202 555 0143".to_owned()),
         ("d.txt", "Hello".to_owned()),
     ] {
-        fs::write(place.folder().join(name), text).unwrap();
+        fs::write(shell.folder().join(name), text).unwrap();
     }
-    place.run(&["contacts", "import", "a.csv"]).ok();
+    shell.run(&["contacts", "import", "a.csv"]).ok();
     for number in 0..5 {
-        place
+        shell
             .run(&["contacts", "me", &format!("me{number}@example.org")])
             .ok();
     }
-    let before = status(&place);
+    let before = status(&shell);
     for (arguments, code, cause) in [
         ("import b.csv", 1, "at most 20,000"),
         (
@@ -101,9 +101,9 @@ fn mistakes_name_their_cause_and_change_nothing() {
         ("remove other@example.org", 1, "not in your address book"),
         ("find ada@example.org", 1, "the node is not running"),
     ] {
-        refuses(&place, &format!("contacts {arguments}"), code, cause);
+        refuses(&shell, &format!("contacts {arguments}"), code, cause);
     }
-    assert_eq!(status(&place), before);
-    refuses(&place, "contacts find", 1, "the node is not running");
-    refuses(&place, "follow ada@example.org", 2, "contacts find");
+    assert_eq!(status(&shell), before);
+    refuses(&shell, "contacts find", 1, "the node is not running");
+    refuses(&shell, "follow ada@example.org", 2, "contacts find");
 }

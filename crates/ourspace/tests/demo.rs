@@ -10,7 +10,7 @@ use std::{
 use crate::nodes::{Node, until};
 use crate::schema;
 use crate::served::{self, Guest};
-use crate::support::Place;
+use crate::support::Shell;
 use serde_json::Value;
 
 /// The demo process; killed when the test ends, even on failure.
@@ -26,9 +26,9 @@ impl Drop for Demo {
 
 #[test]
 fn demo_runs_five_connected_nodes_and_cleans_up() {
-    let place = Place::empty();
-    let mut command = place.command(&["demo", "--json"]);
-    let log = place.folder().join("demo.log");
+    let shell = Shell::empty();
+    let mut command = shell.command(&["demo", "--json"]);
+    let log = shell.folder().join("demo.log");
     command.stderr(std::fs::File::create(&log).unwrap());
     let mut demo = Demo(command.stdout(Stdio::piped()).spawn().unwrap());
     let mut line = String::new();

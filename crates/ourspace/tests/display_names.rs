@@ -1,17 +1,17 @@
 //! `reply`, `like` and `repost`, and display names as arguments.
 
 use crate::nodes::{Node, until};
-use crate::support::Place;
+use crate::support::Shell;
 
 #[test]
 fn a_display_name_works_until_it_is_ambiguous_and_never_for_money() {
-    let [ada, bob, other] = [(); 3].map(|()| Node::in_process(Place::new()));
+    let [ada, bob, other] = [(); 3].map(|()| Node::in_process(Shell::new()));
     let introduce = |node: &Node, name| {
-        node.place.run(&["profile", "--name", name]).ok();
+        node.shell.run(&["profile", "--name", name]).ok();
         let post = node.post(&["Hello"]);
         ada.follow(&node.account, node);
         until("the feed", || {
-            ada.place
+            ada.shell
                 .run(&["timeline", "--account", &node.account])
                 .out
                 .contains(name)
@@ -20,7 +20,7 @@ fn a_display_name_works_until_it_is_ambiguous_and_never_for_money() {
     };
     let post = introduce(&bob, "Bob Stone");
     assert_eq!(ada.texts("bob"), ["Hello"]);
-    let sent = ada.place.run(&["message", "send", "@Bob", "Hi"]);
+    let sent = ada.shell.run(&["message", "send", "@Bob", "Hi"]);
     sent.ok();
     assert!(
         sent.err.contains(&format!("Bob Stone ({})", bob.account)),
@@ -28,13 +28,13 @@ fn a_display_name_works_until_it_is_ambiguous_and_never_for_money() {
         sent.err
     );
     assert!(
-        ada.place
+        ada.shell
             .run(&["pay", "Bob", "1"])
             .err
             .contains("not an address")
     );
     assert!(
-        ada.place
+        ada.shell
             .run(&["unfollow", "Bo"])
             .refused(2)
             .contains("nobody you follow")
@@ -45,7 +45,7 @@ fn a_display_name_works_until_it_is_ambiguous_and_never_for_money() {
         &["like", &post],
         &["repost", &post],
     ] {
-        ada.place.run(command).ok();
+        ada.shell.run(command).ok();
         until(command[0], || {
             bob.unread().iter().any(|one| one["reason"] == command[0])
         });
@@ -53,10 +53,10 @@ fn a_display_name_works_until_it_is_ambiguous_and_never_for_money() {
     assert_eq!(bob.answers(&post), ["Hi Bob"]);
 
     introduce(&other, "Bob");
-    let done = ada.place.run(&["friend", "add", "Bob"]);
+    let done = ada.shell.run(&["friend", "add", "Bob"]);
     assert!(done.refused(2).contains(&bob.account) && done.err.contains(&other.account));
     assert_eq!(
-        ada.place.json(&["unfollow", "bob stone"])["whom"],
+        ada.shell.json(&["unfollow", "bob stone"])["whom"],
         bob.account
     );
 }

@@ -10,19 +10,19 @@ use ourspace_daemon::{Options, start};
 
 use crate::{
     nodes::{Node, until},
-    support::Place,
+    support::Shell,
 };
 
 #[test]
 fn the_example_bot_likes_each_mention_once_until_it_is_stopped() {
-    let (ada, place) = (Node::in_process(Place::new()), Place::new());
-    let daemon = start(place.home(), Options::local()).unwrap();
+    let (ada, shell) = (Node::in_process(Shell::new()), Shell::new());
+    let daemon = start(shell.home(), Options::local()).unwrap();
     let (account, address) = (
         daemon.node().account().to_string(),
         daemon.listen_addresses().remove(0),
     );
     let bot = thread::spawn(move || bot::like_mentions(&daemon));
-    ada.place
+    ada.shell
         .run(&["follow", &account, "--peer", &address])
         .ok();
     for count in 1..=2 {
@@ -35,26 +35,26 @@ fn the_example_bot_likes_each_mention_once_until_it_is_stopped() {
                 == count
         });
     }
-    assert_eq!(place.json(&["stop"])["stopped"], true);
+    assert_eq!(shell.json(&["stop"])["stopped"], true);
     bot.join().unwrap().unwrap();
 }
 
 #[test]
 fn a_stopped_or_failed_node_releases_its_data_directory_and_ports() {
-    let error = |place: &Place, options| start(place.home(), options).unwrap_err().to_string();
-    assert!(error(&Place::empty(), Options::local()).contains("ourspace init"));
-    let (place, taken) = (Place::new(), TcpListener::bind("127.0.0.1:0").unwrap());
+    let error = |shell: &Shell, options| start(shell.home(), options).unwrap_err().to_string();
+    assert!(error(&Shell::empty(), Options::local()).contains("ourspace init"));
+    let (shell, taken) = (Shell::new(), TcpListener::bind("127.0.0.1:0").unwrap());
     let mut options = Options::local();
     options.gittorrent_port = Some(taken.local_addr().unwrap().port());
     options.gittorrent = true;
-    assert!(error(&place, options.clone()).contains("choose another port"));
+    assert!(error(&shell, options.clone()).contains("choose another port"));
     options.gittorrent_port = Some(0);
     for _ in 0..2 {
-        let daemon = start(place.home(), options.clone()).unwrap();
-        assert!(error(&place, Options::local()).contains("already running"));
+        let daemon = start(shell.home(), options.clone()).unwrap();
+        assert!(error(&shell, Options::local()).contains("already running"));
         assert!(!format!("{daemon:?}").contains("enter"));
         options.app_port = Some(daemon.app_port());
         daemon.stop();
     }
-    Node::of(place).stop();
+    Node::of(shell).stop();
 }

@@ -8,27 +8,27 @@ use crate::{
     nodes::{Node, sound, until},
     schema,
     served::{Guest, Program, Server, after},
-    support::Place,
+    support::Shell,
 };
 
 #[test]
 fn the_node_updates_a_folder_after_each_post() {
     let mut node = Node::new();
-    let site = node.place.folder().join("site");
+    let site = node.shell.folder().join("site");
     let has = |id: &str| site.join("posts").join(id).exists();
     let kept = |node: &Node| {
-        let shown = node.place.json(&["export", "--show"]);
+        let shown = node.shell.json(&["export", "--show"]);
         schema::holds("export-folder", &shown);
         shown["kept"].clone()
     };
-    node.place.run(&["export", "site", "--keep-updated"]).ok();
+    node.shell.run(&["export", "site", "--keep-updated"]).ok();
     let first = node.post(&["One"]);
     until("the first post", || has(&first));
     node.kill();
     let second = node.post(&["While no node runs"]);
     node.start();
     until("a valid site", || {
-        has(&second) && node.place.run(&["verify", "site"]).code == 0
+        has(&second) && node.shell.run(&["verify", "site"]).code == 0
     });
 
     // As when its disk is not mounted.
@@ -36,7 +36,7 @@ fn the_node_updates_a_folder_after_each_post() {
     let third = node.post(&["Three"]);
     until("the problem", || kept(&node)["problem"].is_string());
     assert!(!site.exists());
-    let status = node.place.run(&["status"]);
+    let status = node.shell.run(&["status"]);
     assert!(status.ok().contains("is missing"), "{}", status.out);
 
     let guest = Guest::enter(&node.app);
@@ -51,7 +51,7 @@ fn the_node_updates_a_folder_after_each_post() {
             .status
     };
     assert_eq!(put("relative"), 422);
-    assert_eq!(put(node.place.folder().to_str().unwrap()), 422);
+    assert_eq!(put(node.shell.folder().to_str().unwrap()), 422);
     assert_eq!(put(site.to_str().unwrap()), 200);
     assert!(has(&third) && kept(&node)["problem"].is_null());
     assert!(guest.page("/moving").contains(site.to_str().unwrap()));
@@ -61,15 +61,15 @@ fn the_node_updates_a_folder_after_each_post() {
 
 #[test]
 fn the_podcast_feed_has_what_directories_require() {
-    let place = Place::new();
-    fs::write(place.folder().join("episode.wav"), sound(1)).unwrap();
+    let shell = Shell::new();
+    fs::write(shell.folder().join("episode.wav"), sound(1)).unwrap();
     let old = r#"{"version":"https://jsonfeed.org/version/1.1","title":"t","items":[ITEMS]}"#;
-    place.run(&["post", "Pilot", "--media", "episode.wav"]).ok();
+    shell.run(&["post", "Pilot", "--media", "episode.wav"]).ok();
     // Enough later posts to move the episode out of the live feed.
     let date = jiff::Timestamp::now().to_string();
     let post = |n: u32| json!({ "id": n.to_string(), "content_text": n.to_string(), "date_published": date });
     let posts: Vec<String> = (0..300).map(|n| post(n).to_string()).collect();
-    place
+    shell
         .run_with(&["import", "-"], &old.replace("ITEMS", &posts.join(",")))
         .ok();
     let export = [
@@ -79,16 +79,16 @@ fn the_podcast_feed_has_what_directories_require() {
         "https://radio.example/show/",
     ];
     let export = [&export[..], &["--category", "tv and film", "--explicit"]].concat();
-    let warnings = place.json(&export)["warnings"].to_string();
+    let warnings = shell.json(&export)["warnings"].to_string();
     assert!(warnings.contains("avatar"), "{warnings}");
 
     let avatar = concat!(env!("CARGO_MANIFEST_DIR"), "/demo/lake.jpg");
-    place
+    shell
         .run(&["profile", "--avatar", avatar, "--lang", "en"])
         .ok();
-    assert_eq!(place.json(&export).get("warnings"), None);
-    place.run(&["verify", "site"]).ok();
-    let read = |path: &str| fs::read(place.folder().join("site").join(path)).unwrap();
+    assert_eq!(shell.json(&export).get("warnings"), None);
+    shell.run(&["verify", "site"]).ok();
+    let read = |path: &str| fs::read(shell.folder().join("site").join(path)).unwrap();
     assert!(
         !String::from_utf8(read("feed.xml"))
             .unwrap()
@@ -106,7 +106,7 @@ fn the_podcast_feed_has_what_directories_require() {
     let cover = image::load_from_memory_with_format(&read(path), image::ImageFormat::Jpeg).unwrap();
     assert_eq!((cover.width(), cover.height()), (1400, 1400));
 
-    let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
+    let server = Server::start(&shell, &["--port", "0", "--feed-port", "0"]);
     let served = server.get("/podcast.xml").ok().text();
     let enclosure = format!("<enclosure url=\"http://{}/media/", server.host);
     assert!(served.contains(&enclosure), "{served}");

@@ -56,7 +56,7 @@ fn delta_flood_is_throttled_without_data_loss() {
     let (hostile, _events, task) = runtime.block_on(async { Task::new(&config) }).unwrap();
     runtime.spawn(task.run(CancellationToken::new()));
     runtime.block_on(hostile.join(key.address(), Heads::new(), true));
-    let counted = |what: &str| reader.place.json(&["status"])["counts"][what].as_u64();
+    let counted = |what: &str| reader.shell.json(&["status"])["counts"][what].as_u64();
     let mut at = now() - 60_000;
     let mut publish = || {
         at += 1;
@@ -71,7 +71,7 @@ fn delta_flood_is_throttled_without_data_loss() {
     until("the honest post", || {
         reader.texts(&honest.account).len() == 1
     });
-    let home = Home::open_reader(&reader.place.home()).unwrap();
+    let home = Home::open_reader(&reader.shell.home()).unwrap();
     until("the newest record", || {
         let heads = home.store().read().unwrap().heads(key.address()).unwrap();
         heads.newest().unwrap().record().timestamp == at

@@ -3,7 +3,7 @@
 use crate::{
     nodes::{Node, sound, until},
     schema,
-    support::Place,
+    support::Shell,
 };
 use ourspace_testkit::web_host::WebHost;
 
@@ -11,9 +11,9 @@ const WHOM: &str = "0x52908400098527886E0F7030069857D2E4169EE7";
 
 #[test]
 fn refollow_preserves_unspecified_options() {
-    let place = Place::new();
-    let follow = |more: &[&str]| place.json(&[&["follow", WHOM], more].concat());
-    let kept = || place.json(&["mirror", WHOM])["accounts"][0].clone();
+    let shell = Shell::new();
+    let follow = |more: &[&str]| shell.json(&[&["follow", WHOM], more].concat());
+    let kept = || shell.json(&["mirror", WHOM])["accounts"][0].clone();
     assert_eq!(
         follow(&["--quiet", "--pin", "--quota", "5000"])["quiet"],
         true
@@ -29,9 +29,9 @@ fn refollow_preserves_unspecified_options() {
     assert_eq!(kept()["text_only"], false);
     // A feed on a private network is always followed quietly.
     let url = "http://127.0.0.1:9/feed.xml";
-    assert_eq!(place.json(&["follow", url, "--private"])["quiet"], true);
-    assert_eq!(place.json(&["follow", url])["quiet"], true);
-    let status = place.json(&["status"]);
+    assert_eq!(shell.json(&["follow", url, "--private"])["quiet"], true);
+    assert_eq!(shell.json(&["follow", url])["quiet"], true);
+    let status = shell.json(&["status"]);
     assert_eq!(
         (&status["follows"], &status["web_feeds"]),
         (&1.into(), &1.into())
@@ -43,18 +43,18 @@ fn refollow_preserves_unspecified_options() {
         &["--peer", ""],
         &["--private"],
     ] {
-        place.run(&[&["follow", WHOM], wrong].concat()).refused(2);
+        shell.run(&[&["follow", WHOM], wrong].concat()).refused(2);
     }
     for url in ["ftp://example.org/", "http://192.168.0.1/feed.xml"] {
-        place.run(&["follow", url]).refused(2);
+        shell.run(&["follow", url]).refused(2);
     }
-    let said = place.run(&["follow", "Ada Lovelace"]);
+    let said = shell.run(&["follow", "Ada Lovelace"]);
     assert!(said.refused(2).contains("isn't an address"), "{}", said.err);
 }
 
 #[test]
 fn configured_web_host_is_polled_on_every_start() {
-    let author = Place::new();
+    let author = Shell::new();
     let whoami = author.json(&["whoami"]);
     let account = whoami["account"].as_str().unwrap();
     author.run(&["post", "one"]).ok();
@@ -62,7 +62,7 @@ fn configured_web_host_is_polled_on_every_start() {
     let site = author.folder().join("site");
     let host = WebHost::start(&site).unwrap();
     // No node runs yet.
-    let reader = Place::new();
+    let reader = Shell::new();
     reader.run(&["follow", account, "--at", &host.url]).ok();
     let mut reader = Node::of(reader);
     until("the first version", || reader.texts(account) == ["one"]);
@@ -77,11 +77,11 @@ fn configured_web_host_is_polled_on_every_start() {
     reader.kill();
     let empty = tempfile::tempdir().unwrap();
     let nothing = WebHost::start(empty.path()).unwrap();
-    let place = Place::new();
-    place.run(&["follow", account, "--at", &nothing.url]).ok();
-    let lost = Node::of(place);
+    let shell = Shell::new();
+    shell.run(&["follow", account, "--at", &nothing.url]).ok();
+    let lost = Node::of(shell);
     until("the reason", || {
-        let kept = lost.place.json(&["mirror"]);
+        let kept = lost.shell.json(&["mirror"]);
         schema::holds("mirror", &kept);
         let said = kept["accounts"][0]["trouble"].as_str().unwrap_or_default();
         said.contains("404") && said.contains(&nothing.url)
@@ -90,7 +90,7 @@ fn configured_web_host_is_polled_on_every_start() {
 
 #[test]
 fn altered_file_does_not_block_other_files() {
-    let author = Place::new();
+    let author = Shell::new();
     let whoami = author.json(&["whoami"]);
     let account = whoami["account"].as_str().unwrap();
     for (number, name) in (1..).zip(["one", "two", "three"]) {
@@ -108,71 +108,71 @@ fn altered_file_does_not_block_other_files() {
     bytes[1_000] ^= 1;
     std::fs::write(&newest, bytes).unwrap();
     let host = WebHost::start(&site).unwrap();
-    let reader = Node::in_process(Place::new());
+    let reader = Node::in_process(Shell::new());
     reader
-        .place
+        .shell
         .run(&["follow", account, "--at", &host.url])
         .ok();
     until("the other two", || {
-        let kept = reader.place.json(&["mirror"])["accounts"][0].clone();
+        let kept = reader.shell.json(&["mirror"])["accounts"][0].clone();
         kept["media_files_here"] == 2 && kept["media_files"] == 3
     });
 }
 
 #[test]
 fn followed_posts_resolve_by_ids_shown_in_timeline() {
-    let author = Node::in_process(Place::new());
+    let author = Node::in_process(Shell::new());
     let id = author.post(&["--title", "A title", "to be found"]);
-    let reader = Node::in_process(Place::new());
+    let reader = Node::in_process(Shell::new());
     reader.follow(&author.account, &author);
     until("the post", || reader.texts(&author.account).len() == 1);
-    let shown = reader.place.run(&["timeline"]).ok().to_owned();
+    let shown = reader.shell.run(&["timeline"]).ok().to_owned();
     assert!(
         shown.contains(&id) && shown.contains(&author.account),
         "{shown}"
     );
     for name in [&id[..], &id[..6]] {
         assert_eq!(
-            reader.place.json(&["show", name])[0]["account"],
+            reader.shell.json(&["show", name])[0]["account"],
             author.account
         );
         assert_eq!(reader.answers(name), [""; 0]);
         assert_eq!(
-            reader.place.json(&["timeline", "--before", name]),
+            reader.shell.json(&["timeline", "--before", name]),
             serde_json::json!([])
         );
     }
     reader
-        .place
+        .shell
         .run(&["post", "--reply-to", &id[..6], "an answer"])
         .ok();
     until("the answer at its author", || {
         author.answers(&id) == ["an answer"]
     });
-    let edit = reader.place.run(&["edit", &id, "not mine"]);
+    let edit = reader.shell.run(&["edit", &id, "not mine"]);
     assert!(edit.refused(1).contains("only its author"), "{}", edit.err);
     // The local store is queried first.
-    let found = reader.place.json(&["resolve", &author.account]);
+    let found = reader.shell.json(&["resolve", &author.account]);
     assert_eq!(found["source"], "local");
 }
 
 #[test]
 fn follower_fetches_from_locations_in_record() {
     let mut author = Node::new();
-    let file = author.place.folder().join("a.wav");
+    let file = author.shell.folder().join("a.wav");
     std::fs::write(&file, sound(3)).unwrap();
     author.post(&["a file", "--media", file.to_str().unwrap()]);
-    let site = author.place.folder().join("site");
+    let site = author.shell.folder().join("site");
     std::fs::create_dir(&site).unwrap();
     let host = WebHost::start(&site).unwrap();
-    let profile = author.place.json(&["profile", "--at", &host.url]);
+    let profile = author.shell.json(&["profile", "--at", &host.url]);
     schema::holds("profile", &profile);
     assert_eq!(profile["places"][0], host.url.as_str());
-    author.place.run(&["export", "site"]).ok();
+    author.shell.run(&["export", "site"]).ok();
     let whom = author.account.clone();
     let first = Node::new();
     let words = ["follow", &whom, "--text-only", "--peer", &author.listen];
-    first.place.run(&words).ok();
+    first.shell.run(&words).ok();
     until("the words", || first.texts(&whom) == ["a file"]);
     first.wait_for_feed(&author);
     author.kill();
@@ -180,7 +180,7 @@ fn follower_fetches_from_locations_in_record() {
     let second = Node::new();
     second.follow(&whom, &first);
     until("the file", || {
-        second.place.json(&["mirror"])["accounts"][0]["media_files_here"] == 1
+        second.shell.json(&["mirror"])["accounts"][0]["media_files_here"] == 1
     });
 }
 
@@ -192,15 +192,15 @@ fn new_follower_gets_older_version_when_newest_is_unavailable() {
     mirror.follow(&whom, &author);
     mirror.dial(&bystander);
     author.dial(&bystander);
-    mirror.place.run(&["mirror", "--wait"]).ok();
+    mirror.shell.run(&["mirror", "--wait"]).ok();
     mirror.stop();
     author.post(&["only its record is left"]);
-    author.place.run(&["publish"]).ok();
+    author.shell.run(&["publish"]).ok();
     author.kill();
     mirror.start();
     mirror.follow(&whom, &bystander);
     let newcomer = Node::new();
-    let home = ourspace_node::Home::open_reader(&mirror.place.home()).unwrap();
+    let home = ourspace_node::Home::open_reader(&mirror.shell.home()).unwrap();
     until("the record", || {
         !ourspace_node::mirror::wanted(&home, whom.parse().unwrap())
             .unwrap()
@@ -216,6 +216,6 @@ fn new_follower_gets_older_version_when_newest_is_unavailable() {
 #[test]
 fn local_mode_is_named_as_the_reason_for_not_connecting() {
     let check = ["name", "check", "bea.eth", "--rpc", "https://rpc.invalid"];
-    let done = Place::new().run(&check);
+    let done = Shell::new().run(&check);
     assert!(done.refused(1).contains("--local mode"), "{}", done.err);
 }

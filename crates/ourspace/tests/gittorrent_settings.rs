@@ -11,7 +11,7 @@ use crate::{
     nodes::{Node, until},
     schema,
     served::{Guest, Program},
-    support::{Done, Place},
+    support::{Done, Shell},
     tor::{NOBODY, locations},
 };
 
@@ -20,12 +20,12 @@ const WARNING: &str = "outside seeders and clones may keep it";
 
 #[test]
 fn the_switch_warns_publishes_and_lists_the_address_beside_the_others() {
-    let mut place = Place::new();
-    place.run_options.push("--gittorrent-port=0".to_owned());
-    let mut node = without_tox(place);
+    let mut shell = Shell::new();
+    shell.run_options.push("--gittorrent-port=0".to_owned());
+    let mut node = without_tox(shell);
     let (site, onion) = ("https://ada.example/", format!("http://{NOBODY}/"));
     let profile = ["profile", "--at", &onion, "--at", site];
-    node.place.run(&profile).ok();
+    node.shell.run(&profile).ok();
     let (url, photo) = (
         format!("gittorrent://{}", node.account),
         post_photo(&node, "A photo"),
@@ -39,7 +39,7 @@ fn the_switch_warns_publishes_and_lists_the_address_beside_the_others() {
     let magnet_page = || guest.send("/magnet", &form).text();
     assert!(magnet_page().contains("Magnet links need GitTorrent"));
     assert!(
-        node.place
+        node.shell
             .run(&["gittorrent", "magnet"])
             .refused(1)
             .contains("gittorrent on")
@@ -59,7 +59,7 @@ fn the_switch_warns_publishes_and_lists_the_address_beside_the_others() {
             .text()
             .contains("href=\"magnet:?xt=urn:btih:")
     );
-    let resolved = node.place.json(&["resolve", &account]);
+    let resolved = node.shell.json(&["resolve", &account]);
     schema::holds("resolve", &resolved);
     let ipfs = format!("ipfs://{}", text(&resolved["root"]));
     let all = [
@@ -103,8 +103,8 @@ fn api_has_it_and_turns_it_off(node: &Node, listed: &Value) {
     until("the removal", || {
         locations(node) == places && history(node, account).is_null()
     });
-    assert!(!node.place.home().join("gittorrent").join(account).exists());
-    assert!(node.place.run(&["gittorrent", "on"]).err.contains(WARNING));
+    assert!(!node.shell.home().join("gittorrent").join(account).exists());
+    assert!(node.shell.run(&["gittorrent", "on"]).err.contains(WARNING));
     assert_eq!(status(node)["url"], url);
 }
 
@@ -112,13 +112,13 @@ fn api_has_it_and_turns_it_off(node: &Node, listed: &Value) {
 fn a_taken_port_is_named() {
     let taken = TcpListener::bind("127.0.0.1:0").unwrap();
     let option = format!("--gittorrent-port={}", taken.local_addr().unwrap().port());
-    let mut place = Place::new();
-    let run = place.run(&["run", "--local", "--port=0", "--gittorrent", &option]);
+    let mut shell = Shell::new();
+    let run = shell.run(&["run", "--local", "--port=0", "--gittorrent", &option]);
     assert!(run.refused(1).contains(WARNING) && run.err.contains("cannot listen on port"));
-    place.run_options.push(option);
-    let node = without_tox(place);
+    shell.run_options.push(option);
+    let node = without_tox(shell);
     assert!(
-        node.place
+        node.shell
             .run(&["gittorrent", "on"])
             .ok()
             .contains("cannot listen on port")
@@ -127,21 +127,21 @@ fn a_taken_port_is_named() {
 
 #[test]
 fn a_tor_only_home_refuses_gittorrent_also_for_git() {
-    let place = Place::empty();
-    let account = place.json(&["init", "--yes", "--tor-only"])["account"].clone();
+    let shell = Shell::empty();
+    let account = shell.json(&["init", "--yes", "--tor-only"])["account"].clone();
     for arguments in [
         &["gittorrent", "on"][..],
         &["gittorrent", "magnet"],
         &["run", "--port=0", "--gittorrent"],
     ] {
-        let refused = place.run(arguments);
+        let refused = shell.run(arguments);
         assert!(
             refused.code != 0 && refused.err.contains("Tor-only"),
             "{}",
             refused.err
         );
     }
-    let mut git = command(&place, "git");
+    let mut git = command(&shell, "git");
     git.args([
         "clone",
         &format!("gittorrent://{}?peer=127.0.0.1:9", text(&account)),

@@ -13,12 +13,12 @@ use crate::{
     nodes::{Node, until, within},
     observed::befriend,
     owner::reads,
-    support::Place,
+    support::Shell,
 };
 
 #[test]
 fn an_idle_node_sleeps_and_wakes_for_a_write_that_nobody_reports() {
-    let (ada, bea) = (without_tox(Place::new()), Node::in_process(Place::new()));
+    let (ada, bea) = (without_tox(Shell::new()), Node::in_process(Shell::new()));
     befriend(&ada, &bea);
     let mut wakeups = Wakeups::of(ada.pid().parse().unwrap());
     within(
@@ -35,7 +35,7 @@ fn an_idle_node_sleeps_and_wakes_for_a_write_that_nobody_reports() {
         ..Draft::default()
     };
     let now = bea.daemon().node().now();
-    compose::post(&Home::open(&ada.place.home()).unwrap(), now, draft, None).unwrap();
+    compose::post(&Home::open(&ada.shell.home()).unwrap(), now, draft, None).unwrap();
     until("the post", || {
         reads(&bea, &ada.account, "From a killed command")
     });

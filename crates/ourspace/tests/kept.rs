@@ -7,20 +7,20 @@ use crate::nodes::{Node, sound, until};
 /// Returns an author with an audio file, a follower that mirrors it, its CID and some of its bytes.
 fn author_and_reader() -> (Node, Node, String, Vec<u8>) {
     let author = Node::new();
-    let file = author.place.folder().join("secret.wav");
+    let file = author.shell.folder().join("secret.wav");
     std::fs::write(&file, sound(9)).unwrap();
     author.post(&["a file", "--media", file.to_str().unwrap()]);
     let reader = Node::new();
     reader.follow(&author.account, &author);
     until("the file", || files_here(&reader) == 1);
-    let path = author.place.json(&["timeline"])[0]["attachments"][0]["url"].clone();
+    let path = author.shell.json(&["timeline"])[0]["attachments"][0]["url"].clone();
     let name = path.as_str().unwrap().rsplit_once('/').unwrap().1;
     let cid = name.split_once('.').map_or(name, |(cid, _)| cid);
     (author, reader, cid.to_owned(), sound(9)[44..].to_vec())
 }
 
 fn files_here(node: &Node) -> u64 {
-    let kept = node.place.json(&["mirror"])["accounts"][0].clone();
+    let kept = node.shell.json(&["mirror"])["accounts"][0].clone();
     kept["media_files_here"].as_u64().unwrap_or(0)
 }
 
@@ -30,7 +30,7 @@ fn holds(node: &Node, secret: &[u8]) -> bool {
 
 /// Finds a file in the data directory that contains `secret`.
 fn holding(node: &Node, secret: &[u8]) -> Option<PathBuf> {
-    let home = node.place.home();
+    let home = node.shell.home();
     let folders = [home.join("files"), home.to_owned()];
     let files = folders.iter().flat_map(|at| std::fs::read_dir(at).unwrap());
     let paths = files.map(|file| file.unwrap().path());
@@ -44,13 +44,13 @@ fn holding(node: &Node, secret: &[u8]) -> Option<PathBuf> {
 fn purge_on_running_node_erases_content_from_disk() {
     let (author, reader, cid, secret) = author_and_reader();
     assert!(holds(&reader, &secret));
-    let said = reader.place.run(&["purge", &cid]).ok().to_owned();
+    let said = reader.shell.run(&["purge", &cid]).ok().to_owned();
     assert!(said.contains("blocked and deleted"), "{said}");
     assert!(!holds(&reader, &secret));
     // `--wait` does not hang on the purged file.
-    reader.place.run(&["mirror", "--wait"]).ok();
+    reader.shell.run(&["mirror", "--wait"]).ok();
     // Once unblocked, it is downloaded again automatically.
-    reader.place.run(&["purge", &cid, "--undo"]).ok();
+    reader.shell.run(&["purge", &cid, "--undo"]).ok();
     until("the file again", || files_here(&reader) == 1);
     // Purging an account also erases its text and removes it from the public follow list.
     let needle = b"NEEDLE1789";
@@ -59,7 +59,7 @@ fn purge_on_running_node_erases_content_from_disk() {
     until("the needle", || texts(&reader) == 2);
     assert!(holds(&reader, needle));
     let said = reader
-        .place
+        .shell
         .run(&["purge", &author.account])
         .ok()
         .to_owned();
@@ -72,15 +72,15 @@ fn purge_on_running_node_erases_content_from_disk() {
             String::from_utf8_lossy(needle)
         );
     }
-    reader.place.run(&["purge", &author.account, "--undo"]).ok();
+    reader.shell.run(&["purge", &author.account, "--undo"]).ok();
     reader.post(&["something else"]);
-    let follows = reader.place.json(&["follows"]);
+    let follows = reader.shell.json(&["follows"]);
     assert_eq!(
         follows["accounts"].as_array().unwrap().len(),
         0,
         "{follows}"
     );
-    let refused = reader.place.run(&["unfollow", &author.account]);
+    let refused = reader.shell.run(&["unfollow", &author.account]);
     refused.refused(1);
 }
 
@@ -92,7 +92,7 @@ fn deleted_posts_are_absent_from_disk_after_shutdown() {
     let id = author.post(&["a SECRET1789 for a moment"]);
     author.post(&["and something else"]);
     until("both posts", || reader.texts(&author.account).len() == 2);
-    author.place.run(&["delete", &id, "--yes"]).ok();
+    author.shell.run(&["delete", &id, "--yes"]).ok();
     until("the end of one", || {
         reader.texts(&author.account).len() == 1
     });
@@ -107,7 +107,7 @@ fn corrupt_file_is_detected_and_refetched() {
     let (_author, reader, cid, secret) = author_and_reader();
     let files = || {
         let said: serde_json::Value =
-            serde_json::from_str(&reader.place.run(&["doctor", "--json"]).out).unwrap();
+            serde_json::from_str(&reader.shell.run(&["doctor", "--json"]).out).unwrap();
         let all = said.as_array().unwrap().iter();
         let files: Vec<_> = all.filter(|one| one["what"] == "files").collect();
         (files[0]["ok"] == true, files[0]["text"].to_string())
@@ -121,8 +121,8 @@ fn corrupt_file_is_detected_and_refetched() {
     let (ok, text) = files();
     assert!(!ok && text.contains("1 stored file is corrupted"), "{text}");
     // Purge and unblock the corrupted file to download it again.
-    reader.place.run(&["purge", &cid]).ok();
-    reader.place.run(&["purge", &cid, "--undo"]).ok();
+    reader.shell.run(&["purge", &cid]).ok();
+    reader.shell.run(&["purge", &cid, "--undo"]).ok();
     until("the file again", || files_here(&reader) == 1);
     assert!(files().0, "{}", files().1);
 }
@@ -131,23 +131,23 @@ fn corrupt_file_is_detected_and_refetched() {
 fn own_content_cannot_be_purged() {
     let (author, .., cid, secret) = author_and_reader();
     for own in [&author.account, &cid] {
-        let said = author.place.run(&["purge", own]);
+        let said = author.shell.run(&["purge", own]);
         assert!(said.refused(1).contains("your own"), "{}", said.err);
     }
     assert!(holds(&author, &secret));
-    assert_eq!(author.place.json(&["verify"])["valid"], true);
+    assert_eq!(author.shell.json(&["verify"])["valid"], true);
 }
 
 #[test]
 fn raising_quota_refetches_media() {
     let (_author, reader, ..) = author_and_reader();
-    let kept = reader.place.json(&["mirror", "--total", "1kB"]);
+    let kept = reader.shell.json(&["mirror", "--total", "1kB"]);
     assert_eq!(
         (&kept["quota"], &kept["media_bytes"]),
         (&1000.into(), &0.into())
     );
     reader
-        .place
+        .shell
         .run(&["mirror", "--total", "1GB", "--wait"])
         .ok();
     assert_eq!(files_here(&reader), 1);
@@ -177,7 +177,7 @@ fn inbound_and_outbound_peers_persist_across_crashes() {
 }
 
 fn remembered(node: &Node) -> Vec<String> {
-    let known = ourspace_store::NetworkStore::open(&node.place.home()).unwrap();
+    let known = ourspace_store::NetworkStore::open(&node.shell.home()).unwrap();
     let mut known = known.nodes(8).unwrap();
     known.sort();
     known
@@ -186,17 +186,17 @@ fn remembered(node: &Node) -> Vec<String> {
 #[test]
 fn quiet_follow_fetches_missing_media_after_restart() {
     let author = Node::new();
-    let file = author.place.folder().join("a.wav");
+    let file = author.shell.folder().join("a.wav");
     std::fs::write(&file, sound(5)).unwrap();
     author.post(&["a file", "--media", file.to_str().unwrap()]);
     let mut reader = Node::new();
-    reader.place.run(&["mirror", "--pause"]).ok();
+    reader.shell.run(&["mirror", "--pause"]).ok();
     reader.dial(&author);
     let whom = &author.account;
-    reader.place.run(&["follow", whom, "--quiet"]).ok();
+    reader.shell.run(&["follow", whom, "--quiet"]).ok();
     until("the words", || reader.texts(whom) == ["a file"]);
     reader.kill();
-    reader.place.run(&["mirror", "--resume"]).ok();
+    reader.shell.run(&["mirror", "--resume"]).ok();
     assert_eq!(files_here(&reader), 0);
     reader.start();
     reader.dial(&author);

@@ -7,7 +7,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use crate::support::Place;
+use crate::support::Shell;
 use ourspace_testkit::mainline::MainlineNet;
 
 /// A node that runs until it is dropped.
@@ -17,7 +17,7 @@ struct Node {
 
 impl Node {
     /// Starts a node that knows at most one DHT node.
-    fn start(place: &Place, dht: Option<&str>) -> Self {
+    fn start(shell: &Shell, dht: Option<&str>) -> Self {
         let mut words = vec![
             "run",
             "--local",
@@ -29,7 +29,7 @@ impl Node {
         ];
         words.push("--no-well-known-hosts");
         words.extend(dht.iter().flat_map(|dht| ["--dht-node", dht]));
-        let mut command = place.command(&words);
+        let mut command = shell.command(&words);
         let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
         let out = child.stdout.take().unwrap();
         BufReader::new(out).read_line(&mut String::new()).unwrap();
@@ -52,25 +52,25 @@ impl Drop for Node {
     }
 }
 
-fn account(place: &Place) -> String {
-    place.json(&["whoami"])["account"]
+fn account(shell: &Shell) -> String {
+    shell.json(&["whoami"])["account"]
         .as_str()
         .unwrap()
         .to_owned()
 }
 
 /// Whether `text` is the account's only post.
-fn has(place: &Place, account: &str, text: &str) -> bool {
-    let items = place.json(&["timeline", "--account", account]);
+fn has(shell: &Shell, account: &str, text: &str) -> bool {
+    let items = shell.json(&["timeline", "--account", account]);
     let items = items.as_array().unwrap();
     items.len() == 1 && items[0]["content_text"] == text
 }
 
 /// Follows an account and waits for its post; panics on timeout.
-fn follow(place: &Place, account: &str, text: &str) {
-    place.run(&["follow", account]).ok();
+fn follow(shell: &Shell, account: &str, text: &str) {
+    shell.run(&["follow", account]).ok();
     let begin = Instant::now();
-    while !has(place, account, text) {
+    while !has(shell, account, text) {
         assert!(
             begin.elapsed() < Duration::from_secs(60),
             "{text:?} did not come"
@@ -82,7 +82,7 @@ fn follow(place: &Place, account: &str, text: &str) {
 #[test]
 fn nodes_meet_by_rendezvous_and_restart_without_bootstrap_node() {
     let net = MainlineNet::new(20).unwrap();
-    let [author, other, reader] = [Place::new(), Place::new(), Place::new()];
+    let [author, other, reader] = [Shell::new(), Shell::new(), Shell::new()];
     author
         .run(&["post", "found by nothing but an address"])
         .ok();

@@ -7,7 +7,7 @@ use crate::{
     nodes::until,
     observed::containing,
     served::{Guest, Program},
-    support::Place,
+    support::Shell,
     tox::{follow_each_other, last, received, saved, send, send_file},
 };
 
@@ -32,7 +32,7 @@ pub(crate) fn photo(comment: &str) -> Vec<u8> {
 
 #[test]
 fn a_follower_carries_a_file_that_it_cannot_read() {
-    let [mut ada, mut bea, mirror] = [(); 3].map(|()| without_tox(Place::new()));
+    let [mut ada, mut bea, mirror] = [(); 3].map(|()| without_tox(Shell::new()));
     follow_each_other(&ada, &bea);
     mirror.follow(&ada.account, &ada);
     send(&ada, &bea.account, "hello");
@@ -46,8 +46,8 @@ fn a_follower_carries_a_file_that_it_cannot_read() {
         last(&ada, &bea.account)["status"] == "sent"
     });
     catches_up(&mirror, &ada, "marker");
-    let stored = |place: &Place| {
-        let files = fs::read_dir(place.home().join("files"))
+    let stored = |shell: &Shell| {
+        let files = fs::read_dir(shell.home().join("files"))
             .into_iter()
             .flatten();
         files
@@ -58,7 +58,7 @@ fn a_follower_carries_a_file_that_it_cannot_read() {
             .sum::<u64>()
     };
     until("the mirror's copy", || {
-        mirror.place.json(&["status"])["media_files"] == 1
+        mirror.shell.json(&["status"])["media_files"] == 1
     });
     mirror.wait_for_feed(&ada);
     ada.kill();
@@ -66,7 +66,7 @@ fn a_follower_carries_a_file_that_it_cannot_read() {
     bea.dial(&mirror);
     assert!(received(&bea, &ada.account, "notes.txt") == bytes);
     assert_eq!(
-        containing(mirror.place.folder(), b"zqsecretfileforbea"),
+        containing(mirror.shell.folder(), b"zqsecretfileforbea"),
         [""; 0]
     );
 
@@ -74,32 +74,32 @@ fn a_follower_carries_a_file_that_it_cannot_read() {
     ada.start();
     ada.dial(&bea);
     ada.dial(&mirror);
-    until("the mirror's cleanup", || stored(&mirror.place) == 0);
+    until("the mirror's cleanup", || stored(&mirror.shell) == 0);
     catches_up(&bea, &ada, "later");
     assert!(received(&ada, &bea.account, "notes.txt") == bytes);
-    bea.place.run(&["backup", "backup"]).ok();
-    let (restored, backup) = (Place::empty(), bea.place.folder().join("backup"));
+    bea.shell.run(&["backup", "backup"]).ok();
+    let (restored, backup) = (Shell::empty(), bea.shell.folder().join("backup"));
     restored.run(&["restore", backup.to_str().unwrap()]).ok();
     assert!(saved(&restored, &ada.account, &last(&bea, &ada.account)["id"]) == bytes);
-    bea.place
+    bea.shell
         .run(&["message", "delete", &ada.account, "--all"])
         .ok();
-    until("the deletion", || stored(&bea.place) == 0);
+    until("the deletion", || stored(&bea.shell) == 0);
 }
 
 #[test]
 fn photos_lose_their_metadata_and_other_files_never_run_in_the_app() {
-    let node = without_tox(Place::new());
-    let (place, original) = (&node.place, photo("at home"));
+    let node = without_tox(Shell::new());
+    let (shell, original) = (&node.shell, photo("at home"));
     send_file(&node, OTHER, "Grüße 1.JPEG", &original);
     let stripped = received(&node, OTHER, "Grüße 1.JPEG");
     assert!(memchr::memmem::find(&stripped, b"at home").is_none());
     assert_eq!(image::load_from_memory(&stripped).unwrap().width(), 64);
     let id =
-        place.json(&["message", "send-file", OTHER, "Grüße 1.JPEG", "--original"])["id"].clone();
+        shell.json(&["message", "send-file", OTHER, "Grüße 1.JPEG", "--original"])["id"].clone();
     let id = id.as_str().unwrap();
     assert!(
-        place
+        shell
             .run(&["message", "save", OTHER, id])
             .refused(1)
             .contains("exists")
@@ -142,10 +142,10 @@ fn photos_lose_their_metadata_and_other_files_never_run_in_the_app() {
 
 #[test]
 fn a_file_that_cannot_be_sent_is_explained() {
-    let (place, original) = (Place::new(), photo("at home"));
-    fs::write(place.folder().join("empty"), "").unwrap();
-    fs::write(place.folder().join("cut.jpg"), &original[..40]).unwrap();
-    fs::File::create(place.folder().join("huge"))
+    let (shell, original) = (Shell::new(), photo("at home"));
+    fs::write(shell.folder().join("empty"), "").unwrap();
+    fs::write(shell.folder().join("cut.jpg"), &original[..40]).unwrap();
+    fs::File::create(shell.folder().join("huge"))
         .unwrap()
         .set_len((4 << 30) + 1)
         .unwrap();
@@ -156,8 +156,8 @@ fn a_file_that_cannot_be_sent_is_explained() {
         (".", "a folder"),
         ("absent", "not found"),
     ] {
-        let refused = place.run(&["message", "send-file", OTHER, name]);
+        let refused = shell.run(&["message", "send-file", OTHER, name]);
         assert!(refused.refused(1).contains(error), "{}", refused.err);
     }
-    assert_eq!(place.json(&["message", "contacts"]), serde_json::json!([]));
+    assert_eq!(shell.json(&["message", "contacts"]), serde_json::json!([]));
 }

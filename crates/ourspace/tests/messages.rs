@@ -9,22 +9,22 @@ use crate::{
     observed::containing,
     schema,
     served::{Guest, Program},
-    support::Place,
+    support::Shell,
     tox::{CallSocket, contact, conversation, follow_each_other, send},
 };
 
-pub(crate) fn without_tox(mut place: Place) -> Node {
-    place.run_options.push("--no-tox".to_owned());
-    Node::of(place)
+pub(crate) fn without_tox(mut shell: Shell) -> Node {
+    shell.run_options.push("--no-tox".to_owned());
+    Node::of(shell)
 }
 
 pub(crate) fn second_device(first: &Node) -> Node {
-    let mut place = Place::empty();
-    let code = place.json(&["device", "join"])["code"].clone();
+    let mut shell = Shell::empty();
+    let code = shell.json(&["device", "join"])["code"].clone();
     let added = first
-        .place
+        .shell
         .json(&["device", "add", code.as_str().unwrap(), "--yes"]);
-    place
+    shell
         .run(&[
             "device",
             "join",
@@ -32,8 +32,8 @@ pub(crate) fn second_device(first: &Node) -> Node {
             added["answer"].as_str().unwrap(),
         ])
         .ok();
-    place.run_options.clone_from(&first.place.run_options);
-    let node = Node::of(place);
+    shell.run_options.clone_from(&first.shell.run_options);
+    let node = Node::of(shell);
     node.dial(first);
     node
 }
@@ -50,7 +50,7 @@ pub(crate) fn catches_up(node: &Node, with: &Node, marker: &str) {
 
 #[test]
 fn a_follower_carries_messages_between_people_who_are_never_online_together() {
-    let [mut ada, mut bea, mirror] = [(); 3].map(|()| without_tox(Place::new()));
+    let [mut ada, mut bea, mirror] = [(); 3].map(|()| without_tox(Shell::new()));
     follow_each_other(&ada, &bea);
     mirror.follow(&ada.account, &ada);
     send(&ada, &bea.account, "hello");
@@ -79,13 +79,13 @@ fn a_follower_carries_messages_between_people_who_are_never_online_together() {
     assert_eq!(conversation(&bea, &ada.account, "via"), ["feed"; 9]);
     assert_eq!(contact(&bea, "unread"), 9);
     assert_eq!(
-        containing(mirror.place.folder(), b"zqsecretwordsforbea"),
+        containing(mirror.shell.folder(), b"zqsecretwordsforbea"),
         [""; 0]
     );
 
     // A deleted message does not return with the sender's next outbox.
     let id = conversation(&bea, &ada.account, "id").remove(1);
-    bea.place
+    bea.shell
         .run(&["message", "delete", &ada.account, &id])
         .ok();
     bea.kill();
@@ -102,13 +102,13 @@ fn a_follower_carries_messages_between_people_who_are_never_online_together() {
     texts.remove(1);
     texts.push("last".to_owned());
     assert!(conversation(&bea, &ada.account, "text") == texts);
-    ada.place.run(&["export", "site"]).ok();
-    assert!(!ada.place.folder().join("site/tombstones").exists());
+    ada.shell.run(&["export", "site"]).ok();
+    assert!(!ada.shell.folder().join("site/tombstones").exists());
 }
 
 #[test]
 fn all_devices_and_a_restored_backup_show_the_same_conversation() {
-    let [ada, bea] = [(); 2].map(|()| without_tox(Place::new()));
+    let [ada, bea] = [(); 2].map(|()| without_tox(Shell::new()));
     follow_each_other(&ada, &bea);
     let agree = |nodes: &[&Node], texts: &[&str]| {
         for node in nodes {
@@ -135,8 +135,8 @@ fn all_devices_and_a_restored_backup_show_the_same_conversation() {
     send(&bea, &ada.account, "four");
     agree(&[&ada, &laptop], &["one", "two", "three", "four"]);
 
-    bea.place.run(&["backup", "backup"]).ok();
-    let (restored, backup) = (Place::empty(), bea.place.folder().join("backup"));
+    bea.shell.run(&["backup", "backup"]).ok();
+    let (restored, backup) = (Shell::empty(), bea.shell.folder().join("backup"));
     restored.run(&["restore", backup.to_str().unwrap()]).ok();
     let list = ["message", "list", &ada.account];
     assert_eq!(restored.json(&list).as_array().unwrap().len(), 4);
@@ -144,18 +144,18 @@ fn all_devices_and_a_restored_backup_show_the_same_conversation() {
 
 #[test]
 fn a_missing_library_and_bad_input_are_explained() {
-    let mut place = Place::new();
-    place.env.push((
+    let mut shell = Shell::new();
+    shell.env.push((
         "OURSPACE_TOX_LIBRARY",
         "/nonexistent/libtoxcore.so".to_owned(),
     ));
-    assert!(place.run(&["doctor"]).out.contains("install libtoxcore2"));
-    let node = Node::of(place);
+    assert!(shell.run(&["doctor"]).out.contains("install libtoxcore2"));
+    let node = Node::of(shell);
     let guest = Guest::enter(&node.app);
     until("the hint", || {
         guest.page("/messages").contains("install libtoxcore2")
     });
-    let status = node.place.json(&["message", "status"]);
+    let status = node.shell.json(&["message", "status"]);
     schema::holds("message-status", &status);
     assert_eq!(status["state"], "missing");
 
@@ -171,10 +171,10 @@ fn a_missing_library_and_bad_input_are_explained() {
         (&id, "hi", "76 hexadecimal digits"),
         (&id[..64], "hi", "no such contact"),
     ] {
-        let refused = node.place.run(&["message", "send", who, text]);
+        let refused = node.shell.run(&["message", "send", who, text]);
         assert!(refused.refused(1).contains(error), "{}", refused.err);
     }
-    let first = node.place.run(&[
+    let first = node.shell.run(&[
         "message",
         "send",
         &format!("tox:{}0000", id.to_lowercase()),
@@ -184,22 +184,22 @@ fn a_missing_library_and_bad_input_are_explained() {
         first.code == 0 && first.err.contains("IP address"),
         "{first:?}"
     );
-    node.place.run(&["purge", other]).ok();
+    node.shell.run(&["purge", other]).ok();
     assert!(
-        node.place
+        node.shell
             .run(&["message", "send", other, "hi"])
             .refused(1)
             .contains("blocked")
     );
     assert_eq!(contact(&node, "id"), id[..64]);
     let remote = format!("--tox-node=192.0.2.1:33445:{}", &id[..64]);
-    node.place.run(&["run", "--local", &remote]).refused(2);
+    node.shell.run(&["run", "--local", &remote]).refused(2);
 }
 
 #[test]
 fn a_token_needs_the_messages_scope() {
     let (node, other) = (
-        without_tox(Place::new()),
+        without_tox(Shell::new()),
         "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266",
     );
     send(&node, other, "Lemon pie");
@@ -237,7 +237,7 @@ fn a_token_needs_the_messages_scope() {
 
 #[test]
 fn the_call_socket_refuses_other_origins_and_malformed_messages() {
-    let node = without_tox(Place::new());
+    let node = without_tox(Shell::new());
     let guest = Guest::enter(&node.app);
     let (line, own) = (
         "GET /api/v1/call/socket",
@@ -270,7 +270,7 @@ fn the_call_socket_refuses_other_origins_and_malformed_messages() {
     socket.act("call", &"AB".repeat(32));
     socket.reports("not online");
     assert!(
-        node.place
+        node.shell
             .run(&["message", "call", "--hang-up"])
             .refused(1)
             .contains("no such call")

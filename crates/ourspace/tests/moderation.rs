@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use crate::{
     nodes::{Node, until},
     served::{Guest, Program},
-    support::Place,
+    support::Shell,
 };
 
 /// The sorted texts of a list of posts, or of entries with a post in `item`.
@@ -28,8 +28,8 @@ fn send(api: &Program<'_>, line: &str, body: &Value) {
 #[test]
 fn mutes_apply_to_timelines_searches_threads_and_notifications() {
     let (user, friend) = (
-        Node::in_process(Place::new()),
-        Node::in_process(Place::new()),
+        Node::in_process(Shell::new()),
+        Node::in_process(Shell::new()),
     );
     let id = user.post(&["film night"]);
     user.follow(&friend.account, &friend);
@@ -45,7 +45,7 @@ fn mutes_apply_to_timelines_searches_threads_and_notifications() {
     let guest = Guest::enter(&user.app);
     let api = Program::new(&guest, &[("name", "test"), ("writes", "on")]);
     let get = |path: &str| api.json(&format!("GET /api/v1{path}"), "", "");
-    let cli = |words: &str| user.place.json(&words.split(' ').collect::<Vec<_>>());
+    let cli = |words: &str| user.shell.json(&words.split(' ').collect::<Vec<_>>());
     let assert_shown = |replies: &[&str]| {
         let all = [&["film night"], replies].concat();
         assert_eq!(texts(&cli("timeline")), all);
@@ -90,9 +90,9 @@ fn mutes_apply_to_timelines_searches_threads_and_notifications() {
 #[test]
 fn a_subscribed_block_list_applies_to_the_cli() {
     let (user, curator, spammer) = (
-        Node::in_process(Place::new()),
-        Node::in_process(Place::new()),
-        Node::in_process(Place::new()),
+        Node::in_process(Shell::new()),
+        Node::in_process(Shell::new()),
+        Node::in_process(Shell::new()),
     );
     let uri = format!("ourspace:{}/{}", user.account, user.post(&["Hello"]));
     user.follow(&curator.account, &curator);
@@ -113,7 +113,7 @@ fn a_subscribed_block_list_applies_to_the_cli() {
     moderate(&user, &curator.account, json!({"subscribed": true}));
     until("the block list", || user.answers(&uri).is_empty());
     // Programs get the list's entry as a post; pages leave it out.
-    assert_eq!(texts(&user.place.json(&["timeline"])), ["Hello", "Spam"]);
+    assert_eq!(texts(&user.shell.json(&["timeline"])), ["Hello", "Spam"]);
     assert!(!Guest::enter(&user.app).page("/").contains("Spam"));
     moderate(&user, &spammer.account, json!({"exempt": true}));
     assert_eq!(user.answers(&uri), ["Buy now"]);
@@ -121,20 +121,20 @@ fn a_subscribed_block_list_applies_to_the_cli() {
 
 #[test]
 fn the_cli_follows_a_bare_domain() {
-    let place = Place::new();
-    let followed = place.json(&["follow", "example.org"]);
+    let shell = Shell::new();
+    let followed = shell.json(&["follow", "example.org"]);
     assert_eq!(followed["url"], "https://example.org");
-    let feeds = || place.json(&["follows"])["feeds"].as_array().unwrap().len();
+    let feeds = || shell.json(&["follows"])["feeds"].as_array().unwrap().len();
     assert_eq!(feeds(), 1);
-    place.run(&["unfollow", "example.org"]).ok();
+    shell.run(&["unfollow", "example.org"]).ok();
     assert_eq!(feeds(), 0);
 }
 
 #[test]
 fn the_cli_names_each_kind_of_notification() {
     let (user, friend) = (
-        Node::in_process(Place::new()),
-        Node::in_process(Place::new()),
+        Node::in_process(Shell::new()),
+        Node::in_process(Shell::new()),
     );
     let uri = format!("ourspace:{}/{}", user.account, user.post(&["Hello"]));
     friend.follow(&user.account, &user);
@@ -143,7 +143,7 @@ fn the_cli_names_each_kind_of_notification() {
     friend.post(&["--repost", &uri]);
     friend.post(&["Look", "--quote", &uri]);
     until("the notifications", || {
-        let said = user.place.run(&["notifications"]).out;
+        let said = user.shell.run(&["notifications"]).out;
         [
             " liked your",
             " reposted your",
@@ -158,8 +158,8 @@ fn the_cli_names_each_kind_of_notification() {
 #[test]
 fn saving_the_follow_form_keeps_a_limit_that_it_cannot_show() {
     const ADA: &str = "0x52908400098527886E0F7030069857D2E4169EE7";
-    let user = Node::in_process(Place::new());
-    user.place.run(&["follow", ADA, "--quota", "100MB"]).ok();
+    let user = Node::in_process(Shell::new());
+    user.shell.run(&["follow", ADA, "--quota", "100MB"]).ok();
     let guest = Guest::enter(&user.app);
     for (gigabytes, bytes) in [("1", json!(100_000_000)), ("0", Value::Null)] {
         guest.send("/follows/how", &[("account", ADA), ("quota", gigabytes)]);

@@ -2,20 +2,20 @@
 
 use crate::nodes::{Node, until};
 use crate::schema;
-use crate::support::Place;
+use crate::support::Shell;
 use ourspace_testkit::web_host::WebHost;
 
 /// Checks that `mirror` reports a complete copy and can change its settings.
 fn all_is_kept(follower: &Node, whom: &str) {
-    let kept = follower.place.json(&["mirror", "--wait"]);
+    let kept = follower.shell.json(&["mirror", "--wait"]);
     schema::holds("mirror", &kept);
     let one = &kept["accounts"][0];
     assert_eq!(one["media_files_here"], one["media_files"]);
     let words = ["mirror", whom, "--pin", "--quota", "5000"];
-    let pinned = follower.place.json(&words);
+    let pinned = follower.shell.json(&words);
     assert_eq!(pinned["accounts"][0]["pinned"], true);
     assert_eq!(pinned["accounts"][0]["quota"], 5000);
-    follower.place.run(&["mirror", whom, "--unpin"]).ok();
+    follower.shell.run(&["mirror", whom, "--unpin"]).ok();
 }
 
 #[test]
@@ -27,7 +27,7 @@ fn follower_mirrors_and_serves_feed_while_author_is_offline() {
     let old = ["before anybody followed"];
     until("the old post", || follower.texts(&author.account) == old);
     // A new post and its image arrive automatically.
-    let picture = author.place.folder().join("dot.png");
+    let picture = author.shell.folder().join("dot.png");
     std::fs::write(&picture, DOT).unwrap();
     author.post(&[
         "news",
@@ -43,14 +43,14 @@ fn follower_mirrors_and_serves_feed_while_author_is_offline() {
         followed["media_bytes"].as_u64().unwrap() > 0 && followed["mirrored"] == true
     });
     all_is_kept(&follower, &author.account);
-    let resolved = follower.place.json(&["resolve", &author.account]);
+    let resolved = follower.shell.json(&["resolve", &author.account]);
     let root = resolved["root"].clone();
-    let status = author.place.json(&["status"]);
+    let status = author.shell.json(&["status"]);
     assert_eq!(root, status["root"]);
     schema::holds("resolve", &resolved);
     schema::holds("status", &status);
-    for verb in ["follows", "peers", "publish", "doctor"] {
-        schema::holds(verb, &follower.place.json(&[verb]));
+    for subcommand in ["follows", "peers", "publish", "doctor"] {
+        schema::holds(subcommand, &follower.shell.json(&[subcommand]));
     }
     // The author goes offline permanently, and the follower is killed and restarted.
     author.kill();
@@ -66,39 +66,39 @@ fn follower_mirrors_and_serves_feed_while_author_is_offline() {
         late.followed(&author.account)["media_bytes"]
             == follower.followed(&author.account)["media_bytes"]
     });
-    let found = late.place.json(&["resolve", &author.account, "--trace"]);
+    let found = late.shell.json(&["resolve", &author.account, "--trace"]);
     assert_eq!(found["root"], root);
     assert!(found["trace"].as_array().unwrap().len() >= 2, "{found}");
     schema::holds("resolve", &found);
-    let purged = late.place.json(&["purge", &author.account]);
+    let purged = late.shell.json(&["purge", &author.account]);
     schema::holds("purge", &purged);
     assert!(late.texts(&author.account).is_empty());
 }
 
 #[test]
 fn edits_and_deletions_propagate_and_unfollow_clears_feed() {
-    let author = Node::in_process(Place::new());
-    let follower = Node::in_process(Place::new());
+    let author = Node::in_process(Shell::new());
+    let follower = Node::in_process(Shell::new());
     follower.follow(&author.account, &author);
     let first = author.post(&["a first thought"]);
     let second = author.post(&["a second thought"]);
     until("both", || follower.texts(&author.account).len() == 2);
-    author.place.run(&["edit", &first, "a better thought"]).ok();
-    author.place.run(&["delete", "--yes", &second]).ok();
+    author.shell.run(&["edit", &first, "a better thought"]).ok();
+    author.shell.run(&["delete", "--yes", &second]).ok();
     let left = ["a better thought"];
     until("the edit and the deletion", || {
         follower.texts(&author.account) == left
     });
-    let found = follower.place.json(&["search", "second"]);
+    let found = follower.shell.json(&["search", "second"]);
     assert_eq!(
         found["items"].as_array().or(found.as_array()).map(Vec::len),
         Some(0),
         "{found}"
     );
-    follower.place.run(&["unfollow", &author.account]).ok();
+    follower.shell.run(&["unfollow", &author.account]).ok();
     assert!(follower.texts(&author.account).is_empty());
     assert_eq!(
-        follower.place.json(&["follows"])["accounts"],
+        follower.shell.json(&["follows"])["accounts"],
         serde_json::json!([])
     );
 }
@@ -106,7 +106,7 @@ fn edits_and_deletions_propagate_and_unfollow_clears_feed() {
 #[test]
 fn feed_on_static_web_host_is_mirrored_and_served() {
     // The author never runs a node, and publishes on a plain web host.
-    let author = Place::new();
+    let author = Shell::new();
     let account = author.json(&["whoami"])["account"]
         .as_str()
         .unwrap()
@@ -114,9 +114,9 @@ fn feed_on_static_web_host_is_mirrored_and_served() {
     author.run(&["post", "from a plain web site"]).ok();
     author.run(&["export", "site"]).ok();
     let host = WebHost::start(&author.folder().join("site")).unwrap();
-    let reader = Node::in_process(Place::new());
+    let reader = Node::in_process(Shell::new());
     reader
-        .place
+        .shell
         .run(&["follow", &account, "--at", &host.url])
         .ok();
     let there = ["from a plain web site"];
@@ -126,7 +126,7 @@ fn feed_on_static_web_host_is_mirrored_and_served() {
     });
     // The feed is then available from the mirror alone.
     drop(host);
-    let late = Node::in_process(Place::new());
+    let late = Node::in_process(Shell::new());
     late.follow(&account, &reader);
     until("the feed from a mirror", || late.texts(&account) == there);
     // A web feed appears in the same timeline.
@@ -134,7 +134,7 @@ fn feed_on_static_web_host_is_mirrored_and_served() {
     std::fs::write(folder.path().join("feed.xml"), RSS).unwrap();
     let host = WebHost::start(folder.path()).unwrap();
     let url = format!("{}feed.xml", host.url);
-    let followed = reader.place.json(&["follow", &url, "--private"]);
+    let followed = reader.shell.json(&["follow", &url, "--private"]);
     let feed = followed["account"].as_str().unwrap().to_owned();
     until("the ordinary feed", || reader.texts(&feed).len() == 1);
     assert!(reader.texts(&feed)[0].contains("An ordinary post"));
@@ -145,12 +145,12 @@ fn partitioned_devices_merge_without_data_loss() {
     let mut laptop = Node::new();
     let account = laptop.account.clone();
     let first = laptop.post(&["edited here, deleted there"]);
-    let phone = Place::empty();
+    let phone = Shell::empty();
     let code = phone.json(&["device", "join"])["code"]
         .as_str()
         .unwrap()
         .to_owned();
-    let added = laptop.place.json(&["device", "add", &code, "--yes"]);
+    let added = laptop.shell.json(&["device", "add", &code, "--yes"]);
     let answer = added["answer"].as_str().unwrap();
     phone.run(&["device", "join", "--answer", answer]).ok();
     let mut phone = Node::of(phone);
@@ -166,11 +166,11 @@ fn partitioned_devices_merge_without_data_loss() {
     // Each publishes while the other is offline.
     laptop.kill();
     phone.post(&["from the phone"]);
-    phone.place.run(&["delete", "--yes", &first]).ok();
+    phone.shell.run(&["delete", "--yes", &first]).ok();
     phone.kill();
     laptop.start();
     laptop
-        .place
+        .shell
         .run(&["edit", &first, "an edit that comes to nothing"])
         .ok();
     laptop.post(&["from the laptop"]);
@@ -184,9 +184,9 @@ fn partitioned_devices_merge_without_data_loss() {
         until("the same feed everywhere", || node.texts(&account) == all);
     }
     until("one root", || {
-        let root = |node: &Node| node.place.json(&["status"])["root"].clone();
+        let root = |node: &Node| node.shell.json(&["status"])["root"].clone();
         root(&laptop) == root(&phone)
-            && follower.place.json(&["resolve", &account])["root"] == root(&laptop)
+            && follower.shell.json(&["resolve", &account])["root"] == root(&laptop)
     });
 }
 
@@ -197,36 +197,36 @@ const RSS: &str = r#"<?xml version="1.0"?><rss version="2.0"><channel><title>Ord
 
 #[test]
 fn invite_link_is_enough_to_follow() {
-    let author = Node::in_process(Place::new());
+    let author = Node::in_process(Shell::new());
     author.post(&["found by a link"]);
-    let code = author.place.folder().join("link.svg");
+    let code = author.shell.folder().join("link.svg");
     let whoami = ["whoami", "--link-qr", code.to_str().unwrap()];
-    let whoami = author.place.json(&whoami);
+    let whoami = author.shell.json(&whoami);
     schema::holds("whoami", &whoami);
     assert!(std::fs::metadata(&code).unwrap().len() > 500);
     let link = whoami["link"].as_str().unwrap();
     assert!(link.starts_with(&format!("ourspace:{}?peer=/ip4/127.0.0.1/", author.account)));
-    let follower = Node::in_process(Place::new());
-    follower.place.run(&["follow", link]).ok();
+    let follower = Node::in_process(Shell::new());
+    follower.shell.run(&["follow", link]).ok();
     let there = ["found by a link"];
     until("the post", || follower.texts(&author.account) == there);
     // A link followed before startup is dialed at startup, since the node is loopback-only too.
-    let later = Place::new();
+    let later = Shell::new();
     later.run(&["follow", link]).ok();
     let later = Node::in_process(later);
     until("the post", || later.texts(&author.account) == there);
     // A link with any unsupported parameter is rejected entirely.
     for more in ["&peer=/dns4/example.org/tcp/1", "&at=x", "&peer="] {
-        let said = follower.place.run(&["follow", &format!("{link}{more}")]);
+        let said = follower.shell.run(&["follow", &format!("{link}{more}")]);
         assert!(said.refused(2).contains("link"), "{more}: {}", said.err);
     }
 }
 
 #[test]
 fn commands_without_running_node_explain_how_to_start_it() {
-    let place = Place::new();
+    let shell = Shell::new();
     for words in [&["peers"][..], &["publish"]] {
-        let said = place.run(words);
+        let said = shell.run(words);
         assert!(
             said.refused(1).contains("start it with `ourspace`"),
             "{}",
@@ -234,9 +234,9 @@ fn commands_without_running_node_explain_how_to_start_it() {
         );
     }
     // `resolve` does not need a running node.
-    let author = Node::in_process(Place::new());
+    let author = Node::in_process(Shell::new());
     author.post(&["hello"]);
-    author.place.run(&["publish"]).ok();
+    author.shell.run(&["publish"]).ok();
     let words = [
         "resolve",
         &author.account,
@@ -244,30 +244,30 @@ fn commands_without_running_node_explain_how_to_start_it() {
         "--peer",
         &author.listen,
     ];
-    let found = place.json(&words);
+    let found = shell.json(&words);
     assert_eq!(found["account"], author.account);
-    assert_eq!(found["root"], author.place.json(&["status"])["root"]);
-    let doctor = place.run(&["doctor"]);
+    assert_eq!(found["root"], author.shell.json(&["status"])["root"]);
+    let doctor = shell.run(&["doctor"]);
     assert_eq!(doctor.code, 1);
     assert!(
         doctor.out.contains("the node is not running"),
         "{}",
         doctor.out
     );
-    let status = place.json(&["status"]);
+    let status = shell.json(&["status"]);
     assert_eq!(status["listen"].as_array().unwrap().len(), 0);
     assert!(
-        place
+        shell
             .run(&["follow", "nobody"])
             .refused(2)
             .contains("address")
     );
-    let own = place.json(&["whoami"])["account"]
+    let own = shell.json(&["whoami"])["account"]
         .as_str()
         .unwrap()
         .to_owned();
     assert!(
-        place
+        shell
             .run(&["follow", &own])
             .refused(1)
             .contains("your own account")

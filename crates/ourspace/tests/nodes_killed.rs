@@ -29,7 +29,7 @@ fn post_and_kill(
         true => vec!["post", &text, "--reply-to", target],
         false => vec!["post", &text],
     };
-    let mut posting = node.place.command(&words);
+    let mut posting = node.shell.command(&words);
     let mut posting = posting.stdout(Stdio::null()).spawn().unwrap();
     thread::sleep(Duration::from_micros(random.number() % 150_000));
     node.kill();
@@ -52,7 +52,7 @@ fn all_is_there(nodes: &[Node], said: &[Acknowledged], target: &str) {
         for (of, said) in nodes.iter().zip(said) {
             until("all that was acknowledged", || {
                 let all = ["timeline", "--limit", "1000", "--account", &of.account];
-                let items = at.place.json(&all);
+                let items = at.shell.json(&all);
                 let items = items.as_array().unwrap().iter();
                 let texts = items.map(|item| item["content_text"].as_str().unwrap().to_owned());
                 said.posts.is_subset(&texts.collect())
@@ -62,7 +62,7 @@ fn all_is_there(nodes: &[Node], said: &[Acknowledged], target: &str) {
             let answers: BTreeSet<String> = at.answers(target).into_iter().collect();
             said.iter().all(|said| said.answers.is_subset(&answers))
         });
-        assert_eq!(at.place.json(&["verify"])["valid"], true);
+        assert_eq!(at.shell.json(&["verify"])["valid"], true);
     }
 }
 

@@ -20,7 +20,7 @@ fn asked() -> (Node, Node, String) {
 fn stranger_reply_and_deletion_propagate_despite_offline_author() {
     let (mut author, mirror, target) = asked();
     until("word of the follower", || {
-        author.place.json(&["notifications"]) != serde_json::json!([])
+        author.shell.json(&["notifications"]) != serde_json::json!([])
     });
     author.kill();
     // An unknown account replies. Its only peer is the mirror.
@@ -44,16 +44,16 @@ fn stranger_reply_and_deletion_propagate_despite_offline_author() {
     assert_eq!(told["account"], stranger.account);
     assert_eq!(told["near"], false);
     assert_eq!(told["item"]["content_text"], "I think so, too");
-    author.place.run(&["notifications", "--mark-read"]).ok();
+    author.shell.run(&["notifications", "--mark-read"]).ok();
     assert!(author.unread().is_empty());
     // The author's reply notifies the stranger, who follows no one.
     let uri = format!("ourspace:{}/{reply}", stranger.account);
     // By the ID shown in the notification, a prefix, or the full URI.
     for name in [&reply, &reply[..6], &uri] {
-        let shown = author.place.json(&["show", name]);
+        let shown = author.shell.json(&["show", name]);
         assert_eq!(shown[0]["content_text"], "I think so, too", "{name}");
     }
-    let thread = author.place.json(&["thread", &reply]);
+    let thread = author.shell.json(&["thread", &reply]);
     assert_eq!(thread["root"], target.as_str());
     author.post(&["--reply-to", &reply, "good"]);
     until("the author's answer at the stranger", || {
@@ -62,14 +62,14 @@ fn stranger_reply_and_deletion_propagate_despite_offline_author() {
     until("both at the mirror", || {
         answers(&mirror) == ["I think so, too", "good"]
     });
-    stranger.place.run(&["edit", &reply, "I doubt it"]).ok();
+    stranger.shell.run(&["edit", &reply, "I doubt it"]).ok();
     until("the edit", || answers(&mirror) == ["I doubt it", "good"]);
-    stranger.place.run(&["delete", "--yes", &reply]).ok();
+    stranger.shell.run(&["delete", "--yes", &reply]).ok();
     until("the end of the answer at the mirror", || {
         answers(&mirror) == ["good"]
     });
     until("the end of the answer at the author", || {
-        let all = author.place.json(&["notifications"]);
+        let all = author.shell.json(&["notifications"]);
         all.as_array().unwrap().len() == 1
     });
 }
@@ -87,7 +87,7 @@ fn notices_sent_just_before_shutdown_are_delivered() {
         });
     };
     both("the answer", &["I think so, too"]);
-    stranger.place.run(&["delete", "--yes", &reply]).ok();
+    stranger.shell.run(&["delete", "--yes", &reply]).ok();
     stranger.post(&["--reply-to", &target, "I doubt it"]);
     stranger.stop();
     both("another one in its place", &["I doubt it"]);

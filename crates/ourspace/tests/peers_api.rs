@@ -10,7 +10,7 @@ use std::{
 
 use crate::served;
 use crate::served::{Guest, Program, Server};
-use crate::support::Place;
+use crate::support::Shell;
 
 fn python() -> PathBuf {
     let peers = PathBuf::from(std::env::var_os("OURSPACE_PEERS").unwrap());
@@ -31,19 +31,19 @@ fn run(command: &mut Command) -> String {
 }
 
 struct Api {
-    _place: Place,
+    _shell: Shell,
     _server: Server,
     guest: Guest,
 }
 
 impl Api {
     fn new() -> Self {
-        let place = Place::new();
-        place.run(&["post", "A first post"]).ok();
-        let server = Server::start(&place, &["--port", "0", "--feed-port", "0"]);
+        let shell = Shell::new();
+        shell.run(&["post", "A first post"]).ok();
+        let server = Server::start(&shell, &["--port", "0", "--feed-port", "0"]);
         let guest = Guest::enter(&server.app);
         Self {
-            _place: place,
+            _shell: shell,
             _server: server,
             guest,
         }

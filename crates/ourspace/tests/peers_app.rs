@@ -14,7 +14,7 @@ use crate::{
     nodes::{Node, until},
     served,
     served::Guest,
-    support::{Place, browse, peers},
+    support::{Shell, browse, peers},
 };
 use serde_json::{Value, json};
 
@@ -30,9 +30,9 @@ impl Drop for App {
 }
 
 /// Starts a node that awaits setup. Also returns its sign-in link.
-fn beginning(place: &Place) -> (App, Value) {
+fn beginning(shell: &Shell) -> (App, Value) {
     let words = "run --local --json --port 0 --feed-port 0 --node-port 0".split(' ');
-    let mut command = place.command(&words.collect::<Vec<_>>());
+    let mut command = shell.command(&words.collect::<Vec<_>>());
     let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
     let out = BufReader::new(child.stdout.take().unwrap());
     let mut app = App(child, out);
@@ -45,11 +45,11 @@ fn beginning(place: &Place) -> (App, Value) {
 #[test]
 fn new_user_completes_walkthrough_in_browser() {
     let neighbour = Node::new();
-    neighbour.place.run(&["profile", "--name", "Bea"]).ok();
+    neighbour.shell.run(&["profile", "--name", "Bea"]).ok();
     neighbour.post(&["Bread from the oven, still warm."]);
-    let link = neighbour.place.json(&["whoami"])["link"].clone();
-    let place = Place::empty();
-    let (_app, app) = beginning(&place);
+    let link = neighbour.shell.json(&["whoami"])["link"].clone();
+    let shell = Shell::empty();
+    let (_app, app) = beginning(&shell);
     let job = json!({
         "modules": peers().join("node/node_modules"),
         "app": app,
@@ -65,14 +65,14 @@ fn new_user_completes_walkthrough_in_browser() {
 #[test]
 fn keyboard_navigation_and_video_playback_work() {
     let reader = Node::new();
-    let place = Place::empty();
-    let (_app, app) = beginning(&place);
+    let shell = Shell::empty();
+    let (_app, app) = beginning(&shell);
     let job = json!({
         "modules": peers().join("node/node_modules"),
         "app": app,
         "reader": reader.app,
-        "link": reader.place.json(&["whoami"])["link"],
-        "scratch": place.folder(),
+        "link": reader.shell.json(&["whoami"])["link"],
+        "scratch": shell.folder(),
     });
     let report = browse(include_str!("peers/keys.mjs"), &job);
     assert_eq!(report["complaints"], json!([]), "{report:#}");
@@ -89,21 +89,21 @@ fn a_wallet_that_refuses_typed_data_signs_text() {
 }
 
 fn sign_in_the_browser(text_only: bool) {
-    let (place, further) = (Place::empty(), Place::empty());
-    let (_app, app) = beginning(&place);
+    let (shell, further) = (Shell::empty(), Shell::empty());
+    let (_app, app) = beginning(&shell);
     let (_further, joining) = beginning(&further);
     let modules = peers().join("node/node_modules");
     let job = json!({ "modules": modules, "app": app, "further": joining, "textOnly": text_only });
     let report = browse(include_str!("peers/wallet.mjs"), &job);
     assert_eq!(report["complaints"], json!([]), "{report:#}");
-    let whoami = place.json(&["whoami"]);
+    let whoami = shell.json(&["whoami"]);
     assert_eq!(whoami["account"], report["account"]);
     let said = report["said"].as_array().unwrap();
     assert!(said[0].as_str().unwrap().contains("nothing was signed"));
     assert!(said[1].as_str().unwrap().contains("0x"), "{said:?}");
     assert!(report["asleep"].as_str().unwrap().contains("is locked"));
     assert_eq!(further.json(&["whoami"])["account"], report["account"]);
-    let devices = place.json(&["device", "list"]);
+    let devices = shell.json(&["device", "list"]);
     let devices = devices.as_array().unwrap();
     let mut states: Vec<_> = devices.iter().map(|one| &one["state"]).collect();
     states.sort_by_key(|state| state.to_string());
@@ -113,14 +113,14 @@ fn sign_in_the_browser(text_only: bool) {
 #[test]
 fn visitor_browser_verifies_public_feed() {
     let author = Node::new();
-    author.place.run(&["profile", "--name", "Ada"]).ok();
-    std::fs::write(author.place.folder().join("tone.wav"), served::sound()).unwrap();
+    author.shell.run(&["profile", "--name", "Ada"]).ok();
+    std::fs::write(author.shell.folder().join("tone.wav"), served::sound()).unwrap();
     author.post(&["A tone", "--media", "tone.wav"]);
     let [public, quiet, former] = ["1", "2", "3"].map(|digit| format!("0x{}", digit.repeat(40)));
-    author.place.run(&["follow", &public]).ok();
-    author.place.run(&["follow", &quiet, "--quiet"]).ok();
-    author.place.run(&["follow", &former]).ok();
-    author.place.run(&["unfollow", &former]).ok();
+    author.shell.run(&["follow", &public]).ok();
+    author.shell.run(&["follow", &quiet, "--quiet"]).ok();
+    author.shell.run(&["follow", &former]).ok();
+    author.shell.run(&["unfollow", &former]).ok();
     let own = Path::new(env!("CARGO_MANIFEST_DIR"));
     let picture = own.join("demo/lake.jpg");
     author.post(&[
@@ -155,7 +155,7 @@ fn visitor_browser_verifies_public_feed() {
     assert_eq!(altered["picture"][1], 0, "{report:#}");
     assert_eq!(altered["sound"], "altered");
     // Blocks are served by CID, as by a gateway, until the public server is disabled.
-    let root = author.place.json(&["status"])["root"].clone();
+    let root = author.shell.json(&["status"])["root"].clone();
     let host = site.split('/').nth(2).unwrap();
     let block = || {
         format!(
@@ -176,7 +176,7 @@ fn untrusted_content_renders_as_inert_text() {
     let stranger = Node::new();
     let reader = Node::new();
     let lines: Vec<&str> = include_str!("peers/strangers.txt").lines().collect();
-    let sound = stranger.place.folder().join("sound.wav");
+    let sound = stranger.shell.folder().join("sound.wav");
     std::fs::write(&sound, served::sound()).unwrap();
     for (at, line) in lines.iter().enumerate() {
         let mut words = vec![*line];
@@ -189,11 +189,11 @@ fn untrusted_content_renders_as_inert_text() {
     }
     let marks = lines[1];
     stranger
-        .place
+        .shell
         .run(&["profile", "--name", marks, "--bio", &lines.join("\n\n")])
         .ok();
     let guest = Guest::enter(&reader.app);
-    guest.follow(&stranger.place);
+    guest.follow(&stranger.shell);
     let last = lines.last().unwrap();
     until("the last post", || {
         reader
@@ -226,7 +226,7 @@ fn untrusted_content_renders_as_inert_text() {
 fn open_pages_stay_in_sync() {
     let (author, reader) = (Node::new(), Node::new());
     author
-        .place
+        .shell
         .run(&["profile", "--name", "Ada Lindqvist"])
         .ok();
     let demo = Path::new(env!("CARGO_MANIFEST_DIR")).join("demo");
@@ -250,7 +250,7 @@ fn thread_receives_replies_while_author_is_offline() {
     let picture = Path::new(env!("CARGO_MANIFEST_DIR")).join("demo/lake.jpg");
     author.post(&["Gone fishing", "--media", picture.to_str().unwrap()]);
     let friend = Guest::enter(&follower.app);
-    friend.follow(&author.place);
+    friend.follow(&author.shell);
     until("the picture", || friend.page("/").contains("data-zoom"));
     follower.wait_for_feed(&author);
     author.stop();
@@ -277,7 +277,7 @@ fn thread_receives_replies_while_author_is_offline() {
 fn conversations_happen_in_place() {
     let [ada, bob, cy] = ["Ada", "Bob Stone", "Cy"].map(|name| {
         let node = Node::new();
-        node.place.run(&["profile", "--name", name]).ok();
+        node.shell.run(&["profile", "--name", name]).ok();
         node
     });
     let post = format!("ourspace:{}/{}", ada.account, ada.post(&["Owls tonight"]));
@@ -286,7 +286,7 @@ fn conversations_happen_in_place() {
     }
     for fan in [&bob, &cy] {
         fan.follow(&ada.account, &ada);
-        fan.place.run(&["like", &post]).ok();
+        fan.shell.run(&["like", &post]).ok();
     }
     until("the notifications", || {
         Guest::enter(&ada.app).page("/alerts/count") == "4"

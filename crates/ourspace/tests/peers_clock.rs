@@ -13,7 +13,7 @@ use crate::{
     observed::befriend,
     owner::{self, reaches_reader, reads, set_clock},
     served::Guest,
-    support::{PASSWORD, Place},
+    support::{PASSWORD, Shell},
     tox::{conversation, send},
 };
 
@@ -24,24 +24,24 @@ fn a_clock_that_was_ahead_locks_nothing_and_reorders_nothing() {
     cy.follow(&ada.account, &ada);
     befriend(&ada, &cy);
     ada.stop();
-    set_clock(&mut ada.place, "+1d");
+    set_clock(&mut ada.shell, "+1d");
     send(&ada, &bea.account, "0");
     ada.post(&["Public, from the future"]);
     ada.post(&["--audience", "friends", "Encrypted, from the future"]);
-    set_clock(&mut ada.place, "+0");
+    set_clock(&mut ada.shell, "+0");
     assert!(
-        ada.place
+        ada.shell
             .run(&["post", "Locked"])
             .refused(1)
             .contains("repair --clock")
     );
     assert!(
-        ada.place
+        ada.shell
             .run(&["doctor"])
             .out
             .contains("ahead of the clock")
     );
-    ada.place.run(&["friend", "remove", &cy.account]).ok();
+    ada.shell.run(&["friend", "remove", &cy.account]).ok();
     let mut sent: Vec<String> = (0..9).map(|number| number.to_string()).collect();
     sent[1..]
         .iter()
@@ -62,25 +62,25 @@ fn a_clock_that_was_ahead_locks_nothing_and_reorders_nothing() {
         conversation(&ada, &bea.account, "text") == sent
     });
     assert!(!reaches_reader(&ada, &cy, "After the removal"));
-    ada.place.run(&["verify"]).ok();
+    ada.shell.run(&["verify"]).ok();
 }
 
 /// A data directory whose clock [`step_clock`] changes while its node runs.
-fn with_adjustable_clock(offset: &str) -> Place {
-    let mut place = Place::new();
-    let file = place.folder().join("offset");
+fn with_adjustable_clock(offset: &str) -> Shell {
+    let mut shell = Shell::new();
+    let file = shell.folder().join("offset");
     fs::write(&file, offset).unwrap();
-    set_clock(&mut place, "");
-    place.env.retain(|(name, _)| *name != "FAKETIME");
-    place.env.extend([
+    set_clock(&mut shell, "");
+    shell.env.retain(|(name, _)| *name != "FAKETIME");
+    shell.env.extend([
         ("FAKETIME_TIMESTAMP_FILE", file.display().to_string()),
         ("FAKETIME_CACHE_DURATION", "1".to_owned()),
     ]);
-    place
+    shell
 }
 
-fn step_clock(place: &Place, offset: &str) {
-    fs::write(place.folder().join("offset"), offset).unwrap();
+fn step_clock(shell: &Shell, offset: &str) {
+    fs::write(shell.folder().join("offset"), offset).unwrap();
     // Until libfaketime's cache has expired.
     thread::sleep(Duration::from_millis(2_100));
 }
@@ -89,13 +89,13 @@ fn step_clock(place: &Place, offset: &str) {
 fn a_node_whose_clock_is_ahead_acknowledges_with_its_peers_time() {
     let (mut ada, bea) = (without_tox(with_adjustable_clock("+0d")), owner::node());
     befriend(&ada, &bea);
-    step_clock(&ada.place, "+1d");
+    step_clock(&ada.shell, "+1d");
     send(&bea, &ada.account, "Hello");
     until("the acknowledgement", || {
         conversation(&bea, &ada.account, "status") == ["delivered"]
     });
     ada.stop();
-    set_clock(&mut ada.place, "+0");
+    set_clock(&mut ada.shell, "+0");
     ada.post(&["Not locked"]);
 }
 
@@ -112,12 +112,12 @@ fn a_running_node_keeps_redialing_after_its_clock_is_set_back() {
         "/ip4/127.0.0.1/tcp/{port}/p2p/{}",
         other.rsplit('/').next().unwrap()
     );
-    let mut place = with_adjustable_clock("+1d");
-    place.run_options = vec!["--new-link".to_owned(), format!("--peer={address}")];
-    let mut ada = without_tox(place);
+    let mut shell = with_adjustable_clock("+1d");
+    shell.run_options = vec!["--new-link".to_owned(), format!("--peer={address}")];
+    let mut ada = without_tox(shell);
     let app = Guest::enter(&ada.app);
     until("the first dial", || peer.accept().is_ok());
-    step_clock(&ada.place, "+0d");
+    step_clock(&ada.shell, "+0d");
     // One may have started before the step.
     for _ in 0..3 {
         until("another dial", || peer.accept().is_ok());
@@ -129,13 +129,13 @@ fn a_running_node_keeps_redialing_after_its_clock_is_set_back() {
 
 #[test]
 fn an_account_that_was_created_in_the_future_is_repaired_in_the_app() {
-    let mut place = Place::empty();
-    set_clock(&mut place, "+30d");
-    place.run(&["init", "--yes"]).ok();
-    place.run(&["post", "First"]).ok();
-    set_clock(&mut place, "+0");
-    let (ada, bea) = (without_tox(place), owner::node());
-    ada.place.run(&["post", "Locked"]).refused(1);
+    let mut shell = Shell::empty();
+    set_clock(&mut shell, "+30d");
+    shell.run(&["init", "--yes"]).ok();
+    shell.run(&["post", "First"]).ok();
+    set_clock(&mut shell, "+0");
+    let (ada, bea) = (without_tox(shell), owner::node());
+    ada.shell.run(&["post", "Locked"]).refused(1);
     let app = Guest::enter(&ada.app);
     let repair = |password| {
         app.send(
@@ -147,7 +147,7 @@ fn an_account_that_was_created_in_the_future_is_repaired_in_the_app() {
     assert!(repair(PASSWORD).text().contains("The dates were corrected"));
     befriend(&ada, &bea);
     assert!(reaches_reader(&ada, &bea, "Second") && reads(&bea, &ada.account, "First"));
-    ada.place.run(&["verify"]).ok();
+    ada.shell.run(&["verify"]).ok();
 }
 
 #[test]
@@ -163,14 +163,14 @@ fn a_revocation_that_was_dated_in_the_future_takes_effect_after_the_repair() {
         reads(&ada, &ada.account, "Second")
     });
     ada.stop();
-    set_clock(&mut ada.place, "+30d");
-    ada.place
-        .run(&["device", "revoke", &owner::device(&stolen.place)])
+    set_clock(&mut ada.shell, "+30d");
+    ada.shell
+        .run(&["device", "revoke", &owner::device(&stolen.shell)])
         .ok();
     ada.post(&["--audience", "friends", "Third"]);
-    set_clock(&mut ada.place, "+0");
-    assert_eq!(ada.place.json(&["repair", "--clock"])["redated"], true);
-    ada.place.run(&["verify"]).ok();
+    set_clock(&mut ada.shell, "+0");
+    assert_eq!(ada.shell.json(&["repair", "--clock"])["redated"], true);
+    ada.shell.run(&["verify"]).ok();
     ada.start();
     ada.dial(&bea);
     until("the posts", || {
@@ -184,7 +184,7 @@ fn a_revocation_that_was_dated_in_the_future_takes_effect_after_the_repair() {
 #[test]
 fn a_node_that_wakes_from_sleep_replaces_its_connections() {
     let (bea, proxy) = (owner::node(), TcpListener::bind("127.0.0.1:0").unwrap());
-    let listen = bea.place.json(&["status"])["listen"].to_string();
+    let listen = bea.shell.json(&["status"])["listen"].to_string();
     let port = listen
         .split("/tcp/")
         .nth(1)
@@ -192,7 +192,7 @@ fn a_node_that_wakes_from_sleep_replaces_its_connections() {
         .split('/')
         .next()
         .unwrap();
-    let (id, mut place) = (
+    let (id, mut shell) = (
         bea.listen.rsplit('/').next().unwrap(),
         with_adjustable_clock("-60"),
     );
@@ -200,8 +200,8 @@ fn a_node_that_wakes_from_sleep_replaces_its_connections() {
         "/ip4/127.0.0.1/tcp/{}/p2p/{id}",
         proxy.local_addr().unwrap().port()
     );
-    place.run_options.push(format!("--peer={address}"));
-    let ada = without_tox(place);
+    shell.run_options.push(format!("--peer={address}"));
+    let ada = without_tox(shell);
     let (near, far) = (
         proxy.accept().unwrap().0,
         TcpStream::connect(format!("127.0.0.1:{port}")).unwrap(),
@@ -210,10 +210,10 @@ fn a_node_that_wakes_from_sleep_replaces_its_connections() {
         let (mut from, mut to) = (from.try_clone().unwrap(), to.try_clone().unwrap());
         thread::spawn(move || io::copy(&mut from, &mut to))
     });
-    ada.place.run(&["follow", &bea.account]).ok();
+    ada.shell.run(&["follow", &bea.account]).ok();
     catches_up(&ada, &bea, "Before");
     assert!(!from_ada.is_finished());
-    step_clock(&ada.place, "+0");
+    step_clock(&ada.shell, "+0");
     until("the end of the old connection", || from_ada.is_finished());
     catches_up(&ada, &bea, "After");
 }

@@ -15,7 +15,7 @@ use crate::{
     observed::{containing, traced},
     schema,
     served::{Guest, Program},
-    support::{Place, browse, peers},
+    support::{Shell, browse, peers},
 };
 
 const JSON: &str = "Content-Type: application/json\r\n";
@@ -37,7 +37,7 @@ fn traces_of(uri: &str) -> Vec<Vec<u8>> {
 }
 
 fn stored_entries(node: &Node) -> u64 {
-    node.place.json(&["status"])["counts"]["contact_entries"]
+    node.shell.json(&["status"])["counts"]["contact_entries"]
         .as_u64()
         .unwrap()
 }
@@ -50,7 +50,7 @@ fn ten_nodes_match_mutual_contacts_and_those_who_chose_anyone_and_learn_nothing_
     let (ada, mut bea) = find_each_other(&hub);
     let mut cy = joined(&hub);
     assert!(
-        cy.place
+        cy.shell
             .run(&["contacts", "me", CY, "--anyone"])
             .err
             .contains("US$300")
@@ -59,13 +59,13 @@ fn ten_nodes_match_mutual_contacts_and_those_who_chose_anyone_and_learn_nothing_
     cy.kill();
 
     // Dee has all three, and none of them has Dee.
-    let mut place = Place::new();
-    place.env.push(("OURSPACE_LOG", "trace".to_owned()));
-    let dee = without_tox(place);
+    let mut shell = Shell::new();
+    shell.env.push(("OURSPACE_LOG", "trace".to_owned()));
+    let dee = without_tox(shell);
     connect(&dee, &hub);
     me(&dee, &["dee.stranger@example.org"]);
     import(
-        &dee.place,
+        &dee.shell,
         &[
             &format!("Ada,{ADA}"),
             "Bea,+12025550143",
@@ -86,7 +86,7 @@ fn ten_nodes_match_mutual_contacts_and_those_who_chose_anyone_and_learn_nothing_
     );
 
     // Bea withdraws while she is offline.
-    bea.place
+    bea.shell
         .run(&["contacts", "me", "+12025550143", "--withdraw"])
         .ok();
     bea.start();
@@ -95,8 +95,8 @@ fn ten_nodes_match_mutual_contacts_and_those_who_chose_anyone_and_learn_nothing_
     assert_eq!(find(&ada, &[]), []);
     assert!(!ada.unread().iter().any(|one| one["reason"] == "contact"));
 
-    assert!(!containing(ada.place.folder(), ADA.as_bytes()).is_empty());
-    let log = fs::read_to_string(dee.place.folder().join("node.log")).unwrap();
+    assert!(!containing(ada.shell.folder(), ADA.as_bytes()).is_empty());
+    let log = fs::read_to_string(dee.shell.folder().join("node.log")).unwrap();
     assert!(log.contains("TRACE") && !log.contains("2025550143") && !log.contains("@example.org"));
     for secret in [
         &format!("mailto:{ADA}"),
@@ -107,34 +107,34 @@ fn ten_nodes_match_mutual_contacts_and_those_who_chose_anyone_and_learn_nothing_
     .flat_map(traces_of)
     {
         for node in others.iter().chain([&hub]) {
-            assert_eq!(containing(node.place.folder(), &secret), [""; 0]);
+            assert_eq!(containing(node.shell.folder(), &secret), [""; 0]);
         }
     }
 }
 
 #[test]
 fn the_search_resumes_after_a_crash_and_notifies_of_a_contact_who_joins_later() {
-    let hub = without_tox(Place::new());
+    let hub = without_tox(Shell::new());
     let mut ada = joined(&hub);
     me(&ada, &[ADA]);
     import(
-        &ada.place,
+        &ada.shell,
         &["Bea,bea@example.org", "X,x@example.org", "Y,y@example.org"],
     );
     assert_eq!(find(&ada, &["--no-wait"]), []);
-    until("a first lookup", || status(&ada.place)["done"] != 0);
+    until("a first lookup", || status(&ada.shell)["done"] != 0);
     ada.kill();
-    let stopped = status(&ada.place);
+    let stopped = status(&ada.shell);
     assert!(
         stopped["done"].as_u64() < Some(6) && stopped["state"] == "stopped",
         "{stopped}"
     );
     ada.start();
     connect(&ada, &hub);
-    until("the rest", || status(&ada.place)["done"] == 6);
+    until("the rest", || status(&ada.shell)["done"] == 6);
 
     let bea = joined(&hub);
-    import(&bea.place, &[&format!("Ada,{ADA}")]);
+    import(&bea.shell, &[&format!("Ada,{ADA}")]);
     me(&bea, &["bea@example.org"]);
     until("the notification", || !ada.unread().is_empty());
     let notified = json!(ada.unread());
@@ -145,23 +145,23 @@ fn the_search_resumes_after_a_crash_and_notifies_of_a_contact_who_joins_later() 
     );
 
     assert_eq!(
-        ada.place.json(&["contacts", "matches"])[0]["contact"],
+        ada.shell.json(&["contacts", "matches"])[0]["contact"],
         "Bea"
     );
 
     // Deleting the address book also takes back Ada's entries.
     assert_eq!(find(&bea, &[]), [row("Ada", &ada, true)]);
-    ada.place.run(&["contacts", "delete"]).ok();
+    ada.shell.run(&["contacts", "delete"]).ok();
     published(&ada);
     assert_eq!(find(&bea, &[]), []);
-    import(&ada.place, &["Bea,bea@example.org"]);
+    import(&ada.shell, &["Bea,bea@example.org"]);
     published(&ada);
     assert_eq!(find(&bea, &[]), [row("Ada", &ada, true)]);
 }
 
 #[test]
 fn the_api_shows_every_claim_of_one_identifier_as_a_conflict() {
-    let (ada, mut accounts) = (without_tox(Place::new()), Vec::new());
+    let (ada, mut accounts) = (without_tox(Shell::new()), Vec::new());
     let claimants = [joined(&ada), joined(&ada)];
     for node in &claimants {
         me(node, &[CY, "--anyone"]);
@@ -220,20 +220,20 @@ fn the_api_shows_every_claim_of_one_identifier_as_a_conflict() {
 
 #[test]
 fn contacts_previews_and_starter_packs_work_in_a_browser() {
-    let ada = without_tox(Place::new());
+    let ada = without_tox(Shell::new());
     let [bea, cy, dee] = ["Bea Brown", "Cy Young", "Dee Dale"].map(|name| {
         let node = joined(&ada);
         post_photo(&node, &format!("A photo by {name}"));
-        node.place
+        node.shell
             .run(&["profile", "--name", name, "--avatar", "photo.jpg"])
             .ok();
         node
     });
-    import(&bea.place, &[&format!("Ada,{ADA}")]);
+    import(&bea.shell, &[&format!("Ada,{ADA}")]);
     me(&bea, &["+12025550143"]);
     me(&cy, &[CY, "--anyone"]);
     bea.follow(&dee.account, &dee);
-    let pack = cy.place.json(&[
+    let pack = cy.shell.json(&[
         "pack",
         "share",
         "Gardeners",
@@ -255,7 +255,7 @@ fn contacts_previews_and_starter_packs_work_in_a_browser() {
             .iter()
             .all(|node| ada.followed(&node.account)["quiet"] == false)
     );
-    let status = status(&ada.place);
+    let status = status(&ada.shell);
     assert_eq!(
         (&status["contacts"], &status["me"]),
         (&json!(0), &json!([]))

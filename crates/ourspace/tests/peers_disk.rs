@@ -7,13 +7,13 @@ use std::{fs, process::Output};
 use crate::{
     gittorrent::recording,
     nodes::Node,
-    support::{self, Place},
+    support::{self, Shell},
 };
 
 /// Runs a script as root in a new namespace, where `disk` is a file system of `kib` KiB with a copy
 /// of the data directory.
-fn on_a_disk(place: &Place, kib: u32, script: &str) -> Output {
-    fs::create_dir_all(place.folder().join("disk")).unwrap();
+fn on_a_disk(shell: &Shell, kib: u32, script: &str) -> Output {
+    fs::create_dir_all(shell.folder().join("disk")).unwrap();
     let mount = format!(
         "set -e; mount -t tmpfs -o size={kib}k,mode=700 none disk; rm -f home/reserve; cp -a home disk/home; \
          export OURSPACE_HOME=$PWD/disk/home; {script}"
@@ -21,7 +21,7 @@ fn on_a_disk(place: &Place, kib: u32, script: &str) -> Output {
     let mut command = std::process::Command::new("unshare");
     command
         .args(["--user", "--map-root-user", "--mount", "sh", "-c", &mount])
-        .current_dir(place.folder())
+        .current_dir(shell.folder())
         .env("OURSPACE_PASSWORD", support::PASSWORD)
         .env("OURSPACE", env!("CARGO_BIN_EXE_ourspace"));
     command.output().unwrap()
@@ -33,17 +33,17 @@ fn text(bytes: &[u8]) -> String {
 
 #[test]
 fn full_disk_is_reported_without_changing_state() {
-    let place = Place::new();
-    place.run(&["post", "before"]).ok();
+    let shell = Shell::new();
+    shell.run(&["post", "before"]).ok();
     let bytes = |seed: u32| -> Vec<u8> {
         (0..1_200_000u32)
             .map(|n| (n.wrapping_mul(2_654_435_761) >> 13 ^ seed) as u8)
             .collect()
     };
     let wav = wav(&bytes(7));
-    fs::write(place.folder().join("long.wav"), &wav).unwrap();
+    fs::write(shell.folder().join("long.wav"), &wav).unwrap();
     let output = on_a_disk(
-        &place,
+        &shell,
         700,
         "set +e; $OURSPACE status --json > status.before; find disk/home -type f | sort > files.before; \
          $OURSPACE post x --media long.wav < /dev/null; echo code $?; \
@@ -60,7 +60,7 @@ fn full_disk_is_reported_without_changing_state() {
         2,
         "{out}{err}"
     );
-    let read = |name: &str| fs::read_to_string(place.folder().join(name)).unwrap();
+    let read = |name: &str| fs::read_to_string(shell.folder().join(name)).unwrap();
     // An image that does not fit leaves nothing behind.
     assert_eq!(read("names.full"), "home\nrest\n");
     let without_size = |name: &str| {
@@ -80,7 +80,7 @@ fn full_disk_is_reported_without_changing_state() {
 
 #[test]
 fn full_disk_during_import_is_reported() {
-    let place = Place::new();
+    let shell = Shell::new();
     let post = |n: u32| {
         let text = "word ".repeat(2_000);
         serde_json::json!({"id": format!("https://b.example/{n}"), "content_text": text})
@@ -89,9 +89,9 @@ fn full_disk_during_import_is_reported() {
         "version": "https://jsonfeed.org/version/1.1", "title": "t",
         "items": (0..300).map(post).collect::<Vec<_>>(),
     });
-    fs::write(place.folder().join("feed.json"), feed.to_string()).unwrap();
+    fs::write(shell.folder().join("feed.json"), feed.to_string()).unwrap();
     let output = on_a_disk(
-        &place,
+        &shell,
         1_500,
         "set +e; find disk -type f ! -name 'store.db-*' | sort > files.before; \
          cat feed.json | $OURSPACE import -; echo code $?; \
@@ -109,7 +109,7 @@ fn full_disk_during_import_is_reported() {
         "{out}{err}"
     );
     assert!(!err.contains("os error"), "{out}{err}");
-    let read = |name: &str| fs::read_to_string(place.folder().join(name)).unwrap();
+    let read = |name: &str| fs::read_to_string(shell.folder().join(name)).unwrap();
     assert_eq!(read("files.before"), read("files.after"));
 }
 
@@ -129,10 +129,10 @@ fn wav(samples: &[u8]) -> Vec<u8> {
 
 #[test]
 fn read_only_data_directory_allows_reads_and_rejects_writes() {
-    let place = Place::new();
-    place.run(&["post", "before"]).ok();
+    let shell = Shell::new();
+    shell.run(&["post", "before"]).ok();
     let output = on_a_disk(
-        &place,
+        &shell,
         20_000,
         "mount -o remount,ro disk; set +e; $OURSPACE post x < /dev/null; echo code $?; \
          $OURSPACE profile --name x; echo code $?; \
@@ -173,8 +173,8 @@ fn assert_succeeds(output: &Output) -> String {
 
 #[test]
 fn a_file_that_does_not_fit_is_not_started_and_comes_once_there_is_room() {
-    let (author, reader) = (Node::new(), Place::new());
-    let file = recording(&author.place, 20_000_000);
+    let (author, reader) = (Node::new(), Shell::new());
+    let file = recording(&author.shell, 20_000_000);
     author.post(&["A long recording", "--media", file.to_str().unwrap()]);
     reader
         .run(&["follow", &author.account, "--peer", &author.listen])
@@ -192,8 +192,8 @@ fn a_file_that_does_not_fit_is_not_started_and_comes_once_there_is_room() {
 
 #[test]
 fn backup_run_and_unfollow_work_on_a_full_disk() {
-    let (author, reader) = (Node::new(), Place::new());
-    let file = recording(&author.place, 8_000_000);
+    let (author, reader) = (Node::new(), Shell::new());
+    let file = recording(&author.shell, 8_000_000);
     author.post(&["A recording", "--media", file.to_str().unwrap()]);
     reader.run(&["post", "mine"]).ok();
     reader
@@ -212,10 +212,10 @@ fn backup_run_and_unfollow_work_on_a_full_disk() {
     // Also when the reserve is used up.
     let script = "cat /dev/zero > disk/rest 2>/dev/null || true; $OURSPACE backup again";
     assert_succeeds(&on_a_disk(&reader, 4_000, script));
-    Place::empty()
+    Shell::empty()
         .run(&["restore", reader.folder().join("again").to_str().unwrap()])
         .ok();
-    let restored = Place::empty();
+    let restored = Shell::empty();
     restored
         .run(&["restore", reader.folder().join("saved").to_str().unwrap()])
         .ok();
@@ -227,10 +227,10 @@ fn backup_run_and_unfollow_work_on_a_full_disk() {
 
 #[test]
 fn a_full_backup_folder_is_reported_and_keeps_the_last_backup() {
-    let place = Place::new();
-    place.run(&["post", "Backed up"]).ok();
+    let shell = Shell::new();
+    shell.run(&["post", "Backed up"]).ok();
     let output = on_a_disk(
-        &place,
+        &shell,
         4_000,
         "rm -r disk/home; export OURSPACE_HOME=$PWD/home; $OURSPACE backups on disk --keep 1; \
          dd if=/dev/zero of=disk/rest bs=1k 2>/dev/null || ls -A disk > before; \

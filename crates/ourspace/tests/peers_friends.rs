@@ -9,7 +9,7 @@ use crate::{
     observed::{self, befriend, friends_and_followers},
     schema,
     served::{self, Guest, Program},
-    support::{Place, browse, peers},
+    support::{Shell, browse, peers},
 };
 
 #[test]
@@ -19,7 +19,7 @@ fn a_follower_carries_requests_and_posts_and_learns_nothing() {
 
 /// Runs a command, and kills it at its `write`th write to the database. True if it ended first.
 fn killed_at(node: &Node, write: u32, arguments: &[&str]) -> bool {
-    let (command, mut strace) = (node.place.command(arguments), Command::new("strace"));
+    let (command, mut strace) = (node.shell.command(arguments), Command::new("strace"));
     let inject = format!("inject=pwrite64:signal=KILL:when={write}");
     strace
         .args([
@@ -47,11 +47,11 @@ fn kill_9_during_a_key_change_loses_no_post_and_leaks_none() {
     befriend(&ada, &bea);
     befriend(&ada, &cy);
     ada.stop();
-    ada.place
+    ada.shell
         .run(&["audience", "add", "family", &bea.account])
         .ok();
     let is_member = || {
-        let all = ada.place.json(&["audience"]);
+        let all = ada.shell.json(&["audience"]);
         schema::holds("audience", &all);
         all[1]["members"].as_array().unwrap().len() == 2
     };
@@ -65,7 +65,7 @@ fn kill_9_during_a_key_change_loses_no_post_and_leaks_none() {
             &cy.account,
         ];
         if !killed_at(&ada, write, &change) {
-            ada.place.run(&change).ok();
+            ada.shell.run(&change).ok();
         }
         assert_eq!(is_member(), !was_member);
         // The first post after a change makes the new key.
@@ -83,7 +83,7 @@ fn kill_9_during_a_key_change_loses_no_post_and_leaks_none() {
     for_cy.push("last".to_owned());
 
     let all = |node: &Node| {
-        let items = node.place.json(&["timeline", "--limit", "200"]);
+        let items = node.shell.json(&["timeline", "--limit", "200"]);
         let items = items.as_array().unwrap().iter();
         items
             .map(|item| item["content_text"].as_str().unwrap().to_owned())
@@ -96,8 +96,8 @@ fn kill_9_during_a_key_change_loses_no_post_and_leaks_none() {
     until("every post at the member", || all(&bea) == published);
     published.retain(|text| for_cy.contains(text));
     until("the posts at the former member", || all(&cy) == published);
-    assert_eq!(ada.place.json(&["verify"])["valid"], true);
-    let stats = cy.place.json(&["friend", "stats"]);
+    assert_eq!(ada.shell.json(&["verify"])["valid"], true);
+    let stats = cy.shell.json(&["friend", "stats"]);
     schema::holds("friend-stats", &stats);
     assert!(
         stats["invalid"] == 0 && stats["locked"].as_u64() > Some(0),
@@ -107,8 +107,8 @@ fn kill_9_during_a_key_change_loses_no_post_and_leaks_none() {
 
 #[test]
 fn a_token_needs_the_friends_scope() {
-    let ada = Node::in_process(Place::new());
-    fs::write(ada.place.folder().join("a.wav"), crate::nodes::sound(1)).unwrap();
+    let ada = Node::in_process(Shell::new());
+    fs::write(ada.shell.folder().join("a.wav"), crate::nodes::sound(1)).unwrap();
     let id = ada.post(&["--audience", "friends", "lemon pie", "--media", "a.wav"]);
     let guest = Guest::enter(&ada.app);
     let plain = Program::new(&guest, &[("name", "plain"), ("writes", "1")]);
@@ -170,12 +170,12 @@ fn a_token_needs_the_friends_scope() {
 fn friends_groups_and_encrypted_media_work_in_a_browser() {
     let nodes = [Node::new(), Node::new()];
     for (node, name) in nodes.iter().zip(["Ada", "Bea"]) {
-        node.place.run(&["profile", "--name", name]).ok();
+        node.shell.run(&["profile", "--name", name]).ok();
     }
     let [ada, bea] = &nodes;
     let (picture, sound) = (
-        ada.place.folder().join("a.png"),
-        ada.place.folder().join("a.wav"),
+        ada.shell.folder().join("a.png"),
+        ada.shell.folder().join("a.wav"),
     );
     let pixels = image::RgbImage::from_fn(640, 320, |x, y| image::Rgb([x as u8, y as u8, 160]));
     pixels.save(&picture).unwrap();
@@ -184,7 +184,7 @@ fn friends_groups_and_encrypted_media_work_in_a_browser() {
         include_str!("peers/friends.mjs"),
         &json!({
             "modules": peers().join("node/node_modules"), "ada": ada.app, "bea": bea.app,
-            "invite": ada.place.json(&["whoami"])["link"], "files": [picture, sound],
+            "invite": ada.shell.json(&["whoami"])["link"], "files": [picture, sound],
             "shots": std::env::var("OURSPACE_SHOTS").ok(),
         }),
     );
@@ -199,7 +199,7 @@ fn a_mutual_friend_carries_requests_posts_and_a_restore_without_a_public_follow(
     let (ada, mut bea, mut cy) = (Node::new(), Node::new(), Node::new());
     befriend(&ada, &bea);
     befriend(&ada, &cy);
-    bea.place.run(&["backup", "backup"]).ok();
+    bea.shell.run(&["backup", "backup"]).ok();
     observed::befriend_through(&ada, &mut cy, &mut bea);
     cy.post(&["--audience", "friends", "from Cy"]);
     until("the mirror's copy", || {
@@ -215,9 +215,9 @@ fn a_mutual_friend_carries_requests_posts_and_a_restore_without_a_public_follow(
     ada.wait_for_feed(&bea);
     bea.stop();
 
-    let (place, backup) = (Place::empty(), bea.place.folder().join("backup"));
-    place.run(&["restore", backup.to_str().unwrap()]).ok();
-    let restored = Node::of(place);
+    let (shell, backup) = (Shell::empty(), bea.shell.folder().join("backup"));
+    shell.run(&["restore", backup.to_str().unwrap()]).ok();
+    let restored = Node::of(shell);
     restored.dial(&ada);
     until("the newer post", || {
         restored.texts(&bea.account) == ["after the backup"]

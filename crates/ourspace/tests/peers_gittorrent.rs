@@ -12,12 +12,12 @@ use crate::{
     },
     messages::{second_device, without_tox},
     nodes::{Node, until},
-    support::Place,
+    support::Shell,
     tor::locations,
 };
 
 fn author_and_follower() -> (Node, Node) {
-    let (ada, bea) = (seeder(Place::new()), seeder(Place::new()));
+    let (ada, bea) = (seeder(Shell::new()), seeder(Shell::new()));
     until("the first commit", || {
         !history(&ada, &ada.account).is_null()
     });
@@ -26,8 +26,8 @@ fn author_and_follower() -> (Node, Node) {
     (ada, bea)
 }
 
-fn commits(place: &Place, folder: &str) -> String {
-    git(place, &format!("-C {folder} rev-list --count HEAD"))
+fn commits(shell: &Shell, folder: &str) -> String {
+    git(shell, &format!("-C {folder} rev-list --count HEAD"))
         .ok()
         .trim()
         .to_owned()
@@ -36,19 +36,19 @@ fn commits(place: &Place, folder: &str) -> String {
 #[test]
 fn git_clones_and_pulls_from_the_author_and_then_from_a_follower() {
     let (mut ada, bea) = author_and_follower();
-    import(&ada.place, 200);
-    assert!(clone(&ada.place, &ada.account, "own").contains("Imported 199"));
-    assert_eq!(commits(&ada.place, "own"), "2");
+    import(&ada.shell, 200);
+    assert!(clone(&ada.shell, &ada.account, "own").contains("Imported 199"));
+    assert_eq!(commits(&ada.shell, "own"), "2");
 
     // Cat follows nobody, and has GitTorrent off.
-    let mut cat = without_tox(Place::new());
+    let mut cat = without_tox(Shell::new());
     cat.dial(&bea);
     until("a peer", || {
-        cat.place.json(&["peers"])[0]["ourspace"] == true
+        cat.shell.json(&["peers"])[0]["ourspace"] == true
     });
-    clone(&cat.place, &ada.account, "clone");
+    clone(&cat.shell, &ada.account, "clone");
     let first = ada.post(&["Before the edit"]);
-    ada.place.run(&["edit", &first, "After the edit"]).ok();
+    ada.shell.run(&["edit", &first, "After the edit"]).ok();
     for number in 0..18 {
         ada.post(&[&format!("Post {number}")]);
         magnet(&ada, &[]);
@@ -61,10 +61,10 @@ fn git_clones_and_pulls_from_the_author_and_then_from_a_follower() {
     );
 
     ada.stop();
-    git(&cat.place, "-C clone pull").ok();
-    assert!(checked(&cat.place, "clone").contains("Post 17"));
+    git(&cat.shell, "-C clone pull").ok();
+    assert!(checked(&cat.shell, "clone").contains("Post 17"));
     let older = cat
-        .place
+        .shell
         .folder()
         .join(format!("clone/posts/{first}/history.json"));
     assert!(
@@ -72,23 +72,23 @@ fn git_clones_and_pulls_from_the_author_and_then_from_a_follower() {
             .unwrap()
             .contains("Before the edit")
     );
-    assert!(git(&cat.place, "-C clone push").err.contains("read-only"));
+    assert!(git(&cat.shell, "-C clone push").err.contains("read-only"));
 
     cat.stop();
-    clone(&cat.place, &ada.account, "without-node");
+    clone(&cat.shell, &ada.account, "without-node");
     assert_eq!(
-        commits(&cat.place, "without-node"),
+        commits(&cat.shell, "without-node"),
         kept["commits"].to_string()
     );
 
-    fs::write(cat.place.folder().join("clone/extra.json"), "{}").unwrap();
+    fs::write(cat.shell.folder().join("clone/extra.json"), "{}").unwrap();
     assert!(
-        cat.place
+        cat.shell
             .run(&["verify", "clone"])
             .out
             .contains("extra.json")
     );
-    let feed = cat.place.folder().join("without-node/feed.json");
+    let feed = cat.shell.folder().join("without-node/feed.json");
     fs::write(
         &feed,
         fs::read_to_string(&feed)
@@ -96,12 +96,12 @@ fn git_clones_and_pulls_from_the_author_and_then_from_a_follower() {
             .replace("Post 17", "Post 71"),
     )
     .unwrap();
-    assert_eq!(cat.place.run(&["verify", "without-node"]).code, 1);
+    assert_eq!(cat.shell.run(&["verify", "without-node"]).code, 1);
 }
 
 #[test]
 fn restarts_add_no_commit_and_a_run_without_the_flag_removes_the_location() {
-    let mut ada = seeder(Place::new());
+    let mut ada = seeder(Shell::new());
     until("the first commit", || {
         !history(&ada, &ada.account).is_null()
     });
@@ -112,7 +112,7 @@ fn restarts_add_no_commit_and_a_run_without_the_flag_removes_the_location() {
         assert_eq!(magnet(&ada, &[])["infohash"], first);
     }
     ada.stop();
-    ada.place
+    ada.shell
         .run_options
         .retain(|option| option != "--gittorrent");
     ada.start();
@@ -121,16 +121,16 @@ fn restarts_add_no_commit_and_a_run_without_the_flag_removes_the_location() {
 
 #[test]
 fn the_history_has_the_posts_of_the_account_s_other_devices() {
-    let mut place = Place::new();
-    place.run_options.push("--gittorrent-port=0".to_owned());
-    let first = without_tox(place);
-    first.place.run(&["gittorrent", "on"]).ok();
-    clone(&first.place, &first.account, "clone");
+    let mut shell = Shell::new();
+    shell.run_options.push("--gittorrent-port=0".to_owned());
+    let first = without_tox(shell);
+    first.shell.run(&["gittorrent", "on"]).ok();
+    clone(&first.shell, &first.account, "clone");
     let second = second_device(&first);
     crate::messages::catches_up(&second, &first, "From the desktop");
     crate::messages::catches_up(&first, &second, "From the laptop");
-    git(&first.place, "-C clone pull").ok();
-    assert!(checked(&first.place, "clone").contains("From the laptop"));
+    git(&first.shell, "-C clone pull").ok();
+    assert!(checked(&first.shell, "clone").contains("From the laptop"));
     assert_eq!(history(&second, &first.account), Value::Null);
 }
 
@@ -139,44 +139,44 @@ fn a_deleted_post_leaves_every_pack_within_a_day() {
     let (mut ada, mut bea) = author_and_follower();
     let posts = ["First regret", "Second regret"].map(|words| ada.post(&[words]));
     ada.post(&["--audience", "friends", "Only for friends"]);
-    let all = clone(&ada.place, &ada.account, "old");
+    let all = clone(&ada.shell, &ada.account, "old");
     assert!(all.contains("First regret") && !all.contains("Only for friends"));
     let (old_magnet, old_packs) = (
         magnet(&ada, &[]),
         history(&ada, &ada.account)["packs"].clone(),
     );
 
-    ada.place.run(&["delete", &posts[0], "--yes"]).ok();
+    ada.shell.run(&["delete", &posts[0], "--yes"]).ok();
     catches_up(&bea, &ada);
     assert_ne!(history(&bea, &ada.account)["packs"][0], old_packs[0]);
-    assert!(!clone(&bea.place, &ada.account, "new").contains("First regret"));
-    let catalog = ada.place.home().join("gittorrent/magnets.json");
+    assert!(!clone(&bea.shell, &ada.account, "new").contains("First regret"));
+    let catalog = ada.shell.home().join("gittorrent/magnets.json");
     until("the end of the old magnet link", || {
         !fs::read_to_string(&catalog)
             .unwrap()
             .contains(text(&old_magnet["infohash"]))
     });
-    let pull = git(&ada.place, "-C old pull");
+    let pull = git(&ada.shell, "-C old pull");
     assert!(
         pull.code != 0 && pull.err.contains("git reset --hard @{upstream}"),
         "{}",
         pull.err
     );
-    git(&ada.place, "-C old reset --hard @{upstream}").ok();
-    assert_eq!(commits(&ada.place, "old"), "1");
+    git(&ada.shell, "-C old reset --hard @{upstream}").ok();
+    assert_eq!(commits(&ada.shell, "old"), "1");
 
     // The second deletion of a day waits.
-    ada.place.run(&["delete", &posts[1], "--yes"]).ok();
+    ada.shell.run(&["delete", &posts[1], "--yes"]).ok();
     catches_up(&bea, &ada);
     assert!(status(&ada)["restart_at"].is_u64());
-    assert!(clone(&bea.place, &ada.account, "waiting").contains("Second regret"));
+    assert!(clone(&bea.shell, &ada.account, "waiting").contains("Second regret"));
     ada.stop();
     restart_later(&mut bea, 22 * 60);
     assert_eq!(history(&bea, &ada.account)["commits"], 2);
     restart_later(&mut bea, 23 * 60 + 45);
     assert_eq!(history(&bea, &ada.account), Value::Null);
     assert!(
-        !bea.place
+        !bea.shell
             .home()
             .join("gittorrent")
             .join(&ada.account)
@@ -186,45 +186,45 @@ fn a_deleted_post_leaves_every_pack_within_a_day() {
     restart_later(&mut ada, 23 * 60 + 45);
     bea.dial(&ada);
     catches_up(&bea, &ada);
-    assert!(!clone(&bea.place, &ada.account, "later").contains("regret"));
+    assert!(!clone(&bea.shell, &ada.account, "later").contains("regret"));
 }
 
 #[test]
 fn quotas_blocks_and_quiet_follows_limit_what_is_seeded() {
     let (ada, bea) = author_and_follower();
-    let (account, file) = (ada.account.as_str(), recording(&ada.place, 40_000));
+    let (account, file) = (ada.account.as_str(), recording(&ada.shell, 40_000));
     let post = ada.post(&["A recording", "--media", file.to_str().unwrap()]);
     let post = format!("ourspace:{account}/{post}");
     until("the media", || has_media(&bea, account));
     let name = magnet(&bea, &[&post])["name"].clone();
-    bea.place
+    bea.shell
         .run(&["purge", text(&name).trim_end_matches(".wav")])
         .ok();
     assert!(
-        bea.place
+        bea.shell
             .run(&["gittorrent", "magnet", &post])
             .refused(1)
             .contains("does not have")
     );
 
-    bea.place.run(&["mirror", account, "--quota", "1000"]).ok();
+    bea.shell.run(&["mirror", account, "--quota", "1000"]).ok();
     until("the eviction", || history(&bea, account).is_null());
     until("the reason", || {
         status(&bea)["failures"]
             .to_string()
             .contains("storage limits")
     });
-    bea.place
+    bea.shell
         .run(&["mirror", account, "--quota", "1000000"])
         .ok();
     catches_up(&bea, &ada);
 
-    ada.place.run(&["gittorrent", "off"]).ok();
+    ada.shell.run(&["gittorrent", "off"]).ok();
     until("the withdrawal", || history(&bea, account).is_null());
-    ada.place.run(&["gittorrent", "on"]).ok();
+    ada.shell.run(&["gittorrent", "on"]).ok();
     catches_up(&bea, &ada);
 
-    bea.place.run(&["follow", account, "--quiet"]).ok();
+    bea.shell.run(&["follow", account, "--quiet"]).ok();
     until("the end of seeding", || {
         history(&bea, account)["seeding"] == false
     });
@@ -233,13 +233,13 @@ fn quotas_blocks_and_quiet_follows_limit_what_is_seeded() {
         status(&bea)["port"]
     );
     assert!(
-        git(&bea.place, &format!("ls-remote {url}"))
+        git(&bea.shell, &format!("ls-remote {url}"))
             .err
             .contains("no seeder")
     );
 
-    bea.place.run(&["purge", account]).ok();
-    assert!(!bea.place.home().join("gittorrent").join(account).exists());
+    bea.shell.run(&["purge", account]).ok();
+    assert!(!bea.shell.home().join("gittorrent").join(account).exists());
     until("the removal", || history(&bea, account).is_null());
 }
 
@@ -248,7 +248,7 @@ fn libtorrent_downloads_a_feed_and_files_around_multiples_of_the_piece_length() 
     const PIECE: usize = 1 << 20;
     let (mut ada, mut bea) = author_and_follower();
     let sizes = [1_000, PIECE - 2, PIECE, PIECE + 2, 3 * PIECE];
-    let files = sizes.map(|size| recording(&ada.place, size));
+    let files = sizes.map(|size| recording(&ada.shell, size));
     let post = |file: &std::path::PathBuf| {
         let id = ada.post(&["A recording", "--media", file.to_str().unwrap()]);
         format!("ourspace:{}/{id}", ada.account)
@@ -279,7 +279,7 @@ fn libtorrent_downloads_a_feed_and_files_around_multiples_of_the_piece_length() 
             .to_owned();
         mirrored["link"] = json!(format!("{link}:{}", status(&bea)["port"]));
     }
-    let reader = Place::empty();
+    let reader = Shell::empty();
     libtorrent(&reader, &mirrored);
     for (magnet, file) in mirrored.iter().zip(&files) {
         let downloaded = fs::read(reader.folder().join(text(&magnet["name"]))).unwrap();

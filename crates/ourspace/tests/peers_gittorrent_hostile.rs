@@ -14,30 +14,30 @@ use crate::{
         forge::{FakeSeeder, Forge, author},
         git,
     },
-    support::Place,
+    support::Shell,
 };
 
 /// An empty repository, after a check that the unchanged forgery is accepted.
-fn repository() -> Place {
-    let (place, mut valid) = (Place::empty(), Forge::new());
+fn repository() -> Shell {
+    let (shell, mut valid) = (Shell::empty(), Forge::new());
     valid.commit();
     let seeder = valid.serve();
-    git(&place, &format!("clone {} control", seeder.url())).ok();
-    checked(&place, "control");
-    git(&place, "init repo").ok();
-    place
+    git(&shell, &format!("clone {} control", seeder.url())).ok();
+    checked(&shell, "control");
+    git(&shell, "init repo").ok();
+    shell
 }
 
 /// Asserts that a fetch fails for a reason, and leaves no file behind.
-fn refused(place: &Place, seeder: &FakeSeeder, reason: &str) {
-    let fetch = git(place, &format!("-C repo fetch {} main", seeder.url()));
+fn refused(shell: &Shell, seeder: &FakeSeeder, reason: &str) {
+    let fetch = git(shell, &format!("-C repo fetch {} main", seeder.url()));
     assert!(
         fetch.code != 0 && fetch.err.contains(reason),
         "{reason}: {}",
         fetch.err
     );
     let mut folders = ["objects", "gittorrent"]
-        .map(|it| place.folder().join("repo/.git").join(it))
+        .map(|it| shell.folder().join("repo/.git").join(it))
         .to_vec();
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(folder).into_iter().flatten() {
@@ -49,7 +49,7 @@ fn refused(place: &Place, seeder: &FakeSeeder, reason: &str) {
 
 #[test]
 fn hostile_trees_are_refused_also_in_an_older_commit() {
-    let (place, long) = (repository(), "x".repeat(5_000));
+    let (shell, long) = (repository(), "x".repeat(5_000));
     let file = |name, bytes| ("100644", name, bytes);
     for (mode, name, content) in [
         ("40000", ".git", "config"),
@@ -85,7 +85,7 @@ fn hostile_trees_are_refused_also_in_an_older_commit() {
             "feed.json" => "duplicate or unsorted",
             _ => "is not a feed's source file",
         };
-        refused(&place, &forge.serve(), reason);
+        refused(&shell, &forge.serve(), reason);
     }
 }
 
@@ -145,44 +145,44 @@ fn bombs_and_malformed_packs_are_refused() {
         }),
         ("belongs to no commit", |_, _| ()),
     ];
-    let place = repository();
+    let shell = repository();
     for (reason, attack) in attacks {
         let mut forge = Forge::new();
         let base = forge.object(Kind::Blob, &[0; 1_000]);
         attack(&mut forge, (base, 1_000));
         forge.commit();
-        refused(&place, &forge.serve(), reason);
+        refused(&shell, &forge.serve(), reason);
     }
 }
 
 #[test]
 fn a_history_must_be_signed_and_match_its_record() {
-    let (place, mut forge) = (repository(), Forge::new());
+    let (shell, mut forge) = (repository(), Forge::new());
     forge.commit();
     let mut manifest = forge.manifest();
     let stranger = forge.serve_as(&manifest, &TestKey::named("stranger"));
-    refused(&place, &stranger, "not signed by the account");
+    refused(&shell, &stranger, "not signed by the account");
     // A clone stays where it is.
-    let pull = git(&place, &format!("-C control pull {} main", stranger.url()));
+    let pull = git(&shell, &format!("-C control pull {} main", stranger.url()));
     assert!(pull.code != 0 && pull.err.contains("not signed by the account"));
 
     // Changed entries are not used, and the torrent that is offered for them is not the signed one.
     forge.entries[40] ^= 1;
     refused(
-        &place,
+        &shell,
         &forge.serve_as(&manifest, &author()),
         "stopped sending data",
     );
     forge.entries[40] ^= 1;
     manifest.packs[0].objects += 1;
     refused(
-        &place,
+        &shell,
         &forge.serve_as(&manifest, &author()),
         "do not match their manifest",
     );
     manifest.packs[0].bytes = u64::MAX;
     refused(
-        &place,
+        &shell,
         &forge.serve_as(&manifest, &author()),
         "has over 1 GiB",
     );
@@ -190,21 +190,21 @@ fn a_history_must_be_signed_and_match_its_record() {
     let other = signing::record(&author()).root;
     forge.record.record.root = other;
     forge.record = signing::sign_record(forge.record.record, None, &author());
-    refused(&place, &forge.serve(), "does not contain the signed record");
+    refused(&shell, &forge.serve(), "does not contain the signed record");
     forge.commit();
-    refused(&place, &forge.serve(), "do not match the signed record");
+    refused(&shell, &forge.serve(), "do not match the signed record");
 }
 
 #[test]
 fn a_clone_without_a_seeder_or_with_a_bad_url_says_why() {
-    let (place, account) = (Place::new(), author().address());
+    let (shell, account) = (Shell::new(), author().address());
     for (url, reason) in [
         (account.to_string(), "no seeder of"),
         (format!("{account}?peer=127.0.0.1:9"), "no seeder of"),
         (format!("{account}?peer=example"), "peer=IP:PORT"),
         ("0x1234".to_owned(), "not an address"),
     ] {
-        let clone = git(&place, &format!("clone gittorrent://{url} clone"));
+        let clone = git(&shell, &format!("clone gittorrent://{url} clone"));
         assert!(
             clone.code != 0 && clone.err.contains(reason),
             "{}",

@@ -23,14 +23,14 @@ use crate::{
     messages::without_tox,
     nodes::{Node, within},
     served::Guest,
-    support::{Done, Place},
+    support::{Done, Shell},
     tor::{self, arrives, host, link, online, soon},
 };
 
 /// A home on a host whose node knows only the lab's Mainline DHT.
-fn place_on(host: Host, dht: &MainlineNodes) -> Place {
-    let mut place = Place::new();
-    place.host = Some(Arc::new(host));
+fn shell_on(host: Host, dht: &MainlineNodes) -> Shell {
+    let mut shell = Shell::new();
+    shell.host = Some(Arc::new(host));
     let options = [
         "--no-ipfs",
         "--no-mdns",
@@ -38,13 +38,13 @@ fn place_on(host: Host, dht: &MainlineNodes) -> Place {
         "--no-well-known-hosts",
         "--dht-node",
     ];
-    place.run_options = options.map(str::to_owned).to_vec();
-    place.run_options.push(dht.bootstrap());
-    place
+    shell.run_options = options.map(str::to_owned).to_vec();
+    shell.run_options.push(dht.bootstrap());
+    shell
 }
 
 /// Replaces a host's firewall rules, which apply in both directions.
-fn firewall(place: &Place, rules: &[&str]) {
+fn firewall(shell: &Shell, rules: &[&str]) {
     let chain = |hook| {
         format!(
             "chain {hook} {{ type filter hook {hook} priority 0; {}; }}",
@@ -56,22 +56,22 @@ fn firewall(place: &Place, rules: &[&str]) {
         chain("input"),
         chain("output")
     );
-    Done::of(&host(place).command("nft").arg(script).output().unwrap()).ok();
+    Done::of(&host(shell).command("nft").arg(script).output().unwrap()).ok();
 }
 
 /// Lets a host reach only one port of a node's host, after some other rules.
-fn only_port(place: &Place, of: &Node, port: u16, first: &[&str]) {
-    let ip = host(&of.place).address();
+fn only_port(shell: &Shell, of: &Node, port: u16, first: &[&str]) {
+    let ip = host(&of.shell).address();
     let to = format!("ip daddr {ip} th dport != {port} drop");
     let from = format!("ip saddr {ip} th sport != {port} drop");
-    firewall(place, &[first, &[&to, &from]].concat());
+    firewall(shell, &[first, &[&to, &from]].concat());
 }
 
 const NO_LIBP2P: [&str; 2] = ["th sport 4011 drop", "th dport 4011 drop"];
 
 /// What the Network page says has come.
 fn downloaded(node: &Node) -> String {
-    let page = host(&node.place).within(|| Guest::enter(&node.app).page("/network"));
+    let page = host(&node.shell).within(|| Guest::enter(&node.app).page("/network"));
     let page = page.unwrap();
     let line = page
         .lines()
@@ -129,7 +129,7 @@ fn announce_junk(from: &Host, nodes: &[String], seeder: &Node, ports: Range<u16>
         }
     }
     let entry = [
-        &host(&seeder.place).address().octets()[..],
+        &host(&seeder.shell).address().octets()[..],
         &4012_u16.to_be_bytes(),
     ]
     .concat();
@@ -145,26 +145,26 @@ fn a_node_follows_and_seeds_over_bittorrent_alone_and_stock_programs_need_only_t
     let mut lab = Lab::new(Weather::FINE).unwrap();
     let dht = MainlineNodes::start(lab.host(Nat::Open).unwrap()).unwrap();
     let [ada, bea, cat] = [Nat::Open, Nat::Open, Nat::Symmetric].map(|nat| {
-        let place = place_on(lab.host(nat).unwrap(), &dht);
-        firewall(&place, &NO_LIBP2P);
-        place
+        let shell = shell_on(lab.host(nat).unwrap(), &dht);
+        firewall(&shell, &NO_LIBP2P);
+        shell
     });
     import(&ada, 150);
     let (mut ada, bea) = (seeder(ada), seeder(bea));
     let first = ada.post(&[
         "A recording",
         "--media",
-        recording(&ada.place, 5 << 20).to_str().unwrap(),
+        recording(&ada.shell, 5 << 20).to_str().unwrap(),
     ]);
-    ada.place.run(&["edit", &first, "An edited recording"]).ok();
-    bea.place.run(&["follow", &ada.account]).ok();
+    ada.shell.run(&["edit", &first, "An edited recording"]).ok();
+    bea.shell.run(&["follow", &ada.account]).ok();
     arrives(&bea, &ada.account, "An edited recording");
     soon("the recording", || has_media(&bea, &ada.account));
     post_photo(&ada, "A photo");
     arrives(&bea, &ada.account, "A photo");
     soon("the photo", || has_media(&bea, &ada.account));
     catches_up(&bea, &ada);
-    assert_eq!(bea.place.json(&["verify"])["valid"], true);
+    assert_eq!(bea.shell.json(&["verify"])["valid"], true);
     let way = downloaded(&bea);
     assert!(
         way.contains("over GitTorrent") && !way.contains("IPFS"),
@@ -176,12 +176,12 @@ fn a_node_follows_and_seeds_over_bittorrent_alone_and_stock_programs_need_only_t
     // With the author off, Cat follows from behind NAT, without turning GitTorrent on.
     ada.stop();
     let cat = without_tox(cat);
-    cat.place.run(&["follow", &ada.account]).ok();
+    cat.shell.run(&["follow", &ada.account]).ok();
     arrives(&cat, &ada.account, "A photo");
     soon("the media", || has_media(&cat, &ada.account));
     assert_eq!(history(&cat, &ada.account)["seeding"], false);
 
-    let mut stranger = Place::empty();
+    let mut stranger = Shell::empty();
     stranger.host = Some(Arc::new(lab.host(Nat::PortRestricted).unwrap()));
     stranger.env.push(("OURSPACE_DHT_NODES", dht.bootstrap()));
     assert!(clone(&stranger, &ada.account, "clone").contains("Imported 149"));
@@ -210,14 +210,14 @@ fn a_seeder_is_found_among_hundreds_of_junk_announcers() {
     // its own host, because the client ignores most nodes that share an IP address.
     let dht = [(); 8].map(|()| MainlineNodes::start_with(lab.host(Nat::Open).unwrap(), 1).unwrap());
     let nodes = dht.each_ref().map(MainlineNodes::bootstrap);
-    let [mut ada, junk] = [(); 2].map(|()| place_on(lab.host(Nat::Open).unwrap(), &dht[0]));
+    let [mut ada, junk] = [(); 2].map(|()| shell_on(lab.host(Nat::Open).unwrap(), &dht[0]));
     ada.run_options
         .extend(nodes[1..].iter().map(|node| format!("--dht-node={node}")));
     let ada = seeder(ada);
     ada.post(&["Among the junk"]);
     firewall(&junk, &["tcp dport 20000-30000 drop"]);
     announce_junk(host(&junk), &nodes, &ada, 20_000..20_400);
-    let mut reader = Place::empty();
+    let mut reader = Shell::empty();
     reader.host = Some(Arc::new(lab.host(Nat::Open).unwrap()));
     reader.env.push(("OURSPACE_DHT_NODES", nodes.join(",")));
     assert!(clone(&reader, &ada.account, "clone").contains("Among the junk"));
@@ -227,7 +227,7 @@ fn a_seeder_is_found_among_hundreds_of_junk_announcers() {
     let url = format!(
         "{}?{peers}peer={}:4012",
         ada.account,
-        host(&ada.place).address()
+        host(&ada.shell).address()
     );
     assert!(clone(&reader, &url, "last").contains("Among the junk"));
 }
@@ -236,18 +236,18 @@ fn a_seeder_is_found_among_hundreds_of_junk_announcers() {
 fn each_of_the_four_transports_alone_carries_a_feed_and_a_new_photo() {
     let network = TorNetwork::start().unwrap();
     let dht = MainlineNodes::start(network.host().unwrap()).unwrap();
-    let place = || {
-        let place = place_on(network.host().unwrap(), &dht);
-        let host = Arc::clone(place.host.as_ref().unwrap());
-        tor::on(place, &network, &host)
+    let shell = || {
+        let shell = shell_on(network.host().unwrap(), &dht);
+        let host = Arc::clone(shell.host.as_ref().unwrap());
+        tor::on(shell, &network, &host)
     };
-    let mut ada = place();
+    let mut ada = shell();
     ada.run_options.push("--tor".to_owned());
     let (ada, public) = (seeder(ada), "The first post");
     ada.post(&[public]);
-    let ip = host(&ada.place).address();
+    let ip = host(&ada.shell).address();
     let share = || Guest::enter(&ada.app).send("/network/public", &[("on", "1")]);
-    assert_eq!(host(&ada.place).within(share).unwrap().status, 303);
+    assert_eq!(host(&ada.shell).within(share).unwrap().status, 303);
     let site = format!("http://{ip}:7880/");
     let onion = online(&ada);
     for (shown, port, target) in [
@@ -264,7 +264,7 @@ fn each_of_the_four_transports_alone_carries_a_feed_and_a_new_photo() {
         ),
         ("over GitTorrent", 4012, vec![ada.account.clone()]),
     ] {
-        let mut reader = place();
+        let mut reader = shell();
         only_port(&reader, &ada, port, &[]);
         reader
             .run_options
@@ -272,14 +272,14 @@ fn each_of_the_four_transports_alone_carries_a_feed_and_a_new_photo() {
         let reader = without_tox(reader);
         let target = target.iter().map(String::as_str);
         reader
-            .place
+            .shell
             .run(&["follow"].into_iter().chain(target).collect::<Vec<_>>())
             .ok();
         arrives(&reader, &ada.account, public);
         post_photo(&ada, shown);
         if port == 7880 {
             // A web host cannot push, and is polled every quarter of an hour.
-            reader.place.run(&["resolve", &ada.account]).ok();
+            reader.shell.run(&["resolve", &ada.account]).ok();
         }
         arrives(&reader, &ada.account, shown);
         soon(shown, || has_media(&reader, &ada.account));
@@ -299,22 +299,22 @@ fn a_transport_that_dies_halfway_through_a_large_file_hands_over() {
     const SIZE: u64 = 200_000_000;
     let mut lab = Lab::new(Weather::FINE).unwrap();
     let dht = MainlineNodes::start(lab.host(Nat::Open).unwrap()).unwrap();
-    let ada = seeder(place_on(lab.host(Nat::Open).unwrap(), &dht));
+    let ada = seeder(shell_on(lab.host(Nat::Open).unwrap(), &dht));
     ada.post(&[
         "Large",
         "--media",
-        recording(&ada.place, SIZE as usize).to_str().unwrap(),
+        recording(&ada.shell, SIZE as usize).to_str().unwrap(),
     ]);
     for dying in [4011, 4012] {
-        let reader = place_on(lab.host(Nat::Open).unwrap(), &dht);
+        let reader = shell_on(lab.host(Nat::Open).unwrap(), &dht);
         let dies = format!("th sport {dying} quota over {} bytes drop", SIZE / 2);
         only_port(&reader, &ada, dying, &[&dies]);
         let reader = without_tox(reader);
-        let bytes = || host(&reader.place).bytes().unwrap();
-        reader.place.run(&["follow", &ada.account]).ok();
+        let bytes = || host(&reader.shell).bytes().unwrap();
+        reader.shell.run(&["follow", &ada.account]).ok();
         soon("half of the file", || bytes() > SIZE / 2);
-        firewall(&reader.place, &[&format!("th sport {dying} drop")]);
-        reader.place.run(&["peers", "--dial", &ada.listen]).ok();
+        firewall(&reader.shell, &[&format!("th sport {dying} drop")]);
+        reader.shell.run(&["peers", "--dial", &ada.listen]).ok();
         within(Duration::from_secs(120), "the rest", || {
             has_media(&reader, &ada.account)
         });

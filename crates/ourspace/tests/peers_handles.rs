@@ -9,7 +9,7 @@ use crate::{
     chain::{list, text},
     messages::without_tox,
     nodes::until,
-    support::{Place, peers},
+    support::{Shell, peers},
 };
 
 const HOSTS: [&str; 4] = [
@@ -67,21 +67,21 @@ fn serve(root: &Path, ip: &str) -> Lines {
 fn a_handle_is_followed_through_its_rss_feed() {
     // Port 443 of a loopback address that no other test run uses.
     let [.., high, low] = std::process::id().to_be_bytes();
-    let (ip, mut place) = (format!("127.78.{high}.{low}"), Place::new());
+    let (ip, mut shell) = (format!("127.78.{high}.{low}"), Shell::new());
     let mut records = HOSTS
         .map(|host| format!("host-record={host},{ip}"))
         .to_vec();
     records.push("txt-record=_atproto.nina.example,did=did:plc:nina".to_owned());
     let (dns, _server) = (
         Dnsmasq::start(&records).unwrap(),
-        serve(place.folder(), &ip),
+        serve(shell.folder(), &ip),
     );
-    place.env.push(("OURSPACE_DNS", dns.address.to_string()));
-    place.env.push((
+    shell.env.push(("OURSPACE_DNS", dns.address.to_string()));
+    shell.env.push((
         "SSL_CERT_FILE",
-        place.folder().join("cert.pem").display().to_string(),
+        shell.folder().join("cert.pem").display().to_string(),
     ));
-    let node = without_tox(place);
+    let node = without_tox(shell);
     let handles = [
         "@nina.bsky.social",
         "@nina.example",
@@ -89,10 +89,10 @@ fn a_handle_is_followed_through_its_rss_feed() {
         "@nina@split.example",
     ];
     for handle in handles {
-        node.place.run(&["follow", handle, "--private"]).ok();
+        node.shell.run(&["follow", handle, "--private"]).ok();
     }
     let posts = || {
-        let timeline = node.place.json(&["timeline"]);
+        let timeline = node.shell.json(&["timeline"]);
         let mut all: Vec<String> = list(&timeline)
             .iter()
             .map(|one| text(&one["content_text"]).to_owned())
@@ -104,7 +104,7 @@ fn a_handle_is_followed_through_its_rss_feed() {
         posts() == ["Bluesky", "Domain", "Mastodon", "WebFinger"]
     });
     for handle in handles {
-        node.place.run(&["unfollow", handle]).ok();
+        node.shell.run(&["unfollow", handle]).ok();
     }
     assert_eq!(posts(), [""; 0]);
 }

@@ -13,7 +13,7 @@ fn peers() -> PathBuf {
 #[test]
 fn immediately_closed_streams_use_negligible_cpu() {
     let node = Node::new();
-    let status = node.place.json(&["status"]);
+    let status = node.shell.json(&["status"]);
     let listen = status["listen"].as_array().unwrap().iter();
     let mut all = listen.filter_map(|one| one.as_str());
     let tcp = all.rfind(|one| one.contains("/tcp/")).unwrap();

@@ -11,7 +11,7 @@ use std::{
     time::{SystemTime, UNIX_EPOCH},
 };
 
-use crate::support::Place;
+use crate::support::Shell;
 use ourspace_http::{client::Client, site::Sites};
 use ourspace_node::{
     Home, follows,
@@ -84,13 +84,13 @@ fn now() -> u64 {
 }
 
 /// An account with posts and images, exported to `site`.
-fn exported() -> (Place, Account) {
-    let place = Place::new();
+fn exported() -> (Shell, Account) {
+    let shell = Shell::new();
     for n in 0..30 {
-        place.run(&["post", &format!("Post number {n}")]).ok();
+        shell.run(&["post", &format!("Post number {n}")]).ok();
     }
     let pixels = image::RgbImage::from_fn(640, 480, |x, y| image::Rgb([x as u8, y as u8, 7]));
-    pixels.save(place.folder().join("picture.png")).unwrap();
+    pixels.save(shell.folder().join("picture.png")).unwrap();
     let post = [
         "post",
         "With a picture",
@@ -99,21 +99,21 @@ fn exported() -> (Place, Account) {
         "--alt",
         "Colours",
     ];
-    place.run(&post).ok();
-    place.run(&["export", "site"]).ok();
-    let account = place.json(&["whoami"])["account"]
+    shell.run(&post).ok();
+    shell.run(&["export", "site"]).ok();
+    let account = shell.json(&["whoami"])["account"]
         .as_str()
         .unwrap()
         .parse()
         .unwrap();
-    (place, account)
+    (shell, account)
 }
 
 /// The data directory of a second account.
-fn reader() -> (Place, Home) {
-    let place = Place::new();
-    let home = Home::open(&place.home()).unwrap();
-    (place, home)
+fn reader() -> (Shell, Home) {
+    let shell = Shell::new();
+    let home = Home::open(&shell.home()).unwrap();
+    (shell, home)
 }
 
 /// A follower that knows one of the account's locations.
@@ -175,7 +175,7 @@ impl Follower {
 async fn an_exported_feed_is_mirrored_from_a_plain_web_server() {
     let (author, account) = exported();
     let server = Server::of(&author.folder().join("site"));
-    let (_place, home) = reader();
+    let (_shell, home) = reader();
     let follower = Follower::new(home, account, &server.address);
     let mut session = follower.catch_up().await.unwrap();
     assert_eq!(follower.posts().len(), 31);
@@ -230,15 +230,15 @@ fn alter(site: &Path) {
 async fn exported_site_can_be_followed_as_web_feed() {
     let (author, _) = exported();
     let server = Server::of(&author.folder().join("site"));
-    let (_place, home) = reader();
+    let (_shell, home) = reader();
     let client = Client::new(Arc::new(Loopback), &[]).unwrap();
-    let wish = WebFeedOptions {
+    let options = WebFeedOptions {
         quiet: true,
         private: true,
         ..WebFeedOptions::default()
     };
     // Given the page's URL, the feed is found by autodiscovery.
-    let account = webfeeds::follow(&home, now(), &server.address, wish).unwrap();
+    let account = webfeeds::follow(&home, now(), &server.address, options).unwrap();
     let polled = webfeeds::poll(&home, &client, (account, now()))
         .await
         .unwrap();

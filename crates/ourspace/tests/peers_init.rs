@@ -10,7 +10,7 @@ use std::{
     process::{Command, Stdio},
 };
 
-use crate::support::Place;
+use crate::support::Shell;
 use serde_json::{Value, json};
 
 const SECRET: &str = "0x4f3edf983ac636a65a842ce7c78d9aa706d3b113bce9c46f30d7d21715b23b1d";
@@ -71,56 +71,56 @@ fn personal(text: &Value) -> String {
 #[test]
 fn external_wallets_sign_initial_and_later_grants() {
     for text in [false, true] {
-        let place = Place::empty();
+        let shell = Shell::empty();
         let init = ["init", "--yes", "--wallet", ADDRESS];
-        let asked = place.json(&init);
+        let asked = shell.json(&init);
         assert_eq!(asked["complete"], false);
         assert_eq!(asked["successor_words"].as_array().unwrap().len(), 12);
         // A second run returns the same grant, without the successor phrase.
-        let again = place.json(&init);
+        let again = shell.json(&init);
         assert_eq!(again["typed_data"], asked["typed_data"]);
         assert_eq!(again["successor_words"], Value::Null);
         let wrong = format!("0x{}1b", "11".repeat(64));
-        let said = place.run(&[&init[..], &["--signature", &wrong]].concat());
+        let said = shell.run(&[&init[..], &["--signature", &wrong]].concat());
         said.refused(1);
         let signature = match text {
             false => viem(&asked["typed_data"]),
             true => personal(&asked["personal_text"]),
         };
-        let done = place.run_with(
+        let done = shell.run_with(
             &[&init[..], &["--signature", "-", "--json"]].concat(),
             &signature,
         );
         assert_eq!(done.json()["account"], ADDRESS);
-        let who = place.json(&["whoami"]);
+        let who = shell.json(&["whoami"]);
         assert_eq!(who["account"], ADDRESS);
         assert_eq!(who["wallet"], "elsewhere");
         assert!(who["root"].is_string());
-        place.run(&["post", "signed by a wallet elsewhere"]).ok();
+        shell.run(&["post", "signed by a wallet elsewhere"]).ok();
 
-        let asked = place.json(&["device", "renew"]);
+        let asked = shell.json(&["device", "renew"]);
         let signature = match text {
             false => viem(&asked["request"]["typed_data"]),
             true => personal(&asked["request"]["personal_text"]),
         };
-        let done = place.json(&["device", "renew", "--signature", &signature]);
+        let done = shell.json(&["device", "renew", "--signature", &signature]);
         assert_eq!(done["complete"], true);
-        place.run(&["post", "and renewed"]).ok();
+        shell.run(&["post", "and renewed"]).ok();
     }
 }
 
 #[test]
 fn eth_account_keystore_is_imported() {
-    let place = Place::empty();
+    let shell = Shell::empty();
     let file = eth_account(
         "Account.encrypt(asked['secret'], 'its own password')",
         &json!({"secret": SECRET}),
     );
-    fs::write(place.folder().join("keystore"), file.to_string()).unwrap();
-    fs::write(place.folder().join("wrong"), "another password\n").unwrap();
-    fs::write(place.folder().join("right"), "its own password\n").unwrap();
+    fs::write(shell.folder().join("keystore"), file.to_string()).unwrap();
+    fs::write(shell.folder().join("wrong"), "another password\n").unwrap();
+    fs::write(shell.folder().join("right"), "its own password\n").unwrap();
     let import = |password: &str| {
-        place.run(&[
+        shell.run(&[
             "init",
             "--yes",
             "--json",
@@ -137,5 +137,5 @@ fn eth_account_keystore_is_imported() {
     assert_eq!(made["words"], Value::Null);
     assert_eq!(made["successor_words"].as_array().unwrap().len(), 12);
     // The data directory's password now unlocks the key.
-    place.run(&["device", "renew"]).ok();
+    shell.run(&["device", "renew"]).ok();
 }

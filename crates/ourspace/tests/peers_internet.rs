@@ -95,8 +95,8 @@ fn a_kubo_that_shares_only_the_dht_fetches_the_feed() {
     ann.is_announced();
     let mut gateway = PublicKubo::client(net.host(Nat::Open).unwrap()).unwrap();
     gateway.connect(&net.kubos[1].addresses[0]).unwrap();
-    let root = ann.place.json(&["whoami"])["root"].clone();
-    let folder = ann.place.folder().join("fetched");
+    let root = ann.shell.json(&["whoami"])["root"].clone();
+    let folder = ann.shell.folder().join("fetched");
     gateway.fetch(root.as_str().unwrap(), &folder).unwrap();
     let feed = fs::read_to_string(folder.join("feed.json")).unwrap();
     assert!(feed.contains("for any gateway"), "{feed}");
@@ -149,7 +149,7 @@ fn an_invite_link_works_through_its_relay_without_any_dht() {
     let host = net.host(Nat::PortRestricted).unwrap();
     let bob = Home::start(host, &["--no-ipfs", "--no-rendezvous"]);
     let link = invite["link"].as_str().unwrap();
-    bob.place.run(&["follow", link]).ok();
+    bob.shell.run(&["follow", link]).ok();
     bob.receives(&ann, "invited");
 
     ann.is_announced();
@@ -159,7 +159,7 @@ fn an_invite_link_works_through_its_relay_without_any_dht() {
         let start = text.split(['\'', '(']).next().unwrap();
         assert!(ok && page.contains(start), "{text}");
     }
-    for said in [page, ann.place.run(&["doctor"]).out] {
+    for said in [page, ann.shell.run(&["doctor"]).out] {
         assert!(said.contains("(bootstrap.lab) learn your IP address"));
         assert!(!said.contains("Mainline DHT nodes learn"), "{said}");
     }
@@ -197,12 +197,12 @@ fn an_external_host_name_leads_to_a_working_invite_link() {
     let invite = ann.invite();
     let bob = Home::start(net.host(Nat::Symmetric).unwrap(), &alone);
     let link = invite["link"].as_str().unwrap();
-    bob.place.run(&["follow", link]).ok();
+    bob.shell.run(&["follow", link]).ok();
     bob.receives(&ann, "forwarded");
     until("the photo", || bob.has_photo(&ann));
 
     let has_ipv6 = ann.host.within(|| TcpListener::bind("[::1]:0").is_ok());
-    let listen = ann.place.json(&["status"])["listen"].to_string();
+    let listen = ann.shell.json(&["status"])["listen"].to_string();
     for transport in ["/ip6/::1/tcp/5000", "/ip6/::1/udp/5000/quic-v1"] {
         assert_eq!(listen.contains(transport), *has_ipv6.as_ref().unwrap());
     }
@@ -218,7 +218,7 @@ fn wrong_external_addresses_are_reported_and_withdrawn() {
     let options: Vec<&str> = IPFS.into_iter().chain(options).collect();
     let ann = Home::start(net.host(Nat::PortRestricted).unwrap(), &options);
     until("the verdict", || {
-        let said = ann.place.run(&["doctor"]).out;
+        let said = ann.shell.run(&["doctor"]).out;
         let line = said.lines().find(|line| line.starts_with("external"));
         let named = line.is_some_and(|line| wrong.iter().all(|one| line.contains(one)));
         named && ann.invite()["reach"] == "relayed"
@@ -233,7 +233,7 @@ fn a_mirror_is_found_while_the_author_is_offline_unless_it_follows_quietly() {
     for (author, options) in [(&quiet, &["--quiet"][..]), (&public, &[])] {
         author.post("mirrored");
         let follow = [&["follow", author.account.as_str()], options].concat();
-        mirror.place.run(&follow).ok();
+        mirror.shell.run(&follow).ok();
         mirror.receives(author, "mirrored");
     }
     public.kill();
@@ -255,7 +255,7 @@ fn another_relay_replaces_one_that_disappears() {
     ann.post("still reachable");
     ann.is_announced();
     let uses = |kubo: &PublicKubo| {
-        let listen = ann.place.json(&["status"])["listen"].to_string();
+        let listen = ann.shell.json(&["status"])["listen"].to_string();
         listen.contains(&format!("{}/p2p-circuit", kubo.id))
     };
     let count = |kubos: &[PublicKubo]| kubos.iter().filter(|kubo| uses(kubo)).count();

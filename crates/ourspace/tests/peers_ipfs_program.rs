@@ -6,12 +6,12 @@
 use std::{collections::BTreeMap, fs, path::Path};
 
 use crate::nodes::{Node, until};
-use crate::support::Place;
+use crate::support::Shell;
 use ourspace_testkit::{peers::IpfsNode, random::Random};
 
 /// A node's direct (not relayed) address for TCP, which Helia supports.
 fn over_tcp(node: &Node) -> String {
-    let status = node.place.json(&["status"]);
+    let status = node.shell.json(&["status"]);
     let mut listen = status["listen"].as_array().unwrap().iter();
     let direct = |one: &&str| one.contains("/tcp/") && !one.contains("/p2p-circuit");
     let tcp = listen.find_map(|one| one.as_str().filter(direct));
@@ -19,29 +19,29 @@ fn over_tcp(node: &Node) -> String {
 }
 
 /// Writes a feed with an image and an audio file, and returns its root.
-fn write_feed(place: &Place) -> String {
+fn write_feed(shell: &Shell) -> String {
     let file = |name: &str, bytes: &[u8]| {
-        let path = place.folder().join(name);
+        let path = shell.folder().join(name);
         fs::write(&path, bytes).unwrap();
         path.to_str().unwrap().to_owned()
     };
     let dot = file("dot.png", DOT);
     let noise = file("noise.wav", &recording());
     for number in 0..8 {
-        place.run(&["post", &format!("post {number}")]).ok();
+        shell.run(&["post", &format!("post {number}")]).ok();
     }
     for (text, media) in [("a dot", dot), ("noise", noise)] {
         let words = ["post", text, "--media", &media, "--alt", text];
-        place.run(&words).ok();
+        shell.run(&words).ok();
     }
-    let status = place.json(&["status"]);
+    let status = shell.json(&["status"]);
     status["root"].as_str().unwrap().to_owned()
 }
 
 /// The exported site, minus the files outside the tree: the record and the directory blocks.
-fn export(place: &Place) -> BTreeMap<String, Vec<u8>> {
-    place.run(&["export", "site"]).ok();
-    let mut files = read(&place.folder().join("site"));
+fn export(shell: &Shell) -> BTreeMap<String, Vec<u8>> {
+    shell.run(&["export", "site"]).ok();
+    let mut files = read(&shell.folder().join("site"));
     files.retain(|name, _| !name.starts_with(".well-known/ourspace/") && name != ".nojekyll");
     files
 }
@@ -79,10 +79,10 @@ fn standard_ipfs_nodes_discover_and_pin_feed() {
     // The shared bootstrap node, which follows and mirrors nothing.
     let common = Node::new();
     // New roots are announced at most every ten minutes, so this one must be the first.
-    let place = Place::new();
-    let root = write_feed(&place);
-    let files = export(&place);
-    let mut author = Node::of(place);
+    let shell = Shell::new();
+    let root = write_feed(&shell);
+    let files = export(&shell);
+    let mut author = Node::of(shell);
     let id = author.listen.rsplit('/').next().unwrap().to_owned();
     author.dial(&common);
     let mut kubo = IpfsNode::kubo(false).unwrap();
@@ -100,7 +100,7 @@ fn standard_ipfs_nodes_discover_and_pin_feed() {
         helia.providers(&root).unwrap().contains_key(&kubo.id)
     });
     // With the author offline, Kubo's pin is the only advertised copy.
-    let media = author.place.json(&["status"])["media_bytes"].clone();
+    let media = author.shell.json(&["status"])["media_bytes"].clone();
     author.kill();
     let mut follower = Node::new();
     follower.follow(&author.account, &common);
@@ -108,10 +108,10 @@ fn standard_ipfs_nodes_discover_and_pin_feed() {
         let one = follower.followed(&author.account);
         one["mirrored"] == true && one["media_bytes"] == media
     });
-    let resolved = follower.place.json(&["resolve", &author.account]);
+    let resolved = follower.shell.json(&["resolve", &author.account]);
     assert_eq!(resolved["root"], root);
     assert_eq!(follower.texts(&author.account).len(), 10);
-    let peers = follower.place.json(&["peers"]);
+    let peers = follower.shell.json(&["peers"]);
     let mut peers = peers.as_array().unwrap().iter();
     assert!(peers.any(|peer| peer["peer"] == kubo.id), "not from Kubo");
     // Helia has the feed but does not advertise it; it is queried once the user dials it.
@@ -119,11 +119,11 @@ fn standard_ipfs_nodes_discover_and_pin_feed() {
     drop(kubo);
     let late = Node::new();
     late.follow(&author.account, &common);
-    late.place.run(&["peers", "--dial", &helia.address]).ok();
+    late.shell.run(&["peers", "--dial", &helia.address]).ok();
     until("the feed from Helia", || {
         late.texts(&author.account).len() == 10
     });
-    let peers = late.place.json(&["peers"]);
+    let peers = late.shell.json(&["peers"]);
     let mut peers = peers.as_array().unwrap().iter();
     assert!(peers.any(|peer| peer["peer"] == helia.id), "not from Helia");
 }

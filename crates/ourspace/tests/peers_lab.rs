@@ -9,7 +9,7 @@ use std::{
 };
 
 use crate::schema;
-use crate::support::Place;
+use crate::support::Shell;
 use ourspace_testkit::lab::{Host, Lab, Nat, Weather};
 use serde_json::Value;
 
@@ -26,7 +26,7 @@ const LIMIT: Duration = Duration::from_secs(70);
 
 /// A node that runs on a host until it is killed.
 struct Node {
-    place: Place,
+    shell: Shell,
     child: Child,
     host: Host,
     account: String,
@@ -34,15 +34,15 @@ struct Node {
 }
 
 impl Node {
-    fn start(place: Place, host: Host, known: Option<&str>) -> Self {
-        let account = place.json(&["whoami"])["account"]
+    fn start(shell: Shell, host: Host, known: Option<&str>) -> Self {
+        let account = shell.json(&["whoami"])["account"]
             .as_str()
             .unwrap()
             .to_owned();
         let mut words = vec!["run", "--no-mdns", "--no-upnp", "--no-rendezvous", "--json"];
         words.push("--no-well-known-hosts");
         words.extend(known.iter().flat_map(|known| ["--peer", known]));
-        let mut command = host.moved(&place.command(&words));
+        let mut command = host.moved(&shell.command(&words));
         let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
         let mut line = String::new();
         let out = child.stdout.take().unwrap();
@@ -51,7 +51,7 @@ impl Node {
         let listen = said["listen"].as_array().unwrap().iter();
         let listen = listen.map(|one| one.as_str().unwrap().to_owned()).collect();
         Self {
-            place,
+            shell,
             child,
             host,
             account,
@@ -60,16 +60,16 @@ impl Node {
     }
 
     fn post(&self, text: &str) {
-        self.place.run(&["post", text]).ok();
+        self.shell.run(&["post", text]).ok();
     }
 
     fn follow(&self, whom: &Self) {
-        self.place.run(&["follow", &whom.account]).ok();
+        self.shell.run(&["follow", &whom.account]).ok();
     }
 
     /// The texts of an account's locally stored posts, newest first.
     fn texts(&self, of: &Self) -> Vec<String> {
-        let items = self.place.json(&["timeline", "--account", &of.account]);
+        let items = self.shell.json(&["timeline", "--account", &of.account]);
         let items = items.as_array().unwrap().iter();
         items
             .map(|item| item["content_text"].as_str().unwrap_or_default().to_owned())
@@ -79,7 +79,7 @@ impl Node {
     /// The type of its connection to `other`.
     fn way(&self, other: &Self) -> &'static str {
         let id = other.listen[0].rsplit('/').next().unwrap();
-        let peers = self.place.json(&["peers"]);
+        let peers = self.shell.json(&["peers"]);
         schema::holds("peers", &peers);
         let mut peers = peers.as_array().unwrap().iter();
         match peers.find(|peer| peer["peer"] == id) {
@@ -92,7 +92,7 @@ impl Node {
 
     /// Relayed bytes, in and out.
     fn relayed(&self) -> (u64, u64) {
-        let status = self.place.json(&["status"]);
+        let status = self.shell.json(&["status"]);
         schema::holds("status", &status);
         let bytes = |name: &str| status["relayed"][name].as_u64().unwrap();
         (bytes("bytes_in"), bytes("bytes_out"))
@@ -100,7 +100,7 @@ impl Node {
 
     /// Whether `doctor` reports it as publicly reachable.
     fn is_reached(&self) -> bool {
-        self.place
+        self.shell
             .run(&["doctor"])
             .out
             .contains("reach this node directly")
@@ -159,19 +159,19 @@ impl Net {
         let restricted = behind(Nat::PortRestricted);
         let cone = behind(Nat::Cone);
         let device = behind(Nat::PortRestricted);
-        let meeting = Node::start(Place::new(), one, None);
+        let meeting = Node::start(Shell::new(), one, None);
         let outside = |address: &&String| address.contains("/11.") && address.contains("/quic");
         let known = meeting.listen.iter().find(outside).unwrap().clone();
-        let start = |place, host| Node::start(place, host, Some(&known));
-        let home = Place::new();
+        let start = |shell, host| Node::start(shell, host, Some(&known));
+        let home = Shell::new();
         let more = second_device(&home);
         Self {
-            open: start(Place::new(), other),
+            open: start(Shell::new(), other),
             author: start(home, author),
-            symmetric: start(Place::new(), symmetric),
-            second: start(Place::new(), second),
-            restricted: start(Place::new(), restricted),
-            cone: start(Place::new(), cone),
+            symmetric: start(Shell::new(), symmetric),
+            second: start(Shell::new(), second),
+            restricted: start(Shell::new(), restricted),
+            cone: start(Shell::new(), cone),
             device: start(more, device),
             meeting,
             lab,
@@ -184,14 +184,14 @@ impl Net {
 }
 
 /// Another device of the same account.
-fn second_device(first: &Place) -> Place {
-    let place = Place::empty();
-    let code = place.json(&["device", "join"]);
+fn second_device(first: &Shell) -> Shell {
+    let shell = Shell::empty();
+    let code = shell.json(&["device", "join"]);
     let code = code["code"].as_str().unwrap();
     let added = first.json(&["device", "add", code, "--yes"]);
     let answer = added["answer"].as_str().unwrap();
-    place.run(&["device", "join", "--answer", answer]).ok();
-    place
+    shell.run(&["device", "join", "--answer", answer]).ok();
+    shell
 }
 
 #[test]
@@ -212,7 +212,7 @@ fn first_contact(net: &Net) {
     until("a post through a relay", || {
         net.symmetric.texts(author) == ["from a symmetric one"]
     });
-    let ways = [author, &net.device].map(|keeper| net.symmetric.way(keeper));
+    let ways = [author, &net.device].map(|mirror| net.symmetric.way(mirror));
     assert!(ways.contains(&"relayed"), "{ways:?}");
     assert!(
         ways.iter()
@@ -292,7 +292,7 @@ fn cut(net: &Net) {
         assert_eq!(node.texts(&net.author).len(), 3);
     }
     net.lab.heal();
-    let root = |node: &Node| node.place.json(&["resolve", &net.author.account])["root"].clone();
+    let root = |node: &Node| node.shell.json(&["resolve", &net.author.account])["root"].clone();
     for node in here.iter().chain(&there) {
         until("the newest at everybody", || {
             let texts = node.texts(&net.author);
@@ -307,7 +307,7 @@ fn announcements_arrive_after_either_peer_changes_address() {
     let mut lab = Lab::new(WEATHER).unwrap();
     let mut start = |known: Option<&str>| {
         let host = lab.host(Nat::Open).unwrap();
-        Node::start(Place::new(), host, known)
+        Node::start(Shell::new(), host, known)
     };
     let mut author = start(None);
     let outside = author.listen.iter().find(|one| one.contains("/11."));
@@ -336,10 +336,10 @@ fn dead_peer_is_detected_on_a_tcp_only_network() {
         add chain ip strict in { type filter hook input priority 0; }; \
         add rule ip strict in meta l4proto udp drop";
     assert!(strict.command("nft").arg(rules).status().unwrap().success());
-    let author = Node::start(Place::new(), home, None);
+    let author = Node::start(Shell::new(), home, None);
     let outside = |address: &&String| address.contains("/11.") && address.contains("/tcp");
     let known = author.listen.iter().find(outside).unwrap().clone();
-    let follower = Node::start(Place::new(), strict, Some(&known));
+    let follower = Node::start(Shell::new(), strict, Some(&known));
     author.post("by TCP");
     follower.follow(&author);
     until("a post by TCP", || follower.texts(&author) == ["by TCP"]);

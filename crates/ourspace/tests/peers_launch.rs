@@ -2,10 +2,10 @@
 
 use std::fs;
 
-use crate::{chain::text, nodes::until, schema, support::Place};
+use crate::{chain::text, nodes::until, schema, support::Shell};
 
 /// Stops a node that runs in the background, also if the test fails.
-struct Background(Place);
+struct Background(Shell);
 
 impl Drop for Background {
     fn drop(&mut self) {
@@ -22,12 +22,12 @@ const BROWSER: &str = r#"
 
 #[test]
 fn open_starts_one_node_and_signs_in_only_this_user() {
-    for (mut place, title) in [(Place::empty(), "Welcome"), (Place::new(), "Timeline")] {
-        fs::write(place.folder().join("browser"), BROWSER).unwrap();
-        place.env.push(("BROWSER", "sh browser %s".to_owned()));
-        let Background(place) = &Background(place);
-        let read = |name| fs::read_to_string(place.folder().join(name)).unwrap_or_default();
-        let first = place
+    for (mut shell, title) in [(Shell::empty(), "Welcome"), (Shell::new(), "Timeline")] {
+        fs::write(shell.folder().join("browser"), BROWSER).unwrap();
+        shell.env.push(("BROWSER", "sh browser %s".to_owned()));
+        let Background(shell) = &Background(shell);
+        let read = |name| fs::read_to_string(shell.folder().join(name)).unwrap_or_default();
+        let first = shell
             .run(&["open", "--json", "--", "--local", "--port", "0"])
             .json();
         schema::holds("open", &first);
@@ -36,12 +36,12 @@ fn open_starts_one_node_and_signs_in_only_this_user() {
         let secret = text(&first["app"]).rsplit('/').next().unwrap();
         assert!(!(read("argument") + &read("stolen")).contains(secret));
 
-        let second = place.json(&["open", "--no-browser"]);
+        let second = shell.json(&["open", "--no-browser"]);
         assert!(second["started"] == false && second["app"] == first["app"]);
-        let service = place.run(&["run", "--local", "--background"]);
+        let service = shell.run(&["run", "--local", "--background"]);
         assert!(service.ok().is_empty() && !service.err.contains(secret));
         for was_running in [true, false] {
-            let answer = place.json(&["stop"]);
+            let answer = shell.json(&["stop"]);
             schema::holds("stop", &answer);
             assert_eq!(answer["stopped"], was_running);
         }
@@ -50,20 +50,20 @@ fn open_starts_one_node_and_signs_in_only_this_user() {
 
 #[test]
 fn a_start_that_fails_says_why() {
-    let mut place = Place::new();
-    place
+    let mut shell = Shell::new();
+    shell
         .env
-        .push(("HOME", place.folder().display().to_string()));
-    let Background(place) = &Background(place);
+        .push(("HOME", shell.folder().display().to_string()));
+    let Background(shell) = &Background(shell);
     assert!(
-        place
+        shell
             .run(&["service", "install"])
             .refused(1)
             .contains("no service manager")
     );
-    assert_eq!(place.names(), ["home"]);
+    assert_eq!(shell.names(), ["home"]);
     assert!(
-        place
+        shell
             .run(&["open", "--", "--locl"])
             .refused(2)
             .contains("--locl")
@@ -71,7 +71,7 @@ fn a_start_that_fails_says_why() {
     let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let port = taken.local_addr().unwrap().port().to_string();
     assert!(
-        place
+        shell
             .run(&["open", "--", "--local", "--port", &port])
             .refused(1)
             .contains("cannot listen")

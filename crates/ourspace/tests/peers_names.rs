@@ -19,21 +19,21 @@ use crate::{
     nodes::{Node, until},
     schema,
     served::{Guest, Program},
-    support::Place,
+    support::Shell,
 };
 
 fn txt(name: &str, account: &str) -> String {
     format!("txt-record=_ourspace.{name},v=1; a=eip155:1:{account}")
 }
 
-fn place(dns: &Dnsmasq) -> Place {
-    let mut place = Place::new();
-    place.env.push(("OURSPACE_DNS", dns.address.to_string()));
-    place
+fn shell(dns: &Dnsmasq) -> Shell {
+    let mut shell = Shell::new();
+    shell.env.push(("OURSPACE_DNS", dns.address.to_string()));
+    shell
 }
 
-fn check(place: &Place, name: &str) -> Value {
-    let check = place.json(&["name", "check", name]);
+fn check(shell: &Shell, name: &str) -> Value {
+    let check = shell.json(&["name", "check", name]);
     schema::holds("name", &check);
     check
 }
@@ -45,14 +45,14 @@ fn steps(check: &Value) -> Vec<String> {
 }
 
 fn timeline(node: &Node) -> String {
-    node.place.run(&["timeline"]).ok().to_owned()
+    node.shell.run(&["timeline"]).ok().to_owned()
 }
 
 /// Ada, whose verified name is `ada.example`, and Bea. `fan.example` only points to Ada.
 fn ada_with_a_name() -> (Dnsmasq, Node, Node) {
     let mut dns = Dnsmasq::start(&[]).unwrap();
-    let (ada, bea) = (Node::of(place(&dns)), Node::of(place(&dns)));
-    let advice = ada.place.run(&["name", "claim", "Ada.Example"]);
+    let (ada, bea) = (Node::of(shell(&dns)), Node::of(shell(&dns)));
+    let advice = ada.shell.run(&["name", "claim", "Ada.Example"]);
     assert!(advice.ok().contains(&format!(
         "_ourspace.ada.example  TXT  \"v=1; a=eip155:1:{}\"",
         ada.account
@@ -62,23 +62,23 @@ fn ada_with_a_name() -> (Dnsmasq, Node, Node) {
         txt("fan.example", &ada.account),
     ])
     .unwrap();
-    assert_eq!(check(&ada.place, "ada.example")["verified"], true);
+    assert_eq!(check(&ada.shell, "ada.example")["verified"], true);
     (dns, ada, bea)
 }
 
 #[test]
 fn a_name_is_verified_only_in_both_directions() {
     let (_dns, ada, bea) = ada_with_a_name();
-    assert_eq!(ada.place.json(&["invite"])["name"], "ada.example");
-    let one_way = check(&ada.place, "fan.example");
+    assert_eq!(ada.shell.json(&["invite"])["name"], "ada.example");
+    let one_way = check(&ada.shell, "fan.example");
     assert_eq!(
         (&one_way["account"], &one_way["verified"]),
         (&json!(ada.account), &json!(false))
     );
-    bea.place.run(&["name", "claim", "ada.example"]).ok();
-    assert!(bea.place.json(&["profile"])["verified_name"].is_null());
-    ada.place.run(&["name", "remove", "ada.example"]).ok();
-    assert!(ada.place.json(&["profile"])["verified_name"].is_null());
+    bea.shell.run(&["name", "claim", "ada.example"]).ok();
+    assert!(bea.shell.json(&["profile"])["verified_name"].is_null());
+    ada.shell.run(&["name", "remove", "ada.example"]).ok();
+    assert!(ada.shell.json(&["profile"])["verified_name"].is_null());
 }
 
 #[test]
@@ -86,7 +86,7 @@ fn a_name_works_wherever_an_address_does() {
     let (_dns, ada, bea) = ada_with_a_name();
     ada.post(&["Hello by name"]);
     let invite = format!("ourspace:ada.example?peer={}", ada.listen);
-    assert_eq!(bea.place.json(&["follow", &invite])["account"], ada.account);
+    assert_eq!(bea.shell.json(&["follow", &invite])["account"], ada.account);
     until("the verified name", || {
         timeline(&bea).contains("@ada.example")
     });
@@ -96,8 +96,8 @@ fn a_name_works_wherever_an_address_does() {
     until("the mention", || {
         ada.unread().iter().any(|one| one["reason"] == "mention")
     });
-    bea.place.run(&["edit", &id, "Thanks, everyone"]).ok();
-    assert_eq!(bea.place.json(&["show", &id])[0]["mentions"], json!([]));
+    bea.shell.run(&["edit", &id, "Thanks, everyone"]).ok();
+    assert_eq!(bea.shell.json(&["show", &id])[0]["mentions"], json!([]));
 
     let guest = Guest::enter(&bea.app);
     assert!(
@@ -138,22 +138,22 @@ fn names_are_paid_and_shown_and_dns_may_be_down() {
         );
     }
     let mut chain = Chain::start(&[]);
-    chain.join(&bea.place);
+    chain.join(&bea.shell);
     assert_eq!(
-        pay(&bea.place, &["ada.example", "1"])["warnings"],
+        pay(&bea.shell, &["ada.example", "1"])["warnings"],
         json!([])
     );
     assert_eq!(
-        pay(&bea.place, &["fan.example", "2"])["warnings"][0]["kind"],
+        pay(&bea.shell, &["fan.example", "2"])["warnings"][0]["kind"],
         "unverified_name"
     );
 
     // ENS also holds DNS names.
     let registry = chain.call("register", json!(["shop.example", STRANGER]));
-    bea.place
+    bea.shell
         .run(&["chain", "set", "local", "--ens-registry", text(&registry)])
         .ok();
-    assert_eq!(pay(&bea.place, &["shop.example", "1"])["to"], STRANGER);
+    assert_eq!(pay(&bea.shell, &["shop.example", "1"])["to"], STRANGER);
 
     // Reading asks nobody.
     let before = (dns.queries().unwrap(), chain.call("proxy", json!([])));
@@ -168,24 +168,24 @@ fn names_are_paid_and_shown_and_dns_may_be_down() {
     // Without DNS, only a payment by name is refused.
     dns.stop();
     assert!(
-        bea.place
+        bea.shell
             .run(&["pay", "ada.example", "1", "--yes"])
             .refused(1)
             .contains("could not look up")
     );
     assert!(timeline(&bea).contains("@ada.example"));
-    pay(&bea.place, &[&ada.account, "3"]);
+    pay(&bea.shell, &[&ada.account, "3"]);
     assert_eq!(chain.received(&ada.account), ["1 ETH", "2 ETH", "3 ETH"]);
     assert_eq!(
-        bea.place.json(&["unfollow", "ada.example"])["whom"],
+        bea.shell.json(&["unfollow", "ada.example"])["whom"],
         ada.account
     );
 }
 
 /// Makes a stored name's daily check due.
-fn make_due(place: &Place, name: &str) {
+fn make_due(shell: &Shell, name: &str) {
     let (store, key) = (
-        ourspace_store::Store::open(&place.home()).unwrap(),
+        ourspace_store::Store::open(&shell.home()).unwrap(),
         format!("name/{name}"),
     );
     let mut entry: Value = store.read().unwrap().setting(&key).unwrap().unwrap();
@@ -201,13 +201,13 @@ fn make_due(place: &Place, name: &str) {
 #[test]
 fn look_alikes_and_names_that_move_raise_warnings() {
     let mut dns = Dnsmasq::start(&[]).unwrap();
-    let (ada, mut bea) = (Node::of(place(&dns)), Node::of(place(&dns)));
+    let (ada, mut bea) = (Node::of(shell(&dns)), Node::of(shell(&dns)));
     dns.replace(&[
         txt("william.example", &ada.account),
         txt("wi11iam.example", STRANGER),
     ])
     .unwrap();
-    ada.place.run(&["name", "claim", "william.example"]).ok();
+    ada.shell.run(&["name", "claim", "william.example"]).ok();
     ada.post(&["The real one"]);
     // Followed by address: the node verifies the claim by itself.
     bea.follow(&ada.account, &ada);
@@ -215,15 +215,15 @@ fn look_alikes_and_names_that_move_raise_warnings() {
         timeline(&bea).contains("@william.example")
     });
     let mut chain = Chain::start(&[]);
-    chain.join(&bea.place);
+    chain.join(&bea.shell);
     let refused = |name: &str| {
-        bea.place
+        bea.shell
             .run(&["pay", name, "1", "--yes"])
             .refused(1)
             .to_owned()
     };
     assert!(refused("wi11iam.example").contains("looks like william.example"));
-    let followed = bea.place.json(&["follow", "wi11iam.example"]);
+    let followed = bea.shell.json(&["follow", "wi11iam.example"]);
     schema::holds("follow", &followed);
     assert_eq!(followed["warnings"][0]["kind"], "look_alike");
     assert!(
@@ -231,27 +231,27 @@ fn look_alikes_and_names_that_move_raise_warnings() {
             .page(&format!("/at/{STRANGER}"))
             .contains("looks like william.example")
     );
-    assert_eq!(check(&bea.place, "william.example")["warnings"], json!([]));
-    bea.place.run(&["unfollow", "wi11iam.example"]).ok();
+    assert_eq!(check(&bea.shell, "william.example")["warnings"], json!([]));
+    bea.shell.run(&["unfollow", "wi11iam.example"]).ok();
 
     bea.stop();
     dns.replace(&[txt("william.example", STRANGER)]).unwrap();
-    make_due(&bea.place, "william.example");
+    make_due(&bea.shell, "william.example");
     bea.start();
     until("the daily check", || timeline(&bea).contains(&ada.account));
     assert!(
-        bea.place
+        bea.shell
             .run(&["follows"])
             .ok()
             .contains("used to point to")
     );
-    let again = bea.place.json(&["follow", "william.example"]);
+    let again = bea.shell.json(&["follow", "william.example"]);
     assert_eq!(
         [&again["account"], &again["warnings"][0]["kind"]],
         [&ada.account, "name_moved"]
     );
     assert!(
-        bea.place
+        bea.shell
             .run(&["pay", "william.example", "1", "--yes"])
             .refused(1)
             .contains("used to point to")
@@ -260,7 +260,7 @@ fn look_alikes_and_names_that_move_raise_warnings() {
 }
 
 /// Serves Ada's exported site and some home pages over HTTPS, and puts their records in DNS.
-fn websites(dns: &mut Dnsmasq, ada: &Place) -> Lines {
+fn websites(dns: &mut Dnsmasq, ada: &Shell) -> Lines {
     // Port 443 of a loopback address that no other test run uses.
     let [.., high, low] = std::process::id().to_be_bytes();
     let (ip, own, root) = (format!("127.77.{high}.{low}"), account(ada), ada.folder());
@@ -310,7 +310,7 @@ fn websites(dns: &mut Dnsmasq, ada: &Place) -> Lines {
 #[test]
 fn a_website_names_an_account_and_sources_must_agree() {
     let mut dns = Dnsmasq::start(&[]).unwrap();
-    let (ada, mut bea) = (place(&dns), place(&dns));
+    let (ada, mut bea) = (shell(&dns), shell(&dns));
     let (_server, own, root) = (websites(&mut dns, &ada), account(&ada), ada.folder());
     assert!(
         check(&bea, "site.example")["account"].is_null(),
@@ -355,7 +355,7 @@ fn a_website_names_an_account_and_sources_must_agree() {
 
     // No peer has the feed: it comes from the site.
     let bea = Node::of(bea);
-    bea.place.run(&["follow", "site.example"]).ok();
+    bea.shell.run(&["follow", "site.example"]).ok();
     until("the site's post", || {
         timeline(&bea).contains("@site.example")
     });
@@ -363,7 +363,7 @@ fn a_website_names_an_account_and_sources_must_agree() {
 
 #[test]
 fn ens_names_resolve_on_chain_and_through_gateways() {
-    let (mut chain, ada) = (Chain::start(&[]), Place::new());
+    let (mut chain, ada) = (Chain::start(&[]), Shell::new());
     let own = chain.join(&ada);
     let registry = chain.call("register", json!(["ada-l.eth", own]));
     chain.call("register", json!(["🚀.eth", STRANGER]));
@@ -406,7 +406,7 @@ fn ens_names_resolve_on_chain_and_through_gateways() {
     );
     assert_eq!(resolve("nobody.base.eth"), Ok(None));
     // A contract cannot make the program call a host on a private network.
-    let other = Place::new().json(&["name", "check", "bea.base.eth", "--rpc", &endpoint.url]);
+    let other = Shell::new().json(&["name", "check", "bea.base.eth", "--rpc", &endpoint.url]);
     assert!(
         text(&other["error"]).contains("gateway did not answer"),
         "{other}"

@@ -13,7 +13,7 @@ use crate::{
 
 /// The payload of the first outbox carrier of one of the node's devices.
 fn outbox(node: &Node, device: &str) -> Vec<u8> {
-    let home = Home::open_reader(&node.place.home()).unwrap();
+    let home = Home::open_reader(&node.shell.home()).unwrap();
     let id = (
         home.account().unwrap(),
         ItemId::of_import(&format!("outbox/0/{device}")),
@@ -51,7 +51,7 @@ fn a_full_carrier_is_not_rewritten_and_a_displaced_message_waits_again() {
     let (bea, cy, device) = (
         offline_friend(&ada),
         offline_friend(&ada),
-        owner::device(&ada.place),
+        owner::device(&ada.shell),
     );
     send_long(&ada, &bea, 6);
     let first = outbox(&ada, &device);
@@ -64,32 +64,32 @@ fn a_full_carrier_is_not_rewritten_and_a_displaced_message_waits_again() {
 #[test]
 fn a_revoked_devices_tox_id_is_replaced_and_its_outbox_is_emptied_later() {
     let network = Network::start();
-    let (phrases, mut place) = Phrases::create();
-    place.run_options = vec![format!("--tox-node={}", network.0.address())];
-    let mut stolen = Node::of(place);
-    let tox_id = |node: &Node| node.place.json(&["profile"])["tox"].clone();
+    let (phrases, mut shell) = Phrases::create();
+    shell.run_options = vec![format!("--tox-node={}", network.0.address())];
+    let mut stolen = Node::of(shell);
+    let tox_id = |node: &Node| node.shell.json(&["profile"])["tox"].clone();
     wait("the Tox ID", || tox_id(&stolen).is_string());
-    let (old_id, device) = (tox_id(&stolen), owner::device(&stolen.place));
+    let (old_id, device) = (tox_id(&stolen), owner::device(&stolen.shell));
     send_long(&stolen, &offline_friend(&stolen), 1);
     let mut kept = beside(phrases.restore().1, &stolen);
     catches_up(&kept, &stolen, "Synced");
     kept.wait_for_feed(&stolen);
     stolen.kill();
-    kept.place
+    kept.shell
         .run(&["device", "revoke", "--as-here", &device])
         .ok();
     until("the removal", || tox_id(&kept).is_null());
     assert!(outbox(&kept, &device).len() > 7_900);
 
     kept.stop();
-    kept.place.run_options.clone_from(&stolen.place.run_options);
+    kept.shell.run_options.clone_from(&stolen.shell.run_options);
     kept.start();
     wait("the new Tox ID", || {
         tox_id(&kept).as_str().is_some_and(|id| old_id != id)
     });
 
     kept.stop();
-    set_clock(&mut kept.place, "+91d");
+    set_clock(&mut kept.shell, "+91d");
     kept.start();
     until("the empty outbox", || {
         outbox(&kept, &device)[1..].iter().all(|byte| *byte == 0)

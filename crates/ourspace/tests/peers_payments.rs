@@ -8,15 +8,15 @@ use crate::{
     owner::Phrases,
     schema,
     served::{Guest, Program},
-    support::{PASSWORD, Place},
+    support::{PASSWORD, Shell},
 };
 
 #[test]
 fn ether_and_tokens_arrive_on_whatever_chain_the_endpoint_reports() {
-    let (mut chain, place) = (Chain::start(&[]), Place::new());
-    let (own, url, token) = (account(&place), chain.0.url.clone(), chain.0.token.clone());
+    let (mut chain, shell) = (Chain::start(&[]), Shell::new());
+    let (own, url, token) = (account(&shell), chain.0.url.clone(), chain.0.token.clone());
     chain.call("fund", json!([own, "10", "100"]));
-    let first = pay(&place, &[STRANGER, "0,5", "--rpc", &url]);
+    let first = pay(&shell, &[STRANGER, "0,5", "--rpc", &url]);
     assert_eq!(first["chain_id"], 31337);
     assert_eq!(
         [&first["to"], &first["amount"], &first["status"]],
@@ -24,9 +24,9 @@ fn ether_and_tokens_arrive_on_whatever_chain_the_endpoint_reports() {
     );
     // The same again is a second payment, since the first one's outcome was shown.
     chain.call("configure", json!([{ "noBatches": true }]));
-    let second = pay(&place, &[STRANGER, "0.5", "--rpc", &url]);
+    let second = pay(&shell, &[STRANGER, "0.5", "--rpc", &url]);
     let third = pay(
-        &place,
+        &shell,
         &[STRANGER, "12.345678", "--rpc", &url, "--token", &token],
     );
     assert_eq!(third["warnings"][0]["kind"], "unlisted_token");
@@ -40,7 +40,7 @@ fn ether_and_tokens_arrive_on_whatever_chain_the_endpoint_reports() {
     );
     let number = |value: &Value| text(value).parse::<f64>().unwrap();
     assert!(number(&third["fee"]) <= number(&third["max_fee"]));
-    let hashes: Vec<Value> = payments(&place)
+    let hashes: Vec<Value> = payments(&shell)
         .iter()
         .map(|one| one["tx_hash"].clone())
         .collect();
@@ -49,8 +49,8 @@ fn ether_and_tokens_arrive_on_whatever_chain_the_endpoint_reports() {
         [&third, &second, &first].map(|one| one["tx_hash"].clone())
     );
 
-    chain.join(&place);
-    let wallet = place.json(&["balance"]);
+    chain.join(&shell);
+    let wallet = shell.json(&["balance"]);
     schema::holds("balance", &wallet);
     let held = &wallet["chains"][0]["balances"];
     assert_eq!(
@@ -65,16 +65,16 @@ fn ether_and_tokens_arrive_on_whatever_chain_the_endpoint_reports() {
 
 #[test]
 fn a_chain_without_eip_1559_gets_legacy_transactions() {
-    let (mut chain, place) = (Chain::start(&["--chain-id", "8453"]), Place::new());
-    chain.call("fund", json!([account(&place), "1"]));
+    let (mut chain, shell) = (Chain::start(&["--chain-id", "8453"]), Shell::new());
+    chain.call("fund", json!([account(&shell), "1"]));
     chain.call("configure", json!([{ "legacy": true }]));
     let paid = pay(
-        &place,
+        &shell,
         &[STRANGER, "0.25", "--chain", "base", "--rpc", &chain.0.url],
     );
     assert_eq!(paid["chain"], "Base");
     // USDC has no contract here, which hides no other balance.
-    let wallet = place.json(&["balance", "--rpc", &chain.0.url]);
+    let wallet = shell.json(&["balance", "--rpc", &chain.0.url]);
     assert!(text(&wallet["chains"][0]["balances"][0]["amount"]).starts_with("0.74"));
     let sent = chain.call("rpc", json!(["eth_getTransactionByHash", paid["tx_hash"]]));
     assert_eq!([&sent["type"], &sent["chainId"]], ["0x0", "0x2105"]);
@@ -83,10 +83,10 @@ fn a_chain_without_eip_1559_gets_legacy_transactions() {
 
 #[test]
 fn bad_input_gets_a_clear_error_and_moves_no_money() {
-    let (mut chain, place) = (Chain::start(&[]), Place::new());
-    let own = chain.join(&place);
+    let (mut chain, shell) = (Chain::start(&[]), Shell::new());
+    let own = chain.join(&shell);
     let (url, token) = (chain.0.url.clone(), chain.0.token.clone());
-    let feed = place.json(&["follow", "https://example.org/feed.xml"])["account"].clone();
+    let feed = shell.json(&["follow", "https://example.org/feed.xml"])["account"].clone();
     let request = format!("ethereum:{token}@31337/transfer?address={STRANGER}&uint256=1");
     for (arguments, error) in [
         ("TO 0.0000001 --token tusd", "too many decimals"),
@@ -123,7 +123,7 @@ fn bad_input_gets_a_clear_error_and_moves_no_money() {
         ("ethereum:TO@1 1 --chain local", "another network or amount"),
     ] {
         let arguments = format!("pay --yes {}", arguments.replace("TO", STRANGER));
-        let done = place.run(&arguments.split(' ').collect::<Vec<_>>());
+        let done = shell.run(&arguments.split(' ').collect::<Vec<_>>());
         assert!(
             done.code > 0 && done.err.contains(error),
             "{arguments}: {}",
@@ -132,7 +132,7 @@ fn bad_input_gets_a_clear_error_and_moves_no_money() {
         assert!(!done.err.contains("secret"), "{}", done.err);
     }
     assert!(
-        place
+        shell
             .run(&["follow", &request])
             .refused(2)
             .contains("not an account")
@@ -145,11 +145,11 @@ fn bad_input_gets_a_clear_error_and_moves_no_money() {
 
 #[test]
 fn nothing_is_sent_without_consent_or_to_another_chain() {
-    let (mut chain, place) = (Chain::start(&[]), Place::new());
-    let own = chain.join(&place);
-    let unasked = place.run(&["pay", STRANGER, "1"]);
+    let (mut chain, shell) = (Chain::start(&[]), Shell::new());
+    let own = chain.join(&shell);
+    let unasked = shell.run(&["pay", STRANGER, "1"]);
     assert!(unasked.refused(2).contains(STRANGER) && unasked.err.contains("Total"));
-    let mut wrong = place.command(&["pay", STRANGER, "1", "--yes"]);
+    let mut wrong = shell.command(&["pay", STRANGER, "1", "--yes"]);
     assert!(
         !wrong
             .env("OURSPACE_PASSWORD", "no")
@@ -162,19 +162,19 @@ fn nothing_is_sent_without_consent_or_to_another_chain() {
     // A configured endpoint that later turns out to be on another chain.
     let other = Chain::start(&["--chain-id", "5"]);
     chain.call("configure", json!([{ "upstream": other.0.direct }]));
-    let moved = place.run(&["pay", STRANGER, "1", "--yes"]);
+    let moved = shell.run(&["pay", STRANGER, "1", "--yes"]);
     assert!(moved.refused(1).contains("on chain 5, not on chain 31337"));
     assert_eq!(
         chain.call("rpc", json!(["eth_getTransactionCount", own, "pending"])),
         "0x0"
     );
-    assert!(payments(&place).is_empty());
+    assert!(payments(&shell).is_empty());
 }
 
 #[test]
 fn a_token_prepares_a_payment_but_cannot_sign_it() {
     let (mut chain, node) = (Chain::start(&[]), Node::new());
-    chain.join(&node.place);
+    chain.join(&node.shell);
     let guest = Guest::enter(&node.app);
     let program = Program::new(&guest, &[("name", "shop"), ("writes", "1")]);
     let draft = json!({ "to": STRANGER, "amount": "0.25" }).to_string();
@@ -234,7 +234,7 @@ fn a_token_prepares_a_payment_but_cannot_sign_it() {
 #[test]
 fn a_program_reports_the_transaction_of_another_wallet() {
     let (mut chain, node) = (Chain::start(&[]), Node::new());
-    chain.join(&node.place);
+    chain.join(&node.shell);
     let guest = Guest::enter(&node.app);
     let program = Program::new(&guest, &[("name", "shop"), ("writes", "1")]);
     let draft = json!({ "to": STRANGER, "amount": "3" }).to_string();
@@ -280,20 +280,20 @@ fn an_account_that_has_moved_is_paid_only_after_undo() {
     until("the post", || !bea.texts(&ada.account).is_empty());
     bea.wait_for_feed(&ada);
     ada.kill();
-    chain.join(&bea.place);
+    chain.join(&bea.shell);
     // This one is signed before the move, and has not reached the network.
     chain.call("configure", json!([{ "reject": "try again" }]));
-    bea.place
+    bea.shell
         .run(&["pay", &ada.account, "1", "--yes", "--wait", "0"]);
     let heir = Node::of(phrases.recover().1);
     heir.dial(&bea);
     until("the warning", || {
-        bea.place.run(&["follows"]).ok().contains(&heir.account)
+        bea.shell.run(&["follows"]).ok().contains(&heir.account)
     });
     chain.call("configure", json!([{}]));
-    assert_eq!(payments(&bea.place)[0]["status"], "pending");
+    assert_eq!(payments(&bea.shell)[0]["status"], "pending");
 
-    let refused = bea.place.run(&["pay", &ada.account, "1", "--yes"]);
+    let refused = bea.shell.run(&["pay", &ada.account, "1", "--yes"]);
     assert!(
         refused
             .refused(1)
@@ -302,12 +302,12 @@ fn an_account_that_has_moved_is_paid_only_after_undo() {
     let guest = Guest::enter(&bea.app);
     let page = guest.send("/pay", &[("to", &ada.account), ("amount", "1")]);
     assert!(page.status == 422 && page.text().contains(&heir.account));
-    bea.place
+    bea.shell
         .run(&["pay", &ada.account, "1", "--yes", "--ignore-warnings"])
         .refused(1);
     assert!(chain.received(&ada.account).is_empty());
-    bea.place.run(&["moves", "undo", &ada.account]).ok();
+    bea.shell.run(&["moves", "undo", &ada.account]).ok();
     // After Undo it is only a warning, which redirects nothing.
-    pay(&bea.place, &[&ada.account, "1", "--ignore-warnings"]);
+    pay(&bea.shell, &[&ada.account, "1", "--ignore-warnings"]);
     assert_eq!(chain.received(&ada.account), ["1 ETH"]);
 }

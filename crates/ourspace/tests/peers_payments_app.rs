@@ -7,16 +7,16 @@ use crate::{
     chain::{Chain, payments, text},
     nodes::{Node, until},
     served::Server,
-    support::{PASSWORD, Place, browse, peers},
+    support::{PASSWORD, Shell, browse, peers},
 };
 
 #[test]
 fn every_way_to_pay_works_in_a_browser() {
     let (mut chain, mut dns) = (Chain::start(&[]), Dnsmasq::start(&[]).unwrap());
     let [ada, bea] = [(); 2].map(|()| {
-        let mut place = Place::new();
-        place.env.push(("OURSPACE_DNS", dns.address.to_string()));
-        place
+        let mut shell = Shell::new();
+        shell.env.push(("OURSPACE_DNS", dns.address.to_string()));
+        shell
     });
     let own = chain.join(&ada);
     dns.replace(&[format!(
@@ -26,7 +26,7 @@ fn every_way_to_pay_works_in_a_browser() {
     ada.run(&["profile", "--name", "Ada"]).ok();
     ada.run(&["post", "Worth a tip"]).ok();
     let (ada_server, bea) = (Server::start(&ada, &["run"]), Node::of(bea));
-    bea.place
+    bea.shell
         .run(&["follow", text(&ada.json(&["invite"])["link"])])
         .ok();
     until("the post", || !bea.texts(&own).is_empty());
@@ -55,7 +55,7 @@ fn every_way_to_pay_works_in_a_browser() {
         "3 TUSD",
     ];
     assert_eq!(chain.received(&own), amounts);
-    let sent = payments(&bea.place);
+    let sent = payments(&bea.shell);
     assert!(
         sent.len() == 4 && sent.iter().all(|one| one["status"] == "confirmed"),
         "{sent:#?}"

@@ -7,15 +7,15 @@ use crate::{
     nodes::Node,
     owner::set_clock,
     served::Guest,
-    support::Place,
+    support::Shell,
 };
 
 /// Ethereum and Base, with 10 ETH on each.
-fn two_networks(place: &Place) -> [Chain; 2] {
+fn two_networks(shell: &Shell) -> [Chain; 2] {
     [("ethereum", "1"), ("base", "8453")].map(|(name, id)| {
         let mut chain = Chain::start(&["--chain-id", id]);
-        chain.call("fund", json!([account(place), "10", "100"]));
-        place
+        chain.call("fund", json!([account(shell), "10", "100"]));
+        shell
             .run(&[
                 "chain",
                 "set",
@@ -32,8 +32,8 @@ fn two_networks(place: &Place) -> [Chain; 2] {
 
 #[test]
 fn every_spelling_of_a_link_keeps_its_network_and_amount() {
-    let place = Place::new();
-    let [mut ethereum, mut base] = two_networks(&place);
+    let shell = Shell::new();
+    let [mut ethereum, mut base] = two_networks(&shell);
     let links = [
         "ethereum://TO@8453?value=1e16",
         "ETHEREUM:UPPER@8453",
@@ -44,9 +44,9 @@ fn every_spelling_of_a_link_keeps_its_network_and_amount() {
         link.replace("TO", STRANGER)
             .replace("UPPER", &STRANGER.to_uppercase())
     }) {
-        assert_eq!(pay(&place, &[&link, "0.01"])["chain"], "Base", "{link}");
+        assert_eq!(pay(&shell, &[&link, "0.01"])["chain"], "Base", "{link}");
     }
-    let other_amount = place.run(&[
+    let other_amount = shell.run(&[
         "pay",
         "--yes",
         &format!("ethereum://{STRANGER}@8453?value=1e16"),
@@ -54,13 +54,13 @@ fn every_spelling_of_a_link_keeps_its_network_and_amount() {
     ]);
     assert!(other_amount.refused(2).contains("amount 0.01"));
     assert!(
-        place
+        shell
             .run(&["pay", "--yes", &format!("matic:{STRANGER}"), "1"])
             .err
             .contains("matic")
     );
     pay(
-        &place,
+        &shell,
         &[
             &format!(
                 "ethereum:{}@8453/transfer?address={STRANGER}&uint256=5000000",
@@ -78,10 +78,10 @@ fn every_spelling_of_a_link_keeps_its_network_and_amount() {
 
 #[test]
 fn an_address_that_may_be_nobodys_on_the_paying_network_needs_consent() {
-    let place = Place::new();
-    let [mut ethereum, mut base] = two_networks(&place);
+    let shell = Shell::new();
+    let [mut ethereum, mut base] = two_networks(&shell);
     let registry = ethereum.call("register", json!(["ada.eth", STRANGER]));
-    place
+    shell
         .run(&[
             "chain",
             "set",
@@ -91,7 +91,7 @@ fn an_address_that_may_be_nobodys_on_the_paying_network_needs_consent() {
         ])
         .ok();
     let refusal = |to: &str| {
-        place
+        shell
             .run(&["pay", to, "1", "--chain", "base", "--yes"])
             .refused(1)
             .to_owned()
@@ -101,7 +101,7 @@ fn an_address_that_may_be_nobodys_on_the_paying_network_needs_consent() {
     assert!(refusal(STRANGER).contains("contract on Ethereum"));
     assert!(base.received(STRANGER).is_empty());
     pay(
-        &place,
+        &shell,
         &[STRANGER, "1", "--chain", "base", "--ignore-warnings"],
     );
     assert_eq!(base.received(STRANGER), ["1 ETH"]);
@@ -110,29 +110,29 @@ fn an_address_that_may_be_nobodys_on_the_paying_network_needs_consent() {
     for (digit, coin_type) in [("4", 0x8000_0000_u32), ("5", 0x8000_0000 + 8453)] {
         let address = format!("0x{}", digit.repeat(40));
         ethereum.call("register", json!(["ada.eth", address, coin_type]));
-        pay(&place, &["ada.eth", "2", "--chain", "base"]);
+        pay(&shell, &["ada.eth", "2", "--chain", "base"]);
         assert_eq!(base.received(&address), ["2 ETH"]);
     }
 }
 
 #[test]
 fn unusual_symbols_are_listed_and_a_rate_limited_request_is_repeated() {
-    let (mut chain, place) = (Chain::start(&[]), Place::new());
-    chain.join(&place);
+    let (mut chain, shell) = (Chain::start(&[]), Shell::new());
+    chain.join(&shell);
     chain.call("configure", json!([{ "rateLimited": 1_000 }]));
-    let refused = place.run(&["pay", STRANGER, "1", "--yes"]);
+    let refused = shell.run(&["pay", STRANGER, "1", "--yes"]);
     assert!(refused.refused(1).contains("rate limit"), "{}", refused.err);
     chain.call("configure", json!([{ "rateLimited": 2 }]));
-    pay(&place, &[STRANGER, "1"]);
+    pay(&shell, &[STRANGER, "1"]);
     chain.call(
         "configure",
         json!([{ "rateLimited": 1, "headers": { "retry-after": "2" } }]),
     );
-    pay(&place, &[STRANGER, "2"]);
+    pay(&shell, &[STRANGER, "2"]);
     assert_eq!(chain.received(STRANGER), ["1 ETH", "2 ETH"]);
     for (contract, symbol) in [("Bytes32Token", "MKR"), ("TugrikToken", "USD₮0")] {
         let token = chain.call("deploy", json!([contract]));
-        let listed = place.json(&["chain", "set", "local", "--add-token", text(&token)]);
+        let listed = shell.json(&["chain", "set", "local", "--add-token", text(&token)]);
         assert!(
             listed.to_string().contains(&format!("\"{symbol}\"")),
             "{listed}"
@@ -143,7 +143,7 @@ fn unusual_symbols_are_listed_and_a_rate_limited_request_is_repeated() {
 #[test]
 fn the_hash_of_a_smart_account_or_of_another_network_settles_a_payment() {
     let node = Node::new();
-    let [mut ethereum, mut base] = two_networks(&node.place);
+    let [mut ethereum, mut base] = two_networks(&node.shell);
     let relay = format!("0x{}", "7".repeat(40));
     ethereum.call("rpc", json!(["anvil_setCode", relay, "0x00"]));
     let (through_contract, on_base) = (
@@ -156,11 +156,11 @@ fn the_hash_of_a_smart_account_or_of_another_network_settles_a_payment() {
         ("2", on_base, "paid on Base"),
     ] {
         let link = node
-            .place
+            .shell
             .json(&["pay", STRANGER, amount, "--chain", "ethereum", "--link"]);
         let settled =
             &node
-                .place
+                .shell
                 .json(&["payments", "--id", text(&link["id"]), "--tx", text(&hash)])[0];
         assert!(
             settled["status"] == "confirmed" && text(&settled["error"]).contains(note),
@@ -182,18 +182,18 @@ fn the_hash_of_a_smart_account_or_of_another_network_settles_a_payment() {
 
 #[test]
 fn a_signed_payment_can_be_canceled_or_sped_up_and_expires_if_it_never_left() {
-    let (mut chain, mut place) = (Chain::start(&[]), Place::new());
-    chain.join(&place);
+    let (mut chain, mut shell) = (Chain::start(&[]), Shell::new());
+    chain.join(&shell);
     chain.call("rpc", json!(["evm_setAutomine", false]));
     let mut replace = |amount, how| -> Value {
-        let slow = pay(&place, &[STRANGER, amount, "--wait", "0"]);
-        place
+        let slow = pay(&shell, &[STRANGER, amount, "--wait", "0"]);
+        shell
             .run(&["payments", "--id", text(&slow["id"]), how, "--yes"])
             .ok();
         chain.call("rpc", json!(["evm_mine"]));
-        let settled = payments(&place).remove(0);
+        let settled = payments(&shell).remove(0);
         assert_ne!(settled["tx_hash"], slow["tx_hash"]);
-        place
+        shell
             .run(&["payments", "--id", text(&slow["id"]), how, "--yes"])
             .refused(1);
         settled["status"].clone()
@@ -205,25 +205,25 @@ fn a_signed_payment_can_be_canceled_or_sped_up_and_expires_if_it_never_left() {
 
     chain.call("rpc", json!(["evm_setAutomine", true]));
     chain.call("configure", json!([{ "reject": "try again" }]));
-    place.run(&["pay", STRANGER, "3", "--yes", "--wait", "0"]);
-    assert_eq!(payments(&place)[0]["status"], "pending");
+    shell.run(&["pay", STRANGER, "3", "--yes", "--wait", "0"]);
+    assert_eq!(payments(&shell)[0]["status"], "pending");
     chain.call("configure", json!([{}]));
-    set_clock(&mut place, "+2d");
-    assert!(text(&payments(&place)[0]["error"]).contains("no longer being sent"));
+    set_clock(&mut shell, "+2d");
+    assert!(text(&payments(&shell)[0]["error"]).contains("no longer being sent"));
     assert_eq!(chain.received(STRANGER), ["2 ETH"]);
 }
 
 #[test]
 fn payment_handles_that_would_send_money_elsewhere_are_refused() {
-    let place = Place::new();
+    let shell = Shell::new();
     for handle in [
         "venmo=https://venmo.com/code?user_id=1234567890123456789&created=1",
         "bitcoin=bc1qw508d6qejxtdg4y5r3zarvary0c5xw7kv8f3t5",
         &format!("bitcoin={STRANGER}"),
     ] {
-        assert_ne!(place.run(&["profile", "--pay", handle]).code, 0, "{handle}");
+        assert_ne!(shell.run(&["profile", "--pay", handle]).code, 0, "{handle}");
     }
-    place
+    shell
         .run(&[
             "profile",
             "--pay",

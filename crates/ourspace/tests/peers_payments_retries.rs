@@ -8,7 +8,7 @@ use crate::{
     chain::{Chain, STRANGER, list, pay, payments, text},
     nodes::{Node, until},
     served::Guest,
-    support::Place,
+    support::Shell,
 };
 
 /// Kills a command with SIGKILL at a step. Each RPC request is two steps: just before the chain gets
@@ -37,7 +37,7 @@ fn a_payment_that_is_killed_at_any_step_is_made_exactly_once() {
     bea.wait_for_feed(&ada);
     ada.kill();
     bea.kill();
-    chain.join(&bea.place);
+    chain.join(&bea.shell);
     let arguments = [
         "pay",
         &ada.account,
@@ -49,13 +49,13 @@ fn a_payment_that_is_killed_at_any_step_is_made_exactly_once() {
     ];
     let (mut made, mut resumed) = (0, 0);
     for step in 0.. {
-        let held = kill_at(&mut chain, bea.place.command(&arguments), step);
+        let held = kill_at(&mut chain, bea.shell.command(&arguments), step);
         made += 1;
         if !held {
             break;
         }
         chain.call("configure", json!([{}]));
-        let again = bea.place.run(&arguments).json();
+        let again = bea.shell.run(&arguments).json();
         assert_eq!(
             [&again["status"], &again["announcement"]],
             ["confirmed", "published"]
@@ -66,7 +66,7 @@ fn a_payment_that_is_killed_at_any_step_is_made_exactly_once() {
     assert!(resumed >= 4 && made > resumed + 1, "{resumed} of {made}");
     let transfers = chain.call("transfers", json!([ada.account]));
     let on_chain: Vec<&Value> = list(&transfers).iter().map(|one| &one[0]).collect();
-    let history = payments(&bea.place);
+    let history = payments(&bea.shell);
     assert_eq!(
         on_chain,
         history
@@ -89,10 +89,10 @@ fn a_payment_that_is_killed_at_any_step_is_made_exactly_once() {
 
 #[test]
 fn payments_survive_slow_blocks_and_endpoints_that_fail() {
-    let (mut chain, place) = (Chain::start(&[]), Place::new());
-    chain.join(&place);
+    let (mut chain, shell) = (Chain::start(&[]), Shell::new());
+    chain.join(&shell);
     let status = |amount: &str| {
-        let done = place.run(&["pay", STRANGER, amount, "--yes", "--json", "--wait", "0"]);
+        let done = shell.run(&["pay", STRANGER, amount, "--yes", "--json", "--wait", "0"]);
         serde_json::from_str::<Value>(&done.out).unwrap()["status"].clone()
     };
     // A real rejection fails the payment, and frees its nonce.
@@ -107,12 +107,12 @@ fn payments_survive_slow_blocks_and_endpoints_that_fail() {
     assert_eq!([status("2"), status("2"), status("3")], ["pending"; 3]);
     chain.call("configure", json!([{}]));
     chain.call("rpc", json!(["evm_setAutomine", true]));
-    let node = Node::of(place);
+    let node = Node::of(shell);
     until("the node's rebroadcast", || {
         chain.received(STRANGER) == ["2 ETH", "3 ETH"]
     });
     let statuses = || {
-        payments(&node.place)
+        payments(&node.shell)
             .iter()
             .map(|one| one["status"].clone())
             .collect::<Vec<_>>()
@@ -123,33 +123,33 @@ fn payments_survive_slow_blocks_and_endpoints_that_fail() {
         "configure",
         json!([{ "reject": "nonce too low", "forward": true }]),
     );
-    assert_eq!(pay(&node.place, &[STRANGER, "0.5"])["status"], "confirmed");
+    assert_eq!(pay(&node.shell, &[STRANGER, "0.5"])["status"], "confirmed");
 }
 
 #[test]
 fn a_rejected_payment_that_is_repeated_is_listed_once() {
-    let (mut chain, place) = (Chain::start(&[]), Place::new());
-    chain.join(&place);
+    let (mut chain, shell) = (Chain::start(&[]), Shell::new());
+    chain.join(&shell);
     chain.call(
         "configure",
         json!([{ "reject": "insufficient funds for gas" }]),
     );
-    place.run(&["pay", STRANGER, "1", "--yes"]).refused(1);
-    let rejected = payments(&place).remove(0);
+    shell.run(&["pay", STRANGER, "1", "--yes"]).refused(1);
+    let rejected = payments(&shell).remove(0);
     chain.call("configure", json!([{}]));
     assert_eq!(
-        pay(&place, &[STRANGER, "1"])["tx_hash"],
+        pay(&shell, &[STRANGER, "1"])["tx_hash"],
         rejected["tx_hash"]
     );
-    assert_eq!(payments(&place).len(), 1);
+    assert_eq!(payments(&shell).len(), 1);
 }
 
 #[test]
 fn a_payment_that_another_wallet_speeds_up_is_not_paid_again() {
-    let (mut chain, place) = (Chain::start(&[]), Place::new());
-    let own = chain.join(&place);
+    let (mut chain, shell) = (Chain::start(&[]), Shell::new());
+    let own = chain.join(&shell);
     chain.call("rpc", json!(["evm_setAutomine", false]));
-    let slow = pay(&place, &[STRANGER, "1", "--wait", "0"]);
+    let slow = pay(&shell, &[STRANGER, "1", "--wait", "0"]);
     assert_eq!(
         [&slow["status"], &slow["nonce"]],
         [&json!("pending"), &json!(0)]
@@ -159,9 +159,9 @@ fn a_payment_that_another_wallet_speeds_up_is_not_paid_again() {
     let faster = chain.call("rpc", json!(["eth_sendTransaction", faster]));
     chain.call("rpc", json!(["evm_mine"]));
     // An endpoint may lag, so nothing is concluded in the first minute.
-    assert_eq!(payments(&place)[0]["status"], "pending");
+    assert_eq!(payments(&shell)[0]["status"], "pending");
     let (store, key) = (
-        ourspace_store::Store::open(&place.home()).unwrap(),
+        ourspace_store::Store::open(&shell.home()).unwrap(),
         format!("payment/{}", text(&slow["id"])),
     );
     let mut stored: Value = store.read().unwrap().setting(&key).unwrap().unwrap();
@@ -171,13 +171,13 @@ fn a_payment_that_another_wallet_speeds_up_is_not_paid_again() {
         .unwrap();
     drop(store);
     assert!(
-        place
+        shell
             .run(&["pay", STRANGER, "1", "--yes"])
             .refused(1)
             .contains("replaced it")
     );
-    assert_eq!(payments(&place)[0]["status"], "replaced");
-    let history = place.json(&["payments", "--id", text(&slow["id"]), "--tx", text(&faster)]);
+    assert_eq!(payments(&shell)[0]["status"], "replaced");
+    let history = shell.json(&["payments", "--id", text(&slow["id"]), "--tx", text(&faster)]);
     assert_eq!(
         [&history[0]["status"], &history[0]["tx_hash"]],
         [&json!("confirmed"), &faster]
@@ -188,7 +188,7 @@ fn a_payment_that_another_wallet_speeds_up_is_not_paid_again() {
 #[test]
 fn a_payment_that_was_canceled_in_the_wallet_can_be_made_again() {
     let (mut chain, node) = (Chain::start(&[]), Node::new());
-    chain.join(&node.place);
+    chain.join(&node.shell);
     let guest = Guest::enter(&node.app);
     let prepare = || {
         guest

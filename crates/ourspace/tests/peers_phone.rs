@@ -10,7 +10,7 @@ use crate::{
     chain::text,
     nodes::{Node, until},
     served::{Guest, Program, Reply},
-    support::{Done, PASSWORD, Place, browse_on, peers},
+    support::{Done, PASSWORD, Shell, browse_on, peers},
     tor,
 };
 
@@ -20,16 +20,16 @@ const PHOTO: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/demo/lake.jpg");
 /// A node, and a phone on its LAN.
 fn on_a_lan() -> (Lab, Node, Host) {
     let mut lab = Lab::new(Weather::FINE).unwrap();
-    let ([computer, phone], mut place) = (lab.lan().unwrap(), Place::new());
-    place.host = Some(Arc::new(computer));
-    place.run_options = ["--no-tox", "--no-well-known-hosts"]
+    let ([computer, phone], mut shell) = (lab.lan().unwrap(), Shell::new());
+    shell.host = Some(Arc::new(computer));
+    shell.run_options = ["--no-tox", "--no-well-known-hosts"]
         .map(str::to_owned)
         .into();
-    (lab, Node::of(place), phone)
+    (lab, Node::of(shell), phone)
 }
 
 fn pairing_link(node: &Node) -> String {
-    text(&node.place.json(&["phone", "pair"])["links"][0]["url"]).to_owned()
+    text(&node.shell.json(&["phone", "pair"])["links"][0]["url"]).to_owned()
 }
 
 /// The response, if there is one.
@@ -50,7 +50,7 @@ fn cookie(reply: &Reply) -> &str {
 #[test]
 fn a_phones_browser_pairs_posts_a_photo_and_is_revoked() {
     let (_lab, node, phone) = on_a_lan();
-    let code = tor::host(&node.place).within(|| {
+    let code = tor::host(&node.shell).within(|| {
         Guest::enter(&node.app)
             .send("/settings/phone", &[("lan", "true")])
             .ok()
@@ -61,13 +61,13 @@ fn a_phones_browser_pairs_posts_a_photo_and_is_revoked() {
         "link": crate::served::after(&code.unwrap(), "data-copy=\""),
         "photo": PHOTO,
         "program": env!("CARGO_BIN_EXE_ourspace"),
-        "home": node.place.home(),
+        "home": node.shell.home(),
         "shots": std::env::var("OURSPACE_SHOTS").ok(),
     });
     let report = browse_on(Some(&phone), include_str!("peers/phone.mjs"), &job);
     assert_eq!(report, json!([]));
     assert_eq!(
-        node.place.json(&["timeline"])[0]["attachments"][0]["alt"],
+        node.shell.json(&["timeline"])[0]["attachments"][0]["alt"],
         "A lake"
     );
 }
@@ -76,7 +76,7 @@ fn a_phones_browser_pairs_posts_a_photo_and_is_revoked() {
 fn the_guards_hold_on_the_lan() {
     let (_lab, node, phone) = on_a_lan();
     assert!(curl(&phone, LAN, &[]).is_none(), "off by default");
-    node.place.run(&["phone", "on"]).ok();
+    node.shell.run(&["phone", "on"]).ok();
     let own = format!("Origin: {LAN}");
     let pair = |link: &str| curl(&phone, link, &["-H", &own, "-d", ""]).unwrap();
     let [replaced, link] = [(); 2].map(|()| pairing_link(&node));
@@ -116,14 +116,14 @@ fn the_guards_hold_on_the_lan() {
 #[test]
 fn local_credentials_and_guessed_passwords_open_nothing_on_the_lan() {
     let (_lab, node, phone) = on_a_lan();
-    node.place.run(&["phone", "on"]).ok();
+    node.shell.run(&["phone", "on"]).ok();
     let own = format!("Origin: {LAN}");
     let status = |path: &str, options: &[&str]| {
         curl(&phone, &format!("{LAN}{path}"), options)
             .unwrap()
             .status
     };
-    let computer = tor::host(&node.place);
+    let computer = tor::host(&node.shell);
     let local = computer.within(|| Guest::enter(&node.app)).unwrap();
     let token = computer
         .within(|| Program::new(&local, &[("name", "a")]).token)
@@ -166,14 +166,14 @@ fn local_credentials_and_guessed_passwords_open_nothing_on_the_lan() {
         )
     };
     assert_eq!(backup(), 429);
-    fs::remove_file(node.place.home().join("keys/account.json")).unwrap();
+    fs::remove_file(node.shell.home().join("keys/account.json")).unwrap();
     assert_eq!(backup(), 422);
 }
 
 #[test]
 fn the_listener_follows_the_lan_address_and_ignores_the_internet() {
     let (_lab, mut node, phone) = on_a_lan();
-    let before = node.place.json(&["phone", "on"])["endpoints"].clone();
+    let before = node.shell.json(&["phone", "on"])["endpoints"].clone();
     let paired = curl(
         &phone,
         &pairing_link(&node),
@@ -182,13 +182,13 @@ fn the_listener_follows_the_lan_address_and_ignores_the_internet() {
     .unwrap();
     node.kill();
     node.start();
-    assert_eq!(node.place.json(&["phone"])["endpoints"], before);
+    assert_eq!(node.shell.json(&["phone"])["endpoints"], before);
     assert_eq!(
         curl(&phone, LAN, &["-b", cookie(&paired)]).unwrap().status,
         200
     );
 
-    let computer = tor::host(&node.place);
+    let computer = tor::host(&node.shell);
     let ip = |words: &str| {
         Done::of(
             &computer
@@ -206,7 +206,7 @@ fn the_listener_follows_the_lan_address_and_ignores_the_internet() {
 
     ip("addr del 192.168.7.2/24 dev lan");
     assert!(
-        node.place
+        node.shell
             .run(&["phone", "pair"])
             .refused(1)
             .contains("not on a local network")
@@ -217,12 +217,12 @@ fn the_listener_follows_the_lan_address_and_ignores_the_internet() {
         moved().is_some_and(|reply| reply.status == 401)
     });
     assert!(
-        node.place
+        node.shell
             .run(&["phone"])
             .ok()
             .contains("address has changed")
     );
-    node.place.run(&["phone", "off"]).ok();
+    node.shell.run(&["phone", "off"]).ok();
     until("the listener's end", || moved().is_none());
 }
 
@@ -232,15 +232,15 @@ fn the_private_onion_takes_an_upload_and_is_never_published() {
     let (node, phone) = (Node::of(tor::tor_only(&network)), network.host().unwrap());
     let _tor = network.stock_client(&phone, &[]).unwrap();
     assert!(
-        node.place
+        node.shell
             .run(&["phone", "on"])
             .refused(1)
             .contains("Tor-only")
     );
     let origin =
-        text(&node.place.json(&["phone", "on", "--tor"])["endpoints"][0]["url"]).to_owned();
+        text(&node.shell.json(&["phone", "on", "--tor"])["endpoints"][0]["url"]).to_owned();
     tor::soon("the service", || {
-        node.place.json(&["phone"])["tor_status"]["state"] == "online"
+        node.shell.json(&["phone"])["tor_status"]["state"] == "online"
     });
     let through_tor = [
         "--socks5-hostname",
@@ -264,16 +264,16 @@ fn the_private_onion_takes_an_upload_and_is_never_published() {
         ],
     );
     assert_eq!(
-        node.place.json(&["timeline"])[0]["attachments"][0]["alt"],
+        node.shell.json(&["timeline"])[0]["attachments"][0]["alt"],
         "A lake"
     );
 
     let public = tor::online(&node);
     tor::soon("the location", || tor::locations(&node) == json!([public]));
-    let log = fs::read_to_string(node.place.folder().join("node.log")).unwrap();
+    let log = fs::read_to_string(node.shell.folder().join("node.log")).unwrap();
     let address = origin
         .trim_start_matches("http://")
         .trim_end_matches(".onion");
     assert!(!(public + &tor::link(&node) + &log).contains(address));
-    assert_eq!(tor::host(&node.place).leaked().unwrap(), 0);
+    assert_eq!(tor::host(&node.shell).leaked().unwrap(), 0);
 }

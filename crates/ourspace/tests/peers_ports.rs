@@ -4,15 +4,15 @@ use std::sync::Arc;
 
 use ourspace_testkit::lab::{Lab, Nat, Weather};
 
-use crate::{served::Server, support::Place};
+use crate::{served::Server, support::Shell};
 
 #[test]
 fn two_nodes_keep_their_ports_whichever_starts_first() {
     let mut lab = Lab::new(Weather::FINE).unwrap();
     let host = Arc::new(lab.host(Nat::Open).unwrap());
-    let places = [Place::new(), Place::new()].map(|mut place| {
-        place.host = Some(Arc::clone(&host));
-        place
+    let places = [Shell::new(), Shell::new()].map(|mut shell| {
+        shell.host = Some(Arc::clone(&host));
+        shell
     });
     let start = |at: usize| Server::start(&places[at], &["--no-tox"]);
     let ports = |server: &Server| (server.app.clone(), server.host.clone());

@@ -25,18 +25,18 @@ fn shows_venmo(node: &Node, account: &str) -> bool {
 
 /// Joins with the recovery phrase and another successor, revokes the owner's device, and posts.
 fn steal(phrases: &Phrases, owner: &mut Node, friend: &Node) -> (Phrases, Node) {
-    let (stolen, place) = (
+    let (stolen, shell) = (
         Phrases {
             account: phrases.account.clone(),
             ..Phrases::create().0
         },
-        crate::support::Place::empty(),
+        crate::support::Shell::empty(),
     );
     let both = format!("{}\n{}", phrases.recovery, stolen.successor);
-    place
+    shell
         .run_with(&["init", "--yes", "--mnemonic", "-"], &both)
         .ok();
-    let thief = beside(place, friend);
+    let thief = beside(shell, friend);
     until("the owner's alert", || is_notified(owner, "new_device"));
     assert!(has_banner(owner, "A new device has joined"));
     until("the friend's alert", || {
@@ -44,10 +44,10 @@ fn steal(phrases: &Phrases, owner: &mut Node, friend: &Node) -> (Phrases, Node) 
     });
     until("the feed", || reads(&thief, &phrases.account, "Second"));
     owner.kill();
-    let revoke = ["device", "revoke", &owner::device(&owner.place)];
-    until("the revocation", || thief.place.run(&revoke).code == 0);
-    thief.place.run(&["friend", "confirm"]).ok();
-    thief.place.run(&["profile", "--pay", "venmo=thief"]).ok();
+    let revoke = ["device", "revoke", &owner::device(&owner.shell)];
+    until("the revocation", || thief.shell.run(&revoke).code == 0);
+    thief.shell.run(&["friend", "confirm"]).ok();
+    thief.shell.run(&["profile", "--pay", "venmo=thief"]).ok();
     thief.post(&["Send me money"]);
     until("the thief's post", || {
         reads(friend, &phrases.account, "Send me money")
@@ -63,7 +63,7 @@ fn friend_confirms(friend: &Node, heir: &Node, thief: &Node) {
     let old = &thief.account;
     assert!(is_notified(friend, "moved") && !shows_venmo(friend, old));
     assert!(!reaches_reader(friend, thief, "After the recovery"));
-    let refused = friend.place.run(&["message", "send", old, "Hello?"]);
+    let refused = friend.shell.run(&["message", "send", old, "Hello?"]);
     assert!(
         refused.refused(1).contains(&heir.account),
         "{}",
@@ -80,7 +80,7 @@ fn friend_confirms(friend: &Node, heir: &Node, thief: &Node) {
         303
     );
     reaches(heir, friend, "incoming");
-    heir.place.run(&["friend", "add", &friend.account]).ok();
+    heir.shell.run(&["friend", "add", &friend.account]).ok();
     until("the friend's posts", || {
         reads(heir, &friend.account, "After the recovery")
     });
@@ -94,14 +94,14 @@ fn friend_confirms(friend: &Node, heir: &Node, thief: &Node) {
 /// The account before the theft: posts, a follow, a friend, a message and two more followers.
 fn befriend_and_follow(owner: &Node, [friend, quiet, away]: [&Node; 3]) {
     let old = &owner.account;
-    fs::write(owner.place.folder().join("a.wav"), nodes::sound(1)).unwrap();
-    owner.place.run(&["profile", "--name", "Ada"]).ok();
+    fs::write(owner.shell.folder().join("a.wav"), nodes::sound(1)).unwrap();
+    owner.shell.run(&["profile", "--name", "Ada"]).ok();
     owner.post(&["First", "--media", "a.wav"]);
     owner.follow(&away.account, away);
     friend.follow(old, owner);
     away.follow(old, owner);
     quiet
-        .place
+        .shell
         .run(&["follow", old, "--quiet", "--peer", &friend.listen])
         .ok();
     befriend(owner, friend);
@@ -131,17 +131,17 @@ fn newcomer_asks(friend: &Node, old: &str, [new, rival]: [&str; 2]) {
     });
     assert!(
         newcomer
-            .place
+            .shell
             .run(&["moves", "accept", old])
             .refused(1)
             .contains("--to")
     );
     newcomer
-        .place
+        .shell
         .run(&["moves", "accept", old, "--to", &friend.account])
         .refused(1);
     newcomer
-        .place
+        .shell
         .run(&["moves", "accept", old, "--to", new])
         .ok();
     assert!(!follow_of(&newcomer, new).is_null());
@@ -149,24 +149,24 @@ fn newcomer_asks(friend: &Node, old: &str, [new, rival]: [&str; 2]) {
 
 #[test]
 fn everyone_moves_to_the_owners_successor_and_not_to_the_thiefs() {
-    let (phrases, place) = Phrases::create();
-    let (old, mut owner) = (&phrases.account, without_tox(place));
+    let (phrases, shell) = Phrases::create();
+    let (old, mut owner) = (&phrases.account, without_tox(shell));
     let (mut friend, mut quiet, mut away) = (owner::node(), owner::node(), owner::node());
     befriend_and_follow(&owner, [&friend, &quiet, &away]);
     away.stop();
 
     let (stolen, mut thief) = steal(&phrases, &mut owner, &friend);
     assert!(conversation(&thief, &friend.account, "text").is_empty());
-    let (rival, place) = stolen.recover();
-    let impostor = beside(place, &friend);
+    let (rival, shell) = stolen.recover();
+    let impostor = beside(shell, &friend);
     until("the thief's claim", || {
         moved(&friend, old)["state"] == "undecided"
     });
     assert!(follow_of(&friend, &rival.account).is_null() && is_notified(&friend, "move_conflict"));
     drop(impostor);
 
-    let (new, place) = phrases.recover();
-    let mut heir = beside(place, &friend);
+    let (new, shell) = phrases.recover();
+    let mut heir = beside(shell, &friend);
     for (node, is_quiet) in [(&friend, false), (&quiet, true)] {
         until("the move", || {
             follow_of(node, &new.account)["quiet"] == is_quiet
@@ -179,12 +179,12 @@ fn everyone_moves_to_the_owners_successor_and_not_to_the_thiefs() {
     until("the old follows", || {
         !follow_of(&heir, &away.account).is_null()
     });
-    until("the old media", || heir.place.run(&["verify"]).code == 0);
-    assert_eq!(heir.place.json(&["profile"])["display_name"], "Ada");
+    until("the old media", || heir.shell.run(&["verify"]).code == 0);
+    assert_eq!(heir.shell.json(&["profile"])["display_name"], "Ada");
     friend_confirms(&friend, &heir, &thief);
     assert!(
         !friend
-            .place
+            .shell
             .run(&["timeline"])
             .ok()
             .contains("Send me money")
@@ -197,7 +197,7 @@ fn everyone_moves_to_the_owners_successor_and_not_to_the_thiefs() {
         node.stop();
     }
     for node in [&mut friend, &mut away] {
-        set_clock(&mut node.place, "+60d");
+        set_clock(&mut node.shell, "+60d");
         node.start();
     }
     away.dial(&friend);
@@ -207,8 +207,8 @@ fn everyone_moves_to_the_owners_successor_and_not_to_the_thiefs() {
 
 #[test]
 fn a_device_gets_history_after_the_delay_and_a_message_says_why_it_waits() {
-    let (phrases, place) = Phrases::create();
-    let (mut ada, mut bea) = (without_tox(place), owner::node());
+    let (phrases, shell) = Phrases::create();
+    let (mut ada, mut bea) = (without_tox(shell), owner::node());
     befriend(&ada, &bea);
     send(&ada, &bea.account, "Earlier");
     until("the delivery", || {
@@ -218,7 +218,7 @@ fn a_device_gets_history_after_the_delay_and_a_message_says_why_it_waits() {
     until("the alert", || is_notified(&ada, "new_device"));
     for node in [&mut bea, &mut second, &mut ada] {
         node.stop();
-        set_clock(&mut node.place, "+73h");
+        set_clock(&mut node.shell, "+73h");
     }
     ada.start();
     second.start();
@@ -227,15 +227,15 @@ fn a_device_gets_history_after_the_delay_and_a_message_says_why_it_waits() {
         conversation(&second, &bea.account, "text") == ["Earlier"]
     });
     assert!(
-        list(&ada.place.json(&["device", "list"]))
+        list(&ada.shell.json(&["device", "list"]))
             .iter()
             .all(|one| one["approval"] == "approved")
     );
 
-    set_clock(&mut bea.place, "+400d");
-    bea.place.run(&["device", "renew"]).ok();
+    set_clock(&mut bea.shell, "+400d");
+    bea.shell.run(&["device", "renew"]).ok();
     let waiting = bea
-        .place
+        .shell
         .json(&["message", "send", &ada.account, "A year later"]);
     assert_eq!(
         [&waiting["status"], &waiting["waiting"]],
@@ -253,8 +253,8 @@ fn sorted_names(folder: &std::path::Path) -> Vec<String> {
 }
 
 fn restores(newest: &std::path::Path, password: &std::path::Path) {
-    let place = crate::support::Place::empty();
-    place
+    let shell = crate::support::Shell::empty();
+    shell
         .run(&[
             "restore",
             newest.to_str().unwrap(),
@@ -262,29 +262,29 @@ fn restores(newest: &std::path::Path, password: &std::path::Path) {
             password.to_str().unwrap(),
         ])
         .ok();
-    assert_eq!(place.json(&["timeline"])[0]["content_text"], "Backed up");
-    assert_eq!(place.json(&["backups"])["automatic"], json!(null));
+    assert_eq!(shell.json(&["timeline"])[0]["content_text"], "Backed up");
+    assert_eq!(shell.json(&["backups"])["automatic"], json!(null));
 }
 
 fn restart(node: &mut Node, offset: &str) {
     node.stop();
-    set_clock(&mut node.place, offset);
+    set_clock(&mut node.shell, offset);
     node.start();
 }
 
 #[test]
 fn backups_are_made_daily_and_rotated_and_a_missing_folder_is_reported() {
     let mut ada = owner::node();
-    let folder = ada.place.folder().join("backups");
+    let folder = ada.shell.folder().join("backups");
     let names = || sorted_names(&folder);
     assert!(
-        ada.place
+        ada.shell
             .run(&["backups", "on", "backups"])
             .refused(1)
             .contains("does not exist")
     );
     assert!(
-        ada.place
+        ada.shell
             .run(&["backups", "on", "home/keys"])
             .refused(1)
             .contains("outside")
@@ -293,10 +293,10 @@ fn backups_are_made_daily_and_rotated_and_a_missing_folder_is_reported() {
     fs::write(folder.join("z.backup"), "Not ours").unwrap();
     crate::schema::holds(
         "backups",
-        &ada.place.json(&["backups", "on", "backups", "--keep", "2"]),
+        &ada.shell.json(&["backups", "on", "backups", "--keep", "2"]),
     );
-    fs::write(ada.place.folder().join("new.txt"), "a much better password").unwrap();
-    ada.place
+    fs::write(ada.shell.folder().join("new.txt"), "a much better password").unwrap();
+    ada.shell
         .run(&["password", "--new-password-file", "new.txt"])
         .ok();
     ada.post(&["Backed up"]);
@@ -306,7 +306,7 @@ fn backups_are_made_daily_and_rotated_and_a_missing_folder_is_reported() {
     }
     restores(
         &folder.join(&names()[1]),
-        &ada.place.folder().join("new.txt"),
+        &ada.shell.folder().join("new.txt"),
     );
     assert!(
         Guest::enter(&ada.app)
@@ -317,13 +317,13 @@ fn backups_are_made_daily_and_rotated_and_a_missing_folder_is_reported() {
     fs::rename(&folder, folder.with_extension("away")).unwrap();
     restart(&mut ada, "+3d");
     until("the problem", || {
-        ada.place.json(&["backups"])["problem"].is_string()
+        ada.shell.json(&["backups"])["problem"].is_string()
     });
-    let problem = ada.place.json(&["backups"])["problem"].take();
+    let problem = ada.shell.json(&["backups"])["problem"].take();
     assert!(text(&problem).contains("does not exist") && !folder.exists());
     assert!(has_banner(&ada, "automatic backup failed"));
     assert!(
-        ada.place
+        ada.shell
             .run(&["doctor"])
             .out
             .contains("the last automatic one failed")

@@ -13,7 +13,7 @@ use std::{
     process::{Command, Stdio},
 };
 
-use crate::support::Place;
+use crate::support::Shell;
 use serde_json::{Value, json};
 
 const OTHER: &str = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266";
@@ -56,7 +56,7 @@ fn media(folder: &Path) {
 
 /// A test environment that records every command's output.
 struct Recorder {
-    place: Place,
+    shell: Shell,
     answers: Vec<(&'static str, Value)>,
 }
 
@@ -67,7 +67,7 @@ impl Recorder {
             "delete", "edit", "import", "post", "profile", "search", "show", "status", "timeline",
         ];
         let words: Vec<&str> = command.split('|').collect();
-        let answer = self.place.json(&words);
+        let answer = self.shell.json(&words);
         let name = NAMES.into_iter().find(|name| *name == words[0]).unwrap();
         self.answers.push((name, answer.clone()));
         answer
@@ -82,7 +82,7 @@ impl Recorder {
 
 /// Attaches every media type to one post and checks the metadata that readers see.
 fn post_media(asked: &mut Recorder) {
-    media(asked.place.folder());
+    media(asked.shell.folder());
     let id = asked.post(
         "All kinds|--original|--media|picture-0.webp|--alt|Bands|--media|sound.mp3\
          |--media|sound.wav|--media|video.mp4|--date|2021-06-01",
@@ -131,11 +131,11 @@ fn ask_everything(asked: &mut Recorder) {
          |--follow|https://example.org/feed.xml|--tox|{tox}"
     ));
     asked.ask(&format!("delete|{reply}|{like}|--yes"));
-    let feed = asked.place.folder().join("feed.json");
+    let feed = asked.shell.folder().join("feed.json");
     fs::write(feed, FEED).unwrap();
     asked.ask("import|feed.json");
     asked.ask("status");
-    let refused = asked.place.run(&["show", "zzzz", "--json"]);
+    let refused = asked.shell.run(&["show", "zzzz", "--json"]);
     let error = serde_json::from_str(refused.refused(1)).unwrap();
     asked.answers.push(("error", error));
 }
@@ -143,7 +143,7 @@ fn ask_everything(asked: &mut Recorder) {
 #[test]
 fn every_response_matches_its_schema() {
     let mut asked = Recorder {
-        place: Place::new(),
+        shell: Shell::new(),
         answers: Vec::new(),
     };
     ask_everything(&mut asked);

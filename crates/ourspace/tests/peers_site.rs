@@ -18,7 +18,7 @@ use std::{
     process::{Child, Command, Stdio},
 };
 
-use crate::support::Place;
+use crate::support::Shell;
 use ourspace_node::site::record::record_json;
 use ourspace_protocol::{
     signature::Scheme,
@@ -111,18 +111,18 @@ impl Drop for Server {
 }
 
 /// An account with posts and an audio file, and its exported site.
-fn place() -> (Place, PathBuf) {
-    let place = Place::new();
+fn shell() -> (Shell, PathBuf) {
+    let shell = Shell::new();
     let media = include_str!("../../protocol/tests/peers/media.py");
-    run(python().args(["-c", media]).arg(place.folder()), "");
-    place.json(&[
+    run(python().args(["-c", media]).arg(shell.folder()), "");
+    shell.json(&[
         "profile",
         "--name",
         "Ada Lindqvist",
         "--bio",
         "Writes *things* down.",
     ]);
-    place.json(&[
+    shell.json(&[
         "post",
         "Listen",
         "--media",
@@ -131,9 +131,9 @@ fn place() -> (Place, PathBuf) {
         "A recording",
     ]);
     for n in 0..5 {
-        place.json(&["post", &format!("Post **{n}** & <more>")]);
+        shell.json(&["post", &format!("Post **{n}** & <more>")]);
     }
-    place.json(&[
+    shell.json(&[
         "post",
         "Look",
         "--media",
@@ -141,31 +141,31 @@ fn place() -> (Place, PathBuf) {
         "--alt",
         "Bands",
     ]);
-    let first = place.json(&["timeline"]);
+    let first = shell.json(&["timeline"]);
     let id = first[1]["id"].as_str().unwrap();
-    place.json(&["edit", id, "Better words"]);
-    place.json(&["export", "site"]);
-    let site = place.folder().join("site");
-    (place, site)
+    shell.json(&["edit", id, "Better words"]);
+    shell.json(&["export", "site"]);
+    let site = shell.folder().join("site");
+    (shell, site)
 }
 
-fn posts(place: &Place) -> usize {
-    place.json(&["timeline"]).as_array().unwrap().len()
+fn posts(shell: &Shell) -> usize {
+    shell.json(&["timeline"]).as_array().unwrap().len()
 }
 
 #[test]
 fn exported_directory_hashes_to_the_record_root() {
-    let (place, site) = place();
+    let (shell, site) = shell();
     let root = node_says(&["root", site.to_str().unwrap()]);
-    assert_eq!(root, place.json(&["whoami"])["root"]);
+    assert_eq!(root, shell.json(&["whoami"])["root"]);
 }
 
 #[test]
 fn ethereum_tools_recover_the_signers() {
-    let place = Place::new();
-    place.json(&["post", "Hello"]);
-    place.json(&["export", "site"]);
-    let who = place.json(&["whoami"]);
+    let shell = Shell::new();
+    shell.json(&["post", "Hello"]);
+    shell.json(&["export", "site"]);
+    let who = shell.json(&["whoami"]);
     let (wallet, device) = (TestKey::named("wallet"), TestKey::named("device"));
     let granted = sign_grant_as(grant(&wallet, &device), Scheme::PersonalText, &wallet);
     let signed = sign_record_as(
@@ -179,9 +179,9 @@ fn ethereum_tools_recover_the_signers() {
         highest_epoch: 0,
     };
     let signed = verify(&signed.to_bytes(), context, &mut KnownGrants::new()).unwrap();
-    let text = place.folder().join("text.json");
+    let text = shell.folder().join("text.json");
     fs::write(&text, record_json(&signed)).unwrap();
-    let typed = place.folder().join("site/.well-known/ourspace/record.json");
+    let typed = shell.folder().join("site/.well-known/ourspace/record.json");
     let files = [typed.to_str().unwrap(), text.to_str().unwrap()];
     let expected = [
         who["device"].clone(),
@@ -200,13 +200,13 @@ fn ethereum_tools_recover_the_signers() {
 
 #[test]
 fn served_files_match_exported_files() {
-    let (place, site) = place();
-    let server = Server::start(&mut place.command(&["--json", "--local", "--port", "0"]));
+    let (shell, site) = shell();
+    let server = Server::start(&mut shell.command(&["--json", "--local", "--port", "0"]));
     let list = fs::read_to_string(site.join(".well-known/ourspace/files")).unwrap();
     // The first line is the account.
     let paths: Vec<&str> = list.lines().skip(1).collect();
     assert!(paths.len() > 30, "{list}");
-    let copy = place.folder().join("copy");
+    let copy = shell.folder().join("copy");
     python_says(
         &["copy", &server.url, copy.to_str().unwrap()],
         &paths.join("\n"),
@@ -218,15 +218,15 @@ fn served_files_match_exported_files() {
             "{path}"
         );
     }
-    let verified = place.json(&["verify", "copy"]);
+    let verified = shell.json(&["verify", "copy"]);
     assert_eq!(verified["valid"], true);
-    assert_eq!(verified, place.json(&["verify", "site"]));
-    judge(&place, &verified);
+    assert_eq!(verified, shell.json(&["verify", "site"]));
+    judge(&shell, &verified);
 }
 
 /// Validates the command outputs against their schemas.
-fn judge(place: &Place, verified: &Value) {
-    let exported = place.json(&["export", "site"]);
+fn judge(shell: &Shell, verified: &Value) {
+    let exported = shell.json(&["export", "site"]);
     let schemas = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../spec/schemas");
     let served = json!({
         "url": "http://127.0.0.1:7878/",
@@ -247,7 +247,7 @@ fn judge(place: &Place, verified: &Value) {
 
 #[test]
 fn xsltproc_renders_the_exported_feed() {
-    let (place, site) = place();
+    let (shell, site) = shell();
     let mut xsltproc = Command::new("xsltproc");
     let page = run(
         xsltproc.current_dir(&site).args(["feed.xsl", "feed.xml"]),
@@ -255,21 +255,21 @@ fn xsltproc_renders_the_exported_feed() {
     );
     assert_eq!(
         page.matches("<article class=\"post\">").count(),
-        posts(&place)
+        posts(&shell)
     );
     assert!(page.contains("Ada Lindqvist"));
 }
 
 #[test]
 fn newsboat_reads_the_served_feed() {
-    let (place, _) = place();
-    let server = Server::start(&mut place.command(&["--json", "--local", "--port", "0"]));
-    let at = |name: &str| place.folder().join(name);
+    let (shell, _) = shell();
+    let server = Server::start(&mut shell.command(&["--json", "--local", "--port", "0"]));
+    let at = |name: &str| shell.folder().join(name);
     fs::write(at("urls"), format!("{}feed.xml\n", server.url)).unwrap();
     fs::write(at("config"), "").unwrap();
     let mut newsboat = Command::new("newsboat");
     newsboat
-        .env("HOME", place.folder())
+        .env("HOME", shell.folder())
         .args(["-x", "reload"])
         .args(["-u".as_ref(), at("urls").as_os_str()])
         .args(["-c".as_ref(), at("cache.db").as_os_str()])
@@ -278,22 +278,22 @@ fn newsboat_reads_the_served_feed() {
     let script = include_str!("../../protocol/tests/peers/newsboat_items.py");
     let rows = run(python().args(["-c", script]).arg(at("cache.db")), "");
     let rows: Value = serde_json::from_str(&rows).unwrap();
-    assert_eq!(rows.as_array().unwrap().len(), posts(&place));
+    assert_eq!(rows.as_array().unwrap().len(), posts(&shell));
     assert!(rows.to_string().contains("Better words"));
 }
 
 #[test]
 fn gpodder_downloads_a_recording() {
-    let (place, site) = place();
+    let (shell, site) = shell();
     let server = Server::of(&site);
-    place.json(&["export", "site", "--base-url", &server.url]);
+    shell.json(&["export", "site", "--base-url", &server.url]);
     let feed = format!("{}podcast.xml", server.url);
-    let downloads = place.folder().join("downloads");
+    let downloads = shell.folder().join("downloads");
     let gpo = |arguments: &[&str]| {
         let mut gpo = Command::new("gpo");
-        gpo.env("GPODDER_HOME", place.folder().join("gpodder"))
+        gpo.env("GPODDER_HOME", shell.folder().join("gpodder"))
             .env("GPODDER_DOWNLOAD_DIR", &downloads)
-            .env("HOME", place.folder())
+            .env("HOME", shell.folder())
             .args(arguments);
         run(&mut gpo, "")
     };

@@ -11,7 +11,7 @@ use crate::{
     owner::{has_banner, is_notified, reaches_reader},
     schema,
     served::{self, Guest, Program},
-    support::Place,
+    support::Shell,
     tox::{conversation, send},
 };
 
@@ -33,7 +33,7 @@ fn crash(node: &Node, name: &str) {
         .collect();
     node.daemon().inject_panic(name);
     until(name, || failures() == expected);
-    let report = node.place.run(&["doctor"]);
+    let report = node.shell.run(&["doctor"]);
     assert!(
         report.out.contains(&format!("The {name} service failed")),
         "{report:?}"
@@ -50,13 +50,13 @@ fn wait_for_restarts(node: &Node) {
 
 #[test]
 fn a_service_that_panics_is_reported_and_restarted_and_nothing_is_paid_twice() {
-    let [mut ada, bea] = [(); 2].map(|()| Node::in_process(Place::new()));
+    let [mut ada, bea] = [(); 2].map(|()| Node::in_process(Shell::new()));
     befriend(&ada, &bea);
     let mut chain = Chain::start(&[]);
-    chain.join(&ada.place);
+    chain.join(&ada.shell);
     chain.call("rpc", json!(["evm_setAutomine", false]));
     chain.call("configure", json!([{ "reject": "rate limited" }]));
-    ada.place
+    ada.shell
         .run(&["pay", STRANGER, "2", "--yes", "--wait", "0"]);
     chain.call("configure", json!([{}]));
 
@@ -90,7 +90,7 @@ fn a_service_that_panics_is_reported_and_restarted_and_nothing_is_paid_twice() {
     ada.stop();
     ada.start();
     chain.call("rpc", json!(["evm_mine"]));
-    assert_eq!(payments(&ada.place)[0]["status"], "confirmed");
+    assert_eq!(payments(&ada.shell)[0]["status"], "confirmed");
     assert_eq!(chain.received(STRANGER), ["2 ETH"]);
     until("the offline post", || {
         bea.texts(&ada.account)[0] == "Without a network"
@@ -99,7 +99,7 @@ fn a_service_that_panics_is_reported_and_restarted_and_nothing_is_paid_twice() {
 
 fn network_stays_down(node: &Node) {
     crash(node, "network");
-    assert_eq!(node.place.run(&["doctor"]).code, 1);
+    assert_eq!(node.shell.run(&["doctor"]).code, 1);
     node.post(&["Without a network"]);
     assert!(has_banner(node, "has stopped working") && has_banner(node, "Without a network"));
     let guest = Guest::enter(&node.app);

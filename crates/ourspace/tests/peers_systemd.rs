@@ -2,13 +2,13 @@
 
 use std::process::Command;
 
-use crate::support::{Done, Place};
+use crate::support::{Done, Shell};
 
 #[test]
 fn the_service_starts_at_login_survives_a_crash_and_stays_stopped() {
-    let place = Place::new();
-    let home = place.folder().join("100%h \"$HOME\"");
-    std::fs::rename(place.home(), &home).unwrap();
+    let shell = Shell::new();
+    let home = shell.folder().join("100%h \"$HOME\"");
+    std::fs::rename(shell.home(), &home).unwrap();
     let mut script = Command::new("sh");
     script.arg(concat!(
         env!("CARGO_MANIFEST_DIR"),
@@ -17,7 +17,7 @@ fn the_service_starts_at_login_survives_a_crash_and_stays_stopped() {
     script
         .env_clear()
         .env("PATH", std::env::var_os("PATH").unwrap())
-        .env("HOME", place.folder());
+        .env("HOME", shell.folder());
     script
         .env("PROGRAM", env!("CARGO_BIN_EXE_ourspace"))
         .env("OURSPACE_HOME", home);

@@ -47,30 +47,30 @@ fn claim(node: &Node, post: &str, hash: &Value, tenths: u128) {
         .duration_since(UNIX_EPOCH)
         .unwrap()
         .as_millis();
-    let home = Home::open(&node.place.home()).unwrap();
+    let home = Home::open(&node.shell.home()).unwrap();
     compose::post(&home, now.try_into().unwrap(), draft, None).unwrap();
 }
 
 #[test]
 fn a_tip_is_confirmed_only_by_the_authors_own_check() {
     let (mut chain, (mut ada, post, bea)) = (Chain::start(&[]), author_and_follower());
-    chain.join(&bea.place);
+    chain.join(&bea.shell);
     // A like does not stand in the way of a tip.
     bea.post(&["--like", &post]);
     let wrong = bea
-        .place
+        .shell
         .run(&["pay", STRANGER, "1", "--post", &post, "--yes"]);
     assert!(wrong.refused(2).contains("goes to the post's author"));
     let paid = pay(
-        &bea.place,
+        &bea.shell,
         &[&ada.account, "2.5", "--token", "TUSD", "--post", &post],
     );
     until("the notification", || tips(&ada).len() == 1);
 
     // The author's node knows the endpoint, but its user has never opened a payment feature.
     ada.stop();
-    chain.join(&ada.place);
-    let store = ourspace_store::Store::open(&ada.place.home()).unwrap();
+    chain.join(&ada.shell);
+    let store = ourspace_store::Store::open(&ada.shell.home()).unwrap();
     store
         .write(|writer| writer.remove_setting("payments.used"))
         .unwrap();
@@ -80,11 +80,11 @@ fn a_tip_is_confirmed_only_by_the_authors_own_check() {
     let guest = Guest::enter(&ada.app);
     assert!(guest.page("/alerts").contains("says they tipped"));
     guest.page("/");
-    ada.place.run(&["timeline"]).ok();
+    ada.shell.run(&["timeline"]).ok();
     assert_eq!(tips(&ada)[0]["status"], "unconfirmed");
     assert_eq!(chain.call("proxy", json!([]))["requests"], 0);
 
-    let received = payments(&ada.place);
+    let received = payments(&ada.shell);
     for (key, value) in [
         ("status", "confirmed"),
         ("amount", "2.5"),
@@ -96,14 +96,14 @@ fn a_tip_is_confirmed_only_by_the_authors_own_check() {
     }
     assert_eq!(received[0]["tx_hash"], paid["tx_hash"]);
     assert!(
-        ada.place
+        ada.shell
             .run(&["notifications"])
             .ok()
             .contains("tipped you 2.5 TUSD on Local (confirmed)")
     );
     // From now on the node checks by itself.
     bea.dial(&ada);
-    pay(&bea.place, &[&ada.account, "0.1", "--post", &post]);
+    pay(&bea.shell, &[&ada.account, "0.1", "--post", &post]);
     until("the check", || {
         tips(&ada)
             .iter()
@@ -116,12 +116,12 @@ fn a_tip_is_confirmed_only_by_the_authors_own_check() {
 fn forged_and_replayed_tips_do_not_count() {
     let (mut chain, (ada, post, bea)) = (Chain::start(&[]), author_and_follower());
     let other_post = format!("ourspace:{}/{}", ada.account, ada.post(&["Another"]));
-    chain.join(&ada.place);
-    chain.join(&bea.place);
-    let real = pay(&bea.place, &[&ada.account, "0.1", "--post", &post])["tx_hash"].clone();
+    chain.join(&ada.shell);
+    chain.join(&bea.shell);
+    let real = pay(&bea.shell, &[&ada.account, "0.1", "--post", &post])["tx_hash"].clone();
     until("the real tip", || tips(&ada).len() == 1);
-    let small = pay(&bea.place, &[&ada.account, "0.2"])["tx_hash"].clone();
-    let elsewhere = pay(&bea.place, &[STRANGER, "0.3"])["tx_hash"].clone();
+    let small = pay(&bea.shell, &[&ada.account, "0.2"])["tx_hash"].clone();
+    let elsewhere = pay(&bea.shell, &[STRANGER, "0.3"])["tx_hash"].clone();
     let foreign = chain.call("pay", json!([ada.account, "0.4"]))["hash"].clone();
     claim(&bea, &other_post, &real, 1);
     claim(&bea, &post, &small, 20);
@@ -129,7 +129,7 @@ fn forged_and_replayed_tips_do_not_count() {
     claim(&bea, &post, &foreign, 4);
     claim(&bea, &post, &json!(format!("0x{}", "7".repeat(64))), 5);
     until("all claims", || tips(&ada).len() == 6);
-    let confirmed = payments(&ada.place)
+    let confirmed = payments(&ada.shell)
         .into_iter()
         .filter(|tip| tip["status"] == "confirmed");
     assert_eq!(

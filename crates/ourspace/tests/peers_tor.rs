@@ -8,7 +8,7 @@ use serde_json::json;
 use crate::{
     chain::text,
     nodes::{Node, sound},
-    support::{Done, Place},
+    support::{Done, Shell},
     tor::{
         NOBODY, Web, arrives, curl, host, link, locations, on, online, ordinary, soon, status,
         tor_only,
@@ -27,19 +27,19 @@ fn stock_tor_reads_our_feed_across_restarts_and_we_read_a_stock_onion() {
     let tor = network.stock_client(&stock, &service).unwrap();
     let mut ada = ordinary(&network, &["--tor"]);
     ada.post(&["Hello from an onion"]);
-    ada.place.run(&["backup", "ada.backup"]).ok();
+    ada.shell.run(&["backup", "ada.backup"]).ok();
     let url = online(&ada);
     soon("the location", || locations(&ada) == json!([url]));
     let page = curl(&stock, &url);
     assert!(page.ok().contains("Hello from an onion"));
-    assert!(newsboat(&stock, &ada.place, &url).contains("1 unread"));
+    assert!(newsboat(&stock, &ada.shell, &url).contains("1 unread"));
 
     // The helper's death does not end the node, and the service comes back.
     ada.signal_helper("-KILL");
-    soon("the failure", || status(&ada.place)["problem"] == "stopped");
+    soon("the failure", || status(&ada.shell)["problem"] == "stopped");
     ada.post(&["Still here"]);
     assert_eq!(online(&ada), url);
-    dns.serve(host(&ada.place)).unwrap();
+    dns.serve(host(&ada.shell)).unwrap();
     // Some of these restarts fall into the second of the last descriptor upload.
     for _ in 0..5 {
         ada.kill();
@@ -49,22 +49,22 @@ fn stock_tor_reads_our_feed_across_restarts_and_we_read_a_stock_onion() {
     assert!(first_visit(&network, &url).contains("Still here"));
 
     follow_stock_onion(&ada, &mut Web::start(&stock, ""), &tor.onion().unwrap());
-    ada.place.run(&["name", "check", "control.example"]);
-    let asked = dns.queries(host(&ada.place)).unwrap().join(" ");
+    ada.shell.run(&["name", "check", "control.example"]);
+    let asked = dns.queries(host(&ada.shell)).unwrap().join(" ");
     assert!(
         asked.contains("control.example") && !asked.contains("onion"),
         "{asked}"
     );
 
-    ada.place.run(&["tor", "off"]).ok();
+    ada.shell.run(&["tor", "off"]).ok();
     soon("the location's removal", || {
         locations(&ada).get(0).is_none()
     });
     assert!(!link(&ada).contains("onion"));
-    let mut restored = on(Place::empty(), &network, &Arc::new(network.host().unwrap()));
-    let backup = ada.place.folder().join("ada.backup");
+    let mut restored = on(Shell::empty(), &network, &Arc::new(network.host().unwrap()));
+    let backup = ada.shell.folder().join("ada.backup");
     restored.run(&["restore", backup.to_str().unwrap()]).ok();
-    restored.run_options = ada.place.run_options.clone();
+    restored.run_options = ada.shell.run_options.clone();
     let restored = Node::of(restored);
     assert_eq!(online(&restored), url);
     assert!(first_visit(&network, &url).contains("Hello from an onion"));
@@ -78,10 +78,10 @@ fn first_visit(network: &TorNetwork, url: &str) -> String {
 }
 
 /// What newsboat says of a feed that it loads through tor.
-fn newsboat(host: &Host, place: &Place, url: &str) -> String {
+fn newsboat(host: &Host, shell: &Shell, url: &str) -> String {
     let config = "use-proxy yes\nproxy-type socks5h\nproxy 127.0.0.1:9050\n";
-    fs::write(place.folder().join("config"), config).unwrap();
-    fs::write(place.folder().join("urls"), format!("{url}feed.xml\n")).unwrap();
+    fs::write(shell.folder().join("config"), config).unwrap();
+    fs::write(shell.folder().join("urls"), format!("{url}feed.xml\n")).unwrap();
     let mut reader = host.command("newsboat");
     reader.args([
         "-C",
@@ -95,23 +95,23 @@ fn newsboat(host: &Host, place: &Place, url: &str) -> String {
         "print-unread",
     ]);
     reader
-        .current_dir(place.folder())
-        .env("HOME", place.folder());
+        .current_dir(shell.folder())
+        .env("HOME", shell.folder());
     Done::of(&reader.output().unwrap()).ok().to_owned()
 }
 
 /// Follows one stock service under two host names, and one that does not exist.
 fn follow_stock_onion(node: &Node, web: &mut Web, onion: &str) {
     for name in [onion.to_uppercase(), format!("www.{onion}")] {
-        let followed = node.place.json(&["follow", &format!("{name}/feed.xml")]);
+        let followed = node.shell.json(&["follow", &format!("{name}/feed.xml")]);
         arrives(node, text(&followed["account"]), "From the blog");
     }
     let requests = web.requests();
     let circuits: BTreeSet<&str> = requests.iter().map(|one| text(&one["from"])).collect();
     assert_eq!(circuits.len(), 2, "each host has its own: {requests:?}");
-    node.place.run(&["follow", NOBODY]).ok();
+    node.shell.run(&["follow", NOBODY]).ok();
     soon("the error", || {
-        let follows = node.place.run(&["follows"]);
+        let follows = node.shell.run(&["follows"]);
         follows
             .ok()
             .contains("the onion service is offline or does not exist")
@@ -122,17 +122,17 @@ fn follow_stock_onion(node: &Node, web: &mut Web, onion: &str) {
 fn nodes_follow_resolve_push_notify_and_mirror_through_onion_addresses() {
     let network = TorNetwork::start().unwrap();
     let [mut ada, bea, cat] = [(); 3].map(|()| Node::of(tor_only(&network)));
-    fs::write(ada.place.folder().join("a.wav"), sound(1)).unwrap();
+    fs::write(ada.shell.folder().join("a.wav"), sound(1)).unwrap();
     let first = ada.post(&["With sound", "--media", "a.wav"]);
     let url = online(&ada);
     online(&bea);
-    assert_eq!(status(&bea.place)["waiting"], true);
-    bea.place.run(&["follow", &link(&ada)]).ok();
+    assert_eq!(status(&bea.shell)["waiting"], true);
+    bea.shell.run(&["follow", &link(&ada)]).ok();
     arrives(&bea, &ada.account, "With sound");
     soon("the media", || {
-        bea.place.json(&["mirror"])["accounts"][0]["media_files_here"] == 1
+        bea.shell.json(&["mirror"])["accounts"][0]["media_files_here"] == 1
     });
-    soon("a peer", || status(&bea.place)["waiting"] == false);
+    soon("a peer", || status(&bea.shell)["waiting"] == false);
     ada.post(&["Pushed"]);
     arrives(&bea, &ada.account, "Pushed");
 
@@ -145,23 +145,23 @@ fn nodes_follow_resolve_push_notify_and_mirror_through_onion_addresses() {
     // Cat knows only Bea, and finds Ada's record and feed while Ada is off.
     bea.wait_for_feed(&ada);
     ada.stop();
-    cat.place.run(&["peers", "--dial", &bea.listen]).ok();
-    let resolved = cat.place.json(&["resolve", &ada.account]);
+    cat.shell.run(&["peers", "--dial", &bea.listen]).ok();
+    let resolved = cat.shell.json(&["resolve", &ada.account]);
     assert_eq!(resolved["locations"], json!([url]));
-    cat.place.run(&["follow", &ada.account]).ok();
+    cat.shell.run(&["follow", &ada.account]).ok();
     arrives(&cat, &ada.account, "With sound");
 
     ada.start();
     ada.post(&["Back again"]);
     for node in [&bea, &cat] {
         arrives(node, &ada.account, "Back again");
-        let peers = node.place.json(&["peers"]);
+        let peers = node.shell.json(&["peers"]);
         assert!(
             peers.to_string().contains("/onion3/") && !peers.to_string().contains("/ip"),
             "{peers}"
         );
     }
     for node in [&ada, &bea, &cat] {
-        assert_eq!(host(&node.place).leaked().unwrap(), 0);
+        assert_eq!(host(&node.shell).leaked().unwrap(), 0);
     }
 }

@@ -65,7 +65,7 @@ fn a_flood_of_the_site_is_bounded_and_leaves_room_for_peers() {
         let users: Vec<_> = (1..=40)
             .map(|user| scope.spawn(move || open(user)))
             .collect();
-        bea.place.run(&["follow", &link(&ada)]).ok();
+        bea.shell.run(&["follow", &link(&ada)]).ok();
         users.into_iter().map(|user| user.join().unwrap()).collect()
     });
     assert!(held.iter().map(Vec::len).sum::<usize>() > 256);
@@ -75,7 +75,7 @@ fn a_flood_of_the_site_is_bounded_and_leaves_room_for_peers() {
     assert!(curl(&stock, &url).ok().contains("Before the flood"));
 
     ada.signal_helper("-STOP");
-    soon("the hang", || status(&ada.place)["problem"] == "stopped");
+    soon("the hang", || status(&ada.shell)["problem"] == "stopped");
     assert_eq!(online(&ada), url);
     ada.post(&["After the hang"]);
     arrives(&bea, &ada.account, "After the hang");
@@ -115,21 +115,21 @@ fn a_wrong_clock_is_named_and_a_bridge_passes_a_block() {
     let blocked = Node::of(blocked);
     online(&blocked);
     assert_eq!(
-        host(&blocked.place).leaked().unwrap(),
+        host(&blocked.shell).leaked().unwrap(),
         0,
         "it contacted only the bridge"
     );
 
     soon("the clock problem", || {
-        status(&late.place)["problem"] == "clock"
+        status(&late.shell)["problem"] == "clock"
     });
     assert!(
-        late.place
+        late.shell
             .run(&["doctor"])
             .out
             .contains("clock seems to be wrong")
     );
-    assert_eq!(host(&late.place).leaked().unwrap(), 0);
+    assert_eq!(host(&late.shell).leaked().unwrap(), 0);
 }
 
 #[test]
@@ -141,7 +141,7 @@ fn a_service_that_dies_during_the_rendezvous_is_reached_after_its_restart() {
     online(&bea);
     // The introduction points of a frozen service still acknowledge introductions.
     ada.signal_helper("-STOP");
-    bea.place.run(&["follow", &link(&ada)]).ok();
+    bea.shell.run(&["follow", &link(&ada)]).ok();
     thread::sleep(Duration::from_secs(5));
     ada.signal_helper("-KILL");
     arrives(&bea, &ada.account, "Hello");

@@ -10,7 +10,7 @@ use crate::{
     nodes::Node,
     schema,
     served::Guest,
-    support::Place,
+    support::Shell,
     tor::{Web, arrives, host, link, locations, on, online, ordinary, soon, status, tor_only},
 };
 
@@ -20,15 +20,15 @@ fn a_tor_only_home_sends_nothing_outside_tor() {
     let server = network.host().unwrap();
     let mut chain = server.within(|| Chain::start(&[])).unwrap();
     let mut web = Web::start(&server, &chain.0.url);
-    let mut place = tor_only(&network);
-    let own = account(&place);
+    let mut shell = tor_only(&network);
+    let own = account(&shell);
     let at = server.address();
     let records = [
         format!("host-record=blog.example,doh.example,rpc.example,{at}"),
         format!("txt-record=_ourspace.blog.example,v=1; a=eip155:1:{STRANGER}"),
     ];
     let _dns = Dns::start(server, &records).unwrap();
-    place.env.extend([
+    shell.env.extend([
         ("SSL_CERT_FILE", web.certificate()),
         ("OURSPACE_DOH", "https://doh.example/dns-query".to_owned()),
         ("OURSPACE_DNS", format!("{at}:53")),
@@ -37,7 +37,7 @@ fn a_tor_only_home_sends_nothing_outside_tor() {
     chain.call("fund", json!([own, "10", "0"]));
 
     // Commands with their own Tor client, and then with the node's.
-    place
+    shell
         .run(&[
             "chain",
             "set",
@@ -47,10 +47,10 @@ fn a_tor_only_home_sends_nothing_outside_tor() {
             "https://rpc.example/",
         ])
         .ok();
-    use_commands(&place);
-    let mut node = Node::of(place);
+    use_commands(&shell);
+    let mut node = Node::of(shell);
     let url = online(&node);
-    use_commands(&node.place);
+    use_commands(&node.shell);
     assert_eq!(chain.received(STRANGER).len(), 2);
     use_node(&node, &network, &url);
     let requests = web.requests();
@@ -65,36 +65,36 @@ fn a_tor_only_home_sends_nothing_outside_tor() {
     );
 
     fails_closed(&mut node);
-    let sealed = node.place.host.as_ref().unwrap();
+    let sealed = node.shell.host.as_ref().unwrap();
     assert_eq!(sealed.leaked().unwrap(), 0);
-    positive_control(&on(Place::new(), &network, sealed));
+    positive_control(&on(Shell::new(), &network, sealed));
 }
 
-fn use_commands(place: &Place) {
-    let check = place.json(&["name", "check", "blog.example"]);
+fn use_commands(shell: &Shell) {
+    let check = shell.json(&["name", "check", "blog.example"]);
     assert_eq!(check["account"], STRANGER, "{check}");
-    pay(place, &[STRANGER, "0.1"]);
-    place
+    pay(shell, &[STRANGER, "0.1"]);
+    shell
         .run(&["post", "See https://blog.example/page, @blog.example"])
         .ok();
-    place
+    shell
         .run(&["resolve", STRANGER, "--at", "https://blog.example/"])
         .refused(1);
-    assert!(place.run(&["doctor"]).out.contains("Tor-only"));
+    assert!(shell.run(&["doctor"]).out.contains("Tor-only"));
 }
 
 /// Follows, previews a link, and looks at what the node publishes about itself.
 fn use_node(node: &Node, network: &TorNetwork, url: &str) {
     let feed = node
-        .place
+        .shell
         .json(&["follow", "https://blog.example/feed.xml"]);
     arrives(node, text(&feed["account"]), "From the blog");
     let ada = ordinary(network, &[]);
     ada.post(&["From the open internet"]);
-    node.place.run(&["follow", &link(&ada)]).ok();
+    node.shell.run(&["follow", &link(&ada)]).ok();
     arrives(node, &ada.account, "From the open internet");
     assert_eq!(
-        node.place.json(&["resolve", &ada.account])["account"],
+        node.shell.json(&["resolve", &ada.account])["account"],
         ada.account
     );
     let browse = || {
@@ -112,7 +112,7 @@ fn use_node(node: &Node, network: &TorNetwork, url: &str) {
         );
         assert_ne!(guest.send("/network/public", &[("on", "1")]).status, 303);
     };
-    host(&node.place).within(browse).unwrap();
+    host(&node.shell).within(browse).unwrap();
 
     let onion = url.trim_start_matches("http://").trim_end_matches('/');
     assert_eq!(
@@ -120,16 +120,16 @@ fn use_node(node: &Node, network: &TorNetwork, url: &str) {
         format!("ourspace:{}?onion={onion}", node.account)
     );
     assert_eq!(locations(node), json!([url]));
-    node.place.run(&["export", "site"]).ok();
+    node.shell.run(&["export", "site"]).ok();
     for file in ["feed.json", "feed.xml", "index.html"] {
-        let text = std::fs::read_to_string(node.place.folder().join("site").join(file)).unwrap();
-        let address = host(&node.place).address().to_string();
+        let text = std::fs::read_to_string(node.shell.folder().join("site").join(file)).unwrap();
+        let address = host(&node.shell).address().to_string();
         for secret in [&address, "192.168.", "+05:45", "+0545", "Kathmandu"] {
             assert!(!text.contains(secret), "{secret} in {file}");
         }
     }
     // Its only sockets are the two loopback ports of the app and the feed.
-    let listening = host(&node.place)
+    let listening = host(&node.shell)
         .command("ss")
         .arg("-Hltun")
         .output()
@@ -145,9 +145,9 @@ fn use_node(node: &Node, network: &TorNetwork, url: &str) {
 /// Without Tor, the node and the commands say so, and try nothing else.
 fn fails_closed(node: &mut Node) {
     node.stop();
-    let sealed = Arc::clone(node.place.host.as_ref().unwrap());
+    let sealed = Arc::clone(node.shell.host.as_ref().unwrap());
     sealed.ip("route replace unreachable 12.0.0.0/8").unwrap();
-    let paid = node.place.run(&["pay", "--yes", STRANGER, "0.1"]);
+    let paid = node.shell.run(&["pay", "--yes", STRANGER, "0.1"]);
     assert!(
         paid.refused(1)
             .contains("the Tor network cannot be reached"),
@@ -156,50 +156,50 @@ fn fails_closed(node: &mut Node) {
     );
     node.start();
     soon("the problem", || {
-        status(&node.place)["problem"] == "network"
+        status(&node.shell)["problem"] == "network"
     });
-    let check = node.place.run(&["name", "check", "blog.example"]);
+    let check = node.shell.run(&["name", "check", "blog.example"]);
     assert!((check.out + &check.err).contains("Tor is not available"));
     node.stop();
 }
 
 /// The same counter sees an ordinary home's command.
-fn positive_control(place: &Place) {
-    place.run(&["resolve", STRANGER, "--peer", "/ip4/11.9.0.1/tcp/4011"]);
-    assert!(host(place).leaked().unwrap() > 0);
+fn positive_control(shell: &Shell) {
+    shell.run(&["resolve", STRANGER, "--peer", "/ip4/11.9.0.1/tcp/4011"]);
+    assert!(host(shell).leaked().unwrap() > 0);
 }
 
 #[test]
 fn tor_only_and_ordinary_users_follow_each_other_through_one_reachable_node() {
     let network = TorNetwork::start().unwrap();
     // The first host of a network has this address. It follows nobody.
-    let mut place = on(Place::new(), &network, &Arc::new(network.host().unwrap()));
+    let mut shell = on(Shell::new(), &network, &Arc::new(network.host().unwrap()));
     let options = [
         "--no-tox",
         "--no-well-known-hosts",
         "--external-address",
         "11.1.0.1",
     ];
-    place.run_options = options.map(str::to_owned).into();
-    let public = Node::of(place);
+    shell.run_options = options.map(str::to_owned).into();
+    let public = Node::of(shell);
     let (hidden, open) = (Node::of(tor_only(&network)), ordinary(&network, &[]));
     let post = hidden.post(&["From Tor"]);
     open.post(&["From the open internet"]);
     online(&hidden);
     let page = || Guest::enter(&hidden.app).page("/network");
-    let page = host(&hidden.place).within(page).unwrap();
+    let page = host(&hidden.shell).within(page).unwrap();
     assert!(page.contains("Waiting for another OurSpace node"), "{page}");
 
     hidden.dial(&public);
-    soon("a relay", || status(&hidden.place)["relayed"] == true);
+    soon("a relay", || status(&hidden.shell)["relayed"] == true);
     open.dial(&public);
-    let followed = open.place.run(&["follow", &link(&hidden)]);
+    let followed = open.shell.run(&["follow", &link(&hidden)]);
     assert!(followed.ok().contains("on Tor only"), "{}", followed.out);
     arrives(&open, &hidden.account, "From Tor");
     hidden.post(&["Pushed from Tor"]);
     arrives(&open, &hidden.account, "Pushed from Tor");
-    schema::holds("follows", &open.place.json(&["follows"]));
-    assert_eq!(status(&open.place)["state"], "off");
+    schema::holds("follows", &open.shell.json(&["follows"]));
+    assert_eq!(status(&open.shell)["state"], "off");
     open.post(&[
         "A reply",
         "--reply-to",
@@ -209,38 +209,38 @@ fn tor_only_and_ordinary_users_follow_each_other_through_one_reachable_node() {
         hidden.unread().iter().any(|one| one["reason"] == "reply")
     });
 
-    hidden.place.run(&["follow", &open.account]).ok();
+    hidden.shell.run(&["follow", &open.account]).ok();
     arrives(&hidden, &open.account, "From the open internet");
     follow_behind_a_firewall(&hidden, &network, &public);
-    let address = host(&hidden.place).address().to_string();
+    let address = host(&hidden.shell).address().to_string();
     for node in [&public, &open] {
-        let peers = node.place.json(&["peers"]).to_string();
+        let peers = node.shell.json(&["peers"]).to_string();
         assert!(
             peers.contains("/ip4/") && !peers.contains(&address),
             "{peers}"
         );
     }
     assert!(!link(&hidden).contains("/ip4/"));
-    assert_eq!(host(&hidden.place).leaked().unwrap(), 0);
+    assert_eq!(host(&hidden.shell).leaked().unwrap(), 0);
     reconnects_after_a_restore(hidden, &network);
 }
 
 /// Its peers have no Tor and cannot dial it, so it must know them from the backup.
 fn reconnects_after_a_restore(mut node: Node, network: &TorNetwork) {
     node.stop();
-    node.place.run(&["backup", "backup"]).ok();
-    let place = on(Place::empty(), network, node.place.host.as_ref().unwrap());
-    place
+    node.shell.run(&["backup", "backup"]).ok();
+    let shell = on(Shell::empty(), network, node.shell.host.as_ref().unwrap());
+    shell
         .run(&[
             "restore",
-            node.place.folder().join("backup").to_str().unwrap(),
+            node.shell.folder().join("backup").to_str().unwrap(),
         ])
         .ok();
-    let restored = Node::of(place);
+    let restored = Node::of(shell);
     soon("a relay after the restore", || {
-        status(&restored.place)["relayed"] == true
+        status(&restored.shell)["relayed"] == true
     });
-    assert_eq!(host(&restored.place).leaked().unwrap(), 0);
+    assert_eq!(host(&restored.shell).leaked().unwrap(), 0);
 }
 
 /// The author's link leads through the public node's relay, which is reached through an exit.
@@ -249,7 +249,7 @@ fn follow_behind_a_firewall(hidden: &Node, network: &TorNetwork, public: &Node) 
     let rules = "add table ip wall; add chain ip wall in { type filter hook input priority 0; }; \
                  add rule ip wall in iifname wan ct state new drop";
     assert!(
-        host(&walled.place)
+        host(&walled.shell)
             .command("nft")
             .arg(rules)
             .status()
@@ -259,6 +259,6 @@ fn follow_behind_a_firewall(hidden: &Node, network: &TorNetwork, public: &Node) 
     walled.post(&["From behind a firewall"]);
     walled.dial(public);
     soon("a relayed link", || link(&walled).contains("/p2p-circuit/"));
-    hidden.place.run(&["follow", &link(&walled)]).ok();
+    hidden.shell.run(&["follow", &link(&walled)]).ok();
     arrives(hidden, &walled.account, "From behind a firewall");
 }

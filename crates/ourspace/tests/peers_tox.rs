@@ -49,7 +49,7 @@ fn mutual_follows_connect_and_no_crash_loses_or_doubles_a_message() {
     assert!(conversation(&bea, &ada.account, "text") == texts);
 
     // The watchdog replaces a helper that hangs.
-    let state = || bea.place.json(&["message", "status"])["state"].clone();
+    let state = || bea.shell.json(&["message", "status"])["state"].clone();
     wait("the network", || state() == "online");
     bea.signal_helper("-STOP");
     until("the restart", || state() == "connecting");
@@ -64,8 +64,8 @@ fn mutual_follows_connect_and_no_crash_loses_or_doubles_a_message() {
 fn toxic_exchanges_requests_text_files_and_calls_with_a_node() {
     let network = Network::start();
     let (ada, toxic) = (network.node("Ada"), network.toxic());
-    let published = || ada.place.json(&["profile"]).to_string();
-    let status = || ada.place.json(&["message", "status"]);
+    let published = || ada.shell.json(&["profile"]).to_string();
+    let status = || ada.shell.json(&["message", "status"]);
     wait("the Tox ID", || {
         status()["tox_id"]
             .as_str()
@@ -158,12 +158,12 @@ fn a_large_file_waits_for_consent_and_resumes_after_kill_9() {
     });
     let id = conversation(&bea, &ada.account, "id").remove(0);
     assert!(
-        bea.place
+        bea.shell
             .run(&["message", "save", &ada.account, &id])
             .refused(1)
             .contains("not on this device")
     );
-    bea.place
+    bea.shell
         .run(&["message", "download", &ada.account, &id])
         .ok();
     let transferred = |node: &Node, with: &str| last(node, with)["file"]["transferred"].as_u64();
@@ -183,7 +183,7 @@ fn a_large_file_waits_for_consent_and_resumes_after_kill_9() {
     assert!(first >= before, "{first:?} {before:?}");
     assert!(received(&bea, &ada.account, "large.bin") == bytes);
     until("the cleanup", || {
-        fs::read_dir(bea.place.home().join("downloads"))
+        fs::read_dir(bea.shell.home().join("downloads"))
             .unwrap()
             .count()
             == 0
@@ -194,7 +194,7 @@ fn a_large_file_waits_for_consent_and_resumes_after_kill_9() {
 fn bad_text_packets_and_files_from_a_contact_are_cleaned_or_refused() {
     let network = Network::start();
     let ada = network.node("Ada");
-    let id = || ada.place.json(&["message", "status"])["tox_id"].clone();
+    let id = || ada.shell.json(&["message", "status"])["tox_id"].clone();
     until("the Tox ID", || id().is_string());
     let mut client = Command::new("python3");
     client.args([
@@ -207,7 +207,7 @@ fn bad_text_packets_and_files_from_a_contact_are_cleaned_or_refused() {
     let mut client = client.env("PYTHONPATH", BARE_TOX).spawn().unwrap();
     wait("the request", || contact(&ada, "state") == "incoming");
     let key = contact(&ada, "id").as_str().unwrap().to_owned();
-    ada.place.run(&["message", "accept", &key]).ok();
+    ada.shell.run(&["message", "accept", &key]).ok();
     assert_eq!(received(&ada, &key, "authorized_keys"), b"x".repeat(5_000));
     send(&ada, &key, "done");
     assert!(client.wait().unwrap().success());
@@ -252,18 +252,18 @@ fn a_stranger_is_accepted_chats_in_a_browser_and_is_blocked() {
         include_str!("peers/messages.mjs"),
         &json!({
             "modules": peers().join("node/node_modules"), "ada": ada.app, "bea": bea.app,
-            "invite": ada.place.json(&["whoami"])["link"], "shots": std::env::var("OURSPACE_SHOTS").ok(),
+            "invite": ada.shell.json(&["whoami"])["link"], "shots": std::env::var("OURSPACE_SHOTS").ok(),
         }),
     );
     assert_eq!(report["complaints"], json!([]), "{report:#}");
     assert_eq!(conversation(&bea, &ada.account, "via")[1..], ["tox"; 2]);
 
-    ada.place.run(&["purge", &bea.account]).ok();
+    ada.shell.run(&["purge", &bea.account]).ok();
     wait("the disconnection", || contact(&bea, "online") == false);
     send(&bea, &ada.account, "after the block");
     until("the outbox", || {
         conversation(&bea, &ada.account, "status").last().unwrap() == "sent"
     });
     assert!(contacts(&ada).is_empty());
-    assert_eq!(ada.place.json(&["message", "search", "block"]), json!([]));
+    assert_eq!(ada.shell.json(&["message", "search", "block"]), json!([]));
 }

@@ -25,7 +25,7 @@ fn a_tone_a_moving_picture_and_a_photo_reach_the_other_browser() {
     let (ada, bea) = (network.node("Ada"), network.node("Bea"));
     follow_each_other(&ada, &bea);
     online(&[&ada, &bea]);
-    let path = ada.place.folder().join("<b>.jpg");
+    let path = ada.shell.folder().join("<b>.jpg");
     fs::write(&path, photo("")).unwrap();
     let report = browse(
         include_str!("peers/calls.mjs"),
@@ -48,7 +48,7 @@ fn a_tone_a_moving_picture_and_a_photo_reach_the_other_browser() {
         ]
     );
     until("the new helper", || {
-        bea.place.json(&["message", "status"])["state"] == "online"
+        bea.shell.json(&["message", "status"])["state"] == "online"
     });
 }
 
@@ -76,21 +76,21 @@ fn a_second_caller_is_missed_and_blocking_ends_calls() {
     until("the missed call", || {
         last(&ada, &cem.account)["call"]["outcome"] == "missed"
     });
-    let current = ada.place.json(&["message", "call"]);
+    let current = ada.shell.json(&["message", "call"]);
     schema::holds("call", &current);
     assert_eq!(
         [&current["call"]["state"], &current["call"]["display_name"]],
         ["active", "Bea"]
     );
 
-    ada.place.run(&["purge", &bea.account]).ok();
+    ada.shell.run(&["purge", &bea.account]).ok();
     at_bea.reports("ended");
     until("the disconnection", || contact(&bea, "online") == false);
     at_bea.act("call", &ada.account);
     at_bea.reports("offline");
     at_cem.act("call", &ada.account);
     at_ada.reports("ringing");
-    ada.place.run(&["message", "call", "--hang-up"]).ok();
+    ada.shell.run(&["message", "call", "--hang-up"]).ok();
     at_cem.reports("declined");
 }
 
@@ -110,7 +110,7 @@ fn all_devices_ring_and_get_files_and_too_much_video_steps_down() {
         });
         let id = conversation(device, &bea.account, "id").remove(0);
         device
-            .place
+            .shell
             .run(&["message", "download", &bea.account, &id])
             .ok();
         assert!(received(device, &bea.account, "large.bin") == bytes);
@@ -156,7 +156,7 @@ fn all_devices_ring_and_get_files_and_too_much_video_steps_down() {
         for frame in [&picture, &sound].repeat(10) {
             at_bea.0.send(frame.clone()).unwrap();
         }
-        bea.place.json(&["message", "call"])["call"]["quality"]["size"] != 640
+        bea.shell.json(&["message", "call"])["call"]["quality"]["size"] != 640
     });
     while !matches!(at_laptop.0.read().unwrap(), Message::Binary(frame) if frame[0] == 1) {}
 }

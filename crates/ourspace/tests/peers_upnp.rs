@@ -11,7 +11,7 @@ use ourspace_testkit::lab::{Lab, Weather};
 
 use crate::{
     nodes::{Node, within},
-    support::{Done, Place},
+    support::{Done, Shell},
 };
 
 const GATEWAY: Ipv4Addr = Ipv4Addr::new(192, 168, 7, 3);
@@ -45,7 +45,7 @@ fn respond(mut stream: &TcpStream) -> std::io::Result<String> {
 #[test]
 fn the_gateway_is_searched_for_on_each_new_network() {
     let mut lab = Lab::new(Weather::FINE).unwrap();
-    let ([computer, gateway], mut place) = (lab.lan().unwrap(), Place::new());
+    let ([computer, gateway], mut shell) = (lab.lan().unwrap(), Shell::new());
     let bind = || {
         (
             UdpSocket::bind("0.0.0.0:1900").unwrap(),
@@ -72,11 +72,11 @@ fn the_gateway_is_searched_for_on_each_new_network() {
     ip("addr add 169.254.7.2/16 dev lan scope host");
     ip("route add 239.0.0.0/8 dev lan");
     ip("addr del 192.168.7.2/24 dev lan");
-    place.host = Some(Arc::clone(&computer));
-    place.run_options = ["--no-tox", "--no-well-known-hosts"]
+    shell.host = Some(Arc::clone(&computer));
+    shell.run_options = ["--no-tox", "--no-well-known-hosts"]
         .map(str::to_owned)
         .into();
-    let _node = Node::of(place);
+    let _node = Node::of(shell);
     for address in ["192.168.7.8", "192.168.7.9"] {
         while ssdp.recv(&mut [0; 512]).is_ok() {}
         ip(&format!("addr add {address}/24 dev lan"));

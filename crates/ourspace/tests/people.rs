@@ -11,7 +11,7 @@ use crate::{
     observed::containing,
     schema,
     served::{Guest, Program, after},
-    support::Place,
+    support::Shell,
 };
 
 const JSON: &str = "Content-Type: application/json\r\n";
@@ -19,15 +19,15 @@ const WORDS: &str = "zqwordsthatstayinmemory";
 
 fn named(hub: &Node, name: &str) -> Node {
     let node = joined(hub);
-    node.place.run(&["profile", "--name", name]).ok();
+    node.shell.run(&["profile", "--name", name]).ok();
     node
 }
 
 #[test]
 fn a_preview_needs_a_click_comes_from_a_mirror_and_is_not_stored() {
-    let mirror = without_tox(Place::new());
+    let mirror = without_tox(Shell::new());
     let (mut ada, reader) = (named(&mirror, "Ada Lovelace"), joined(&mirror));
-    import(&ada.place, 30);
+    import(&ada.shell, 30);
     ada.post(&["A spoiler"]);
     post_photo(&ada, WORDS);
     mirror.follow(&ada.account, &ada);
@@ -52,7 +52,7 @@ fn a_preview_needs_a_click_comes_from_a_mirror_and_is_not_stored() {
     let photo = format!("/previews/{}", after(&page, "src=\"/previews/"));
     assert!(guest.get(&photo).ok().headers["content-type"].starts_with("image/"));
 
-    let preview = reader.place.json(&["preview", &ada.account]);
+    let preview = reader.shell.json(&["preview", &ada.account]);
     schema::holds("preview", &preview);
     assert_eq!(
         (
@@ -70,11 +70,11 @@ fn a_preview_needs_a_click_comes_from_a_mirror_and_is_not_stored() {
         ),
         preview
     );
-    assert_eq!(containing(&reader.place.home(), WORDS.as_bytes()), [""; 0]);
-    assert_eq!(reader.place.json(&["follows"])["accounts"], json!([]));
+    assert_eq!(containing(&reader.shell.home(), WORDS.as_bytes()), [""; 0]);
+    assert_eq!(reader.shell.json(&["follows"])["accounts"], json!([]));
 
     let refused =
-        |account: &str, cause| refuses(&reader.place, &format!("preview {account}"), 1, cause);
+        |account: &str, cause| refuses(&reader.shell, &format!("preview {account}"), 1, cause);
     refused(STRANGER, "could not find");
     guest.send("/do/block", &[("account", &ada.account)]);
     assert_eq!(guest.get(&photo).status, 404);
@@ -83,7 +83,7 @@ fn a_preview_needs_a_click_comes_from_a_mirror_and_is_not_stored() {
 
 #[test]
 fn suggestions_have_names_and_reasons() {
-    let me = Node::in_process(Place::new());
+    let me = Node::in_process(Shell::new());
     let [ada, bea, cy, star, near, fan] =
         ["Ada", "Bea", "Cy", "Star", "Near", "Fan"].map(|name| named(&me, name));
     for friend in [&ada, &bea, &cy] {
@@ -103,7 +103,7 @@ fn suggestions_have_names_and_reasons() {
         )
     };
     until("the suggestions", || {
-        let all = me.place.json(&["people"]);
+        let all = me.shell.json(&["people"]);
         schema::holds("people", &all);
         list(&all).iter().map(summary).eq([
             "mutual Near 1 false",
@@ -129,7 +129,7 @@ fn suggestions_have_names_and_reasons() {
 
 /// Shares a list in the app, and returns the pack. The list also has a quiet follow.
 fn share_list(ada: &Node, members: &[String]) -> Value {
-    ada.place.run(&["follow", STRANGER, "--quiet"]).ok();
+    ada.shell.run(&["follow", STRANGER, "--quiet"]).ok();
     let guest = Guest::enter(&ada.app);
     let program = Program::new(&guest, &[("name", "test"), ("writes", "1")]);
     let call = |line, body: Value| program.call(line, JSON, &body.to_string()).status;
@@ -145,9 +145,9 @@ fn share_list(ada: &Node, members: &[String]) -> Value {
         guest.send("/starter-packs", &[("list", "Garden")]).status,
         303
     );
-    let packs = ada.place.json(&["pack"]);
+    let packs = ada.shell.json(&["pack"]);
     schema::holds("starter-packs", &packs);
-    let post = &ada.place.json(&["timeline", "--limit", "1"])[0];
+    let post = &ada.shell.json(&["timeline", "--limit", "1"])[0];
     assert_eq!(
         (&post["tags"], &post["mentions"]),
         (&json!(["starterpack"]), &json!([]))
@@ -166,7 +166,7 @@ fn share_list(ada: &Node, members: &[String]) -> Value {
 
 #[test]
 fn a_list_is_shared_without_its_quiet_follows_and_followed_in_one_step() {
-    let ada = Node::in_process(Place::new());
+    let ada = Node::in_process(Shell::new());
     let (bea, reader) = (named(&ada, "Bea [x](y) @z #w"), joined(&ada));
     ada.follow(&bea.account, &bea);
     until("the name", || {
@@ -181,10 +181,10 @@ fn a_list_is_shared_without_its_quiet_follows_and_followed_in_one_step() {
     // The reader does not follow Ada.
     let link = text(&pack["uri"]);
     until("the pack", || {
-        reader.place.run(&["pack", "show", link]).code == 0
+        reader.shell.run(&["pack", "show", link]).code == 0
     });
-    reader.place.run(&["purge", &members[0]]).ok();
-    let followed = reader.place.json(&["pack", "follow", link]);
+    reader.shell.run(&["purge", &members[0]]).ok();
+    let followed = reader.shell.json(&["pack", "follow", link]);
     schema::holds("starter-pack-follow", &followed);
     assert_eq!(list(&followed["followed"]).len(), 97);
     until("the notification", || {
@@ -193,9 +193,9 @@ fn a_list_is_shared_without_its_quiet_follows_and_followed_in_one_step() {
             .any(|one| one["account"] == reader.account)
     });
     assert_eq!(
-        reader.place.json(&["pack", "follow", link])["followed"],
+        reader.shell.json(&["pack", "follow", link])["followed"],
         json!([])
     );
-    reader.place.run(&["verify"]).ok();
-    refuses(&ada.place, "pack share Nothing", 1, "no list");
+    reader.shell.run(&["verify"]).ok();
+    refuses(&ada.shell, "pack share Nothing", 1, "no list");
 }

@@ -10,14 +10,14 @@ use crate::{
     owner::{self, Phrases, beside, follow_of, is_notified, moved, reaches_reader, reads},
     schema,
     served::{Guest, Program, after},
-    support::{PASSWORD, Place},
+    support::{PASSWORD, Shell},
     tox::{conversation, send},
 };
 
 #[test]
 fn a_move_can_be_undone_and_a_loop_or_a_forged_claim_moves_nothing() {
-    let (ada, place) = Phrases::create();
-    let (owner, follower) = (Node::in_process(place), Node::in_process(Place::new()));
+    let (ada, shell) = Phrases::create();
+    let (owner, follower) = (Node::in_process(shell), Node::in_process(Shell::new()));
     owner.post(&["Hello"]);
     follower.follow(&ada.account, &owner);
     follower.wait_for_feed(&owner);
@@ -29,7 +29,7 @@ fn a_move_can_be_undone_and_a_loop_or_a_forged_claim_moves_nothing() {
     let forger = beside(forged.recover().1, &follower);
     until("the forger's warning", || {
         forger
-            .place
+            .shell
             .run(&["status"])
             .ok()
             .contains("no known record")
@@ -37,18 +37,18 @@ fn a_move_can_be_undone_and_a_loop_or_a_forged_claim_moves_nothing() {
     assert!(moved(&follower, &ada.account).is_null() && forger.texts(&forger.account).is_empty());
 
     // The successor commits to the old account in turn.
-    let place = Place::empty();
-    place
+    let shell = Shell::empty();
+    shell
         .run_with(
             &["init", "--yes", "--mnemonic", "-"],
             &format!("{}\n{}", ada.successor, ada.recovery),
         )
         .ok();
-    let bea = beside(place, &follower);
+    let bea = beside(shell, &follower);
     follower.follow(&bea.account, &bea);
     follower.wait_for_feed(&bea);
-    let (heir, place) = ada.recover();
-    let announcer = beside(place, &follower);
+    let (heir, shell) = ada.recover();
+    let announcer = beside(shell, &follower);
     until("the move", || {
         moved(&follower, &ada.account)["successor"] == heir.account
     });
@@ -64,46 +64,46 @@ fn a_move_can_be_undone_and_a_loop_or_a_forged_claim_moves_nothing() {
     });
 
     for (action, state) in [("undo", "undone"), ("trust", "trusted")] {
-        follower.place.run(&["moves", action, &ada.account]).ok();
+        follower.shell.run(&["moves", action, &ada.account]).ok();
         assert_eq!(moved(&follower, &ada.account)["state"], state);
-        let sent = follower.place.run(&["message", "send", &ada.account, "Hi"]);
+        let sent = follower.shell.run(&["message", "send", &ada.account, "Hi"]);
         assert_eq!(sent.code == 0, action == "trust", "{}", sent.err);
     }
-    assert!(follower.place.run(&["timeline"]).ok().contains("Hello"));
+    assert!(follower.shell.run(&["timeline"]).ok().contains("Hello"));
 }
 
 #[test]
 fn followers_pass_through_a_chain_of_successors_and_undo_ends_the_follow() {
-    let (first, place) = Phrases::create();
-    let (mut owner, follower) = (without_tox(place), owner::node());
+    let (first, shell) = Phrases::create();
+    let (mut owner, follower) = (without_tox(shell), owner::node());
     follower.follow(&first.account, &owner);
     follower.wait_for_feed(&owner);
     owner.kill();
-    let (second, place) = first.recover();
-    let heir = beside(place, &follower);
+    let (second, shell) = first.recover();
+    let heir = beside(shell, &follower);
     follower.wait_for_feed(&heir);
-    let (third, place) = second.recover();
-    let _heir = beside(place, &follower);
+    let (third, shell) = second.recover();
+    let _heir = beside(shell, &follower);
     until("the second move", || {
         !follow_of(&follower, &third.account).is_null()
     });
-    follower.place.run(&["moves", "undo", &second.account]).ok();
+    follower.shell.run(&["moves", "undo", &second.account]).ok();
     assert!(follow_of(&follower, &third.account).is_null());
 }
 
 #[test]
 fn the_recovery_phrase_alone_brings_back_friends_and_preferences_but_no_messages() {
-    let (phrases, place) = Phrases::create();
-    let (mut lost, bea) = (Node::in_process(place), Node::in_process(Place::new()));
+    let (phrases, shell) = Phrases::create();
+    let (mut lost, bea) = (Node::in_process(shell), Node::in_process(Shell::new()));
     let [quiet, muted, blocked] = ["11", "22", "33"].map(|byte| format!("0x{}", byte.repeat(20)));
     befriend(&lost, &bea);
     lost.post(&["--audience", "friends", "Mine"]);
     bea.post(&["--audience", "friends", "Theirs"]);
     send(&lost, &bea.account, "A message");
-    lost.place
+    lost.shell
         .run(&["follow", &quiet, "--quiet", "--text-only"])
         .ok();
-    lost.place.run(&["purge", &blocked]).ok();
+    lost.shell.run(&["purge", &blocked]).ok();
     Guest::enter(&lost.app).send("/do/mute", &[("account", &muted), ("back", "/")]);
     let mut second = beside(phrases.restore().1, &bea);
     let has_all = |node: &Node| {
@@ -123,14 +123,14 @@ fn the_recovery_phrase_alone_brings_back_friends_and_preferences_but_no_messages
     app.send(
         "/devices/approval",
         &[
-            ("device", &owner::device(&second.place)),
+            ("device", &owner::device(&second.shell)),
             ("approved", "true"),
         ],
     );
     until("the history", || {
         conversation(&second, &bea.account, "text") == ["A message"]
     });
-    schema::holds("device-list", &lost.place.json(&["device", "list"]));
+    schema::holds("device-list", &lost.shell.json(&["device", "list"]));
     second.go_offline();
     lost.go_offline();
 
@@ -149,15 +149,15 @@ fn the_recovery_phrase_alone_brings_back_friends_and_preferences_but_no_messages
 fn inherits_the_commitment(found: &Node) {
     assert!(
         found
-            .place
+            .shell
             .run(&["status"])
             .ok()
             .contains("already had a successor phrase")
     );
-    found.place.run(&["device", "renew"]).ok();
+    found.shell.run(&["device", "renew"]).ok();
     assert!(
         !found
-            .place
+            .shell
             .run(&["status"])
             .ok()
             .contains("successor phrase")
@@ -166,32 +166,32 @@ fn inherits_the_commitment(found: &Node) {
 
 #[test]
 fn without_the_vault_a_denied_device_reads_nothing_and_can_delete_what_it_cannot_read() {
-    let (phrases, place) = Phrases::create();
-    let (ada, bea) = (Node::in_process(place), Node::in_process(Place::new()));
-    schema::holds("vault", &ada.place.json(&["vault", "off"]));
+    let (phrases, shell) = Phrases::create();
+    let (ada, bea) = (Node::in_process(shell), Node::in_process(Shell::new()));
+    schema::holds("vault", &ada.shell.json(&["vault", "off"]));
     befriend(&ada, &bea);
     let secret = ada.post(&["--audience", "friends", "Secret"]);
     let second = beside(phrases.restore().1, &ada);
     until("the alert", || is_notified(&ada, "new_device"));
-    ada.place
-        .run(&["device", "deny", &owner::device(&second.place)])
+    ada.shell
+        .run(&["device", "deny", &owner::device(&second.shell)])
         .ok();
     until("the switch", || {
-        second.place.json(&["vault"])["state"] == "off"
+        second.shell.json(&["vault"])["state"] == "off"
     });
-    second.place.run(&["vault", "on"]).ok();
+    second.shell.run(&["vault", "on"]).ok();
     until("the alert", || is_notified(&ada, "vault_on"));
     assert!(!reaches_reader(&ada, &second, "Later"));
-    assert_eq!(second.place.json(&["friend", "list"]), json!([]));
+    assert_eq!(second.shell.json(&["friend", "list"]), json!([]));
 
-    let unreadable = second.place.json(&["friend", "unreadable"]);
+    let unreadable = second.shell.json(&["friend", "unreadable"]);
     schema::holds("friend-unreadable", &unreadable);
     assert_eq!(
         (list(&unreadable).len(), text(&unreadable[1]["id"])),
         (2, secret.as_str())
     );
     assert!(reads(&bea, &ada.account, "Secret"));
-    second.place.run(&["delete", "--yes", &secret]).ok();
+    second.shell.run(&["delete", "--yes", &secret]).ok();
     until("the deletion", || !reads(&bea, &ada.account, "Secret"));
 }
 
@@ -212,7 +212,7 @@ fn guarded(phrases: &Phrases, ada: &Node) -> ([Node; 3], Vec<String>) {
         .into_iter()
         .chain(who)
         .collect();
-        ada.place.run_with(&arguments, phrase)
+        ada.shell.run_with(&arguments, phrase)
     };
     assert!(
         set("4", &phrases.successor)
@@ -226,11 +226,11 @@ fn guarded(phrases: &Phrases, ada: &Node) -> ([Node; 3], Vec<String>) {
     );
     set("2", &phrases.successor).ok();
     until("the acknowledgements", || {
-        list(&ada.place.json(&["guardians"])["guardians"])
+        list(&ada.shell.json(&["guardians"])["guardians"])
             .iter()
             .all(|one| one["stored"] == true)
     });
-    schema::holds("guardians", &ada.place.json(&["guardians"]));
+    schema::holds("guardians", &ada.shell.json(&["guardians"]));
 
     let codes = release(&guardians, ada);
     (guardians, codes)
@@ -239,7 +239,7 @@ fn guarded(phrases: &Phrases, ada: &Node) -> ([Node; 3], Vec<String>) {
 /// The codes of all guardians. The owner learns of a release before any code is shown.
 fn release(guardians: &[Node], ada: &Node) -> Vec<String> {
     let unasked = guardians[0]
-        .place
+        .shell
         .json(&["guardians", "release", &ada.account]);
     schema::holds("guardians-release", &unasked);
     assert_eq!(unasked["codes"], json!([]));
@@ -269,12 +269,12 @@ fn release(guardians: &[Node], ada: &Node) -> Vec<String> {
 
 #[test]
 fn codes_from_enough_guardians_recover_an_account_in_the_cli_and_the_app() {
-    let (phrases, place) = Phrases::create();
-    let mut ada = Node::in_process(place);
+    let (phrases, shell) = Phrases::create();
+    let mut ada = Node::in_process(shell);
     let (guardians, codes) = guarded(&phrases, &ada);
     ada.go_offline();
-    let (place, arguments) = (
-        Place::empty(),
+    let (shell, arguments) = (
+        Shell::empty(),
         ["recover", "--yes", "--json", "--mnemonic", "-"],
     );
     let mistyped = format!("{}a", codes[1].replacen("share:", "share:a", 1));
@@ -287,9 +287,9 @@ fn codes_from_enough_guardians_recover_an_account_in_the_cli_and_the_app() {
             "code 2 is incomplete",
         ),
     ] {
-        let refused = place.run_with(&arguments, &input);
+        let refused = shell.run_with(&arguments, &input);
         assert!(
-            refused.refused(1).contains(error) && place.names().is_empty(),
+            refused.refused(1).contains(error) && shell.names().is_empty(),
             "{}",
             refused.err
         );
@@ -299,15 +299,15 @@ fn codes_from_enough_guardians_recover_an_account_in_the_cli_and_the_app() {
         codes[2].to_uppercase(),
         codes[1]
     );
-    let made = place.run_with(&arguments, &saved).json();
+    let made = shell.run_with(&arguments, &saved).json();
     schema::holds("recover", &made);
     assert_eq!(
         (owner::words(&made["words"]), text(&made["continues"])),
         (phrases.successor, ada.account.as_str())
     );
 
-    let place = Place::empty();
-    let (_running, mut said) = crate::app_accounts::beginning(&place);
+    let shell = Shell::empty();
+    let (_running, mut said) = crate::app_accounts::beginning(&shell);
     let (app, list) = (Guest::enter(text(&said()["app"])), codes[..2].join("\n"));
     let fields = |list: &str| {
         app.upload(
@@ -322,7 +322,7 @@ fn codes_from_enough_guardians_recover_an_account_in_the_cli_and_the_app() {
             .status,
         303
     );
-    place.run(&["peers", "--dial", &guardians[0].listen]).ok();
+    shell.run(&["peers", "--dial", &guardians[0].listen]).ok();
     until("the move", || {
         moved(&guardians[0], &ada.account)["successor"] == made["account"]
     });
@@ -331,8 +331,8 @@ fn codes_from_enough_guardians_recover_an_account_in_the_cli_and_the_app() {
 #[test]
 fn tokens_need_the_right_scope_and_stay_out_of_backups() {
     let (ada, bea) = (
-        Node::in_process(Place::new()),
-        Node::in_process(Place::new()),
+        Node::in_process(Shell::new()),
+        Node::in_process(Shell::new()),
     );
     befriend(&ada, &bea);
     let app = Guest::enter(&ada.app);
@@ -363,15 +363,15 @@ fn tokens_need_the_right_scope_and_stay_out_of_backups() {
     schema::holds("repair", &admin.json("POST /api/v1/repair", json, "{}"));
     reaches(&ada, &bea, "friends");
 
-    ada.place.run(&["backup", "ada.backup"]).ok();
-    let place = Place::empty();
-    place
+    ada.shell.run(&["backup", "ada.backup"]).ok();
+    let shell = Shell::empty();
+    shell
         .run(&[
             "restore",
-            ada.place.folder().join("ada.backup").to_str().unwrap(),
+            ada.shell.folder().join("ada.backup").to_str().unwrap(),
         ])
         .ok();
-    let restored = Node::in_process(place);
+    let restored = Node::in_process(shell);
     let host = Guest::enter(&restored.app).host;
     assert_eq!(
         Program {

@@ -10,12 +10,12 @@ use crate::{
     owner::{self, Phrases, beside, has_banner, reaches_reader, reads},
     schema,
     served::Guest,
-    support::{PASSWORD, Place},
+    support::{PASSWORD, Shell},
     tox::{conversation, send},
 };
 
 fn unconfirmed(node: &Node) -> usize {
-    list(&node.place.json(&["friend", "list"]))
+    list(&node.shell.json(&["friend", "list"]))
         .iter()
         .filter(|one| one["unconfirmed"] == true)
         .count()
@@ -27,29 +27,29 @@ fn restored_friends_get_no_keys_until_a_mirror_has_told_the_later_removals() {
     befriend(&lost, &kept);
     removed.follow(&lost.account, &lost);
     befriend(&lost, &removed);
-    lost.place.run(&["backup", "a.backup"]).ok();
-    lost.place.run(&["friend", "remove", &removed.account]).ok();
+    lost.shell.run(&["backup", "a.backup"]).ok();
+    lost.shell.run(&["friend", "remove", &removed.account]).ok();
     kept.wait_for_feed(&lost);
     lost.kill();
     kept.stop();
 
-    let place = Place::empty();
-    place
+    let shell = Shell::empty();
+    shell
         .run(&[
             "restore",
-            lost.place.folder().join("a.backup").to_str().unwrap(),
+            lost.shell.folder().join("a.backup").to_str().unwrap(),
         ])
         .ok();
     // This ends the wait for newer posts, as its timeout does.
-    place.run(&["publish", "--as-here"]);
-    let posted = place.run(&["post", "--audience", "friends", "Before the sync"]);
+    shell.run(&["publish", "--as-here"]);
+    let posted = shell.run(&["post", "--audience", "friends", "Before the sync"]);
     assert!(
         posted.code == 0 && posted.err.contains("may lack recent removals"),
         "{}",
         posted.err
     );
     kept.start();
-    let restored = beside(place, &kept);
+    let restored = beside(shell, &kept);
     assert_eq!(unconfirmed(&restored), 2);
     until("the confirmation", || unconfirmed(&restored) == 0);
     assert!(owner::is_notified(&restored, "friends_restored"));
@@ -87,7 +87,7 @@ fn overwrite_pages(database: &Path, text: &str) {
 /// An account with a sound, a friend who mirrors it, a friends-only post and a message.
 fn mirrored() -> (Node, Node) {
     let (ada, bea) = (owner::node(), owner::node());
-    fs::write(ada.place.folder().join("a.wav"), nodes::sound(1)).unwrap();
+    fs::write(ada.shell.folder().join("a.wav"), nodes::sound(1)).unwrap();
     ada.post(&["Public", "--media", "a.wav"]);
     befriend(&ada, &bea);
     ada.post(&["--audience", "friends", "Encrypted"]);
@@ -106,27 +106,27 @@ fn mirrored() -> (Node, Node) {
 fn a_damaged_file_is_fetched_again_by_its_author_and_by_a_follower() {
     let (ada, bea) = mirrored();
     for node in [&ada, &bea] {
-        for entry in fs::read_dir(node.place.home().join("files")).unwrap() {
+        for entry in fs::read_dir(node.shell.home().join("files")).unwrap() {
             overwrite(&entry.unwrap().path(), 500, 100);
         }
-        assert!(node.place.run(&["doctor"]).out.contains("ourspace repair"));
-        let report = node.place.json(&["repair"]);
+        assert!(node.shell.run(&["doctor"]).out.contains("ourspace repair"));
+        let report = node.shell.json(&["repair"]);
         schema::holds("repair", &report);
         assert_eq!(
             (&report["database"], list(&report["damaged_files"]).len()),
             (&"intact".into(), 1)
         );
         until("the file", || {
-            node.place.json(&["status"])["media_files"] == 1
+            node.shell.json(&["status"])["media_files"] == 1
         });
-        node.place.run(&["verify"]).ok();
+        node.shell.run(&["verify"]).ok();
     }
 }
 
 #[test]
 fn a_damaged_database_is_salvaged_and_filled_from_a_mirror() {
     let (mut ada, bea) = mirrored();
-    let database = ada.place.home().join("store.db");
+    let database = ada.shell.home().join("store.db");
     for (damage, outcome) in [
         ("header", "copied"),
         ("posts", "rebuilt"),
@@ -134,7 +134,7 @@ fn a_damaged_database_is_salvaged_and_filled_from_a_mirror() {
     ] {
         bea.wait_for_feed(&ada);
         ada.stop();
-        ourspace_store::Store::open(&ada.place.home())
+        ourspace_store::Store::open(&ada.shell.home())
             .unwrap()
             .empty_log()
             .unwrap();
@@ -143,12 +143,12 @@ fn a_damaged_database_is_salvaged_and_filled_from_a_mirror() {
             "posts" => overwrite_pages(&database, "Theirs"),
             _ => fs::remove_file(&database).unwrap(),
         }
-        let said = ada.place.run(&["verify"]);
+        let said = ada.shell.run(&["verify"]);
         assert!(
             said.code != 0 && (said.err + &said.out).contains("ourspace repair"),
             "{damage}"
         );
-        assert_eq!(ada.place.json(&["repair"])["database"], outcome, "{damage}");
+        assert_eq!(ada.shell.json(&["repair"])["database"], outcome, "{damage}");
         ada.start();
         ada.dial(&bea);
         until(damage, || {
@@ -156,36 +156,36 @@ fn a_damaged_database_is_salvaged_and_filled_from_a_mirror() {
                 && reads(&ada, &bea.account, "Theirs")
                 && unconfirmed(&ada) == 0
         });
-        until("the sound", || ada.place.run(&["verify"]).code == 0);
+        until("the sound", || ada.shell.run(&["verify"]).code == 0);
         assert_eq!(
             conversation(&ada, &bea.account, "text").len(),
             usize::from(damage != "all")
         );
         assert!(reaches_reader(&ada, &bea, damage));
     }
-    assert!(ada.place.home().join("damaged-1/store.db").exists());
+    assert!(ada.shell.home().join("damaged-1/store.db").exists());
 }
 
 #[test]
 fn a_damaged_schema_loses_no_table_of_a_new_or_a_restored_database() {
-    let (new, restored, other) = (Place::new(), Place::empty(), crate::chain::STRANGER);
+    let (new, restored, other) = (Shell::new(), Shell::empty(), crate::chain::STRANGER);
     new.run(&["message", "send", other, "Only here"]).ok();
     new.run(&["backup", "a.backup"]).ok();
     restored
         .run(&["restore", new.folder().join("a.backup").to_str().unwrap()])
         .ok();
-    for (place, marker) in [
+    for (shell, marker) in [
         (&new, "CREATE TABLE message "),
         (&restored, "SQLite format 3"),
     ] {
-        ourspace_store::Store::open(&place.home())
+        ourspace_store::Store::open(&shell.home())
             .unwrap()
             .empty_log()
             .unwrap();
-        overwrite_pages(&place.home().join("store.db"), marker);
-        assert_eq!(place.json(&["repair"])["database"], "copied", "{marker}");
+        overwrite_pages(&shell.home().join("store.db"), marker);
+        assert_eq!(shell.json(&["repair"])["database"], "copied", "{marker}");
         assert_eq!(
-            place.json(&["message", "list", other])[0]["text"],
+            shell.json(&["message", "list", other])[0]["text"],
             "Only here"
         );
     }
@@ -193,14 +193,14 @@ fn a_damaged_schema_loses_no_table_of_a_new_or_a_restored_database() {
 
 #[test]
 fn the_app_renews_a_device_from_the_phrase_after_an_earlier_revocation() {
-    let (phrases, place) = Phrases::create();
-    let ada = without_tox(place);
+    let (phrases, shell) = Phrases::create();
+    let ada = without_tox(shell);
     ada.post(&["Hello"]);
-    let lost = owner::device(&second_device(&ada).place);
-    ada.place.run(&["device", "revoke", &lost]).ok();
+    let lost = owner::device(&second_device(&ada).shell);
+    ada.shell.run(&["device", "revoke", &lost]).ok();
     let new = beside(phrases.restore().1, &ada);
     until("the banner", || has_banner(&new, "has to be renewed"));
-    let (app, device) = (Guest::enter(&new.app), owner::device(&new.place));
+    let (app, device) = (Guest::enter(&new.app), owner::device(&new.shell));
     assert!(
         app.page("/devices")
             .contains(&format!("value=\"{device}\""))

@@ -2,7 +2,7 @@
 //! that device.
 
 use crate::nodes::{Node, until};
-use crate::support::Place;
+use crate::support::Shell;
 
 /// Whether a node has exactly these posts of an account, newest first.
 fn has(node: &Node, whom: &str, texts: &[&str]) -> bool {
@@ -11,20 +11,20 @@ fn has(node: &Node, whom: &str, texts: &[&str]) -> bool {
 
 /// Links another device to the account whose key `owner` holds.
 fn device_of(owner: &Node) -> Node {
-    let place = Place::empty();
-    let code = place.json(&["device", "join"])["code"].clone();
+    let shell = Shell::empty();
+    let code = shell.json(&["device", "join"])["code"].clone();
     let allowed = owner
-        .place
+        .shell
         .json(&["device", "add", code.as_str().unwrap(), "--yes"]);
     let answer = allowed["answer"].as_str().unwrap();
-    place.run(&["device", "join", "--answer", answer]).ok();
-    let device = Node::of(place);
+    shell.run(&["device", "join", "--answer", answer]).ok();
+    let device = Node::of(shell);
     device.dial(owner);
     device
 }
 
 fn address(node: &Node) -> String {
-    let device = node.place.json(&["whoami"])["device"].clone();
+    let device = node.shell.json(&["whoami"])["device"].clone();
     device.as_str().unwrap().to_owned()
 }
 
@@ -36,25 +36,25 @@ fn posting_right_after_a_restore_loses_no_data() {
     ben.follow(&ada, &lost);
     lost.post(&["before"]);
     let typo = lost.post(&["a mistake"]);
-    lost.place.run(&["backup", "ada.backup"]).ok();
+    lost.shell.run(&["backup", "ada.backup"]).ok();
     lost.post(&["after"]);
-    lost.place.run(&["delete", &typo, "--yes"]).ok();
+    lost.shell.run(&["delete", &typo, "--yes"]).ok();
     until("all of it", || has(&ben, &ada, &["after", "before"]));
     ben.wait_for_feed(&lost);
     lost.kill();
 
-    let place = Place::empty();
-    let file = lost.place.folder().join("ada.backup");
-    std::fs::copy(file, place.folder().join("ada.backup")).unwrap();
-    place.run(&["restore", "ada.backup"]).ok();
-    place.run(&["post", "at once"]).ok();
-    let early = place.run(&["device", "revoke", &address(&lost)]);
+    let shell = Shell::empty();
+    let file = lost.shell.folder().join("ada.backup");
+    std::fs::copy(file, shell.folder().join("ada.backup")).unwrap();
+    shell.run(&["restore", "ada.backup"]).ok();
+    shell.run(&["post", "at once"]).ok();
+    let early = shell.run(&["device", "revoke", &address(&lost)]);
     assert!(
         early.refused(1).contains("leave your node running"),
         "{}",
         early.err
     );
-    let restored = Node::of(place);
+    let restored = Node::of(shell);
     restored.dial(&ben);
     let all = ["at once", "after", "before"];
     until("them at a follower", || has(&ben, &ada, &all));
@@ -64,7 +64,7 @@ fn posting_right_after_a_restore_loses_no_data() {
     cleo.follow(&ada, &ben);
     until("them at a new follower", || has(&cleo, &ada, &all));
     until("the end of the search", || {
-        let revoked = restored.place.run(&["device", "revoke", &address(&lost)]);
+        let revoked = restored.shell.run(&["device", "revoke", &address(&lost)]);
         revoked.code == 0
     });
     restored.post(&["and on"]);
@@ -86,19 +86,19 @@ fn revoked_device_changes_are_undone_on_remaining_devices() {
     stolen.dial(&laptop);
     // The phone is offline and misses what follows.
     phone.stop();
-    stolen.place.run(&["delete", &kept, "--yes"]).ok();
+    stolen.shell.run(&["delete", &kept, "--yes"]).ok();
     stolen.post(&["by the thief"]);
     until("it at the laptop", || has(&laptop, &ada, &["by the thief"]));
     laptop.post(&["by the owner"]);
     let gone = address(&stolen);
-    let revoked = phone.place.json(&["device", "revoke", &gone]);
+    let revoked = phone.shell.json(&["device", "revoke", &gone]);
     let staying = revoked["staying"].as_array().unwrap();
     let other = address(&laptop);
     let answer = staying.iter().find(|one| one["device"] == other.as_str());
     let answer = answer.unwrap()["answer"].as_str().unwrap().to_owned();
     let join = ["device", "join", "--answer", &answer];
-    laptop.place.run(&join).ok();
-    let early = laptop.place.run(&["post", "too early"]);
+    laptop.shell.run(&join).ok();
+    let early = laptop.shell.run(&["post", "too early"]);
     assert!(
         early.refused(1).contains("has not synced yet"),
         "{}",

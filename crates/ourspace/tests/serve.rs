@@ -7,7 +7,7 @@ use std::{
 };
 
 use crate::served::{Server, sound};
-use crate::support::Place;
+use crate::support::Shell;
 use ourspace_node::{Home, recover};
 use ourspace_protocol::{account::Account, dag::Cid};
 use ourspace_testkit::signing::NOW;
@@ -15,8 +15,8 @@ use ourspace_wallet::SecretKey;
 
 #[test]
 fn feed_is_served_to_localhost_only() {
-    let place = Place::new();
-    let server = Server::start(&place, &[]);
+    let shell = Shell::new();
+    let server = Server::start(&shell, &[]);
     let page = server.get("/").ok();
     assert_eq!(page.headers["content-type"], "text/html; charset=utf-8");
     assert_eq!(page.headers["x-content-type-options"], "nosniff");
@@ -27,7 +27,7 @@ fn feed_is_served_to_localhost_only() {
     assert!(page.text().contains(&server.account));
 
     // A post written by another process is served immediately.
-    let posted = place.json(&["post", "Hello *there*", "--title", "A beginning"]);
+    let posted = shell.json(&["post", "Hello *there*", "--title", "A beginning"]);
     let id = posted["id"].as_str().unwrap();
     assert!(server.get("/").ok().text().contains("A beginning"));
     let feed = server.get("/feed.xml").ok();
@@ -78,10 +78,10 @@ fn feed_is_served_to_localhost_only() {
     blocks(&server, id);
 
     // A second node fails and prints the first one's link.
-    let second = place.run(&[]);
+    let second = shell.run(&[]);
     assert!(second.refused(1).contains(&server.app), "{}", second.err);
     assert_eq!(server.stop(), 0);
-    assert_eq!(std::fs::read(place.home().join("node.lock")).unwrap(), b"");
+    assert_eq!(std::fs::read(shell.home().join("node.lock")).unwrap(), b"");
 }
 
 fn refuses(server: &Server) {
@@ -187,14 +187,14 @@ fn blocks(server: &Server, id: &str) {
 
 #[test]
 fn media_supports_range_requests() {
-    let place = Place::new();
+    let shell = Shell::new();
     let sound = sound();
-    std::fs::write(place.folder().join("a.wav"), &sound).unwrap();
-    let posted = place.json(&["post", "Listen", "--media", "a.wav", "--alt", "A tone"]);
-    let shown = place.json(&["show", posted["id"].as_str().unwrap()]);
+    std::fs::write(shell.folder().join("a.wav"), &sound).unwrap();
+    let posted = shell.json(&["post", "Listen", "--media", "a.wav", "--alt", "A tone"]);
+    let shown = shell.json(&["show", posted["id"].as_str().unwrap()]);
     let path = shown[0]["attachments"][0]["url"].as_str().unwrap();
     let path = format!("/{}", path.trim_start_matches('/'));
-    let server = Server::start(&place, &["--port", "0"]);
+    let server = Server::start(&shell, &["--port", "0"]);
     let whole = server.get(&path).ok();
     assert_eq!(whole.headers["accept-ranges"], "bytes");
     assert_eq!(
@@ -247,14 +247,14 @@ fn media_supports_range_requests() {
 /// Log messages from library crates reach the terminal.
 #[test]
 fn media_serving_errors_are_logged() {
-    let place = Place::new();
-    std::fs::write(place.folder().join("a.wav"), sound()).unwrap();
-    let posted = place.json(&["post", "Listen", "--media", "a.wav"]);
-    let shown = place.json(&["show", posted["id"].as_str().unwrap()]);
+    let shell = Shell::new();
+    std::fs::write(shell.folder().join("a.wav"), sound()).unwrap();
+    let posted = shell.json(&["post", "Listen", "--media", "a.wav"]);
+    let shown = shell.json(&["show", posted["id"].as_str().unwrap()]);
     let path = shown[0]["attachments"][0]["url"].as_str().unwrap();
-    let mut server = Server::start(&place, &["--port", "0"]);
+    let mut server = Server::start(&shell, &["--port", "0"]);
     let mut said = server.child.stderr.take().unwrap();
-    for file in std::fs::read_dir(place.home().join("files")).unwrap() {
+    for file in std::fs::read_dir(shell.home().join("files")).unwrap() {
         let file = std::fs::File::options()
             .write(true)
             .open(file.unwrap().path());
@@ -280,13 +280,13 @@ fn media_serving_errors_are_logged() {
 #[test]
 fn succession_statement_is_served() {
     const PATH: &str = "/.well-known/ourspace/succession.cbor";
-    let place = Place::new();
+    let shell = Shell::new();
     let key = SecretKey::generate().unwrap();
     let statement = recover::statement(&key, Account([7; 20]), NOW).unwrap();
-    let server = Server::start(&place, &[]);
+    let server = Server::start(&shell, &[]);
     assert_eq!(server.get(PATH).status, 404);
     assert_eq!(server.stop(), 0);
-    recover::keep(&Home::open(&place.home()).unwrap(), &statement).unwrap();
-    let server = Server::start(&place, &[]);
+    recover::keep(&Home::open(&shell.home()).unwrap(), &statement).unwrap();
+    let server = Server::start(&shell, &[]);
     assert_eq!(server.get(PATH).ok().body, statement.to_bytes());
 }

@@ -14,7 +14,7 @@ use crate::{
     nodes::{Node, until},
     schema,
     served::{Guest, Program, after},
-    support::{PASSWORD, Place},
+    support::{PASSWORD, Shell},
     tor::{NOBODY, link, locations, status},
 };
 
@@ -24,24 +24,24 @@ authorities = { v3idents = ['0000000000000000000000000000000000000001'], uploads
 fallback_caches = [{ rsa_identity = '0000000000000000000000000000000000000002', ed_identity = 'AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE', orports = ['127.0.0.1:9'] }]
 ";
 
-fn configured(mut place: Place, config: &str) -> Place {
-    let path = place.folder().join("arti.toml");
+fn configured(mut shell: Shell, config: &str) -> Shell {
+    let path = shell.folder().join("arti.toml");
     fs::write(&path, config).unwrap();
-    place
+    shell
         .env
         .push(("OURSPACE_TOR_CONFIG", path.display().to_string()));
-    place
+    shell
 }
 
-fn tor_only() -> Place {
-    let place = Place::empty();
-    place.run(&["init", "--yes", "--tor-only"]).ok();
-    place
+fn tor_only() -> Shell {
+    let shell = Shell::empty();
+    shell.run(&["init", "--yes", "--tor-only"]).ok();
+    shell
 }
 
 fn problem(node: &Node, expected: &str) -> String {
-    until(expected, || status(&node.place)["problem"] == expected);
-    node.place.run(&["tor"]).ok().to_owned()
+    until(expected, || status(&node.shell)["problem"] == expected);
+    node.shell.run(&["tor"]).ok().to_owned()
 }
 
 fn helpers(node: &Node) -> usize {
@@ -58,22 +58,22 @@ fn helpers(node: &Node) -> usize {
 
 #[test]
 fn the_switch_starts_a_helper_and_adds_the_address_to_the_record() {
-    let mut node = Node::of(configured(Place::new(), DEAD_NETWORK));
-    node.place
+    let mut node = Node::of(configured(Shell::new(), DEAD_NETWORK));
+    node.shell
         .run(&["profile", "--at", "https://ada.example/"])
         .ok();
     assert_eq!(
-        (helpers(&node), &status(&node.place)["state"]),
+        (helpers(&node), &status(&node.shell)["state"]),
         (0, &json!("off"))
     );
     let guest = Guest::enter(&node.app);
     assert_eq!(guest.send("/network/tor", &[("on", "1")]).status, 303);
-    let url = text(&status(&node.place)["url"]).to_owned();
+    let url = text(&status(&node.shell)["url"]).to_owned();
     until("the location", || {
         locations(&node) == json!(["https://ada.example/", url])
     });
     assert!(link(&node).ends_with(".onion"));
-    assert!(!text(&node.place.json(&["invite", "--no-onion"])["link"]).contains("onion"));
+    assert!(!text(&node.shell.json(&["invite", "--no-onion"])["link"]).contains("onion"));
     assert!(problem(&node, "network").contains("The Tor network cannot be reached"));
     let page = guest.get("/network");
     assert!(page.text().contains(&url) && page.text().contains("cannot be reached"));
@@ -97,9 +97,9 @@ fn the_switch_starts_a_helper_and_adds_the_address_to_the_record() {
 
 #[test]
 fn a_helper_that_cannot_start_says_why_and_recovers() {
-    let place = configured(tor_only(), "");
-    let (config, state) = (place.folder().join("arti.toml"), place.home().join("tor"));
-    let node = Node::of(place);
+    let shell = configured(tor_only(), "");
+    let (config, state) = (shell.folder().join("arti.toml"), shell.home().join("tor"));
+    let node = Node::of(shell);
     assert!(problem(&node, "local").contains("not started in local mode"));
     fs::write(&config, "[bridge]\n").unwrap();
     assert!(problem(&node, "config").contains("arti.toml: unknown setting `bridge`"));
@@ -114,31 +114,31 @@ fn a_helper_that_cannot_start_says_why_and_recovers() {
     node.post(&["The node still works"]);
     fs::set_permissions(state.join("state"), fs::Permissions::from_mode(0o700)).unwrap();
     until("the restart", || {
-        status(&node.place)["state"] == "connecting"
+        status(&node.shell)["state"] == "connecting"
     });
 }
 
 #[test]
 fn both_tor_clients_read_the_data_directorys_configuration() {
-    let place = tor_only();
-    let config = place.home().join("tor.toml");
+    let shell = tor_only();
+    let config = shell.home().join("tor.toml");
     fs::write(&config, "[bridge]\n").unwrap();
-    let node = Node::of(place);
+    let node = Node::of(shell);
     assert!(problem(&node, "config").contains("tor.toml: unknown setting `bridge`"));
-    node.place.run(&["phone", "on", "--tor"]).ok();
+    node.shell.run(&["phone", "on", "--tor"]).ok();
     until("the phone client's error", || {
-        node.place.json(&["phone"])["tor_status"]["problem"] == "config"
+        node.shell.json(&["phone"])["tor_status"]["problem"] == "config"
     });
 }
 
 #[test]
 fn a_dangling_configuration_link_is_an_error_unless_the_variable_overrides_it() {
-    for (place, expected) in [
+    for (shell, expected) in [
         (tor_only(), "config"),
         (configured(tor_only(), ""), "local"),
     ] {
-        std::os::unix::fs::symlink("unmounted", place.home().join("tor.toml")).unwrap();
-        let said = problem(&Node::of(place), expected);
+        std::os::unix::fs::symlink("unmounted", shell.home().join("tor.toml")).unwrap();
+        let said = problem(&Node::of(shell), expected);
         assert_eq!(
             said.contains("tor.toml: No such file"),
             expected == "config",
@@ -170,45 +170,45 @@ fn malformed_onion_addresses_are_refused_and_valid_ones_ask_for_tor() {
             "/onion3/",
         ),
     ] {
-        let done = node.place.run(&arguments);
+        let done = node.shell.run(&arguments);
         assert!(done.refused(2).contains(why), "{arguments:?}: {}", done.err);
     }
     assert!(
-        node.place
+        node.shell
             .run(&["follow", NOBODY])
             .ok()
             .contains("ourspace tor on")
     );
     until("the error", || {
-        node.place.run(&["follows"]).ok().contains("need Tor")
+        node.shell.run(&["follows"]).ok().contains("need Tor")
     });
 }
 
 #[test]
 fn tor_only_mode_cannot_be_switched_off_or_lost() {
-    let place = tor_only();
-    assert!(place.run(&["tor", "off"]).refused(1).contains("Tor-only"));
+    let shell = tor_only();
+    assert!(shell.run(&["tor", "off"]).refused(1).contains("Tor-only"));
     for option in ["--external-address=11.0.0.1", "--dht-node=127.0.0.1:1"] {
         assert!(
-            place
+            shell
                 .run(&["run", "--local", "--port=0", option])
                 .refused(2)
                 .contains("Tor-only")
         );
     }
-    let located = place.run(&["profile", "--at", "https://ada.example/"]);
+    let located = shell.run(&["profile", "--at", "https://ada.example/"]);
     assert!(located.refused(1).contains("only onion addresses"));
 
-    place.run(&["backup", "backup"]).ok();
-    let restored = Place::empty();
+    shell.run(&["backup", "backup"]).ok();
+    let restored = Shell::empty();
     restored
-        .run(&["restore", place.folder().join("backup").to_str().unwrap()])
+        .run(&["restore", shell.folder().join("backup").to_str().unwrap()])
         .ok();
     assert_eq!(status(&restored)["only"], true);
 
-    let linked = Place::empty();
+    let linked = Shell::empty();
     let code = linked.json(&["device", "join"]);
-    let added = place.json(&["device", "add", text(&code["code"]), "--yes"]);
+    let added = shell.json(&["device", "add", text(&code["code"]), "--yes"]);
     schema::holds("device-add", &added);
     let answer = text(&added["answer"]);
     linked
@@ -218,23 +218,23 @@ fn tor_only_mode_cannot_be_switched_off_or_lost() {
         .run(&["device", "join", "--answer", text(&added["answer"])])
         .ok();
     assert_eq!(status(&linked)["only"], true);
-    assert_eq!(status(&Place::new())["only"], false);
+    assert_eq!(status(&Shell::new())["only"], false);
 }
 
 #[test]
 fn a_tor_only_home_backdates_in_utc_and_refuses_files_that_need_tox() {
-    let mut place = tor_only();
-    place.env.push(("TZ", "<+0545>-5:45".to_owned()));
-    place
+    let mut shell = tor_only();
+    shell.env.push(("TZ", "<+0545>-5:45".to_owned()));
+    shell
         .run(&["post", "--date", "2024-11-24", "Backdated"])
         .ok();
-    let timeline = place.json(&["timeline"]);
+    let timeline = shell.json(&["timeline"]);
     assert!(
         text(&timeline[0]["date"]).starts_with("2024-11-24T00:00:00"),
         "{timeline}"
     );
-    fs::write(place.folder().join("large"), vec![1; 17 << 20]).unwrap();
-    let sent = place.run(&["message", "send-file", STRANGER, "large"]);
+    fs::write(shell.folder().join("large"), vec![1; 17 << 20]).unwrap();
+    let sent = shell.run(&["message", "send-file", STRANGER, "large"]);
     assert!(
         sent.refused(1).contains("too large for Tor-only mode"),
         "{}",
@@ -244,8 +244,8 @@ fn a_tor_only_home_backdates_in_utc_and_refuses_files_that_need_tox() {
 
 #[test]
 fn tor_only_is_a_choice_at_the_first_run() {
-    let place = Place::empty();
-    let mut run = place.command(&["run", "--local", "--port", "0", "--json"]);
+    let shell = Shell::empty();
+    let mut run = shell.command(&["run", "--local", "--port", "0", "--json"]);
     let mut child = Ended(
         run.stdout(Stdio::piped())
             .stderr(Stdio::null())

@@ -72,6 +72,10 @@ pub(crate) struct Behaviour {
     pub(crate) mdns: Toggle<mdns::tokio::Behaviour>,
     pub(crate) upnp: Toggle<upnp::tokio::Behaviour>,
     pub(crate) reach: Reach,
+    pub(crate) ranges: ranges::Behaviour,
+    pub(crate) gittorrent: gittorrent::Behaviour,
+    pub(crate) contacts: dht::contacts::Behaviour,
+    pub(crate) successions: crate::successions::Behaviour,
     pub(crate) rows: Guarded,
     pub(crate) ipfs: Toggle<dht::ipfs::Behaviour>,
     pub(crate) peer_protocol: peer_protocol::Behaviour,
@@ -85,7 +89,7 @@ pub(crate) struct Limits {
     memory: Toggle<memory_connection_limits::Behaviour>,
 }
 
-/// NAT traversal, and the protocols that only some features use.
+/// NAT traversal.
 #[derive(NetworkBehaviour)]
 pub(crate) struct Reach {
     pub(crate) addresses: AddressBook,
@@ -94,10 +98,6 @@ pub(crate) struct Reach {
     pub(crate) relay_client: RelayClient,
     pub(crate) relay: Toggle<RelayServer>,
     pub(crate) dcutr: Toggle<dcutr::Behaviour>,
-    pub(crate) ranges: ranges::Behaviour,
-    pub(crate) gittorrent: gittorrent::Behaviour,
-    pub(crate) contacts: dht::contacts::Behaviour,
-    pub(crate) successions: crate::successions::Behaviour,
 }
 
 impl Behaviour {
@@ -137,6 +137,10 @@ impl Behaviour {
             // `task::upnp` sets it for each search.
             upnp: None.into(),
             reach: Reach::new(own, relay_client, config, tor_only),
+            ranges: ranges::behaviour(),
+            gittorrent: gittorrent::behaviour(),
+            successions: crate::successions::behaviour(),
+            contacts: dht::contacts::behaviour(own, config.clock.clone(), tor_only),
             rows: rows(own, config, tor_only),
             ipfs: dht::ipfs::join(own, config.switches.ipfs).into(),
             peer_protocol: peer_protocol::Behaviour::default(),
@@ -181,10 +185,6 @@ impl Reach {
             relay: relay.into(),
             addresses: AddressBook::default(),
             dcutr: (!tor_only).then(|| dcutr::Behaviour::new(own)).into(),
-            ranges: ranges::behaviour(),
-            gittorrent: gittorrent::behaviour(),
-            successions: crate::successions::behaviour(),
-            contacts: dht::contacts::behaviour(own, config.clock.clone(), tor_only),
         }
     }
 }

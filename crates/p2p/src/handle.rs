@@ -384,12 +384,12 @@ impl Push for Node {
         self.quietly(Command::Leave(account))
     }
 
-    fn learnt(&self, news: Arc<Announcement>) -> BoxFuture<'_, ()> {
-        self.quietly(Command::Learnt(news))
+    fn learnt(&self, announcement: Arc<Announcement>) -> BoxFuture<'_, ()> {
+        self.quietly(Command::Learnt(announcement))
     }
 
-    fn publish(&self, news: Arc<Announcement>) -> BoxFuture<'_, ()> {
-        self.quietly(Command::Publish(news))
+    fn publish(&self, announcement: Arc<Announcement>) -> BoxFuture<'_, ()> {
+        self.quietly(Command::Publish(announcement))
     }
 
     fn offer_older(

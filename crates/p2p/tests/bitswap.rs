@@ -67,7 +67,7 @@ async fn tree_is_fetched_over_tcp_and_memory_transports() {
 async fn fetch_tolerates_dishonest_unresponsive_and_slow_providers() {
     let (blocks, pieces) = file(96);
     let silent = Arc::new(Silent::default());
-    let liar = start(Arc::new(Lying(blocks.clone()))).await;
+    let attacker = start(Arc::new(Lying(blocks.clone()))).await;
     let quiet = start(Arc::clone(&silent) as Blocks).await;
     let slow = start(Arc::new(Slow(blocks.clone(), Duration::from_millis(700)))).await;
     let good = [
@@ -75,7 +75,7 @@ async fn fetch_tolerates_dishonest_unresponsive_and_slow_providers() {
         start(Arc::new(blocks.clone())).await,
     ];
     let to = Node::empty(Way::Tcp).await;
-    let providers = addresses([&liar, &quiet, &slow].into_iter().chain(&good));
+    let providers = addresses([&attacker, &quiet, &slow].into_iter().chain(&good));
     let mut session = to.handle.open(&providers);
     let start = Instant::now();
     session.want(wants(pieces.iter().copied()));
@@ -92,7 +92,7 @@ async fn fetch_tolerates_dishonest_unresponsive_and_slow_providers() {
     assert_eq!(order.len(), pieces.len());
     let events = to.events();
     assert!(
-        events.contains(&misbehaved(&liar, Misbehaviour::WrongBlock)),
+        events.contains(&misbehaved(&attacker, Misbehaviour::WrongBlock)),
         "{events:?}"
     );
     for node in good.iter().chain([&slow]) {

@@ -117,17 +117,17 @@ async fn fetching_peer_survives_connection_pruning() {
         },
     )
     .await;
-    let taker = hub.visitor(plain(1)).await;
+    let receiver = hub.visitor(plain(1)).await;
     let account = TestKey::named("author").address();
     hub.running.node.join(account, Heads::new(), false).await;
     until("the keeper is known", async || {
-        !taker.node.members(account).await.is_empty()
+        !receiver.node.members(account).await.is_empty()
     })
     .await;
-    let mut session = taker.node.open(Some(account), &[]);
+    let mut session = receiver.node.open(Some(account), &[]);
     session.want(vec![Want::block(block.cid())]);
     assert!(matches!(session.next().await, Arrival::Block(_)));
-    hub.spares(&taker, plain).await;
+    hub.spares(&receiver, plain).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

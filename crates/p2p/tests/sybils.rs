@@ -150,8 +150,8 @@ async fn newest_is_found_around(old_is_told: bool) {
     let _crowd = crowd(sha256(&key), &nodes, old).await;
     until("the liars are known", || async {
         let status = nodes[0].node.status().await.unwrap();
-        let liars = status.peers.iter().filter(|peer| !peer.speaks).count();
-        liars >= SYBILS / 2
+        let attackers = status.peers.iter().filter(|peer| !peer.speaks).count();
+        attackers >= SYBILS / 2
     })
     .await;
     // Pick a writer far from the cluster; a nearby one would mistake it for normal density.

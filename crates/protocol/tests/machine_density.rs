@@ -79,8 +79,8 @@ fn sybil_clusters_are_detected_with_few_false_positives() {
             let all: Vec<Key> = [honest.clone(), crowd(&place, number)].concat();
             let far = spacing.crowd(&place, &nearest(&all, &place, 20));
             let far = far.unwrap_or_else(|| panic!("{number} at {at}"));
-            let liars = nearest(&all[honest.len()..], &place, 20);
-            assert!(far >= distance(&liars[liars.len() - 1], &place));
+            let attackers = nearest(&all[honest.len()..], &place, 20);
+            assert!(far >= distance(&attackers[attackers.len() - 1], &place));
         }
     }
     assert!(wrong <= 10, "{wrong} of 200");

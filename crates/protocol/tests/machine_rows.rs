@@ -50,26 +50,26 @@ fn put(rows: &mut Rows, key: Key, value: &[u8]) -> Result<Put, RowRefusal> {
 fn entry_is_updated_only_by_newer_records() {
     let author = TestKey::named("author");
     let key = rows::key_of(author.address());
-    let mut keeper = Rows::new([0; 32], Room::default());
+    let mut holder = Rows::new([0; 32], Room::default());
     let (old, new) = (
         row(&[signed(&author, NOW - 9)]),
         row(&[signed(&author, NOW - 5)]),
     );
-    assert_eq!(put(&mut keeper, key, &old), Ok(Put::New));
-    assert_eq!(put(&mut keeper, key, &old), Ok(Put::Known));
-    assert_eq!(put(&mut keeper, key, &new), Ok(Put::New));
-    assert_eq!(put(&mut keeper, key, &old), Err(RowRefusal::Older));
-    assert_eq!(keeper.get(&key), Some(new.as_slice()));
+    assert_eq!(put(&mut holder, key, &old), Ok(Put::New));
+    assert_eq!(put(&mut holder, key, &old), Ok(Put::Known));
+    assert_eq!(put(&mut holder, key, &new), Ok(Put::New));
+    assert_eq!(put(&mut holder, key, &old), Err(RowRefusal::Older));
+    assert_eq!(holder.get(&key), Some(new.as_slice()));
     // A second device's record is merged in, regardless of order.
     let device = TestKey::named("device");
     let granted = sign_grant(grant(&author, &device), &author);
     let second = sign_record(record(&author), Some(granted), &device);
     assert_eq!(
-        put(&mut keeper, key, &row(std::slice::from_ref(&second))),
+        put(&mut holder, key, &row(std::slice::from_ref(&second))),
         Ok(Put::New)
     );
     assert_eq!(
-        keeper.get(&key),
+        holder.get(&key),
         Some(row(&[signed(&author, NOW - 5), second]).as_slice())
     );
 }
@@ -78,7 +78,7 @@ fn entry_is_updated_only_by_newer_records() {
 fn invalid_entries_are_not_stored() {
     let (author, other) = (TestKey::named("author"), TestKey::named("other"));
     let key = rows::key_of(author.address());
-    let mut keeper = Rows::new([0; 32], Room::default());
+    let mut holder = Rows::new([0; 32], Room::default());
     let good = signed(&author, NOW - 5).to_bytes();
     let mut forged = signed(&author, NOW - 4);
     forged.record.timestamp += 1;
@@ -94,15 +94,15 @@ fn invalid_entries_are_not_stored() {
         (raw(&[ahead.to_bytes()]), false),
     ];
     for (value, fault) in cases {
-        let refusal = put(&mut keeper, key, &value).unwrap_err();
+        let refusal = put(&mut holder, key, &value).unwrap_err();
         assert_eq!(refusal.is_fault(), fault, "{refusal}");
-        assert!(keeper.is_empty());
+        assert!(holder.is_empty());
     }
     assert_eq!(
-        put(&mut keeper, key, &raw(&[ahead.to_bytes()])),
+        put(&mut holder, key, &raw(&[ahead.to_bytes()])),
         Err(RowRefusal::Record(Refusal::FromTheFuture))
     );
-    assert_eq!(put(&mut keeper, key, &raw(&[good])), Ok(Put::New));
+    assert_eq!(put(&mut holder, key, &raw(&[good])), Ok(Put::New));
 }
 
 #[test]
@@ -111,7 +111,7 @@ fn distant_entries_are_evicted_first_and_followed_ones_are_kept() {
         bytes: 40_000,
         nearer: 3,
     };
-    let mut keeper = Rows::new([0; 32], room);
+    let mut holder = Rows::new([0; 32], room);
     let friend = TestKey::named("friend");
     let key = rows::key_of(friend.address());
     let followed = Situation {
@@ -120,7 +120,7 @@ fn distant_entries_are_evicted_first_and_followed_ones_are_kept() {
         ..HERE
     };
     let mut gone = Vec::new();
-    keeper
+    holder
         .put(key, &row(&[signed(&friend, NOW - 5)]), followed, &mut gone)
         .unwrap();
     let mut kept = Vec::new();
@@ -128,14 +128,14 @@ fn distant_entries_are_evicted_first_and_followed_ones_are_kept() {
         let author = TestKey::named(&format!("author {number}"));
         let key = rows::key_of(author.address());
         let value = row(&[signed(&author, NOW - 5)]);
-        match keeper.put(key, &value, HERE, &mut gone) {
+        match holder.put(key, &value, HERE, &mut gone) {
             Ok(Put::New) => kept.push(key),
             Err(RowRefusal::Full) => {}
             other => panic!("{other:?}"),
         }
     }
-    assert!(keeper.get(&key).is_some(), "the friend's row stays");
-    let here: Vec<Key> = keeper
+    assert!(holder.get(&key).is_some(), "the friend's row stays");
+    let here: Vec<Key> = holder
         .iter()
         .map(|(key, _)| *key)
         .filter(|other| *other != key)
@@ -151,7 +151,7 @@ fn distant_entries_are_evicted_first_and_followed_ones_are_kept() {
     let far = Situation { nearer: 4, ..HERE };
     let stranger = TestKey::named("stranger");
     assert_eq!(
-        keeper.put(
+        holder.put(
             rows::key_of(stranger.address()),
             &row(&[signed(&stranger, NOW)]),
             far,

@@ -35,7 +35,7 @@ pub(super) struct Found {
 }
 
 /// The current position in the module traversal.
-struct Place<'a> {
+struct Position<'a> {
     root: &'a Path,
     /// The current file.
     file: PathBuf,
@@ -48,7 +48,7 @@ struct Place<'a> {
 /// Reads a crate, starting at its root file.
 pub(super) fn read(root: &Path, first: &Path) -> Result<Found> {
     let mut found = Found::default();
-    let place = Place {
+    let place = Position {
         root,
         file: first.to_path_buf(),
         children: first.parent().unwrap_or(root).to_path_buf(),
@@ -59,7 +59,7 @@ pub(super) fn read(root: &Path, first: &Path) -> Result<Found> {
     Ok(found)
 }
 
-fn read_file(place: &Place<'_>, found: &mut Found) -> Result<()> {
+fn read_file(place: &Position<'_>, found: &mut Found) -> Result<()> {
     let text = fs::read_to_string(&place.file)
         .with_context(|| format!("cannot read {}", place.file.display()))?;
     let file =
@@ -70,12 +70,12 @@ fn read_file(place: &Place<'_>, found: &mut Found) -> Result<()> {
     read_items(place, &file.items, found)
 }
 
-fn relative(place: &Place<'_>) -> String {
+fn relative(place: &Position<'_>) -> String {
     let path = place.file.strip_prefix(place.root).unwrap_or(&place.file);
     path.to_string_lossy().into_owned()
 }
 
-fn read_items(place: &Place<'_>, items: &[Item], found: &mut Found) -> Result<()> {
+fn read_items(place: &Position<'_>, items: &[Item], found: &mut Found) -> Result<()> {
     let mut own = Vec::new();
     for item in items {
         match item {
@@ -90,11 +90,11 @@ fn read_items(place: &Place<'_>, items: &[Item], found: &mut Found) -> Result<()
     Ok(())
 }
 
-fn read_module(place: &Place<'_>, module: &ItemMod, found: &mut Found) -> Result<()> {
+fn read_module(place: &Position<'_>, module: &ItemMod, found: &mut Found) -> Result<()> {
     let name = module.ident.to_string();
     let mut path = place.path.clone();
     path.push(name.clone());
-    let mut below = Place {
+    let mut below = Position {
         root: place.root,
         file: place.file.clone(),
         children: place.children.join(&name),
@@ -134,7 +134,7 @@ fn stated_file(attributes: &[Attribute]) -> Option<String> {
         })
 }
 
-fn describe(place: &Place<'_>, items: &[&Item]) -> Module {
+fn describe(place: &Position<'_>, items: &[&Item]) -> Module {
     let mut module = Module {
         path: place.path.clone(),
         file: relative(place),

@@ -140,12 +140,12 @@ fn follow_hostile(program: &Path, home: &Path) -> Result<Cid> {
     let account = make_home(&theirs, hostile::AUTHOR)?;
     let author = Running::start(Command::new(program), &theirs, &program::ALONE)?;
     let address = author.listen.first().context("it listens nowhere")?;
-    program::verb(
+    program::subcommand(
         program,
         home,
         &["follow", &account.to_string(), "--peer", address],
     )?;
-    program::verb(program, home, &["mirror", "--wait"])?;
+    program::subcommand(program, home, &["mirror", "--wait"])?;
     author.stop()?;
     let root = Home::open_reader(home)?.store().read()?.root(account)?;
     Ok(root.context("the feed has not come")?.cid)

@@ -44,7 +44,7 @@ pub(crate) fn measure(folder: &Path) -> Result<()> {
         ))
     };
     let ((author, ada), (friend, bea)) = (start("ada")?, start("bea")?);
-    let run = |name: &str, words: &[&str]| program::verb(&program, &folder.join(name), words);
+    let run = |name: &str, words: &[&str]| program::subcommand(&program, &folder.join(name), words);
     run(
         "bea",
         &[

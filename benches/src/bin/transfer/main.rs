@@ -19,7 +19,7 @@ use anyhow::{Context as _, Result, ensure};
 use ourspace_bench::{
     Goal, TABLE, line, median,
     place::make_as,
-    program::{self, ALONE, Running, verb},
+    program::{self, ALONE, Running, subcommand},
 };
 use ourspace_node::Home;
 use ourspace_protocol::account::Account;
@@ -53,7 +53,7 @@ fn main() -> Result<()> {
     let (file, home) = (folder.path().join("a.wav"), folder.path().join("home"));
     fs::write(&file, noise())?;
     let account = make(&home, "sender")?;
-    verb(
+    subcommand(
         &program,
         &home,
         &["post", "x", "--media", &file.to_string_lossy()],
@@ -184,7 +184,7 @@ impl Sender {
     fn follow(&self, sender: &Running, home: &Path) -> Result<()> {
         let address = sender.listen.iter().find(|one| one.contains("/tcp/"));
         let (account, address) = (self.account.to_string(), address.context("no TCP address")?);
-        verb(
+        subcommand(
             &self.program,
             home,
             &["follow", &account, "--peer", address],

@@ -183,13 +183,22 @@ async fn route_events(
 /// A slow notice service never blocks this, since mailboxes are resynced later.
 async fn route(parts: &Parts, event: Event) {
     let input = match event {
-        Event::News { news, .. } => {
-            parts
-                .transfers
-                .came(news.record().record().account, NEWS, news.size());
+        Event::News {
+            news: announcement, ..
+        } => {
+            parts.transfers.came(
+                announcement.record().record().account,
+                NEWS,
+                announcement.size(),
+            );
             // It fails only during shutdown.
-            drop(parts.inputs.send(Input::News(Arc::clone(&news))).await);
-            Letter::News(news)
+            drop(
+                parts
+                    .inputs
+                    .send(Input::News(Arc::clone(&announcement)))
+                    .await,
+            );
+            Letter::News(announcement)
         }
         Event::Mail { from, origin, mail } => Letter::Mail { from, origin, mail },
         Event::Met { peer, accounts } => Letter::Met { peer, accounts },

@@ -231,7 +231,7 @@ impl Client {
     }
 
     fn judge(&self, origin: &Origin, head: &Head) {
-        let deed = match head.status {
+        let outcome = match head.status {
             429 => Outcome::Refused(head.retry_after),
             503 if head.retry_after.is_some() => Outcome::Refused(head.retry_after),
             // Gateways return 504 for content that they did not find in time.
@@ -239,7 +239,7 @@ impl Client {
             500..=599 => Outcome::Failed,
             _ => Outcome::Answered,
         };
-        self.pool.note(origin, deed, Instant::now());
+        self.pool.note(origin, outcome, Instant::now());
     }
 }
 

@@ -98,9 +98,9 @@ impl Pool {
     }
 
     /// Updates the host's backoff with a request's outcome.
-    pub(super) fn note(&self, origin: &Origin, deed: Outcome, now: Instant) {
+    pub(super) fn note(&self, origin: &Origin, outcome: Outcome, now: Instant) {
         if let Some(host) = self.hosts().known.get_mut(origin) {
-            match deed {
+            match outcome {
                 Outcome::Answered => host.backoff.answered(),
                 Outcome::Failed | Outcome::Refused(None) if !self.backs_off => {}
                 Outcome::Failed => host.backoff.failed(now),

@@ -52,12 +52,6 @@ pub(super) struct WebSession {
     counters: Arc<Counters>,
     /// Requests to hedge, oldest first. Only used with multiple sources.
     begun: VecDeque<(Instant, Cid, (usize, FetchMode))>,
-    report: Report,
-}
-
-/// What a session tells its owner besides blocks.
-#[derive(Default)]
-struct Report {
     trouble: Option<String>,
     /// Whether the last block came from an onion service.
     from_onion: bool,
@@ -79,7 +73,8 @@ impl WebSession {
             tell,
             counters,
             begun: VecDeque::new(),
-            report: Report::default(),
+            trouble: None,
+            from_onion: false,
         }
     }
 
@@ -194,14 +189,14 @@ impl WebSession {
             Verdict::Altered => {
                 self.counters.altered();
                 let host = host.unwrap_or("a host");
-                self.report.trouble = Some(format!(
+                self.trouble = Some(format!(
                     "{host}: served data that does not match the signed record"
                 ));
                 tracing::warn!(host, cid = %news.cid, "a host served data that does not match the signed record");
             }
         }
         let block = news.piece.ok().filter(|_| wanted)?;
-        self.report.from_onion = host.is_some_and(|url| Onion::of_url(url) != Ok(None));
+        self.from_onion = host.is_some_and(|url| Onion::of_url(url) != Ok(None));
         self.counters.block(block.bytes().len());
         Some(block)
     }
@@ -209,11 +204,11 @@ impl WebSession {
 
 impl Session for WebSession {
     fn came_through_tor(&self) -> bool {
-        self.report.from_onion
+        self.from_onion
     }
 
     fn trouble(&self) -> Option<String> {
-        self.report.trouble.clone()
+        self.trouble.clone()
     }
 
     fn want(&mut self, wants: Vec<Want>) {

@@ -78,7 +78,7 @@ impl Village {
     }
 
     /// Starts a server with a custom connection handler.
-    pub(crate) async fn act<F, D>(&self, name: &str, deed: F) -> SocketAddr
+    pub(crate) async fn act<F, D>(&self, name: &str, outcome: F) -> SocketAddr
     where
         F: Fn(TcpStream) -> D + Send + 'static,
         D: Future<Output = ()> + Send + 'static,
@@ -88,7 +88,7 @@ impl Village {
         tokio::spawn(async move {
             loop {
                 let (stream, _) = listener.accept().await.unwrap();
-                tokio::spawn(deed(stream));
+                tokio::spawn(outcome(stream));
             }
         });
         self.settle(name, at);

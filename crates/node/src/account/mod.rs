@@ -7,7 +7,7 @@ mod error;
 mod init;
 mod origin;
 mod pending;
-mod place;
+mod setup_state;
 mod view;
 
 use ourspace_protocol::{
@@ -31,8 +31,8 @@ pub(crate) use origin::put_origin;
 pub use origin::{Origin, origin, way_to_renew};
 pub(crate) use pending::{JOINING, forget, remember};
 pub use pending::{pending, waiting};
-pub(crate) use place::worth_keeping;
-pub use place::{Place, Unfinished, place, unfinished};
+pub(crate) use setup_state::worth_keeping;
+pub use setup_state::{Place, Unfinished, place, unfinished};
 pub(crate) use view::signed_ahead;
 pub use view::{GrantView, WalletPlace, Whoami, warnings, whoami};
 

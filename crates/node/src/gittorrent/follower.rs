@@ -197,8 +197,8 @@ impl Follower {
         }
         let rebuilt = Rebuilt::of(&kept.draft()?, &self.library.quarantine()?)?;
         self.feed(account, |feed| feed.rebuilt = Some(Arc::new(rebuilt)));
-        if let Ok(news) = Announcement::of(kept.manifest.record().clone(), None) {
-            self.send(Input::News(Arc::new(news)));
+        if let Ok(announcement) = Announcement::of(kept.manifest.record().clone(), None) {
+            self.send(Input::News(Arc::new(announcement)));
         }
         self.send(Input::Find(account, Vec::new()));
         Ok(true)
@@ -214,9 +214,9 @@ impl Follower {
         let draft = download(&self.client, offer, self.library.get(account), &quarantine).await?;
         let this = Arc::clone(self);
         let applied = blocking(move || this.import(draft)).await?;
-        if let Some((news, outputs)) = applied.zip(self.outputs.get()) {
+        if let Some((announcement, outputs)) = applied.zip(self.outputs.get()) {
             outputs.events.tell(NodeEvent::Feed(account));
-            outputs.push.learnt(news).await;
+            outputs.push.learnt(announcement).await;
         }
         Ok(true)
     }
@@ -244,8 +244,8 @@ impl Follower {
         let (home, account) = (&self.library.home, draft.manifest.account());
         let now = (self.client.clock)();
         self.library.admit(&draft.manifest, &draft.files, now)?;
-        let news = Announcement::of(draft.manifest.record().clone(), None);
-        let news = news.ok().map(Arc::new);
+        let announcement = Announcement::of(draft.manifest.record().clone(), None);
+        let announcement = announcement.ok().map(Arc::new);
         let applied = !import::is_stored(home.store(), &draft)? && import::apply(home, &draft)?;
         let is_stored = import::is_stored(home.store(), &draft)?;
         let rebuilt = match is_stored {
@@ -257,13 +257,13 @@ impl Follower {
         }
         self.library.save(draft, now)?;
         self.feed(account, |feed| feed.rebuilt = rebuilt);
-        if let Some(news) = news.clone().filter(|_| !applied) {
-            self.send(Input::News(news));
+        if let Some(announcement) = announcement.clone().filter(|_| !applied) {
+            self.send(Input::News(announcement));
         }
         if !is_stored || applied && mirror::is_missing(home, account)? {
             self.send(Input::Find(account, Vec::new()));
         }
-        Ok(news.filter(|_| applied))
+        Ok(announcement.filter(|_| applied))
     }
 
     fn send(&self, input: Input) {

@@ -8,7 +8,7 @@ use std::{
 
 use super::{
     Progress, Source,
-    basket::{Collector, CollectorConfig, Gathered},
+    collector::{Collector, CollectorConfig, Gathered},
     error::ImportError,
     input::{Decoded, Meter},
     jsonfeed, mastodon, opml, site,
@@ -28,11 +28,11 @@ pub(super) fn gather(
     progress: &mut dyn FnMut(Progress),
 ) -> Result<Gathered, ImportError> {
     let meter = Meter::default();
-    let mut basket = Collector::new(config, &meter, progress);
+    let mut collector = Collector::new(config, &meter, progress);
     match source {
         Source::Path(path) if path.is_dir() => {
             let vault = Vault::folder(path, config.scratch)?;
-            of_vault(vault, &meter, &mut basket)?;
+            of_vault(vault, &meter, &mut collector)?;
         }
         Source::Path(path) => {
             let fail = |source| ImportError::Open {
@@ -42,25 +42,25 @@ pub(super) fn gather(
             let mut file = File::open(path).map_err(fail)?;
             if !file.metadata().map_err(fail)?.is_file() {
                 let file = whole(&mut file, config.scratch)?;
-                of_file(file, None, &meter, &mut basket)?;
-                return Ok(finish(basket, &meter));
+                of_file(file, None, &meter, &mut collector)?;
+                return Ok(finish(collector, &meter));
             }
             let beside = path
                 .parent()
                 .filter(|parent| !parent.as_os_str().is_empty());
             let beside = Vault::folder(beside.unwrap_or(Path::new(".")), config.scratch)?;
-            of_file(file, Some(beside), &meter, &mut basket)?;
+            of_file(file, Some(beside), &meter, &mut collector)?;
         }
         Source::Pipe(pipe) => {
             let file = whole(pipe, config.scratch)?;
-            of_file(file, None, &meter, &mut basket)?;
+            of_file(file, None, &meter, &mut collector)?;
         }
     }
-    Ok(finish(basket, &meter))
+    Ok(finish(collector, &meter))
 }
 
-fn finish(basket: Collector<'_>, meter: &Meter) -> Gathered {
-    let mut gathered = basket.gathered;
+fn finish(collector: Collector<'_>, meter: &Meter) -> Gathered {
+    let mut gathered = collector.gathered;
     gathered.tally.encoding = meter.encoding_warnings();
     gathered
 }
@@ -110,34 +110,34 @@ fn of_file(
     mut file: File,
     beside: Option<Vault>,
     meter: &Meter,
-    basket: &mut Collector<'_>,
+    collector: &mut Collector<'_>,
 ) -> Result<(), ImportError> {
     let head = head(&mut file)?;
     if let Some(packing) = Packing::of(&head) {
         file.rewind().map_err(ImportError::Read)?;
-        let vault = Vault::archive(file, packing, basket.config().scratch)?;
-        return of_vault(vault, meter, basket);
+        let vault = Vault::archive(file, packing, collector.config().scratch)?;
+        return of_vault(vault, meter, collector);
     }
-    basket.gathered.vault = beside;
+    collector.gathered.vault = beside;
     let input = Decoded::new(Cursor::new(&head).chain(&file), meter).map_err(ImportError::Read)?;
     match known(&head)? {
         Form::Xml => {
-            let feed = xml::read(input, meter, &mut |draft| basket.take(draft))?;
-            basket.gathered.feed = feed;
+            let feed = xml::read(input, meter, &mut |draft| collector.take(draft))?;
+            collector.gathered.feed = feed;
             Ok(())
         }
         Form::Json => {
-            let feed = jsonfeed::read(input, meter, &mut |draft| basket.take(draft))?;
-            basket.gathered.feed = feed;
+            let feed = jsonfeed::read(input, meter, &mut |draft| collector.take(draft))?;
+            collector.gathered.feed = feed;
             Ok(())
         }
         Form::Opml => {
-            basket.gathered.subscriptions = Some(opml::read(input)?);
+            collector.gathered.subscriptions = Some(opml::read(input)?);
             Ok(())
         }
         Form::Outbox => {
-            mastodon::read(input, meter, basket)?;
-            mastodon::person(basket)
+            mastodon::read(input, meter, collector)?;
+            mastodon::person(collector)
         }
         Form::Other => Err(ImportError::NotAFeed(
             "this is not a recognized feed format",
@@ -158,24 +158,24 @@ const FEEDS: [&str; 6] = [
 fn of_vault(
     mut vault: Vault,
     meter: &Meter,
-    basket: &mut Collector<'_>,
+    collector: &mut Collector<'_>,
 ) -> Result<(), ImportError> {
     if vault.find("outbox.json")
         && let Some(outbox) = vault.open("outbox.json")?
     {
-        basket.gathered.vault = Some(vault);
+        collector.gathered.vault = Some(vault);
         let input = Decoded::new(BufReader::new(outbox), meter).map_err(ImportError::Read)?;
-        mastodon::read(input, meter, basket)?;
-        return mastodon::person(basket);
+        mastodon::read(input, meter, collector)?;
+        return mastodon::person(collector);
     }
     if vault.find("feed.json") && site::is_ours(&vault)? {
-        return site::read(vault, basket);
+        return site::read(vault, collector);
     }
     for name in FEEDS {
         if vault.find(name)
             && let Some(file) = vault.open(name)?
         {
-            return of_file(file, Some(vault), meter, basket);
+            return of_file(file, Some(vault), meter, collector);
         }
     }
     Err(ImportError::NotAFeed(

@@ -19,7 +19,7 @@ use ourspace_protocol::{
 use serde_json::{Map, Value};
 
 use super::{
-    basket::Collector,
+    collector::Collector,
     dates,
     draft::{Draft, Excluded, Media, Reference, Text},
     error::ImportError,
@@ -38,23 +38,23 @@ const PUBLIC: [&str; 3] = [
     "Public",
 ];
 
-/// Reads the outbox and adds each post to `basket`.
+/// Reads the outbox and adds each post to `collector`.
 ///
 /// # Errors
 /// As [`json::read`]; [`ImportError::NotAFeed`].
 pub(super) fn read<R: BufRead>(
     outbox: R,
     meter: &Meter,
-    basket: &mut Collector<'_>,
+    collector: &mut Collector<'_>,
 ) -> Result<(), ImportError> {
     let head = json::read(outbox, meter, &mut |activity, _| {
         let Value::Object(activity) = activity else {
             return Ok(());
         };
         match draft(&activity) {
-            Some(Seen::Public(draft)) => basket.take(*draft),
+            Some(Seen::Public(draft)) => collector.take(*draft),
             Some(Seen::Private) => {
-                basket.exclude(Excluded::Private);
+                collector.exclude(Excluded::Private);
                 Ok(())
             }
             None => Ok(()),
@@ -245,9 +245,9 @@ const MAX_ACTOR_BYTES: u64 = 4 << 20;
 ///
 /// # Errors
 /// [`ImportError::Syntax`], [`ImportError::Read`], [`ImportError::Archive`].
-pub(super) fn person(basket: &mut Collector<'_>) -> Result<(), ImportError> {
-    let vault = basket.gathered.vault.as_ref();
-    let Some(vault) = vault.filter(|_| basket.config().profile) else {
+pub(super) fn person(collector: &mut Collector<'_>) -> Result<(), ImportError> {
+    let vault = collector.gathered.vault.as_ref();
+    let Some(vault) = vault.filter(|_| collector.config().profile) else {
         return Ok(());
     };
     let Some(file) = vault.open("actor.json")? else {
@@ -267,7 +267,7 @@ pub(super) fn person(basket: &mut Collector<'_>) -> Result<(), ImportError> {
     };
     let persona = Persona {
         name: text(&actor, "name").and_then(|name| clean::line(name, limits::LINE_BYTES)),
-        bio: text(&actor, "summary").map(|html| basket.workshop.note(html)),
+        bio: text(&actor, "summary").map(|html| collector.workshop.note(html)),
         links: list(&actor, "attachment")
             .filter_map(link)
             .take(MAX_LIST_LEN)
@@ -275,7 +275,7 @@ pub(super) fn person(basket: &mut Collector<'_>) -> Result<(), ImportError> {
         avatar: picture("icon"),
         banner: picture("image"),
     };
-    basket.gathered.persona = Some(persona);
+    collector.gathered.persona = Some(persona);
     Ok(())
 }
 

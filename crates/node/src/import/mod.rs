@@ -10,9 +10,9 @@
 //! opened only if it is inside the source. The whole source is read before anything is modified and
 //! is committed as one change, so an interrupted import leaves the data directory as it was.
 
-mod basket;
 mod chapters;
 mod charset;
+mod collector;
 mod convert;
 mod dates;
 mod detached;
@@ -54,11 +54,6 @@ use ourspace_protocol::{
 };
 use ourspace_store::Stage;
 
-use self::{
-    basket::{CollectorConfig, Gathered},
-    files::MediaImporter,
-    merge::{Planned, Planner},
-};
 pub use self::{
     chapters::{CHAPTERS, Chapter},
     error::ImportError,
@@ -68,6 +63,11 @@ pub(crate) use self::{
     chapters::{of_file as chapters_of, written as written_chapters},
     plain::words,
     site::foreign as as_own,
+};
+use self::{
+    collector::{CollectorConfig, Gathered},
+    files::MediaImporter,
+    merge::{Planned, Planner},
 };
 use crate::{
     home::Home,

@@ -17,7 +17,7 @@ use ourspace_protocol::{
 };
 
 use super::{
-    basket::Collector,
+    collector::Collector,
     convert::{Ready, UNDATED},
     error::ImportError,
     persona::Persona,
@@ -56,10 +56,10 @@ pub(super) fn is_ours(vault: &Vault) -> Result<bool, ImportError> {
 /// An archive or an export without a record is accepted unverified, with a warning.
 fn check(
     vault: &Vault,
-    basket: &mut Collector<'_>,
+    collector: &mut Collector<'_>,
 ) -> Result<(Option<Account>, Option<Millis>), ImportError> {
     let Some(path) = vault.path() else {
-        basket.gathered.tally.unsigned = Some(match vault.has(RECORD) {
+        collector.gathered.tally.unsigned = Some(match vault.has(RECORD) {
             true => {
                 "the signed record in the archive was not checked, so its posts are unverified; to verify them, unpack the archive and import the folder"
             }
@@ -68,10 +68,10 @@ fn check(
         return Ok((None, None));
     };
     if matches!(Folder::open(path)?.find(FOLDER)?, Found::Nothing) {
-        basket.gathered.tally.unsigned = Some(NO_RECORD);
+        collector.gathered.tally.unsigned = Some(NO_RECORD);
         return Ok((None, None));
     }
-    let report = verify::site(path, None, basket.config().now, &mut || {})?;
+    let report = verify::site(path, None, collector.config().now, &mut || {})?;
     if report.valid {
         return Ok((report.account, report.timestamp));
     }
@@ -117,13 +117,13 @@ impl From<Fault<Self>> for ImportError {
     }
 }
 
-/// Reads an export into `basket`.
+/// Reads an export into `collector`.
 ///
 /// # Errors
 /// [`ImportError`].
-pub(super) fn read(vault: Vault, basket: &mut Collector<'_>) -> Result<(), ImportError> {
-    let (signed, at) = check(&vault, basket)?;
-    let own = basket.config().account;
+pub(super) fn read(vault: Vault, collector: &mut Collector<'_>) -> Result<(), ImportError> {
+    let (signed, at) = check(&vault, collector)?;
+    let own = collector.config().account;
     let mut author = signed;
     // Without a record, the first page determines the account. Pages from a newer release are read
     // on a best-effort basis.
@@ -139,17 +139,17 @@ pub(super) fn read(vault: Vault, basket: &mut Collector<'_>) -> Result<(), Impor
             });
         }
         for item in page.items {
-            take(item, &vault, (own, page.account), basket)?;
+            take(item, &vault, (own, page.account), collector)?;
         }
     }
     if author == Some(own) {
-        basket.gathered.signed = at;
-        traces(&vault, own, basket)?;
-    } else if basket.config().profile {
+        collector.gathered.signed = at;
+        traces(&vault, own, collector)?;
+    } else if collector.config().profile {
         let profile = readable(sources.profile())?;
-        basket.gathered.persona = profile.map(persona);
+        collector.gathered.persona = profile.map(persona);
     }
-    basket.gathered.vault = Some(vault);
+    collector.gathered.vault = Some(vault);
     Ok(())
 }
 
@@ -158,26 +158,30 @@ fn take(
     mut item: Item,
     vault: &Vault,
     (own, author): (Account, Account),
-    basket: &mut Collector<'_>,
+    collector: &mut Collector<'_>,
 ) -> Result<(), ImportError> {
-    if !basket.count(Some(item.date)) {
+    if !collector.count(Some(item.date)) {
         return Ok(());
     }
-    let now = basket.config().now;
+    let now = collector.config().now;
     let named = item.attachments.len();
     let here = |attachment: &Attachment| attachment.files().all(|file| vault.has(&file.path));
     item.attachments.retain(here);
-    basket.gathered.tally.lost_media += (named - item.attachments.len()) as u64;
+    collector.gathered.tally.lost_media += (named - item.attachments.len()) as u64;
     if author != own {
-        basket
+        collector
             .gathered
             .ready
             .push(Ready::whole(foreign(item, own, (author, now))));
         return Ok(());
     }
     let older = readable(Sources::of(vault, own).history(item.id))?;
-    basket.gathered.own.items.extend(older.unwrap_or_default());
-    basket.gathered.own.items.push(item);
+    collector
+        .gathered
+        .own
+        .items
+        .extend(older.unwrap_or_default());
+    collector.gathered.own.items.push(item);
     Ok(())
 }
 
@@ -205,24 +209,24 @@ pub(crate) fn foreign(mut item: Item, own: Account, (author, now): (Account, Mil
 }
 
 /// Reads the account's tombstones, likes, profile and follows.
-fn traces(vault: &Vault, own: Account, basket: &mut Collector<'_>) -> Result<(), ImportError> {
+fn traces(vault: &Vault, own: Account, collector: &mut Collector<'_>) -> Result<(), ImportError> {
     let sources = Sources::of(vault, own);
     for path in sources.paths(TOMBSTONES)? {
         let tombstones = readable(sources.tombstones(&path))?;
-        let known = &mut basket.gathered.own.tombstones;
+        let known = &mut collector.gathered.own.tombstones;
         known.extend(tombstones.unwrap_or_default());
     }
     for path in sources.paths(REACTIONS)? {
         let reactions = readable(sources.reactions(&path))?;
-        let known = &mut basket.gathered.own.items;
+        let known = &mut collector.gathered.own.items;
         known.extend(reactions.unwrap_or_default());
     }
-    let signed = basket.gathered.signed.is_some();
-    if signed || basket.config().profile {
-        basket.gathered.own_profile = readable(sources.profile())?;
+    let signed = collector.gathered.signed.is_some();
+    if signed || collector.config().profile {
+        collector.gathered.own_profile = readable(sources.profile())?;
     }
     if signed && let Some(follows) = readable(sources.follows())? {
-        basket.gathered.own.follows = follows;
+        collector.gathered.own.follows = follows;
     }
     Ok(())
 }

@@ -13,8 +13,8 @@ use ourspace_protocol::{
 };
 
 use super::{
-    basket::{Collector, CollectorConfig, Gathered},
     chapters::CHAPTERS,
+    collector::{Collector, CollectorConfig, Gathered},
     error::ImportError,
     input::{Decoded, Meter},
     jsonfeed,
@@ -84,11 +84,11 @@ pub(crate) fn read(
     };
     let meter = Meter::default();
     let mut silent = |_| {};
-    let mut basket = Collector::new(config, &meter, &mut silent);
+    let mut collector = Collector::new(config, &meter, &mut silent);
     let input = Decoded::served(Cursor::new(bytes), charset, &meter).map_err(ImportError::Read)?;
-    basket.gathered.feed = match form(head(bytes)) {
-        Form::Xml => xml::read(input, &meter, &mut |draft| basket.take(draft))?,
-        Form::Json => jsonfeed::read(input, &meter, &mut |draft| basket.take(draft))?,
+    collector.gathered.feed = match form(head(bytes)) {
+        Form::Xml => xml::read(input, &meter, &mut |draft| collector.take(draft))?,
+        Form::Json => jsonfeed::read(input, &meter, &mut |draft| collector.take(draft))?,
         Form::Opml => return Err(ImportError::NotAFeed(opml::NOT_A_FEED)),
         Form::Outbox | Form::Other => {
             return Err(ImportError::NotAFeed(
@@ -96,7 +96,7 @@ pub(crate) fn read(
             ));
         }
     };
-    plan(basket.gathered, feed, (account, now)).map_err(of_state)
+    plan(collector.gathered, feed, (account, now)).map_err(of_state)
 }
 
 /// The leading bytes used to detect the format.

@@ -19,8 +19,8 @@ use ourspace_store::{StoreError, Writer};
 
 use super::{
     error::MirrorError,
+    records::{Taken, current, take_one},
     signed::{is_beside, keep_before},
-    take::{Taken, current, take_one},
 };
 use crate::home::Home;
 

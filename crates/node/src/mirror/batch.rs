@@ -16,8 +16,8 @@ use super::{
     apply::{put_back, release},
     error::{MirrorError, of_store},
     index,
+    records::{current, promote},
     signed::keep,
-    take::{current, promote},
 };
 use crate::home::Home;
 

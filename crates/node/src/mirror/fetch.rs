@@ -27,8 +27,8 @@ use super::{
     batch::{Batch, commit},
     error::MirrorError,
     pool::Pool,
+    records::is_here,
     signed::{is_beside, keep},
-    take::is_here,
 };
 use crate::{
     home::Home,

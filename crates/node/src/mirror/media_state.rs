@@ -3,7 +3,7 @@
 use ourspace_protocol::account::Account;
 use ourspace_store::{Tree, TreeState};
 
-use super::{error::MirrorError, quotas::Quotas, take::wanted};
+use super::{error::MirrorError, quotas::Quotas, records::wanted};
 use crate::home::Home;
 
 /// Whether a mirrored feed references no media, so there is nothing to request.

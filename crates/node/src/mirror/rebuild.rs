@@ -23,7 +23,7 @@ use ourspace_protocol::{
 use super::{
     error::{MirrorError, of_store},
     index,
-    take::{current, promote},
+    records::{current, promote},
 };
 use crate::home::Home;
 

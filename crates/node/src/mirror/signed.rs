@@ -17,8 +17,8 @@ use ourspace_store::{StoreError, Tree, Writer};
 
 use super::{
     error::MirrorError,
+    records::{current, is_here},
     serve::each_block,
-    take::{current, is_here},
 };
 use crate::sources::{ARCHIVE, LIVE};
 

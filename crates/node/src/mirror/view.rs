@@ -4,7 +4,7 @@ use ourspace_protocol::{account::Account, feed::state::FeedState as _, onion::On
 use ourspace_store::{Tree, TreeState};
 use serde::Serialize;
 
-use super::{pause::is_paused, quotas::Quotas, take::wanted_in};
+use super::{pause::is_paused, quotas::Quotas, records::wanted_in};
 use crate::{home::Home, read::ReadError};
 
 /// The status of all mirrors.

@@ -100,11 +100,11 @@ impl EventBus {
     }
 
     /// Sends an event to all subscribers, if any.
-    pub fn tell(&self, happened: NodeEvent) {
-        if !matches!(happened, NodeEvent::Waiting(_)) {
+    pub fn tell(&self, events: NodeEvent) {
+        if !matches!(events, NodeEvent::Waiting(_)) {
             self.changes.fetch_add(1, Ordering::SeqCst);
         }
-        drop(self.told.send(happened));
+        drop(self.told.send(events));
     }
 
     /// Subscribes to future events.

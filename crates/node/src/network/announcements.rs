@@ -19,7 +19,7 @@ const FETCH: Duration = Duration::from_millis(50);
 /// The result of applying an announcement.
 #[derive(Debug)]
 pub(super) struct Outcome {
-    pub(super) news: Arc<Announcement>,
+    pub(super) announcement: Arc<Announcement>,
     pub(super) applied: Result<Applied, MirrorError>,
     /// The cost charged to its account.
     pub(super) cost: Duration,
@@ -32,19 +32,25 @@ pub(super) fn go_together(one: &Arc<Announcement>, next: &Arc<Announcement>) -> 
 }
 
 /// Applies announcements that [`go_together`]. Trees that cannot be computed must be fetched.
-pub(super) fn apply(home: &Home, news: Vec<Arc<Announcement>>) -> Vec<Outcome> {
+pub(super) fn apply(home: &Home, announcement: Vec<Arc<Announcement>>) -> Vec<Outcome> {
     let begin = worked();
-    let records: Vec<_> = news.iter().map(|news| news.record().clone()).collect();
-    let applied: Vec<_> = match (news.len() > 1).then(|| mirror::take(home, &records)) {
+    let records: Vec<_> = announcement
+        .iter()
+        .map(|announcement| announcement.record().clone())
+        .collect();
+    let applied: Vec<_> = match (announcement.len() > 1).then(|| mirror::take(home, &records)) {
         Some(Ok(taken)) => taken.into_iter().map(|taken| Ok(bare(taken))).collect(),
         // Apply them individually, including when the batch failed.
-        _ => news.iter().map(|news| one(home, news)).collect(),
+        _ => announcement
+            .iter()
+            .map(|announcement| one(home, announcement))
+            .collect(),
     };
-    let pieces = u32::try_from(news.len().max(1)).unwrap_or(u32::MAX);
+    let pieces = u32::try_from(announcement.len().max(1)).unwrap_or(u32::MAX);
     let each = worked().saturating_sub(begin) / pieces;
     let each = each.saturating_sub(ORDINARY).max(each / 10);
-    let outcome = |(news, applied): (_, Result<_, _>)| Outcome {
-        news,
+    let outcome = |(announcement, applied): (_, Result<_, _>)| Outcome {
+        announcement,
         cost: match &applied {
             Ok(Applied::Fetch { early }) if early.is_empty() => each + FETCH,
             Ok(Applied::Fetch { .. } | Applied::Whole { .. }) => each,
@@ -53,7 +59,7 @@ pub(super) fn apply(home: &Home, news: Vec<Arc<Announcement>>) -> Vec<Outcome> {
         },
         applied,
     };
-    news.into_iter().zip(applied).map(outcome).collect()
+    announcement.into_iter().zip(applied).map(outcome).collect()
 }
 
 /// This thread's CPU time, so that waiting for the disk or another writer is not charged.
@@ -63,11 +69,11 @@ fn worked() -> Duration {
         .unwrap_or_default()
 }
 
-fn one(home: &Home, news: &Announcement) -> Result<Applied, MirrorError> {
-    if let Some(delta) = news.delta() {
-        return mirror::apply(home, news.record(), delta);
+fn one(home: &Home, announcement: &Announcement) -> Result<Applied, MirrorError> {
+    if let Some(delta) = announcement.delta() {
+        return mirror::apply(home, announcement.record(), delta);
     }
-    let taken = mirror::take(home, std::slice::from_ref(news.record()))?;
+    let taken = mirror::take(home, std::slice::from_ref(announcement.record()))?;
     let taken = taken.first().copied();
     Ok(taken.map_or(Applied::Fetch { early: Vec::new() }, bare))
 }

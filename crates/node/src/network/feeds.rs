@@ -30,7 +30,7 @@ pub(super) struct Feeds {
     busy: Arc<Mutex<BTreeMap<Account, Millis>>>,
     asked: Arc<Semaphore>,
     fetched: Arc<Semaphore>,
-    happened: EventBus,
+    events: EventBus,
 }
 
 /// Marks a feed as busy until dropped.
@@ -42,12 +42,12 @@ struct BusyGuard {
 }
 
 impl Feeds {
-    pub(super) fn new(happened: EventBus) -> Self {
+    pub(super) fn new(events: EventBus) -> Self {
         Self {
             busy: Arc::default(),
             asked: Arc::new(Semaphore::new(MAX_POLLS)),
             fetched: Arc::new(Semaphore::new(MAX_DOWNLOADS)),
-            happened,
+            events,
         }
     }
 
@@ -122,7 +122,7 @@ impl BusyGuard {
     }
 
     fn tell(&self) {
-        self.feeds.happened.tell(NodeEvent::Feed(self.account));
+        self.feeds.events.tell(NodeEvent::Feed(self.account));
     }
 }
 

@@ -78,9 +78,9 @@ impl Work {
                 let Some((account, retry)) = line.queue.pop(now, busy) else {
                     break;
                 };
-                let news = Arc::new(Notify::new());
-                self.tried.insert(account, (retry, Arc::clone(&news)));
-                let run = Box::pin(tools(account, news).run(account, part));
+                let announced = Arc::new(Notify::new());
+                self.tried.insert(account, (retry, Arc::clone(&announced)));
+                let run = Box::pin(tools(account, announced).run(account, part));
                 let (handle, stop) = (Handle::current(), stop.clone());
                 // A video download can take hours, so allow cancellation. Received data is kept.
                 let run = async move { stop.run_until_cancelled(run).await };

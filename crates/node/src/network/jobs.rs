@@ -145,8 +145,8 @@ pub(super) struct Tools {
     pub(super) hints: Vec<String>,
     pub(super) now: Millis,
     /// Signaled on an announcement from the account.
-    pub(super) news: Arc<Notify>,
-    pub(super) happened: EventBus,
+    pub(super) announced: Arc<Notify>,
+    pub(super) events: EventBus,
 }
 
 impl Tools {
@@ -196,7 +196,7 @@ impl Tools {
         let own = self.home.account()? == account;
         // A record lists only a few parents, so a merged head may remain in the frontier.
         let mut here = BTreeSet::new();
-        'news: loop {
+        'heads: loop {
             let mut failed = None;
             let wanted = mirror::wanted(&self.home, account)?.into_iter();
             let wanted = wanted.filter(|head| !here.contains(&head.digest()));
@@ -209,15 +209,15 @@ impl Tools {
                     Some(Ok(true)) => {
                         *new = true;
                         here.insert(head.digest());
-                        continue 'news;
+                        continue 'heads;
                     }
-                    None => continue 'news,
+                    None => continue 'heads,
                 }
             }
             if !own && matches!(failed, Some(MirrorError::Missing(_))) {
                 tokio::select! {
                     came = self.older_tree(account) => *new |= came?,
-                    () = self.news.notified() => continue 'news,
+                    () = self.announced.notified() => continue 'heads,
                 }
             }
             return failed.map_or(Ok(()), Err);
@@ -257,7 +257,7 @@ impl Tools {
         loop {
             tokio::select! {
                 came = &mut tree => return Some(came),
-                () = self.news.notified() => {
+                () = self.announced.notified() => {
                     if !newest {
                         return None;
                     }
@@ -353,7 +353,7 @@ impl Tools {
                     done.missing = missing?;
                     return Ok(());
                 }
-                () = self.news.notified() => lacks_trees = self.trees_again(account, done).await,
+                () = self.announced.notified() => lacks_trees = self.trees_again(account, done).await,
                 () = tokio::time::sleep(RECHECK_INTERVAL) => {
                     if !mirror::wants_media(&self.home, account)? {
                         return Ok(());
@@ -374,7 +374,7 @@ impl Tools {
         let trees = self.trees(account, &mut new).await;
         if new {
             done.new = true;
-            self.happened.tell(NodeEvent::Feed(account));
+            self.events.tell(NodeEvent::Feed(account));
         }
         trees.is_err()
     }
@@ -395,7 +395,7 @@ impl Tools {
             // Refresh open pages to show the new image.
             if media.files > told {
                 told = media.files;
-                self.happened.tell(NodeEvent::Feed(account));
+                self.events.tell(NodeEvent::Feed(account));
             }
         };
         let quotas = Quotas::of(&self.home)?;

@@ -57,8 +57,8 @@ pub(super) fn read(home: &Home, seen: Option<Cid>, now: Millis) -> Result<LocalS
     };
     let outgoing = waiting.into_iter().filter_map(|outgoing| {
         // The stored record and delta matched when they were signed.
-        let news = Announcement::of(outgoing.record, outgoing.delta).ok()?;
-        Some((outgoing.number, Arc::new(news)))
+        let announcement = Announcement::of(outgoing.record, outgoing.delta).ok()?;
+        Some((outgoing.number, Arc::new(announcement)))
     });
     Ok(LocalState {
         pushed,

@@ -66,7 +66,7 @@ pub(super) struct Rounds {
 }
 
 impl Rounds {
-    pub(super) fn new(inputs: &mpsc::Sender<Input>, happened: EventBus) -> Self {
+    pub(super) fn new(inputs: &mpsc::Sender<Input>, events: EventBus) -> Self {
         let mut seed = [0; 8];
         // If this fails, the only harm is the same jitter on every start.
         getrandom::fill(&mut seed).unwrap_or_default();
@@ -75,7 +75,7 @@ impl Rounds {
             named: BTreeMap::new(),
             rng: Rng::new(u64::from_le_bytes(seed)),
             inputs: inputs.downgrade(),
-            web_feeds: Feeds::new(happened),
+            web_feeds: Feeds::new(events),
             cleanup: None,
             evict_at: 0,
             free_at: Arc::default(),
@@ -162,10 +162,14 @@ impl Rounds {
                             continue;
                         }
                     };
-                    let Ok(news) = Announcement::of(found.record, None) else {
+                    let Ok(announcement) = Announcement::of(found.record, None) else {
                         continue;
                     };
-                    if inputs.send(Input::News(Arc::new(news))).await.is_err() {
+                    if inputs
+                        .send(Input::News(Arc::new(announcement)))
+                        .await
+                        .is_err()
+                    {
                         return;
                     }
                 }

@@ -43,7 +43,7 @@ const INPUT_CAPACITY: usize = 1024;
 pub struct Runtime {
     parts: Adapters,
     inputs: mpsc::Receiver<Input>,
-    happened: EventBus,
+    events: EventBus,
     own: Account,
     /// The accounts whose announcements are pushed here, and whether each is followed publicly.
     joined: BTreeMap<Account, bool>,
@@ -63,21 +63,21 @@ impl Runtime {
     /// [`HomeError`].
     pub fn new(parts: Adapters) -> Result<(Self, mpsc::Sender<Input>, EventBus), HomeError> {
         let (give, inputs) = mpsc::channel(INPUT_CAPACITY);
-        let happened = EventBus::new();
+        let events = EventBus::new();
         let own = parts.home.account()?;
         let runtime = Self {
             restore_sync: RestoreSync::begin(&parts)?,
             parts,
             inputs,
-            happened: happened.clone(),
+            events: events.clone(),
             own,
             joined: BTreeMap::new(),
             work: Work::default(),
-            rounds: Rounds::new(&give, happened.clone()),
+            rounds: Rounds::new(&give, events.clone()),
             shares: Shares::new(own),
             unwritten: Vec::new(),
         };
-        Ok((runtime, give, happened))
+        Ok((runtime, give, events))
     }
 
     /// Runs until canceled. Unfinished work restarts on the next run. Transient storage errors,
@@ -149,12 +149,12 @@ impl Runtime {
     }
 
     async fn input(&mut self, first: Input) -> Result<(), HomeError> {
-        let mut news = Vec::new();
+        let mut batch = Vec::new();
         let mut changed = false;
         let mut next = Some(first);
         while let Some(input) = next {
             match input {
-                Input::News(one) => news.push(one),
+                Input::News(one) => batch.push(one),
                 Input::Changed => changed = true,
                 Input::Again => {
                     changed = true;
@@ -162,12 +162,12 @@ impl Runtime {
                 }
                 Input::Find(account, locations) => self.find(account, locations),
             }
-            next = match news.len() < APPLY_BATCH {
+            next = match batch.len() < APPLY_BATCH {
                 true => self.inputs.try_recv().ok(),
                 false => None,
             };
         }
-        self.admit(&news).await;
+        self.admit(&batch).await;
         if changed {
             self.reload().await?;
             if self
@@ -186,8 +186,8 @@ impl Runtime {
     }
 
     /// Applies announcements in arrival order, within each account's rate limit.
-    async fn admit(&mut self, news: &[Arc<Announcement>]) {
-        for some in news.chunk_by(announcements::go_together) {
+    async fn admit(&mut self, batch: &[Arc<Announcement>]) {
+        for some in batch.chunk_by(announcements::go_together) {
             let (now, mut admitted) = (self.now(), Vec::new());
             for one in some {
                 match self.shares.admits(one.record(), now) {
@@ -196,7 +196,7 @@ impl Runtime {
                 }
             }
             for outcome in self.apply(admitted).await {
-                let account = outcome.news.record().record().account;
+                let account = outcome.announcement.record().record().account;
                 self.shares.charge(account, outcome.cost, self.now());
                 self.applied(outcome).await;
             }
@@ -212,12 +212,19 @@ impl Runtime {
         applied.await.unwrap_or_default()
     }
 
-    async fn applied(&mut self, Outcome { news, applied, .. }: Outcome) {
-        let account = news.record().record().account;
+    async fn applied(
+        &mut self,
+        Outcome {
+            announcement,
+            applied,
+            ..
+        }: Outcome,
+    ) {
+        let account = announcement.record().record().account;
         let shown = match applied {
             Ok(Applied::Whole { .. }) => true,
             Ok(Applied::Fetch { early }) => {
-                if news.delta().is_some() && account != self.own {
+                if announcement.delta().is_some() && account != self.own {
                     self.parts.push.count("deltas_not_applied").await;
                 }
                 !early.is_empty()
@@ -228,17 +235,17 @@ impl Runtime {
                 if let MirrorError::Store(_) = error {
                     let surplus = (self.unwritten.len() + 1).saturating_sub(MAX_UNWRITTEN);
                     self.unwritten.drain(..surplus);
-                    self.unwritten.push(news.record().clone());
+                    self.unwritten.push(announcement.record().clone());
                 }
                 return;
             }
         };
         if self.joined.contains_key(&account) {
-            self.parts.push.learnt(news).await;
+            self.parts.push.learnt(announcement).await;
         }
         self.work.notify_job(&account);
         if shown {
-            self.happened.tell(NodeEvent::Feed(account));
+            self.events.tell(NodeEvent::Feed(account));
         }
         self.work.push(account, self.now());
     }
@@ -276,7 +283,7 @@ impl Runtime {
         let now = self.now();
         let update_replication = move || replication_status::look(&home, &*mirrors, now);
         match tokio::task::spawn_blocking(update_replication).await {
-            Ok(Ok(true)) => self.happened.tell(NodeEvent::Feed(self.own)),
+            Ok(Ok(true)) => self.events.tell(NodeEvent::Feed(self.own)),
             Ok(Err(error)) => {
                 tracing::warn!(%error, "could not update which peers have your newest posts")
             }
@@ -335,11 +342,11 @@ impl Runtime {
             return Ok(());
         }
         let mut numbers = Vec::with_capacity(outgoing.len());
-        for (number, news) in outgoing {
-            self.parts.push.publish(news).await;
+        for (number, announcement) in outgoing {
+            self.parts.push.publish(announcement).await;
             numbers.push(number);
         }
-        self.happened.tell(NodeEvent::Feed(self.own));
+        self.events.tell(NodeEvent::Feed(self.own));
         // The node now owns delivery, and keeps checking that the DHT has the record.
         let home = Arc::clone(&self.parts.home);
         let removed = tokio::task::spawn_blocking(move || {
@@ -382,8 +389,8 @@ impl Runtime {
 
     fn begin_jobs(&mut self, stop: &CancellationToken) {
         let now = self.now();
-        let (parts, rounds, happened) = (&self.parts, &self.rounds, &self.happened);
-        self.work.begin(now, stop, |account, news| Tools {
+        let (parts, rounds, events) = (&self.parts, &self.rounds, &self.events);
+        self.work.begin(now, stop, |account, announced| Tools {
             home: Arc::clone(&parts.home),
             transports: parts.transports.clone(),
             // Quiet follows are resolved only on their polling schedule.
@@ -393,8 +400,8 @@ impl Runtime {
             },
             hints: rounds.hints(account),
             now,
-            news,
-            happened: happened.clone(),
+            announced,
+            events: events.clone(),
         });
     }
 
@@ -403,11 +410,11 @@ impl Runtime {
             return;
         };
         if done.new {
-            self.happened.tell(NodeEvent::Feed(done.account));
+            self.events.tell(NodeEvent::Feed(done.account));
         }
         self.work.done(&done, self.now());
         if done.missing {
-            self.happened.tell(NodeEvent::Waiting(done.account));
+            self.events.tell(NodeEvent::Waiting(done.account));
         }
         match older::here(&self.parts.home, done.account) {
             Ok(record) => self.parts.push.offer_older(done.account, record).await,

@@ -3,10 +3,10 @@
 //! The delivery queue is in the store, so delivery resumes after a crash. All other state here is
 //! safe to lose, because mailboxes are reconciled again.
 
+mod deliveries;
+mod incoming;
 mod outgoing;
-mod owing;
 mod rounds;
-mod take;
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -18,7 +18,7 @@ use ourspace_store::NetworkStore;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
-use self::{outgoing::Outgoing, owing::Deliveries, rounds::Rounds};
+use self::{deliveries::Deliveries, outgoing::Outgoing, rounds::Rounds};
 use crate::{
     HomeError,
     changes::Watcher,
@@ -64,13 +64,13 @@ pub struct NoticeService {
     home: Arc<Home>,
     mailer: Arc<dyn Mailer>,
     clock: Clock,
-    letters: mpsc::Receiver<Letter>,
-    happened: EventBus,
+    inputs: mpsc::Receiver<Letter>,
+    events: EventBus,
     kept: BTreeSet<Account>,
-    owing: Deliveries,
+    deliveries: Deliveries,
     outgoing: Outgoing,
     rounds: Rounds,
-    desk: Arc<IngestState>,
+    ingest_state: Arc<IngestState>,
 }
 
 /// State for ingesting notices.
@@ -92,38 +92,38 @@ impl std::fmt::Debug for NoticeService {
 
 impl NoticeService {
     /// Creates the service without starting it, and returns its input sender. Events are published
-    /// to `happened`.
+    /// to `events`.
     #[must_use]
     pub fn new(
         home: Arc<Home>,
         memory: Arc<NetworkStore>,
         mailer: Arc<dyn Mailer>,
         clock: Clock,
-        happened: EventBus,
+        events: EventBus,
     ) -> (Self, mpsc::Sender<Letter>) {
-        let (give, letters) = mpsc::channel(INPUT_CAPACITY);
+        let (give, inputs) = mpsc::channel(INPUT_CAPACITY);
         let mut seed = [0; 8];
         // If this fails, the only harm is the same choices on every start.
         getrandom::fill(&mut seed).unwrap_or_default();
         let rng = Rng::new(u64::from_le_bytes(seed));
         let now = clock();
-        let room = Self {
+        let service = Self {
             home,
             mailer,
             clock,
-            letters,
-            happened,
+            inputs,
+            events,
             kept: BTreeSet::new(),
-            owing: Deliveries::default(),
+            deliveries: Deliveries::default(),
             outgoing: Outgoing::default(),
             rounds: Rounds::new(now, rng),
-            desk: Arc::new(IngestState {
+            ingest_state: Arc::new(IngestState {
                 memory,
                 known: KnownGrants::new().into(),
                 came: 0.into(),
             }),
         };
-        (room, give)
+        (service, give)
     }
 
     /// Runs until canceled. Failures, such as a full disk, are retried.
@@ -135,8 +135,8 @@ impl NoticeService {
     /// channel.
     pub async fn serve(&mut self, stop: CancellationToken) {
         let mut watcher = self.home.changes().watch_store(ROUND_INTERVAL);
-        let mut letters = Vec::new();
-        let mut happened = self.happened.hear();
+        let mut inputs = Vec::new();
+        let mut events = self.events.hear();
         let own = self.home.account().ok();
         let mut done = self.run_due(&mut watcher).await;
         loop {
@@ -147,14 +147,14 @@ impl NoticeService {
             watcher.wake_at(self.rounds.deadline(), self.now());
             done = tokio::select! {
                 () = stop.cancelled() => return,
-                came = self.letters.recv_many(&mut letters, BATCH) => match came {
+                came = self.inputs.recv_many(&mut inputs, BATCH) => match came {
                     0 => return,
-                    _ => self.open(std::mem::take(&mut letters)).await,
+                    _ => self.open(std::mem::take(&mut inputs)).await,
                 },
                 () = watcher.wait() => self.run_due(&mut watcher).await,
                 // A new post may have notices to deliver.
-                event = happened.recv() => match event {
-                    Ok(NodeEvent::Feed(account)) if Some(account) == own => self.hand_over(self.now()).await,
+                event = events.recv() => match event {
+                    Ok(NodeEvent::Feed(account)) if Some(account) == own => self.deliver_due(self.now()).await,
                     _ => Ok(()),
                 }
             };
@@ -173,25 +173,25 @@ impl NoticeService {
         } else {
             watcher.wake_at(Some(self.rounds.kept_at), now);
         }
-        self.hand_over(now).await?;
+        self.deliver_due(now).await?;
         watcher.wake_at(
             self.home.store().read()?.next_notice_delivery()?,
             self.now(),
         );
-        self.go_round(now).await
+        self.run_rounds(now).await
     }
 
     /// Processes a batch of inputs.
-    async fn open(&mut self, letters: Vec<Letter>) -> Result<(), HomeError> {
+    async fn open(&mut self, inputs: Vec<Letter>) -> Result<(), HomeError> {
         let mut mail = Vec::new();
-        for letter in letters {
-            match letter {
+        for input in inputs {
+            match input {
                 Letter::Mail {
                     from,
                     origin,
                     mail: one,
                 } => mail.push((from, origin, one)),
-                Letter::News(news) => mail.extend(self.heard(&news)?),
+                Letter::News(announcement) => mail.extend(self.heard(&announcement)?),
                 Letter::Met { peer, accounts } => {
                     self.kept = kept(&self.home)?;
                     self.met(peer, accounts).await?;
@@ -203,8 +203,8 @@ impl NoticeService {
 
     /// Treats a followed account's announcement as a notice for any local mailboxes it concerns,
     /// since its author may go offline before delivering one.
-    fn heard(&self, news: &Announcement) -> Result<Vec<take::Came>, HomeError> {
-        let Ok(notice) = Notice::of(news.clone()) else {
+    fn heard(&self, announcement: &Announcement) -> Result<Vec<incoming::Came>, HomeError> {
+        let Ok(notice) = Notice::of(announcement.clone()) else {
             return Ok(Vec::new());
         };
         let mut targets = notice.targets();
@@ -216,17 +216,17 @@ impl NoticeService {
         let kept = targets
             .into_iter()
             .filter(|target| self.kept.contains(target));
-        let letter = |target| Mail::Notice {
+        let input = |target| Mail::Notice {
             target,
-            record: news.record().get().to_bytes(),
-            delta: news.delta().unwrap_or_default().to_vec(),
+            record: announcement.record().get().to_bytes(),
+            delta: announcement.delta().unwrap_or_default().to_vec(),
         };
         // Use the followed author as the origin, so that authors cannot crowd each other out.
         let mut origin = [0; 8];
         origin.copy_from_slice(&sha256(&sender.0)[..8]);
         let origin = u64::from_be_bytes(origin);
         Ok(kept
-            .map(|target| (self.mailer.own(), origin, letter(target)))
+            .map(|target| (self.mailer.own(), origin, input(target)))
             .collect())
     }
 

@@ -92,9 +92,9 @@ pub(crate) fn filtered_thread(
     shown: impl Fn(Account, &ourspace_protocol::feed::model::Item) -> bool,
 ) -> Result<ThreadView, ThreadError> {
     let root = first_of_thread(reader, account, id)?;
-    let mut desk = ItemReader::new(reader);
+    let mut item_reader = ItemReader::new(reader);
     let mut view = |(account, id)| {
-        let item = desk.find(account, id)?;
+        let item = item_reader.find(account, id)?;
         let item = item.filter(|item| (account, id) == root || shown(account, item));
         Ok::<_, ReadError>(item.map(|item| ItemView::new(account, &item)))
     };
@@ -175,9 +175,9 @@ fn answers(reader: &Reader<'_>, root: Named) -> Result<Answers, ReadError> {
     // For replies between strangers, a notice gives only the thread, not the parent.
     let loose = found.keys().filter(|key| !placed.contains(*key));
     let loose: Vec<Named> = loose.copied().collect();
-    let mut desk = ItemReader::new(reader);
+    let mut item_reader = ItemReader::new(reader);
     for key in loose {
-        let about = desk.find(key.0, key.1)?.and_then(|item| item.about);
+        let about = item_reader.find(key.0, key.1)?.and_then(|item| item.about);
         if let Some(Target::Item(account, id)) = about.map(|about| about.target)
             && (account, id) != key
             && found.contains_key(&(account, id))

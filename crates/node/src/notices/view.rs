@@ -154,7 +154,7 @@ fn views(
     shown: &impl Fn(&str, (Account, ItemId)) -> Result<bool, ReadError>,
 ) -> Result<Vec<NotificationView>, ReadError> {
     let circle = reader.circle(&[own])?;
-    let mut desk = ItemReader::new(reader);
+    let mut item_reader = ItemReader::new(reader);
     let mut views = Vec::new();
     for kept in all {
         // Friend requests are shown once they are decrypted.
@@ -164,7 +164,7 @@ fn views(
         if !shown(reason.name(), kept.key)? {
             continue;
         }
-        let Some(item) = desk.item(&kept)? else {
+        let Some(item) = item_reader.item(&kept)? else {
             continue;
         };
         let (account, _) = kept.key;

@@ -128,12 +128,12 @@ pub(crate) fn collect(home: &Home) -> Result<bool, PayError> {
     loop {
         let reader = home.store().read()?;
         let notices = reader.notices_since(own, reader.setting(COLLECTED)?.unwrap_or(0), BATCH)?;
-        let (mut desk, mut found) = (ItemReader::new(&reader), Vec::new());
+        let (mut item_reader, mut found) = (ItemReader::new(&reader), Vec::new());
         for notice in notices
             .iter()
             .filter(|one| matches!(one.reason, Some((Reason::Like, _))))
         {
-            if let Some(item) = desk.item(notice)?.flatten() {
+            if let Some(item) = item_reader.item(notice)?.flatten() {
                 found.extend(Received::claimed(own, (notice.key.0, &item), notice.came));
             }
         }

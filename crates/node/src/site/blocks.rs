@@ -119,7 +119,7 @@ fn is_folder(path: &str) -> bool {
 
 /// Passes each block of a file to `take`.
 pub(super) fn build(bytes: &[u8], take: &mut Take<'_>) -> Result<FileDag, ExportError> {
-    let mut sink = Taker(take);
+    let mut sink = CallbackSink(take);
     let mut builder = FileBuilder::new();
     builder.push(bytes, &mut sink)?;
     builder.finish(&mut sink)
@@ -127,9 +127,9 @@ pub(super) fn build(bytes: &[u8], take: &mut Take<'_>) -> Result<FileDag, Export
 
 type Take<'t> = dyn FnMut(Cid, &[u8]) -> Result<(), ExportError> + 't;
 
-struct Taker<'t, 'f>(&'t mut Take<'f>);
+struct CallbackSink<'t, 'f>(&'t mut Take<'f>);
 
-impl BlockSink for Taker<'_, '_> {
+impl BlockSink for CallbackSink<'_, '_> {
     type Error = ExportError;
 
     fn leaf(&mut self, leaf: Leaf<'_>) -> Result<(), ExportError> {

@@ -6,6 +6,7 @@
 
 mod archive;
 pub mod blocks;
+mod destination;
 mod error;
 mod export;
 pub mod folder;
@@ -13,7 +14,6 @@ mod hosts;
 mod kept;
 mod list;
 mod newer;
-mod place;
 pub(crate) mod podcast;
 mod previous;
 pub mod record;

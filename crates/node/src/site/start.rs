@@ -5,12 +5,12 @@ use std::{fs, path::Path};
 use ourspace_protocol::{account::Account, record::SignedRecord};
 
 use super::{
-    FOLDER, MAX_RECORD_BYTES, RECORD,
+    FOLDER, MAX_RECORD_BYTES, RECORD, destination,
     error::{BaseUrl, ExportError},
     export::{Export, Exported, Seen, Watch},
     folder::{FileError, Folder},
     list::{self, Lists},
-    newer, place,
+    newer,
     podcast::{self, Show},
     previous::Previous,
     sums::Sums,
@@ -120,7 +120,7 @@ pub fn export_with(
 }
 
 fn open(home: &Home, to: &Path) -> Result<Folder, ExportError> {
-    place::admit(home, to)?;
+    destination::admit(home, to)?;
     fs::create_dir_all(to).map_err(|source| FileError {
         doing: "create the folder",
         path: to.to_owned(),

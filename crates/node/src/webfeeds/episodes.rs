@@ -13,7 +13,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Stage, StoreError, WebFeed};
 
-use super::{address, error::WebFeedError, take::put};
+use super::{address, error::WebFeedError, ingest::put};
 use crate::{
     attach::{AttachError, Attacher, HEAD},
     home::Home,

@@ -15,11 +15,11 @@ mod episodes;
 mod error;
 mod follow;
 pub(crate) mod handles;
+mod ingest;
 mod person;
 mod poll;
 mod schedule;
 pub(crate) mod tags;
-mod take;
 
 pub use crate::import::{CHAPTERS, Chapter};
 pub(crate) use address::with_login;

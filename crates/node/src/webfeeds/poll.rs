@@ -16,8 +16,9 @@ use super::{
     discover::discover,
     episodes::fetch as fetch_episodes,
     error::WebFeedError,
-    handles, person, schedule,
-    take::{Taken, take},
+    handles,
+    ingest::{Taken, take},
+    person, schedule,
 };
 use crate::{
     home::Home,

@@ -20,7 +20,7 @@ use ourspace_protocol::{
 };
 use ourspace_testkit::signing::NOW;
 
-use crate::place::Place;
+use crate::setup::Setup;
 
 /// A deterministic ID for `n`; number 40 ends a page.
 pub(crate) fn id(n: u32) -> ItemId {
@@ -45,11 +45,11 @@ pub(crate) fn item(n: u32) -> Item {
     )
 }
 
-pub(crate) fn like(place: &Place, n: u32) -> Item {
+pub(crate) fn like(setup: &Setup, n: u32) -> Item {
     let mut like = Item::new(id(n), date(n), String::new());
     like.kind = ItemKind::Like;
     like.about = Some(About {
-        target: Target::Item(place.account(), id(1)),
+        target: Target::Item(setup.account(), id(1)),
         thread: None,
         value: None,
     });
@@ -57,8 +57,8 @@ pub(crate) fn like(place: &Place, n: u32) -> Item {
 }
 
 /// Publishes changes with files, which become attachments of the second item.
-pub(crate) fn publish(place: &Place, now: Millis, mut changes: Changes, files: &[Vec<u8>]) {
-    let store = place.home.store();
+pub(crate) fn publish(setup: &Setup, now: Millis, mut changes: Changes, files: &[Vec<u8>]) {
+    let store = setup.home.store();
     let mut stage = store.stage().unwrap();
     for bytes in files {
         let FileDag { cid, size, .. } = stage.add(&mut bytes.as_slice()).unwrap();
@@ -78,7 +78,7 @@ pub(crate) fn publish(place: &Place, now: Millis, mut changes: Changes, files: &
             poster: None,
         });
     }
-    publish_with(&place.home, now, Some(stage), |_| Ok(changes)).unwrap();
+    publish_with(&setup.home, now, Some(stage), |_| Ok(changes)).unwrap();
 }
 
 pub(crate) fn sound(length: usize, salt: u8) -> Vec<u8> {
@@ -86,15 +86,15 @@ pub(crate) fn sound(length: usize, salt: u8) -> Vec<u8> {
 }
 
 /// A feed with archive pages, likes, tombstones, an edited post, small and large media.
-pub(crate) fn filled() -> Place {
-    let place = Place::new();
+pub(crate) fn filled() -> Setup {
+    let setup = Setup::new();
     let mut items: Vec<Item> = (1..80).map(item).collect();
-    items.extend((300..310).map(|n| like(&place, n)));
+    items.extend((300..310).map(|n| like(&setup, n)));
     let first = Changes {
         items,
         ..Changes::default()
     };
-    publish(&place, NOW, first, &[sound(3_000, 1), sound(1_100_000, 2)]);
+    publish(&setup, NOW, first, &[sound(3_000, 1), sound(1_100_000, 2)]);
     let mut edited = item(5);
     edited.text = "Better words".to_owned();
     edited.written = Some(NOW + 10);
@@ -107,13 +107,13 @@ pub(crate) fn filled() -> Place {
         }],
         ..Changes::default()
     };
-    publish(&place, NOW + 10, second, &[]);
-    place
+    publish(&setup, NOW + 10, second, &[]);
+    setup
 }
 
 /// Adds a post with media, an edit, a deletion and a new name, covering every way that a site's
 /// files can change.
-pub(crate) fn change(place: &Place) {
+pub(crate) fn change(setup: &Setup) {
     let mut edited = item(20);
     edited.text = "Other words".to_owned();
     edited.written = Some(NOW + 20);
@@ -123,8 +123,8 @@ pub(crate) fn change(place: &Place) {
         id: id(n),
     };
     let mut profile = {
-        let reader = place.home.store().read().unwrap();
-        reader.feed(place.account()).unwrap().profile().unwrap()
+        let reader = setup.home.store().read().unwrap();
+        reader.feed(setup.account()).unwrap().profile().unwrap()
     };
     profile.display_name = Stamped {
         value: "Ada".to_owned(),
@@ -136,11 +136,11 @@ pub(crate) fn change(place: &Place) {
         profile: Some(profile),
         ..Changes::default()
     };
-    publish(place, NOW + 20, changes, &[sound(1_200_000, 3)]);
+    publish(setup, NOW + 20, changes, &[sound(1_200_000, 3)]);
 }
 
-pub(crate) fn exported(place: &Place, to: &Path) -> Exported {
-    export(&place.home, to, None, &mut |_| ControlFlow::Continue(())).unwrap()
+pub(crate) fn exported(setup: &Setup, to: &Path) -> Exported {
+    export(&setup.home, to, None, &mut |_| ControlFlow::Continue(())).unwrap()
 }
 
 pub(crate) fn verified(folder: &Path) -> Report {

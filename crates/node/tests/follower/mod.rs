@@ -6,25 +6,25 @@ use ourspace_testkit::signing::NOW;
 
 use crate::{
     peer::{pull, served, tell},
-    place::Place,
+    setup::Setup,
 };
 
-pub(crate) fn follower(author: &Place, options: AccountOptions<'_>) -> Place {
-    let place = Place::of("follower");
-    follows(&place, author, options);
-    place
+pub(crate) fn follower(author: &Setup, options: AccountOptions<'_>) -> Setup {
+    let setup = Setup::of("follower");
+    follows(&setup, author, options);
+    setup
 }
 
 /// Follows an author and downloads the current feed, without media.
-pub(crate) fn follows(place: &Place, author: &Place, options: AccountOptions<'_>) {
-    follow(&place.home, NOW, author.account(), options).unwrap();
-    tell(&author.home, &place.home, author.account());
-    pull(&served(&author.home), &place.home, author.account()).unwrap();
+pub(crate) fn follows(setup: &Setup, author: &Setup, options: AccountOptions<'_>) {
+    follow(&setup.home, NOW, author.account(), options).unwrap();
+    tell(&author.home, &setup.home, author.account());
+    pull(&served(&author.home), &setup.home, author.account()).unwrap();
 }
 
-pub(crate) fn files(place: &Place) -> Vec<(Cid, u64)> {
+pub(crate) fn files(setup: &Setup) -> Vec<(Cid, u64)> {
     let mut files = Vec::new();
-    let reader = place.home.store().read().unwrap();
+    let reader = setup.home.store().read().unwrap();
     reader
         .files::<ourspace_store::StoreError>(|cid, size| {
             files.push((cid, size));
@@ -35,8 +35,8 @@ pub(crate) fn files(place: &Place) -> Vec<(Cid, u64)> {
     files
 }
 
-pub(crate) fn bytes(place: &Place) -> u64 {
-    files(place).iter().map(|file| file.1).sum()
+pub(crate) fn bytes(setup: &Setup) -> u64 {
+    files(setup).iter().map(|file| file.1).sum()
 }
 
 pub(crate) const SMALL: u64 = 3_000;

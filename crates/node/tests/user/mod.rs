@@ -27,7 +27,7 @@ use ourspace_testkit::signing::NOW;
 use crate::{
     filled,
     peer::{Line, pull, pull_media, root, served, tell},
-    place::Place,
+    setup::Setup,
 };
 
 pub(crate) type PostId = (Account, ItemId);
@@ -59,7 +59,7 @@ impl std::ops::Deref for User {
 impl User {
     /// The first device of an account.
     pub(crate) fn named(name: &str) -> Self {
-        let user = Self::of(Place::of(name));
+        let user = Self::of(Setup::of(name));
         let profile = ProfileEdit {
             display_name: Some(name.to_owned()),
             ..ProfileEdit::default()
@@ -68,7 +68,7 @@ impl User {
         user
     }
 
-    pub(crate) fn of(Place { folder, home }: Place) -> Self {
+    pub(crate) fn of(Setup { folder, home }: Setup) -> Self {
         let node = Node::new(Arc::new(home), Arc::new(Clock)).unwrap();
         Self { node, folder }
     }

@@ -5,7 +5,7 @@ use std::path::Path;
 use ourspace_testkit::peers::Anvil;
 use serde_json::{Value, json};
 
-use crate::{schema, support::Place};
+use crate::{schema, support::Shell};
 
 /// An address without an account.
 pub(crate) const STRANGER: &str = "0x52908400098527886E0F7030069857D2E4169EE7";
@@ -27,13 +27,13 @@ impl Chain {
     }
 
     /// Gives an account 10 ETH and 100 TUSD, and makes this chain its default network.
-    pub(crate) fn join(&mut self, place: &Place) -> String {
-        let account = account(place);
+    pub(crate) fn join(&mut self, shell: &Shell) -> String {
+        let account = account(shell);
         self.call("fund", json!([account, "10", "100"]));
         let set = ["chain", "set", "Local", "--default", "--rpc", &self.0.url];
         schema::holds(
             "chain",
-            &place.json(&[&set[..], &["--add-token", &self.0.token]].concat()),
+            &shell.json(&[&set[..], &["--add-token", &self.0.token]].concat()),
         );
         account
     }
@@ -48,19 +48,19 @@ impl Chain {
     }
 }
 
-pub(crate) fn account(place: &Place) -> String {
-    text(&place.json(&["whoami"])["account"]).to_owned()
+pub(crate) fn account(shell: &Shell) -> String {
+    text(&shell.json(&["whoami"])["account"]).to_owned()
 }
 
 /// `pay --yes --json`, which must succeed.
-pub(crate) fn pay(place: &Place, arguments: &[&str]) -> Value {
-    let paid = place.json(&[&["pay", "--yes"], arguments].concat());
+pub(crate) fn pay(shell: &Shell, arguments: &[&str]) -> Value {
+    let paid = shell.json(&[&["pay", "--yes"], arguments].concat());
     schema::holds("payment", &paid);
     paid
 }
 
-pub(crate) fn payments(place: &Place) -> Vec<Value> {
-    let all = place.json(&["payments", "--limit", "100"]);
+pub(crate) fn payments(shell: &Shell) -> Vec<Value> {
+    let all = shell.json(&["payments", "--limit", "100"]);
     schema::holds("payments", &all);
     list(&all).to_vec()
 }

@@ -7,12 +7,12 @@ use crate::{
     messages::without_tox,
     nodes::{Node, until},
     schema,
-    support::Place,
+    support::Shell,
 };
 
 /// A node that is connected to `hub`.
 pub(crate) fn joined(hub: &Node) -> Node {
-    let node = without_tox(Place::new());
+    let node = without_tox(Shell::new());
     connect(&node, hub);
     node
 }
@@ -20,14 +20,14 @@ pub(crate) fn joined(hub: &Node) -> Node {
 pub(crate) fn connect(node: &Node, hub: &Node) {
     node.dial(hub);
     until("a peer", || {
-        list(&node.place.json(&["peers"]))
+        list(&node.shell.json(&["peers"]))
             .iter()
             .any(|peer| peer["ourspace"] == true)
     });
 }
 
 /// Imports contacts, each as `NAME,IDENTIFIER`.
-pub(crate) fn import(place: &Place, contacts: &[&str]) {
+pub(crate) fn import(shell: &Shell, contacts: &[&str]) {
     let cards = contacts.iter().map(|contact| {
         let (name, identifier) = contact.split_once(',').unwrap();
         let property = if identifier.contains('@') {
@@ -39,7 +39,7 @@ pub(crate) fn import(place: &Place, contacts: &[&str]) {
             "BEGIN:VCARD\r\nVERSION:3.0\r\nFN:{name}\r\n{property}:{identifier}\r\nEND:VCARD\r\n"
         )
     });
-    let report = place.run_with(
+    let report = shell.run_with(
         &["contacts", "import", "-", "--json"],
         &cards.collect::<String>(),
     );
@@ -47,8 +47,8 @@ pub(crate) fn import(place: &Place, contacts: &[&str]) {
     assert_eq!(report.json()["identifiers"], contacts.len());
 }
 
-pub(crate) fn status(place: &Place) -> Value {
-    let status = place.json(&["contacts"]);
+pub(crate) fn status(shell: &Shell) -> Value {
+    let status = shell.json(&["contacts"]);
     schema::holds("contact-status", &status);
     status
 }
@@ -56,14 +56,14 @@ pub(crate) fn status(place: &Place) -> Value {
 /// Waits until other nodes store all of a node's entries and withdrawals.
 pub(crate) fn published(node: &Node) {
     until("the entries", || {
-        let status = status(&node.place);
+        let status = status(&node.shell);
         status["unpublished"] == 0 && status["withdrawing"] == 0
     });
 }
 
 /// Runs `contacts me` and waits for its entries.
 pub(crate) fn me(node: &Node, arguments: &[&str]) {
-    node.place
+    node.shell
         .run(&[&["contacts", "me"], arguments].concat())
         .ok();
     published(node);
@@ -72,7 +72,7 @@ pub(crate) fn me(node: &Node, arguments: &[&str]) {
 /// The matches of `contacts find`, each as its contact, account and whether it is mutual.
 pub(crate) fn find(node: &Node, arguments: &[&str]) -> Vec<(String, String, bool)> {
     let found = node
-        .place
+        .shell
         .json(&[&["contacts", "find"], arguments].concat());
     schema::holds("contact-matches", &found);
     let row = |one: &Value| {
@@ -92,13 +92,13 @@ pub(crate) fn row(contact: &str, node: &Node, mutual: bool) -> (String, String, 
 /// Ada and Bea find each other without being online together, and nobody else.
 pub(crate) fn find_each_other(hub: &Node) -> (Node, Node) {
     let mut ada = joined(hub);
-    import(&ada.place, &["Bea Brown,+1 (202) 555-0143"]);
+    import(&ada.shell, &["Bea Brown,+1 (202) 555-0143"]);
     me(&ada, &["Ada.Lovelace@example.org"]);
     ada.stop();
 
     let mut bea = joined(hub);
     me(&bea, &["202", "555", "0143", "--region", "US"]);
-    import(&bea.place, &["Ada Lovelace,ada.lovelace@example.org"]);
+    import(&bea.shell, &["Ada Lovelace,ada.lovelace@example.org"]);
     assert_eq!(find(&bea, &[]), [row("Ada Lovelace", &ada, true)]);
     bea.stop();
 
@@ -109,8 +109,8 @@ pub(crate) fn find_each_other(hub: &Node) -> (Node, Node) {
 }
 
 /// Runs a command that must fail with this exit code and name this cause.
-pub(crate) fn refuses(place: &Place, command: &str, code: i32, cause: &str) {
-    let done = place.run(&command.split(' ').collect::<Vec<_>>());
+pub(crate) fn refuses(shell: &Shell, command: &str, code: i32, cause: &str) {
+    let done = shell.run(&command.split(' ').collect::<Vec<_>>());
     assert!(
         done.refused(code).contains(cause),
         "{command}: {}",

@@ -19,7 +19,7 @@ use serde_json::Value;
 use crate::{
     schema,
     served::{self, Reply},
-    support::Place,
+    support::Shell,
 };
 
 /// Long enough to detect a dead connection and then search for peers, even on a slow machine.
@@ -27,7 +27,7 @@ const TIMEOUT: Duration = Duration::from_secs(150);
 
 /// A running node. It is killed with the value.
 pub(crate) struct Home {
-    pub(crate) place: Place,
+    pub(crate) shell: Shell,
     child: Child,
     pub(crate) host: Host,
     pub(crate) account: String,
@@ -38,12 +38,12 @@ pub(crate) struct Home {
 impl Home {
     /// Starts a new account with some more options.
     pub(crate) fn start(host: Host, options: &[&str]) -> Self {
-        let place = Place::new();
-        let (child, said) = spawn(&place, &host, options);
+        let shell = Shell::new();
+        let (child, said) = spawn(&shell, &host, options);
         Self {
             account: said["account"].as_str().unwrap().to_owned(),
             app: said["app"].as_str().unwrap().to_owned(),
-            place,
+            shell,
             child,
             host,
         }
@@ -59,7 +59,7 @@ impl Home {
 
     /// Starts it again after [`stop`](Self::stop).
     pub(crate) fn restart(&mut self, options: &[&str]) {
-        let (child, said) = spawn(&self.place, &self.host, options);
+        let (child, said) = spawn(&self.shell, &self.host, options);
         self.child = child;
         said["app"].as_str().unwrap().clone_into(&mut self.app);
     }
@@ -70,7 +70,7 @@ impl Home {
     }
 
     pub(crate) fn post(&self, text: &str) {
-        self.place.run(&["post", text]).ok();
+        self.shell.run(&["post", text]).ok();
     }
 
     /// Posts a photo of noise, which is larger than what a stock relay's circuit carries.
@@ -78,18 +78,18 @@ impl Home {
         let mut random = Random::new(text.bytes().map(u64::from).sum());
         let pixel = |_, _| image::Rgb([0; 3].map(|_: u8| random.number().to_le_bytes()[3]));
         let photo = image::RgbImage::from_fn(900, 700, pixel);
-        photo.save(self.place.folder().join("photo.jpg")).unwrap();
-        self.place.run(&["post", text, "--media", "photo.jpg"]).ok();
+        photo.save(self.shell.folder().join("photo.jpg")).unwrap();
+        self.shell.run(&["post", text, "--media", "photo.jpg"]).ok();
     }
 
     pub(crate) fn follow(&self, other: &Self) {
-        self.place.run(&["follow", &other.account]).ok();
+        self.shell.run(&["follow", &other.account]).ok();
     }
 
     /// The posts of an account that are here, newest first.
     pub(crate) fn posts(&self, of: &Self) -> Vec<Value> {
         let arguments = ["timeline", "--account", &of.account, "--limit", "100"];
-        self.place.json(&arguments).as_array().unwrap().clone()
+        self.shell.json(&arguments).as_array().unwrap().clone()
     }
 
     /// Waits until the newest post of an account has this text.
@@ -112,7 +112,7 @@ impl Home {
 
     /// The entry of an account in `follows`.
     pub(crate) fn followed(&self, other: &Self) -> Value {
-        let follows = self.place.json(&["follows"]);
+        let follows = self.shell.json(&["follows"]);
         schema::holds("follows", &follows);
         let mut accounts = follows["accounts"].as_array().unwrap().iter();
         let found = accounts.find(|one| one["account"] == other.account.as_str());
@@ -132,21 +132,21 @@ impl Home {
 
     /// Its connected OurSpace peers.
     pub(crate) fn peers(&self) -> Vec<Value> {
-        let peers = self.place.json(&["peers"]);
+        let peers = self.shell.json(&["peers"]);
         schema::holds("peers", &peers);
         let all = peers.as_array().unwrap().iter();
         all.filter(|one| one["ourspace"] == true).cloned().collect()
     }
 
     pub(crate) fn invite(&self) -> Value {
-        let invite = self.place.json(&["invite"]);
+        let invite = self.shell.json(&["invite"]);
         schema::holds("invite", &invite);
         invite
     }
 
     /// What `doctor` says about one thing: whether it is fine, and the text.
     pub(crate) fn doctor(&self, what: &str) -> (bool, String) {
-        let said = self.place.run(&["doctor", "--json"]);
+        let said = self.shell.run(&["doctor", "--json"]);
         let findings: Value = serde_json::from_str(&said.out).unwrap();
         schema::holds("doctor", &findings);
         let mut all = findings.as_array().unwrap().iter();
@@ -184,11 +184,11 @@ impl Home {
     }
 }
 
-fn spawn(place: &Place, host: &Host, options: &[&str]) -> (Child, Value) {
+fn spawn(shell: &Shell, host: &Host, options: &[&str]) -> (Child, Value) {
     let run = ["run", "--no-mdns", "--no-upnp", "--json"];
-    let mut command = place.command(&[&run, options].concat());
+    let mut command = shell.command(&[&run, options].concat());
     command.envs(std::env::var_os("OURSPACE_LOG").map(|level| ("OURSPACE_LOG", level)));
-    let log = fs::File::create(place.folder().join("node.log")).unwrap();
+    let log = fs::File::create(shell.folder().join("node.log")).unwrap();
     let mut command = host.moved(&command);
     let mut child = command.stdout(Stdio::piped()).stderr(log).spawn().unwrap();
     let mut line = String::new();
@@ -200,10 +200,10 @@ fn spawn(place: &Place, host: &Host, options: &[&str]) -> (Child, Value) {
 impl Drop for Home {
     fn drop(&mut self) {
         if thread::panicking() {
-            let log = fs::read_to_string(self.place.folder().join("node.log"));
+            let log = fs::read_to_string(self.shell.folder().join("node.log"));
             eprintln!("== {}\n{}", self.host.address(), log.unwrap_or_default());
             for command in ["doctor", "follows", "peers"] {
-                eprintln!("{}", self.place.run(&[command]).out);
+                eprintln!("{}", self.shell.run(&[command]).out);
             }
         }
         self.kill();

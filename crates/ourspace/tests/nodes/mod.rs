@@ -13,11 +13,11 @@ use ourspace_daemon::{Handle, Options};
 use ourspace_node::{Home, api::AccountQuery};
 use serde_json::{Value, json};
 
-use crate::{schema, support::Place};
+use crate::{schema, support::Shell};
 
 /// A node that runs until it is killed.
 pub(crate) struct Node {
-    pub(crate) place: Place,
+    pub(crate) shell: Shell,
     child: Option<Child>,
     /// The node, while it runs in this process.
     daemon: Option<Handle>,
@@ -30,23 +30,23 @@ pub(crate) struct Node {
 
 impl Node {
     pub(crate) fn new() -> Self {
-        Self::of(Place::new())
+        Self::of(Shell::new())
     }
 
-    pub(crate) fn of(place: Place) -> Self {
-        Self::launch(place, false)
+    pub(crate) fn of(shell: Shell) -> Self {
+        Self::launch(shell, false)
     }
 
     /// A node without Tox in this process, which is cheaper to start and to query. It cannot be
     /// killed. While it runs, the test must not open its database files, because closing one drops
     /// SQLite's locks.
-    pub(crate) fn in_process(place: Place) -> Self {
-        Self::launch(place, true)
+    pub(crate) fn in_process(shell: Shell) -> Self {
+        Self::launch(shell, true)
     }
 
-    fn launch(place: Place, is_in_process: bool) -> Self {
+    fn launch(shell: Shell, is_in_process: bool) -> Self {
         let mut node = Self {
-            place,
+            shell,
             child: None,
             daemon: None,
             is_in_process,
@@ -66,19 +66,19 @@ impl Node {
         if !self.is_in_process {
             return self.spawn();
         }
-        let Place {
+        let Shell {
             env,
             run_options,
             host,
             ..
-        } = &self.place;
+        } = &self.shell;
         assert!(
             env.is_empty() && run_options.is_empty() && host.is_none(),
             "this needs a process"
         );
         let mut options = Options::local();
         options.program = env!("CARGO_BIN_EXE_ourspace").into();
-        let daemon = ourspace_daemon::start(self.place.home(), options).unwrap();
+        let daemon = ourspace_daemon::start(self.shell.home(), options).unwrap();
         self.account = daemon.node().account().to_string();
         self.listen = daemon.listen_addresses().remove(0);
         self.app = daemon.app_link().to_owned();
@@ -86,12 +86,12 @@ impl Node {
     }
 
     fn spawn(&mut self) {
-        let mut command = self.place.command(&["run", "--port", "0", "--json"]);
-        if self.place.host.is_none() {
+        let mut command = self.shell.command(&["run", "--port", "0", "--json"]);
+        if self.shell.host.is_none() {
             command.args(["--local", "--node-port", "0"]);
         }
-        command.args(&self.place.run_options);
-        let log = self.place.folder().join("node.log");
+        command.args(&self.shell.run_options);
+        let log = self.shell.folder().join("node.log");
         let log = std::fs::File::options().create(true).append(true).open(log);
         command.stderr(log.unwrap());
         // Forward the log level for debugging.
@@ -163,16 +163,16 @@ impl Node {
     }
 
     pub(crate) fn post(&self, words: &[&str]) -> String {
-        let posted = self.place.json(&[&["post"], words].concat());
+        let posted = self.shell.json(&[&["post"], words].concat());
         posted["id"].as_str().unwrap().to_owned()
     }
 
     pub(crate) fn follow(&self, whom: &str, by: &Self) {
-        self.place.run(&["follow", whom, "--peer", &by.listen]).ok();
+        self.shell.run(&["follow", whom, "--peer", &by.listen]).ok();
     }
 
     pub(crate) fn dial(&self, other: &Self) {
-        self.place.run(&["peers", "--dial", &other.listen]).ok();
+        self.shell.run(&["peers", "--dial", &other.listen]).ok();
     }
 
     /// The texts of an account's stored posts, newest first.
@@ -189,7 +189,7 @@ impl Node {
                 let page = snapshot.account_timeline(query, |_| true).unwrap();
                 json!(snapshot.views(&page.hits).unwrap())
             }
-            None => self.place.json(&["timeline", "--account", of]),
+            None => self.shell.json(&["timeline", "--account", of]),
         };
         let items = items.as_array().unwrap().iter();
         items
@@ -202,7 +202,7 @@ impl Node {
     pub(crate) fn wait_for_feed(&self, author: &Self) {
         let account = author.account.parse().unwrap();
         let root = |node: &Self| {
-            let home = Home::open_reader(&node.place.home()).unwrap();
+            let home = Home::open_reader(&node.shell.home()).unwrap();
             let root = home.store().read().unwrap().root(account).unwrap();
             root.map(|root| root.cid)
         };
@@ -213,7 +213,7 @@ impl Node {
 
     /// The texts of an item's replies.
     pub(crate) fn answers(&self, target: &str) -> Vec<String> {
-        let thread = self.place.json(&["thread", target]);
+        let thread = self.shell.json(&["thread", target]);
         schema::holds("thread", &thread);
         let replies = thread["replies"].as_array().unwrap().iter();
         let texts = replies.map(|one| one["item"]["content_text"].as_str().unwrap().to_owned());
@@ -222,14 +222,14 @@ impl Node {
 
     /// Unread notifications.
     pub(crate) fn unread(&self) -> Vec<Value> {
-        let all = self.place.json(&["notifications", "--unread"]);
+        let all = self.shell.json(&["notifications", "--unread"]);
         schema::holds("notifications", &all);
         all.as_array().unwrap().clone()
     }
 
     /// An account's entry in the output of `follows`.
     pub(crate) fn followed(&self, whom: &str) -> Value {
-        let all = self.place.json(&["follows"]);
+        let all = self.shell.json(&["follows"]);
         let mut all = all["accounts"].as_array().unwrap().iter();
         all.find(|one| one["account"] == whom).unwrap().clone()
     }
@@ -242,7 +242,7 @@ impl Drop for Node {
             .as_ref()
             .map(|daemon| daemon.node().daemon().health());
         self.go_offline();
-        let log = std::fs::read_to_string(self.place.folder().join("node.log"));
+        let log = std::fs::read_to_string(self.shell.folder().join("node.log"));
         let log = log.unwrap_or_default();
         if thread::panicking() {
             // Print the log next to the failure, for debugging.

@@ -14,7 +14,7 @@ use crate::{
     nodes::{Node, until},
     schema,
     served::{self, Guest, after},
-    support::Place,
+    support::Shell,
 };
 
 const SECRET: &str = "zqsecretwordsforfriends";
@@ -23,7 +23,7 @@ const CALLS: &str = "trace=%network,read,readv,write,writev,pwrite64,pwritev";
 
 /// The entry of `friend list` for another node, or null.
 pub(crate) fn friend(node: &Node, other: &Node) -> Value {
-    let all = node.place.json(&["friend", "list"]);
+    let all = node.shell.json(&["friend", "list"]);
     schema::holds("friend-list", &all);
     let mut all = all.as_array().unwrap().iter();
     all.find(|one| one["account"] == other.account)
@@ -37,11 +37,11 @@ pub(crate) fn reaches(node: &Node, other: &Node, state: &str) {
 
 /// Makes two running nodes friends. The second knows only the first one's invite link.
 pub(crate) fn befriend(one: &Node, other: &Node) {
-    let link = one.place.json(&["whoami"])["link"].clone();
-    let sent = other.place.json(&["friend", "add", link.as_str().unwrap()]);
+    let link = one.shell.json(&["whoami"])["link"].clone();
+    let sent = other.shell.json(&["friend", "add", link.as_str().unwrap()]);
     schema::holds("friend", &sent);
     reaches(one, other, "incoming");
-    one.place.run(&["friend", "add", &other.account]).ok();
+    one.shell.run(&["friend", "add", &other.account]).ok();
     reaches(other, one, "friends");
 }
 
@@ -57,9 +57,9 @@ pub(crate) fn traced(program: &Path, scripts: &Path) -> Node {
     );
     fs::write(&script, text).unwrap();
     fs::set_permissions(&script, fs::Permissions::from_mode(0o755)).unwrap();
-    let place = Place::with_program(script);
-    place.run(&["init", "--yes"]).ok();
-    Node::of(place)
+    let shell = Shell::with_program(script);
+    shell.run(&["init", "--yes"]).ok();
+    Node::of(shell)
 }
 
 fn files(folder: &Path) -> Vec<PathBuf> {
@@ -101,7 +101,7 @@ pub(crate) fn containing(folder: &Path, bytes: &[u8]) -> Vec<String> {
 /// Ada and Bea become friends without ever being online together.
 pub(crate) fn befriend_through(holder: &Node, ada: &mut Node, bea: &mut Node) {
     ada.stop();
-    bea.place.run(&["friend", "add", &ada.account]).ok();
+    bea.shell.run(&["friend", "add", &ada.account]).ok();
     let sent = friend(bea, ada);
     assert!(
         sent["state"] == "requested" && sent["waiting"] == true,
@@ -119,7 +119,7 @@ pub(crate) fn befriend_through(holder: &Node, ada: &mut Node, bea: &mut Node) {
             .iter()
             .any(|one| one["reason"] == "friend_request")
     );
-    ada.place.run(&["friend", "add", &bea.account]).ok();
+    ada.shell.run(&["friend", "add", &bea.account]).ok();
 }
 
 /// Runs the scenario with a follower of each program. The first holds the friend request, and the
@@ -132,8 +132,8 @@ pub(crate) fn friends_and_followers(programs: &[&Path]) {
         .map(|one| traced(one, scripts.path()))
         .collect();
     let (private, public) = (served::sound(), crate::nodes::sound(1));
-    fs::write(ada.place.folder().join("private.wav"), &private).unwrap();
-    fs::write(ada.place.folder().join("public.wav"), &public).unwrap();
+    fs::write(ada.shell.folder().join("private.wav"), &private).unwrap();
+    fs::write(ada.shell.folder().join("public.wav"), &public).unwrap();
     ada.post(&[PUBLIC, "--media", "public.wav"]);
     for follower in &followers {
         follower.follow(&ada.account, &ada);
@@ -204,9 +204,9 @@ pub(crate) fn seeks(node: &Node, post: &str, file: &[u8]) {
 }
 
 fn exports_nothing(author: &Node, id: &str, secrets: [&[u8]; 2], controls: [&[u8]; 2]) {
-    author.place.run(&["export", "site"]).ok();
-    author.place.run(&["verify", "site"]).ok();
-    let site = author.place.folder().join("site");
+    author.shell.run(&["export", "site"]).ok();
+    author.shell.run(&["verify", "site"]).ok();
+    let site = author.shell.folder().join("site");
     assert!(
         controls
             .iter()
@@ -224,10 +224,10 @@ fn exports_nothing(author: &Node, id: &str, secrets: [&[u8]; 2], controls: [&[u8
 }
 
 fn knows_nothing(follower: &mut Node, secrets: [&[u8]; 2], control: &[u8]) {
-    assert_eq!(follower.place.json(&["verify"])["valid"], true);
+    assert_eq!(follower.shell.json(&["verify"])["valid"], true);
     follower.stop();
-    follower.place.run(&["export", "site"]).ok();
-    let folder = follower.place.folder();
+    follower.shell.run(&["export", "site"]).ok();
+    let folder = follower.shell.folder();
     let found = containing(folder, control);
     assert!(
         found.len() > 1 && found.contains(&"trace".to_owned()),

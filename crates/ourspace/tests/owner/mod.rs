@@ -10,7 +10,7 @@ use crate::{
     nodes::{Node, until},
     schema,
     served::Guest,
-    support::{Done, Place},
+    support::{Done, Shell},
 };
 
 /// The phrases of an account.
@@ -26,9 +26,9 @@ pub(crate) fn words(value: &Value) -> String {
 
 impl Phrases {
     /// A new account.
-    pub(crate) fn create() -> (Self, Place) {
-        let place = Place::empty();
-        let made = place.json(&["init", "--yes"]);
+    pub(crate) fn create() -> (Self, Shell) {
+        let shell = Shell::empty();
+        let made = shell.json(&["init", "--yes"]);
         let account = text(&made["account"]).to_owned();
         (
             Self {
@@ -36,14 +36,14 @@ impl Phrases {
                 recovery: words(&made["words"]),
                 successor: words(&made["successor_words"]),
             },
-            place,
+            shell,
         )
     }
 
     /// A device from the recovery phrase alone, and the phrases with the successor that it makes up.
-    pub(crate) fn restore(&self) -> (Self, Place) {
-        let place = Place::empty();
-        let made = place
+    pub(crate) fn restore(&self) -> (Self, Shell) {
+        let shell = Shell::empty();
+        let made = shell
             .run_with(
                 &["init", "--yes", "--json", "--mnemonic", "-"],
                 &self.recovery,
@@ -55,13 +55,13 @@ impl Phrases {
                 recovery: self.recovery.clone(),
                 successor: words(&made["successor_words"]),
             },
-            place,
+            shell,
         )
     }
 
     /// The successor's account, and its phrases.
-    pub(crate) fn recover(&self) -> (Self, Place) {
-        let place = Place::empty();
+    pub(crate) fn recover(&self) -> (Self, Shell) {
+        let shell = Shell::empty();
         let arguments = [
             "recover",
             "--account",
@@ -71,7 +71,7 @@ impl Phrases {
             "--mnemonic",
             "-",
         ];
-        let made = place.run_with(&arguments, &self.successor).json();
+        let made = shell.run_with(&arguments, &self.successor).json();
         schema::holds("recover", &made);
         let account = text(&made["account"]).to_owned();
         (
@@ -80,33 +80,33 @@ impl Phrases {
                 recovery: self.successor.clone(),
                 successor: words(&made["successor_words"]),
             },
-            place,
+            shell,
         )
     }
 }
 
 /// A node without Tox, with a new account.
 pub(crate) fn node() -> Node {
-    without_tox(Place::new())
+    without_tox(Shell::new())
 }
 
 /// Starts a node without Tox, and connects it to another.
-pub(crate) fn beside(place: Place, peer: &Node) -> Node {
-    let node = without_tox(place);
+pub(crate) fn beside(shell: Shell, peer: &Node) -> Node {
+    let node = without_tox(shell);
     node.dial(peer);
     node
 }
 
-pub(crate) fn device(place: &Place) -> String {
-    text(&place.json(&["whoami"])["device"]).to_owned()
+pub(crate) fn device(shell: &Shell) -> String {
+    text(&shell.json(&["whoami"])["device"]).to_owned()
 }
 
 /// Shifts the clock of later commands and nodes, such as by `+1d`.
-pub(crate) fn set_clock(place: &mut Place, offset: &str) {
+pub(crate) fn set_clock(shell: &mut Shell, offset: &str) {
     let mut faketime = Command::new("faketime");
     faketime.args(["-m", "-f", "+0", "printenv", "LD_PRELOAD"]);
     let library = Done::of(&faketime.output().unwrap()).ok().trim().to_owned();
-    place.env.extend([
+    shell.env.extend([
         ("LD_PRELOAD", library),
         ("FAKETIME", offset.to_owned()),
         ("FAKETIME_DONT_FAKE_MONOTONIC", "1".to_owned()),
@@ -115,7 +115,7 @@ pub(crate) fn set_clock(place: &mut Place, offset: &str) {
 
 /// The entry of an old account in `moves`, or null.
 pub(crate) fn moved(node: &Node, old: &str) -> Value {
-    let all = node.place.json(&["moves"]);
+    let all = node.shell.json(&["moves"]);
     schema::holds("moves", &all);
     list(&all)
         .iter()
@@ -126,7 +126,7 @@ pub(crate) fn moved(node: &Node, old: &str) -> Value {
 
 /// The entry of an account in `follows`, or null.
 pub(crate) fn follow_of(node: &Node, account: &str) -> Value {
-    let all = node.place.json(&["follows"]);
+    let all = node.shell.json(&["follows"]);
     list(&all["accounts"])
         .iter()
         .find(|one| one["account"] == account)
@@ -154,7 +154,7 @@ pub(crate) fn reaches_reader(author: &Node, reader: &Node, post: &str) -> bool {
         reads(reader, &author.account, &format!("after {post}"))
     });
     reader.wait_for_feed(author);
-    let home = ourspace_node::Home::open_reader(&reader.place.home()).unwrap();
+    let home = ourspace_node::Home::open_reader(&reader.shell.home()).unwrap();
     until("decryption", || {
         let reader = home.store().read().unwrap();
         reader

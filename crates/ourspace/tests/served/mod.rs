@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use crate::support::Place;
+use crate::support::Shell;
 
 /// Sends a raw request and reads the whole response.
 pub(crate) fn send(host: &str, request: &[u8]) -> Reply {
@@ -32,8 +32,8 @@ pub(crate) struct Server {
 }
 
 impl Server {
-    pub(crate) fn start(place: &Place, arguments: &[&str]) -> Self {
-        let mut child = place
+    pub(crate) fn start(shell: &Shell, arguments: &[&str]) -> Self {
+        let mut child = shell
             .command(&[arguments, &["--local", "--json"]].concat())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
@@ -244,7 +244,7 @@ impl Guest {
     }
 
     /// Follows an author by their invite link.
-    pub(crate) fn follow(&self, author: &Place) {
+    pub(crate) fn follow(&self, author: &Shell) {
         let who = author.json(&["whoami"]);
         let followed = self.send("/people", &[("whom", who["link"].as_str().unwrap())]);
         assert_eq!(followed.status, 303, "{}", followed.text());

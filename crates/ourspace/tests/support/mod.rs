@@ -54,7 +54,7 @@ impl Done {
 }
 
 /// A test environment whose data directory may not exist yet.
-pub(crate) struct Place {
+pub(crate) struct Shell {
     folder: TempDir,
     program: PathBuf,
     /// Further environment variables of every command.
@@ -65,7 +65,7 @@ pub(crate) struct Place {
     pub(crate) host: Option<Arc<Host>>,
 }
 
-impl Place {
+impl Shell {
     /// An environment with no data directory yet.
     pub(crate) fn empty() -> Self {
         Self::with_program(env!("CARGO_BIN_EXE_ourspace").into())
@@ -85,14 +85,14 @@ impl Place {
 
     /// A data directory with an account, copied from an earlier `init --yes` in this test run.
     pub(crate) fn new() -> Self {
-        let place = Self::empty();
+        let shell = Self::empty();
         let pool = Path::new(env!("CARGO_TARGET_TMPDIR")).join("homes");
-        prepared::copy(&pool, &place.home(), |slot| {
-            let mut init = place.command(&["init", "--yes"]);
+        prepared::copy(&pool, &shell.home(), |slot| {
+            let mut init = shell.command(&["init", "--yes"]);
             Done::of(&init.env("OURSPACE_HOME", slot).output().unwrap()).ok();
         })
         .unwrap();
-        place
+        shell
     }
 
     /// The working directory.

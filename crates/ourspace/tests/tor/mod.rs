@@ -13,42 +13,42 @@ use crate::{
     chain::text,
     nodes::{Node, within},
     schema,
-    support::{Done, Place, peers},
+    support::{Done, Shell, peers},
 };
 
 /// A valid address that no service has.
 pub(crate) const NOBODY: &str = "pg6mmjiyjmcrsslvykfwnntlaru7p5svn6y2ymmju6nubxndf4pscryd.onion";
 
 /// A place on a host, with the network's configuration.
-pub(crate) fn on(mut place: Place, network: &TorNetwork, host: &Arc<Host>) -> Place {
+pub(crate) fn on(mut shell: Shell, network: &TorNetwork, host: &Arc<Host>) -> Shell {
     let config = network.arti_config().display().to_string();
-    place.env.push(("OURSPACE_TOR_CONFIG", config));
-    place.host = Some(Arc::clone(host));
-    place
+    shell.env.push(("OURSPACE_TOR_CONFIG", config));
+    shell.host = Some(Arc::clone(host));
+    shell
 }
 
 /// An ordinary node on a public host of its own.
 pub(crate) fn ordinary(network: &TorNetwork, options: &[&str]) -> Node {
-    let mut place = on(Place::new(), network, &Arc::new(network.host().unwrap()));
+    let mut shell = on(Shell::new(), network, &Arc::new(network.host().unwrap()));
     let options = ["--no-tox", "--no-well-known-hosts"].iter().chain(options);
-    place.run_options = options.map(ToString::to_string).collect();
-    Node::of(place)
+    shell.run_options = options.map(ToString::to_string).collect();
+    Node::of(shell)
 }
 
 /// A new Tor-only home on a host that reaches nothing but Tor. Its node has no options.
-pub(crate) fn tor_only(network: &TorNetwork) -> Place {
+pub(crate) fn tor_only(network: &TorNetwork) -> Shell {
     let host = Arc::new(network.sealed_host().unwrap());
-    let place = on(Place::empty(), network, &host);
-    place.run(&["init", "--yes", "--tor-only"]).ok();
-    place
+    let shell = on(Shell::empty(), network, &host);
+    shell.run(&["init", "--yes", "--tor-only"]).ok();
+    shell
 }
 
-pub(crate) fn host(place: &Place) -> &Host {
-    place.host.as_ref().unwrap()
+pub(crate) fn host(shell: &Shell) -> &Host {
+    shell.host.as_ref().unwrap()
 }
 
-pub(crate) fn status(place: &Place) -> Value {
-    let status = place.json(&["tor"]);
+pub(crate) fn status(shell: &Shell) -> Value {
+    let status = shell.json(&["tor"]);
     schema::holds("tor", &status);
     status
 }
@@ -61,13 +61,13 @@ pub(crate) fn soon(what: &str, holds: impl FnMut() -> bool) {
 /// Waits until the node's onion service is published, and returns its URL.
 pub(crate) fn online(node: &Node) -> String {
     soon("the onion service", || {
-        status(&node.place)["state"] == "online"
+        status(&node.shell)["state"] == "online"
     });
-    text(&status(&node.place)["url"]).to_owned()
+    text(&status(&node.shell)["url"]).to_owned()
 }
 
 pub(crate) fn link(node: &Node) -> String {
-    let invite = node.place.json(&["invite"]);
+    let invite = node.shell.json(&["invite"]);
     schema::holds("invite", &invite);
     text(&invite["link"]).to_owned()
 }
@@ -78,7 +78,7 @@ pub(crate) fn arrives(at: &Node, author: &str, post: &str) {
     let mut last = String::new();
     soon(post, || {
         // A failure then shows the node's errors.
-        let follows = at.place.run(&["follows"]).ok().to_owned();
+        let follows = at.shell.run(&["follows"]).ok().to_owned();
         if follows != last {
             eprintln!("{follows}");
             last = follows;
@@ -89,7 +89,7 @@ pub(crate) fn arrives(at: &Node, author: &str, post: &str) {
 
 /// The locations in the newest record of the node's own account.
 pub(crate) fn locations(node: &Node) -> Value {
-    node.place.json(&["profile"])["places"].clone()
+    node.shell.json(&["profile"])["places"].clone()
 }
 
 /// Fetches a URL with curl, through the stock tor on `host`.

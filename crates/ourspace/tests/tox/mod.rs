@@ -10,7 +10,7 @@ use crate::{
     nodes::{Node, until, within},
     schema,
     served::{Guest, Program},
-    support::Place,
+    support::Shell,
 };
 
 /// Waits for Tox, whose search for a friend usually takes 10 seconds and sometimes over a minute.
@@ -27,10 +27,10 @@ impl Network {
 
     /// A node on this network, with a display name.
     pub(crate) fn node(&self, name: &str) -> Node {
-        let mut place = Place::new();
-        place.run(&["profile", "--name", name]).ok();
-        place.run_options = vec![format!("--tox-node={}", self.0.address())];
-        Node::of(place)
+        let mut shell = Shell::new();
+        shell.run(&["profile", "--name", name]).ok();
+        shell.run_options = vec![format!("--tox-node={}", self.0.address())];
+        Node::of(shell)
     }
 
     /// Starts toxic with a new profile. It uses the TCP relay only, so it broadcasts nothing,
@@ -95,12 +95,12 @@ impl Drop for Toxic<'_> {
 }
 
 pub(crate) fn send(from: &Node, to: &str, text: &str) {
-    schema::holds("message", &from.place.json(&["message", "send", to, text]));
+    schema::holds("message", &from.shell.json(&["message", "send", to, text]));
 }
 
 /// One field of each message of a conversation, oldest first.
 pub(crate) fn conversation(node: &Node, with: &str, field: &str) -> Vec<String> {
-    let all = node.place.json(&["message", "list", with]);
+    let all = node.shell.json(&["message", "list", with]);
     schema::holds("message-list", &all);
     let all = all.as_array().unwrap().iter();
     all.map(|one| one[field].as_str().unwrap().to_owned())
@@ -108,7 +108,7 @@ pub(crate) fn conversation(node: &Node, with: &str, field: &str) -> Vec<String> 
 }
 
 pub(crate) fn contacts(node: &Node) -> Vec<Value> {
-    let all = node.place.json(&["message", "contacts"]);
+    let all = node.shell.json(&["message", "contacts"]);
     schema::holds("message-contacts", &all);
     all.as_array().unwrap().clone()
 }
@@ -139,16 +139,16 @@ pub(crate) fn online(nodes: &[&Node]) {
 
 /// The last message of a conversation, or null.
 pub(crate) fn last(node: &Node, with: &str) -> Value {
-    let all = node.place.json(&["message", "list", with, "--limit", "1"]);
+    let all = node.shell.json(&["message", "list", with, "--limit", "1"]);
     schema::holds("message-list", &all);
     all[0].clone()
 }
 
 pub(crate) fn send_file(from: &Node, to: &str, name: &str, bytes: &[u8]) {
-    fs::write(from.place.folder().join(name), bytes).unwrap();
+    fs::write(from.shell.folder().join(name), bytes).unwrap();
     schema::holds(
         "message",
-        &from.place.json(&["message", "send-file", to, name]),
+        &from.shell.json(&["message", "send-file", to, name]),
     );
 }
 
@@ -158,12 +158,12 @@ pub(crate) fn received(node: &Node, with: &str, name: &str) -> Vec<u8> {
         let last = last(node, with);
         last["text"] == name && last["file"]["state"] == "complete"
     });
-    saved(&node.place, with, &last(node, with)["id"])
+    saved(&node.shell, with, &last(node, with)["id"])
 }
 
-pub(crate) fn saved(place: &Place, with: &str, id: &Value) -> Vec<u8> {
+pub(crate) fn saved(shell: &Shell, with: &str, id: &Value) -> Vec<u8> {
     let folder = tempfile::tempdir().unwrap();
-    let saved = place.json(&[
+    let saved = shell.json(&[
         "message",
         "save",
         with,

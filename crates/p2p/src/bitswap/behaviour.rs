@@ -121,13 +121,6 @@ impl Links {
     }
 }
 
-/// The time origin and the tick timer.
-#[derive(Debug)]
-struct Clock {
-    start: Instant,
-    tick: Option<Delay>,
-}
-
 /// Resource limits for connections.
 #[derive(Debug)]
 struct Bounds {
@@ -151,26 +144,21 @@ pub struct Behaviour {
     links: HashMap<PeerId, Links>,
     /// Known addresses of providers.
     addresses: HashMap<PeerId, Vec<Multiaddr>>,
-    outside: Outside,
-    reads: FuturesUnordered<JoinHandle<server::Done<PeerId>>>,
-    clock: Clock,
-    out: VecDeque<ToSwarm<Event, ToHandler>>,
-}
-
-/// Channels and state shared with handles and sessions.
-#[derive(Debug)]
-struct Outside {
     handle: Handle,
     commands: UnboundedReceiver<Command>,
     owners: HashMap<Id, Owner>,
     board: Arc<Mutex<Board>>,
+    reads: FuturesUnordered<JoinHandle<server::Done<PeerId>>>,
+    start: Instant,
+    tick: Option<Delay>,
+    out: VecDeque<ToSwarm<Event, ToHandler>>,
 }
 
 impl std::fmt::Debug for Behaviour {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Behaviour")
             .field("peers", &self.links.len())
-            .field("sessions", &self.outside.owners.len())
+            .field("sessions", &self.owners.len())
             .finish_non_exhaustive()
     }
 }
@@ -191,17 +179,13 @@ impl Behaviour {
             client: Client::new(limits),
             links: HashMap::new(),
             addresses: HashMap::new(),
-            outside: Outside {
-                handle,
-                commands,
-                owners: HashMap::new(),
-                board,
-            },
+            handle,
+            commands,
+            owners: HashMap::new(),
+            board,
             reads: FuturesUnordered::new(),
-            clock: Clock {
-                start: Instant::now(),
-                tick: None,
-            },
+            start: Instant::now(),
+            tick: None,
             out: VecDeque::new(),
         }
     }
@@ -209,7 +193,7 @@ impl Behaviour {
     /// A handle for opening sessions.
     #[must_use]
     pub fn handle(&self) -> Handle {
-        self.outside.handle.clone()
+        self.handle.clone()
     }
 
     /// Where the limits of circuits are recorded.
@@ -232,7 +216,7 @@ impl Behaviour {
     /// them.
     pub(crate) fn serves(&self, peer: &PeerId) -> bool {
         let served = self.links.get(peer).and_then(|links| links.served);
-        served.is_some_and(|at| self.clock.start.elapsed() < at + SERVED)
+        served.is_some_and(|at| self.start.elapsed() < at + SERVED)
     }
 
     fn tell_server(&mut self, input: server::Input<PeerId>) {
@@ -250,7 +234,7 @@ impl Behaviour {
     }
 
     fn tell_client(&mut self, input: client::Input<PeerId>) {
-        let now = self.clock.start.elapsed();
+        let now = self.start.elapsed();
         let link = match &input {
             client::Input::Received(peer, _) => {
                 self.links.get(peer).and_then(|it| it.connections.first())
@@ -272,7 +256,7 @@ impl Behaviour {
                     self.send(peer, message, 0);
                 }
                 client::Effect::Deliver(id, arrival) => {
-                    if let Some(owner) = self.outside.owners.get(&id) {
+                    if let Some(owner) = self.owners.get(&id) {
                         drop(owner.arrivals.unbounded_send((arrival, tor)));
                     }
                 }
@@ -294,8 +278,8 @@ impl Behaviour {
                 client::Effect::Need(peer, needed) => self.need(peer, needed),
             }
         }
-        if self.client.is_waiting() && self.clock.tick.is_none() {
-            self.clock.tick = Some(Delay::new(TICK));
+        if self.client.is_waiting() && self.tick.is_none() {
+            self.tick = Some(Delay::new(TICK));
         }
     }
 
@@ -304,7 +288,7 @@ impl Behaviour {
             && let Some(link) = links.connections.first_mut()
         {
             link.waiting += bytes;
-            link.used = Some(self.clock.start.elapsed());
+            link.used = Some(self.start.elapsed());
             if !message.blocks.is_empty() {
                 links.served = link.used;
             }
@@ -352,7 +336,7 @@ impl Behaviour {
     }
 
     fn board(&self, write: impl FnOnce(&mut Board, &Self)) {
-        let board = self.outside.board.lock();
+        let board = self.board.lock();
         write(&mut board.unwrap_or_else(PoisonError::into_inner), self);
     }
 
@@ -383,7 +367,7 @@ impl Behaviour {
     }
 
     fn write_figures(&self) {
-        for (id, owner) in &self.outside.owners {
+        for (id, owner) in &self.owners {
             if let Some(figures) = self.client.figures(*id) {
                 *owner.figures.lock().unwrap_or_else(PoisonError::into_inner) = figures;
             }
@@ -394,11 +378,11 @@ impl Behaviour {
         let closes = matches!(command, Command::Close(_));
         let input = match command {
             Command::Open(id, owner) => {
-                self.outside.owners.insert(id, owner);
+                self.owners.insert(id, owner);
                 client::Input::Open(id)
             }
             Command::Close(id) => {
-                self.outside.owners.remove(&id);
+                self.owners.remove(&id);
                 client::Input::Close(id)
             }
             Command::Bulk(id) => client::Input::Bulk(id),

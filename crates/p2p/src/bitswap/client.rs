@@ -12,9 +12,9 @@ use ourspace_protocol::{
 };
 
 use super::{
-    asked::SentWants,
     limits::Limits,
     message::{Ask, Entry, Name},
+    sent_wants::SentWants,
     session::{self, Figures, Session, Time},
 };
 

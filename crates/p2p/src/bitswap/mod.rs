@@ -9,7 +9,6 @@
 //! serving policy, stores nothing on disk and does no provider lookups: it only reports when a
 //! session needs more providers.
 
-mod asked;
 mod behaviour;
 mod client;
 mod handle;
@@ -21,6 +20,7 @@ pub mod message;
 mod muxer;
 mod outbound;
 mod protocol;
+mod sent_wants;
 mod server;
 mod session;
 mod wire;

@@ -99,8 +99,8 @@ impl Task {
         let kinds: [Kind<'_>; 5] = [
             &|id, _| bitswap.needs(id),
             &|id, _| bitswap.serves(id),
-            &|_, peer| peer.way.carried > 0,
-            &|_, peer| peer.way.notified.is_some_and(|at| now < at + GRACE),
+            &|_, peer| peer.carried > 0,
+            &|_, peer| peer.notified.is_some_and(|at| now < at + GRACE),
             // Peers with follows in common need a few seconds to sync.
             &|id, peer| worth.contains_key(id) && now < peer.since + GRACE,
         ];

@@ -54,7 +54,7 @@ impl Queries {
 
 impl Task {
     pub(super) fn contact_dht(&mut self) -> &mut Behaviour {
-        &mut self.swarm.behaviour_mut().reach.contacts
+        &mut self.swarm.behaviour_mut().contacts
     }
 
     pub(super) fn contact_command(&mut self, command: ContactCommand) {
@@ -127,7 +127,7 @@ impl Task {
         let queries = &mut self.contacts;
         queries.next_check = now + STALL_CHECK_INTERVAL;
         for (id, query) in &mut queries.open {
-            let Some(mut running) = self.swarm.behaviour_mut().reach.contacts.query_mut(id) else {
+            let Some(mut running) = self.swarm.behaviour_mut().contacts.query_mut(id) else {
                 continue;
             };
             let progress = (

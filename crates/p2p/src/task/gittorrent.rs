@@ -33,7 +33,7 @@ impl Task {
             Some((id, address::ip(at).filter(|_| !address::is_relayed(at))?))
         });
         for (peer, ip) in direct.take(MAX_MIRRORS) {
-            let protocol = &mut self.swarm.behaviour_mut().reach.gittorrent;
+            let protocol = &mut self.swarm.behaviour_mut().gittorrent;
             let id = protocol.send_request(&peer, ());
             self.gittorrent.sent.insert(id, (ip, found.clone()));
         }
@@ -44,7 +44,7 @@ impl Task {
         match event {
             Event::Message { message, .. } => match message {
                 Message::Request { channel, .. } => {
-                    let protocol = &mut self.swarm.behaviour_mut().reach.gittorrent;
+                    let protocol = &mut self.swarm.behaviour_mut().gittorrent;
                     // The peer may have gone.
                     protocol.send_response(channel, ports.own).unwrap_or(());
                 }

@@ -236,12 +236,12 @@ impl Gossip {
         self.input(Input::Gone(peer), now)
     }
 
-    pub(super) fn publish(&mut self, news: Arc<Announcement>, now: Millis) -> Vec<Action> {
-        let record = news.record();
+    pub(super) fn publish(&mut self, announcement: Arc<Announcement>, now: Millis) -> Vec<Action> {
+        let record = announcement.record();
         if let Some(heads) = self.heads.get_mut(&record.record().account) {
             heads.insert(record.clone());
         }
-        self.input(Input::Publish(news), now)
+        self.input(Input::Publish(announcement), now)
     }
 
     pub(super) fn awake(&mut self, now: Millis) -> Vec<Action> {
@@ -262,25 +262,25 @@ impl Gossip {
         if heads.insert(record.clone()) != Insert::New {
             return Vec::new();
         }
-        let Ok(news) = Announcement::of(record.clone(), None) else {
+        let Ok(announcement) = Announcement::of(record.clone(), None) else {
             return Vec::new();
         };
-        let news = Arc::new(news);
+        let announcement = Arc::new(announcement);
         let mut out = vec![Action::Tell(Event::News {
-            news: Arc::clone(&news),
+            news: Arc::clone(&announcement),
             from: from.to_string(),
         })];
-        out.extend(self.input(Input::Learnt(news), now));
+        out.extend(self.input(Input::Learnt(announcement), now));
         out
     }
 
     /// Ingests an announcement that the application obtained elsewhere.
-    pub(super) fn take_in(&mut self, news: Arc<Announcement>, now: Millis) -> Vec<Action> {
-        let account = news.record().record().account;
+    pub(super) fn take_in(&mut self, announcement: Arc<Announcement>, now: Millis) -> Vec<Action> {
+        let account = announcement.record().record().account;
         let heads = self.heads.get_mut(&account);
-        let new = heads.map(|heads| heads.insert(news.record().clone()));
+        let new = heads.map(|heads| heads.insert(announcement.record().clone()));
         match new {
-            Some(Insert::New) => self.input(Input::Learnt(news), now),
+            Some(Insert::New) => self.input(Input::Learnt(announcement), now),
             _ => Vec::new(),
         }
     }
@@ -375,13 +375,19 @@ impl Gossip {
             now,
             highest_epoch: 0,
         };
-        let news = match Announcement::check(record, delta, context, &mut self.known) {
-            Ok(news) => Arc::new(news),
+        let announcement = match Announcement::check(record, delta, context, &mut self.known) {
+            Ok(announcement) => Arc::new(announcement),
             Err(error) if error.is_fault() => return vec![Action::Fault(peer, error.name())],
             Err(error) => return vec![Action::Count(error.name())],
         };
         let mut out = vec![Action::Count("news_received")];
-        out.extend(self.input(Input::News { peer, news }, now));
+        out.extend(self.input(
+            Input::News {
+                peer,
+                news: announcement,
+            },
+            now,
+        ));
         out
     }
 
@@ -447,22 +453,28 @@ impl Gossip {
         let mut out = Vec::new();
         for effect in effects {
             match effect {
-                Effect::News(peer, news) => {
-                    let frame = frames.entry(news.record().digest()).or_insert_with(|| {
-                        let record = news.record().get().to_bytes();
-                        let delta = news.delta().map(<[u8]>::to_vec);
-                        Message::News { record, delta }.to_bytes().into()
-                    });
+                Effect::News(peer, announcement) => {
+                    let frame = frames
+                        .entry(announcement.record().digest())
+                        .or_insert_with(|| {
+                            let record = announcement.record().get().to_bytes();
+                            let delta = announcement.delta().map(<[u8]>::to_vec);
+                            Message::News { record, delta }.to_bytes().into()
+                        });
                     out.push(Action::Send(peer, Arc::clone(frame)));
                     out.push(Action::Count("news_sent"));
                 }
                 Effect::Send(peer, message) => out.push(send(peer, &message)),
-                Effect::Deliver(peer, news) => {
-                    if let Some(heads) = self.heads.get_mut(&news.record().record().account) {
-                        heads.insert(news.record().clone());
+                Effect::Deliver(peer, announcement) => {
+                    if let Some(heads) = self.heads.get_mut(&announcement.record().record().account)
+                    {
+                        heads.insert(announcement.record().clone());
                     }
                     let from = peer.to_string();
-                    out.push(Action::Tell(Event::News { news, from }));
+                    out.push(Action::Tell(Event::News {
+                        news: announcement,
+                        from,
+                    }));
                 }
                 Effect::Recall(peer, account, short) => {
                     out.extend(self.recall(peer, account, short));

@@ -395,7 +395,7 @@ impl Task {
         let public = public.and_then(|address| address.clone().with_p2p(peer).ok());
         self.ipfs.bootstrap.answered(connection, peer, public);
         if let Some(known) = self.peers.get_mut(&peer) {
-            known.way.ipfs_server = true;
+            known.ipfs_server = true;
         }
     }
 
@@ -419,8 +419,8 @@ impl Task {
         let (relays, again) = (self.relays_in_use(), &self.reconnect);
         let unused = self.peers.iter().filter(|(id, peer)| {
             let fetching = behaviour.bitswap.needs(id) || behaviour.bitswap.serves(id);
-            let needed = peer.speaks || fetching || peer.way.carried > 0 || relays.contains(id);
-            peer.way.ipfs_server && !needed && !again.is_named(id) && peer.since + idle <= now
+            let needed = peer.speaks || fetching || peer.carried > 0 || relays.contains(id);
+            peer.ipfs_server && !needed && !again.is_named(id) && peer.since + idle <= now
         });
         for peer in unused.map(|(id, _)| *id).collect::<Vec<_>>() {
             self.swarm.behaviour_mut().peer_protocol.hang_up(peer);

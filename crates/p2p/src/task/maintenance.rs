@@ -143,9 +143,14 @@ impl Task {
                 .heads(account)
                 .and_then(|heads| heads.newest())
                 .cloned();
-            if let Some(news) = newest.and_then(|record| Announcement::of(record, None).ok()) {
-                let (news, from) = (Arc::new(news), "here".to_owned());
-                self.tell(Event::News { news, from });
+            if let Some(announcement) =
+                newest.and_then(|record| Announcement::of(record, None).ok())
+            {
+                let (announcement, from) = (Arc::new(announcement), "here".to_owned());
+                self.tell(Event::News {
+                    news: announcement,
+                    from,
+                });
             }
         }
     }

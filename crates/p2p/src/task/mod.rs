@@ -178,8 +178,8 @@ impl Task {
     }
 
     /// Schedules a DHT entry update for a record that this node publishes.
-    fn put_soon(&mut self, news: &Announcement, now: Millis) {
-        let record = news.record().record();
+    fn put_soon(&mut self, announcement: &Announcement, now: Millis) {
+        let record = announcement.record().record();
         self.upkeep.published(record.account, now);
         let before = self.gossip.heads(record.account);
         if before.is_some_and(|heads| heads.epoch() < record.epoch) {
@@ -209,14 +209,14 @@ impl Task {
             Command::Resume => self.resume(now),
             Command::Join(account, join) => self.join(account, join, now),
             Command::Leave(account) => self.leave(account, now),
-            Command::Publish(news) => {
-                self.put_soon(&news, now);
-                let out = self.gossip.publish(news, now);
+            Command::Publish(announcement) => {
+                self.put_soon(&announcement, now);
+                let out = self.gossip.publish(announcement, now);
                 self.execute(out);
                 self.note_newest(now);
             }
-            Command::Learnt(news) => {
-                let out = self.gossip.take_in(news, now);
+            Command::Learnt(announcement) => {
+                let out = self.gossip.take_in(announcement, now);
                 self.execute(out);
             }
             Command::Older(account, record) => self.gossip.offer_older(account, *record),
@@ -327,21 +327,27 @@ impl Task {
 
     /// Emits an event. If the channel is full, announcements are deferred and coalesced.
     fn tell(&mut self, event: Event) {
-        if let Event::News { news, from } = &event
+        if let Event::News {
+            news: announcement,
+            from,
+        } = &event
             && let Ok(peer) = from.parse()
         {
-            let account = news.record().record().account;
+            let account = announcement.record().record().account;
             self.leases.sources.insert(account, peer);
         }
         let Err(error) = self.events.try_send(event) else {
             return;
         };
-        let Event::News { news, .. } = error.into_inner() else {
+        let Event::News {
+            news: announcement, ..
+        } = error.into_inner()
+        else {
             // Safe to drop: mailboxes are synced repeatedly.
             self.count("mail_dropped", 1);
             return;
         };
-        let account = news.record().record().account;
+        let account = announcement.record().record().account;
         if !self.deferred.contains(&account) {
             self.count("events_put_off", 1);
             self.deferred.push(account);

@@ -47,7 +47,7 @@ impl Task {
                 if let Ok(peer) = peer.parse::<PeerId>() {
                     let now = self.now();
                     if let (Mail::Notice { .. }, Some(known)) = (&mail, self.peers.get_mut(&peer)) {
-                        known.way.notified = Some(now);
+                        known.notified = Some(now);
                     }
                     let frame = Message::Mail(mail).to_bytes();
                     self.count("bytes_mailed", frame.len() as u64);

@@ -144,7 +144,7 @@ impl Task {
         if let Some(known) = known.filter(|known| known.address == anonymous())
             && let Some(own) = usable.iter().find(|address| onion(address).is_some())
         {
-            (known.address, known.way.lasting) = (own.clone(), true);
+            (known.address, known.lasting) = (own.clone(), true);
         }
         usable
     }

@@ -54,9 +54,10 @@ const MAIL: Rate = Rate {
     second: 20,
 };
 
-/// How a peer is connected.
-#[derive(Debug, Clone, Copy, Default)]
-pub(super) struct LinkInfo {
+/// A connected peer.
+#[derive(Debug, Clone)]
+pub(super) struct Peer {
+    pub(super) address: Multiaddr,
     /// The address can be redialed: this node dialed it, or the peer listens there.
     pub(super) lasting: bool,
     /// Through relays only.
@@ -71,13 +72,6 @@ pub(super) struct LinkInfo {
     pub(super) carried: u32,
     /// When it was last sent a notice.
     pub(super) notified: Option<Millis>,
-}
-
-/// A connected peer.
-#[derive(Debug, Clone)]
-pub(super) struct Peer {
-    pub(super) address: Multiaddr,
-    pub(super) way: LinkInfo,
     pub(super) agent: String,
     pub(super) speaks: bool,
     /// Whether it is a relay.
@@ -124,21 +118,23 @@ impl Peers {
     pub(super) fn connected(&mut self, peer: PeerId, endpoint: &ConnectedPoint, now: Millis) {
         let address = endpoint.get_remote_address();
         if let Some(known) = self.connected.get_mut(&peer) {
-            if known.way.relayed && !endpoint.is_relayed() {
-                known.way.relayed = false;
+            if known.relayed && !endpoint.is_relayed() {
+                known.relayed = false;
                 known.address = address.clone();
-                known.way.lasting = endpoint.is_dialer();
-                known.way.punched = true;
+                known.lasting = endpoint.is_dialer();
+                known.punched = true;
             }
             return;
         }
         let new = Peer {
             address: address.clone(),
-            way: LinkInfo {
-                lasting: endpoint.is_dialer(),
-                relayed: endpoint.is_relayed(),
-                ..LinkInfo::default()
-            },
+            lasting: endpoint.is_dialer(),
+            relayed: endpoint.is_relayed(),
+            punched: false,
+            ipfs_server: false,
+            silent: false,
+            carried: 0,
+            notified: Default::default(),
             agent: String::new(),
             speaks: false,
             relays: false,
@@ -184,7 +180,7 @@ impl Peers {
     /// Adjusts a peer's count of relay reservations and circuits.
     pub(super) fn carry(&mut self, peer: &PeerId, more: i32) {
         if let Some(known) = self.connected.get_mut(peer) {
-            known.way.carried = known.way.carried.saturating_add_signed(more);
+            known.carried = known.carried.saturating_add_signed(more);
         }
     }
 
@@ -305,10 +301,10 @@ impl Peer {
             .map(bare);
         let thought = bare(&self.address);
         if there.clone().any(|one| one == thought) {
-            self.way.lasting = true;
+            self.lasting = true;
         } else if let Some(address) = there.next() {
             self.address = address;
-            self.way.lasting = true;
+            self.lasting = true;
         }
     }
 }

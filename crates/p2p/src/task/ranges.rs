@@ -65,7 +65,7 @@ impl Task {
         request: Request,
         caller: oneshot::Sender<Response>,
     ) {
-        let ranges = &mut self.swarm.behaviour_mut().reach.ranges;
+        let ranges = &mut self.swarm.behaviour_mut().ranges;
         let id = ranges.send_request(&peer, request);
         self.ranges.sent.insert(id, caller);
     }
@@ -105,7 +105,7 @@ impl Task {
         let now = self.now();
         // After a hole punch the peer finishes the block that it has begun.
         let relayed = self.peers.get(&peer);
-        let relayed = relayed.is_some_and(|peer| peer.way.relayed || peer.way.punched);
+        let relayed = relayed.is_some_and(|peer| peer.relayed || peer.punched);
         let ranges = &mut self.ranges;
         if !relayed || ranges.reads.len() >= READS || !ranges.allowed.take(peer, now) {
             return;
@@ -118,7 +118,7 @@ impl Task {
     }
 
     pub(super) fn send_range(&mut self, (channel, response): Read) {
-        let ranges = &mut self.swarm.behaviour_mut().reach.ranges;
+        let ranges = &mut self.swarm.behaviour_mut().ranges;
         if ranges.send_response(channel, response).is_ok() {
             self.count("ranges_served", 1);
         }

@@ -41,7 +41,9 @@ pub(super) struct Reach {
     pub(super) probes_failed: bool,
     pub(super) relays: Relays,
     pub(super) links: Links,
-    roles: Roles,
+    /// Whether the node only asks in the OurSpace DHT.
+    dht_client: bool,
+    relay: bool,
     pub(super) external: External,
     /// Provider keys still to republish with the current addresses.
     untold: Vec<RecordKey>,
@@ -50,13 +52,6 @@ pub(super) struct Reach {
     /// Peers on the same private networks.
     pub(super) neighbours: Neighbours,
     pub(super) onions: Onions,
-}
-
-#[derive(Debug, Default)]
-struct Roles {
-    /// Whether the node only asks in the OurSpace DHT.
-    dht_client: bool,
-    relay: bool,
 }
 
 impl Reach {
@@ -156,7 +151,7 @@ impl Task {
         // Many people have no IPv6, so that alone does not count.
         let direct = self.confirmed().any(|address| !is_ipv6(address));
         let dht_client = !direct && self.reach.probes_failed;
-        if std::mem::replace(&mut self.reach.roles.dht_client, dht_client) != dht_client {
+        if std::mem::replace(&mut self.reach.dht_client, dht_client) != dht_client {
             let mode = match dht_client {
                 true => kad::Mode::Client,
                 false => kad::Mode::Server,
@@ -165,7 +160,7 @@ impl Task {
             self.contact_dht().set_mode(Some(mode));
             tracing::info!(reachable = !dht_client, "reachability changed");
         }
-        if std::mem::replace(&mut self.reach.roles.relay, direct) != direct
+        if std::mem::replace(&mut self.reach.relay, direct) != direct
             && let Some(relay) = self.swarm.behaviour_mut().reach.relay.as_mut()
         {
             relay.switch(direct);

@@ -194,7 +194,7 @@ impl Task {
 
     /// The address at which a connected peer can be redialed.
     fn home_of(&self, peer: PeerId) -> Option<Multiaddr> {
-        let known = self.peers.get(&peer).filter(|known| known.way.lasting)?;
+        let known = self.peers.get(&peer).filter(|known| known.lasting)?;
         Some(known.address.clone())
     }
 

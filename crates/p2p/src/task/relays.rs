@@ -140,7 +140,7 @@ impl Task {
                 && relays.paused.get(id).is_none_or(|pause| pause.is_due(now))
         };
         let usable = self.peers.iter().filter(|(id, peer)| {
-            let direct = peer.way.lasting && !peer.way.relayed && !is_relayed(&peer.address);
+            let direct = peer.lasting && !peer.relayed && !is_relayed(&peer.address);
             peer.relays && direct && is_ourspace(peer) == ourspace && is_free(id)
         });
         let mut usable: Vec<_> = usable.collect();

@@ -51,10 +51,10 @@ impl Task {
         let peers = self.peers.iter().map(|(id, peer)| status::Peer {
             peer: id.to_string(),
             address: peer.address.to_string(),
-            lasting: peer.way.lasting,
+            lasting: peer.lasting,
             agent: peer.agent.clone(),
-            relayed: peer.way.relayed && peer_protocol.is_relayed(id),
-            punched: peer.way.punched,
+            relayed: peer.relayed && peer_protocol.is_relayed(id),
+            punched: peer.punched,
             speaks: peer.speaks,
             overlap: self.gossip.overlap(*id),
             round_trip: peer

@@ -33,14 +33,14 @@ impl Task {
                 let mut listed = info.listen_addrs.iter();
                 let public =
                     |one: &&Multiaddr| is_outside(one) && is_supported(one) && !is_relayed(one);
-                if let Some(address) = listed.find(public).filter(|_| !known.way.relayed) {
+                if let Some(address) = listed.find(public).filter(|_| !known.relayed) {
                     known.address = address.clone();
                 }
             }
             new_relay = relays && !known.relays;
             known.relays = relays;
             away = !dht::is_here(&known.address);
-            dialled = known.way.lasting.then(|| known.address.clone());
+            dialled = known.lasting.then(|| known.address.clone());
             known.agent = info
                 .agent_version
                 .chars()

@@ -37,7 +37,6 @@ impl Task {
         if !own.is_empty() {
             self.swarm
                 .behaviour_mut()
-                .reach
                 .successions
                 .send_request(&peer, own.clone());
         }
@@ -58,7 +57,6 @@ impl Task {
             // The peer may have gone.
             self.swarm
                 .behaviour_mut()
-                .reach
                 .successions
                 .send_response(channel, ())
                 .unwrap_or(());

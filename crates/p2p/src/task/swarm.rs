@@ -20,9 +20,12 @@ use crate::{
 
 /// Whether an event can change the peers, their subscriptions or the node's addresses.
 fn changes_status(event: &SwarmEvent<BehaviourEvent>) -> bool {
-    use BehaviourEvent::{Identify, PeerProtocol, Reach};
+    use BehaviourEvent::{Identify, PeerProtocol, Reach, Successions};
     match event {
-        SwarmEvent::Behaviour(event) => matches!(event, Identify(_) | PeerProtocol(_) | Reach(_)),
+        SwarmEvent::Behaviour(event) => matches!(
+            event,
+            Identify(_) | PeerProtocol(_) | Reach(_) | Successions(_)
+        ),
         SwarmEvent::Dialing { .. }
         | SwarmEvent::OutgoingConnectionError { .. }
         | SwarmEvent::NewExternalAddrOfPeer { .. } => false,
@@ -152,6 +155,10 @@ impl Task {
                 connection,
                 result: Err(failure),
             }) => self.ping_failed(peer, connection, &failure),
+            BehaviourEvent::Gittorrent(event) => self.gittorrent_event(event),
+            BehaviourEvent::Contacts(event) => self.contact_event(event),
+            BehaviourEvent::Successions(event) => self.succession_event(event),
+            BehaviourEvent::Ranges(event) => self.range_event(event),
             BehaviourEvent::Upnp(event) => self.upnp.on_event(event),
             BehaviourEvent::Reach(event) => self.reach_event(event),
             BehaviourEvent::Bitswap(event) => self.bitswap_event(event),
@@ -172,7 +179,7 @@ impl Task {
             ping::Failure::Unsupported => false,
         };
         if gone {
-            known.way.silent = true;
+            known.silent = true;
             self.swarm.close_connection(connection);
         }
     }
@@ -387,10 +394,6 @@ impl Task {
                 self.swarm.behaviour().bitswap.circuits().record(&event)
             }
             ReachEvent::Relay(event) => self.relay_event(&event),
-            ReachEvent::Gittorrent(event) => self.gittorrent_event(event),
-            ReachEvent::Contacts(event) => self.contact_event(event),
-            ReachEvent::Successions(event) => self.succession_event(event),
-            ReachEvent::Ranges(event) => self.range_event(event),
             _ => {}
         }
     }

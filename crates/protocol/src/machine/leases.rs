@@ -66,13 +66,13 @@ mod tests {
 
     #[test]
     fn new_peers_claiming_every_topic_do_not_displace_leases() {
-        let with_liars =
+        let with_attackers =
             |old: [(Claim, char); 2]| [[(Since(8), 'x'), (Since(9), 'y')], old].concat();
         let members = [
             [(Since(1), 'a'), (Since(2), 'b')],
             [(Since(3), 'c'), (Since(2), 'b')],
         ]
-        .map(with_liars);
+        .map(with_attackers);
         assert_eq!(choose(members, 150), ['a', 'b', 'c'].into());
     }
 

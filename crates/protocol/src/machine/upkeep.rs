@@ -270,17 +270,17 @@ impl Upkeep {
 
     /// Reports how many providers a search found. With none, no announcements will arrive, so the
     /// entry is looked up instead.
-    pub fn kept_by(&mut self, account: Account, keepers: usize) {
+    pub fn kept_by(&mut self, account: Account, providers: usize) {
         let Some(care) = self.accounts.get_mut(&account) else {
             return;
         };
-        if keepers as u64 >= TARGET_PROVIDERS
+        if providers as u64 >= TARGET_PROVIDERS
             && care.voice == ProvideState::Willing
             && self.unsaid.remove(account)
         {
             care.voice = ProvideState::Silent;
         }
-        if keepers == 0 && !care.accompanied {
+        if providers == 0 && !care.accompanied {
             care.look_at = 0;
         }
     }

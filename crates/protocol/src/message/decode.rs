@@ -36,7 +36,7 @@ fn find(number: u64) -> Option<(usize, Read)> {
     Some(match number {
         kind::HELLO => (3, hello),
         kind::INTERESTS => (2, interests),
-        kind::NEWS => (2, news),
+        kind::NEWS => (2, announcement),
         kind::HAVE => (1, have),
         kind::GRAFT => (1, graft),
         kind::PRUNE => (1, prune),
@@ -68,7 +68,7 @@ fn interests(reader: &mut Reader<'_>) -> Result<Message, CborError> {
     })
 }
 
-fn news(reader: &mut Reader<'_>) -> Result<Message, CborError> {
+fn announcement(reader: &mut Reader<'_>) -> Result<Message, CborError> {
     Ok(Message::News {
         record: bytes(reader, limits::RECORD_BYTES)?,
         delta: match reader.null() {

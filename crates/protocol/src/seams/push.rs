@@ -25,11 +25,11 @@ pub trait Push: Send + Sync {
     fn leave(&self, account: Account) -> BoxFuture<'_, ()>;
 
     /// Forwards a joined account's announcement that arrived outside gossip, unless already known.
-    fn learnt(&self, news: Arc<Announcement>) -> BoxFuture<'_, ()>;
+    fn learnt(&self, announcement: Arc<Announcement>) -> BoxFuture<'_, ()>;
 
     /// Broadcasts to a joined account's followers. Offline followers later find the record through
     /// a resolver.
-    fn publish(&self, news: Arc<Announcement>) -> BoxFuture<'_, ()>;
+    fn publish(&self, announcement: Arc<Announcement>) -> BoxFuture<'_, ()>;
 
     /// Serves `record` alongside a joined account's heads, because this node has its tree but not
     /// that of a newer record (spec 8.3). `None` withdraws it.

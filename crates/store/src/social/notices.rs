@@ -434,16 +434,16 @@ impl Writer<'_> {
         Ok(rows.collect::<Result<_, _>>()?)
     }
 
-    /// Records that a mirror accepted an outgoing notice. Each `keeper` counts once.
+    /// Records that a mirror accepted an outgoing notice. Each `mirror` counts once.
     ///
     /// # Errors
     /// [`StoreError`] on a database error.
-    pub fn handed(&self, target: Account, mark: Short, keeper: &str) -> Result<(), StoreError> {
+    pub fn handed(&self, target: Account, mark: Short, mirror: &str) -> Result<(), StoreError> {
         let mut note = self.conn.prepare_cached(
             "UPDATE notice SET owed = max(0, owed - 1), keepers = keepers || ?3
              WHERE target = ?1 AND mark = ?2 AND standing = 0 AND instr(keepers, ?3) = 0",
         )?;
-        note.execute(params![target.0, mark.0, keeper])?;
+        note.execute(params![target.0, mark.0, mirror])?;
         Ok(())
     }
 

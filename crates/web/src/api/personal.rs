@@ -212,12 +212,12 @@ pub(super) fn silences(asked: &ApiCall) -> Result<Answer, Problem> {
 }
 
 pub(super) fn silence(asked: &ApiCall) -> Result<Answer, Problem> {
-    let wish = asked.object::<Silence>()?;
-    let until = wish.until.as_deref().map(|text| {
+    let form = asked.object::<Silence>()?;
+    let until = form.until.as_deref().map(|text| {
         let at = ourspace_node::import::parse_date(text);
         at.ok_or_else(|| Problem::unreadable("`until` must be an RFC 3339 timestamp"))
     });
-    let (muted, until) = (wish.muted()?, until.transpose()?);
+    let (muted, until) = (form.muted()?, until.transpose()?);
     asked.app.node.mute(&muted, until)?;
     Ok(Answer::done())
 }

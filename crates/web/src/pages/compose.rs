@@ -109,7 +109,7 @@ fn sheet(
         None => request.words.t("write"),
     };
     let mut shell = request.shell(&view, "write", title)?;
-    shell.typed.thread = post.as_ref().and_then(|post| post.mine.audience.clone());
+    shell.typed.thread = post.as_ref().and_then(|post| post.audience.clone());
     Ok(Page {
         shell,
         about: post,

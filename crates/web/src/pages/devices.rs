@@ -150,11 +150,11 @@ struct ConsentPage {
 }
 
 /// Shows what is going to be signed.
-pub(super) async fn ask(request: PageRequest, Form(wish): Form<Fields>) -> Response {
+pub(super) async fn ask(request: PageRequest, Form(form): Form<Fields>) -> Response {
     request
         .answer(move |request| {
-            let (home, now, device) = (request.home(), request.node().now(), wish.device()?);
-            let requests = match wish.what {
+            let (home, now, device) = (request.home(), request.node().now(), form.device()?);
+            let requests = match form.what {
                 What::Revoke => {
                     devices::may_revoke(home, (device, Keep::Newest), now)?;
                     let draft = || devices::draft_revocation(home, (device, Keep::Newest), now);
@@ -167,7 +167,7 @@ pub(super) async fn ask(request: PageRequest, Form(wish): Form<Fields>) -> Respo
                     elsewhere(request, draft, typed)?
                 }
                 What::Add | What::Renew => {
-                    let known = wish.what == What::Renew;
+                    let known = form.what == What::Renew;
                     devices::propose(home, device, known, now)?;
                     let draft = || devices::draft(home, device, known, now);
                     elsewhere(request, draft, |draft| vec![both_forms(&draft)])?
@@ -177,7 +177,7 @@ pub(super) async fn ask(request: PageRequest, Form(wish): Form<Fields>) -> Respo
             let view = request.view(&snapshot)?;
             html(&ConsentPage {
                 shell: request.shell(&view, "settings", request.words.t("devices"))?,
-                what: wish.what,
+                what: form.what,
                 device,
                 fingerprint: fingerprint(&device),
                 requests,
@@ -213,7 +213,7 @@ fn both_forms(value: &impl TypedData) -> (Value, String) {
 #[derive(Deserialize)]
 pub(super) struct Given {
     #[serde(flatten)]
-    wish: Fields,
+    form: Fields,
     #[serde(default)]
     password: Zeroizing<String>,
     #[serde(default)]
@@ -254,7 +254,7 @@ pub(super) async fn consent(request: PageRequest, Form(given): Form<Given>) -> R
             };
             let granted = request
                 .node()
-                .publish_with(|home, now| done((home, now), &given.wish, consent))?;
+                .publish_with(|home, now| done((home, now), &given.form, consent))?;
             let this = devices::list(request.home(), request.node().now())?;
             let this = this
                 .iter()
@@ -281,15 +281,15 @@ pub(super) async fn consent(request: PageRequest, Form(given): Form<Given>) -> R
 /// Performs the action and returns the new grants.
 fn done(
     (home, now): (&Home, Millis),
-    wish: &Fields,
+    form: &Fields,
     consent: Consent<'_>,
 ) -> Result<Vec<Verified<SignedGrant>>, PageError> {
-    let device = wish.device()?;
-    if wish.what == What::Revoke {
+    let device = form.device()?;
+    if form.what == What::Revoke {
         let draft = devices::draft_revocation(home, (device, Keep::Newest), now)?;
         return Ok(devices::revoke(home, &draft, consent, now)?);
     }
-    let draft = devices::draft(home, device, wish.what == What::Renew, now)?;
+    let draft = devices::draft(home, device, form.what == What::Renew, now)?;
     Ok(vec![devices::grant(home, draft, consent)?])
 }
 

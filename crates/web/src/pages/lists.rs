@@ -25,16 +25,16 @@ pub(super) struct Fields {
 /// Prefix of a list's form field name.
 const ON: &str = "on-";
 
-pub(super) async fn put(request: PageRequest, Form(wish): Form<Fields>) -> Response {
+pub(super) async fn put(request: PageRequest, Form(form): Form<Fields>) -> Response {
     request
         .answer(move |request| {
-            let new = wish.new.trim();
+            let new = form.new.trim();
             if new.chars().count() > LIST_NAME_CHARS {
                 return Err(PageError::refused(
                     request.words.n("list-long", LIST_NAME_CHARS),
                 ));
             }
-            let ticked = wish.ticked.keys().filter_map(|name| name.strip_prefix(ON));
+            let ticked = form.ticked.keys().filter_map(|name| name.strip_prefix(ON));
             let mut wanted: BTreeSet<&str> = ticked.collect();
             wanted.extend(Some(new).filter(|new| !new.is_empty()));
             let put = |lists: &mut Lists| {
@@ -43,13 +43,13 @@ pub(super) async fn put(request: PageRequest, Form(wish): Form<Fields>) -> Respo
                 }
                 for (name, people) in lists {
                     match wanted.contains(name.as_str()) {
-                        true => people.insert(wish.account),
-                        false => people.remove(&wish.account),
+                        true => people.insert(form.account),
+                        false => people.remove(&form.account),
                     };
                 }
             };
             match request.node().change_lists(put)? {
-                true => Ok(go(&format!("/at/{}", wish.account))),
+                true => Ok(go(&format!("/at/{}", form.account))),
                 false => Err(PageError::refused(
                     request.words.n("list-full", LIST_MEMBERS),
                 )),

@@ -99,8 +99,8 @@ pub(super) struct Sharing {
 }
 
 /// Turns the public web server on or off and saves the setting.
-pub(super) async fn share(request: PageRequest, Form(wish): Form<Sharing>) -> Response {
-    let on = wish.on.is_some();
+pub(super) async fn share(request: PageRequest, Form(form): Form<Sharing>) -> Response {
+    let on = form.on.is_some();
     let shared = request.node().daemon().set_public_server(on).await;
     request
         .answer(move |request| {

@@ -86,23 +86,18 @@ struct About {
     away: Away,
     /// The empty-state message.
     nothing: String,
-    header: Header,
-    block_lists: BlockLists,
-    /// The follow options, if followed.
-    follow: Option<Follow>,
-    /// Each list, and whether the account is on it.
-    lists: Vec<(String, bool)>,
-    friend: Option<FriendState>,
-}
-
-/// The banner and the counts.
-struct Header {
     banner: Option<String>,
     /// `None` if the feed is not stored.
     posts: Option<u64>,
     following: usize,
     /// The followers that this node knows of, up to [`FOLLOWERS`].
     followers: usize,
+    block_lists: BlockLists,
+    /// The follow options, if followed.
+    follow: Option<Follow>,
+    /// Each list, and whether the account is on it.
+    lists: Vec<(String, bool)>,
+    friend: Option<FriendState>,
 }
 
 /// Where else the account and its feed can be found.
@@ -309,15 +304,13 @@ fn about(
             (false, false) => Away::Not,
         },
         nothing: nothing(view, account, tab)?,
-        header: Header {
-            posts: match snapshot.has_feed(account)? || person.web.is_some() {
-                true => Some(snapshot.post_count(account)?),
-                false => None,
-            },
-            banner: view.banner(account, profile)?,
-            following: followed(view, account)?.len(),
-            followers: snapshot.followers(account, FOLLOWERS)?.len(),
+        posts: match snapshot.has_feed(account)? || person.web.is_some() {
+            true => Some(snapshot.post_count(account)?),
+            false => None,
         },
+        banner: view.banner(account, profile)?,
+        following: followed(view, account)?.len(),
+        followers: snapshot.followers(account, FOLLOWERS)?.len(),
         lists: snapshot
             .lists()?
             .into_iter()

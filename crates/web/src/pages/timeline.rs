@@ -277,7 +277,7 @@ impl Posts {
     /// Sets the read marker above the posts that are no newer than `newest`.
     fn note_read(&mut self, newest: Millis) {
         let newest = rfc3339(newest);
-        let is_read = |post: &Post| post.by.is_none() && post.body.written.date <= newest;
+        let is_read = |post: &Post| post.by.is_none() && post.body.date <= newest;
         let groups = self.posts.chunk_by(|_, next| next.joint != Joint::None);
         let unread = groups
             .take_while(|group| !group.iter().all(is_read))

@@ -51,7 +51,15 @@ pub(crate) struct Post {
     /// The quoted post.
     pub(crate) quoted: Option<Box<Quoted>>,
     pub(crate) echo: Echo,
-    pub(crate) mine: Mine,
+    /// The user wrote it.
+    pub(crate) own: bool,
+    pub(crate) bookmarked: bool,
+    /// No peer has received it yet.
+    pub(crate) waits: bool,
+    /// The name of its audience, unless it is public.
+    pub(crate) audience: Option<String>,
+    /// Whether the thread's author has yet to pass it on.
+    pub(crate) awaits_relay: bool,
 }
 
 /// How a post relates to the one above it.
@@ -64,32 +72,12 @@ pub(crate) enum Joint {
     Reply,
 }
 
-/// A post's state for the viewing user.
-#[derive(Clone, Debug)]
-pub(crate) struct Mine {
-    /// The user wrote it.
-    pub(crate) own: bool,
-    pub(crate) bookmarked: bool,
-    /// No peer has received it yet.
-    pub(crate) waits: bool,
-    /// The name of its audience, unless it is public.
-    pub(crate) audience: Option<String>,
-    /// Whether the thread's author has yet to pass it on.
-    pub(crate) awaits_relay: bool,
-}
-
-/// When a post was written.
-#[derive(Clone, Debug)]
-pub(crate) struct Written {
-    pub(crate) date: String,
-    pub(crate) ago: String,
-    pub(crate) edited: bool,
-}
-
 /// A post's content.
 #[derive(Clone, Debug)]
 pub(crate) struct Body {
-    pub(crate) written: Written,
+    pub(crate) date: String,
+    pub(crate) ago: String,
+    pub(crate) edited: bool,
     pub(crate) title: Option<String>,
     /// Sanitized HTML.
     pub(crate) html: String,
@@ -144,13 +132,13 @@ impl Post {
                 .for_each(|one| (one.here(), !one.here() && body.relayed).hash(&mut hasher));
         }
         (&self.author.name, &self.author.face).hash(&mut hasher);
-        (self.mine.waits, self.mine.awaits_relay, &self.mine.audience).hash(&mut hasher);
+        (self.waits, self.awaits_relay, &self.audience).hash(&mut hasher);
         let answers = self.answers.as_ref();
         answers
             .map(|(_, to)| (&to.name, &to.excerpt))
             .hash(&mut hasher);
         let said = hasher.finish();
-        self.mine.bookmarked.hash(&mut hasher);
+        self.bookmarked.hash(&mut hasher);
         let echo = &self.echo;
         let own = (echo.own_like.is_some(), echo.own_repost.is_some());
         (echo.replies, echo.passed_on, echo.likes, own).hash(&mut hasher);
@@ -210,13 +198,11 @@ impl View<'_> {
             by: None,
             quoted,
             echo,
-            mine: Mine {
-                own: account == self.own,
-                bookmarked: self.snapshot.is_bookmarked(account, item.id)?,
-                waits: account == self.own && !heard && self.waits(item.date),
-                audience: self.audience(account, item.id)?,
-                awaits_relay: self.snapshot.awaits_relay(account, item.id)?,
-            },
+            own: account == self.own,
+            bookmarked: self.snapshot.is_bookmarked(account, item.id)?,
+            waits: account == self.own && !heard && self.waits(item.date),
+            audience: self.audience(account, item.id)?,
+            awaits_relay: self.snapshot.awaits_relay(account, item.id)?,
         })
     }
 
@@ -276,11 +262,9 @@ impl View<'_> {
         }
         let origin = item.origin.clone();
         Ok(Body {
-            written: Written {
-                date: rfc3339(item.date),
-                ago: self.words.ago(item.date, self.now),
-                edited: item.edits > 0,
-            },
+            date: rfc3339(item.date),
+            ago: self.words.ago(item.date, self.now),
+            edited: item.edits > 0,
             title: item.title.clone(),
             html: linked(&html, !item.labels.mentions.is_empty(), name),
             language: item.labels.language.clone(),

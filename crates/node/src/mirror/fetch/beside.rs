@@ -12,9 +12,9 @@ use super::{
     super::{
         error::{MirrorError, of_dag},
         pool::parts,
+        records::current,
         serve::{made_again, post_blocks},
         signed::{has_history, keep},
-        take::current,
     },
     Fetcher, Taking,
 };

@@ -155,18 +155,18 @@ impl Fetcher<'_> {
             }
             let at = branches.len().saturating_sub(BATCH);
             let some = branches.split_off(at);
-            let mut news = Vec::new();
+            let mut announcement = Vec::new();
             for branch in some {
                 let cid = branch.cid();
                 let kept = |reader: &Reader<'_>| reader.has_node(self.account(), &cid);
                 // Blocks stored with an outdated feed are deleted with it.
                 if self.pool.is_copying() || !self.pool.with(kept)? {
-                    news.push(branch);
+                    announcement.push(branch);
                 }
             }
-            let cids: Vec<Cid> = news.iter().map(Branch::cid).collect();
+            let cids: Vec<Cid> = announcement.iter().map(Branch::cid).collect();
             self.bring_nodes(session, &cids).await?;
-            for branch in &news {
+            for branch in &announcement {
                 branches.extend(self.below(branch)?);
             }
         }

@@ -79,7 +79,7 @@ impl NoticeService {
         let mut sums = Vec::new();
         let accounts: BTreeSet<Account> = accounts.into_iter().collect();
         for account in accounts {
-            self.hand_over_to(account).await?;
+            self.deliver_to(account).await?;
             if self.kept.contains(&account)
                 && let Some(sum) = compare::sum(&self.home.store().read()?, account)?
             {
@@ -94,7 +94,7 @@ impl NoticeService {
     }
 
     /// Runs the reconciliation, sender lookups and expiry that are due.
-    pub(super) async fn go_round(&mut self, now: Millis) -> Result<(), HomeError> {
+    pub(super) async fn run_rounds(&mut self, now: Millis) -> Result<(), HomeError> {
         if self.rounds.expire_at <= now {
             self.rounds.expire_at = now + EXPIRY_INTERVAL;
             self.expire(now).await?;

@@ -93,7 +93,7 @@ impl Behaviour {
         self.review_limit(peer, was_limited);
         // Data in flight on this connection is lost, even though another remains.
         self.tell_server(server::Input::Sent(peer, lost.waiting));
-        let now = self.clock.start.elapsed();
+        let now = self.start.elapsed();
         if lost.used.is_some_and(|at| now.saturating_sub(at) < DEAD) {
             self.tell_client(client::Input::Moved(peer));
         }
@@ -102,7 +102,7 @@ impl Behaviour {
     /// Makes the connection on which the peer last sent the active one, since a restarted peer
     /// cannot receive on its old one. A full wantlist also discards what is queued on the others.
     fn speaks_on(&mut self, peer: PeerId, connection: ConnectionId, says_all: bool) {
-        let now = self.clock.start.elapsed();
+        let now = self.start.elapsed();
         let Some(links) = self.links.get_mut(&peer) else {
             return;
         };
@@ -231,7 +231,7 @@ impl NetworkBehaviour for Behaviour {
 
     fn poll(&mut self, cx: &mut Context<'_>) -> Poll<ToSwarm<Event, THandlerInEvent<Self>>> {
         for _ in 0..COMMANDS {
-            let Poll::Ready(Some(command)) = self.outside.commands.poll_next_unpin(cx) else {
+            let Poll::Ready(Some(command)) = self.commands.poll_next_unpin(cx) else {
                 break;
             };
             self.command(command);
@@ -243,10 +243,10 @@ impl NetworkBehaviour for Behaviour {
                 Err(error) => tracing::error!("could not read blocks for a peer: {error}"),
             }
         }
-        if let Some(tick) = &mut self.clock.tick
+        if let Some(tick) = &mut self.tick
             && tick.poll_unpin(cx).is_ready()
         {
-            self.clock.tick = None;
+            self.tick = None;
             self.tick();
             cx.waker().wake_by_ref();
         }

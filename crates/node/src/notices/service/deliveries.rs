@@ -67,30 +67,30 @@ impl Sent {
 
 impl NoticeService {
     /// Delivers the notices that are due.
-    pub(super) async fn hand_over(&mut self, now: Millis) -> Result<(), HomeError> {
+    pub(super) async fn deliver_due(&mut self, now: Millis) -> Result<(), HomeError> {
         let due = self.home.store().read()?.owed(now, BATCH)?;
         for owed in due {
-            self.hand(owed, now, true).await?;
+            self.deliver(owed, now, true).await?;
         }
         Ok(())
     }
 
     /// Delivers an account's pending notices once one of its mirrors connects.
-    pub(super) async fn hand_over_to(&mut self, target: Account) -> Result<(), HomeError> {
+    pub(super) async fn deliver_to(&mut self, target: Account) -> Result<(), HomeError> {
         let owed = self.home.store().read()?.owed_to(target, BATCH)?;
         let now = self.now();
         for owed in owed {
-            self.hand(owed, now, false).await?;
+            self.deliver(owed, now, false).await?;
         }
         Ok(())
     }
 
     /// Delivers one notice. If it is `due` and all connected mirrors were tried, looks for more.
-    async fn hand(&mut self, owed: Owed, now: Millis, due: bool) -> Result<(), HomeError> {
+    async fn deliver(&mut self, owed: Owed, now: Millis, due: bool) -> Result<(), HomeError> {
         let target = owed.target;
         let name = (target, Short::of(&sha256(&owed.record)));
         let mut members = self.mailer.members(target).await;
-        let sent = self.owing.sent.entry(name).or_default();
+        let sent = self.deliveries.sent.entry(name).or_default();
         if sent.marks.is_empty() {
             sent.marks = marks(&owed);
         }
@@ -120,7 +120,7 @@ impl NoticeService {
             true => RESPONSE_TIMEOUT,
             false => {
                 self.mailer.seek_members(target).await;
-                if owed.tries >= MAX_FAILURES && self.owing.words.insert(target) {
+                if owed.tries >= MAX_FAILURES && self.deliveries.words.insert(target) {
                     self.mailer.leave_word(target, true).await;
                 }
                 MAX_BACKOFF.min(MIN_BACKOFF << owed.tries.min(16))
@@ -138,7 +138,7 @@ impl NoticeService {
         answer: Answer,
     ) -> Result<(), HomeError> {
         let now = self.now();
-        let Some(sent) = self.owing.sent.get_mut(&name) else {
+        let Some(sent) = self.deliveries.sent.get_mut(&name) else {
             return Ok(());
         };
         let Some(again) = sent.asked.get_mut(&peer) else {
@@ -155,16 +155,18 @@ impl NoticeService {
         if answer != Answer::Kept {
             return Ok(());
         }
-        let (target, marks, keeper) = (name.0, sent.marks.clone(), mirror_id(&peer));
+        let (target, marks, mirror) = (name.0, sent.marks.clone(), mirror_id(&peer));
         self.note(move |writer| {
             let mut marks = marks.iter();
-            marks.try_for_each(|mark| writer.handed(target, *mark, &keeper))
+            marks.try_for_each(|mark| writer.handed(target, *mark, &mirror))
         })
         .await?;
         let left = self.home.store().read()?.owed_to(target, 1)?;
         if left.is_empty() {
-            self.owing.sent.retain(|(other, _), _| *other != target);
-            if self.owing.words.remove(&target) {
+            self.deliveries
+                .sent
+                .retain(|(other, _), _| *other != target);
+            if self.deliveries.words.remove(&target) {
                 self.mailer.leave_word(target, false).await;
             }
         }

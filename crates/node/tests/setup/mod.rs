@@ -23,12 +23,12 @@ pub(crate) fn picture(seed: u8) -> Vec<u8> {
 }
 
 /// A temporary data directory.
-pub(crate) struct Place {
+pub(crate) struct Setup {
     pub(crate) folder: TempDir,
     pub(crate) home: Home,
 }
 
-impl Place {
+impl Setup {
     /// Creates a device whose grant runs from a month before [`NOW`] to 300 days after.
     pub(crate) fn new() -> Self {
         Self::of("compose")

@@ -51,7 +51,7 @@ impl NoticeService {
         }
         let mut work = Work {
             home: Arc::clone(&self.home),
-            desk: Arc::clone(&self.desk),
+            state: Arc::clone(&self.ingest_state),
             kept: self.kept.clone(),
             me: self.mailer.own(),
             now: self.now(),
@@ -85,7 +85,7 @@ impl NoticeService {
         }
         for account in outcome.changed {
             self.rounds.changed(account, self.now());
-            self.happened.tell(NodeEvent::Notices(account));
+            self.events.tell(NodeEvent::Notices(account));
         }
         for (peer, target, record, answer) in outcome.answers {
             self.answered(peer, (target, record), answer).await?;
@@ -96,7 +96,7 @@ impl NoticeService {
 
 struct Work {
     home: Arc<Home>,
-    desk: Arc<IngestState>,
+    state: Arc<IngestState>,
     kept: BTreeSet<Account>,
     me: String,
     now: Millis,
@@ -224,20 +224,20 @@ impl Work {
         }
         self.learn_successor(target, &notices)?;
         let own = self.home.account()?;
-        let known = self.desk.known.lock();
+        let known = self.state.known.lock();
         let mut known = known.unwrap_or_else(PoisonError::into_inner);
         let taken = self.home.store().write(|writer| {
-            let mut place = book::OpenMailbox::open(writer, target)?;
+            let mut mailbox = book::OpenMailbox::open(writer, target)?;
             let mut taken = Vec::with_capacity(notices.len());
             for (_, handed) in &notices {
-                let by = (&mut *known, self.now);
-                let one = book::take((writer, &self.desk.memory), own, handed, &mut place, by)?;
+                let (stores, by) = ((writer, &*self.state.memory), (&mut *known, self.now));
+                let one = book::take(stores, own, handed, &mut mailbox, by)?;
                 let bytes = one.rows * (handed.record.len() + handed.delta.len());
-                self.desk.came.fetch_add(bytes as u64, Ordering::Relaxed);
+                self.state.came.fetch_add(bytes as u64, Ordering::Relaxed);
                 taken.push(one);
             }
-            if self.desk.came.load(Ordering::Relaxed) > limits::MAILBOXES_BYTES / 16 {
-                self.desk.came.store(0, Ordering::Relaxed);
+            if self.state.came.load(Ordering::Relaxed) > limits::MAILBOXES_BYTES / 16 {
+                self.state.came.store(0, Ordering::Relaxed);
                 writer.bound_notices(own, limits::MAILBOXES_BYTES)?;
             }
             Ok::<_, ReadError>(taken)
