@@ -4,14 +4,15 @@ use std::{process::ExitCode, time::Instant};
 
 use anyhow::{Context as _, Result};
 
-use crate::{no_arguments, run, scripts, test, tidy};
+use crate::{no_arguments, peers, run, scripts, test, tidy};
 
 /// A step's name and function.
 type Step = (&'static str, fn() -> Result<()>);
 
-const STEPS: [Step; 5] = [
+const STEPS: [Step; 6] = [
     ("format", format),
     ("tidy", tidy::tidy),
+    ("deny", deny),
     ("scripts", scripts::check),
     ("lints", lints),
     ("docs", docs),
@@ -36,6 +37,12 @@ fn timed<T>(name: &str, step: impl FnOnce() -> Result<T>) -> Result<T> {
 
 fn format() -> Result<()> {
     run::succeed(run::cargo().args(["fmt", "--all", "--check"]))
+}
+
+/// Checks `deny.toml`. Advisories are left out, because their database is online and changes daily.
+fn deny() -> Result<()> {
+    let mut deny = run::like_cargo(&peers::conda::cargo_deny()?);
+    run::succeed(deny.args(["--locked", "check", "licenses", "bans", "sources"]))
 }
 
 fn lints() -> Result<()> {

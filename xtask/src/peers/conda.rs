@@ -1,5 +1,5 @@
-//! A current Kubo from conda-forge, where `micromamba` is on `PATH`. Without it the lab tests
-//! use Kubo 0.22 from PyPI.
+//! Kubo and cargo-deny from conda-forge, where `micromamba` is on `PATH`. Without it the lab tests
+//! use Kubo 0.22 from PyPI, and cargo-deny is built from source.
 
 use std::{
     env, fs,
@@ -14,6 +14,7 @@ use crate::run;
 /// The `ipfs` program for the lab tests. Set it to nothing to test with Kubo 0.22.
 pub(super) const VARIABLE: &str = "OURSPACE_KUBO";
 const PIN: &str = "conda-kubo.txt";
+const DENY_PIN: &str = "conda-deny.txt";
 
 /// Installs Kubo if possible, and returns its program.
 pub(super) fn kubo() -> Result<Option<PathBuf>> {
@@ -25,7 +26,7 @@ pub(super) fn kubo() -> Result<Option<PathBuf>> {
         return Ok(None);
     }
     let about = ("conda", "Kubo from conda-forge", "110 MB on disk");
-    let parts = [Part::new(about, &[PIN], create)?];
+    let parts = [Part::new(about, &[PIN], |folder| create(folder, PIN))?];
     let folder = own_folder(&parts)?;
     if let Err(error) = install(&parts, &folder) {
         println!("  {error:#}: the lab uses Kubo 0.22");
@@ -35,7 +36,24 @@ pub(super) fn kubo() -> Result<Option<PathBuf>> {
     Ok(Some(folder.join("conda/bin/ipfs")))
 }
 
-fn create(folder: &Path) -> Result<()> {
+/// Installs cargo-deny, and returns its program.
+pub(crate) fn cargo_deny() -> Result<PathBuf> {
+    let about = ("conda", "cargo-deny", "30 MB on disk");
+    let parts = [Part::new(about, &[DENY_PIN], |folder| {
+        if run::find("micromamba").is_some() {
+            return create(folder, DENY_PIN);
+        }
+        let package = fs::read_to_string(pin(DENY_PIN))?.replace("==", "@");
+        let mut cargo = run::cargo();
+        cargo.args(["install", "--quiet", "--locked", package.trim(), "--root"]);
+        run::succeed(cargo.arg(folder.join("conda")))
+    })?];
+    let folder = own_folder(&parts)?;
+    install(&parts, &folder)?;
+    Ok(folder.join("conda/bin/cargo-deny"))
+}
+
+fn create(folder: &Path, packages: &str) -> Result<()> {
     let prefix = folder.join("conda");
     if prefix.exists() {
         fs::remove_dir_all(&prefix)?;
@@ -50,5 +68,5 @@ fn create(folder: &Path) -> Result<()> {
         "conda-forge",
         "-p",
     ]);
-    run::succeed(create.arg(prefix).arg("--file").arg(pin(PIN)))
+    run::succeed(create.arg(prefix).arg("--file").arg(pin(packages)))
 }

@@ -6,7 +6,7 @@
 //! locations. The pins are the files in the repository's `peers/` and the table in [`debian`].
 
 pub(crate) mod beside;
-mod conda;
+pub(crate) mod conda;
 mod debian;
 mod npm;
 mod pypi;

@@ -1,6 +1,6 @@
 //! Rules for which crates may use which third-party packages.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 use anyhow::{Result, ensure};
 use cargo_metadata::{DependencyKind, Metadata};
@@ -168,27 +168,6 @@ const NOT_SHIPPED: [&str; 4] = ["openssl-sys", "native-tls", "bindgen", "protobu
 /// written in Rust.
 const USES_PROTOX: [&str; 1] = ["rlibphonenumber"];
 
-/// Licenses compatible with ours.
-const LICENCES: [&str; 16] = [
-    "0BSD",
-    "MIT",
-    "MIT-0",
-    "Apache-2.0",
-    "Apache-2.0 WITH LLVM-exception",
-    "BSD-2-Clause",
-    "BSD-3-Clause",
-    "BSL-1.0",
-    "CC0-1.0",
-    // The list of certificate authorities (webpki-roots): data, not code.
-    "CDLA-Permissive-2.0",
-    "ISC",
-    "MPL-2.0",
-    "Unicode-3.0",
-    "Unicode-DFS-2016",
-    "Unlicense",
-    "Zlib",
-];
-
 pub(super) fn check(metadata: &Metadata) -> Result<Complaints> {
     let mut complaints = Complaints::new();
     for package in metadata.workspace_packages() {
@@ -216,17 +195,12 @@ pub(super) fn check(metadata: &Metadata) -> Result<Complaints> {
         let builds_protobuf = package.dependencies.iter().any(|dependency| {
             dependency.name == "prost-build" && dependency.kind != DependencyKind::Development
         });
-        let is_built = program.contains_key(name) && program.contains_key("prost-build");
+        let is_built = program.contains(name) && program.contains("prost-build");
         if builds_protobuf
             && is_built
-            && !(USES_PROTOX.contains(&name) && program.contains_key("protox"))
+            && !(USES_PROTOX.contains(&name) && program.contains("protox"))
         {
             complaints.push(format!("{name} would need protoc to build"));
-        }
-    }
-    for (name, licence) in &program {
-        if !may_use(licence) {
-            complaints.push(format!("{name}: licence '{licence}' is not accepted"));
         }
     }
     Ok(complaints)
@@ -240,40 +214,22 @@ fn not_owner(from: &str, package: &str) -> Option<String> {
     (!fine).then(|| format!("{from} must not name {package}: {} does", owners.join(", ")))
 }
 
-fn banned(found: &BTreeMap<String, String>, banned: &[&str], what: &str) -> Complaints {
-    let found = banned.iter().filter(|name| found.contains_key(**name));
+fn banned(found: &BTreeSet<String>, banned: &[&str], what: &str) -> Complaints {
+    let found = banned.iter().filter(|name| found.contains(**name));
     found.map(|name| format!("{what} {name}")).collect()
 }
 
-/// A crate's transitive dependencies and their licenses when it is built alone on this platform,
+/// A crate's transitive dependencies when it is built alone on this platform,
 /// excluding dev-dependencies.
-fn built_from(name: &str) -> Result<BTreeMap<String, String>> {
+fn built_from(name: &str) -> Result<BTreeSet<String>> {
     let mut tree = run::cargo();
     tree.args(["tree", "--package", name, "--edges", "normal,build"])
-        .args(["--prefix", "none", "--format", "{p} | {l}"]);
+        .args(["--prefix", "none"]);
     let listed = run::output(&mut tree)?;
-    let pairs = listed.lines().filter_map(|line| {
-        let (package, licence) = line.split_once(" | ")?;
-        let name = package.split(' ').next()?;
-        let licence = licence.trim_end_matches("(*)").trim();
-        Some((name.to_owned(), licence.to_owned()))
-    });
-    let found: BTreeMap<_, _> = pairs.collect();
-    ensure!(
-        found.contains_key(name),
-        "cargo tree does not tell of {name}"
-    );
+    let names = listed.lines().filter_map(|line| line.split(' ').next());
+    let found: BTreeSet<_> = names.map(str::to_owned).collect();
+    ensure!(found.contains(name), "cargo tree does not tell of {name}");
     Ok(found)
-}
-
-/// Whether an SPDX expression can be satisfied with accepted licenses. `AND` gets lower precedence
-/// than `OR`, which only makes the check stricter.
-fn may_use(expression: &str) -> bool {
-    let flat = expression.replace('/', " OR ").replace(['(', ')'], "");
-    flat.split(" AND ").all(|part| {
-        let mut choices = part.split(" OR ").map(str::trim);
-        choices.any(|licence| LICENCES.contains(&licence))
-    })
 }
 
 #[cfg(test)]
@@ -295,33 +251,12 @@ mod tests {
     #[test]
     fn banned_transitive_dependencies_are_detected() {
         let store = built_from("ourspace-store").unwrap();
-        assert!(store.contains_key("libsqlite3-sys") && !store.contains_key("proptest"));
-        assert_eq!(store["rusqlite"], "MIT");
+        assert!(store.contains("libsqlite3-sys") && !store.contains("proptest"));
         let said = banned(&store, &NOT_IN_PROTOCOL, "it reaches");
         assert!(
             said.contains(&"it reaches libsqlite3-sys".to_owned()),
             "{said:?}"
         );
         assert!(built_from("nothing").is_err());
-    }
-
-    #[test]
-    fn license_expressions_are_evaluated() {
-        for fine in [
-            "MIT",
-            "MIT/Apache-2.0",
-            "GPL-3.0 OR MIT",
-            "(MIT OR Apache-2.0) AND Unicode-3.0",
-        ] {
-            assert!(may_use(fine), "{fine}");
-        }
-        for foreign in [
-            "",
-            "GPL-3.0-only",
-            "MIT AND GPL-3.0-only",
-            "AGPL-3.0 OR GPL-3.0",
-        ] {
-            assert!(!may_use(foreign), "{foreign}");
-        }
     }
 }
