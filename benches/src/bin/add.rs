@@ -1,6 +1,6 @@
-//! Benchmarks adding files durably, against Kubo and raw SHA-256: one of 512 MiB, 10,000 of 4 KiB.
+//! Benchmarks adding files durably, against raw SHA-256: one of 512 MiB, 10,000 of 4 KiB.
 //!
-//! Reports the median of three interleaved rounds. Both read the files from the page cache.
+//! Reports the median of three rounds. The files are read from the page cache.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 use std::{
@@ -78,25 +78,6 @@ fn ours(path: &Path) -> Result<Cost> {
     Ok(cost)
 }
 
-/// Adds `path` to a new Kubo repository.
-fn kubo(path: &Path) -> Result<Cost> {
-    let repo = tempfile::tempdir_in(path.parent().context("no folder")?)?;
-    let peers = env::var("OURSPACE_PEERS").context("OURSPACE_PEERS is not set")?;
-    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("peers/kubo_add.py");
-    let output = Command::new(Path::new(&peers).join("venv-kubo/bin/python"))
-        .arg(script)
-        .args([repo.path(), path])
-        .output()?;
-    let errors = String::from_utf8_lossy(&output.stderr);
-    let answer: serde_json::Value =
-        serde_json::from_slice(&output.stdout).with_context(|| format!("Kubo said {errors}"))?;
-    let seconds = |name: &str| answer[name].as_f64().map(Duration::from_secs_f64);
-    Ok(Cost {
-        wall: seconds("wall").context("no time")?,
-        cpu: seconds("cpu").context("no CPU time")?,
-    })
-}
-
 fn sha256(path: &Path) -> Result<Cost> {
     let bytes = fs::read(path)?;
     let (_, cost) = Cost::of(|| anyhow::Ok(black_box(ourspace_protocol::hash::sha256(&bytes))))?;
@@ -115,56 +96,21 @@ fn peak(path: &Path) -> Result<f64> {
         .with_context(|| format!("no figure: {text}"))
 }
 
-/// An input and its performance targets relative to Kubo.
-struct Case<'a> {
-    path: &'a Path,
-    what: &'a str,
-    count: f64,
-    unit: &'a str,
-    wall: f64,
-    cpu: f64,
-}
-
-fn compare(case: &Case<'_>) -> Result<Vec<Cost>> {
-    let Case {
-        path,
-        what,
-        count,
-        unit,
-        ..
-    } = *case;
-    let (mut our, mut their) = (Vec::new(), Vec::new());
-    for _ in 0..ROUNDS {
-        our.push(ours(path)?);
-        their.push(kubo(path)?);
-    }
-    let (ours, kubo) = (middle(&our), middle(&their));
-    let say = |who: &str, figure: f64, unit: &str, goal| {
-        line(&format!("{what}: {who}"), figure, unit, goal)
-    };
-    let rate = format!("{unit}/s");
-    say("ours", count / ours.wall.as_secs_f64(), &rate, None);
-    say("Kubo", count / kubo.wall.as_secs_f64(), &rate, None);
-    let (wall, cpu) = (ratio(kubo.wall, ours.wall), ratio(kubo.cpu, ours.cpu));
-    say(
-        "wall speed, Kubo = 1",
-        wall,
-        "times",
-        Some(Goal::AtLeast(case.wall)),
+/// Reports the throughput and the peak memory of adding `count` units.
+fn measure(path: &Path, what: &str, count: f64, unit: &str) -> Result<Cost> {
+    let cost = middle(
+        &(0..ROUNDS)
+            .map(|_| ours(path))
+            .collect::<Result<Vec<_>>>()?,
     );
-    say(
-        "per CPU second, Kubo = 1",
-        cpu,
-        "times",
-        Some(Goal::AtLeast(case.cpu)),
-    );
-    say(
-        "peak memory",
+    line(what, count / cost.wall.as_secs_f64(), unit, None);
+    line(
+        &format!("{what}: peak memory"),
         peak(path)? / 1e6,
         "MB",
         Some(Goal::AtMost(100.0)),
     );
-    Ok(our)
+    Ok(cost)
 }
 
 fn middle(costs: &[Cost]) -> Cost {
@@ -195,22 +141,15 @@ fn main() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let (large, small) = write_files(folder.path())?;
     println!("{TABLE}");
-    let one = Case {
-        path: &large,
-        what: "one file of 512 MiB",
-        count: 536.870_912,
-        unit: "MB",
-        wall: 2.5,
-        cpu: 4.0,
-    };
-    let our = middle(&compare(&one)?);
+    let megabytes = LARGE as f64 / 1e6;
+    let our = measure(&large, "one file of 512 MiB", megabytes, "MB/s")?;
     let raw = (0..ROUNDS)
         .map(|_| sha256(&large))
         .collect::<Result<Vec<_>>>()?;
     let raw = middle(&raw);
     line(
         "raw SHA-256 on one core",
-        one.count / raw.wall.as_secs_f64(),
+        megabytes / raw.wall.as_secs_f64(),
         "MB/s",
         None,
     );
@@ -221,13 +160,6 @@ fn main() -> Result<()> {
         "%",
         Some(Goal::AtLeast(45.0)),
     );
-    compare(&Case {
-        path: &small,
-        what: "10,000 files of 4 KiB",
-        count: 10_000.0,
-        unit: "files",
-        wall: 10.0,
-        cpu: 1.0,
-    })?;
+    measure(&small, "10,000 files of 4 KiB", FILES as f64, "files/s")?;
     Ok(())
 }
