@@ -1,11 +1,10 @@
 //! `reply`, `like` and `repost`, and display names as arguments.
 
 use crate::nodes::{Node, until};
-use crate::support::Shell;
 
 #[test]
 fn a_display_name_works_until_it_is_ambiguous_and_never_for_money() {
-    let [ada, bob, other] = [(); 3].map(|()| Node::in_process(Shell::new()));
+    let [ada, bob, other] = [(); 3].map(|()| Node::new());
     let introduce = |node: &Node, name| {
         node.shell.run(&["profile", "--name", name]).ok();
         let post = node.post(&["Hello"]);

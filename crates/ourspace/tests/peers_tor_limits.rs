@@ -13,6 +13,7 @@ use ourspace_testkit::lab::{Host, TorNetwork};
 
 use crate::{
     nodes::Node,
+    owner::set_clock,
     tor::{arrives, curl, host, link, online, soon, status, tor_only},
 };
 
@@ -85,15 +86,7 @@ fn a_flood_of_the_site_is_bounded_and_leaves_room_for_peers() {
 fn a_wrong_clock_is_named_and_a_bridge_passes_a_block() {
     let network = TorNetwork::start().unwrap();
     let mut late = tor_only(&network);
-    let library = Command::new("faketime")
-        .args(["-m", "-f", "+0", "printenv", "LD_PRELOAD"])
-        .output();
-    let library = String::from_utf8(library.unwrap().stdout).unwrap();
-    late.env.extend([
-        ("LD_PRELOAD", library.trim().to_owned()),
-        ("FAKETIME", "+30d".to_owned()),
-        ("FAKETIME_DONT_FAKE_MONOTONIC", "1".to_owned()),
-    ]);
+    set_clock(&mut late, "+30d");
     let late = Node::of(late);
 
     let mut blocked = tor_only(&network);

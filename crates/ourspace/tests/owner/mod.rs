@@ -1,7 +1,5 @@
 //! An account whose phrases the test knows, and the ways to come back to it.
 
-use std::process::Command;
-
 use serde_json::Value;
 
 use crate::{
@@ -10,7 +8,7 @@ use crate::{
     nodes::{Node, until},
     schema,
     served::Guest,
-    support::{Done, Shell},
+    support::Shell,
 };
 
 /// The phrases of an account.
@@ -103,9 +101,9 @@ pub(crate) fn device(shell: &Shell) -> String {
 
 /// Shifts the clock of later commands and nodes, such as by `+1d`.
 pub(crate) fn set_clock(shell: &mut Shell, offset: &str) {
-    let mut faketime = Command::new("faketime");
-    faketime.args(["-m", "-f", "+0", "printenv", "LD_PRELOAD"]);
-    let library = Done::of(&faketime.output().unwrap()).ok().trim().to_owned();
+    // Not through the `faketime` wrapper, which fails when a killed process has left a semaphore
+    // under the same process ID. The dynamic linker expands `$LIB`.
+    let library = "/usr/$LIB/faketime/libfaketimeMT.so.1".to_owned();
     shell.env.extend([
         ("LD_PRELOAD", library),
         ("FAKETIME", offset.to_owned()),
