@@ -62,7 +62,13 @@ impl Nextest {
 
     /// Runs the tests of a profile in `.config/nextest.toml`.
     pub(crate) fn run(&self, profile: &str) -> Command {
-        self.command("run", profile)
+        let mut run = self.command("run", profile);
+        if std::env::var_os("NEXTEST_TEST_THREADS").is_none() {
+            // One more than the cores, because many tests wait for timers and other processes.
+            let cores = std::thread::available_parallelism().map_or(1, usize::from);
+            run.arg(format!("--test-threads={}", cores + 1));
+        }
+        run
     }
 
     /// How many tests there are in a profile that need third-party programs.
