@@ -126,8 +126,8 @@ impl Posts {
     /// If publishing fails.
     pub fn fill(&mut self, home: &Home, count: u64) -> Result<()> {
         while self.made < count {
-            let room = usize::try_from(count - self.made)?.min(BATCH_SIZE);
-            let items = (0..room).map(|_| self.next_post()).collect();
+            let capacity = usize::try_from(count - self.made)?.min(BATCH_SIZE);
+            let items = (0..capacity).map(|_| self.next_post()).collect();
             let changes = Changes {
                 items,
                 ..Changes::default()

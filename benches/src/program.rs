@@ -102,15 +102,15 @@ impl Running {
         let out = child.stdout.take().context("no output")?;
         let mut line = String::new();
         BufReader::new(out).read_line(&mut line)?;
-        let said: Value = serde_json::from_str(&line).context("the program has ended")?;
-        let listen = said["listen"].as_array().context("it listens nowhere")?;
+        let output: Value = serde_json::from_str(&line).context("the program has ended")?;
+        let listen = output["listen"].as_array().context("it listens nowhere")?;
         let listen = listen.iter().filter_map(Value::as_str).map(str::to_owned);
         Ok(Self {
             child,
             home: home.to_owned(),
             began,
             listen: listen.collect(),
-            app: said["app"].as_str().unwrap_or_default().to_owned(),
+            app: output["app"].as_str().unwrap_or_default().to_owned(),
         })
     }
 

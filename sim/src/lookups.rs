@@ -160,8 +160,8 @@ impl World {
             && let Goal::Put(author, row) = &query.goal
             && self.rules.regions
             && let Some(spacing) = self.node(query.by).machines.density.spacing()
-            && let place = keys::of_row(&self.accounts.authors[*author as usize].row)
-            && spacing.holds(self.rules.replicas, &self.node(id).key, &place)
+            && let position = keys::of_row(&self.accounts.authors[*author as usize].row)
+            && spacing.holds(self.rules.replicas, &self.node(id).key, &position)
         {
             self.store(query.by, (*author, Arc::clone(row)), vec![id]);
         }
@@ -308,12 +308,12 @@ impl World {
     }
 
     /// Removes the nodes closest to a key from the routing table, as in production.
-    fn forget(&mut self, by: Id, place: &Key, (spacing, far): (Spacing, Key)) {
+    fn forget(&mut self, by: Id, position: &Key, (spacing, far): (Spacing, Key)) {
         let quarter = self.rules.replicas / 4;
         let known: Vec<Id> = self.node(by).table.ids().collect();
         for id in known {
             let (key, at) = (self.node(id).key, self.node(id).place);
-            if distance(&key, place) <= far || spacing.holds(quarter, &key, place) {
+            if distance(&key, position) <= far || spacing.holds(quarter, &key, position) {
                 self.node_mut(by).table.remove(id, at);
             }
         }
@@ -396,9 +396,9 @@ impl World {
         let author = looking.author;
         let mut empty = looking.empty.clone();
         if let Some(spacing) = self.node(by).machines.density.spacing() {
-            let place = keys::of_row(&self.accounts.authors[author as usize].row);
+            let position = keys::of_row(&self.accounts.authors[author as usize].row);
             let replicas = self.rules.replicas;
-            empty.retain(|id| spacing.holds(replicas, &self.node(*id).key, &place));
+            empty.retain(|id| spacing.holds(replicas, &self.node(*id).key, &position));
         }
         if let Some((row, nodes)) = looking.machine.repair(empty) {
             self.store(by, (author, row.into()), nodes);
@@ -449,13 +449,13 @@ impl World {
             return;
         }
         let key = self.accounts.authors[author as usize].row;
-        let place = keys::of_row(&key);
+        let position = keys::of_row(&key);
         let known = node.table.ids().map(|id| self.nodes[id as usize].key);
         let known: Vec<Key> = known.collect();
         let spacing = node.machines.density.spacing();
         let situation = Situation {
             now,
-            nearer: density::nearer(&node.key, &place, &known, spacing),
+            nearer: density::nearer(&node.key, &position, &known, spacing),
             followed: node.follow(author).is_some(),
         };
         let rows = &mut self.nodes[id as usize].machines.rows;

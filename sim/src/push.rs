@@ -188,11 +188,11 @@ impl Swarm {
 
     /// Publishes from the first node. Subtracts `idle` bytes of background traffic for the same
     /// period.
-    pub fn publish(&mut self, news: &Arc<Announcement>, time: Millis, idle: u64) -> Spread {
+    pub fn publish(&mut self, announcement: &Arc<Announcement>, time: Millis, idle: u64) -> Spread {
         let (begin, before) = (self.queue.now(), self.sent);
         self.got.clear();
         self.got.insert(0, (begin, 0));
-        self.input(0, Input::Publish(Arc::clone(news)));
+        self.input(0, Input::Publish(Arc::clone(announcement)));
         self.run(time);
         let mut spread = Spread {
             reached: self.got.len() - 1,

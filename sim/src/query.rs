@@ -244,14 +244,14 @@ mod tests {
         let mut query = Query::new((0, 0, None), (), 20);
         let far: Vec<(Place, Id)> = places.iter().rev().take(20).copied().collect();
         query.begin(&far, 5);
-        let mut asked = Vec::new();
+        let mut requested = Vec::new();
         loop {
             let asks = query.asks();
             if asks.is_empty() && query.is_over() {
                 break;
             }
             for ask in asks {
-                asked.push(ask.id);
+                requested.push(ask.id);
                 if ask.id == 3 {
                     query.failed(ask);
                 } else {
@@ -259,11 +259,11 @@ mod tests {
                 }
             }
         }
-        let once = asked
+        let once = requested
             .iter()
             .collect::<std::collections::BTreeSet<_>>()
             .len();
-        assert_eq!(asked.len(), once);
+        assert_eq!(requested.len(), once);
         let nearest = query.nearest();
         assert_eq!(nearest[..4], [1, 2, 4, 5]);
         assert_eq!(nearest.len(), 20);

@@ -31,8 +31,8 @@ impl Table {
         }
     }
 
-    fn bucket(&self, place: Place) -> usize {
-        (place ^ self.own).leading_zeros() as usize
+    fn bucket(&self, position: Place) -> usize {
+        (position ^ self.own).leading_zeros() as usize
     }
 
     /// Adds a connected node. In a full bucket, it replaces a disconnected node, if there is one.

@@ -334,13 +334,13 @@ fn times(trip: Millis, number: f64) -> Millis {
     (trip as f64 * number).round() as Millis
 }
 
-/// Samples enough indexes from `range` to expect `room` online nodes among them.
-fn picks(dice: &mut Rng, range: std::ops::Range<usize>, room: usize) -> Vec<usize> {
+/// Samples enough indexes from `range` to expect `capacity` online nodes among them.
+fn picks(dice: &mut Rng, range: std::ops::Range<usize>, capacity: usize) -> Vec<usize> {
     let all = range.len();
-    match room {
+    match capacity {
         0 => Vec::new(),
-        _ if all <= room * 8 => dice.take(range.collect(), all),
-        _ => (0..room * 4)
+        _ if all <= capacity * 8 => dice.take(range.collect(), all),
+        _ => (0..capacity * 4)
             .map(|_| range.start + dice.below(all as u64) as usize)
             .collect(),
     }

@@ -56,8 +56,8 @@ pub(crate) fn output(command: &mut Command) -> Result<String> {
         .output()
         .with_context(|| format!("cannot start {}", words(command)))?;
     if !output.status.success() {
-        let said = String::from_utf8_lossy(&output.stderr);
-        bail!("{} failed: {}\n{said}", words(command), output.status);
+        let message = String::from_utf8_lossy(&output.stderr);
+        bail!("{} failed: {}\n{message}", words(command), output.status);
     }
     String::from_utf8(output.stdout).context("its output is not text")
 }

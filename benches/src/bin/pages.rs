@@ -235,10 +235,10 @@ fn pages(running: &Running, thread: &str) -> Result<()> {
         .output()?;
     let complaint = String::from_utf8_lossy(&done.stderr);
     ensure!(done.status.success(), "{complaint}");
-    let said: Value = serde_json::from_slice(&done.stdout)?;
+    let output: Value = serde_json::from_slice(&done.stdout)?;
     let figure = |name: &str| {
-        let figure = said[name].as_f64();
-        figure.with_context(|| format!("no {name} in {said}"))
+        let figure = output[name].as_f64();
+        figure.with_context(|| format!("no {name} in {output}"))
     };
     for (name, unit, most) in [
         ("timeline, 95 %", "ms", 10.0),

@@ -55,7 +55,7 @@ struct Person {
 }
 
 #[derive(Debug, Deserialize)]
-struct Said {
+struct Startup {
     people: Vec<Person>,
 }
 
@@ -76,7 +76,7 @@ pub(crate) fn start(program: &Path) -> io::Result<(DemoAccounts, Vec<String>)> {
     if let Some(out) = out {
         BufReader::new(out).read_line(&mut line)?;
     }
-    let said: Said = serde_json::from_str(&line)?;
+    let said: Startup = serde_json::from_str(&line)?;
     demo_accounts.people = said.people.iter().map(|one| one.account).collect();
     let addresses = said.people.into_iter().map(|one| one.listen);
     let addresses = addresses.filter_map(|listen| listen.into_iter().next());

@@ -185,8 +185,8 @@ async fn look_up(to: Dial<'_>) -> io::Result<Vec<SocketAddr>> {
                 .collect()),
         };
     }
-    let asked = tokio::net::lookup_host((to.host, to.port));
-    let found = time::timeout(CONNECT_TIMEOUT, asked).await;
+    let response = tokio::net::lookup_host((to.host, to.port));
+    let found = time::timeout(CONNECT_TIMEOUT, response).await;
     Ok(found
         .map_err(|_| late(&format!("looking up {}", to.host)))??
         .collect())
@@ -324,9 +324,9 @@ mod tests {
                 .unwrap();
         });
         let stream = Net.dial(to("localhost", port, true)).await.unwrap();
-        let mut said = String::new();
-        stream.compat().read_to_string(&mut said).await.unwrap();
-        assert_eq!(said, "hello");
+        let mut output = String::new();
+        stream.compat().read_to_string(&mut output).await.unwrap();
+        assert_eq!(output, "hello");
         greeter.await.unwrap();
         // The listener is now closed.
         let refused = Net.dial(to("127.0.0.1", port, true)).await.err().unwrap();

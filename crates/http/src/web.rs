@@ -42,7 +42,7 @@ async fn fetch(
     if ask.limit > LARGE {
         limits.total = LARGE_TIME;
     }
-    let question = Ask {
+    let request = Ask {
         accept: ask.accept,
         private: ask.private,
         known: Validators {
@@ -51,7 +51,7 @@ async fn fetch(
         },
         ..Ask::new(&url, limits)
     };
-    let Answer { head, body: mut it } = client.get(question).await?;
+    let Answer { head, body: mut it } = client.get(request).await?;
     if head.length.is_some_and(|length| length > ask.limit) {
         let host = url.host_str().unwrap_or_default().to_owned();
         let limit = ask.limit;

@@ -43,8 +43,8 @@ async fn requests_send_no_identifying_headers() {
         let mut names: Vec<String> = request.headers().keys().map(ToString::to_string).collect();
         names.sort();
         let agent = request.headers()[header::USER_AGENT].to_str().unwrap();
-        let said = format!("{} {agent} {}", request.uri(), names.join(" "));
-        ([(header::SET_COOKIE, "id=7")], said)
+        let message = format!("{} {agent} {}", request.uri(), names.join(" "));
+        ([(header::SET_COOKIE, "id=7")], message)
     };
     let start = async || Redirect::to("/echo?a=b");
     let router = Router::new()
@@ -109,12 +109,12 @@ async fn pool_reuses_at_most_four_connections_per_host() {
         .serve("a.example", Router::new().route("/", get(slow)))
         .await;
     let client = village.client();
-    let mut asked = tokio::task::JoinSet::new();
+    let mut requests = tokio::task::JoinSet::new();
     for _ in 0..24 {
         let client = client.clone();
-        asked.spawn(async move { text(&client, "http://a.example/").await });
+        requests.spawn(async move { text(&client, "http://a.example/").await });
     }
-    while let Some(said) = asked.join_next().await {
+    while let Some(said) = requests.join_next().await {
         assert_eq!(said.unwrap(), "done");
     }
     assert_eq!(most.load(Ordering::SeqCst), 4);

@@ -189,19 +189,19 @@ async fn failing_host_triggers_backoff() {
     let village = Village::new();
     village.say("a.example", "rubbish\r\n\r\n").await;
     let client = village.client();
-    let mut asked = 0;
+    let mut requested = 0;
     let begun = Instant::now();
     while begun.elapsed() < Duration::from_secs(600) {
         match fetch(&client, "a.example").await {
-            Err(HttpError::Http { .. }) => asked += 1,
+            Err(HttpError::Http { .. }) => requested += 1,
             Err(HttpError::Later { .. }) => sleep(Duration::from_millis(100)).await,
             other => panic!("{other:?}"),
         }
     }
-    assert_eq!(asked, village.dialled());
+    assert_eq!(requested, village.dialled());
     assert!(
-        (5..=12).contains(&asked),
-        "asked {asked} times in ten minutes"
+        (5..=12).contains(&requested),
+        "asked {requested} times in ten minutes"
     );
 }
 

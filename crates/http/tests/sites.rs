@@ -74,8 +74,8 @@ async fn file_chunks_are_fetched_by_offset() {
         }
         // Three requests: chunk 3; chunks 1, 4 and 5; chunk 0.
         assert_eq!(seen.times(MANY), 3);
-        let asked = seen.ranges.load(Ordering::SeqCst);
-        assert_eq!(asked, if ranges { 2 } else { 0 });
+        let requested = seen.ranges.load(Ordering::SeqCst);
+        assert_eq!(requested, if ranges { 2 } else { 0 });
     }
 }
 

@@ -65,7 +65,7 @@ fn exiftool_metadata_is_stripped() {
         ] {
             let to = folder.path().join(format!("{part}-{name}"));
             std::fs::write(&to, bytes).unwrap();
-            let told = exif_tags(&to);
+            let tags = exif_tags(&to);
             for word in [
                 "Secret",
                 "GPS",
@@ -77,12 +77,12 @@ fn exiftool_metadata_is_stripped() {
                 "IPTC",
                 "Comment",
             ] {
-                assert!(!told.contains(word), "{part} {name} tells {word}:\n{told}");
+                assert!(!tags.contains(word), "{part} {name} tells {word}:\n{tags}");
             }
-            let turned = told
+            let turned = tags
                 .lines()
                 .any(|line| line.contains("Orientation") && line.contains("90 CW"));
-            assert_eq!(turned, part == "original", "{part} {name}:\n{told}");
+            assert_eq!(turned, part == "original", "{part} {name}:\n{tags}");
             if part == "original" {
                 assert_eq!(pixels(&to), pixels(&path), "{name}");
             }
@@ -120,9 +120,9 @@ fn real_camera_metadata_is_stripped() {
         for (part, bytes) in [("original", &original), ("wide", &made.wide.bytes)] {
             let to = folder.path().join(format!("{part}-{name}"));
             std::fs::write(&to, bytes).unwrap();
-            let told = exif_tags(&to);
+            let tags = exif_tags(&to);
             for word in ["Make", "Model", "Serial", "DateTime", "Thumbnail", "Lens"] {
-                assert!(!told.contains(word), "{part} {name} tells {word}:\n{told}");
+                assert!(!tags.contains(word), "{part} {name} tells {word}:\n{tags}");
             }
             if let Some(serial) = &serial {
                 let has = bytes

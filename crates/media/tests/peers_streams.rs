@@ -293,15 +293,15 @@ fn moov_is_moved_before_mdat() {
     let folder = tempfile::tempdir().unwrap();
     for (name, inputs, options) in [SAMPLES[0], SAMPLES[6], SAMPLES[8]] {
         let from = make(folder.path(), name, inputs, options);
-        let place =
+        let position =
             |bytes: &[u8], word| bytes.windows(4).position(|window| window == word).unwrap();
         let before = std::fs::read(&from).unwrap();
         assert!(
-            place(&before, b"moov") > place(&before, b"mdat"),
+            position(&before, b"moov") > position(&before, b"mdat"),
             "{name} is no test"
         );
         let after = std::fs::read(cleaned(&from).0).unwrap();
-        assert!(place(&after, b"moov") < place(&after, b"mdat"), "{name}");
+        assert!(position(&after, b"moov") < position(&after, b"mdat"), "{name}");
         assert_eq!(&after[4..8], b"ftyp");
     }
 }

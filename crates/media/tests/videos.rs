@@ -148,13 +148,13 @@ fn location_tracks_and_unreferenced_bytes_are_stripped() {
     );
     assert!(find(&out, b"moov").unwrap() < find(&out, b"mdat").unwrap());
     let places = find(&out, b"stco").unwrap() + 12;
-    let place = |index: usize| {
+    let position = |index: usize| {
         let at = places + index * 4;
         u32::from_be_bytes(out[at..at + 4].try_into().unwrap()) as usize
     };
-    assert_eq!(&out[place(0)..place(0) + 4], b"AAAA");
-    assert_eq!(&out[place(1)..place(1) + 6], b"BBBBBB");
-    assert_eq!(&out[place(2)..], b"CC");
+    assert_eq!(&out[position(0)..position(0) + 4], b"AAAA");
+    assert_eq!(&out[position(1)..position(1) + 6], b"BBBBBB");
+    assert_eq!(&out[position(2)..], b"CC");
     assert!(find(&out, b"avcC").is_some());
 }
 
@@ -364,7 +364,7 @@ fn videos_over_4_gib_use_64_bit_chunk_offsets() {
     assert!(done.size > 4_990_000_000);
     let places = find(&out.bytes, b"co64").unwrap() + 12;
     let data = find(&out.bytes, b"mdat").unwrap() as u64 + 12;
-    let place = |at: usize| u64::from_be_bytes(out.bytes[at..at + 8].try_into().unwrap());
-    assert_eq!(place(places), data);
-    assert_eq!(place(places + 8), data + u64::from(second) - 40);
+    let position = |at: usize| u64::from_be_bytes(out.bytes[at..at + 8].try_into().unwrap());
+    assert_eq!(position(places), data);
+    assert_eq!(position(places + 8), data + u64::from(second) - 40);
 }

@@ -187,13 +187,13 @@ fn future_dated_signature_is_recoverable() {
     let setup = Setup::new();
     let ahead = NOW + 200 * DAY;
     setup.post(ahead, "from the future").unwrap();
-    let said = setup.post(NOW + DAY, "today").unwrap_err();
+    let message = setup.post(NOW + DAY, "today").unwrap_err();
     assert!(
-        matches!(said, PublishError::SignedAhead { last, .. } if last == ahead),
-        "{said}"
+        matches!(message, PublishError::SignedAhead { last, .. } if last == ahead),
+        "{message}"
     );
-    let said = said.to_string();
-    assert!(said.contains("repair --clock"));
+    let message = message.to_string();
+    assert!(message.contains("repair --clock"));
     // Another device can publish immediately; this one must wait.
     let (_folder, other) = empty();
     let answer = setup.allow(&other, NOW + DAY);

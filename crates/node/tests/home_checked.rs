@@ -62,12 +62,12 @@ fn corruption_is_detected_in_tables_and_indexes() {
         let report = check(&Home::open_reader(&path).unwrap(), NOW + 100);
         assert!(!report.valid, "{name}: {report:?}");
         assert_eq!(report.errors[0].path, "store.db");
-        let said = &report.errors[0].error;
+        let message = &report.errors[0].error;
         assert!(
-            said.starts_with("the database is damaged: ")
-                && said.ends_with("; run `ourspace repair`, or restore from a backup")
-                && said.len() < 2_000,
-            "{said}"
+            message.starts_with("the database is damaged: ")
+                && message.ends_with("; run `ourspace repair`, or restore from a backup")
+                && message.len() < 2_000,
+            "{message}"
         );
     }
 }
@@ -86,11 +86,11 @@ fn a_feed_without_a_record_is_an_error() {
         drop(conn);
         let report = check(&Home::open_reader(&path).unwrap(), NOW + 100);
         assert!(!report.valid, "{report:?}");
-        let said = |path: &str| {
+        let message = |path: &str| {
             let found = report.errors.iter().find(|fault| fault.path == path);
             found.map(|fault| fault.error.as_str()).unwrap_or_default()
         };
-        assert!(said("records").contains("no signed record"), "{report:?}");
+        assert!(message("records").contains("no signed record"), "{report:?}");
     }
 }
 
@@ -103,9 +103,9 @@ fn a_record_from_the_future_is_an_error() {
     let report = check(&setup.home, NOW);
     assert!(!report.valid, "{report:?}");
     assert_eq!(report.errors.len(), 1, "{report:?}");
-    let said = &report.errors[0].error;
+    let message = &report.errors[0].error;
     assert!(
-        said.contains("ahead of this computer's clock") && said.contains("`ourspace post`"),
-        "{said}"
+        message.contains("ahead of this computer's clock") && message.contains("`ourspace post`"),
+        "{message}"
     );
 }

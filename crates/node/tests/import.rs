@@ -312,9 +312,9 @@ fn invalid_feeds_are_rejected_without_side_effects() {
         (rss(&format!("<item><description>{}</description></item>", "x".repeat(100_000_000))).into_bytes(), "larger than 32 MiB"),
         (format!("{{\"version\":\"https://jsonfeed.org/version/1\",\"items\":[{{\"content_text\":\"{}\"}}]}}", "x".repeat(40_000_000)).into_bytes(), "larger than 32 MiB"),
     ] {
-        let said = fixture.refused(&what);
-        assert!(said.contains(says), "{said}");
-        assert!(said.contains("nothing was imported"), "{said}");
+        let message = fixture.refused(&what);
+        assert!(message.contains(says), "{message}");
+        assert!(message.contains("nothing was imported"), "{message}");
     }
     let folder = fixture.folder.path();
     fs::create_dir_all(folder.join("empty")).unwrap();
@@ -334,12 +334,12 @@ fn invalid_feeds_are_rejected_without_side_effects() {
             Options::default(),
             &mut |_| {},
         );
-        let said = result.unwrap_err().to_string();
+        let message = result.unwrap_err().to_string();
         assert!(
-            said.contains(says) && said.contains("nothing was imported"),
-            "{said}"
+            message.contains(says) && message.contains("nothing was imported"),
+            "{message}"
         );
-        assert!(!said.contains("os error"), "{said}");
+        assert!(!message.contains("os error"), "{message}");
     }
 }
 
@@ -426,10 +426,10 @@ fn endless_non_feed_input_is_rejected_early() {
             Options::default(),
             &mut |_| {},
         );
-        let said = result.unwrap_err().to_string();
+        let message = result.unwrap_err().to_string();
         assert!(
-            said.contains("this is not a recognized feed format"),
-            "{said}"
+            message.contains("this is not a recognized feed format"),
+            "{message}"
         );
     }
 }

@@ -258,13 +258,13 @@ fn refused(setup: &Setup, bytes: &[u8]) -> String {
     let folder = TempDir::new().unwrap();
     let path = write(&folder, "archive", bytes);
     let (before, files) = (setup.state(), names(setup.home.path()));
-    let said = run(setup, &path, Options::default())
+    let message = run(setup, &path, Options::default())
         .unwrap_err()
         .to_string();
     assert_eq!(setup.state(), before);
     assert_eq!(names(setup.home.path()), files);
-    assert!(said.contains("nothing was imported"), "{said}");
-    said
+    assert!(message.contains("nothing was imported"), "{message}");
+    message
 }
 
 fn names(folder: &Path) -> Vec<PathBuf> {
@@ -290,10 +290,10 @@ fn unsafe_or_corrupt_archives_are_rejected() {
     ] {
         let mut files = archive_files();
         files.push((name.to_owned(), b"x".to_vec()));
-        let said = refused(&setup, &tarred(&files));
+        let message = refused(&setup, &tarred(&files));
         assert!(
-            said.contains("points outside the archive"),
-            "{name}: {said}"
+            message.contains("points outside the archive"),
+            "{name}: {message}"
         );
         // The zip library may sanitize or reject such a name first.
         if !name.starts_with('/') {
@@ -327,14 +327,14 @@ fn archives_with_links_or_device_files_are_rejected() {
         header.set_size(0);
         tar.append_link(&mut header, "outbox.json", "/etc/passwd")
             .unwrap();
-        let said = refused(&setup, &tar.into_inner().unwrap());
-        assert!(said.contains("links or device files"), "{said}");
+        let message = refused(&setup, &tar.into_inner().unwrap());
+        assert!(message.contains("links or device files"), "{message}");
     }
     let mut zip = ZipWriter::new(Cursor::new(Vec::new()));
     zip.add_symlink("outbox.json", "/etc/passwd", SimpleFileOptions::default())
         .unwrap();
-    let said = refused(&setup, &zip.finish().unwrap().into_inner());
-    assert!(said.contains("contains links"), "{said}");
+    let message = refused(&setup, &zip.finish().unwrap().into_inner());
+    assert!(message.contains("contains links"), "{message}");
 }
 
 #[test]
@@ -344,10 +344,10 @@ fn decompression_bombs_are_rejected() {
     let mut gzip = GzEncoder::new(Vec::new(), Compression::fast());
     let blank = vec![b'x'; 1 << 20];
     (0..150).for_each(|_| gzip.write_all(&blank).unwrap());
-    let said = refused(&setup, &gzip.finish().unwrap());
+    let message = refused(&setup, &gzip.finish().unwrap());
     assert!(
-        said.contains("100 times") || said.contains("damaged"),
-        "{said}"
+        message.contains("100 times") || message.contains("damaged"),
+        "{message}"
     );
     let big = ("outbox.json".to_owned(), vec![b' '; 150 << 20]);
     assert!(refused(&setup, &zipped(&[big])).contains("100 times"));

@@ -37,20 +37,20 @@ fn tampered_export_is_rejected() {
     let whole = fs::read(&page).unwrap();
     let text = String::from_utf8(whole.clone()).unwrap();
     fs::write(&page, text.replace("Post *number* 79", "Never said that")).unwrap();
-    let said = run(&second, folder.path()).unwrap_err().to_string();
+    let message = run(&second, folder.path()).unwrap_err().to_string();
     assert!(
-        said.contains("(feed.json: it does not match the signed file)"),
-        "{said}"
+        message.contains("(feed.json: it does not match the signed file)"),
+        "{message}"
     );
-    assert!(said.contains("`ourspace verify`"), "{said}");
+    assert!(message.contains("`ourspace verify`"), "{message}");
     assert_eq!(second.state(), before);
     fs::write(&page, &whole).unwrap();
 
     let record = folder.path().join(RECORD);
     let bytes = fs::read(&record).unwrap();
     fs::remove_file(&record).unwrap();
-    let said = run(&second, folder.path()).unwrap_err().to_string();
-    assert!(said.contains("record.cbor"), "{said}");
+    let message = run(&second, folder.path()).unwrap_err().to_string();
+    assert!(message.contains("record.cbor"), "{message}");
     fs::write(&record, bytes).unwrap();
     assert_eq!(second.state(), before);
 
@@ -69,10 +69,10 @@ fn export_without_record_imports_with_warning() {
     exported(&first, folder.path());
     fs::remove_dir_all(folder.path().join(".well-known")).unwrap();
     let report = run(&Setup::new(), folder.path()).unwrap();
-    let said = &report.warnings[0];
+    let message = &report.warnings[0];
     assert!(
-        said.starts_with("this copy of the feed has no signed record"),
-        "{said}"
+        message.starts_with("this copy of the feed has no signed record"),
+        "{message}"
     );
 }
 

@@ -106,17 +106,17 @@ impl Spoilt {
     }
 
     fn link(&mut self, path: &str, link: Option<Link>) {
-        let mut news = Vec::new();
+        let mut announcements = Vec::new();
         let root = update_tree(
             &self.blocks,
             Some(&self.root),
             &[(path, link)],
             &mut |block| {
-                news.push(block);
+                announcements.push(block);
             },
         );
         self.root = root.unwrap();
-        for block in news {
+        for block in announcements {
             self.blocks.insert(block.cid(), block.into_bytes());
         }
     }

@@ -143,17 +143,17 @@ fn random_change(author: &Setup, random: &mut Random, n: u32, now: Millis) {
 
 /// Randomly delivers an announcement, runs a partial fetch or does nothing. Returns whether a delta
 /// sufficed.
-fn hear(author: &Setup, reader: &Setup, news: &[Outgoing], random: &mut Random) -> bool {
+fn hear(author: &Setup, reader: &Setup, announcements: &[Outgoing], random: &mut Random) -> bool {
     let account = author.account();
     let source = served(&author.home);
     match random.below(4) {
         // The newest announcement, or a delayed one.
         0 | 1 => {
             let at = match random.below(3) {
-                0 => random.below(news.len()),
-                _ => news.len() - 1,
+                0 => random.below(announcements.len()),
+                _ => announcements.len() - 1,
             };
-            let (record, delta) = (&news[at].record, news[at].delta.clone().unwrap());
+            let (record, delta) = (&announcements[at].record, announcements[at].delta.clone().unwrap());
             let applied = apply(&reader.home, record, &delta).unwrap();
             let is = matches!(applied, ourspace_node::mirror::Applied::Whole { .. });
             if is {
@@ -184,12 +184,12 @@ fn announcements_in_any_order_converge_to_author_tree() {
         let author = filled();
         let account = author.account();
         let reader = follower(&author);
-        let mut news = Vec::new();
+        let mut announcements = Vec::new();
         for n in 0..25 {
             random_change(&author, &mut random, n, NOW + 1_000 + u64::from(n));
             let outbox = author.home.store().read().unwrap().outbox(1_000).unwrap();
-            news.push(outbox.last().unwrap().clone());
-            by_delta += usize::from(hear(&author, &reader, &news, &mut random));
+            announcements.push(outbox.last().unwrap().clone());
+            by_delta += usize::from(hear(&author, &reader, &announcements, &mut random));
         }
         tell(&author.home, &reader.home, account);
         let source = served(&author.home);

@@ -91,8 +91,8 @@ fn restore_never_overwrites_keys_or_pending_setup() {
     let refused = |name: &str, part: &str| {
         let home = folder.path().join(name);
         let before = names(&home);
-        let said = restore(&home, &file).unwrap_err();
-        assert!(said.to_string().contains(part), "{name}: {said}");
+        let message = restore(&home, &file).unwrap_err();
+        assert!(message.to_string().contains(part), "{name}: {message}");
         assert_eq!(names(&home), before);
     };
     let begin = |name: &str| account::begin(&folder.path().join(name)).unwrap();

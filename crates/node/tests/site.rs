@@ -257,16 +257,16 @@ fn verify_handles_symlinks_fifos_and_huge_files() {
     let bad = std::ffi::OsStr::from_encoded(b"caf\xe9");
     fs::write(site.path().join(bad), "").unwrap();
     let report = verified(site.path());
-    let said: BTreeMap<&str, &str> = report
+    let message: BTreeMap<&str, &str> = report
         .errors
         .iter()
         .map(|fault| (fault.path.as_str(), fault.error.as_str()))
         .collect();
-    assert_eq!(said["profile.json"], "it is a symbolic link");
-    assert_eq!(said["feed.js"], "it is not a regular file");
-    assert_eq!(said["index.html"], "it does not match the signed file");
-    assert!(said.contains_key("a\nb") && said.contains_key("caf\u{fffd}"));
-    assert!(said.contains_key("zz"));
+    assert_eq!(message["profile.json"], "it is a symbolic link");
+    assert_eq!(message["feed.js"], "it is not a regular file");
+    assert_eq!(message["index.html"], "it does not match the signed file");
+    assert!(message.contains_key("a\nb") && message.contains_key("caf\u{fffd}"));
+    assert!(message.contains_key("zz"));
     // The next export repairs the site without writing through the symlink.
     let mut kept = String::new();
     exported(&setup, site.path());
@@ -330,10 +330,10 @@ fn base_url_must_be_a_plain_http_directory_url() {
         ("https://[::1/", "not a valid URL"),
         ("https://x .example/", "not a valid URL"),
     ] {
-        let said = BaseUrl::new(wrong).unwrap_err().to_string();
-        assert!(said.contains(says), "{wrong}: {said}");
-        assert!(said.contains("https://example.org/blog/"), "{said}");
-        assert!(!said.contains("hunter2"), "{said}");
+        let message = BaseUrl::new(wrong).unwrap_err().to_string();
+        assert!(message.contains(says), "{wrong}: {message}");
+        assert!(message.contains("https://example.org/blog/"), "{message}");
+        assert!(!message.contains("hunter2"), "{message}");
     }
     let right = BaseUrl::new("http://localhost:8080/~ada").unwrap();
     assert_eq!(right.as_str(), "http://localhost:8080/~ada/");

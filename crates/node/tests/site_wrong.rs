@@ -37,17 +37,17 @@ fn export_rejects_data_directory_or_file_as_target() {
         folder.path().join("way/site"),
         folder.path().join("new/../way/site"),
     ] {
-        let said = to(&setup, &inside).unwrap_err().to_string();
+        let message = to(&setup, &inside).unwrap_err().to_string();
         assert!(
-            said.contains("could expose your keys"),
-            "{inside:?}: {said}"
+            message.contains("could expose your keys"),
+            "{inside:?}: {message}"
         );
     }
     assert_eq!(files(home), before);
     let file = folder.path().join("notes.txt");
     fs::write(&file, "mine").unwrap();
-    let said = to(&setup, &file).unwrap_err().to_string();
-    assert!(said.contains("notes.txt: it is a file"), "{said}");
+    let message = to(&setup, &file).unwrap_err().to_string();
+    assert!(message.contains("notes.txt: it is a file"), "{message}");
     assert_eq!(fs::read(&file).unwrap(), b"mine");
 }
 
@@ -61,11 +61,11 @@ fn export_reports_symlinks_without_following_them() {
         let links = site.join(name);
         fs::remove_dir_all(&links).unwrap();
         symlink(elsewhere.path(), &links).unwrap();
-        let said = to(&setup, &site).unwrap_err().to_string();
+        let message = to(&setup, &site).unwrap_err().to_string();
         // Without its file list, the directory is not recognized as an earlier export.
         let known = !name.starts_with(".well-known");
-        let names = said.contains(&format!("{name}: it is a symbolic link"));
-        assert!(names || !known && said.contains("is not empty"), "{said}");
+        let names = message.contains(&format!("{name}: it is a symbolic link"));
+        assert!(names || !known && message.contains("is not empty"), "{message}");
         assert_eq!(fs::read_dir(elsewhere.path()).unwrap().count(), 0, "{name}");
     }
     // A symlink to a file is replaced, leaving its target untouched.
@@ -233,8 +233,8 @@ fn verify_explains_why_path_is_not_a_site() {
         (file, "it is a file, not a folder"),
         (folder.path().join("nowhere"), "no such folder"),
     ] {
-        let said = verify::site(&path, None, NOW, &mut || {}).unwrap_err();
-        assert!(said.to_string().contains(says), "{said}");
+        let message = verify::site(&path, None, NOW, &mut || {}).unwrap_err();
+        assert!(message.to_string().contains(says), "{message}");
     }
 }
 

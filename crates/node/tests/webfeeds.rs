@@ -219,12 +219,12 @@ fn failing_feeds_back_off_and_gone_feeds_stop_polling() {
     );
     poll(&setup, &hosts, now);
     assert!(row(&setup, account).gone);
-    let asked = hosts.asked.load(Ordering::SeqCst);
+    let response = hosts.asked.load(Ordering::SeqCst);
     assert_eq!(
         poll(&setup, &hosts, now + 1_000_000 * MINUTE),
         Polled::default()
     );
-    assert_eq!(hosts.asked.load(Ordering::SeqCst), asked);
+    assert_eq!(hosts.asked.load(Ordering::SeqCst), response);
     assert_eq!(texts(&setup), ["back"]);
 }
 

@@ -91,8 +91,8 @@ fn long_thread_is_paginated() {
         assert_eq!(seen.len(), 3 * (45 - left));
         if left > 0 {
             let more = after(&part, "data-next href=\"").to_owned();
-            let asked = guest.ask(&format!("GET {more}"), &["X-Part: 1"], b"");
-            part = asked.ok().text().to_owned();
+            let response = guest.ask(&format!("GET {more}"), &["X-Part: 1"], b"");
+            part = response.ok().text().to_owned();
         }
     }
     assert!(!part.contains("rel=\"next\""));

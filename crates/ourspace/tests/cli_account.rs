@@ -38,9 +38,9 @@ fn init_creates_account_and_whoami_shows_it() {
     assert_eq!(who["link"], format!("ourspace:{account}"));
 
     // A data directory cannot hold a second account.
-    let said = shell.run(&["init", "--yes"]);
+    let output = shell.run(&["init", "--yes"]);
     let account = made["account"].as_str().unwrap();
-    let err = said.refused(1);
+    let err = output.refused(1);
     assert!(err.contains(account) && err.contains("whoami"), "{err}");
     let text = shell.run(&["whoami"]);
     assert!(text.ok().contains(account));

@@ -79,14 +79,14 @@ fn corrupt_or_truncated_backup_restores_nothing() {
     let copy = other.folder().join("copy");
     let refused = |bytes: &[u8]| -> Done {
         fs::write(&copy, bytes).unwrap();
-        let said = other.run(&["restore", "copy"]);
-        said.refused(1);
+        let output = other.run(&["restore", "copy"]);
+        output.refused(1);
         let left: Vec<_> = fs::read_dir(other.folder())
             .unwrap()
             .map(|entry| entry.unwrap().file_name())
             .collect();
         assert_eq!(left, ["copy"], "nothing is left behind");
-        said
+        output
     };
     let mut damaged = whole.clone();
     damaged[whole.len() / 2] ^= 1;
@@ -152,22 +152,22 @@ fn lost_account_is_recovered_with_successor_phrase() {
         ];
         shell.run_with(&[&base, record].concat(), list)
     };
-    let said = recover(&first, &[]);
-    assert!(said.refused(1).contains("not lost"), "{}", said.err);
+    let output = recover(&first, &[]);
+    assert!(output.refused(1).contains("not lost"), "{}", output.err);
     let other = "legal winner thank year wave sausage worth useful legal winner thank yellow";
-    let said = recover(other, &["--record", record]);
+    let output = recover(other, &["--record", record]);
     assert!(
-        said.refused(1).contains("not the successor phrase"),
+        output.refused(1).contains("not the successor phrase"),
         "{}",
-        said.err
+        output.err
     );
-    let said = recover(&second, &["--record", "/dev/null"]);
-    assert!(said.refused(1).contains("not valid"), "{}", said.err);
+    let output = recover(&second, &["--record", "/dev/null"]);
+    assert!(output.refused(1).contains("not valid"), "{}", output.err);
     assert!(!shell.folder().join("succession.cbor").exists());
     assert!(!shell.home().exists());
 
-    let said = recover(&second, &["--statement", "nowhere/succession.cbor"]);
-    assert!(said.refused(1).contains("does not exist"), "{}", said.err);
+    let output = recover(&second, &["--statement", "nowhere/succession.cbor"]);
+    assert!(output.refused(1).contains("does not exist"), "{}", output.err);
     assert!(!shell.home().exists(), "the path is checked before");
 
     let done = recover(&second, &["--record", record]).json();
@@ -191,8 +191,8 @@ fn keeps_its_statement(shell: &Shell, lost: &Shell, account: &str, statement: &[
     shell.run(&again).ok();
     assert_eq!(fs::read(&once_more).unwrap(), *statement);
     assert!(shell.run(&again).refused(1).contains("already exists"));
-    let said = lost.run(&["whoami", "--statement", "x"]);
-    assert!(said.refused(1).contains("has no succession statement"));
+    let output = lost.run(&["whoami", "--statement", "x"]);
+    assert!(output.refused(1).contains("has no succession statement"));
     shell.run(&["export", "site"]).ok();
     let beside = shell
         .folder()
@@ -231,10 +231,10 @@ fn errors_never_print_secrets() {
     let list = "legal winner thank year wave sausage worth useful legal winner thank yellow";
     let swapped = "winner legal thank year wave sausage worth useful legal winner thank yellow";
     let unknown = "legal winner thank yearr wave sausage worth useful legal winner thank yellow";
-    let mut said = String::new();
+    let mut output = String::new();
     let mut hear = |done: Done, code: i32, part: &str| {
         assert!(done.refused(code).contains(part), "{}", done.err);
-        said += &(done.out + &done.err);
+        output += &(done.out + &done.err);
     };
     let on_argv: Vec<&str> = ["init", "--yes", "--json", "--mnemonic"]
         .into_iter()
@@ -266,11 +266,11 @@ fn errors_never_print_secrets() {
         .env("OURSPACE_PASSWORD", "incorrect horse")
         .output()
         .unwrap();
-    said += &String::from_utf8(wrong.stderr).unwrap();
+    output += &String::from_utf8(wrong.stderr).unwrap();
     assert_eq!(wrong.status.code(), Some(1));
     let mut hear = |done: Done, code: i32, part: &str| {
         assert!(done.refused(code).contains(part), "{}", done.err);
-        said += &(done.out + &done.err);
+        output += &(done.out + &done.err);
     };
     let keystore = shell.home().join("keys/account.json");
     let whole = fs::read(&keystore).unwrap();
@@ -279,8 +279,8 @@ fn errors_never_print_secrets() {
     let path = shell.home().join("keys/device.json");
     fs::set_permissions(&path, fs::Permissions::from_mode(0o644)).unwrap();
     hear(shell.run(&["whoami"]), 1, "chmod 600");
-    said += &made.err;
+    output += &made.err;
     for secret in [PASSWORD, "incorrect", "sausage", "yearr", "thank", &secret] {
-        assert!(!said.contains(secret), "{secret}: {said}");
+        assert!(!output.contains(secret), "{secret}: {output}");
     }
 }

@@ -17,25 +17,25 @@ fn hidden() -> insta::Settings {
 #[test]
 fn a_second_device_joins() {
     let (first, second) = (Shell::new(), Shell::empty());
-    let asked = second.json(&["device", "join", "--qr", "join.png"]);
+    let output = second.json(&["device", "join", "--qr", "join.png"]);
     assert!(second.folder().join("join.png").exists());
-    let code = asked["code"].as_str().unwrap();
+    let code = output["code"].as_str().unwrap();
     assert_eq!(
         second.json(&["device", "join"]),
-        asked,
+        output,
         "the same code again"
     );
     let said = second.run(&["whoami"]);
     assert!(said.refused(1).contains("no account"), "{}", said.err);
 
     let said = first.run(&["device", "add", code]);
-    let words = asked["fingerprint"].as_str().unwrap();
+    let words = output["fingerprint"].as_str().unwrap();
     assert!(said.refused(2).contains(words), "{}", said.err);
     let mut broken = code.to_owned();
     broken.replace_range(40..41, if &broken[40..41] == "a" { "b" } else { "a" });
     first.run(&["device", "add", &broken, "--yes"]).refused(1);
     let added = first.json(&["device", "add", code, "--yes"]);
-    assert_eq!(added["fingerprint"], asked["fingerprint"]);
+    assert_eq!(added["fingerprint"], output["fingerprint"]);
     let answer = added["answer"].as_str().unwrap();
 
     let account = first.json(&["whoami"])["account"].clone();
@@ -50,11 +50,11 @@ fn a_second_device_joins() {
     assert_eq!(who["account"], account);
     assert_eq!(who["wallet"], "elsewhere");
     assert_eq!(who["root"], serde_json::Value::Null);
-    for (name, answer) in [("join", &asked), ("join", &joined), ("add", &added)] {
+    for (name, answer) in [("join", &output), ("join", &joined), ("add", &added)] {
         schema::holds(&format!("device-{name}"), answer);
     }
     hidden().bind(|| {
-        insta::assert_json_snapshot!("join_asked", asked);
+        insta::assert_json_snapshot!("join_asked", output);
         insta::assert_json_snapshot!("join_done", joined);
         insta::assert_json_snapshot!("add", added);
     });
@@ -63,9 +63,9 @@ fn a_second_device_joins() {
 #[test]
 fn a_device_is_renewed_and_revoked() {
     let (first, second) = (Shell::new(), Shell::empty());
-    let asked = second.json(&["device", "join"]);
-    let device = asked["device"].as_str().unwrap();
-    let code = asked["code"].as_str().unwrap();
+    let output = second.json(&["device", "join"]);
+    let device = output["device"].as_str().unwrap();
+    let code = output["code"].as_str().unwrap();
     let added = first.json(&["device", "add", code, "--yes"]);
     let answer = added["answer"].as_str().unwrap();
     second.run(&["device", "join", "--answer", answer]).ok();

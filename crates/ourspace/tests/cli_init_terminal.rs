@@ -198,8 +198,8 @@ fn canceled_init_creates_no_account() {
     session.send_control('c').unwrap();
     let (_, how) = end(&mut session);
     assert!(how.contains("SIGINT"), "{how}");
-    let said = shell.run(&["whoami"]);
-    assert!(said.refused(1).contains("no account"), "{}", said.err);
+    let output = shell.run(&["whoami"]);
+    assert!(output.refused(1).contains("no account"), "{}", output.err);
     // A retry succeeds.
     let made = shell.json(&["init", "--yes"]);
     assert_eq!(shell.json(&["whoami"])["account"], made["account"]);

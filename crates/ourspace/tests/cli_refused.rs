@@ -173,10 +173,10 @@ fn usage_errors_honor_json_flag() {
     ];
     for (arguments, part) in wrong {
         let done = shell.run(arguments);
-        let said: Value = serde_json::from_str(done.refused(2)).unwrap();
-        schema::holds("error", &said);
-        assert_eq!(said["code"], 2);
-        let text = said["error"].as_str().unwrap();
+        let message: Value = serde_json::from_str(done.refused(2)).unwrap();
+        schema::holds("error", &message);
+        assert_eq!(message["code"], 2);
+        let text = message["error"].as_str().unwrap();
         assert!(text.contains(part), "{text}");
         assert!(
             !text.contains("Usage") && !text.starts_with("error"),
@@ -199,18 +199,18 @@ fn wallet_init_prints_only_typed_data_to_stdout() {
     let shell = Shell::empty();
     let unasked = shell.run(&["init", "--wallet", OTHER]);
     refused(&shell, &unasked, 2, "--yes");
-    let asked = shell.run(&["init", "--yes", "--wallet", OTHER]);
-    let typed: Value = serde_json::from_str(asked.ok()).unwrap();
+    let output = shell.run(&["init", "--yes", "--wallet", OTHER]);
+    let typed: Value = serde_json::from_str(output.ok()).unwrap();
     assert_eq!(typed["primaryType"], "DeviceKey");
     assert!(
-        asked.err.contains("successor phrase (shown only once"),
+        output.err.contains("successor phrase (shown only once"),
         "{}",
-        asked.err
+        output.err
     );
-    let words = asked.err.lines().find(|line| line.split(' ').count() == 12);
-    assert!(words.is_some(), "{}", asked.err);
+    let words = output.err.lines().find(|line| line.split(' ').count() == 12);
+    assert!(words.is_some(), "{}", output.err);
     let again = shell.run(&["init", "--yes", "--wallet", OTHER]);
-    assert_eq!(again.ok(), asked.out);
+    assert_eq!(again.ok(), output.out);
 }
 
 #[test]

@@ -49,12 +49,12 @@ fn a_feed_is_exported_and_verified() {
         fs::read_to_string(&page).unwrap().replace("Hello", "Hullo"),
     )
     .unwrap();
-    let said = shell.run(&["verify", "site", "--json"]);
-    assert_eq!(said.code, 1);
-    let said: serde_json::Value = serde_json::from_str(&said.out).unwrap();
-    assert_eq!(said["valid"], false);
+    let output = shell.run(&["verify", "site", "--json"]);
+    assert_eq!(output.code, 1);
+    let output: serde_json::Value = serde_json::from_str(&output.out).unwrap();
+    assert_eq!(output["valid"], false);
     assert_eq!(
-        said["errors"],
+        output["errors"],
         json!([{ "path": "index.html", "error": "it does not match the signed file" }])
     );
     let text = shell.run(&["verify", "site"]);
@@ -73,24 +73,24 @@ fn a_feed_is_exported_and_verified() {
 fn invalid_export_and_verify_arguments_are_reported() {
     let shell = Shell::new();
     fs::write(shell.folder().join("notes.txt"), "mine").unwrap();
-    let said = shell.run(&["export", "."]);
-    assert!(said.refused(1).contains("not empty"), "{}", said.err);
-    let said = shell.run(&["export", "site", "--base-url", "example.org"]);
+    let output = shell.run(&["export", "."]);
+    assert!(output.refused(1).contains("not empty"), "{}", output.err);
+    let output = shell.run(&["export", "site", "--base-url", "example.org"]);
     assert!(
-        said.refused(2).contains("https://example.org/blog/"),
+        output.refused(2).contains("https://example.org/blog/"),
         "{}",
-        said.err
+        output.err
     );
     assert!(!shell.folder().join("site").exists());
-    let said = shell.run(&["verify", "nowhere"]);
-    assert!(said.refused(1).contains("nowhere"), "{}", said.err);
+    let output = shell.run(&["verify", "nowhere"]);
+    assert!(output.refused(1).contains("nowhere"), "{}", output.err);
     fs::create_dir(shell.folder().join("empty")).unwrap();
-    let said = shell.run(&["verify", "empty"]);
-    assert_eq!(said.code, 1);
+    let output = shell.run(&["verify", "empty"]);
+    assert_eq!(output.code, 1);
     assert!(
-        said.out
+        output.out
             .contains("the folder is empty, so there is nothing to verify"),
         "{}",
-        said.out
+        output.out
     );
 }

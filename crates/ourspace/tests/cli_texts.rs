@@ -224,9 +224,9 @@ fn timeline_shows_reply_and_repost_targets() {
     shell.run(&["post", "--repost", id]).ok();
     let done = shell.run(&["timeline"]);
     let target = format!("ourspace:{}/{id}", first["account"].as_str().unwrap());
-    let said = done.ok();
-    assert!(said.contains(&format!("reply to {target}")), "{said}");
-    assert!(said.contains(&format!("repost of {target}")), "{said}");
+    let output = done.ok();
+    assert!(output.contains(&format!("reply to {target}")), "{output}");
+    assert!(output.contains(&format!("repost of {target}")), "{output}");
 }
 
 #[test]

@@ -376,21 +376,21 @@ fn posts_can_be_written_in_external_editor() {
         let mut session = spawn_command(command, Some(60_000)).unwrap();
         session.exp_eof().unwrap()
     };
-    let said = edit(&["post"], "cp words.md");
-    assert!(said.contains("published"), "{said}");
+    let output = edit(&["post"], "cp words.md");
+    assert!(output.contains("published"), "{output}");
     let item = &shell.json(&["timeline"])[0];
     assert_eq!(item["content_text"], "# Written\n\nby hand");
     let id = item["id"].as_str().unwrap();
     // The editor gets the old text, and the help comment is not published.
-    let said = edit(&["edit", id], "sed -i -e s/hand/heart/");
-    assert!(said.contains("edited"), "{said}");
+    let output = edit(&["edit", id], "sed -i -e s/hand/heart/");
+    assert!(output.contains("edited"), "{output}");
     assert_eq!(shown(&shell, id)["content_text"], "# Written\n\nby heart");
     for (editor, words) in [
         ("true", "nothing was published"),
         ("false", "the editor false failed"),
     ] {
-        let said = edit(&["post"], editor);
-        assert!(said.contains(words), "{said}");
+        let output = edit(&["post"], editor);
+        assert!(output.contains(words), "{output}");
     }
     let drafts = || {
         let names = fs::read_dir(shell.folder()).unwrap();
@@ -400,12 +400,12 @@ fn posts_can_be_written_in_external_editor() {
     assert_eq!(drafts(), 0);
     // A rejected draft is saved.
     fs::write(&written, "#a ".repeat(30) + &"x".repeat(131_072)).unwrap();
-    let said = edit(&["post"], "cp words.md");
-    assert!(said.contains("131072"), "{said}");
-    assert!(said.contains("your draft is saved in"), "{said}");
+    let output = edit(&["post"], "cp words.md");
+    assert!(output.contains("131072"), "{output}");
+    assert!(output.contains("your draft is saved in"), "{output}");
     fs::write(&written, "@0x5aaeb6053F3E94C9b9A09f33669435E7Ef1BeAeD").unwrap();
-    let said = edit(&["post"], "cp words.md");
-    assert!(said.contains("has a typo"), "{said}");
+    let output = edit(&["post"], "cp words.md");
+    assert!(output.contains("has a typo"), "{output}");
     assert_eq!(drafts(), 2);
     assert_eq!(shell.json(&["timeline"]).as_array().unwrap().len(), 1);
 }

@@ -34,9 +34,9 @@ fn demo_runs_five_connected_nodes_and_cleans_up() {
     let mut line = String::new();
     let mut out = BufReader::new(demo.0.stdout.take().unwrap());
     out.read_line(&mut line).unwrap();
-    let said: Value = serde_json::from_str(&line).unwrap();
-    schema::holds("demo", &said);
-    let people = said["people"].as_array().unwrap();
+    let output: Value = serde_json::from_str(&line).unwrap();
+    schema::holds("demo", &output);
+    let people = output["people"].as_array().unwrap();
     assert_eq!(people.len(), 5);
     let guest = Guest::enter(people[0]["app"].as_str().unwrap());
     let begin = Instant::now();
@@ -75,7 +75,7 @@ fn demo_runs_five_connected_nodes_and_cleans_up() {
         .status();
     assert!(interrupt.unwrap().success());
     assert!(demo.0.wait().unwrap().success());
-    let folder = said["folder"].as_str().unwrap();
+    let folder = output["folder"].as_str().unwrap();
     assert!(!std::path::Path::new(folder).exists());
     let log = std::fs::read_to_string(log).unwrap();
     assert!(!log.contains("panicked"), "{log}");

@@ -48,8 +48,8 @@ fn refollow_preserves_unspecified_options() {
     for url in ["ftp://example.org/", "http://192.168.0.1/feed.xml"] {
         shell.run(&["follow", url]).refused(2);
     }
-    let said = shell.run(&["follow", "Ada Lovelace"]);
-    assert!(said.refused(2).contains("isn't an address"), "{}", said.err);
+    let output = shell.run(&["follow", "Ada Lovelace"]);
+    assert!(output.refused(2).contains("isn't an address"), "{}", output.err);
 }
 
 #[test]

@@ -44,8 +44,8 @@ fn holding(node: &Node, secret: &[u8]) -> Option<PathBuf> {
 fn purge_on_running_node_erases_content_from_disk() {
     let (author, reader, cid, secret) = author_and_reader();
     assert!(holds(&reader, &secret));
-    let said = reader.shell.run(&["purge", &cid]).ok().to_owned();
-    assert!(said.contains("blocked and deleted"), "{said}");
+    let output = reader.shell.run(&["purge", &cid]).ok().to_owned();
+    assert!(output.contains("blocked and deleted"), "{output}");
     assert!(!holds(&reader, &secret));
     // `--wait` does not hang on the purged file.
     reader.shell.run(&["mirror", "--wait"]).ok();
@@ -58,12 +58,12 @@ fn purge_on_running_node_erases_content_from_disk() {
     author.post(&["a NEEDLE1789 in the hay"]);
     until("the needle", || texts(&reader) == 2);
     assert!(holds(&reader, needle));
-    let said = reader
+    let output = reader
         .shell
         .run(&["purge", &author.account])
         .ok()
         .to_owned();
-    assert!(said.contains("blocked and deleted"), "{said}");
+    assert!(output.contains("blocked and deleted"), "{output}");
     assert!(!holds(&reader, &secret));
     for needle in [&needle[..], b"needle1789"] {
         assert!(
@@ -106,9 +106,9 @@ fn deleted_posts_are_absent_from_disk_after_shutdown() {
 fn corrupt_file_is_detected_and_refetched() {
     let (_author, reader, cid, secret) = author_and_reader();
     let files = || {
-        let said: serde_json::Value =
+        let output: serde_json::Value =
             serde_json::from_str(&reader.shell.run(&["doctor", "--json"]).out).unwrap();
-        let all = said.as_array().unwrap().iter();
+        let all = output.as_array().unwrap().iter();
         let files: Vec<_> = all.filter(|one| one["what"] == "files").collect();
         (files[0]["ok"] == true, files[0]["text"].to_string())
     };
@@ -131,8 +131,8 @@ fn corrupt_file_is_detected_and_refetched() {
 fn own_content_cannot_be_purged() {
     let (author, .., cid, secret) = author_and_reader();
     for own in [&author.account, &cid] {
-        let said = author.shell.run(&["purge", own]);
-        assert!(said.refused(1).contains("your own"), "{}", said.err);
+        let output = author.shell.run(&["purge", own]);
+        assert!(output.refused(1).contains("your own"), "{}", output.err);
     }
     assert!(holds(&author, &secret));
     assert_eq!(author.shell.json(&["verify"])["valid"], true);

@@ -39,8 +39,8 @@ impl Node {
     /// Stops the node as Ctrl-C does.
     fn stop(&mut self) {
         let id = self.child.id().to_string();
-        let told = Command::new("kill").args(["-INT", &id]).status().unwrap();
-        assert!(told.success());
+        let output = Command::new("kill").args(["-INT", &id]).status().unwrap();
+        assert!(output.success());
         assert!(self.child.wait().unwrap().success());
     }
 }

@@ -143,7 +143,7 @@ fn the_cli_names_each_kind_of_notification() {
     friend.post(&["--repost", &uri]);
     friend.post(&["Look", "--quote", &uri]);
     until("the notifications", || {
-        let said = user.shell.run(&["notifications"]).out;
+        let output = user.shell.run(&["notifications"]).out;
         [
             " liked your",
             " reposted your",
@@ -151,7 +151,7 @@ fn the_cli_names_each_kind_of_notification() {
             " followed you",
         ]
         .iter()
-        .all(|words| said.contains(words))
+        .all(|words| output.contains(words))
     });
 }
 

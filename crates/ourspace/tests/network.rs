@@ -217,8 +217,8 @@ fn invite_link_is_enough_to_follow() {
     until("the post", || later.texts(&author.account) == there);
     // A link with any unsupported parameter is rejected entirely.
     for more in ["&peer=/dns4/example.org/tcp/1", "&at=x", "&peer="] {
-        let said = follower.shell.run(&["follow", &format!("{link}{more}")]);
-        assert!(said.refused(2).contains("link"), "{more}: {}", said.err);
+        let message = follower.shell.run(&["follow", &format!("{link}{more}")]);
+        assert!(message.refused(2).contains("link"), "{more}: {}", message.err);
     }
 }
 
@@ -226,11 +226,11 @@ fn invite_link_is_enough_to_follow() {
 fn commands_without_running_node_explain_how_to_start_it() {
     let shell = Shell::new();
     for words in [&["peers"][..], &["publish"]] {
-        let said = shell.run(words);
+        let output = shell.run(words);
         assert!(
-            said.refused(1).contains("start it with `ourspace`"),
+            output.refused(1).contains("start it with `ourspace`"),
             "{}",
-            said.err
+            output.err
         );
     }
     // `resolve` does not need a running node.

@@ -19,7 +19,7 @@ struct Acknowledged {
 /// Posts on a node and kills it after a short random delay.
 fn post_and_kill(
     node: &mut Node,
-    said: &mut Acknowledged,
+    acks: &mut Acknowledged,
     (round, target): (u64, &str),
     random: &mut Random,
 ) {
@@ -38,29 +38,29 @@ fn post_and_kill(
         posting.kill().unwrap();
     }
     if posting.wait_with_output().unwrap().status.success() {
-        said.posts.insert(text.clone());
+        acks.posts.insert(text.clone());
         if answers {
-            said.answers.insert(text);
+            acks.answers.insert(text);
         }
     }
     node.start();
 }
 
 /// Waits until every node has every acknowledged post.
-fn all_is_there(nodes: &[Node], said: &[Acknowledged], target: &str) {
+fn all_is_there(nodes: &[Node], acks: &[Acknowledged], target: &str) {
     for at in nodes {
-        for (of, said) in nodes.iter().zip(said) {
+        for (of, acks) in nodes.iter().zip(acks) {
             until("all that was acknowledged", || {
                 let all = ["timeline", "--limit", "1000", "--account", &of.account];
                 let items = at.shell.json(&all);
                 let items = items.as_array().unwrap().iter();
                 let texts = items.map(|item| item["content_text"].as_str().unwrap().to_owned());
-                said.posts.is_subset(&texts.collect())
+                acks.posts.is_subset(&texts.collect())
             });
         }
         until("all answers", || {
             let answers: BTreeSet<String> = at.answers(target).into_iter().collect();
-            said.iter().all(|said| said.answers.is_subset(&answers))
+            acks.iter().all(|acks| acks.answers.is_subset(&answers))
         });
         assert_eq!(at.shell.json(&["verify"])["valid"], true);
     }
@@ -72,7 +72,7 @@ fn acknowledged_writes_survive_random_kills() {
     let mut random = Random::new(u64::from(std::process::id()));
     println!("seed {}", std::process::id());
     let mut nodes = [Node::new(), Node::new(), Node::new()];
-    let mut said: [Acknowledged; 3] = std::array::from_fn(|_| Acknowledged::default());
+    let mut acks: [Acknowledged; 3] = std::array::from_fn(|_| Acknowledged::default());
     let target = format!(
         "ourspace:{}/{}",
         nodes[0].account,
@@ -87,7 +87,7 @@ fn acknowledged_writes_survive_random_kills() {
         let victim = random.below(3);
         post_and_kill(
             &mut nodes[victim],
-            &mut said[victim],
+            &mut acks[victim],
             (round, &target),
             &mut random,
         );
@@ -96,10 +96,10 @@ fn acknowledged_writes_survive_random_kills() {
         }
         // Periodically wait for the nodes to converge.
         if round % 3 == 0 {
-            all_is_there(&nodes, &said, &target);
+            all_is_there(&nodes, &acks, &target);
         }
     }
-    all_is_there(&nodes, &said, &target);
-    let posts: usize = said.iter().map(|said| said.posts.len()).sum();
+    all_is_there(&nodes, &acks, &target);
+    let posts: usize = acks.iter().map(|acks| acks.posts.len()).sum();
     println!("{kills} kills, {posts} posts acknowledged");
 }

@@ -39,11 +39,11 @@ fn stranger_reply_and_deletion_propagate_despite_offline_author() {
     author.start();
     author.dial(&mirror);
     until("the notification", || author.unread().len() == 2);
-    let told = author.unread().remove(1);
-    assert_eq!(told["reason"], "reply");
-    assert_eq!(told["account"], stranger.account);
-    assert_eq!(told["near"], false);
-    assert_eq!(told["item"]["content_text"], "I think so, too");
+    let notified = author.unread().remove(1);
+    assert_eq!(notified["reason"], "reply");
+    assert_eq!(notified["account"], stranger.account);
+    assert_eq!(notified["near"], false);
+    assert_eq!(notified["item"]["content_text"], "I think so, too");
     author.shell.run(&["notifications", "--mark-read"]).ok();
     assert!(author.unread().is_empty());
     // The author's reply notifies the stranger, who follows no one.

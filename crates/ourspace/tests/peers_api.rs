@@ -24,10 +24,10 @@ fn root() -> PathBuf {
 /// Runs a command to completion and returns its standard output.
 fn run(command: &mut Command) -> String {
     let done = command.stdin(Stdio::null()).output().unwrap();
-    let said = String::from_utf8_lossy(&done.stdout).into_owned();
+    let output = String::from_utf8_lossy(&done.stdout).into_owned();
     let wrong = String::from_utf8_lossy(&done.stderr);
-    assert!(done.status.success(), "{said}{wrong}");
-    said
+    assert!(done.status.success(), "{output}{wrong}");
+    output
 }
 
 struct Api {
@@ -133,11 +133,11 @@ fn example_script_posts_and_prints_timeline() {
         command
     };
     let picture = picture.to_str().unwrap();
-    let said = run(example().args(["Good morning", "--picture", picture, "--alt", "A lake"]));
-    let lines: Vec<&str> = said.lines().collect();
-    assert!(lines[0].ends_with("A first post"), "{said}");
-    assert!(lines[1].ends_with("Good morning"), "{said}");
-    assert!(lines[2].trim().ends_with("] A lake"), "{said}");
+    let output = run(example().args(["Good morning", "--picture", picture, "--alt", "A lake"]));
+    let lines: Vec<&str> = output.lines().collect();
+    assert!(lines[0].ends_with("A first post"), "{output}");
+    assert!(lines[1].ends_with("Good morning"), "{output}");
+    assert!(lines[2].trim().ends_with("] A lake"), "{output}");
     let wrong = example().env("OURSPACE_TOKEN", "x").output().unwrap();
     let why = String::from_utf8_lossy(&wrong.stderr);
     assert!(!wrong.status.success() && why.contains("token"), "{why}");

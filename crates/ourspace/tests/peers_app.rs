@@ -38,8 +38,8 @@ fn beginning(shell: &Shell) -> (App, Value) {
     let mut app = App(child, out);
     let mut line = String::new();
     app.1.read_line(&mut line).unwrap();
-    let said: Value = serde_json::from_str(&line).unwrap();
-    (app, said["app"].clone())
+    let output: Value = serde_json::from_str(&line).unwrap();
+    (app, output["app"].clone())
 }
 
 #[test]

@@ -63,10 +63,10 @@ impl Server {
             .spawn()
             .unwrap_or_else(|error| panic!("{}: {error}", python.display()));
         // "Serving HTTP on 127.0.0.1 port 40133 (http://127.0.0.1:40133/) ..."
-        let mut said = String::new();
+        let mut output = String::new();
         let mut out = BufReader::new(child.stdout.take().unwrap());
-        out.read_line(&mut said).unwrap();
-        let address = said.split(['(', ')']).nth(1).unwrap().to_owned();
+        out.read_line(&mut output).unwrap();
+        let address = output.split(['(', ')']).nth(1).unwrap().to_owned();
         Self { child, address }
     }
 }

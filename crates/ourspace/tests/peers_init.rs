@@ -73,19 +73,19 @@ fn external_wallets_sign_initial_and_later_grants() {
     for text in [false, true] {
         let shell = Shell::empty();
         let init = ["init", "--yes", "--wallet", ADDRESS];
-        let asked = shell.json(&init);
-        assert_eq!(asked["complete"], false);
-        assert_eq!(asked["successor_words"].as_array().unwrap().len(), 12);
+        let output = shell.json(&init);
+        assert_eq!(output["complete"], false);
+        assert_eq!(output["successor_words"].as_array().unwrap().len(), 12);
         // A second run returns the same grant, without the successor phrase.
         let again = shell.json(&init);
-        assert_eq!(again["typed_data"], asked["typed_data"]);
+        assert_eq!(again["typed_data"], output["typed_data"]);
         assert_eq!(again["successor_words"], Value::Null);
         let wrong = format!("0x{}1b", "11".repeat(64));
         let said = shell.run(&[&init[..], &["--signature", &wrong]].concat());
         said.refused(1);
         let signature = match text {
-            false => viem(&asked["typed_data"]),
-            true => personal(&asked["personal_text"]),
+            false => viem(&output["typed_data"]),
+            true => personal(&output["personal_text"]),
         };
         let done = shell.run_with(
             &[&init[..], &["--signature", "-", "--json"]].concat(),
@@ -98,10 +98,10 @@ fn external_wallets_sign_initial_and_later_grants() {
         assert!(who["root"].is_string());
         shell.run(&["post", "signed by a wallet elsewhere"]).ok();
 
-        let asked = shell.json(&["device", "renew"]);
+        let output = shell.json(&["device", "renew"]);
         let signature = match text {
-            false => viem(&asked["request"]["typed_data"]),
-            true => personal(&asked["request"]["personal_text"]),
+            false => viem(&output["request"]["typed_data"]),
+            true => personal(&output["request"]["personal_text"]),
         };
         let done = shell.json(&["device", "renew", "--signature", &signature]);
         assert_eq!(done["complete"], true);
@@ -130,8 +130,8 @@ fn eth_account_keystore_is_imported() {
             password,
         ])
     };
-    let said = import("wrong");
-    assert!(said.refused(1).contains("wrong password"), "{}", said.err);
+    let output = import("wrong");
+    assert!(output.refused(1).contains("wrong password"), "{}", output.err);
     let made = import("right").json();
     assert_eq!(made["account"], ADDRESS);
     assert_eq!(made["words"], Value::Null);

@@ -218,8 +218,8 @@ fn wrong_external_addresses_are_reported_and_withdrawn() {
     let options: Vec<&str> = IPFS.into_iter().chain(options).collect();
     let ann = Home::start(net.host(Nat::PortRestricted).unwrap(), &options);
     until("the verdict", || {
-        let said = ann.shell.run(&["doctor"]).out;
-        let line = said.lines().find(|line| line.starts_with("external"));
+        let output = ann.shell.run(&["doctor"]).out;
+        let line = output.lines().find(|line| line.starts_with("external"));
         let named = line.is_some_and(|line| wrong.iter().all(|one| line.contains(one)));
         named && ann.invite()["reach"] == "relayed"
     });
@@ -318,14 +318,14 @@ fn built_in_hosts_are_the_last_resort_and_can_be_turned_off() {
     returning.stop();
     returning.restart(&["--no-rendezvous"]);
     returning.is_announced();
-    let asked = |home: &Home, name: &str| {
+    let request = |home: &Home, name: &str| {
         let queries = net.dns.queries(&home.host).unwrap();
         queries.iter().any(|query| query.contains(name))
     };
     until("both lists", || {
-        asked(&default, "_dnsaddr.bootstrap.libp2p.io") && asked(&default, "dht.libtorrent.org")
+        request(&default, "_dnsaddr.bootstrap.libp2p.io") && request(&default, "dht.libtorrent.org")
     });
-    assert!(!asked(&returning, "libp2p.io"));
+    assert!(!request(&returning, "libp2p.io"));
     for home in &silent {
         assert_eq!(net.dns.queries(&home.host).unwrap(), [""; 0]);
     }

@@ -47,8 +47,8 @@ impl Node {
         let mut line = String::new();
         let out = child.stdout.take().unwrap();
         BufReader::new(out).read_line(&mut line).unwrap();
-        let said: Value = serde_json::from_str(&line).unwrap();
-        let listen = said["listen"].as_array().unwrap().iter();
+        let output: Value = serde_json::from_str(&line).unwrap();
+        let listen = output["listen"].as_array().unwrap().iter();
         let listen = listen.map(|one| one.as_str().unwrap().to_owned()).collect();
         Self {
             shell,

@@ -81,13 +81,13 @@ impl Recorder {
 }
 
 /// Attaches every media type to one post and checks the metadata that readers see.
-fn post_media(asked: &mut Recorder) {
-    media(asked.shell.folder());
-    let id = asked.post(
+fn post_media(recorder: &mut Recorder) {
+    media(recorder.shell.folder());
+    let id = recorder.post(
         "All kinds|--original|--media|picture-0.webp|--alt|Bands|--media|sound.mp3\
          |--media|sound.wav|--media|video.mp4|--date|2021-06-01",
     );
-    let shown = asked.ask(&format!("show|{id}"));
+    let shown = recorder.ask(&format!("show|{id}"));
     let parts = shown[0]["attachments"].as_array().unwrap();
     let types: Vec<&str> = parts
         .iter()
@@ -108,46 +108,46 @@ fn post_media(asked: &mut Recorder) {
     assert!(size(&parts[0]["original"]) > size(&parts[0]["variants"][0]));
 }
 
-fn ask_everything(asked: &mut Recorder) {
+fn ask_everything(recorder: &mut Recorder) {
     for command in ["timeline", "status", "profile"] {
-        asked.ask(command);
+        recorder.ask(command);
     }
-    post_media(asked);
-    let first = asked.post("--title|T|--tag|t|--warning|W|--lang|en|#x");
-    let reply = asked.post(&format!("--reply-to|{first}|Answer"));
-    asked.post(&format!("--reply-to|{reply}|Thread|--mention|{OTHER}"));
-    asked.post("--quote|https://example.org/|Words");
-    asked.post(&format!("--repost|{first}"));
-    let like = asked.post(&format!("--like|{first}|🎉"));
-    asked.ask(&format!("edit|{first}|New"));
-    asked.ask(&format!("edit|{first}|New"));
-    asked.ask(&format!("show|{first}|{like}"));
-    asked.ask("timeline");
-    asked.ask("search|new");
+    post_media(recorder);
+    let first = recorder.post("--title|T|--tag|t|--warning|W|--lang|en|#x");
+    let reply = recorder.post(&format!("--reply-to|{first}|Answer"));
+    recorder.post(&format!("--reply-to|{reply}|Thread|--mention|{OTHER}"));
+    recorder.post("--quote|https://example.org/|Words");
+    recorder.post(&format!("--repost|{first}"));
+    let like = recorder.post(&format!("--like|{first}|🎉"));
+    recorder.ask(&format!("edit|{first}|New"));
+    recorder.ask(&format!("edit|{first}|New"));
+    recorder.ask(&format!("show|{first}|{like}"));
+    recorder.ask("timeline");
+    recorder.ask("search|new");
     let tox = "0".repeat(76);
-    asked.ask(&format!(
+    recorder.ask(&format!(
         "profile|--name|Ada|--avatar|avatar.webp|--banner|poster.webp|--link|A=https://a.org/\
          |--pay|monero=44AFFq5kSiGBoZ|--claim-name|ada.eth|--email|a@b.org|--lang|en\
          |--follow|https://example.org/feed.xml|--tox|{tox}"
     ));
-    asked.ask(&format!("delete|{reply}|{like}|--yes"));
-    let feed = asked.shell.folder().join("feed.json");
+    recorder.ask(&format!("delete|{reply}|{like}|--yes"));
+    let feed = recorder.shell.folder().join("feed.json");
     fs::write(feed, FEED).unwrap();
-    asked.ask("import|feed.json");
-    asked.ask("status");
-    let refused = asked.shell.run(&["show", "zzzz", "--json"]);
+    recorder.ask("import|feed.json");
+    recorder.ask("status");
+    let refused = recorder.shell.run(&["show", "zzzz", "--json"]);
     let error = serde_json::from_str(refused.refused(1)).unwrap();
-    asked.answers.push(("error", error));
+    recorder.answers.push(("error", error));
 }
 
 #[test]
 fn every_response_matches_its_schema() {
-    let mut asked = Recorder {
+    let mut recorder = Recorder {
         shell: Shell::new(),
         answers: Vec::new(),
     };
-    ask_everything(&mut asked);
-    let mut answers = asked.answers;
+    ask_everything(&mut recorder);
+    let mut answers = recorder.answers;
     assert_eq!(faults(&answers), json!([]));
 
     // Check that the validator can fail.

@@ -189,13 +189,13 @@ fn ethereum_tools_recover_the_signers() {
         json!(device.address()),
         json!(wallet.address()),
     ];
-    let said = node_says(&[&["signers"], &files[..]].concat());
-    for (found, expected) in said.as_array().unwrap().iter().zip(&expected) {
+    let output = node_says(&[&["signers"], &files[..]].concat());
+    for (found, expected) in output.as_array().unwrap().iter().zip(&expected) {
         assert_eq!(found, &json!([expected, expected]));
     }
-    let said = python_says(&[&["signers"], &files[..]].concat(), "");
-    let said: Value = serde_json::from_str(&said).unwrap();
-    assert_eq!(said, json!(expected));
+    let output = python_says(&[&["signers"], &files[..]].concat(), "");
+    let output: Value = serde_json::from_str(&output).unwrap();
+    assert_eq!(output, json!(expected));
 }
 
 #[test]

@@ -50,10 +50,10 @@ fn stock_tor_reads_our_feed_across_restarts_and_we_read_a_stock_onion() {
 
     follow_stock_onion(&ada, &mut Web::start(&stock, ""), &tor.onion().unwrap());
     ada.shell.run(&["name", "check", "control.example"]);
-    let asked = dns.queries(host(&ada.shell)).unwrap().join(" ");
+    let requested = dns.queries(host(&ada.shell)).unwrap().join(" ");
     assert!(
-        asked.contains("control.example") && !asked.contains("onion"),
-        "{asked}"
+        requested.contains("control.example") && !requested.contains("onion"),
+        "{requested}"
     );
 
     ada.shell.run(&["tor", "off"]).ok();

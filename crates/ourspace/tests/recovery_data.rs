@@ -143,9 +143,9 @@ fn a_damaged_database_is_salvaged_and_filled_from_a_mirror() {
             "posts" => overwrite_pages(&database, "Theirs"),
             _ => fs::remove_file(&database).unwrap(),
         }
-        let said = ada.shell.run(&["verify"]);
+        let output = ada.shell.run(&["verify"]);
         assert!(
-            said.code != 0 && (said.err + &said.out).contains("ourspace repair"),
+            output.code != 0 && (output.err + &output.out).contains("ourspace repair"),
             "{damage}"
         );
         assert_eq!(ada.shell.json(&["repair"])["database"], outcome, "{damage}");

@@ -213,8 +213,8 @@ fn media_supports_range_requests() {
         let part = server.ask("GET", &path, &[&format!("Range: {range}")]);
         assert_eq!(part.status, 206, "{range}");
         assert_eq!(part.body, &whole.body[expected.clone()], "{range}");
-        let said = format!("bytes {}-{}/{size}", expected.start, expected.end - 1);
-        assert_eq!(part.headers["content-range"], said);
+        let message = format!("bytes {}-{}/{size}", expected.start, expected.end - 1);
+        assert_eq!(part.headers["content-range"], message);
     }
     let beyond = server.ask("GET", &path, &[&format!("Range: bytes={size}-")]);
     assert_eq!(beyond.status, 416);
@@ -253,7 +253,7 @@ fn media_serving_errors_are_logged() {
     let shown = shell.json(&["show", posted["id"].as_str().unwrap()]);
     let path = shown[0]["attachments"][0]["url"].as_str().unwrap();
     let mut server = Server::start(&shell, &["--port", "0"]);
-    let mut said = server.child.stderr.take().unwrap();
+    let mut message = server.child.stderr.take().unwrap();
     for file in std::fs::read_dir(shell.home().join("files")).unwrap() {
         let file = std::fs::File::options()
             .write(true)
@@ -270,7 +270,7 @@ fn media_serving_errors_are_logged() {
     drop(stream.read_to_end(&mut Vec::new()));
     assert_eq!(server.stop(), 0);
     let mut log = String::new();
-    said.read_to_string(&mut log).unwrap();
+    message.read_to_string(&mut log).unwrap();
     assert!(
         log.contains("ERROR") && log.contains("could not read a stored file"),
         "{log}"

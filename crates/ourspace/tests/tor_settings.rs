@@ -106,10 +106,10 @@ fn a_helper_that_cannot_start_says_why_and_recovers() {
     fs::create_dir_all(state.join("state")).unwrap();
     fs::set_permissions(state.join("state"), fs::Permissions::from_mode(0o777)).unwrap();
     fs::write(&config, DEAD_NETWORK).unwrap();
-    let said = problem(&node, "permissions");
+    let message = problem(&node, "permissions");
     assert!(
-        said.contains("chmod") && said.contains(state.to_str().unwrap()),
-        "{said}"
+        message.contains("chmod") && message.contains(state.to_str().unwrap()),
+        "{message}"
     );
     node.post(&["The node still works"]);
     fs::set_permissions(state.join("state"), fs::Permissions::from_mode(0o700)).unwrap();
@@ -138,11 +138,11 @@ fn a_dangling_configuration_link_is_an_error_unless_the_variable_overrides_it() 
         (configured(tor_only(), ""), "local"),
     ] {
         std::os::unix::fs::symlink("unmounted", shell.home().join("tor.toml")).unwrap();
-        let said = problem(&Node::of(shell), expected);
+        let message = problem(&Node::of(shell), expected);
         assert_eq!(
-            said.contains("tor.toml: No such file"),
+            message.contains("tor.toml: No such file"),
             expected == "config",
-            "{said}"
+            "{message}"
         );
     }
 }

@@ -346,8 +346,8 @@ mod tests {
             "/ip4/192.0.2.7/tcp/4011".repeat(2),
             "/ip4/192.0.2.7/tcp/4011".repeat(3_000),
         ] {
-            let said = check_address(&wrong).unwrap_err().to_string();
-            assert!(said.len() < 300, "{said}");
+            let message = check_address(&wrong).unwrap_err().to_string();
+            assert!(message.len() < 300, "{message}");
         }
     }
 }

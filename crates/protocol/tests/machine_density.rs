@@ -19,8 +19,8 @@ fn position(name: &str) -> Key {
     sha256(name.as_bytes())
 }
 
-fn nearest(nodes: &[Key], place: &Key, number: usize) -> Vec<Key> {
-    let far = nodes.iter().map(|node| (distance(node, place), *node));
+fn nearest(nodes: &[Key], position: &Key, number: usize) -> Vec<Key> {
+    let far = nodes.iter().map(|node| (distance(node, position), *node));
     let mut far: Vec<(Key, Key)> = far.collect();
     if number < far.len() {
         far.select_nth_unstable(number);
@@ -30,12 +30,12 @@ fn nearest(nodes: &[Key], place: &Key, number: usize) -> Vec<Key> {
     far.into_iter().map(|(_, node)| node).collect()
 }
 
-/// `number` Sybil nodes that are closer to `place` than any other node.
-fn crowd(place: &Key, number: usize) -> Vec<Key> {
+/// `number` Sybil nodes that are closer to `position` than any other node.
+fn crowd(position: &Key, number: usize) -> Vec<Key> {
     let ids =
         (0..number as u64).map(|node| sha256(&[b"crowd".as_slice(), &node.to_le_bytes()].concat()));
     ids.map(|mut id| {
-        id[..4].copy_from_slice(&place[..4]);
+        id[..4].copy_from_slice(&position[..4]);
         id
     })
     .collect()
@@ -45,8 +45,8 @@ fn crowd(place: &Key, number: usize) -> Vec<Key> {
 fn learnt(nodes: &[Key], rng: &mut Rng) -> Density {
     let mut density = Density::new(20);
     for _ in 0..9 {
-        let place = sha256(&rng.roll().to_le_bytes());
-        density.note_probe(&place, &nearest(nodes, &place, 20));
+        let position = sha256(&rng.roll().to_le_bytes());
+        density.note_probe(&position, &nearest(nodes, &position, 20));
     }
     density
 }
@@ -133,8 +133,8 @@ fn probes_start_early_then_back_off() {
         let now = second * 1000;
         if density.take_probe(now) {
             probes.push(now);
-            let place = sha256(&now.to_le_bytes());
-            density.note_probe(&place, &nearest(&nodes, &place, 20));
+            let position = sha256(&now.to_le_bytes());
+            density.note_probe(&position, &nearest(&nodes, &position, 20));
         }
     }
     assert!(probes[0] <= 60_000 && probes[2] <= 5 * 60_000, "{probes:?}");

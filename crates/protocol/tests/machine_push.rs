@@ -185,9 +185,9 @@ fn announcement(author: &TestKey, number: u64) -> Arc<Announcement> {
 }
 
 /// Publishes at node 0. Returns the number of recipients and their sorted delays.
-fn publish(world: &mut World, news: Arc<Announcement>) -> (usize, Vec<Millis>) {
-    let (begin, digest) = (world.now, news.record().digest());
-    world.input(0, Input::Publish(news));
+fn publish(world: &mut World, announcement: Arc<Announcement>) -> (usize, Vec<Millis>) {
+    let (begin, digest) = (world.now, announcement.record().digest());
+    world.input(0, Input::Publish(announcement));
     world.run(begin + 300_000);
     let mut delays: Vec<_> = world
         .got

@@ -227,12 +227,12 @@ fn about_twenty_mirrors_provide_and_the_rest_take_over_on_loss() {
         for seed in 0..swarm {
             let mut upkeep = Upkeep::new(Rng::new(seed as u64));
             upkeep.join(account(1), false, START);
-            let said = count(&run(&mut upkeep, START + HOUR, (swarm - 1, 20)), is_provide);
-            at_first += said;
+            let output = count(&run(&mut upkeep, START + HOUR, (swarm - 1, 20)), is_provide);
+            at_first += output;
             // The DHT still lists twenty providers, all offline.
             upkeep.mind(START + HOUR, |_| 0);
             let alone = run(&mut upkeep, START + HOUR + MINUTE, (0, 20));
-            assert_eq!(said + count(&alone, is_provide), 1, "{seed} of {swarm}");
+            assert_eq!(output + count(&alone, is_provide), 1, "{seed} of {swarm}");
         }
         assert!((10..35).contains(&at_first), "{at_first} of {swarm}");
     }
@@ -243,8 +243,8 @@ fn about_twenty_mirrors_provide_and_the_rest_take_over_on_loss() {
 #[test]
 fn stale_provider_records_do_not_suppress_providing_forever() {
     let mut upkeep = following(100);
-    let said = run(&mut upkeep, START + 30 * HOUR, (0, 20));
-    assert_eq!(count(&said, is_provide), 100);
+    let output = run(&mut upkeep, START + 30 * HOUR, (0, 20));
+    assert_eq!(count(&output, is_provide), 100);
 }
 
 #[test]

@@ -56,10 +56,10 @@ fn main() -> Result<()> {
     })
 }
 
-fn best(place: &Path, what: &str, write: impl Fn(&Path) -> io::Result<()>) -> Result<()> {
+fn best(location: &Path, what: &str, write: impl Fn(&Path) -> io::Result<()>) -> Result<()> {
     let mut runs = Vec::new();
     for _ in 0..RUNS {
-        let folder = tempfile::tempdir_in(place)?;
+        let folder = tempfile::tempdir_in(location)?;
         let (begin, cpu) = (Instant::now(), cpu_seconds()?);
         write(folder.path())?;
         runs.push((begin.elapsed().as_secs_f64(), cpu_seconds()? - cpu));

@@ -11,14 +11,14 @@ const DISK: &str = "OURSPACE_SMALL_DISK";
 
 /// Reruns a test in a child process with an 8 MiB disk.
 fn on_a_small_disk(test: &str) {
-    let place = tempfile::tempdir().unwrap();
+    let folder = tempfile::tempdir().unwrap();
     let script = "mount -t tmpfs -o size=8m none \"$1\" && shift && exec \"$@\"";
     let run = Command::new("unshare")
         .args(["--map-root-user", "--mount", "sh", "-c", script, "sh"])
-        .arg(place.path())
+        .arg(folder.path())
         .arg(env::current_exe().unwrap())
         .args([&format!("full::{test}"), "--exact", "--nocapture"])
-        .env(DISK, place.path())
+        .env(DISK, folder.path())
         .output()
         .unwrap();
     let ran = String::from_utf8_lossy(&run.stdout).contains(" 1 passed");

@@ -99,8 +99,8 @@ fn file_data_is_synced_before_the_database_references_it() {
     if let Some(home) = env::var_os(HOME) {
         return work(Path::new(&home));
     }
-    let place = tempfile::tempdir().unwrap();
-    let (home, log) = (place.path().join("home"), place.path().join("log"));
+    let folder = tempfile::tempdir().unwrap();
+    let (home, log) = (folder.path().join("home"), folder.path().join("log"));
     let test = "peers_strace::file_data_is_synced_before_the_database_references_it";
     let traced = Command::new("strace")
         .args(["-f", "-y", "-s", "64", "-e", CALLS, "-o"])

@@ -124,6 +124,6 @@ pub(crate) fn named(
     dht: &AsyncDht,
     keys: &[Key],
 ) -> SelectAll<stream::BoxStream<'static, Vec<SocketAddrV4>>> {
-    let asked = keys.iter().map(|key| dht.get_peers(Id::from(*key)).boxed());
-    stream::select_all(asked)
+    let requested = keys.iter().map(|key| dht.get_peers(Id::from(*key)).boxed());
+    stream::select_all(requested)
 }

@@ -30,12 +30,12 @@ async fn providers_are_found_across_a_week_boundary() {
     let boundary = (NOW / WEEK + 1) * WEEK;
     let port = net.answering(Some(bytes)).await;
     let holder = net.rendezvous();
-    let told = holder
+    let announced = holder
         .announce(account, port, boundary - 60_000)
         .await
         .unwrap();
-    assert!(told.made && told.others == 0);
-    assert!((1200..1800).contains(&told.again.as_secs()));
+    assert!(announced.made && announced.others == 0);
+    assert!((1200..1800).contains(&announced.again.as_secs()));
     let seeker = net.rendezvous();
     for now in [boundary - 60_000, boundary + 60_000] {
         let begun = Instant::now();
@@ -91,8 +91,8 @@ async fn nodes_are_found_under_hourly_shard_keys() {
     // In a huge network, almost no node announces.
     let node = net.rendezvous();
     for _ in 0..5 {
-        let told = node.announce_here(port, u64::MAX, NOW).await.unwrap();
-        assert!(!told.made);
+        let announced = node.announce_here(port, u64::MAX, NOW).await.unwrap();
+        assert!(!announced.made);
     }
     assert_eq!((node.counts().held_back, node.counts().announced), (5, 0));
 }
@@ -118,8 +118,8 @@ async fn node_skips_some_announces_in_a_large_swarm() {
     net.announce_all(key, (20_000..20_400).collect()).await;
     let holder = net.rendezvous();
     for _ in 0..8 {
-        let told = holder.announce(account, 9, NOW).await.unwrap();
-        assert!(told.others > 50, "{told:?}");
+        let announced = holder.announce(account, 9, NOW).await.unwrap();
+        assert!(announced.others > 50, "{announced:?}");
     }
     let counts = holder.counts();
     assert_eq!(counts.held_back + counts.announced, 8);

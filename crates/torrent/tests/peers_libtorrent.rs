@@ -47,10 +47,10 @@ fn five_honest_peers_are_found_among_450_others() {
 
 fn inside() {
     let mut dht = libtorrent();
-    let mut said = String::new();
+    let mut output = String::new();
     let mut out = BufReader::new(dht.stdout.take().unwrap());
-    out.read_line(&mut said).unwrap();
-    assert_eq!(said.trim(), "ready");
+    out.read_line(&mut output).unwrap();
+    assert_eq!(output.trim(), "ready");
     let ports = (0..NODES).map(|n| SocketAddrV4::new(ADDRESS, 7000 + n));
     let net = Net {
         nodes: ports.collect(),

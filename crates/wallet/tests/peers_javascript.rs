@@ -105,15 +105,15 @@ fn three_libraries_sign_the_same_bytes() {
             salt: [0xee; 32],
             timestamp: u64::MAX >> 11,
         };
-        let asked = |data: Value, text: String| json!({"data": data, "text": text});
+        let request = |data: Value, text: String| json!({"data": data, "text": text});
         let answer = node(
             SIGNERS,
             &json!({
                 "secret": hex(&secret),
                 "digests": digests.iter().map(|digest| hex(digest)).collect::<Vec<_>>(),
                 "signed": [
-                    asked(grant.typed_data(), grant.personal_text()),
-                    asked(succession.typed_data(), succession.personal_text()),
+                    request(grant.typed_data(), grant.personal_text()),
+                    request(succession.typed_data(), succession.personal_text()),
                 ],
             }),
         );

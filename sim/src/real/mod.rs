@@ -56,10 +56,10 @@ pub struct Measured {
 /// If a node fails to start or stops early.
 pub async fn measure(nodes: usize, delay: Duration) -> Result<Measured> {
     let mut net = Net::start(nodes, delay).await?;
-    let told = net.rest().await?;
+    let response = net.rest().await?;
     let mut measured = Measured {
-        degree: mean(&told, |one| one.peers.len()),
-        routing: mean(&told, |one| one.routing),
+        degree: mean(&response, |one| one.peers.len()),
+        routing: mean(&response, |one| one.routing),
         ..Measured::default()
     };
     lookups(&net, &mut measured).await?;

@@ -139,12 +139,12 @@ impl Net {
         let (begin, mut before) = (Instant::now(), 0.0);
         loop {
             tokio::time::sleep(Duration::from_secs(5)).await;
-            let told = self.status().await?;
-            let degree = mean(&told, |one| one.peers.len());
+            let status = self.status().await?;
+            let degree = mean(&status, |one| one.peers.len());
             let waited = begin.elapsed();
             let quiet = (degree - before).abs() < degree / 50.0;
             if waited > MIN_SETTLE && quiet || waited > MAX_SETTLE {
-                return Ok(told);
+                return Ok(status);
             }
             before = degree;
         }
@@ -207,8 +207,8 @@ impl Net {
     ///
     /// # Errors
     /// If a node has stopped.
-    pub async fn spread(&mut self, news: Arc<Announcement>) -> Result<Vec<Came>> {
-        let digest = news.record().digest();
+    pub async fn spread(&mut self, announcements: Arc<Announcement>) -> Result<Vec<Came>> {
+        let digest = announcements.record().digest();
         let mut waiting = JoinSet::new();
         for (at, node) in self.nodes.iter_mut().enumerate().skip(1) {
             let (_, none) = mpsc::channel(1);
@@ -220,7 +220,7 @@ impl Net {
             });
         }
         let begin = Instant::now();
-        self.node(0).publish(news).await;
+        self.node(0).publish(announcements).await;
         let mut all = HashMap::new();
         while let Some(done) = waiting.join_next().await {
             let (at, got, events) = done.context("a node has stopped")?;

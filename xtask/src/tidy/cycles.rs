@@ -52,9 +52,9 @@ fn graph(modules: &[Module]) -> Graph {
             if to == ["compat"] {
                 continue;
             }
-            let place = format!("{}:{}", module.file, mention.line);
+            let location = format!("{}:{}", module.file, mention.line);
             graph.entry(to.clone()).or_default();
-            graph.entry(from).or_default().entry(to).or_insert(place);
+            graph.entry(from).or_default().entry(to).or_insert(location);
         }
     }
     graph

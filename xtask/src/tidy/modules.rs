@@ -48,69 +48,69 @@ struct Position<'a> {
 /// Reads a crate, starting at its root file.
 pub(super) fn read(root: &Path, first: &Path) -> Result<Found> {
     let mut found = Found::default();
-    let place = Position {
+    let position = Position {
         root,
         file: first.to_path_buf(),
         children: first.parent().unwrap_or(root).to_path_buf(),
         path: Vec::new(),
         test: false,
     };
-    read_file(&place, &mut found)?;
+    read_file(&position, &mut found)?;
     Ok(found)
 }
 
-fn read_file(place: &Position<'_>, found: &mut Found) -> Result<()> {
-    let text = fs::read_to_string(&place.file)
-        .with_context(|| format!("cannot read {}", place.file.display()))?;
+fn read_file(position: &Position<'_>, found: &mut Found) -> Result<()> {
+    let text = fs::read_to_string(&position.file)
+        .with_context(|| format!("cannot read {}", position.file.display()))?;
     let file =
-        syn::parse_file(&text).with_context(|| format!("cannot parse {}", place.file.display()))?;
-    if place.test {
-        found.tests.push(relative(place));
+        syn::parse_file(&text).with_context(|| format!("cannot parse {}", position.file.display()))?;
+    if position.test {
+        found.tests.push(relative(position));
     }
-    read_items(place, &file.items, found)
+    read_items(position, &file.items, found)
 }
 
-fn relative(place: &Position<'_>) -> String {
-    let path = place.file.strip_prefix(place.root).unwrap_or(&place.file);
+fn relative(position: &Position<'_>) -> String {
+    let path = position.file.strip_prefix(position.root).unwrap_or(&position.file);
     path.to_string_lossy().into_owned()
 }
 
-fn read_items(place: &Position<'_>, items: &[Item], found: &mut Found) -> Result<()> {
+fn read_items(position: &Position<'_>, items: &[Item], found: &mut Found) -> Result<()> {
     let mut own = Vec::new();
     for item in items {
         match item {
-            Item::Mod(module) => read_module(place, module, found)?,
+            Item::Mod(module) => read_module(position, module, found)?,
             item if paths::is_for_tests(paths::attributes(item)) => {}
             item => own.push(item),
         }
     }
-    if !place.test {
-        found.modules.push(describe(place, &own));
+    if !position.test {
+        found.modules.push(describe(position, &own));
     }
     Ok(())
 }
 
-fn read_module(place: &Position<'_>, module: &ItemMod, found: &mut Found) -> Result<()> {
+fn read_module(position: &Position<'_>, module: &ItemMod, found: &mut Found) -> Result<()> {
     let name = module.ident.to_string();
-    let mut path = place.path.clone();
+    let mut path = position.path.clone();
     path.push(name.clone());
     let mut below = Position {
-        root: place.root,
-        file: place.file.clone(),
-        children: place.children.join(&name),
+        root: position.root,
+        file: position.file.clone(),
+        children: position.children.join(&name),
         path,
-        test: place.test || paths::is_for_tests(&module.attrs),
+        test: position.test || paths::is_for_tests(&module.attrs),
     };
     if let Some((_, items)) = &module.content {
         return read_items(&below, items, found);
     }
     below.file = match stated_file(&module.attrs) {
-        Some(file) => place.file.with_file_name(file),
+        Some(file) => position.file.with_file_name(file),
         None => [format!("{name}.rs"), format!("{name}/mod.rs")]
             .iter()
-            .map(|file| place.children.join(file))
+            .map(|file| position.children.join(file))
             .find(|file| file.exists())
-            .with_context(|| format!("no file for {name} of {}", place.file.display()))?,
+            .with_context(|| format!("no file for {name} of {}", position.file.display()))?,
     };
     if below.path.len() > 16 {
         bail!("modules are nested too deep: {}", below.path.join("::"));
@@ -134,10 +134,10 @@ fn stated_file(attributes: &[Attribute]) -> Option<String> {
         })
 }
 
-fn describe(place: &Position<'_>, items: &[&Item]) -> Module {
+fn describe(position: &Position<'_>, items: &[&Item]) -> Module {
     let mut module = Module {
-        path: place.path.clone(),
-        file: relative(place),
+        path: position.path.clone(),
+        file: relative(position),
         ..Module::default()
     };
     for item in items {

@@ -271,11 +271,11 @@ fn rows_of(account: Account) -> Vec<Vec<u8>> {
 /// FIND_NODE requests for random keys.
 fn questions() -> Vec<Vec<u8>> {
     let mut random = Random::new(5);
-    let question = |key: [u8; 8]| {
+    let request = |key: [u8; 8]| {
         let message = [vec![1 << 3, 4], field(2, &key)].concat();
         [length(message.len()), message].concat()
     };
     (0..200)
-        .map(|_| question(random.number().to_le_bytes()))
+        .map(|_| request(random.number().to_le_bytes()))
         .collect()
 }

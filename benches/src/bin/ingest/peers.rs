@@ -72,8 +72,8 @@ impl Peer {
         self.run(installed, &[Path::new("sign"), posts, &signed])?;
         let follows = follows.to_string();
         let words = [Path::new("take"), &signed, &store, Path::new(&follows)];
-        let said = self.run(installed, &words)?;
-        let last = said.trim_ascii_end().rsplit(|byte| *byte == b'\n').next();
+        let output = self.run(installed, &words)?;
+        let last = output.trim_ascii_end().rsplit(|byte| *byte == b'\n').next();
         Ok(serde_json::from_slice(last.unwrap_or_default())?)
     }
 }

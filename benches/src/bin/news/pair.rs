@@ -225,8 +225,8 @@ fn program(host: &Host, name: &str) -> Result<IpfsNode> {
     IpfsNode::other(command)
 }
 
-fn number(told: &Value, name: &str) -> f64 {
-    told[name].as_f64().unwrap_or(f64::NAN)
+fn number(response: &Value, name: &str) -> f64 {
+    response[name].as_f64().unwrap_or(f64::NAN)
 }
 
 /// Runs the benchmark and prints the results.
@@ -249,12 +249,12 @@ pub(crate) fn measure() -> Result<()> {
     follower.order(&json!({ "do": "follow", "account": account, "address": address }))?;
     let (mut returned, mut seen) = (Vec::new(), Vec::new());
     let mut post = |n: usize| -> Result<()> {
-        let told = author.order(&json!({ "do": "post" }))?;
-        let root = told["root"].clone();
+        let response = author.order(&json!({ "do": "post" }))?;
+        let root = response["root"].clone();
         let here = follower.order(&json!({ "do": "seen", "account": account, "root": root }))?;
         if n >= WARM_UP_POSTS {
-            let begin = number(&told, "begin");
-            returned.push((number(&told, "returned") - begin) / 1e3);
+            let begin = number(&response, "begin");
+            returned.push((number(&response, "returned") - begin) / 1e3);
             seen.push((number(&here, "at") - begin) / 1e3);
         }
         Ok(())

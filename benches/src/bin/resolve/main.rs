@@ -134,8 +134,8 @@ struct LookupStats {
     connections: Vec<f64>,
 }
 
-fn number(told: &Value, name: &str) -> f64 {
-    told[name].as_f64().unwrap_or(f64::NAN)
+fn number(response: &Value, name: &str) -> f64 {
+    response[name].as_f64().unwrap_or(f64::NAN)
 }
 
 fn connections(node: &mut IpfsNode) -> Result<f64> {
@@ -178,11 +178,11 @@ fn measure_ours(layout: &Layout) -> Result<(Put, Vec<LookupStats>)> {
     let mut put = Put::default();
     let back = layout.far().map_or(0.0, |_| DELAY.as_secs_f64() * 1e3);
     for author_number in 0..RECORDS * ways.len() as u64 {
-        let told = author.order(&json!({ "do": "put", "author": author_number }))?;
-        put.all.push(number(&told, "ms"));
+        let response = author.order(&json!({ "do": "put", "author": author_number }))?;
+        put.all.push(number(&response, "ms"));
         let taken = net.order(&json!({ "taken": author_number }))?;
         let taken = taken["at"].as_f64().unwrap_or(f64::INFINITY);
-        put.most.push(taken - number(&told, "at") + back);
+        put.most.push(taken - number(&response, "at") + back);
     }
     drop(author);
     let keeps = layout.keeps().to_string();
@@ -202,24 +202,24 @@ fn measure_ours(layout: &Layout) -> Result<(Put, Vec<LookupStats>)> {
 }
 
 fn ask(asker: &mut IpfsNode, records: Range<u64>, left: Option<u32>) -> Result<LookupStats> {
-    let mut asked = LookupStats::default();
+    let mut stats = LookupStats::default();
     for author in records {
         if let Some(left) = left {
             asker.order(&json!({ "do": "part", "keeps": left }))?;
         }
         match asker.order(&json!({ "do": "resolve", "author": author })) {
             Ok(told) => {
-                asked.found.push(number(&told, "ms"));
-                asked.connections.push(number(&told, "before"));
-                asked.fresh += usize::from(told["fresh"] == true);
+                stats.found.push(number(&told, "ms"));
+                stats.connections.push(number(&told, "before"));
+                stats.fresh += usize::from(told["fresh"] == true);
             }
             Err(error) => {
                 println!("lost: {error:#}");
-                asked.lost += 1;
+                stats.lost += 1;
             }
         }
     }
-    Ok(asked)
+    Ok(stats)
 }
 
 fn middle(values: &[f64]) -> f64 {

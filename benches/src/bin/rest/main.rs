@@ -73,8 +73,8 @@ fn main() -> Result<()> {
     let mut lab = Lab::new(Weather::FINE)?;
     let (own, others) = (lab.host(Nat::Open)?, lab.host(Nat::Open)?);
     let mut net = start_net(&others)?;
-    let told = net.next(TIMEOUT)?;
-    let known = told["address"].as_str().context("no address")?;
+    let response = net.next(TIMEOUT)?;
+    let known = response["address"].as_str().context("no address")?;
     let running = start(&program, &home, &own, known)?;
     println!("{TABLE}");
     first_fetch(&lab, &running, &home)?;
@@ -86,7 +86,7 @@ fn main() -> Result<()> {
     running.stop()?;
     let published = net.order(&json!({ "do": "publish" }), TIMEOUT)?;
     let running = start(&program, &home, &own, known)?;
-    catch_up(&lab, &running, &home, (&published, &told))?;
+    catch_up(&lab, &running, &home, (&published, &response))?;
     running.stop()
 }
 
@@ -210,7 +210,7 @@ fn catch_up(
     lab: &Lab,
     running: &Running,
     home: &Path,
-    (published, told): (&Value, &Value),
+    (published, response): (&Value, &Value),
 ) -> Result<()> {
     let before = lab.traffic().bytes;
     let new = published["roots"].as_array().context("no roots")?;
@@ -223,7 +223,7 @@ fn catch_up(
     until(home, "catching up", |roots| *roots == new)?;
     let (cpu, took) = (running.cpu()?, running.began.elapsed().as_secs_f64());
     let bytes = (lab.traffic().bytes - before) as f64;
-    let blocks = told["bytes"][1].as_f64().context("no size")?;
+    let blocks = response["bytes"][1].as_f64().context("no size")?;
     let reader = Home::open_reader(home)?;
     let own = reader.account()?;
     let all = reader.store().read()?.home_timeline(own, None, 1_000_000)?;
@@ -243,7 +243,7 @@ fn catch_up(
         "",
         Some(Goal::AtMost(1.2)),
     );
-    let all = blocks + told["bytes"][0].as_f64().context("no size")?;
+    let all = blocks + response["bytes"][0].as_f64().context("no size")?;
     line(
         "of all new blocks, with those that are computed",
         bytes / all,

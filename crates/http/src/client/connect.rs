@@ -58,19 +58,19 @@ impl Connection {
     /// Sends a request. The connection must outlive the response body.
     pub(super) async fn ask(
         &mut self,
-        mut question: HttpRequest,
+        mut request: HttpRequest,
     ) -> hyper::Result<Response<Incoming>> {
         if let Some((proxy, authority)) = &self.forwarder {
-            if let Ok(uri) = format!("http://{authority}{}", question.uri()).parse() {
-                *question.uri_mut() = uri;
+            if let Ok(uri) = format!("http://{authority}{}", request.uri()).parse() {
+                *request.uri_mut() = uri;
             }
             let login = proxy.authorization.clone();
-            question
+            request
                 .headers_mut()
                 .extend(login.map(|login| (PROXY_AUTHORIZATION, login)));
         }
         self.sender.ready().await?;
-        self.sender.send_request(question).await
+        self.sender.send_request(request).await
     }
 
     /// Whether the connection can be reused.

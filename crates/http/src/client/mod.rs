@@ -213,16 +213,16 @@ impl Client {
         url: &Url,
         origin: &Origin,
     ) -> Result<(Response<Incoming>, connect::Connection), HttpError> {
-        let question = || build_request(ask, json, url, origin);
+        let request = || build_request(ask, json, url, origin);
         // The host may close an idle connection just as it is reused, so retry on a new one (RFC
         // 9112, 9.3.1).
         if let Some(mut idle) = self.pool.idle(origin)
-            && let Ok(response) = idle.ask(question()?).await
+            && let Ok(response) = idle.ask(request()?).await
         {
             return Ok((response, idle));
         }
         let mut connection = self.connector.connect(origin).await?;
-        let asked = connection.ask(question()?).await;
+        let asked = connection.ask(request()?).await;
         let response = asked.map_err(|source| HttpError::Http {
             host: origin.host.clone(),
             source,

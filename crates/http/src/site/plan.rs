@@ -186,9 +186,9 @@ impl Plan {
         }
     }
 
-    fn land(&mut self, place: usize) {
-        if let Some(place) = self.places.get_mut(place) {
-            place.flying = place.flying.saturating_sub(1);
+    fn land(&mut self, position: usize) {
+        if let Some(position) = self.places.get_mut(position) {
+            position.flying = position.flying.saturating_sub(1);
         }
     }
 
@@ -249,8 +249,8 @@ impl Plan {
     /// Hedges a slow request with another source, if one remains. The slow request continues and
     /// counts as load until it ends.
     pub(super) fn late(&mut self, (place, way): (usize, FetchMode), cid: &Cid) {
-        let asked = self.wanted.get_mut(cid);
-        let Some(wanted) = asked.filter(|wanted| wanted.flying == Some((place, way))) else {
+        let requested = self.wanted.get_mut(cid);
+        let Some(wanted) = requested.filter(|wanted| wanted.flying == Some((place, way))) else {
             return;
         };
         let places = &self.places;
@@ -294,8 +294,8 @@ impl Plan {
         if self.overdue.remove(&(*cid, place, way)) {
             return self.fate_of_late((place, way), cid, fate);
         }
-        let asked = self.wanted.get_mut(cid);
-        let Some(wanted) = asked.filter(|wanted| wanted.flying == Some((place, way))) else {
+        let requested = self.wanted.get_mut(cid);
+        let Some(wanted) = requested.filter(|wanted| wanted.flying == Some((place, way))) else {
             return Verdict::Stays;
         };
         wanted.flying = None;

@@ -63,11 +63,11 @@ fn urgent_wants_go_first_without_duplicates() {
 fn requests_spread_across_sources_up_to_concurrency_limit() {
     let mut plan = Plan::new(vec![true, true]);
     plan.want((0..100).map(file).collect());
-    let mut asked = [0, 0];
+    let mut requested = [0, 0];
     while let Some(Step::Ask(place, ..)) = plan.step() {
-        asked[place] += 1;
+        requested[place] += 1;
     }
-    assert_eq!(asked, [MAX_IN_FLIGHT; 2]);
+    assert_eq!(requested, [MAX_IN_FLIGHT; 2]);
     // Canceling frees a slot.
     plan.cancel(&cid(0));
     assert!(matches!(plan.step(), Some(Step::Ask(..))));

@@ -79,17 +79,17 @@ impl WebSession {
     }
 
     /// Requests a block from a source.
-    fn ask(&mut self, place: usize, want: &Want, way: FetchMode) {
+    fn ask(&mut self, position: usize, want: &Want, way: FetchMode) {
         while self.tasks.try_join_next().is_some() {}
         if self.sources.len() > 1 {
             self.begun
-                .push_back((Instant::now(), want.cid, (place, way)));
+                .push_back((Instant::now(), want.cid, (position, way)));
         }
         match (way, &want.place) {
             (FetchMode::Piece, Some((path, offset))) => {
-                self.ask_file(place, want.cid, (path, *offset))
+                self.ask_file(position, want.cid, (path, *offset))
             }
-            _ => self.ask_block(place, want.cid),
+            _ => self.ask_block(position, want.cid),
         }
     }
 
@@ -170,16 +170,16 @@ impl WebSession {
     }
 
     /// Handles a task's result. Returns the block if it is still wanted.
-    fn hear(&mut self, news: BlockResult) -> Option<Block> {
-        let wanted = self.plan.wants(&news.cid);
-        let fate = news
+    fn hear(&mut self, result: BlockResult) -> Option<Block> {
+        let wanted = self.plan.wants(&result.cid);
+        let fate = result
             .piece
             .as_ref()
             .map_or_else(|fate| *fate, |_| Outcome::Came);
-        let verdict = self.plan.fate((news.place, news.way), &news.cid, fate);
+        let verdict = self.plan.fate((result.place, result.way), &result.cid, fate);
         let host = self
             .sources
-            .get(news.place)
+            .get(result.place)
             .map(|source| source.url().as_str());
         match verdict {
             Verdict::Stays => {}
@@ -192,10 +192,10 @@ impl WebSession {
                 self.trouble = Some(format!(
                     "{host}: served data that does not match the signed record"
                 ));
-                tracing::warn!(host, cid = %news.cid, "a host served data that does not match the signed record");
+                tracing::warn!(host, cid = %result.cid, "a host served data that does not match the signed record");
             }
         }
-        let block = news.piece.ok().filter(|_| wanted)?;
+        let block = result.piece.ok().filter(|_| wanted)?;
         self.from_onion = host.is_some_and(|url| Onion::of_url(url) != Ok(None));
         self.counters.block(block.bytes().len());
         Some(block)
@@ -243,11 +243,11 @@ impl Session for WebSession {
                     }
                 }
                 // We hold a sender, so the channel never closes.
-                let news = tokio::select! {
-                    news = self.told.recv() => news,
+                let announcement = tokio::select! {
+                    announcement = self.told.recv() => announcement,
                     () = Self::late(&self.begun) => None,
                 };
-                if let Some(block) = news.and_then(|news| self.hear(news)) {
+                if let Some(block) = announcement.and_then(|announcement| self.hear(announcement)) {
                     return Arrival::Block(block);
                 }
                 self.hasten();

@@ -140,8 +140,8 @@ pub(crate) struct Seen {
 impl Seen {
     /// Number of requests for `path`.
     pub(crate) fn times(&self, path: &str) -> usize {
-        let asked = self.asked.lock().unwrap();
-        asked.iter().filter(|asked| asked.as_str() == path).count()
+        let response = self.asked.lock().unwrap();
+        response.iter().filter(|response| response.as_str() == path).count()
     }
 }
 
@@ -178,8 +178,8 @@ fn answer(
     if first > last {
         return StatusCode::RANGE_NOT_SATISFIABLE.into_response();
     }
-    let said = format!("bytes {first}-{last}/{}", bytes.len());
-    let head = [(header::CONTENT_RANGE, said)];
+    let message = format!("bytes {first}-{last}/{}", bytes.len());
+    let head = [(header::CONTENT_RANGE, message)];
     (
         StatusCode::PARTIAL_CONTENT,
         head,

@@ -51,14 +51,14 @@ pub(crate) fn find<R: Read + Seek>(
 fn before_tags<R: Read + Seek>(source: &mut Source<R>, start: u64) -> Result<u64, MediaError> {
     let mut end = source.len();
     loop {
-        let room = end.saturating_sub(start);
-        if room >= 128 && &source.array::<3>(end - 128)? == b"TAG" {
+        let capacity = end.saturating_sub(start);
+        if capacity >= 128 && &source.array::<3>(end - 128)? == b"TAG" {
             end -= 128;
-        } else if room >= 32 && &source.array::<8>(end - 32)? == b"APETAGEX" {
+        } else if capacity >= 32 && &source.array::<8>(end - 32)? == b"APETAGEX" {
             let footer = source.array::<32>(end - 32)?;
             let header = if footer[23] & 0x80 == 0 { 0 } else { 32 };
             let size = u64::from(le32(&footer, 12).unwrap_or(0)) + header;
-            if size < 32 || size > room {
+            if size < 32 || size > capacity {
                 return Ok(end);
             }
             end -= size;

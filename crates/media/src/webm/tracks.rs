@@ -102,9 +102,9 @@ fn children(bytes: &[u8], range: Range<usize>) -> Result<Vec<Part>, MediaError> 
 /// Makes an element a `Void` of the same length, full of zeros.
 fn void(bytes: &mut [u8], whole: Range<usize>) {
     let header = void_header(whole.len() as u64);
-    let room = &mut bytes[whole];
-    room.fill(0);
-    room[..header.len()].copy_from_slice(&header);
+    let buffer = &mut bytes[whole];
+    buffer.fill(0);
+    buffer[..header.len()].copy_from_slice(&header);
 }
 
 /// Cleans the Info element. The muxing and writing app names are mandatory, so they are blanked.

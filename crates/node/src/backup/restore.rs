@@ -69,7 +69,7 @@ pub fn restore_from(
     let above = above.unwrap_or(Path::new("."));
     fs::create_dir_all(above).map_err(BackupError::file("create", above))?;
     let staging = staging(home, above)?;
-    let place = staging.path().join("home");
+    let location = staging.path().join("home");
     let manifest = pipe::through(
         |mut writer| {
             let mut counted = super::Counted {
@@ -79,14 +79,14 @@ pub fn restore_from(
             sealed::open(&mut counted, &mut writer, password)?;
             Ok(())
         },
-        |reader| unpack(reader, &place),
+        |reader| unpack(reader, &location),
     )?;
-    let restored = check(&place, &manifest)?;
+    let restored = check(&location, &manifest)?;
     republish::begin(&restored, Some(password), (now, true))?;
     restored.store().write(suspend_tokens)?;
     drop(restored);
-    sync_all(&place)?;
-    move_in(&place, home, staging.path())?;
+    sync_all(&location)?;
+    move_in(&location, home, staging.path())?;
     sync_folder(above)?;
     Ok(Restored {
         account: manifest.account,
@@ -164,7 +164,7 @@ fn check_free(home: &Path) -> Result<Occupant, BackupError> {
 }
 
 /// Moves the restored data directory into place, and any unfinished one into `aside`.
-fn move_in(place: &Path, home: &Path, aside: &Path) -> Result<(), BackupError> {
+fn move_in(location: &Path, home: &Path, aside: &Path) -> Result<(), BackupError> {
     // Hold the lock so that no account is created there meanwhile.
     let old = match check_free(home)? {
         Occupant::Nobody => None,
@@ -174,7 +174,7 @@ fn move_in(place: &Path, home: &Path, aside: &Path) -> Result<(), BackupError> {
         check_free(home)?;
         fs::rename(home, aside.join("old")).map_err(BackupError::file("move", home))?;
     }
-    fs::rename(place, home).map_err(|error| match error.kind() {
+    fs::rename(location, home).map_err(|error| match error.kind() {
         io::ErrorKind::DirectoryNotEmpty | io::ErrorKind::AlreadyExists => {
             BackupError::NotEmpty(home.to_owned())
         }
@@ -182,9 +182,9 @@ fn move_in(place: &Path, home: &Path, aside: &Path) -> Result<(), BackupError> {
     })
 }
 
-/// Extracts an untrusted archive into the new directory `place`. Writes only allowlisted names,
+/// Extracts an untrusted archive into the new directory `location`. Writes only allowlisted names,
 /// each once and with the size given in the manifest.
-fn unpack(reader: impl Read, place: &Path) -> Result<Manifest, BackupError> {
+fn unpack(reader: impl Read, location: &Path) -> Result<Manifest, BackupError> {
     let mut archive = tar::Archive::new(reader);
     let broken = |error: io::Error| BackupError::Archive(error.to_string());
     let mut entries = archive.entries().map_err(broken)?;
@@ -192,7 +192,7 @@ fn unpack(reader: impl Read, place: &Path) -> Result<Manifest, BackupError> {
         .next()
         .ok_or_else(|| BackupError::Archive("it is empty".to_owned()))?;
     let manifest = read_manifest(first.map_err(broken)?)?;
-    for folder in [place.to_owned(), place.join("keys"), place.join("files")] {
+    for folder in [location.to_owned(), location.join("keys"), location.join("files")] {
         let made = fs::DirBuilder::new().mode(0o700).create(&folder);
         made.map_err(BackupError::file("create", &folder))?;
     }
@@ -210,7 +210,7 @@ fn unpack(reader: impl Read, place: &Path) -> Result<Manifest, BackupError> {
                 wanted.name
             )));
         }
-        write(&mut entry, &place.join(&wanted.name), wanted.size)?;
+        write(&mut entry, &location.join(&wanted.name), wanted.size)?;
     }
     match expected.next() {
         None => Ok(manifest),
@@ -288,9 +288,9 @@ fn write(from: &mut impl Read, path: &Path, size: u64) -> Result<(), BackupError
 }
 
 /// Opens the restored data directory normally and checks its integrity.
-fn check(place: &Path, manifest: &Manifest) -> Result<Home, BackupError> {
+fn check(location: &Path, manifest: &Manifest) -> Result<Home, BackupError> {
     let wrong = |what: &dyn std::fmt::Display| BackupError::Archive(what.to_string());
-    let home = Home::open(place)?;
+    let home = Home::open(location)?;
     home.store().check()?;
     let account = home.account()?;
     if account != manifest.account {
@@ -319,8 +319,8 @@ fn check(place: &Path, manifest: &Manifest) -> Result<Home, BackupError> {
 }
 
 /// Makes the check's writes and all directory entries durable.
-fn sync_all(place: &Path) -> Result<(), BackupError> {
-    let folders: [PathBuf; 3] = [place.join("keys"), place.join("files"), place.to_owned()];
+fn sync_all(location: &Path) -> Result<(), BackupError> {
+    let folders: [PathBuf; 3] = [location.join("keys"), location.join("files"), location.to_owned()];
     folders.iter().try_for_each(|folder| sync_folder(folder))
 }
 

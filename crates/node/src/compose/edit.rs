@@ -140,15 +140,15 @@ fn same_set(a: &[String], b: &[String]) -> bool {
     a.len() == b.len() && a.iter().all(|tag| b.contains(tag))
 }
 
-fn describe(item: &mut Item, place: usize, alt: &str) -> Result<(), PublishError> {
+fn describe(item: &mut Item, position: usize, alt: &str) -> Result<(), PublishError> {
     let count = item.attachments.len();
-    let attachment = place
+    let attachment = position
         .checked_sub(1)
         .and_then(|at| item.attachments.get_mut(at))
         .ok_or_else(|| match count {
             0 => options("the post has no attachment to add alt text to"),
             _ => options(format!(
-                "there is no attachment {place}; choose a number from 1 to {count}"
+                "there is no attachment {position}; choose a number from 1 to {count}"
             )),
         })?;
     attachment.alt = ourspace_protocol::feed::clean::text(alt.trim());

@@ -105,8 +105,8 @@ impl Transfer<'_> {
             length,
         };
         let is_whole = |bytes: Vec<u8>| (bytes.len() as u64 == length).then_some(bytes);
-        let asked = (self.client).ask_any(seeders, (&request, length as usize), is_whole);
-        Ok(self.log.write_at(range.start, &asked.await?)?)
+        let response = (self.client).ask_any(seeders, (&request, length as usize), is_whole);
+        Ok(self.log.write_at(range.start, &response.await?)?)
     }
 
     async fn torrent(&self, range: Range<u64>, start: u64, pack: Pack) -> Result<()> {

@@ -283,8 +283,8 @@ impl Follower {
             .into_iter()
             .filter_map(|it| Some((it, self.reserve_wait(it)?)));
         let wait = |(seeder, slot)| {
-            let asked = self.client.ask(seeder, &request, limits);
-            Box::pin(asked.map(move |answer| answer.map(|_| (seeder, slot))))
+            let response = self.client.ask(seeder, &request, limits);
+            Box::pin(response.map(move |answer| answer.map(|_| (seeder, slot))))
         };
         let waits: Vec<_> = free.take(WAITS).map(wait).collect();
         let waits = Some(waits).filter(|waits| !waits.is_empty())?;

@@ -80,9 +80,9 @@ impl MediaReader {
         }
         let (seeders, request) = (lock(&self.seeders).clone(), Request::Block(want.cid));
         let check = |bytes| Block::check(want.cid, bytes).ok();
-        let asked =
+        let response =
             (self.follower.client).ask_any(&seeders, (&request, limits::CHUNK_BYTES), check);
-        asked.await.ok()
+        response.await.ok()
     }
 
     /// The size that the signed tree gives a file, including its inner nodes.

@@ -186,12 +186,12 @@ impl DraftConverter {
                 None => Name::Here(name.to_owned()),
             };
         }
-        let said = format!(
+        let message = format!(
             "{}\n{}\n{text}",
             title.unwrap_or_default(),
             draft.published.unwrap_or(0)
         );
-        let hash = sha256(said.as_bytes());
+        let hash = sha256(message.as_bytes());
         Name::Here(hash.iter().fold(String::new(), |mut digits, byte| {
             write!(digits, "{byte:02x}").ok();
             digits

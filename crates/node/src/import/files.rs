@@ -161,7 +161,7 @@ fn complete(all: &mut Vec<Attachment>, before: Vec<Attachment>, had: &HashSet<St
     fn name(attachment: &Attachment) -> &str {
         file_name(&attachment.file.path)
     }
-    let room = limits::ATTACHMENTS.saturating_sub(before.len());
+    let capacity = limits::ATTACHMENTS.saturating_sub(before.len());
     let mut before: Vec<Option<Attachment>> = before.into_iter().map(Some).collect();
     let mut new = 0;
     let mut whole = Vec::new();
@@ -174,7 +174,7 @@ fn complete(all: &mut Vec<Attachment>, before: Vec<Attachment>, had: &HashSet<St
         // The author may have edited the alt text.
         if let Some(known) = before.iter_mut().find(same) {
             whole.extend(known.take());
-        } else if !had.contains(name(&attachment)) && new < room {
+        } else if !had.contains(name(&attachment)) && new < capacity {
             new += 1;
             whole.push(attachment);
         }

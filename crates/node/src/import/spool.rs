@@ -128,12 +128,12 @@ mod tests {
     #[test]
     fn full_disk_error_includes_path() {
         let failure = |kind| failed(io::Error::from(kind), PathBuf::from("/some/place"));
-        let said = failure(io::ErrorKind::StorageFull).to_string();
-        assert!(said.contains("/some/place is full"), "{said}");
-        let said = failure(io::ErrorKind::PermissionDenied).to_string();
+        let message = failure(io::ErrorKind::StorageFull).to_string();
+        assert!(message.contains("/some/place is full"), "{message}");
+        let message = failure(io::ErrorKind::PermissionDenied).to_string();
         assert!(
-            said.contains("/some/place") && !said.contains("full"),
-            "{said}"
+            message.contains("/some/place") && !message.contains("full"),
+            "{message}"
         );
     }
 }

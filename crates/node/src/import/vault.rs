@@ -105,23 +105,23 @@ impl Vault {
         scratch: &Path,
     ) -> Result<Self, ImportError> {
         let size = file.metadata().map_err(ImportError::Read)?.len();
-        let room = size.saturating_mul(RATIO).saturating_add(BASE);
+        let capacity = size.saturating_mul(RATIO).saturating_add(BASE);
         match packing {
-            Packing::Zip => Ok(Self::new(zip(file)?, room, scratch)),
-            Packing::Tar => Ok(Self::new(tar(file)?, room, scratch)),
+            Packing::Zip => Ok(Self::new(zip(file)?, capacity, scratch)),
+            Packing::Tar => Ok(Self::new(tar(file)?, capacity, scratch)),
             Packing::TarGz => {
                 let mut packed = MultiGzDecoder::new(io::BufReader::new(file));
-                let (plain, _) = unpack(&mut packed, scratch, room)?;
-                Ok(Self::new(tar(plain)?, room, scratch))
+                let (plain, _) = unpack(&mut packed, scratch, capacity)?;
+                Ok(Self::new(tar(plain)?, capacity, scratch))
             }
         }
     }
 
-    fn new(holder: Holder, room: u64, scratch: &Path) -> Self {
+    fn new(holder: Holder, capacity: u64, scratch: &Path) -> Self {
         Self {
             holder,
             prefix: String::new(),
-            left: Cell::new(room),
+            left: Cell::new(capacity),
             scratch: scratch.to_owned(),
         }
     }
@@ -220,10 +220,10 @@ impl Vault {
     }
 }
 
-/// Unpacks at most `room` bytes into an anonymous file.
-fn unpack(input: &mut dyn Read, scratch: &Path, room: u64) -> Result<(File, u64), ImportError> {
+/// Unpacks at most `capacity` bytes into an anonymous file.
+fn unpack(input: &mut dyn Read, scratch: &Path, capacity: u64) -> Result<(File, u64), ImportError> {
     let spool = Spool::new(scratch)?;
-    match spool.fill(input, room) {
+    match spool.fill(input, capacity) {
         Ok(filled) => Ok(filled),
         Err(SpoolError::Input(error)) => Err(damaged(error)),
         Err(SpoolError::TooMuch) => refuse("it unpacks to more than 100 times its size"),
@@ -275,9 +275,9 @@ fn tar(file: File) -> Result<Holder, ImportError> {
         if places.len() >= FILES {
             return refuse(format!("it contains more than {FILES} files"));
         }
-        let place = (entry.raw_file_position(), entry.size());
+        let position = (entry.raw_file_position(), entry.size());
         if let Some(name) = sound(&entry.path_bytes())?
-            && places.insert(name, place).is_some()
+            && places.insert(name, position).is_some()
         {
             return refuse("it contains two files with the same name");
         }

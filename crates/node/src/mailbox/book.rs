@@ -118,12 +118,12 @@ pub(crate) fn note(
     let demo: Vec<Account> = writer.setting(super::DEMO_SETTING)?.unwrap_or_default();
     targets.retain(|target| !demo.contains(target));
     for target in targets {
-        let mut place = OpenMailbox::open(writer, target)?;
+        let mut mailbox = OpenMailbox::open(writer, target)?;
         for matter in notice.matters(target) {
             let is_there = matches!(matter.state, State::There { .. }) || matter.item == FOLLOW;
             if is_there || before.contains(&(target, matter.item)) {
                 let entry = entry(&notice, &matter, Standing::Own);
-                place.put(writer, (&notice, &matter, entry), now)?;
+                mailbox.put(writer, (&notice, &matter, entry), now)?;
             }
         }
     }
@@ -143,7 +143,7 @@ pub(crate) fn take(
     (writer, memory): (&Writer<'_>, &NetworkStore),
     own: Account,
     handed: &Handed,
-    place: &mut OpenMailbox,
+    mailbox: &mut OpenMailbox,
     (known, now): (&mut KnownGrants, Millis),
 ) -> Result<Taken, ReadError> {
     let context = Context {
@@ -180,7 +180,7 @@ pub(crate) fn take(
     } else {
         Standing::Stranger(handed.origin)
     };
-    let taken = put_all(writer, place, (&notice, standing), now)?;
+    let taken = put_all(writer, mailbox, (&notice, standing), now)?;
     if taken.new.is_some() && sender != own {
         // The sender may not be followed here, and a notice never triggers a fetch.
         if let Some(name) = notice.name() {
@@ -193,19 +193,19 @@ pub(crate) fn take(
 /// Stores an entry for each item in a notice, capacity permitting.
 fn put_all(
     writer: &Writer<'_>,
-    place: &mut OpenMailbox,
+    mailbox: &mut OpenMailbox,
     (notice, standing): (&Notice, Standing),
     now: Millis,
 ) -> Result<Taken, ReadError> {
     let sender = notice.sender();
     let mut all: Option<Answer> = None;
     let (mut new, mut rows, mut ends) = (None, 0, 0);
-    for matter in notice.matters(place.target) {
+    for matter in notice.matters(mailbox.target) {
         if matter.state != State::Gone && writer.is_dead(sender, matter.item)? {
             continue;
         }
         let key = (sender, matter.item);
-        let known = place.mailbox.get(&key).is_some() || writer.has_notice(place.target, key)?;
+        let known = mailbox.mailbox.get(&key).is_some() || writer.has_notice(mailbox.target, key)?;
         if matter.state == State::Gone && !known {
             ends += 1;
             if ends > MAX_DELETIONS {
@@ -216,7 +216,7 @@ fn put_all(
             continue;
         }
         let entry = entry(notice, &matter, standing);
-        let answer = match place.put(writer, (notice, &matter, entry), now)? {
+        let answer = match mailbox.put(writer, (notice, &matter, entry), now)? {
             Offered::In(_) => {
                 new = Some(notice.date());
                 rows += 1;

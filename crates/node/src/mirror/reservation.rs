@@ -60,10 +60,10 @@ impl<'h> Reservation<'h> {
         self.bytes += size;
     }
 
-    /// Like `add_at_cost`, but limits all reservations together to `room`. Returns whether it fits.
-    pub(crate) fn add_within(&mut self, size: u64, room: u64) -> bool {
+    /// Like `add_at_cost`, but limits all reservations together to `capacity`. Returns whether it fits.
+    pub(crate) fn add_within(&mut self, size: u64, capacity: u64) -> bool {
         let mut promised = self.home.reservations().promised();
-        let fits = promised.saturating_add(size) <= room;
+        let fits = promised.saturating_add(size) <= capacity;
         if fits {
             *promised += size;
             self.bytes += size;

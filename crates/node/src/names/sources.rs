@@ -62,7 +62,7 @@ pub(super) fn ask(
 /// One step for each record.
 async fn dns(online: Online<'_>, name: &Name) -> Vec<Step> {
     let host = name.record_host();
-    let place = format!("the TXT record of {host}");
+    let location = format!("the TXT record of {host}");
     let step = |outcome, detail| Step::new(Source::Dns, outcome, detail);
     let records = match online.services.dns.txt(&host).await {
         Ok(records) => records,
@@ -71,8 +71,8 @@ async fn dns(online: Online<'_>, name: &Name) -> Vec<Step> {
     let parsed = records.iter().filter_map(|record| parse_record(record));
     let mut steps: Vec<Step> = parsed
         .map(|parsed| match parsed {
-            Ok(account) => Step::found(Source::Dns, account, &place),
-            Err(error) => step(Outcome::Invalid, format!("in {place}, {error}")),
+            Ok(account) => Step::found(Source::Dns, account, &location),
+            Err(error) => step(Outcome::Invalid, format!("in {location}, {error}")),
         })
         .collect();
     if steps.is_empty() {
@@ -103,25 +103,25 @@ async fn site(online: Online<'_>, name: &Name) -> Step {
     verify(&bytes, context, &mut KnownGrants::new()).map_or_else(
         |_| absent(),
         |record| {
-            let place = format!("the exported site at {name}");
-            Step::found(Source::Site, record.record().account, &place)
+            let location = format!("the exported site at {name}");
+            Step::found(Source::Site, record.record().account, &location)
         },
     )
 }
 
 async fn page(online: Online<'_>, name: &Name) -> Step {
-    let place = format!("the home page of {name}");
+    let location = format!("the home page of {name}");
     let step = |outcome, detail| Step::new(Source::Page, outcome, detail);
     let page = match fetch(online, name, "").await {
         Ok(page) => page.unwrap_or_default(),
         Err(why) => return step(Outcome::Unreachable, why),
     };
     match linked_accounts(&page)[..] {
-        [] => step(Outcome::Absent, format!("{place} links to no account")),
-        [account] => Step::found(Source::Page, account, &place),
+        [] => step(Outcome::Absent, format!("{location} links to no account")),
+        [account] => Step::found(Source::Page, account, &location),
         _ => step(
             Outcome::Invalid,
-            format!("{place} links to several accounts; exactly one needs rel=\"me\""),
+            format!("{location} links to several accounts; exactly one needs rel=\"me\""),
         ),
     }
 }

@@ -92,7 +92,7 @@ impl BusyGuard {
 
     async fn poll(&self, parts: Adapters) -> Result<(), WebFeedError> {
         let (account, feeds) = (self.account, &self.feeds);
-        let asked = feeds.asked.acquire().await;
+        let response = feeds.asked.acquire().await;
         let (home, web, now) = (
             Arc::clone(&parts.home),
             Arc::clone(&parts.web),
@@ -103,7 +103,7 @@ impl BusyGuard {
         let Some(polled) = polled.await.transpose()? else {
             return Ok(());
         };
-        drop(asked);
+        drop(response);
         if polled.posts > 0 {
             self.tell();
         }

@@ -325,7 +325,7 @@ impl Tools {
         );
         let known = self.home.store().read()?.locations()?.remove(&account);
         let known = known.and_then(|known| known.trouble);
-        let said = match (trouble, known) {
+        let message = match (trouble, known) {
             (Some(trouble), _) => Some(trouble),
             (None, None) if missing => Some(lacking),
             // Everything arrived, so the earlier error is fixed or irrelevant.
@@ -334,7 +334,7 @@ impl Tools {
         };
         self.home
             .store()
-            .write(|writer| Ok(writer.locations_said(account, said.as_deref())?))
+            .write(|writer| Ok(writer.locations_said(account, message.as_deref())?))
     }
 
     /// Fetches media, which can be slow, especially if some is unavailable. Also fetches trees

@@ -141,10 +141,10 @@ impl Rounds {
         };
         let (ways, home) = (parts.ways.clone(), Arc::clone(&parts.home));
         tokio::spawn(async move {
-            let mut told = resolve(&ways, account, (known, all), now);
+            let mut resolved = resolve(&ways, account, (known, all), now);
             let listen = async {
                 let mut trouble = None;
-                while let Some(way) = told.recv().await {
+                while let Some(way) = resolved.recv().await {
                     let found = match way {
                         ResolverKind::Found(found) => found,
                         ResolverKind::Refused {

@@ -33,16 +33,16 @@ pub(crate) struct Claim {
 impl Claim {
     /// Verifies a statement, whatever its date. A grant that does not prove it is left out.
     pub(crate) fn new(statement: &SignedSuccession, grant: Option<&SignedGrant>) -> Option<Self> {
-        let said = &statement.succession;
-        let (account, commitment) = (said.account, successor_hash(&said.successor, &said.salt));
+        let succession = &statement.succession;
+        let (account, commitment) = (succession.account, successor_hash(&succession.successor, &succession.salt));
         verify_succession(&statement.to_bytes(), &account, &commitment, MAX_MILLIS).ok()?;
         let grant = grant.filter(|one| {
             (one.grant.account, one.grant.successor_hash) == (account, commitment)
                 && verify_grant(&one.to_bytes(), &mut KnownGrants::new()).is_ok()
         });
-        (said.successor != account).then(|| Self {
+        (succession.successor != account).then(|| Self {
             account,
-            successor: said.successor,
+            successor: succession.successor,
             commitment,
             granted: grant.map(|one| one.grant.issued_at),
             encoded: HEXLOWER.encode(&succession::claim(statement, grant)),

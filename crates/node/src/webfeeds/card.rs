@@ -148,8 +148,8 @@ fn read(page: &[u8], url: &str) -> Option<(Card, Option<String>)> {
 }
 
 /// Resolves an HTTP(S) URL relative to `page`.
-fn join(page: &str, said: &str) -> Option<String> {
-    let joined = Url::parse(page).ok()?.join(said).ok()?;
+fn join(page: &str, message: &str) -> Option<String> {
+    let joined = Url::parse(page).ok()?.join(message).ok()?;
     matches!(joined.scheme(), "http" | "https").then(|| joined.into())
 }
 

@@ -146,8 +146,8 @@ impl Home {
 
     /// What `doctor` says about one thing: whether it is fine, and the text.
     pub(crate) fn doctor(&self, what: &str) -> (bool, String) {
-        let said = self.shell.run(&["doctor", "--json"]);
-        let findings: Value = serde_json::from_str(&said.out).unwrap();
+        let output = self.shell.run(&["doctor", "--json"]);
+        let findings: Value = serde_json::from_str(&output.out).unwrap();
         schema::holds("doctor", &findings);
         let mut all = findings.as_array().unwrap().iter();
         let found = all.find(|one| one["what"] == what).unwrap();

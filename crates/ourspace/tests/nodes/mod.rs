@@ -102,10 +102,10 @@ impl Node {
         let mut line = String::new();
         let out = child.stdout.take().unwrap();
         BufReader::new(out).read_line(&mut line).unwrap();
-        let said: Value = serde_json::from_str(&line).unwrap();
-        self.account = said["account"].as_str().unwrap().to_owned();
-        self.listen = said["listen"][0].as_str().unwrap().to_owned();
-        self.app = said["app"].as_str().unwrap().to_owned();
+        let output: Value = serde_json::from_str(&line).unwrap();
+        self.account = output["account"].as_str().unwrap().to_owned();
+        self.listen = output["listen"][0].as_str().unwrap().to_owned();
+        self.app = output["app"].as_str().unwrap().to_owned();
         self.child = Some(child);
     }
 

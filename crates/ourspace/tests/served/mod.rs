@@ -42,8 +42,8 @@ impl Server {
         let mut line = String::new();
         let out = child.stdout.take().unwrap();
         BufReader::new(out).read_line(&mut line).unwrap();
-        let said: serde_json::Value = serde_json::from_str(&line).unwrap();
-        let url = said["url"].as_str().unwrap();
+        let output: serde_json::Value = serde_json::from_str(&line).unwrap();
+        let url = output["url"].as_str().unwrap();
         Self {
             child,
             host: url
@@ -51,8 +51,8 @@ impl Server {
                 .unwrap()
                 .trim_end_matches('/')
                 .to_owned(),
-            app: said["app"].as_str().unwrap().to_owned(),
-            account: said["account"].as_str().unwrap().to_owned(),
+            app: output["app"].as_str().unwrap().to_owned(),
+            account: output["account"].as_str().unwrap().to_owned(),
         }
     }
 

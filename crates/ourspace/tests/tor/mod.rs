@@ -144,9 +144,9 @@ impl Web {
 
     /// Each request so far: its `host`, its `path`, and the address or circuit it came `from`.
     pub(crate) fn requests(&mut self) -> Vec<Value> {
-        let asked = self
+        let requested = self
             .server
             .order(&serde_json::json!({}), Duration::from_secs(60));
-        asked.unwrap()["requests"].as_array().unwrap().clone()
+        requested.unwrap()["requests"].as_array().unwrap().clone()
     }
 }

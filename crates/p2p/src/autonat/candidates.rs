@@ -188,9 +188,9 @@ impl Candidates {
     /// Removes a closed connection's server and treats its pending probes as refused.
     pub(super) fn closed(&mut self, connection: ConnectionId, now: Instant) {
         self.servers.remove(&connection);
-        let asked = |one: &Probe| one.server.connection == connection;
+        let request = |one: &Probe| one.server.connection == connection;
         for one in self.all.values_mut() {
-            if one.asked.as_ref().is_some_and(asked) {
+            if one.asked.as_ref().is_some_and(request) {
                 one.refused(now);
             }
         }
@@ -199,13 +199,13 @@ impl Candidates {
     /// The probes to send now: working addresses first, then the most observed.
     pub(super) fn due(&mut self, now: Instant) -> Vec<(Server, DialRequest)> {
         for one in self.all.values_mut() {
-            if one.asked.is_some_and(|asked| asked.until <= now) {
+            if one.asked.is_some_and(|response| response.until <= now) {
                 one.refused(now);
             }
         }
-        self.lately.retain(|asked| *asked + WINDOW > now);
-        let asked = self.all.values().filter_map(|one| one.asked);
-        let mut busy: BTreeSet<PeerId> = asked.map(|asked| asked.server.peer).collect();
+        self.lately.retain(|response| *response + WINDOW > now);
+        let response = self.all.values().filter_map(|one| one.asked);
+        let mut busy: BTreeSet<PeerId> = response.map(|response| response.server.peer).collect();
         let due = self.all.iter_mut();
         let mut due: Vec<_> = due
             .filter(|(_, one)| one.asked.is_none() && one.due <= now)
@@ -239,9 +239,9 @@ impl Candidates {
 
     /// Records a dial-back. Returns whether its nonce matches a pending probe.
     pub(super) fn dialled_back(&mut self, nonce: u64) -> bool {
-        let mut asked = self.all.values_mut().filter_map(|one| one.asked.as_mut());
-        let asked = asked.find(|asked| asked.nonce == nonce);
-        asked.map(|asked| asked.dialled_back = true).is_some()
+        let mut response = self.all.values_mut().filter_map(|one| one.asked.as_mut());
+        let response = response.find(|response| response.nonce == nonce);
+        response.map(|response| response.dialled_back = true).is_some()
     }
 
     /// Handles a server's response; `works` is `None` if it did not dial. A response that
@@ -253,12 +253,12 @@ impl Candidates {
         now: Instant,
     ) -> Option<ProbeResult> {
         let mut all = self.all.iter_mut();
-        let (address, one, asked) = all.find_map(|(address, one)| {
-            let asked = one.asked.filter(|asked| asked.nonce == nonce)?;
-            Some((address, one, asked))
+        let (address, one, response) = all.find_map(|(address, one)| {
+            let response = one.asked.filter(|response| response.nonce == nonce)?;
+            Some((address, one, response))
         })?;
         let worked = one.works;
-        match works.filter(|works| *works == asked.dialled_back) {
+        match works.filter(|works| *works == response.dialled_back) {
             None => {
                 one.refused(now);
                 return None;
@@ -451,10 +451,10 @@ mod tests {
         assert!(all.all.contains_key(&address()), "more have seen it");
         (2..9).for_each(|number| all.serves(home(number)));
         assert_eq!(all.due(now).len(), MAX_IN_FLIGHT);
-        let mut asked = MAX_IN_FLIGHT;
+        let mut requested = MAX_IN_FLIGHT;
         for later in 1..10 {
-            asked += all.due(now + PROBE_TIMEOUT * later).len();
+            requested += all.due(now + PROBE_TIMEOUT * later).len();
         }
-        assert_eq!(asked, MAX_PER_WINDOW);
+        assert_eq!(requested, MAX_PER_WINDOW);
     }
 }

@@ -101,41 +101,41 @@ mod tests {
 
     #[test]
     fn block_is_expected_once_per_request() {
-        let mut asked = SentWants::default();
-        assert_eq!(asked.got(&cid(1)), None);
-        asked.ask(cid(1), 7);
-        assert_eq!((asked.got(&cid(1)), asked.got(&cid(1))), (Some(7), None));
+        let mut wants = SentWants::default();
+        assert_eq!(wants.got(&cid(1)), None);
+        wants.ask(cid(1), 7);
+        assert_eq!((wants.got(&cid(1)), wants.got(&cid(1))), (Some(7), None));
         // Resent at a higher priority: the first response may have been in flight.
-        asked.ask(cid(1), 7);
-        asked.ask(cid(1), 7);
-        assert_eq!(asked.got(&cid(1)), Some(7));
-        assert_eq!((asked.got(&cid(1)), asked.got(&cid(1))), (Some(7), None));
+        wants.ask(cid(1), 7);
+        wants.ask(cid(1), 7);
+        assert_eq!(wants.got(&cid(1)), Some(7));
+        assert_eq!((wants.got(&cid(1)), wants.got(&cid(1))), (Some(7), None));
         // Canceled and resent: both responses may arrive.
-        asked.ask(cid(2), 7);
-        asked.close(&cid(2));
-        assert!(!asked.is_open(&cid(2)));
-        asked.ask(cid(2), 8);
-        assert_eq!(asked.got(&cid(2)), Some(8));
-        assert_eq!((asked.got(&cid(2)), asked.got(&cid(2))), (Some(8), None));
+        wants.ask(cid(2), 7);
+        wants.close(&cid(2));
+        assert!(!wants.is_open(&cid(2)));
+        wants.ask(cid(2), 8);
+        assert_eq!(wants.got(&cid(2)), Some(8));
+        assert_eq!((wants.got(&cid(2)), wants.got(&cid(2))), (Some(8), None));
     }
 
     #[test]
     fn closed_wants_are_eventually_evicted() {
-        let mut asked = SentWants::default();
+        let mut wants = SentWants::default();
         for n in 0..MAX_CLOSED * 3 {
-            asked.ask(cid(n), 1);
-            asked.close(&cid(n));
+            wants.ask(cid(n), 1);
+            wants.close(&cid(n));
         }
-        assert_eq!(asked.wants.len(), MAX_CLOSED);
-        assert_eq!(asked.got(&cid(0)), None);
-        assert_eq!(asked.got(&cid(MAX_CLOSED * 3 - 1)), Some(1));
+        assert_eq!(wants.wants.len(), MAX_CLOSED);
+        assert_eq!(wants.got(&cid(0)), None);
+        assert_eq!(wants.got(&cid(MAX_CLOSED * 3 - 1)), Some(1));
         // Wants that were sent twice and answered once are evicted too.
-        let mut asked = SentWants::default();
+        let mut wants = SentWants::default();
         for n in 0..MAX_CLOSED * 3 {
-            asked.ask(cid(n), 1);
-            asked.ask(cid(n), 1);
-            assert_eq!(asked.got(&cid(n)), Some(1));
+            wants.ask(cid(n), 1);
+            wants.ask(cid(n), 1);
+            assert_eq!(wants.got(&cid(n)), Some(1));
         }
-        assert_eq!(asked.wants.len(), MAX_CLOSED);
+        assert_eq!(wants.wants.len(), MAX_CLOSED);
     }
 }

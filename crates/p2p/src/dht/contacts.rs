@@ -168,10 +168,10 @@ impl RecordStore for EntryStore {
     type ProvidedIter<'a> = iter::Empty<Cow<'a, ProviderRecord>>;
 
     fn get(&self, key: &RecordKey) -> Option<Cow<'_, Record>> {
-        let place: DhtKey = key.as_ref().try_into().ok()?;
+        let position: DhtKey = key.as_ref().try_into().ok()?;
         let value: Vec<u8> = self
             .entries
-            .get(&place)
+            .get(&position)
             .flat_map(|stored| *stored.bytes)
             .collect();
         (!value.is_empty()).then(|| Cow::Owned(Record::new(key.clone(), value)))

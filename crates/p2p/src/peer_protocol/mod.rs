@@ -218,9 +218,9 @@ impl NetworkBehaviour for Behaviour {
         &mut self,
         peer: PeerId,
         connection: ConnectionId,
-        told: THandlerOutEvent<Self>,
+        event: THandlerOutEvent<Self>,
     ) {
-        match told {
+        match event {
             HandlerEvent::Speaks => self.speaks(peer, connection),
             HandlerEvent::Frame(frame) => {
                 self.push(ToSwarm::GenerateEvent(Event::Frame(peer, frame)))

@@ -79,12 +79,12 @@ impl Task {
         let worth = leases::worth(&members);
         self.leases.peers = leases::choose(members, self.leases.budget);
         let spared = &self.leases.peers | &self.in_use(&worth, now);
-        let room = self.leases.budget + spared.len();
-        let kept = u32::try_from(room).unwrap_or(u32::MAX);
+        let capacity = self.leases.budget + spared.len();
+        let kept = u32::try_from(capacity).unwrap_or(u32::MAX);
         self.swarm.behaviour_mut().set_limit(kept);
         self.leases.crowd = kept.saturating_add(spare(kept) / 2);
         self.leases.chosen = now;
-        let surplus = self.peers.len().saturating_sub(room);
+        let surplus = self.peers.len().saturating_sub(capacity);
         let surplus = surplus.max(self.beyond_crowd().div_ceil(MAX_PER_PEER) as usize);
         for peer in self.dispensable(&spared, &worth, now).take(surplus) {
             self.count("connections_surplus", 1);

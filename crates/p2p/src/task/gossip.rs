@@ -315,12 +315,12 @@ impl Gossip {
             id,
             accounts: accounts.iter().map(|one| (*one, known(one))).collect(),
         };
-        let question = PendingRequest {
+        let request = PendingRequest {
             peer,
             accounts: accounts.iter().copied().collect(),
             found,
         };
-        self.questions.insert(id, question);
+        self.questions.insert(id, request);
         if self.questions.len() > MAX_PENDING {
             self.questions.pop_first();
         }
@@ -398,11 +398,11 @@ impl Gossip {
         last: bool,
         now: Millis,
     ) -> Vec<Action> {
-        let asked = self.questions.get(&id).filter(|asked| asked.peer == peer);
-        let Some(asked) = asked else {
+        let requested = self.questions.get(&id).filter(|requested| requested.peer == peer);
+        let Some(requested) = requested else {
             return vec![Action::Count("answers_unasked")];
         };
-        let (accounts, found) = (asked.accounts.clone(), asked.found.clone());
+        let (accounts, found) = (requested.accounts.clone(), requested.found.clone());
         if last {
             self.questions.remove(&id);
         }

@@ -217,10 +217,10 @@ mod tests {
         offers.join(account(1), true);
         assert_eq!(offers.wake(), None);
         offers.newest(account(1), root(1), START);
-        let said = run(&mut offers, START + 48 * HOUR);
-        assert!(said[0].0 < START + JITTER);
-        assert_eq!(said.len(), 3, "{said:?}");
-        for pair in said.windows(2) {
+        let output = run(&mut offers, START + 48 * HOUR);
+        assert!(output[0].0 < START + JITTER);
+        assert_eq!(output.len(), 3, "{output:?}");
+        for pair in output.windows(2) {
             let between = pair[1].0 - pair[0].0;
             assert!((21 * HOUR..=22 * HOUR).contains(&between), "{between}");
         }

@@ -56,10 +56,10 @@ impl<P> Region<P> {
     }
 
     fn end(mut self, replicas: usize) -> Seen<P> {
-        let place = dht::key_position(&self.key);
+        let position = dht::key_position(&self.key);
         let inside = |peer: &PeerId| {
             let spacing = self.spacing;
-            spacing.is_some_and(|spacing| spacing.holds(replicas, &dht::position(peer), &place))
+            spacing.is_some_and(|spacing| spacing.holds(replicas, &dht::position(peer), &position))
         };
         self.peers.retain(inside);
         let others = self.peers.difference(&self.crowd).copied().collect();

@@ -183,13 +183,13 @@ pub(crate) async fn fetch(session: &mut BitswapSession, root: Cid) -> tree::Bloc
     let mut blocks = HashMap::new();
     let mut open = 1usize;
     session.want(wants([root]));
-    let mut asked = std::collections::HashSet::from([root]);
+    let mut requested = std::collections::HashSet::from([root]);
     while open > 0 {
         let block = next_block(session).await;
         open -= 1;
         let new: Vec<Cid> = tree::links(&block)
             .into_iter()
-            .filter(|cid| asked.insert(*cid))
+            .filter(|cid| requested.insert(*cid))
             .collect();
         open += new.len();
         if !new.is_empty() {

@@ -77,13 +77,13 @@ impl Stranger {
             let mut stream = self.inbound.next().await.unwrap();
             let header = line_of(&mut stream).await;
             put_line(&mut stream, &header).await;
-            let mut asked = line_of(&mut stream).await;
-            while asked != version && asked.contains("bitswap") {
+            let mut requested = line_of(&mut stream).await;
+            while requested != version && requested.contains("bitswap") {
                 put_line(&mut stream, "na").await;
-                asked = line_of(&mut stream).await;
+                requested = line_of(&mut stream).await;
             }
-            if asked == version {
-                put_line(&mut stream, &asked).await;
+            if requested == version {
+                put_line(&mut stream, &requested).await;
                 return stream;
             }
         }

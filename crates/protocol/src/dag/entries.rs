@@ -231,9 +231,9 @@ pub(super) struct Slot<'a> {
 
 impl Slot<'_> {
     /// The child shard's position, if this slot holds one. Decoding has already checked the depth.
-    pub(super) fn below(&self, place: ShardPos) -> Option<ShardPos> {
+    pub(super) fn below(&self, position: ShardPos) -> Option<ShardPos> {
         if self.name.is_empty() {
-            place.below(self.index)
+            position.below(self.index)
         } else {
             None
         }
@@ -247,18 +247,18 @@ pub(super) enum Directory<'a> {
 }
 
 impl<'a> Directory<'a> {
-    /// Reads the node at `place` of a directory.
-    pub(super) fn decode(block: &'a Block, place: ShardPos) -> Result<Self, DagError> {
+    /// Reads the node at `position` of a directory.
+    pub(super) fn decode(block: &'a Block, position: ShardPos) -> Result<Self, DagError> {
         let cid = block.cid();
         let (node, message) = decode(block)?;
         match message {
             UnixFs::File(_) => Err(DagError::Kind(cid, "directory")),
-            UnixFs::Directory if place != ShardPos::ROOT => Err(DagError::Shape {
+            UnixFs::Directory if position != ShardPos::ROOT => Err(DagError::Shape {
                 cid,
                 what: "expected a shard, found a directory",
             }),
             UnixFs::Directory => Ok(Self::Basic(read_entries(cid, &node)?)),
-            UnixFs::Shard(taken) => Ok(Self::Shard(read_slots(cid, &node, taken, place)?)),
+            UnixFs::Shard(taken) => Ok(Self::Shard(read_slots(cid, &node, taken, position)?)),
         }
     }
 }
@@ -304,7 +304,7 @@ fn read_slots<'a>(
     cid: Cid,
     node: &PbNode<'a>,
     taken: Slots,
-    place: ShardPos,
+    position: ShardPos,
 ) -> Result<Vec<Slot<'a>>, DagError> {
     let shape = |what| DagError::Shape { cid, what };
     if node.links.len() != taken.count() {
@@ -324,12 +324,12 @@ fn read_slots<'a>(
             return Err(shape("a shard's links do not match its occupied slots"));
         }
         if name.is_empty() {
-            if place.below(index).is_none() {
+            if position.below(index).is_none() {
                 return Err(shape("a shard is nested deeper than the hash allows"));
             }
         } else if !is_name(name) {
             return Err(shape("invalid entry name"));
-        } else if !place.holds(index, murmur64(name.as_bytes())) {
+        } else if !position.holds(index, murmur64(name.as_bytes())) {
             return Err(shape("an entry is in the wrong slot for its name's hash"));
         }
         slots.push(Slot {

@@ -79,16 +79,16 @@ pub(super) fn update(
 
 fn build_shard(
     entries: &[Named<'_>],
-    place: ShardPos,
+    position: ShardPos,
     emit: &mut dyn FnMut(Block),
 ) -> Result<Link, DagError> {
     let mut writer = Writer::default();
-    for group in entries.chunk_by(|a, b| place.slot_of(a.hash) == place.slot_of(b.hash)) {
-        let index = place.slot_of(group[0].hash);
+    for group in entries.chunk_by(|a, b| position.slot_of(a.hash) == position.slot_of(b.hash)) {
+        let index = position.slot_of(group[0].hash);
         if let [single] = group {
             writer.put(index, single.name, single.link)?;
         } else {
-            let below = below(place, index, group[0].name)?;
+            let below = below(position, index, group[0].name)?;
             let link = build_shard(group, below, emit)?;
             writer.put(index, "", link)?;
         }
@@ -98,8 +98,8 @@ fn build_shard(
     Ok(link)
 }
 
-fn below(place: ShardPos, slot: u8, name: &str) -> Result<ShardPos, DagError> {
-    place
+fn below(position: ShardPos, slot: u8, name: &str) -> Result<ShardPos, DagError> {
+    position
         .below(slot)
         .ok_or_else(|| DagError::Collision(name.to_owned()))
 }
@@ -107,21 +107,21 @@ fn below(place: ShardPos, slot: u8, name: &str) -> Result<ShardPos, DagError> {
 fn update_shard(
     host: &mut dyn Host,
     block: &Block,
-    place: ShardPos,
+    position: ShardPos,
     pending: &[Pending<'_>],
 ) -> Result<Outcome, DagError> {
-    let Directory::Shard(slots) = Directory::decode(block, place)? else {
+    let Directory::Shard(slots) = Directory::decode(block, position)? else {
         return Err(DagError::Kind(block.cid(), "sharded directory"));
     };
     let mut writer = Writer::default();
     let mut slots = slots.into_iter().peekable();
-    for group in pending.chunk_by(|a, b| place.slot_of(a.hash) == place.slot_of(b.hash)) {
-        let index = place.slot_of(group[0].hash);
+    for group in pending.chunk_by(|a, b| position.slot_of(a.hash) == position.slot_of(b.hash)) {
+        let index = position.slot_of(group[0].hash);
         while let Some(slot) = slots.next_if(|slot| slot.index < index) {
             writer.put(slot.index, slot.name, slot.link)?;
         }
         let old = slots.next_if(|slot| slot.index == index);
-        match update_slot(host, old, (place, index), group)? {
+        match update_slot(host, old, (position, index), group)? {
             Outcome::Empty => {}
             Outcome::Entry(name, link) => writer.put(index, &name, link)?,
             Outcome::Shard(link) => writer.put(index, "", link)?,

@@ -33,7 +33,7 @@ pub fn each_file<E: From<TreeError>>(
         };
         let pages = state.pages(list, all).map_err(TreeError::from)?;
         for (at, key) in pages.iter().enumerate() {
-            let page = Place {
+            let page = PageLocation {
                 list,
                 key: *key,
                 previous: at.checked_sub(1).map(|before| pages[before]),
@@ -86,14 +86,14 @@ pub fn absolute_with(
 }
 
 /// A page's key and those of its neighbors.
-struct Place {
+struct PageLocation {
     list: List,
     key: ItemKey,
     previous: Option<ItemKey>,
     next: Option<ItemKey>,
 }
 
-impl Place {
+impl PageLocation {
     fn files<E: From<TreeError>>(
         &self,
         state: &dyn FeedState,

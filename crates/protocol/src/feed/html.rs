@@ -23,7 +23,7 @@ use super::{
 use crate::account::Account;
 
 /// A page's account and location in the tree.
-struct Place<'a> {
+struct PageLocation<'a> {
     account: &'a Account,
     /// The account's cached EIP-55 string.
     address: &'a str,
@@ -44,7 +44,7 @@ const EMPTY: &str = "<section class=\"post empty\"><h2>Nothing here yet</h2>\n<p
 #[must_use]
 pub fn head(head: &Head<'_>) -> Vec<u8> {
     let address = head.account.to_string();
-    let place = Place {
+    let place = PageLocation {
         account: &head.account,
         address: &address,
         prefix: "",
@@ -111,7 +111,7 @@ fn begin_head(out: &mut String, head: &Head<'_>, address: &str, bio: &str) {
 #[must_use]
 pub fn archive(archive: &Archive<'_>) -> Vec<u8> {
     let address = archive.account.to_string();
-    let place = Place {
+    let place = PageLocation {
         account: &archive.account,
         address: &address,
         prefix: "../",
@@ -150,7 +150,7 @@ pub fn archive(archive: &Archive<'_>) -> Vec<u8> {
 #[must_use]
 pub fn item(account: &Account, entry: &Entry<'_>, older: &[Item]) -> Vec<u8> {
     let address = account.to_string();
-    let place = Place {
+    let place = PageLocation {
         account,
         address: &address,
         prefix: "../../",

@@ -39,8 +39,8 @@ impl Spacing {
     /// Estimates the spacing from the `number` nodes nearest to `place`, assuming none is missing.
     /// Returns `None` for fewer than six.
     #[must_use]
-    pub fn of(place: &Key, nearest: &[Key], number: usize) -> Option<Self> {
-        let mut far: Vec<f64> = nearest.iter().map(|node| share(node, place)).collect();
+    pub fn of(position: &Key, nearest: &[Key], number: usize) -> Option<Self> {
+        let mut far: Vec<f64> = nearest.iter().map(|node| share(node, position)).collect();
         far.sort_unstable_by(f64::total_cmp);
         far.truncate(number);
         let last = far.last().filter(|_| far.len() >= MIN_SAMPLE)?;
@@ -61,15 +61,15 @@ impl Spacing {
 
     /// Whether `node` is in the region around `place` expected to contain `wanted` nodes.
     #[must_use]
-    pub fn holds(self, wanted: usize, node: &Key, place: &Key) -> bool {
-        self.expected(&distance(node, place)) <= wanted as f64
+    pub fn holds(self, wanted: usize, node: &Key, position: &Key) -> bool {
+        self.expected(&distance(node, position)) <= wanted as f64
     }
 
     /// Detects a Sybil cluster around `place` and returns its radius. False positives, about 1%,
     /// only cost extra lookups.
     #[must_use]
-    pub fn crowd(self, place: &Key, nearest: &[Key]) -> Option<Key> {
-        let mut far: Vec<Key> = nearest.iter().map(|node| distance(node, place)).collect();
+    pub fn crowd(self, position: &Key, nearest: &[Key]) -> Option<Key> {
+        let mut far: Vec<Key> = nearest.iter().map(|node| distance(node, position)).collect();
         far.sort_unstable();
         let crowded = |(at, far): &(usize, &Key)| {
             let (there, expected) = (at + 1, self.expected(far));
@@ -86,14 +86,14 @@ impl Spacing {
     /// Kademlia hashes lookup keys, so they are found by brute force. In a network of millions of
     /// nodes that becomes too expensive, and the smaller subtrees are skipped.
     #[must_use]
-    pub fn aims(self, place: &Key, wanted: usize, rng: &mut Rng) -> Vec<Key> {
+    pub fn aims(self, position: &Key, wanted: usize, rng: &mut Rng) -> Vec<Key> {
         let region = self.0 * wanted as f64;
         // The smallest subtree that holds the region.
         let begin = (-region.log2()).floor().max(0.0) as usize;
         let parts = begin..(begin + EXTRA_LOOKUPS).min(64);
         parts
             .filter_map(|bit| {
-                let mut part = *place;
+                let mut part = *position;
                 part[bit / 8] ^= 0x80 >> (bit % 8);
                 key_within(&part, bit + 1, rng.roll())
             })
@@ -104,9 +104,9 @@ impl Spacing {
 /// Counts the `known` nodes nearer to `place` than `own`. Capped at the expected count, or a Sybil
 /// cluster would make all honest nodes reject the entry.
 #[must_use]
-pub fn nearer(own: &Key, place: &Key, known: &[Key], spacing: Option<Spacing>) -> usize {
-    let own = distance(own, place);
-    let known = known.iter().filter(|known| distance(known, place) < own);
+pub fn nearer(own: &Key, position: &Key, known: &[Key], spacing: Option<Spacing>) -> usize {
+    let own = distance(own, position);
+    let known = known.iter().filter(|known| distance(known, position) < own);
     let known = known.count();
     match spacing {
         Some(spacing) => known.min(spacing.expected(&own) as usize),
@@ -133,8 +133,8 @@ fn fraction(distance: &Key) -> f64 {
     (u64::from_be_bytes(first) as f64 + 1.0) / 2_f64.powi(64)
 }
 
-fn share(node: &Key, place: &Key) -> f64 {
-    fraction(&distance(node, place))
+fn share(node: &Key, position: &Key) -> f64 {
+    fraction(&distance(node, position))
 }
 
 /// A density estimator. Samples this node's nearest neighbors and lookups of random keys, which an
@@ -167,8 +167,8 @@ impl Density {
     }
 
     /// Samples the nearest nodes found by a lookup of a random key.
-    pub fn note_probe(&mut self, place: &Key, nearest: &[Key]) {
-        if let Some(spacing) = Spacing::of(place, nearest, self.number) {
+    pub fn note_probe(&mut self, position: &Key, nearest: &[Key]) {
+        if let Some(spacing) = Spacing::of(position, nearest, self.number) {
             self.probes.push_back(spacing);
             if self.probes.len() > SAMPLES {
                 self.probes.pop_front();

@@ -363,10 +363,10 @@ pub(super) fn same_bits(a: &Key, b: &Key) -> usize {
 /// a node far from the key, which knows only a random sample of that region, returns just a few
 /// next hops. A node that `holds` the value returns a subset, since all holders know the same
 /// nodes.
-pub fn thin_out<N>(named: &mut Vec<N>, place: impl Fn(&N) -> Key, own: &Key, holds: bool) {
+pub fn thin_out<N>(named: &mut Vec<N>, position: impl Fn(&N) -> Key, own: &Key, holds: bool) {
     const NEAREST: usize = 4;
     const EACH: usize = 4;
-    let bucket = |node: &N| same_bits(&place(node), own);
+    let bucket = |node: &N| same_bits(&position(node), own);
     if holds {
         let turn = usize::from(own[31]) % EACH;
         let mut at = 0_usize..;

@@ -100,7 +100,7 @@ impl PackWriter {
                 })
             }
         };
-        let place = PackLocation {
+        let location = PackLocation {
             number: open.pack.number,
             start: open.size(),
             length: bytes.len() as u64,
@@ -109,7 +109,7 @@ impl PackWriter {
         if open.gathered.len() >= BUFFER_BYTES {
             open.write(volumes)?;
         }
-        Ok(place)
+        Ok(location)
     }
 
     fn close(&mut self, volumes: &Volumes) -> Result<(), StoreError> {

@@ -156,9 +156,9 @@ pub(crate) fn find(
         if !query.phrases.is_empty() {
             keep_phrases(words, &query.phrases, &mut some)?;
         }
-        let room = search.limit - found.hits.len();
+        let capacity = search.limit - found.hits.len();
         let rest = some
-            .get(room.saturating_sub(1)..)
+            .get(capacity.saturating_sub(1)..)
             .filter(|rest| rest.len() > 1);
         if let Some([last, ..]) = rest {
             found.next = Some(SearchCursor(last.label));
@@ -167,7 +167,7 @@ pub(crate) fn find(
         }
         found
             .hits
-            .extend(some.into_iter().take(room).map(|candidate| candidate.hit));
+            .extend(some.into_iter().take(capacity).map(|candidate| candidate.hit));
         if !more {
             break;
         }

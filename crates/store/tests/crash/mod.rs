@@ -72,34 +72,34 @@ fn start(test: &str, home: &Path, at: Option<(usize, u32)>, changes: u64) -> Chi
 /// Kills the worker after a short random delay: one time in four during startup, otherwise while it
 /// makes changes.
 fn kill(mut child: Child, random: &mut Random) -> (Option<i32>, u64) {
-    let mut said = BufReader::new(child.stdout.take().unwrap());
+    let mut output = BufReader::new(child.stdout.take().unwrap());
     let mut line = String::new();
     let while_opening = random.once_in(4);
     while !while_opening && !line.contains("made ") {
-        assert_ne!(said.read_line(&mut line).unwrap(), 0, "it ended: {line}");
+        assert_ne!(output.read_line(&mut line).unwrap(), 0, "it ended: {line}");
     }
     std::thread::sleep(Duration::from_micros(random.number() % 60_000));
     child.kill().unwrap();
-    said.read_to_string(&mut line).unwrap();
+    output.read_to_string(&mut line).unwrap();
     ended(child, &line)
 }
 
 /// Waits for the worker and returns its exit signal and last acknowledged change.
 fn end(mut child: Child) -> (Option<i32>, u64) {
-    let mut said = String::new();
+    let mut output = String::new();
     let mut out = child.stdout.take().unwrap();
-    out.read_to_string(&mut said).unwrap();
-    ended(child, &said)
+    out.read_to_string(&mut output).unwrap();
+    ended(child, &output)
 }
 
-fn ended(mut child: Child, said: &str) -> (Option<i32>, u64) {
+fn ended(mut child: Child, message: &str) -> (Option<i32>, u64) {
     let status = child.wait().unwrap();
     assert!(
         status.success() || status.signal() == Some(KILLED),
         "it failed by itself: {status}"
     );
     // The last line may be truncated.
-    let whole = said.rsplit_once('\n').map_or("", |(whole, _)| whole);
+    let whole = message.rsplit_once('\n').map_or("", |(whole, _)| whole);
     let mut acknowledged = whole.lines().filter_map(|line| line.strip_prefix("made "));
     let last = acknowledged.next_back().map_or(0, |n| n.parse().unwrap());
     (status.signal(), last)

@@ -202,9 +202,9 @@ impl Host {
     /// When `ip` fails.
     pub fn bytes(&self) -> Result<u64> {
         let mut ip = self.edge().command("ip".as_ref());
-        let said = space::output(ip.args(["-json", "-stats", "link", "show", "wan"]))?;
-        let said: serde_json::Value = serde_json::from_str(&said)?;
-        let count = |way: &str| said[0]["stats64"][way]["bytes"].as_u64();
+        let output = space::output(ip.args(["-json", "-stats", "link", "show", "wan"]))?;
+        let output: serde_json::Value = serde_json::from_str(&output)?;
+        let count = |way: &str| output[0]["stats64"][way]["bytes"].as_u64();
         let both = count("rx").zip(count("tx")).map(|(rx, tx)| rx + tx);
         both.context("ip printed no byte counts")
     }

@@ -91,8 +91,8 @@ impl Nat {
         drop(input);
         let output = child.wait_with_output()?;
         if !output.status.success() {
-            let said = String::from_utf8_lossy(&output.stderr);
-            bail!("nft refuses the rules of {self:?}: {said}");
+            let message = String::from_utf8_lossy(&output.stderr);
+            bail!("nft refuses the rules of {self:?}: {message}");
         }
         Ok(())
     }

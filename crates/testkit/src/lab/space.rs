@@ -152,11 +152,11 @@ pub(super) fn output(command: &mut Command) -> Result<String> {
         format!("cannot start {words}: the lab needs iproute2, nftables and ping")
     })?;
     if !output.status.success() {
-        let said = String::from_utf8_lossy(&output.stderr);
+        let message = String::from_utf8_lossy(&output.stderr);
         bail!(
             "{words}: {} (the lab needs root and the kernel's network namespaces, TUN, veth and \
              nftables)",
-            said.trim()
+            message.trim()
         );
     }
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())

@@ -95,14 +95,14 @@ impl Anvil {
 fn listening(log: &Path) -> Result<String> {
     let deadline = Instant::now() + Duration::from_secs(60);
     loop {
-        let said = fs::read_to_string(log)?;
-        let address = said
+        let output = fs::read_to_string(log)?;
+        let address = output
             .split_once("Listening on ")
             .and_then(|(_, rest)| rest.split_once('\n'));
         if let Some((address, _)) = address {
             return Ok(format!("http://{address}"));
         }
-        ensure!(Instant::now() < deadline, "anvil did not start: {said}");
+        ensure!(Instant::now() < deadline, "anvil did not start: {output}");
         thread::sleep(Duration::from_millis(10));
     }
 }

@@ -106,10 +106,10 @@ impl IpfsNode {
 
     fn start(command: Command, folder: TempDir) -> Result<Self> {
         let mut lines = Lines::start(command)?;
-        let told = lines.next(TIMEOUT).context("the node did not start")?;
+        let response = lines.next(TIMEOUT).context("the node did not start")?;
         Ok(Self {
-            address: text(&told, "address")?,
-            id: text(&told, "id")?,
+            address: text(&response, "address")?,
+            id: text(&response, "id")?,
             lines,
             _folder: folder,
         })
@@ -166,8 +166,8 @@ impl IpfsNode {
     /// If the query fails.
     pub fn providers(&mut self, cid: &str) -> Result<BTreeMap<String, Vec<String>>> {
         let order = json!({ "do": "providers", "cid": cid });
-        let mut told = self.lines.order(&order, TIMEOUT)?;
-        Ok(serde_json::from_value(told["found"].take())?)
+        let mut response = self.lines.order(&order, TIMEOUT)?;
+        Ok(serde_json::from_value(response["found"].take())?)
     }
 
     /// The node's resource usage.
@@ -175,11 +175,11 @@ impl IpfsNode {
     /// # Errors
     /// If the node does not respond.
     pub fn used(&mut self) -> Result<Used> {
-        let told = self.lines.order(&json!({ "do": "cost" }), TIMEOUT)?;
-        let cpu = told["cpu"].as_f64().context("no CPU time")?;
+        let response = self.lines.order(&json!({ "do": "cost" }), TIMEOUT)?;
+        let cpu = response["cpu"].as_f64().context("no CPU time")?;
         Ok(Used {
             cpu: Duration::from_secs_f64(cpu),
-            peak: told["peak"].as_u64().context("no memory")?,
+            peak: response["peak"].as_u64().context("no memory")?,
         })
     }
 }

@@ -213,8 +213,8 @@ pub(crate) async fn crowd(net: &Net) -> Duration {
     let (_, foreign) = signed("somebody else");
     for _ in 0..5 {
         let port = net.answering(Some(bytes.clone())).await;
-        let told = net.rendezvous().announce(account, port, NOW).await.unwrap();
-        assert!(told.made, "{told:?}");
+        let announced = net.rendezvous().announce(account, port, NOW).await.unwrap();
+        assert!(announced.made, "{announced:?}");
     }
     let mut junk = Vec::new();
     for _ in 0..150 {

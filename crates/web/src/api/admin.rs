@@ -94,53 +94,53 @@ impl From<AccessError> for Problem {
     }
 }
 
-pub(super) fn node(asked: &ApiCall) -> Result<&Node, Problem> {
-    match asked.access.admin {
-        true => Ok(&asked.app.node),
+pub(super) fn node(call: &ApiCall) -> Result<&Node, Problem> {
+    match call.access.admin {
+        true => Ok(&call.app.node),
         false => Err(Problem::forbidden(
             "this API token cannot manage sign-ins, the password, recovery or startup",
         )),
     }
 }
 
-fn autostart(asked: &ApiCall) -> Result<&Autostart, Problem> {
-    node(asked)?
+fn autostart(call: &ApiCall) -> Result<&Autostart, Problem> {
+    node(call)?
         .daemon()
         .autostart()
         .ok_or_else(|| Problem::refused("this node cannot run as a service"))
 }
 
-fn switch(asked: &ApiCall) -> Result<Answer, Problem> {
-    let (node, Switch { lan, tor }) = (node(asked)?, asked.object()?);
+fn switch(call: &ApiCall) -> Result<Answer, Problem> {
+    let (node, Switch { lan, tor }) = (node(call)?, call.object()?);
     Answer::of(&node.set_phone_access(lan, tor)?)
 }
 
-fn revoke(asked: &ApiCall) -> Result<Answer, Problem> {
-    node(asked)?.revoke_login(asked.path.get("login").ok_or_else(Problem::absent)?)?;
+fn revoke(call: &ApiCall) -> Result<Answer, Problem> {
+    node(call)?.revoke_login(call.path.get("login").ok_or_else(Problem::absent)?)?;
     Ok(Answer::done())
 }
 
-fn change_password(asked: &ApiCall) -> Result<Answer, Problem> {
-    let (node, PasswordChange { current, new }) = (node(asked)?, asked.object()?);
-    node.change_password(&current, &new, asked.session.browser.channel)?;
+fn change_password(call: &ApiCall) -> Result<Answer, Problem> {
+    let (node, PasswordChange { current, new }) = (node(call)?, call.object()?);
+    node.change_password(&current, &new, call.session.browser.channel)?;
     Ok(Answer::done())
 }
 
-fn service(asked: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(&autostart(asked)?.status(true))
+fn service(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&autostart(call)?.status(true))
 }
 
-fn install(asked: &ApiCall) -> Result<Answer, Problem> {
-    autostart(asked)?.install().map_err(Problem::refused)?;
-    service(asked)
+fn install(call: &ApiCall) -> Result<Answer, Problem> {
+    autostart(call)?.install().map_err(Problem::refused)?;
+    service(call)
 }
 
-fn uninstall(asked: &ApiCall) -> Result<Answer, Problem> {
-    autostart(asked)?.uninstall().map_err(Problem::refused)?;
+fn uninstall(call: &ApiCall) -> Result<Answer, Problem> {
+    autostart(call)?.uninstall().map_err(Problem::refused)?;
     Ok(Answer::done())
 }
 
-fn stop(asked: &ApiCall) -> Result<Answer, Problem> {
-    node(asked)?.daemon().stop();
+fn stop(call: &ApiCall) -> Result<Answer, Problem> {
+    node(call)?.daemon().stop();
     Ok(Answer::done())
 }

@@ -153,18 +153,18 @@ impl From<Refusal> for Problem {
 }
 
 /// Runs a route's handler, which may block on disk I/O.
-pub(super) async fn answer(asked: ApiCall, route: &'static Route) -> Response {
-    let known = asked.headers.get(IF_NONE_MATCH).cloned();
+pub(super) async fn answer(call: ApiCall, route: &'static Route) -> Response {
+    let known = call.headers.get(IF_NONE_MATCH).cloned();
     let done = tokio::task::spawn_blocking(move || {
         if !matches!(method(route), Method::PATCH | Method::DELETE) {
-            return (route.handle)(&asked);
+            return (route.handle)(&call);
         }
         // Serialize concurrent changes.
         let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(wanted) = asked.headers.get(IF_MATCH) {
-            unchanged(&asked, route, wanted)?;
+        if let Some(wanted) = call.headers.get(IF_MATCH) {
+            unchanged(&call, route, wanted)?;
         }
-        (route.handle)(&asked)
+        (route.handle)(&call)
     });
     let answer = match done.await {
         Ok(Ok(answer)) => answer,
@@ -212,18 +212,18 @@ fn tag(body: &str) -> HeaderValue {
 }
 
 /// Rejects a change if the resource was modified since the caller read it (RFC 9110, 13.1.1).
-fn unchanged(asked: &ApiCall, route: &Route, wanted: &HeaderValue) -> Result<(), Problem> {
+fn unchanged(call: &ApiCall, route: &Route, wanted: &HeaderValue) -> Result<(), Problem> {
     let mut reads = routes().filter(|one| method(one) == Method::GET);
     let Some(read) = reads.find(|one| one.path == route.path) else {
         return Ok(());
     };
-    let now = (read.handle)(asked)?;
+    let now = (read.handle)(call)?;
     same(wanted, &now)
 }
 
 /// Checks `If-Match` for a resource that is read at another path. Call it after parsing the body.
-pub(super) fn as_read(asked: &ApiCall, now: &Answer) -> Result<(), Problem> {
-    let wanted = asked.headers.get(IF_MATCH);
+pub(super) fn as_read(call: &ApiCall, now: &Answer) -> Result<(), Problem> {
+    let wanted = call.headers.get(IF_MATCH);
     wanted.map_or(Ok(()), |wanted| same(wanted, now))
 }
 

@@ -127,73 +127,73 @@ fn region(code: Option<&str>) -> Result<Option<Region>, Problem> {
 }
 
 /// The node, for a caller that may use the address book.
-fn node(asked: &ApiCall) -> Result<&Node, Problem> {
+fn node(call: &ApiCall) -> Result<&Node, Problem> {
     let why = "this API token has no access to the address book; create one that has in Settings";
-    asked
+    call
         .access
         .address_book
-        .then_some(&*asked.app.node)
+        .then_some(&*call.app.node)
         .ok_or_else(|| Problem::forbidden(why))
 }
 
-fn identifier(asked: &ApiCall, region: Option<Region>) -> Result<Identifier, Problem> {
-    Ok(node(asked)?.identifier(
-        asked.path.get("identifier").map_or("", String::as_str),
+fn identifier(call: &ApiCall, region: Option<Region>) -> Result<Identifier, Problem> {
+    Ok(node(call)?.identifier(
+        call.path.get("identifier").map_or("", String::as_str),
         region,
     )?)
 }
 
-fn status(asked: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(&node(asked)?.contact_status()?)
+fn status(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&node(call)?.contact_status()?)
 }
 
-fn be_findable(asked: &ApiCall) -> Result<Answer, Problem> {
-    let (node, sent): (_, Findable) = (node(asked)?, asked.object()?);
+fn be_findable(call: &ApiCall) -> Result<Answer, Problem> {
+    let (node, sent): (_, Findable) = (node(call)?, call.object()?);
     node.be_findable(
-        &identifier(asked, region(sent.region.as_deref())?)?,
+        &identifier(call, region(sent.region.as_deref())?)?,
         sent.anyone,
     )?;
-    status(asked)
+    status(call)
 }
 
-fn withdraw(asked: &ApiCall) -> Result<Answer, Problem> {
-    node(asked)?.withdraw_identifier(&identifier(asked, None)?)?;
+fn withdraw(call: &ApiCall) -> Result<Answer, Problem> {
+    node(call)?.withdraw_identifier(&identifier(call, None)?)?;
     Ok(Answer::done())
 }
 
-fn book(asked: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(&node(asked)?.snapshot()?.address_book(usize::MAX)?)
+fn book(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&node(call)?.snapshot()?.address_book(usize::MAX)?)
 }
 
-fn import(asked: &ApiCall) -> Result<Answer, Problem> {
-    let (node, sent): (_, BookFile) = (node(asked)?, asked.object()?);
+fn import(call: &ApiCall) -> Result<Answer, Problem> {
+    let (node, sent): (_, BookFile) = (node(call)?, call.object()?);
     let file = BASE64
         .decode(sent.data.as_bytes())
         .map_err(|_| Problem::unreadable("`data` is not Base64"))?;
     Answer::of(&node.import_contacts(&file, region(sent.region.as_deref())?)?)
 }
 
-fn delete(asked: &ApiCall) -> Result<Answer, Problem> {
-    node(asked)?.delete_contacts(None)?;
+fn delete(call: &ApiCall) -> Result<Answer, Problem> {
+    node(call)?.delete_contacts(None)?;
     Ok(Answer::done())
 }
 
-fn remove(asked: &ApiCall) -> Result<Answer, Problem> {
-    node(asked)?.delete_contacts(Some(&identifier(asked, None)?))?;
+fn remove(call: &ApiCall) -> Result<Answer, Problem> {
+    node(call)?.delete_contacts(Some(&identifier(call, None)?))?;
     Ok(Answer::done())
 }
 
-fn search(asked: &ApiCall) -> Result<Answer, Problem> {
-    node(asked)?.find_contacts()?;
-    status(asked)
+fn search(call: &ApiCall) -> Result<Answer, Problem> {
+    node(call)?.find_contacts()?;
+    status(call)
 }
 
-fn matches(asked: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(&node(asked)?.snapshot()?.contact_matches()?)
+fn matches(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&node(call)?.snapshot()?.contact_matches()?)
 }
 
-fn look_up(asked: &ApiCall) -> Result<Answer, Problem> {
-    let (node, sent): (_, Lookup) = (node(asked)?, asked.object()?);
+fn look_up(call: &ApiCall) -> Result<Answer, Problem> {
+    let (node, sent): (_, Lookup) = (node(call)?, call.object()?);
     Answer::of(
         &node.find_contact(&node.identifier(&sent.identifier, region(sent.region.as_deref())?)?)?,
     )

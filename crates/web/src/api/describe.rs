@@ -137,7 +137,7 @@ fn operation(route: &Route) -> Value {
             "schema": { "$ref": format!("#/components/schemas/{name}") },
         })
     });
-    let asked = route.query.iter().map(|(name, what)| {
+    let requested = route.query.iter().map(|(name, what)| {
         let schema = match *name {
             "limit" => json!({ "type": "integer", "minimum": 1, "maximum": 100 }),
             "from" => json!({ "type": "integer", "format": "int64" }),
@@ -148,7 +148,7 @@ fn operation(route: &Route) -> Value {
     let heeded = route.heeds.iter().map(|(name, what)| {
         json!({ "name": name, "in": "header", "description": what, "schema": { "type": "string" } })
     });
-    let parameters: Vec<Value> = named.chain(asked).chain(heeded).collect();
+    let parameters: Vec<Value> = named.chain(requested).chain(heeded).collect();
     let (status, answer) = match (route.gives, route.method) {
         (None, _) => ("204", json!({ "description": "Success, no content." })),
         (Some(schema), "POST") => ("201", content(schema)),

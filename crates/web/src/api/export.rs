@@ -34,20 +34,20 @@ pub(super) const ROUTES: &[Route] = &[
     ),
 ];
 
-fn status(asked: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(&json!({ "kept": asked.app.node.kept_export()? }))
+fn status(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&json!({ "kept": call.app.node.kept_export()? }))
 }
 
-fn keep(asked: &ApiCall) -> Result<Answer, Problem> {
-    let kept = asked
+fn keep(call: &ApiCall) -> Result<Answer, Problem> {
+    let kept = call
         .app
         .node
-        .keep_exported(asked.object()?, &mut |_| ControlFlow::Continue(()));
+        .keep_exported(call.object()?, &mut |_| ControlFlow::Continue(()));
     let warnings = kept.map_err(Problem::refused)?.warnings;
-    Ok(status(asked)?.with("warnings", warnings.into()))
+    Ok(status(call)?.with("warnings", warnings.into()))
 }
 
-fn stop(asked: &ApiCall) -> Result<Answer, Problem> {
-    asked.app.node.stop_exporting()?;
+fn stop(call: &ApiCall) -> Result<Answer, Problem> {
+    call.app.node.stop_exporting()?;
     Ok(Answer::done())
 }

@@ -106,18 +106,18 @@ impl ApiCall {
     }
 }
 
-fn list(asked: &ApiCall) -> Result<Answer, Problem> {
-    asked.needs_friends()?;
-    Answer::of(&asked.snapshot()?.friends()?)
+fn list(call: &ApiCall) -> Result<Answer, Problem> {
+    call.needs_friends()?;
+    Answer::of(&call.snapshot()?.friends()?)
 }
 
-fn add(asked: &ApiCall) -> Result<Answer, Problem> {
-    asked.needs_friends()?;
-    let (node, Request { whom, history }) = (&asked.app.node, asked.object()?);
+fn add(call: &ApiCall) -> Result<Answer, Problem> {
+    call.needs_friends()?;
+    let (node, Request { whom, history }) = (&call.app.node, call.object()?);
     let account = node.friend_target(&whom.parse()?)?;
     node.add_friends(&[account], history)?;
     Ok(Answer::of(
-        &asked
+        &call
             .snapshot()?
             .friend(account)?
             .ok_or_else(Problem::absent)?,
@@ -125,53 +125,53 @@ fn add(asked: &ApiCall) -> Result<Answer, Problem> {
     .made())
 }
 
-fn remove(asked: &ApiCall) -> Result<Answer, Problem> {
-    asked.needs_friends()?;
-    let account = asked.account()?;
-    asked
+fn remove(call: &ApiCall) -> Result<Answer, Problem> {
+    call.needs_friends()?;
+    let account = call.account()?;
+    call
         .snapshot()?
         .friend_state(account)?
         .ok_or_else(Problem::absent)?;
-    asked.app.node.remove_friends(&[account])?;
+    call.app.node.remove_friends(&[account])?;
     Ok(Answer::done())
 }
 
-fn confirm(asked: &ApiCall) -> Result<Answer, Problem> {
-    asked.needs_friends()?;
-    let Confirmation { accounts } = asked.sent()?;
-    asked.app.node.confirm_friends(accounts.as_deref())?;
+fn confirm(call: &ApiCall) -> Result<Answer, Problem> {
+    call.needs_friends()?;
+    let Confirmation { accounts } = call.sent()?;
+    call.app.node.confirm_friends(accounts.as_deref())?;
     Ok(Answer::done())
 }
 
-fn stats(asked: &ApiCall) -> Result<Answer, Problem> {
-    asked.needs_friends()?;
-    Answer::of(&asked.snapshot()?.friend_stats()?)
+fn stats(call: &ApiCall) -> Result<Answer, Problem> {
+    call.needs_friends()?;
+    Answer::of(&call.snapshot()?.friend_stats()?)
 }
 
-fn audiences(asked: &ApiCall) -> Result<Answer, Problem> {
-    asked.needs_friends()?;
-    Answer::of(&asked.snapshot()?.audiences()?)
+fn audiences(call: &ApiCall) -> Result<Answer, Problem> {
+    call.needs_friends()?;
+    Answer::of(&call.snapshot()?.audiences()?)
 }
 
-fn edit_group(asked: &ApiCall) -> Result<Answer, Problem> {
-    asked.needs_friends()?;
+fn edit_group(call: &ApiCall) -> Result<Answer, Problem> {
+    call.needs_friends()?;
     let GroupChange {
         add,
         remove,
         history,
-    } = asked.sent()?;
+    } = call.sent()?;
     let edit = GroupEdit {
         add,
         remove,
         history,
         create: true,
     };
-    asked.app.node.edit_group(asked.group(), &edit)?;
-    audiences(asked)
+    call.app.node.edit_group(call.group(), &edit)?;
+    audiences(call)
 }
 
-fn delete_group(asked: &ApiCall) -> Result<Answer, Problem> {
-    asked.needs_friends()?;
-    asked.app.node.delete_group(asked.group())?;
+fn delete_group(call: &ApiCall) -> Result<Answer, Problem> {
+    call.needs_friends()?;
+    call.app.node.delete_group(call.group())?;
     Ok(Answer::done())
 }

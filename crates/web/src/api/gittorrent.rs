@@ -66,20 +66,20 @@ fn problem(error: GitTorrentError) -> Problem {
     }
 }
 
-fn status(asked: &ApiCall) -> Result<Answer, Problem> {
-    let node = &asked.app.node;
+fn status(call: &ApiCall) -> Result<Answer, Problem> {
+    let node = &call.app.node;
     let report = Handle::current().block_on(node.daemon().connectivity());
     Answer::of(&node.gittorrent(&report).map_err(problem)?)
 }
 
-fn switch(asked: &ApiCall) -> Result<Answer, Problem> {
-    let Switch { enabled } = asked.object()?;
-    asked.app.node.set_gittorrent(enabled).map_err(problem)?;
-    status(asked)
+fn switch(call: &ApiCall) -> Result<Answer, Problem> {
+    let Switch { enabled } = call.object()?;
+    call.app.node.set_gittorrent(enabled).map_err(problem)?;
+    status(call)
 }
 
-fn magnets(asked: &ApiCall) -> Result<Answer, Problem> {
-    let (Wanted { account, post }, node) = (asked.object()?, &asked.app.node);
+fn magnets(call: &ApiCall) -> Result<Answer, Problem> {
+    let (Wanted { account, post }, node) = (call.object()?, &call.app.node);
     Answer::of(
         &node
             .magnets(account.unwrap_or(node.account()), post)
@@ -87,6 +87,6 @@ fn magnets(asked: &ApiCall) -> Result<Answer, Problem> {
     )
 }
 
-fn addresses(asked: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(&asked.app.node.snapshot()?.addresses(asked.account()?)?)
+fn addresses(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&call.app.node.snapshot()?.addresses(call.account()?)?)
 }

@@ -175,61 +175,61 @@ fn message_id(text: Option<&String>) -> Result<Option<MessageId>, Problem> {
         .transpose()
 }
 
-fn contacts(asked: &ApiCall) -> Result<Answer, Problem> {
-    asked.needs_messages()?;
+fn contacts(call: &ApiCall) -> Result<Answer, Problem> {
+    call.needs_messages()?;
     Answer::of(
-        &asked
+        &call
             .snapshot()?
-            .contacts(&asked.app.node.daemon().chat_status())?,
+            .contacts(&call.app.node.daemon().chat_status())?,
     )
 }
 
-fn add(asked: &ApiCall) -> Result<Answer, Problem> {
-    let (node, to) = (&asked.app.node, asked.addressee()?);
+fn add(call: &ApiCall) -> Result<Answer, Problem> {
+    let (node, to) = (&call.app.node, call.addressee()?);
     node.add_contact(to)?;
     Answer::of(
-        &asked
+        &call
             .snapshot()?
             .contact(to.peer, &node.daemon().chat_status())?,
     )
 }
 
-fn remove(asked: &ApiCall) -> Result<Answer, Problem> {
-    asked.app.node.remove_contact(asked.addressee()?.peer)?;
+fn remove(call: &ApiCall) -> Result<Answer, Problem> {
+    call.app.node.remove_contact(call.addressee()?.peer)?;
     Ok(Answer::done())
 }
 
-fn list(asked: &ApiCall) -> Result<Answer, Problem> {
+fn list(call: &ApiCall) -> Result<Answer, Problem> {
     let (peer, before) = (
-        asked.addressee()?.peer,
-        message_id(asked.query.get("before"))?,
+        call.addressee()?.peer,
+        message_id(call.query.get("before"))?,
     );
-    let status = asked.app.node.daemon().chat_status();
+    let status = call.app.node.daemon().chat_status();
     Answer::of(
-        &asked
+        &call
             .snapshot()?
-            .messages(peer, before, asked.limit()?, &status)?,
+            .messages(peer, before, call.limit()?, &status)?,
     )
 }
 
-fn send(asked: &ApiCall) -> Result<Answer, Problem> {
-    let (to, NewMessage { text }) = (asked.addressee()?, asked.object()?);
-    Ok(Answer::of(&asked.app.node.send_message(to, &text)?)?.made())
+fn send(call: &ApiCall) -> Result<Answer, Problem> {
+    let (to, NewMessage { text }) = (call.addressee()?, call.object()?);
+    Ok(Answer::of(&call.app.node.send_message(to, &text)?)?.made())
 }
 
-fn delete(asked: &ApiCall) -> Result<Answer, Problem> {
+fn delete(call: &ApiCall) -> Result<Answer, Problem> {
     let (peer, only) = (
-        asked.addressee()?.peer,
-        message_id(asked.path.get("message_id"))?,
+        call.addressee()?.peer,
+        message_id(call.path.get("message_id"))?,
     );
-    asked.app.node.delete_messages(peer, only)?;
+    call.app.node.delete_messages(peer, only)?;
     Ok(Answer::done())
 }
 
-fn download(asked: &ApiCall, is_wanted: bool) -> Result<Answer, Problem> {
-    let peer = asked.addressee()?.peer;
-    let id = message_id(asked.path.get("message_id"))?.ok_or_else(Problem::absent)?;
-    Answer::of(&asked.app.node.download_file(peer, id, is_wanted)?)
+fn download(call: &ApiCall, is_wanted: bool) -> Result<Answer, Problem> {
+    let peer = call.addressee()?.peer;
+    let id = message_id(call.path.get("message_id"))?.ok_or_else(Problem::absent)?;
+    Answer::of(&call.app.node.download_file(peer, id, is_wanted)?)
 }
 
 fn call(asked: &ApiCall) -> Result<Answer, Problem> {
@@ -237,30 +237,30 @@ fn call(asked: &ApiCall) -> Result<Answer, Problem> {
     Answer::of(&serde_json::json!({ "call": asked.app.node.daemon().chat_status().call }))
 }
 
-fn hang_up(asked: &ApiCall) -> Result<Answer, Problem> {
-    asked.needs_messages()?;
-    let ended = asked.app.node.daemon().hang_up();
+fn hang_up(call: &ApiCall) -> Result<Answer, Problem> {
+    call.needs_messages()?;
+    let ended = call.app.node.daemon().hang_up();
     ended.map_err(|error| Problem::new(axum::http::StatusCode::NOT_FOUND, error))?;
     Ok(Answer::done())
 }
 
-fn mark_read(asked: &ApiCall) -> Result<Answer, Problem> {
-    asked.app.node.mark_messages_read(asked.addressee()?.peer)?;
+fn mark_read(call: &ApiCall) -> Result<Answer, Problem> {
+    call.app.node.mark_messages_read(call.addressee()?.peer)?;
     Ok(Answer::done())
 }
 
-fn typing(asked: &ApiCall) -> Result<Answer, Problem> {
-    asked.app.node.report_typing(asked.addressee()?.peer);
+fn typing(call: &ApiCall) -> Result<Answer, Problem> {
+    call.app.node.report_typing(call.addressee()?.peer);
     Ok(Answer::done())
 }
 
-fn search(asked: &ApiCall) -> Result<Answer, Problem> {
-    asked.needs_messages()?;
-    let words = asked.query.get("words").map_or("", String::as_str);
-    Answer::of(&asked.snapshot()?.search_messages(words, asked.limit()?)?)
+fn search(call: &ApiCall) -> Result<Answer, Problem> {
+    call.needs_messages()?;
+    let words = call.query.get("words").map_or("", String::as_str);
+    Answer::of(&call.snapshot()?.search_messages(words, call.limit()?)?)
 }
 
-fn status(asked: &ApiCall) -> Result<Answer, Problem> {
-    asked.needs_messages()?;
-    Answer::of(&asked.app.node.daemon().chat_status().tox)
+fn status(call: &ApiCall) -> Result<Answer, Problem> {
+    call.needs_messages()?;
+    Answer::of(&call.app.node.daemon().chat_status().tox)
 }

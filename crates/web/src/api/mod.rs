@@ -159,7 +159,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
             let path = path
                 .iter()
                 .map(|(name, value)| (name.to_owned(), value.to_owned()));
-            let asked = ApiCall {
+            let call = ApiCall {
                 app,
                 path: path.collect(),
                 query,
@@ -168,7 +168,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
                 access,
                 session,
             };
-            answer::answer(asked, route)
+            answer::answer(call, route)
         };
         router = router.route(route.path, on(filter, handler));
     }

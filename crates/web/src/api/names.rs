@@ -16,9 +16,9 @@ pub(super) const ROUTES: &[Route] = &[route(
     check,
 )];
 
-fn check(asked: &ApiCall) -> Result<Answer, Problem> {
-    let name = asked.path.get("domain").map_or("", String::as_str).parse();
-    match asked
+fn check(call: &ApiCall) -> Result<Answer, Problem> {
+    let name = call.path.get("domain").map_or("", String::as_str).parse();
+    match call
         .app
         .node
         .check_name(&name.map_err(Problem::unreadable)?, None)

@@ -87,20 +87,20 @@ impl From<PayError> for Problem {
     }
 }
 
-fn chains(asked: &ApiCall) -> Result<Answer, Problem> {
-    let all = asked.snapshot()?.chains()?;
+fn chains(call: &ApiCall) -> Result<Answer, Problem> {
+    let all = call.snapshot()?.chains()?;
     Answer::of(&all.iter().map(Chain::view).collect::<Vec<_>>())
 }
 
-fn balance(asked: &ApiCall) -> Result<Answer, Problem> {
-    let chain = asked.query.get("chain").map(String::as_str);
-    Answer::of(&asked.app.node.wallet(chain, None)?)
+fn balance(call: &ApiCall) -> Result<Answer, Problem> {
+    let chain = call.query.get("chain").map(String::as_str);
+    Answer::of(&call.app.node.wallet(chain, None)?)
 }
 
-fn list(asked: &ApiCall) -> Result<Answer, Problem> {
-    let limit = asked.limit()?;
-    asked.app.node.sync_payments(None)?;
-    Answer::of(&asked.snapshot()?.payments(limit)?)
+fn list(call: &ApiCall) -> Result<Answer, Problem> {
+    let limit = call.limit()?;
+    call.app.node.sync_payments(None)?;
+    Answer::of(&call.snapshot()?.payments(limit)?)
 }
 
 #[derive(Debug, Default, Deserialize)]
@@ -113,14 +113,14 @@ struct Draft {
     post: Option<String>,
 }
 
-fn prepare(asked: &ApiCall) -> Result<Answer, Problem> {
+fn prepare(call: &ApiCall) -> Result<Answer, Problem> {
     let Draft {
         to,
         amount,
         token,
         chain,
         post,
-    } = asked.sent()?;
+    } = call.sent()?;
     let request = PayRequest {
         to,
         amount,
@@ -129,24 +129,24 @@ fn prepare(asked: &ApiCall) -> Result<Answer, Problem> {
         rpc: None,
         post,
     };
-    let payment = asked.app.node.prepare_payment(&request)?;
-    let answer = describe(asked, &payment)?;
+    let payment = call.app.node.prepare_payment(&request)?;
+    let answer = describe(call, &payment)?;
     Ok(match payment.progress.status {
         Status::Prepared => answer.made(),
         _ => answer.with("resumed", json!(true)),
     })
 }
 
-fn id(asked: &ApiCall) -> &str {
-    asked.path.get("payment_id").map_or("", String::as_str)
+fn id(call: &ApiCall) -> &str {
+    call.path.get("payment_id").map_or("", String::as_str)
 }
 
-fn get(asked: &ApiCall) -> Result<Answer, Problem> {
-    describe(asked, &asked.app.node.payment(id(asked))?)
+fn get(call: &ApiCall) -> Result<Answer, Problem> {
+    describe(call, &call.app.node.payment(id(call))?)
 }
 
-fn discard(asked: &ApiCall) -> Result<Answer, Problem> {
-    asked.app.node.discard_payment(id(asked))?;
+fn discard(call: &ApiCall) -> Result<Answer, Problem> {
+    call.app.node.discard_payment(id(call))?;
     Ok(Answer::done())
 }
 
@@ -157,18 +157,18 @@ struct Transaction {
     proof: Option<String>,
 }
 
-fn attach(asked: &ApiCall) -> Result<Answer, Problem> {
-    let Transaction { tx_hash, proof } = asked.sent()?;
+fn attach(call: &ApiCall) -> Result<Answer, Problem> {
+    let Transaction { tx_hash, proof } = call.sent()?;
     let hash = tx_hash.parse().map_err(Problem::unreadable)?;
-    asked
+    call
         .app
         .node
-        .attach_transaction(id(asked), (hash, false), proof.as_deref())?;
-    get(asked)
+        .attach_transaction(id(call), (hash, false), proof.as_deref())?;
+    get(call)
 }
 
-fn describe(asked: &ApiCall, payment: &Payment) -> Result<Answer, Problem> {
-    let node = &asked.app.node;
+fn describe(call: &ApiCall, payment: &Payment) -> Result<Answer, Problem> {
+    let node = &call.app.node;
     let answer = Answer::of(&PaymentView::sent(node.account(), payment))?;
     // A payment that is signed here is the user's to see, in the app or in the terminal.
     if payment.progress.signed.is_none() {

@@ -13,22 +13,22 @@ use crate::i18n::Locale;
 /// Maximum accounts per list in a response.
 const MAX_ACCOUNTS: usize = 10_000;
 
-pub(super) fn suggestions(asked: &ApiCall) -> Result<Answer, Problem> {
-    let snapshot = asked.snapshot()?;
-    let all = snapshot.suggestions(asked.limit()?)?;
+pub(super) fn suggestions(call: &ApiCall) -> Result<Answer, Problem> {
+    let snapshot = call.snapshot()?;
+    let all = snapshot.suggestions(call.limit()?)?;
     let all = all
         .iter()
         .map(|one| json!({ "account": one.account, "friends": one.friends, "friend": one.friend }));
     Answer::of(&json!({ "suggestions": all.collect::<Vec<_>>() }))
 }
 
-pub(super) fn followers(asked: &ApiCall) -> Result<Answer, Problem> {
-    let snapshot = asked.snapshot()?;
-    Answer::of(&json!({ "followers": snapshot.followers(asked.account()?, MAX_ACCOUNTS)? }))
+pub(super) fn followers(call: &ApiCall) -> Result<Answer, Problem> {
+    let snapshot = call.snapshot()?;
+    Answer::of(&json!({ "followers": snapshot.followers(call.account()?, MAX_ACCOUNTS)? }))
 }
 
-pub(super) fn moderated(asked: &ApiCall) -> Result<Answer, Problem> {
-    let snapshot = asked.snapshot()?;
+pub(super) fn moderated(call: &ApiCall) -> Result<Answer, Problem> {
+    let snapshot = call.snapshot()?;
     let hidden = snapshot.listings().into_iter();
     let hidden = hidden
         .map(|(subject, why)| json!({ "what": subject.uri(), "by": why.by, "reason": why.reason }));
@@ -52,9 +52,9 @@ struct Treatment {
     advice: Option<String>,
 }
 
-pub(super) fn treat(asked: &ApiCall) -> Result<Answer, Problem> {
-    let (node, account) = (&asked.app.node, asked.account()?);
-    let wanted: Treatment = asked.sent()?;
+pub(super) fn treat(call: &ApiCall) -> Result<Answer, Problem> {
+    let (node, account) = (&call.app.node, call.account()?);
+    let wanted: Treatment = call.sent()?;
     if account == node.account() {
         return Err(Problem::refused("you cannot moderate your own account"));
     }
@@ -65,13 +65,13 @@ pub(super) fn treat(asked: &ApiCall) -> Result<Answer, Problem> {
     }
     if wanted.blocked == Some(true) && node.snapshot()?.friend_state(account)?.is_some() {
         // Blocking ends a friendship.
-        asked.needs_friends()?;
+        call.needs_friends()?;
     }
     // Do the step that can be rejected first, so that a rejection changes nothing.
     match wanted.advice {
         Some(reason) if reason.trim().is_empty() => node.remove_from_block_list(account)?,
         Some(reason) => {
-            let title = Locale::wanted(&asked.headers).x("advised-title", &account.to_string());
+            let title = Locale::wanted(&call.headers).x("advised-title", &account.to_string());
             node.add_to_block_list(account, title, reason)?;
         }
         None => {}

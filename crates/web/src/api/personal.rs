@@ -83,9 +83,9 @@ fn attach(
     Ok(taken)
 }
 
-pub(super) fn edit(asked: &ApiCall) -> Result<Answer, Problem> {
-    let change: Change = asked.sent()?;
-    let (home, now) = (asked.app.node.home(), asked.app.node.now());
+pub(super) fn edit(call: &ApiCall) -> Result<Answer, Problem> {
+    let change: Change = call.sent()?;
+    let (home, now) = (call.app.node.home(), call.app.node.now());
     let mut attacher = Attacher::new(home, now)?;
     let mut used = Vec::new();
     let mut taken = |picture: Option<Option<File>>, wide| -> Result<_, Problem> {
@@ -108,24 +108,24 @@ pub(super) fn edit(asked: &ApiCall) -> Result<Answer, Problem> {
         names: change.names,
         language: change.language,
     };
-    as_read(asked, &profile(asked)?)?;
-    asked.app.node.edit_profile(edit, Some(attacher.finish()))?;
+    as_read(call, &profile(call)?)?;
+    call.app.node.edit_profile(edit, Some(attacher.finish()))?;
     used.iter().for_each(Upload::forget);
-    profile(asked)
+    profile(call)
 }
 
-pub(super) fn profile(asked: &ApiCall) -> Result<Answer, Problem> {
-    let node = &asked.app.node;
+pub(super) fn profile(call: &ApiCall) -> Result<Answer, Problem> {
+    let node = &call.app.node;
     Answer::of(&node.named_profile(read::profile_of(node.home(), node.account())?)?)
 }
 
-pub(super) fn bookmarks(asked: &ApiCall) -> Result<Answer, Problem> {
-    let snapshot = asked.snapshot()?;
-    let before = asked.query.get("before").map(|text| text.parse::<Millis>());
+pub(super) fn bookmarks(call: &ApiCall) -> Result<Answer, Problem> {
+    let snapshot = call.snapshot()?;
+    let before = call.query.get("before").map(|text| text.parse::<Millis>());
     let before = before.transpose().map_err(|_| {
         Problem::unreadable("`before` must be the `next` value from the previous page")
     })?;
-    let limit = asked.limit()?;
+    let limit = call.limit()?;
     let marks = snapshot.bookmarks(before, limit)?;
     let last = marks.last().filter(|_| marks.len() == limit);
     let next = last.map(|last| last.since.to_string());
@@ -137,16 +137,16 @@ pub(super) fn bookmarks(asked: &ApiCall) -> Result<Answer, Problem> {
     page(&items, next)
 }
 
-pub(super) fn bookmark(asked: &ApiCall) -> Result<Answer, Problem> {
-    let (account, id) = (asked.account()?, asked.id()?);
-    asked.view(account, id)?;
-    asked.app.node.bookmark((account, id), true)?;
+pub(super) fn bookmark(call: &ApiCall) -> Result<Answer, Problem> {
+    let (account, id) = (call.account()?, call.id()?);
+    call.view(account, id)?;
+    call.app.node.bookmark((account, id), true)?;
     Ok(Answer::done())
 }
 
-pub(super) fn unmark(asked: &ApiCall) -> Result<Answer, Problem> {
-    let post = (asked.account()?, asked.id()?);
-    asked.app.node.bookmark(post, false)?;
+pub(super) fn unmark(call: &ApiCall) -> Result<Answer, Problem> {
+    let post = (call.account()?, call.id()?);
+    call.app.node.bookmark(post, false)?;
     Ok(Answer::done())
 }
 
@@ -202,8 +202,8 @@ impl Silence {
     }
 }
 
-pub(super) fn silences(asked: &ApiCall) -> Result<Answer, Problem> {
-    let snapshot = asked.snapshot()?;
+pub(super) fn silences(call: &ApiCall) -> Result<Answer, Problem> {
+    let snapshot = call.snapshot()?;
     let muted = snapshot.mutes()?;
     let muted = muted
         .iter()
@@ -211,25 +211,25 @@ pub(super) fn silences(asked: &ApiCall) -> Result<Answer, Problem> {
     Answer::of(&json!({ "muted": muted.collect::<Vec<_>>() }))
 }
 
-pub(super) fn silence(asked: &ApiCall) -> Result<Answer, Problem> {
-    let form = asked.object::<Silence>()?;
+pub(super) fn silence(call: &ApiCall) -> Result<Answer, Problem> {
+    let form = call.object::<Silence>()?;
     let until = form.until.as_deref().map(|text| {
         let at = ourspace_node::import::parse_date(text);
         at.ok_or_else(|| Problem::unreadable("`until` must be an RFC 3339 timestamp"))
     });
     let (muted, until) = (form.muted()?, until.transpose()?);
-    asked.app.node.mute(&muted, until)?;
+    call.app.node.mute(&muted, until)?;
     Ok(Answer::done())
 }
 
-pub(super) fn unsilence(asked: &ApiCall) -> Result<Answer, Problem> {
-    let muted = asked.object::<Silence>()?.muted()?;
-    asked.app.node.unmute(&muted)?;
+pub(super) fn unsilence(call: &ApiCall) -> Result<Answer, Problem> {
+    let muted = call.object::<Silence>()?.muted()?;
+    call.app.node.unmute(&muted)?;
     Ok(Answer::done())
 }
 
-pub(super) fn all_lists(asked: &ApiCall) -> Result<Answer, Problem> {
-    let lists = asked.snapshot()?.lists()?;
+pub(super) fn all_lists(call: &ApiCall) -> Result<Answer, Problem> {
+    let lists = call.snapshot()?.lists()?;
     let one = |(name, accounts): (&String, &BTreeSet<Account>)| {
         json!({
             "name": name,
@@ -247,12 +247,12 @@ struct Members {
     accounts: BTreeSet<Account>,
 }
 
-pub(super) fn put_list(asked: &ApiCall) -> Result<Answer, Problem> {
-    let Members { name, accounts } = asked.object()?;
+pub(super) fn put_list(call: &ApiCall) -> Result<Answer, Problem> {
+    let Members { name, accounts } = call.object()?;
     let put = |lists: &mut Lists| {
         lists.insert(name.trim().to_owned(), accounts);
     };
-    match asked.app.node.change_lists(put)? {
+    match call.app.node.change_lists(put)? {
         true => Ok(Answer::done()),
         false => Err(Problem::refused(
             "a list needs a name of 1 to 40 characters and at most 100 members, and you can have \
@@ -261,15 +261,15 @@ pub(super) fn put_list(asked: &ApiCall) -> Result<Answer, Problem> {
     }
 }
 
-pub(super) fn all_devices(asked: &ApiCall) -> Result<Answer, Problem> {
-    let now = asked.app.node.now();
-    let all = devices::list(asked.app.node.home(), now).map_err(Problem::refused)?;
+pub(super) fn all_devices(call: &ApiCall) -> Result<Answer, Problem> {
+    let now = call.app.node.now();
+    let all = devices::list(call.app.node.home(), now).map_err(Problem::refused)?;
     Answer::of(&all)
 }
 
-pub(super) fn network(asked: &ApiCall) -> Result<Answer, Problem> {
+pub(super) fn network(call: &ApiCall) -> Result<Answer, Problem> {
     // Handlers run on a blocking thread.
-    let Some(network) = Handle::current().block_on(asked.app.node.daemon().network()) else {
+    let Some(network) = Handle::current().block_on(call.app.node.daemon().network()) else {
         return Err(Problem::refused("the node is not running"));
     };
     let peers = network.peers.iter().map(|peer| {
@@ -293,7 +293,7 @@ pub(super) fn network(asked: &ApiCall) -> Result<Answer, Problem> {
         "link": network.link,
         "peers": peers.collect::<Vec<_>>(),
         "brought": brought.collect::<Vec<_>>(),
-        "connectivity": Handle::current().block_on(asked.app.node.daemon().connectivity()),
+        "connectivity": Handle::current().block_on(call.app.node.daemon().connectivity()),
     }))
 }
 
@@ -301,7 +301,7 @@ pub(super) fn health(call: &ApiCall) -> Result<Answer, Problem> {
     Answer::of(&call.app.node.daemon().health())
 }
 
-pub(super) fn invite(asked: &ApiCall) -> Result<Answer, Problem> {
-    let node = &asked.app.node;
+pub(super) fn invite(call: &ApiCall) -> Result<Answer, Problem> {
+    let node = &call.app.node;
     Answer::of(&node.named_invite(Handle::current().block_on(node.invite()))?)
 }

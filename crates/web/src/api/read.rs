@@ -80,9 +80,9 @@ pub(super) fn page(items: &[PostView], next: Option<String>) -> Result<Answer, P
     Answer::of(&body)
 }
 
-pub(super) fn timeline(asked: &ApiCall) -> Result<Answer, Problem> {
-    let (before, limit) = (asked.before()?, asked.limit()?);
-    let snapshot = asked.snapshot()?;
+pub(super) fn timeline(call: &ApiCall) -> Result<Answer, Problem> {
+    let (before, limit) = (call.before()?, call.limit()?);
+    let snapshot = call.snapshot()?;
     posts(&snapshot, &snapshot.home_timeline(before, limit)?)
 }
 
@@ -93,58 +93,58 @@ fn posts(snapshot: &Snapshot<'_>, found: &Timeline) -> Result<Answer, Problem> {
     )
 }
 
-pub(super) fn item(asked: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(&asked.view(asked.account()?, asked.id()?)?)
+pub(super) fn item(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&call.view(call.account()?, call.id()?)?)
 }
 
-pub(super) fn thread(asked: &ApiCall) -> Result<Answer, Problem> {
-    let thread = asked.snapshot()?.thread(asked.account()?, asked.id()?)?;
+pub(super) fn thread(call: &ApiCall) -> Result<Answer, Problem> {
+    let thread = call.snapshot()?.thread(call.account()?, call.id()?)?;
     Answer::of(&thread)
 }
 
-pub(super) fn profile(asked: &ApiCall) -> Result<Answer, Problem> {
-    let node = &asked.app.node;
-    Answer::of(&node.named_profile(read::profile_of(node.home(), asked.account()?)?)?)
+pub(super) fn profile(call: &ApiCall) -> Result<Answer, Problem> {
+    let node = &call.app.node;
+    Answer::of(&node.named_profile(read::profile_of(node.home(), call.account()?)?)?)
 }
 
-pub(super) fn items(asked: &ApiCall) -> Result<Answer, Problem> {
+pub(super) fn items(call: &ApiCall) -> Result<Answer, Problem> {
     let query = AccountQuery {
-        account: asked.account()?,
-        limit: asked.limit()?,
-        before: asked.before()?.map(|before| before.key()),
+        account: call.account()?,
+        limit: call.limit()?,
+        before: call.before()?.map(|before| before.key()),
         until: None,
     };
-    let snapshot = asked.snapshot()?;
+    let snapshot = call.snapshot()?;
     posts(&snapshot, &snapshot.account_timeline(query, |_| true)?)
 }
 
-pub(super) fn search(asked: &ApiCall) -> Result<Answer, Problem> {
-    let query = asked.query.get("q").map_or("", String::as_str);
-    let from = asked.query.get("from").map(|text| text.parse()).transpose();
+pub(super) fn search(call: &ApiCall) -> Result<Answer, Problem> {
+    let query = call.query.get("q").map_or("", String::as_str);
+    let from = call.query.get("from").map(|text| text.parse()).transpose();
     let from = from
         .map_err(|_| Problem::unreadable("`from` must be the `next` value from a previous page"))?;
-    let (hits, next) = asked
+    let (hits, next) = call
         .snapshot()?
-        .search(query, from.map(SearchCursor), asked.limit()?)?;
+        .search(query, from.map(SearchCursor), call.limit()?)?;
     let page = page(
-        &asked.snapshot()?.views(&hits)?,
+        &call.snapshot()?.views(&hits)?,
         next.map(|next| next.0.to_string()),
     )?;
-    Ok(match asked.app.node.searched_account(query, false) {
+    Ok(match call.app.node.searched_account(query, false) {
         Some(account) => page.with("account", json!(account)),
         None => page,
     })
 }
 
-pub(super) fn notifications(asked: &ApiCall) -> Result<Answer, Problem> {
-    let (before, limit) = (asked.before()?, asked.limit()?);
-    Answer::of(&asked.snapshot()?.notifications(before, limit)?)
+pub(super) fn notifications(call: &ApiCall) -> Result<Answer, Problem> {
+    let (before, limit) = (call.before()?, call.limit()?);
+    Answer::of(&call.snapshot()?.notifications(before, limit)?)
 }
 
-pub(super) fn follows(asked: &ApiCall) -> Result<Answer, Problem> {
-    let home = asked.app.node.home();
+pub(super) fn follows(call: &ApiCall) -> Result<Answer, Problem> {
+    let home = call.app.node.home();
     let connectivity =
-        tokio::runtime::Handle::current().block_on(asked.app.node.daemon().connectivity());
+        tokio::runtime::Handle::current().block_on(call.app.node.daemon().connectivity());
     Answer::of(&json!({
         "accounts": connectivity.annotate(following::list_all(home)?),
         "feeds": webfeeds::list_all(home)?,

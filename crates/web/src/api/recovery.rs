@@ -197,33 +197,33 @@ struct RepairOptions {
     password: Option<Zeroizing<String>>,
 }
 
-fn moves(asked: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(&asked.snapshot()?.moves()?)
+fn moves(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&call.snapshot()?.moves()?)
 }
 
-fn decide(asked: &ApiCall) -> Result<Answer, Problem> {
-    asked.needs_friends()?;
-    if !asked.access.messages {
+fn decide(call: &ApiCall) -> Result<Answer, Problem> {
+    call.needs_friends()?;
+    if !call.access.messages {
         return Err(Problem::forbidden(
             "this API token has no access to messages",
         ));
     }
-    let (node, old, Decision { action, to }) = (&asked.app.node, asked.account()?, asked.object()?);
+    let (node, old, Decision { action, to }) = (&call.app.node, call.account()?, call.object()?);
     let decided = match action {
         Action::Accept => node.accept_move(old, to).map(drop),
         _ => node.undo_move(old, action == Action::Trust),
     };
     decided.map_err(Problem::refused)?;
-    moves(asked)
+    moves(call)
 }
 
-fn unreadable(asked: &ApiCall) -> Result<Answer, Problem> {
-    asked.needs_friends()?;
-    Answer::of(&asked.snapshot()?.unreadable_posts()?)
+fn unreadable(call: &ApiCall) -> Result<Answer, Problem> {
+    call.needs_friends()?;
+    Answer::of(&call.snapshot()?.unreadable_posts()?)
 }
 
-fn import(asked: &ApiCall) -> Result<Answer, Problem> {
-    let (node, Import { until }) = (node(asked)?, asked.sent()?);
+fn import(call: &ApiCall) -> Result<Answer, Problem> {
+    let (node, Import { until }) = (node(call)?, call.sent()?);
     let until = until
         .map(|date| parse_date(&date).ok_or_else(|| Problem::refused("`until` is not a date")));
     Answer::of(
@@ -233,58 +233,58 @@ fn import(asked: &ApiCall) -> Result<Answer, Problem> {
     )
 }
 
-fn approve(asked: &ApiCall) -> Result<Answer, Problem> {
-    let (node, Approval { approved }) = (node(asked)?, asked.object()?);
-    node.approve_device(asked.account()?, approved)
+fn approve(call: &ApiCall) -> Result<Answer, Problem> {
+    let (node, Approval { approved }) = (node(call)?, call.object()?);
+    node.approve_device(call.account()?, approved)
         .map_err(Problem::refused)?;
     Answer::of(&devices::list(node.home(), node.now()).map_err(Problem::failed)?)
 }
 
-fn vault(asked: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(&json!({ "state": node(asked)?.snapshot()?.vault()? }))
+fn vault(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&json!({ "state": node(call)?.snapshot()?.vault()? }))
 }
 
-fn set_vault(asked: &ApiCall) -> Result<Answer, Problem> {
-    let (node, VaultSwitch { enabled, password }) = (node(asked)?, asked.object()?);
-    let key = password.map(|password| node.unlock(&password, asked.session.browser.channel));
+fn set_vault(call: &ApiCall) -> Result<Answer, Problem> {
+    let (node, VaultSwitch { enabled, password }) = (node(call)?, call.object()?);
+    let key = password.map(|password| node.unlock(&password, call.session.browser.channel));
     node.set_vault(enabled, key.transpose()?.as_ref())?;
-    vault(asked)
+    vault(call)
 }
 
-fn guardians(asked: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(&node(asked)?.snapshot()?.guardians()?)
+fn guardians(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&node(call)?.snapshot()?.guardians()?)
 }
 
-fn set_guardians(asked: &ApiCall) -> Result<Answer, Problem> {
-    let (node, choice): (_, Choice) = (node(asked)?, asked.object()?);
+fn set_guardians(call: &ApiCall) -> Result<Answer, Problem> {
+    let (node, choice): (_, Choice) = (node(call)?, call.object()?);
     let phrase = Mnemonic::parse(&choice.phrase)
         .map_err(|_| Problem::refused("invalid successor phrase"))?;
     node.set_guardians(&choice.guardians, choice.threshold, &phrase)
         .map_err(Problem::refused)?;
-    guardians(asked)
+    guardians(call)
 }
 
-fn release(asked: &ApiCall) -> Result<Answer, Problem> {
-    let (node, Release { in_person }) = (node(asked)?, asked.sent()?);
+fn release(call: &ApiCall) -> Result<Answer, Problem> {
+    let (node, Release { in_person }) = (node(call)?, call.sent()?);
     Answer::of(
         &node
-            .release_share(asked.account()?, in_person)
+            .release_share(call.account()?, in_person)
             .map_err(Problem::refused)?,
     )
 }
 
-fn cancel_release(asked: &ApiCall) -> Result<Answer, Problem> {
-    node(asked)?
-        .cancel_release(asked.account()?)
+fn cancel_release(call: &ApiCall) -> Result<Answer, Problem> {
+    node(call)?
+        .cancel_release(call.account()?)
         .map_err(Problem::refused)?;
     Ok(Answer::done())
 }
 
-fn backups(asked: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(&node(asked)?.snapshot()?.backups()?)
+fn backups(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&node(call)?.snapshot()?.backups()?)
 }
 
-fn schedule(asked: &ApiCall) -> Result<Answer, Problem> {
+fn schedule(call: &ApiCall) -> Result<Answer, Problem> {
     let (
         node,
         Schedule {
@@ -293,31 +293,31 @@ fn schedule(asked: &ApiCall) -> Result<Answer, Problem> {
             media,
             password,
         },
-    ) = (node(asked)?, asked.object()?);
+    ) = (node(call)?, call.object()?);
     let mut options = ScheduleOptions::new(folder);
     (options.keep, options.media) = (keep.unwrap_or(options.keep), media.unwrap_or(options.media));
-    if asked.session.browser.channel != ourspace_node::access::Channel::Loopback {
+    if call.session.browser.channel != ourspace_node::access::Channel::Loopback {
         return Err(Problem::forbidden(
             "choose the backup folder on the computer that runs OurSpace",
         ));
     }
     if node.has_password() {
-        node.unlock(&password, asked.session.browser.channel)?;
+        node.unlock(&password, call.session.browser.channel)?;
     }
     node.schedule_backups(options, &password)
         .map_err(Problem::refused)?;
-    backups(asked)
+    backups(call)
 }
 
-fn stop_backups(asked: &ApiCall) -> Result<Answer, Problem> {
-    node(asked)?.stop_backups().map_err(Problem::failed)?;
+fn stop_backups(call: &ApiCall) -> Result<Answer, Problem> {
+    node(call)?.stop_backups().map_err(Problem::failed)?;
     Ok(Answer::done())
 }
 
-fn repair(asked: &ApiCall) -> Result<Answer, Problem> {
-    let (node, RepairOptions { clock, password }) = (node(asked)?, asked.sent()?);
+fn repair(call: &ApiCall) -> Result<Answer, Problem> {
+    let (node, RepairOptions { clock, password }) = (node(call)?, call.sent()?);
     let key = password
-        .map(|password| node.unlock(&password, asked.session.browser.channel))
+        .map(|password| node.unlock(&password, call.session.browser.channel))
         .transpose()?;
     let mut report = node
         .repair_files(Repaired::default())

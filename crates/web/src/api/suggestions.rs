@@ -84,16 +84,16 @@ impl From<PackError> for Problem {
     }
 }
 
-fn people(asked: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(&asked.app.node.suggested_accounts(asked.limit()?)?)
+fn people(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&call.app.node.suggested_accounts(call.limit()?)?)
 }
 
-fn preview(asked: &ApiCall) -> Result<Answer, Problem> {
+fn preview(call: &ApiCall) -> Result<Answer, Problem> {
     Answer::of(
-        &asked
+        &call
             .app
             .node
-            .preview(asked.account()?)
+            .preview(call.account()?)
             .map_err(|error| match error {
                 LookError::Read(error) => error.into(),
                 error => Problem::new(StatusCode::NOT_FOUND, error),
@@ -101,17 +101,17 @@ fn preview(asked: &ApiCall) -> Result<Answer, Problem> {
     )
 }
 
-fn packs(asked: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(&asked.snapshot()?.starter_packs(asked.limit()?)?)
+fn packs(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&call.snapshot()?.starter_packs(call.limit()?)?)
 }
 
-fn share(asked: &ApiCall) -> Result<Answer, Problem> {
+fn share(call: &ApiCall) -> Result<Answer, Problem> {
     let NewPack {
         title,
         description,
         accounts,
-    } = asked.object()?;
-    Ok(Answer::of(&asked.app.node.share_starter_pack(
+    } = call.object()?;
+    Ok(Answer::of(&call.app.node.share_starter_pack(
         &title,
         &description,
         accounts.as_deref(),
@@ -119,20 +119,20 @@ fn share(asked: &ApiCall) -> Result<Answer, Problem> {
     .made())
 }
 
-fn pack(asked: &ApiCall) -> Result<StarterPack, Problem> {
-    let id = asked
+fn pack(call: &ApiCall) -> Result<StarterPack, Problem> {
+    let id = call
         .path
         .get("id")
         .and_then(|id| id.parse().ok())
         .ok_or_else(Problem::absent)?;
-    Ok(asked.app.node.starter_pack((asked.account()?, id))?)
+    Ok(call.app.node.starter_pack((call.account()?, id))?)
 }
 
-fn follow(asked: &ApiCall) -> Result<Answer, Problem> {
-    let members: Vec<Account> = pack(asked)?
+fn follow(call: &ApiCall) -> Result<Answer, Problem> {
+    let members: Vec<Account> = pack(call)?
         .members
         .iter()
         .map(|member| member.account)
         .collect();
-    Answer::of(&json!({ "followed": asked.app.node.follow_all(&members)? }))
+    Answer::of(&json!({ "followed": call.app.node.follow_all(&members)? }))
 }

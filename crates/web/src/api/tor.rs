@@ -34,15 +34,15 @@ struct Switch {
     enabled: bool,
 }
 
-fn status(asked: &ApiCall) -> Result<Answer, Problem> {
-    let node = &asked.app.node;
+fn status(call: &ApiCall) -> Result<Answer, Problem> {
+    let node = &call.app.node;
     Answer::of(&node.tor(&Handle::current().block_on(node.daemon().connectivity()))?)
 }
 
-fn switch(asked: &ApiCall) -> Result<Answer, Problem> {
-    let Switch { enabled } = asked.object()?;
-    match asked.app.node.set_tor(enabled) {
-        Ok(()) => status(asked),
+fn switch(call: &ApiCall) -> Result<Answer, Problem> {
+    let Switch { enabled } = call.object()?;
+    match call.app.node.set_tor(enabled) {
+        Ok(()) => status(call),
         Err(error @ TorError::Only) => Err(Problem::refused(error)),
         Err(error) => Err(Problem::failed(error)),
     }

@@ -86,10 +86,10 @@ async fn overridden(
     }
 }
 
-type Said = [(HeaderName, HeaderValue); 2];
+type TusHeaders = [(HeaderName, HeaderValue); 2];
 
 /// The tus version header and one additional header.
-fn said(name: HeaderName, value: impl Into<HeaderValue>) -> Said {
+fn said(name: HeaderName, value: impl Into<HeaderValue>) -> TusHeaders {
     [
         (TUS_RESUMABLE, HeaderValue::from_static(VERSION)),
         (name, value.into()),

@@ -219,24 +219,24 @@ impl Draft {
     }
 }
 
-pub(super) fn publish(asked: &ApiCall) -> Result<Answer, Problem> {
-    let (home, key) = (asked.app.node.home(), asked.key());
+pub(super) fn publish(call: &ApiCall) -> Result<Answer, Problem> {
+    let (home, key) = (call.app.node.home(), call.key());
     // Check for a retry first: the original request's uploads may be gone.
     if let Some(id) = compose::published(home, key)? {
-        return asked.shown(id);
+        return call.shown(id);
     }
-    let draft: Draft = asked.sent()?;
-    let now = asked.app.node.now();
+    let draft: Draft = call.sent()?;
+    let now = call.app.node.now();
     let audience = draft.audience.as_deref();
     if audience.is_some_and(|audience| audience != "public") {
-        asked.needs_friends()?;
+        call.needs_friends()?;
     }
-    let mut composer = asked
+    let mut composer = call
         .app
         .node
         .composer(audience, draft.targets.relation()?, now)?;
     if composer.is_private() {
-        asked.needs_friends()?;
+        call.needs_friends()?;
     }
     let mut warnings = Vec::new();
     let (attachments, uploads) = draft.attach(home, composer.attacher(), &mut warnings)?;
@@ -255,7 +255,7 @@ pub(super) fn publish(asked: &ApiCall) -> Result<Answer, Problem> {
     };
     let posted = composer.publish(draft)?;
     uploads.iter().for_each(Upload::forget);
-    let mut item = asked.shown(posted.id)?;
+    let mut item = call.shown(posted.id)?;
     if !warnings.is_empty() {
         item = item.with("warnings", warnings.into());
     }
@@ -265,8 +265,8 @@ pub(super) fn publish(asked: &ApiCall) -> Result<Answer, Problem> {
     })
 }
 
-pub(super) fn edit(asked: &ApiCall) -> Result<Answer, Problem> {
-    let (id, change): (_, Change) = (asked.own_id()?, asked.sent()?);
+pub(super) fn edit(call: &ApiCall) -> Result<Answer, Problem> {
+    let (id, change): (_, Change) = (call.own_id()?, call.sent()?);
     let edit = Edit {
         text: change.text,
         title: change.title,
@@ -274,26 +274,26 @@ pub(super) fn edit(asked: &ApiCall) -> Result<Answer, Problem> {
         tags: change.tags,
         ..Edit::default()
     };
-    asked.app.node.edit(id, edit)?;
-    asked.shown(id)
+    call.app.node.edit(id, edit)?;
+    call.shown(id)
 }
 
-pub(super) fn delete(asked: &ApiCall) -> Result<Answer, Problem> {
-    let id = asked.own_id()?;
-    asked.app.node.delete(&[id])?;
+pub(super) fn delete(call: &ApiCall) -> Result<Answer, Problem> {
+    let id = call.own_id()?;
+    call.app.node.delete(&[id])?;
     Ok(Answer::done())
 }
 
-pub(super) fn follow(asked: &ApiCall) -> Result<Answer, Problem> {
-    let target = FollowTarget::Account(asked.account()?);
-    let options: SentOptions = asked.sent()?;
-    asked.app.node.follow(&target, &options.into())?;
+pub(super) fn follow(call: &ApiCall) -> Result<Answer, Problem> {
+    let target = FollowTarget::Account(call.account()?);
+    let options: SentOptions = call.sent()?;
+    call.app.node.follow(&target, &options.into())?;
     Ok(Answer::done())
 }
 
-pub(super) fn follow_named(asked: &ApiCall) -> Result<Answer, Problem> {
-    let Named { whom, how } = asked.sent()?;
-    let followed = asked.app.node.follow(&whom.parse()?, &how.into())?;
+pub(super) fn follow_named(call: &ApiCall) -> Result<Answer, Problem> {
+    let Named { whom, how } = call.sent()?;
+    let followed = call.app.node.follow(&whom.parse()?, &how.into())?;
     let answer = Answer::of(&json!({ "account": followed.account }))?.made();
     Ok(match followed.warnings.is_empty() {
         true => answer,
@@ -301,22 +301,22 @@ pub(super) fn follow_named(asked: &ApiCall) -> Result<Answer, Problem> {
     })
 }
 
-pub(super) fn unfollow(asked: &ApiCall) -> Result<Answer, Problem> {
-    let target = FollowTarget::Account(asked.account()?);
-    match asked.app.node.unfollow(&target) {
-        Err(FollowsError::IsFriend(_)) if !asked.access.friends => Err(Problem::forbidden(
+pub(super) fn unfollow(call: &ApiCall) -> Result<Answer, Problem> {
+    let target = FollowTarget::Account(call.account()?);
+    match call.app.node.unfollow(&target) {
+        Err(FollowsError::IsFriend(_)) if !call.access.friends => Err(Problem::forbidden(
             "this API token cannot end this follow; use the app",
         )),
         result => Ok(result.map(|_| Answer::done())?),
     }
 }
 
-pub(super) fn retry_follow(asked: &ApiCall) -> Result<Answer, Problem> {
-    asked.app.node.retry_follow(asked.account()?)?;
+pub(super) fn retry_follow(call: &ApiCall) -> Result<Answer, Problem> {
+    call.app.node.retry_follow(call.account()?)?;
     Ok(Answer::done())
 }
 
-pub(super) fn read_notifications(asked: &ApiCall) -> Result<Answer, Problem> {
-    asked.app.node.mark_notifications_read(None)?;
+pub(super) fn read_notifications(call: &ApiCall) -> Result<Answer, Problem> {
+    call.app.node.mark_notifications_read(None)?;
     Ok(Answer::done())
 }

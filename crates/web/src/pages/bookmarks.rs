@@ -25,12 +25,12 @@ struct Page {
     posts: Posts,
 }
 
-pub(super) async fn bookmarks(request: PageRequest, Query(place): Query<Params>) -> Response {
+pub(super) async fn bookmarks(request: PageRequest, Query(params): Query<Params>) -> Response {
     request
         .answer(move |request| {
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
-            let marks = snapshot.bookmarks(place.before, POSTS)?;
+            let marks = snapshot.bookmarks(params.before, POSTS)?;
             let last = marks.last().filter(|_| marks.len() == POSTS);
             let older = last.map(|last| format!("/bookmarks?before={}", last.since));
             let mut posts = Vec::new();
@@ -46,7 +46,7 @@ pub(super) async fn bookmarks(request: PageRequest, Query(place): Query<Params>)
                 read: None,
                 older,
             };
-            if request.swaps && place.before.is_some() {
+            if request.swaps && params.before.is_some() {
                 return html(&posts);
             }
             html(&Page {

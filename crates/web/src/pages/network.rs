@@ -248,9 +248,9 @@ pub(super) async fn network(request: PageRequest) -> Response {
             let kept = Kept::new(request, &view, transfers, &connectivity.media_waiting)?;
             let port = request.node().daemon().public_port();
             let followers = snapshot.followers(request.own(), FOLLOWERS)?;
-            let told = notices::notifications(request.home(), None, FOLLOWERS)?.into_iter();
-            let told = told.filter(|one| one.reason == "follow");
-            let keep: BTreeSet<_> = told.map(|one| one.account).chain(followers).collect();
+            let notified = notices::notifications(request.home(), None, FOLLOWERS)?.into_iter();
+            let notified = notified.filter(|one| one.reason == "follow");
+            let keep: BTreeSet<_> = notified.map(|one| one.account).chain(followers).collect();
             let shared = port.map(|port| addresses(network.as_ref(), port));
             let peers = network.iter().flat_map(|network| &network.peers);
             html(&Page {

@@ -218,7 +218,7 @@ impl Tab {
 pub(super) async fn profile(
     request: PageRequest,
     Path(account): Path<String>,
-    Query(place): Query<Params>,
+    Query(params): Query<Params>,
 ) -> Response {
     request
         .answer(move |request| {
@@ -226,16 +226,16 @@ pub(super) async fn profile(
                 Who::Account(account) => account,
                 name => return Ok(go(&format!("/at/{}", request.node().account_of(&name)?))),
             };
-            let tab = Tab::of(place.tab.as_deref());
+            let tab = Tab::of(params.tab.as_deref());
             let is_preview = !matches!(tab, Tab::Follows | Tab::Followers)
                 && preview::applies(request, account)?;
             if is_preview && request.visits {
-                preview::start(request, account, place.post);
+                preview::start(request, account, params.post);
             }
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
-            let posts = posts(&view, account, (tab, &place))?;
-            if request.swaps && place.before.is_some() {
+            let posts = posts(&view, account, (tab, &params))?;
+            if request.swaps && params.before.is_some() {
                 return html(&posts);
             }
             let profile = view.profile(account)?;
@@ -254,9 +254,9 @@ pub(super) async fn profile(
                 about: about(&view, &person, &profile, tab)?,
                 tab,
                 posts,
-                source: match &place.before {
+                source: match &params.before {
                     _ if is_preview => {
-                        Source::Preview(preview::section(&view, account, place.post, |item| {
+                        Source::Preview(preview::section(&view, account, params.post, |item| {
                             tab.has(item)
                         })?)
                     }

@@ -279,11 +279,11 @@ impl Join {
         error: Option<String>,
     ) -> Result<Self, String> {
         let asking = Arc::clone(beginning);
-        let asked = tokio::task::spawn_blocking(move || {
+        let requested = tokio::task::spawn_blocking(move || {
             let home = asking.begin().map_err(|error| error.to_string())?;
             devices::ask_to_join(&home).map_err(|error| error.to_string())
         });
-        let request = asked.await.map_err(|error| error.to_string())??;
+        let request = requested.await.map_err(|error| error.to_string())??;
         let code = request.encode();
         // The code is case-insensitive, and uppercase allows a denser QR mode.
         let qr = Qr::of(&code.to_ascii_uppercase()).map_err(|error| error.to_string())?;

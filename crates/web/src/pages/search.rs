@@ -39,40 +39,40 @@ struct Page {
     posts: Posts,
 }
 
-pub(super) async fn search(request: PageRequest, Query(asked): Query<Params>) -> Response {
+pub(super) async fn search(request: PageRequest, Query(params): Query<Params>) -> Response {
     request
         .answer(move |request| {
             // Redirect a post's link to that post.
-            if let Ok(Target::Item(account, id)) = asked.q.trim().parse() {
+            if let Ok(Target::Item(account, id)) = params.q.trim().parse() {
                 return Ok(go(&format!("/at/{account}/{id}")));
             }
-            let named = match asked.from {
-                None => request.node().searched_account(&asked.q, true),
+            let named = match params.from {
+                None => request.node().searched_account(&params.q, true),
                 Some(_) => None,
             };
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
-            let posts = posts(&view, &asked)?;
-            if request.swaps && asked.from.is_some() {
+            let posts = posts(&view, &params)?;
+            if request.swaps && params.from.is_some() {
                 return html(&posts);
             }
             html(&Page {
                 shell: request.shell(&view, "search", request.words.t("search"))?,
                 people: match named {
                     Some(account) => vec![view.person(account)?],
-                    None => people(&view, &asked.q)?,
+                    None => people(&view, &params.q)?,
                 },
-                query: asked.q,
+                query: params.q,
                 posts,
             })
         })
         .await
 }
 
-fn posts(view: &View<'_>, asked: &Params) -> Result<Posts, PageError> {
-    let from = asked.from.map(SearchCursor);
-    let (hits, next) = view.snapshot.search(&asked.q, from, POSTS)?;
-    let query: String = url::form_urlencoded::byte_serialize(asked.q.as_bytes()).collect();
+fn posts(view: &View<'_>, params: &Params) -> Result<Posts, PageError> {
+    let from = params.from.map(SearchCursor);
+    let (hits, next) = view.snapshot.search(&params.q, from, POSTS)?;
+    let query: String = url::form_urlencoded::byte_serialize(params.q.as_bytes()).collect();
     let posts = hits.iter().map(|hit| view.post(hit.account, &hit.item));
     let posts = posts.collect::<Result<_, _>>()?;
     Ok(Posts {
@@ -90,11 +90,11 @@ struct Names {
     people: Vec<Person>,
 }
 
-pub(super) async fn names(request: PageRequest, Query(asked): Query<Params>) -> Response {
+pub(super) async fn names(request: PageRequest, Query(params): Query<Params>) -> Response {
     request
         .answer(move |request| {
             let snapshot = request.snapshot()?;
-            let mut people = people(&request.view(&snapshot)?, &asked.q)?;
+            let mut people = people(&request.view(&snapshot)?, &params.q)?;
             people.truncate(NAMES);
             html(&Names { people })
         })

@@ -117,16 +117,16 @@ pub(super) async fn thread(
 ) -> Response {
     request
         .answer(move |request| {
-            let asked = item(&format!("{account}/{id}"))?;
-            if (request.visits || request.swaps) && needs_preview(request, asked)? {
-                return Ok(go(&format!("/at/{}?post={}", asked.0, asked.1)));
+            let requested = item(&format!("{account}/{id}"))?;
+            if (request.visits || request.swaps) && needs_preview(request, requested)? {
+                return Ok(go(&format!("/at/{}?post={}", requested.0, requested.1)));
             }
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
-            let outline = snapshot.thread_outline(asked.0, asked.1)?;
+            let outline = snapshot.thread_outline(requested.0, requested.1)?;
             // A repost of a missing post is shown on its own.
             let root = match post(&view, outline.root)? {
-                None if outline.replies.is_empty() => post(&view, asked)?,
+                None if outline.replies.is_empty() => post(&view, requested)?,
                 root => root,
             };
             let (whose, first) = outline.root;
@@ -134,9 +134,9 @@ pub(super) async fn thread(
             if root.is_none() && outline.replies.is_empty() && !deleted {
                 return Err(ThreadError::Unknown(whose, first).into());
             }
-            let asks_first = asked == outline.root;
+            let asks_first = requested == outline.root;
             let first = format!("/at/{whose}/{first}");
-            let mut ranked = Ranked::new(&view, asked, outline)?;
+            let mut ranked = Ranked::new(&view, requested, outline)?;
             let from = part.from.as_deref().map(item).transpose()?;
             let start = ranked.start(&view, from)?;
             let count = part.shown.unwrap_or(0).clamp(DEFAULT_REPLIES, MAX_REPLIES);
@@ -149,7 +149,7 @@ pub(super) async fn thread(
                 |root| request.words.x("thread-of", &root.author.name),
             );
             let mut shell = request.shell(&view, "", title)?;
-            shell.typed.thread = view.audience(asked.0, asked.1)?;
+            shell.typed.thread = view.audience(requested.0, requested.1)?;
             html(&Page {
                 shell,
                 root,
@@ -157,7 +157,7 @@ pub(super) async fn thread(
                 asks_first,
                 answers,
                 whole: (start > 0).then_some(first),
-                relation: Some(("reply", format!("{}/{}", asked.0, asked.1))),
+                relation: Some(("reply", format!("{}/{}", requested.0, requested.1))),
             })
         })
         .await

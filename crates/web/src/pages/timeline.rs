@@ -125,7 +125,7 @@ struct Fresh {
 }
 
 /// Renders the timeline, or its next fragment for infinite scrolling.
-pub(super) async fn timeline(request: PageRequest, Query(place): Query<Params>) -> Response {
+pub(super) async fn timeline(request: PageRequest, Query(params): Query<Params>) -> Response {
     request
         .answer(move |request| {
             let snapshot = request.snapshot()?;
@@ -136,12 +136,12 @@ pub(super) async fn timeline(request: PageRequest, Query(place): Query<Params>) 
                 let post = view.post(request.own(), &item)?;
                 return html(&Fresh { posted, post });
             }
-            let mut posts = posts(request, &view, &place)?;
-            if request.swaps && place.before.is_some() {
+            let mut posts = posts(request, &view, &params)?;
+            if request.swaps && params.before.is_some() {
                 return html(&posts);
             }
-            let at = place.list.as_deref().map_or("/".to_owned(), lists::address);
-            let newest = place.before.is_none() && place.from.is_none() && place.list.is_none();
+            let at = params.list.as_deref().map_or("/".to_owned(), lists::address);
+            let newest = params.before.is_none() && params.from.is_none() && params.list.is_none();
             let read = snapshot.read_position()?.filter(|_| newest);
             if let Some(read) = read {
                 posts.note_read(read.newest);
@@ -163,7 +163,7 @@ pub(super) async fn timeline(request: PageRequest, Query(place): Query<Params>) 
                 tabs: Tab::all(request.words, &snapshot, &at)?,
                 posts,
                 newest,
-                notes: place.before.is_none() && place.list.is_none(),
+                notes: params.before.is_none() && params.list.is_none(),
                 left: left.map(|(account, id)| format!("/?from={account}/{id}")),
                 start: match snapshot.follows()?.is_empty() {
                     false => Start::None,
@@ -196,18 +196,18 @@ fn banner(problem: AccountProblem) -> Option<(&'static str, &'static str)> {
     })
 }
 
-fn posts(request: &PageRequest, view: &View<'_>, place: &Params) -> Result<Posts, PageError> {
-    let from = match (&place.before, &place.from) {
-        (Some(place), _) => Some(cursor(view.snapshot, place)?),
-        (None, Some(place)) => Some(cursor(view.snapshot, place)?.with_itself()),
+fn posts(request: &PageRequest, view: &View<'_>, params: &Params) -> Result<Posts, PageError> {
+    let from = match (&params.before, &params.from) {
+        (Some(params), _) => Some(cursor(view.snapshot, params)?),
+        (None, Some(params)) => Some(cursor(view.snapshot, params)?.with_itself()),
         (None, None) => None,
     };
-    let until = place.until.as_deref();
+    let until = params.until.as_deref();
     let until = until
-        .map(|place| cursor(view.snapshot, place))
+        .map(|params| cursor(view.snapshot, params))
         .transpose()?;
     let most = if until.is_some() { MAX_GROWN } else { POSTS };
-    let (mut found, more) = match &place.list {
+    let (mut found, more) = match &params.list {
         Some(name) => {
             let found = view.snapshot.list_timeline(name, from, most)?;
             let found = found.ok_or_else(PageError::absent)?;
@@ -288,11 +288,11 @@ impl Posts {
 }
 
 /// Renders the newest posts as a fragment for an open page.
-pub(super) async fn newest(request: PageRequest, Query(place): Query<Params>) -> Response {
+pub(super) async fn newest(request: PageRequest, Query(params): Query<Params>) -> Response {
     request
         .answer(move |request| {
             let snapshot = request.snapshot()?;
-            html(&posts(request, &request.view(&snapshot)?, &place)?)
+            html(&posts(request, &request.view(&snapshot)?, &params)?)
         })
         .await
 }

@@ -126,7 +126,7 @@ fn draft(
     let key = list.account_key().map_err(|error| error.to_string())?;
     let successor = Successor::of(&key);
     let person = Newcomer::of(&mut form).map_err(|error| error_text(error, words))?;
-    let asked = || -> Result<PendingSetup, InitError> {
+    let pending = || -> Result<PendingSetup, InitError> {
         let home = beginning.begin()?;
         tor::restrict(&home, person.tor_only)?;
         account::set_aside(&home)?;
@@ -138,8 +138,8 @@ fn draft(
             successor,
         })
     };
-    let asked = asked().map_err(|error| error.to_string())?;
-    Ok((asked, list.words()))
+    let pending = pending().map_err(|error| error.to_string())?;
+    Ok((pending, list.words()))
 }
 
 /// Creates the account from the wallet's signature. If another account signed, the user can retry.
@@ -176,14 +176,14 @@ pub(super) async fn sign(
     beginning.end(step, again).await
 }
 
-fn finish(beginning: &Beginning, asked: &PendingSetup, signature: &str) -> Result<(), InitError> {
-    account::wait_elsewhere(&asked.home, &asked.grant, Some(asked.successor))?;
-    let finished = account::finish_elsewhere(&asked.home, signature, beginning.now());
+fn finish(beginning: &Beginning, pending: &PendingSetup, signature: &str) -> Result<(), InitError> {
+    account::wait_elsewhere(&pending.home, &pending.grant, Some(pending.successor))?;
+    let finished = account::finish_elsewhere(&pending.home, signature, beginning.now());
     if finished.is_err() {
         // Only this process knows the pending request, so the next one must start over.
-        account::wait_no_more(&asked.home)?;
+        account::wait_no_more(&pending.home)?;
     }
     finished?;
-    asked.person.introduce(&asked.home, beginning.now());
+    pending.person.introduce(&pending.home, beginning.now());
     Ok(())
 }

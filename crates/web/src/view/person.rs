@@ -93,11 +93,11 @@ impl View<'_> {
             (None, Some(name)) => format!("@{}", name.display()),
             (None, None) => account.short(),
         };
-        let told = match profile.display_name.value.is_empty() {
+        let announced = match profile.display_name.value.is_empty() {
             true => self.snapshot.announced_name(account)?,
             false => None,
         };
-        let name = told.as_ref().unwrap_or(&profile.display_name.value).trim();
+        let name = announced.as_ref().unwrap_or(&profile.display_name.value).trim();
         let picture = profile.avatar.value.as_ref();
         let picture = picture.map(|picture| Media::new(self.snapshot, account, picture));
         let here = picture.transpose()?.filter(|picture| picture.here());

@@ -95,8 +95,8 @@ impl NoticeService {
             sent.marks = marks(&owed);
         }
         members.retain(|member| {
-            let asked = sent.asked.get(&member.peer);
-            asked.is_none_or(|at| *at <= now) && !owed.keepers.contains(&mirror_id(&member.peer))
+            let response = sent.asked.get(&member.peer);
+            response.is_none_or(|at| *at <= now) && !owed.keepers.contains(&mirror_id(&member.peer))
         });
         let number = usize::try_from(owed.owed).unwrap_or(1);
         let chosen = sent.choose(self.rounds.rng.shuffle(members), number);

@@ -257,7 +257,7 @@ fn came(shown: &MirrorsView, context: &Context) -> Result<Option<u64>, Failure> 
 
 /// The stall error: lists the incomplete accounts, with reasons where known.
 fn nothing_comes(shown: &MirrorsView) -> Failure {
-    let mut said = format!(
+    let mut message = format!(
         "no progress for {} seconds (the node will keep trying); still missing:",
         STALL_TIMEOUT.as_secs()
     );
@@ -269,12 +269,12 @@ fn nothing_comes(shown: &MirrorsView) -> Failure {
             true => format::counted(files, "file"),
             false => "everything".to_owned(),
         };
-        push(&mut said, format_args!("\n  {what} from {}", one.account));
+        push(&mut message, format_args!("\n  {what} from {}", one.account));
         if let Some(trouble) = &one.state.trouble {
-            push(&mut said, format_args!(": {}", format::harmless(trouble)));
+            push(&mut message, format_args!(": {}", format::harmless(trouble)));
         }
     }
-    Failure::refused(said)
+    Failure::refused(message)
 }
 
 fn text(shown: &MirrorsView) -> String {

@@ -84,16 +84,16 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     push(&mut text, format_args!("\ninvite link  {link}"));
     context.output.answer(&Answer { whoami, link }, text)?;
     if let Some(path) = &arguments.link_qr {
-        let said = format!("saved the invite link QR code to {}", path.display());
-        context.output.say(said);
+        let message = format!("saved the invite link QR code to {}", path.display());
+        context.output.say(message);
     }
     if let Some(path) = &arguments.qr {
-        let said = format!("saved the address QR code to {}", path.display());
-        context.output.say(said);
+        let message = format!("saved the address QR code to {}", path.display());
+        context.output.say(message);
     }
     if let Some(path) = &arguments.statement {
-        let said = format!("saved the succession statement to {}", path.display());
-        context.output.say(said);
+        let message = format!("saved the succession statement to {}", path.display());
+        context.output.say(message);
     }
     Ok(ExitCode::SUCCESS)
 }

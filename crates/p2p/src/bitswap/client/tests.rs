@@ -108,8 +108,8 @@ fn unanswered_wants_are_resent_to_the_only_provider() {
         })
         .flatten()
         .collect();
-    let asked = sent.iter().filter(|entry| entry.ask == Ask::Block);
-    assert!(asked.count() >= 2, "{sent:?}");
+    let response = sent.iter().filter(|entry| entry.ask == Ask::Block);
+    assert!(response.count() >= 2, "{sent:?}");
 }
 
 #[test]
@@ -144,7 +144,7 @@ fn connection_failover_resends_wants_and_tolerates_duplicates() {
 #[test]
 fn media_waits_until_a_limited_circuit_is_replaced() {
     let mut client = Client::new(Limits::default());
-    let mut asked = |input| {
+    let mut request = |input| {
         let effects = client.handle(input, Time::ZERO);
         let sends = |effect: &&Effect<u8>| matches!(effect, Effect::Send(..));
         effects.iter().filter(sends).count()
@@ -159,9 +159,9 @@ fn media_waits_until_a_limited_circuit_is_replaced() {
         Input::Providers(text, vec![7]),
         Input::Providers(media, vec![7]),
     ] {
-        asked(input);
+        request(input);
     }
-    assert_eq!(asked(Input::Want(text, vec![block(1).cid()], false)), 1);
-    assert_eq!(asked(Input::Want(media, vec![block(2).cid()], false)), 0);
-    assert_eq!(asked(Input::Limited(7, false)), 1);
+    assert_eq!(request(Input::Want(text, vec![block(1).cid()], false)), 1);
+    assert_eq!(request(Input::Want(media, vec![block(2).cid()], false)), 0);
+    assert_eq!(request(Input::Limited(7, false)), 1);
 }

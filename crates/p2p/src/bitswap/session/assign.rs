@@ -155,15 +155,15 @@ impl<P: Copy + Ord> Session<P> {
             return;
         }
         let mut free = self.free(now);
-        let mut room: usize = free.iter().map(|free| free.room).sum();
-        if room == 0 {
+        let mut capacity: usize = free.iter().map(|free| free.room).sum();
+        if capacity == 0 {
             return;
         }
         let next: Vec<Cid> = self
             .queue
             .values()
             .copied()
-            .take(room + LOOK_AHEAD)
+            .take(capacity + LOOK_AHEAD)
             .collect();
         for cid in next {
             let Some(want) = self.wants.get(&cid) else {
@@ -178,8 +178,8 @@ impl<P: Copy + Ord> Session<P> {
             best.wait += best.each;
             let peer = best.peer;
             self.ask(peer, cid, now, effects);
-            room -= 1;
-            if room == 0 {
+            capacity -= 1;
+            if capacity == 0 {
                 return;
             }
         }

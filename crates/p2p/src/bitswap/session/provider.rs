@@ -138,7 +138,7 @@ impl Provider {
     pub(super) fn gave(&mut self, cid: &Cid, bytes: usize, now: Time) {
         self.heard(now);
         self.returns = 0;
-        let asked = self.open.remove(cid);
+        let requested = self.open.remove(cid);
         self.allowed = (self.allowed + 1).min(MAX_WANTS);
         self.sample.1 += bytes;
         let took = now.saturating_sub(self.sample.0);
@@ -147,8 +147,8 @@ impl Provider {
             self.rate = Some(self.rate.map_or(sample, |rate| f64::midpoint(rate, sample)));
             self.sample = (now, 0);
         }
-        if let (Some(asked), Some(rate)) = (asked, self.rate) {
-            let took = now.saturating_sub(asked).as_secs_f64();
+        if let (Some(requested), Some(rate)) = (requested, self.rate) {
+            let took = now.saturating_sub(requested).as_secs_f64();
             let way = (took - bytes as f64 / rate.max(1.0)).max(0.0);
             self.way = Some(self.way.map_or(way, |known| known.min(way)));
         }

@@ -38,8 +38,8 @@ impl Queries {
     /// has reached only intermediate nodes.
     pub(super) fn near(&self, key: &[u8], mut peers: Vec<PeerId>) -> Vec<PeerId> {
         if let Some(spacing) = self.density.spacing() {
-            let place = dht::key_position(key);
-            peers.retain(|peer| spacing.holds(self.replicas, &dht::position(peer), &place));
+            let position = dht::key_position(key);
+            peers.retain(|peer| spacing.holds(self.replicas, &dht::position(peer), &position));
         }
         peers
     }
@@ -60,13 +60,13 @@ impl Queries {
         (spacing, far): (Spacing, Key),
         mut region: Region<Purpose>,
     ) -> Vec<QueryEvent> {
-        let place = dht::key_position(&region.key);
+        let position = dht::key_position(&region.key);
         // Include a quarter of the region, since the cluster may be larger than observed.
         let near = |node: &Key| {
-            distance(node, &place) <= far || spacing.holds(self.replicas / 4, node, &place)
+            distance(node, &position) <= far || spacing.holds(self.replicas / 4, node, &position)
         };
         forget(rows, near);
-        let aims = spacing.aims(&place, self.replicas, &mut self.rng);
+        let aims = spacing.aims(&position, self.replicas, &mut self.rng);
         region.spacing = Some(spacing);
         let number = self.regions.begin(region, aims.len());
         if aims.is_empty() {

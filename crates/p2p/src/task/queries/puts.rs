@@ -85,8 +85,8 @@ impl Queries {
             return;
         };
         let mut peers = self.near(&putting.key, peers);
-        let place = dht::key_position(&putting.key);
-        peers.sort_by_cached_key(|peer| rows::distance(&dht::position(peer), &place));
+        let position = dht::key_position(&putting.key);
+        peers.sort_by_cached_key(|peer| rows::distance(&dht::position(peer), &position));
         peers.truncate(self.replicas);
         if !peers.is_empty() {
             let copy = PendingPut::new(putting.key, putting.row.clone(), ReplyTo::Lookup(lookup));

@@ -47,7 +47,7 @@ pub fn parse_page(bytes: &[u8]) -> Result<Page, JsonError> {
         return Err(JsonError::Derived("version"));
     }
     let account = feed.own.account;
-    let place = Place::of(&feed.feed_url)?;
+    let place = PageLocation::of(&feed.feed_url)?;
     let own = account.to_string();
     let mut items = Vec::with_capacity(feed.items.len());
     for wire in feed.items {
@@ -81,7 +81,7 @@ pub fn read_page(bytes: &[u8]) -> Result<Page, JsonError> {
     }
     let mut feed: Value = serde_json::from_slice(bytes).map_err(form)?;
     let account = field::<Account>(&feed["_ourspace"]["account"])?;
-    let place = Place::of(feed["feed_url"].as_str().unwrap_or_default())?;
+    let place = PageLocation::of(feed["feed_url"].as_str().unwrap_or_default())?;
     let previous = feed["next_url"]
         .as_str()
         .and_then(|url| place.previous(url).ok());
@@ -126,12 +126,12 @@ pub(super) fn renderer(bytes: &[u8]) -> Result<u32, JsonError> {
 }
 
 /// Path prefixes for a page's location in the tree.
-struct Place {
+struct PageLocation {
     prefix: &'static str,
     archive: &'static str,
 }
 
-impl Place {
+impl PageLocation {
     fn of(feed_url: &str) -> Result<Self, JsonError> {
         match feed_url {
             "feed.json" => Ok(Self {

@@ -210,14 +210,14 @@ impl<P: Copy + Ord> Push<P> {
         }
     }
 
-    fn publish(&mut self, news: &Arc<Announcement>, now: Millis, out: &mut Out<P>) {
-        let topic = Topic::of(news.record().record().account);
-        let fresh = self.topics.is_fresh(topic, news.record());
-        if !fresh && !self.topics.is_known(topic, news.record()) {
+    fn publish(&mut self, announcement: &Arc<Announcement>, now: Millis, out: &mut Out<P>) {
+        let topic = Topic::of(announcement.record().record().account);
+        let fresh = self.topics.is_fresh(topic, announcement.record());
+        if !fresh && !self.topics.is_known(topic, announcement.record()) {
             return;
         }
-        self.recent.put(news);
-        let short = Short::of(&news.record().digest());
+        self.recent.put(announcement);
+        let short = Short::of(&announcement.record().digest());
         self.published.insert(topic, short);
         if !fresh {
             // Published offline or re-announced. Send IHAVE, because peers that already have it
@@ -230,15 +230,15 @@ impl<P: Copy + Ord> Push<P> {
             return;
         }
         let (fan, rest) = self.topics.fan(topic, AUTHOR_FANOUT);
-        let sent = |peer| Effect::News(peer, Arc::clone(news));
+        let sent = |peer| Effect::News(peer, Arc::clone(announcement));
         out.effects.extend(fan.into_iter().map(sent));
         // The rest get an IHAVE, since they may have no other source.
         self.words(rest, (topic, short), now);
     }
 
-    fn on_announce(&mut self, peer: P, news: &Arc<Announcement>, now: Millis, out: &mut Out<P>) {
-        let topic = Topic::of(news.record().record().account);
-        let short = Short::of(&news.record().digest());
+    fn on_announce(&mut self, peer: P, announcement: &Arc<Announcement>, now: Millis, out: &mut Out<P>) {
+        let topic = Topic::of(announcement.record().record().account);
+        let short = Short::of(&announcement.record().digest());
         let told = match self.waits.remove(&short) {
             Some(wait) if wait.tries > 0 => LAZY_AFTER_GRAFT,
             _ => LAZY,
@@ -246,25 +246,25 @@ impl<P: Copy + Ord> Push<P> {
         if !self.topics.is_followed(topic) {
             return;
         }
-        if !self.topics.is_fresh(topic, news.record()) {
+        if !self.topics.is_fresh(topic, announcement.record()) {
             // Prune only on duplicates: an older record may just have been in flight.
-            if self.topics.is_known(topic, news.record()) && self.topics.prune(peer, topic) {
+            if self.topics.is_known(topic, announcement.record()) && self.topics.prune(peer, topic) {
                 out.prune(peer, topic);
             }
             return;
         }
         self.topics.heard(peer, topic);
-        out.effects.push(Effect::Deliver(peer, Arc::clone(news)));
-        self.pass_on(news, (peer, told), now, out);
+        out.effects.push(Effect::Deliver(peer, Arc::clone(announcement)));
+        self.pass_on(announcement, (peer, told), now, out);
     }
 
     /// Advertises an announcement received outside gossip, since downstream peers may also lack it.
-    fn learnt(&mut self, news: &Arc<Announcement>, now: Millis) {
-        let topic = Topic::of(news.record().record().account);
-        let short = Short::of(&news.record().digest());
+    fn learnt(&mut self, announcement: &Arc<Announcement>, now: Millis) {
+        let topic = Topic::of(announcement.record().record().account);
+        let short = Short::of(&announcement.record().digest());
         self.waits.remove(&short);
-        if self.topics.is_followed(topic) && self.topics.is_fresh(topic, news.record()) {
-            self.recent.put(news);
+        if self.topics.is_followed(topic) && self.topics.is_fresh(topic, announcement.record()) {
+            self.recent.put(announcement);
             // Eager links get an IHAVE too, since they are not known to have received it.
             let eager = self.topics.eager(topic, None);
             if !self.topics.may_pass(topic, now) {
@@ -272,39 +272,39 @@ impl<P: Copy + Ord> Push<P> {
                 return;
             }
             self.words(eager, (topic, short), now);
-            self.tell(news, (topic, None), LAZY, now);
+            self.tell(announcement, (topic, None), LAZY, now);
         }
     }
 
     fn pass_on(
         &mut self,
-        news: &Arc<Announcement>,
+        announcement: &Arc<Announcement>,
         (from, told): (P, usize),
         now: Millis,
         out: &mut Out<P>,
     ) {
-        let (topic, from) = (Topic::of(news.record().record().account), Some(from));
-        self.recent.put(news);
+        let (topic, from) = (Topic::of(announcement.record().record().account), Some(from));
+        self.recent.put(announcement);
         let eager = self.topics.eager(topic, from);
         if !self.topics.may_pass(topic, now) {
-            self.last_word(eager, (topic, Short::of(&news.record().digest())), now);
+            self.last_word(eager, (topic, Short::of(&announcement.record().digest())), now);
             return;
         }
         for peer in eager {
-            out.effects.push(Effect::News(peer, Arc::clone(news)));
+            out.effects.push(Effect::News(peer, Arc::clone(announcement)));
         }
-        self.tell(news, (topic, from), told, now);
+        self.tell(announcement, (topic, from), told, now);
     }
 
     /// Queues an IHAVE for up to `told` random lazy links.
     fn tell(
         &mut self,
-        news: &Announcement,
+        announcement: &Announcement,
         (topic, from): (Topic, Option<P>),
         told: usize,
         now: Millis,
     ) {
-        let short = Short::of(&news.record().digest());
+        let short = Short::of(&announcement.record().digest());
         let lazy = self.topics.lazy(topic, from);
         let some = self.rng.take(lazy, told);
         self.words(some, (topic, short), now);

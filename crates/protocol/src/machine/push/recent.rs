@@ -23,12 +23,12 @@ pub(super) struct Recent {
 }
 
 impl Recent {
-    pub(super) fn put(&mut self, news: &Arc<Announcement>) {
-        let short = Short::of(&news.record().digest());
-        if self.by_short.insert(short, Arc::clone(news)).is_some() {
+    pub(super) fn put(&mut self, announcement: &Arc<Announcement>) {
+        let short = Short::of(&announcement.record().digest());
+        if self.by_short.insert(short, Arc::clone(announcement)).is_some() {
             return;
         }
-        let size = news.size();
+        let size = announcement.size();
         self.order.push_back((short, size));
         self.size += size;
         while self.size > MAX_BYTES

@@ -172,9 +172,9 @@ impl Host {
     /// If it is not such a host.
     pub fn leaked(&self) -> Result<u64> {
         let mut ip = self.command("ip");
-        let said = space::output(ip.args(["-json", "-stats", "link", "show", "trap"]))?;
-        let said: serde_json::Value = serde_json::from_str(&said)?;
-        let packets = said[0]["stats64"]["tx"]["packets"].as_u64();
+        let output = space::output(ip.args(["-json", "-stats", "link", "show", "trap"]))?;
+        let output: serde_json::Value = serde_json::from_str(&output)?;
+        let packets = output[0]["stats64"]["tx"]["packets"].as_u64();
         packets.context("ip printed no packet count")
     }
 

@@ -88,9 +88,9 @@ pub(crate) fn show(new: &New) -> Result<(), Failure> {
     Ok(())
 }
 
-fn confirm(place: usize, word: &str) -> Result<(), Failure> {
+fn confirm(position: usize, word: &str) -> Result<(), Failure> {
     loop {
-        let typed = prompt::line(&format!("Word {}: ", place + 1))?;
+        let typed = prompt::line(&format!("Word {}: ", position + 1))?;
         if typed.to_lowercase() == word {
             return Ok(());
         }
@@ -98,7 +98,7 @@ fn confirm(place: usize, word: &str) -> Result<(), Failure> {
             io::stderr().lock(),
             "That is not word {}. Check what you wrote down and try again, or press Ctrl-C to \
              start over. No account has been created yet.",
-            place + 1
+            position + 1
         )?;
     }
 }
@@ -110,9 +110,9 @@ fn places(len: usize) -> Result<Vec<usize>, Failure> {
         let random = getrandom::u32().map_err(|_| {
             Failure::refused("could not get random bytes from the operating system")
         })?;
-        let place = random as usize % len;
-        if !places.contains(&place) {
-            places.push(place);
+        let position = random as usize % len;
+        if !places.contains(&position) {
+            places.push(position);
         }
     }
     places.sort_unstable();
