@@ -69,7 +69,10 @@ impl Spacing {
     /// only cost extra lookups.
     #[must_use]
     pub fn crowd(self, position: &Key, nearest: &[Key]) -> Option<Key> {
-        let mut far: Vec<Key> = nearest.iter().map(|node| distance(node, position)).collect();
+        let mut far: Vec<Key> = nearest
+            .iter()
+            .map(|node| distance(node, position))
+            .collect();
         far.sort_unstable();
         let crowded = |(at, far): &(usize, &Key)| {
             let (there, expected) = (at + 1, self.expected(far));

@@ -2,7 +2,7 @@
 
 use data_encoding::BASE64;
 
-use super::Place;
+use super::PageLocation;
 use crate::feed::{
     body::{file_label, push_path, push_pixels},
     clean::push_size,
@@ -13,7 +13,7 @@ use crate::feed::{
 };
 
 /// Appends the attachments not embedded in the text: an image grid, then the rest in order.
-pub(super) fn push_media(out: &mut String, place: &Place<'_>, entry: &Entry<'_>) {
+pub(super) fn push_media(out: &mut String, place: &PageLocation<'_>, entry: &Entry<'_>) {
     if entry.item.attachments.is_empty() {
         return;
     }

@@ -2,7 +2,7 @@
 //! are independent of the profile.
 
 use super::{
-    Place,
+    PageLocation,
     tile::{push_banner, push_face, push_qr},
 };
 use crate::feed::{
@@ -15,7 +15,7 @@ use crate::feed::{
 /// Appends the profile header of `index.html`.
 pub(super) fn push_header(
     out: &mut String,
-    place: &Place<'_>,
+    place: &PageLocation<'_>,
     profile: &Profile,
     name: &str,
     bio: &str,
@@ -95,7 +95,7 @@ fn push_links(out: &mut String, profile: &Profile) {
 }
 
 /// Appends the sidebar with follow, contact and payment details.
-pub(super) fn push_follow(out: &mut String, place: &Place<'_>, profile: &Profile) {
+pub(super) fn push_follow(out: &mut String, place: &PageLocation<'_>, profile: &Profile) {
     out.push_str("<aside class=\"follow\" id=\"follow\">\n<h2>Follow</h2>\n");
     push_qr(out, place.address);
     put(
@@ -139,7 +139,7 @@ fn push_contact(out: &mut String, what: &str, href: &str, text: &str) {
 }
 
 /// The header of pages that must not change when the profile does.
-pub(super) fn push_small(out: &mut String, place: &Place<'_>) {
+pub(super) fn push_small(out: &mut String, place: &PageLocation<'_>) {
     put(
         out,
         &[

@@ -1,6 +1,6 @@
 //! Renders an item as an HTML article.
 
-use super::{Place, media::push_media};
+use super::{PageLocation, media::push_media};
 use crate::feed::{
     markdown::is_safe_link,
     model::{Item, Kind},
@@ -10,7 +10,7 @@ use crate::feed::{
 };
 
 /// Appends an item as it appears in a list.
-pub(super) fn push_post(out: &mut String, place: &Place<'_>, entry: &Entry<'_>) {
+pub(super) fn push_post(out: &mut String, place: &PageLocation<'_>, entry: &Entry<'_>) {
     let item = entry.item;
     let url = format!("{}posts/{}/", place.prefix, item.id);
     begin(out, item);
@@ -50,7 +50,12 @@ pub(super) fn push_post(out: &mut String, place: &Place<'_>, entry: &Entry<'_>) 
 }
 
 /// Appends an item as it appears on its own page, with its edit history.
-pub(super) fn push_whole(out: &mut String, place: &Place<'_>, entry: &Entry<'_>, older: &[Item]) {
+pub(super) fn push_whole(
+    out: &mut String,
+    place: &PageLocation<'_>,
+    entry: &Entry<'_>,
+    older: &[Item],
+) {
     let item = entry.item;
     begin(out, item);
     if let Some(title) = &item.title {
@@ -120,7 +125,7 @@ fn push_time(out: &mut String, item: &Item) {
     out.push_str("</time>");
 }
 
-fn push_inside(out: &mut String, place: &Place<'_>, entry: &Entry<'_>) {
+fn push_inside(out: &mut String, place: &PageLocation<'_>, entry: &Entry<'_>) {
     let item = entry.item;
     push_about(out, place, item);
     if let Some(warning) = &item.labels.warning {
@@ -142,7 +147,7 @@ fn push_inside(out: &mut String, place: &Place<'_>, entry: &Entry<'_>) {
     push_labels(out, item);
 }
 
-fn push_about(out: &mut String, place: &Place<'_>, item: &Item) {
+fn push_about(out: &mut String, place: &PageLocation<'_>, item: &Item) {
     let Some(about) = &item.about else {
         return;
     };

@@ -236,7 +236,13 @@ impl<P: Copy + Ord> Push<P> {
         self.words(rest, (topic, short), now);
     }
 
-    fn on_announce(&mut self, peer: P, announcement: &Arc<Announcement>, now: Millis, out: &mut Out<P>) {
+    fn on_announce(
+        &mut self,
+        peer: P,
+        announcement: &Arc<Announcement>,
+        now: Millis,
+        out: &mut Out<P>,
+    ) {
         let topic = Topic::of(announcement.record().record().account);
         let short = Short::of(&announcement.record().digest());
         let told = match self.waits.remove(&short) {
@@ -248,13 +254,15 @@ impl<P: Copy + Ord> Push<P> {
         }
         if !self.topics.is_fresh(topic, announcement.record()) {
             // Prune only on duplicates: an older record may just have been in flight.
-            if self.topics.is_known(topic, announcement.record()) && self.topics.prune(peer, topic) {
+            if self.topics.is_known(topic, announcement.record()) && self.topics.prune(peer, topic)
+            {
                 out.prune(peer, topic);
             }
             return;
         }
         self.topics.heard(peer, topic);
-        out.effects.push(Effect::Deliver(peer, Arc::clone(announcement)));
+        out.effects
+            .push(Effect::Deliver(peer, Arc::clone(announcement)));
         self.pass_on(announcement, (peer, told), now, out);
     }
 
@@ -283,15 +291,23 @@ impl<P: Copy + Ord> Push<P> {
         now: Millis,
         out: &mut Out<P>,
     ) {
-        let (topic, from) = (Topic::of(announcement.record().record().account), Some(from));
+        let (topic, from) = (
+            Topic::of(announcement.record().record().account),
+            Some(from),
+        );
         self.recent.put(announcement);
         let eager = self.topics.eager(topic, from);
         if !self.topics.may_pass(topic, now) {
-            self.last_word(eager, (topic, Short::of(&announcement.record().digest())), now);
+            self.last_word(
+                eager,
+                (topic, Short::of(&announcement.record().digest())),
+                now,
+            );
             return;
         }
         for peer in eager {
-            out.effects.push(Effect::News(peer, Arc::clone(announcement)));
+            out.effects
+                .push(Effect::News(peer, Arc::clone(announcement)));
         }
         self.tell(announcement, (topic, from), told, now);
     }

@@ -25,7 +25,11 @@ pub(super) struct Recent {
 impl Recent {
     pub(super) fn put(&mut self, announcement: &Arc<Announcement>) {
         let short = Short::of(&announcement.record().digest());
-        if self.by_short.insert(short, Arc::clone(announcement)).is_some() {
+        if self
+            .by_short
+            .insert(short, Arc::clone(announcement))
+            .is_some()
+        {
             return;
         }
         let size = announcement.size();
