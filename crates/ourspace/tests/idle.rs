@@ -1,6 +1,6 @@
 //! An idle node sleeps, and still notices every change.
 
-use std::{thread, time::Duration};
+use std::{fs, process::Command, thread, time::Duration};
 
 use ourspace_node::{
     Home,
@@ -9,10 +9,10 @@ use ourspace_node::{
 use ourspace_testkit::process::Wakeups;
 
 use crate::{
-    messages::without_tox,
+    messages::{catches_up, second_device, without_tox},
     nodes::{Node, until, within},
     observed::befriend,
-    owner::reads,
+    owner::{device, reads},
     support::Shell,
 };
 
@@ -39,4 +39,48 @@ fn an_idle_node_sleeps_and_wakes_for_a_write_that_nobody_reports() {
     until("the post", || {
         reads(&bea, &ada.account, "From a killed command")
     });
+}
+
+#[test]
+fn a_revoked_device_retries_its_messages_with_backoff() {
+    let (ada, bea) = (without_tox(Shell::new()), Node::in_process(Shell::new()));
+    befriend(&ada, &bea);
+    let mut revoked = second_device(&ada);
+    revoked.dial(&bea);
+    catches_up(&revoked, &bea, "Hello");
+    ada.shell
+        .run(&["device", "revoke", &device(&revoked.shell)])
+        .ok();
+    catches_up(&revoked, &ada, "Revoked");
+    revoked.kill();
+    drop(ada);
+    revoked
+        .shell
+        .run(&["message", "send", &bea.account, "Hi"])
+        .ok();
+    revoked.shell.env.push(("OURSPACE_LOG", "debug".to_owned()));
+    drop(bea);
+    revoked.start();
+    let attempts = || {
+        let log = fs::read_to_string(revoked.shell.folder().join("node.log"));
+        log.unwrap().matches("could not sync messages").count()
+    };
+    until("the first attempt", || attempts() > 0);
+    within(Duration::from_secs(90), "four seconds without one", || {
+        let before = attempts();
+        thread::sleep(Duration::from_secs(4));
+        attempts() == before
+    });
+}
+
+#[test]
+fn doctor_reports_a_suspended_node() {
+    let ada = without_tox(Shell::new());
+    let sent = Command::new("kill").args(["-STOP", &ada.pid()]).status();
+    assert!(sent.unwrap().success());
+    let report = ada.shell.run(&["doctor"]).out;
+    assert!(
+        report.contains("not responding") && report.contains("is readable"),
+        "{report}"
+    );
 }

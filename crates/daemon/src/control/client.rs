@@ -14,6 +14,12 @@ use crate::{error::Result, net::connect_local, status::NetworkView};
 
 /// How long to wait for a response before treating the node as unresponsive.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
+/// The same for a request that takes the node no work.
+const PING_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The error for a response that timed out.
+pub const UNRESPONSIVE: &str = "the node is not responding: if you suspended it with Ctrl-Z, resume it with `fg`; \
+    otherwise end its process and start it again";
 
 /// A connection to the running node.
 #[derive(Debug)]
@@ -67,10 +73,10 @@ impl Client {
 
     fn next_part(&mut self) -> Result<Option<Value>> {
         let mut line = String::new();
-        anyhow::ensure!(
-            self.stream.read_line(&mut line)? > 0,
-            "the node has stopped"
-        );
+        match self.stream.read_line(&mut line) {
+            Err(error) if is_timeout(&error) => anyhow::bail!(UNRESPONSIVE),
+            read => anyhow::ensure!(read? > 0, "the node has stopped"),
+        }
         match serde_json::from_str(&line)? {
             Line::Part(value) => Ok(Some(value)),
             Line::Done => Ok(None),
@@ -92,7 +98,32 @@ impl Client {
     }
 }
 
-/// How the node of a home is doing; empty where none runs.
+fn is_timeout(error: &io::Error) -> bool {
+    matches!(
+        error.kind(),
+        io::ErrorKind::WouldBlock | io::ErrorKind::TimedOut
+    )
+}
+
+/// Whether a node is running but does not respond.
+#[must_use]
+pub fn is_unresponsive(home: &Path) -> bool {
+    let Ok(Some(mut client)) = Client::connect(home) else {
+        return false;
+    };
+    client
+        .stream
+        .get_ref()
+        .set_read_timeout(Some(PING_TIMEOUT))
+        .is_ok()
+        && client.send(&Request::Health).is_ok()
+        && client
+            .stream
+            .fill_buf()
+            .is_err_and(|error| is_timeout(&error))
+}
+
+/// The network status of a data directory's node; empty if none runs.
 ///
 /// # Errors
 /// As [`Client::connect`] and [`Client::ask`].

@@ -9,7 +9,7 @@ mod client;
 mod remote;
 mod server;
 
-pub use client::{Client, changed, network};
+pub use client::{Client, UNRESPONSIVE, changed, is_unresponsive, network};
 pub use remote::Remote;
 pub(crate) use server::{Control, listen, serve};
 

@@ -27,9 +27,11 @@ use super::{
 };
 use crate::{friends::FriendError, home::Home, identity::Identity};
 
-/// The tick for a while after an input or an error, and while a timer runs.
+/// The tick for a while after an input, and while a timer runs.
 const ACTIVE_TICK: Duration = Duration::from_secs(2);
 const BUSY_TICK: Duration = Duration::from_millis(250);
+/// The longest delay between retries of a lasting error, as on a revoked device.
+const MAX_BACKOFF: Duration = Duration::from_secs(60);
 /// The tick while a download is being stored.
 const STORING_TICK: Duration = Duration::from_millis(20);
 /// How often progress is reported, and how often downloads are checked without a cause.
@@ -80,6 +82,8 @@ struct Schedule {
     next_progress: Millis,
     /// The loop ticks until then, and sleeps afterwards.
     awake_until: Millis,
+    /// Since when every round has had an error.
+    failing_since: Option<Millis>,
     /// The last input, and the store's generation then.
     last_input: (Millis, u64),
 }
@@ -162,6 +166,8 @@ impl Service<'_> {
             BUSY_TICK
         } else if is_active {
             ACTIVE_TICK
+        } else if let Some(since) = self.due.failing_since {
+            Duration::from_millis(now.saturating_sub(since)).clamp(ACTIVE_TICK, MAX_BACKOFF)
         } else {
             Duration::from_millis(self.due.next_expiry.saturating_sub(now))
         }
@@ -175,9 +181,8 @@ impl Service<'_> {
             self.sync_call(),
             self.publish(),
         ];
-        if results.iter().any(Result::is_err) {
-            self.due.awake_until = self.here.now + ACTIVE;
-        }
+        let since = self.due.failing_since.unwrap_or(self.here.now);
+        self.due.failing_since = results.iter().any(Result::is_err).then_some(since);
         results.into_iter().for_each(log);
         self.report();
         let first = match inputs.recv_timeout(self.timeout()) {

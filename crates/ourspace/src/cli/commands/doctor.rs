@@ -8,7 +8,7 @@ use std::{
 
 use clap::Args;
 use ourspace_daemon::{
-    control::{Client, Request},
+    control::{self, Client, Request},
     invite_link::relayed,
     status::NetworkView,
 };
@@ -31,8 +31,9 @@ const WRITE_TEST_BYTES: usize = 1 << 20;
 #[command(after_help = "Examples:\n  ourspace doctor\n  ourspace doctor --json")]
 pub(crate) struct Arguments {}
 
-pub(crate) fn run(context: &Context) -> Outcome {
-    let mut findings = match Client::connect(&context.home)? {
+/// Checks the node's services and network.
+fn node(context: &Context) -> Result<Vec<Finding>, Failure> {
+    Ok(match Client::connect(&context.home)? {
         None => {
             // Report a missing data directory first.
             let tor = TorView::stored(&context.open_reader()?)?;
@@ -59,6 +60,18 @@ pub(crate) fn run(context: &Context) -> Outcome {
             }
             findings
         }
+    })
+}
+
+pub(crate) fn run(context: &Context) -> Outcome {
+    let is_unresponsive = control::is_unresponsive(&context.home);
+    let mut findings = match is_unresponsive {
+        true => vec![Finding {
+            what: "node",
+            ok: false,
+            text: control::UNRESPONSIVE.to_owned(),
+        }],
+        false => node(context)?,
     };
     findings.push(posts(context));
     findings.extend(files(context));
@@ -66,7 +79,7 @@ pub(crate) fn run(context: &Context) -> Outcome {
     findings.extend(backups(context));
     findings.push(disk(&context.home));
     // Tox is optional, so its absence does not fail the check.
-    if let Ok((_, text)) = super::message::tox_status(context) {
+    if !is_unresponsive && let Ok((_, text)) = super::message::tox_status(context) {
         findings.push(Finding {
             what: "tox",
             ok: true,
