@@ -1,4 +1,4 @@
-//! A bot that likes every post that mentions it. Create its account with `ourspace --home DIR init`,
+//! A bot that likes the posts that mention it. Create its account with `ourspace --home DIR init`,
 //! then run `cargo run -p ourspace-daemon --example bot -- DIR [--local]`.
 
 use ourspace_daemon::{Handle, Options, Result};
