@@ -301,7 +301,10 @@ fn moov_is_moved_before_mdat() {
             "{name} is no test"
         );
         let after = std::fs::read(cleaned(&from).0).unwrap();
-        assert!(position(&after, b"moov") < position(&after, b"mdat"), "{name}");
+        assert!(
+            position(&after, b"moov") < position(&after, b"mdat"),
+            "{name}"
+        );
         assert_eq!(&after[4..8], b"ftyp");
     }
 }

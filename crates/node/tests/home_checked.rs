@@ -90,7 +90,10 @@ fn a_feed_without_a_record_is_an_error() {
             let found = report.errors.iter().find(|fault| fault.path == path);
             found.map(|fault| fault.error.as_str()).unwrap_or_default()
         };
-        assert!(message("records").contains("no signed record"), "{report:?}");
+        assert!(
+            message("records").contains("no signed record"),
+            "{report:?}"
+        );
     }
 }
 

@@ -153,7 +153,10 @@ fn hear(author: &Setup, reader: &Setup, announcements: &[Outgoing], random: &mut
                 0 => random.below(announcements.len()),
                 _ => announcements.len() - 1,
             };
-            let (record, delta) = (&announcements[at].record, announcements[at].delta.clone().unwrap());
+            let (record, delta) = (
+                &announcements[at].record,
+                announcements[at].delta.clone().unwrap(),
+            );
             let applied = apply(&reader.home, record, &delta).unwrap();
             let is = matches!(applied, ourspace_node::mirror::Applied::Whole { .. });
             if is {

@@ -65,7 +65,10 @@ fn export_reports_symlinks_without_following_them() {
         // Without its file list, the directory is not recognized as an earlier export.
         let known = !name.starts_with(".well-known");
         let names = message.contains(&format!("{name}: it is a symbolic link"));
-        assert!(names || !known && message.contains("is not empty"), "{message}");
+        assert!(
+            names || !known && message.contains("is not empty"),
+            "{message}"
+        );
         assert_eq!(fs::read_dir(elsewhere.path()).unwrap().count(), 0, "{name}");
     }
     // A symlink to a file is replaced, leaving its target untouched.

@@ -152,22 +152,22 @@ fn lost_account_is_recovered_with_successor_phrase() {
         ];
         shell.run_with(&[&base, record].concat(), list)
     };
-    let output = recover(&first, &[]);
-    assert!(output.refused(1).contains("not lost"), "{}", output.err);
+    let done = recover(&first, &[]);
+    assert!(done.refused(1).contains("not lost"), "{}", done.err);
     let other = "legal winner thank year wave sausage worth useful legal winner thank yellow";
-    let output = recover(other, &["--record", record]);
+    let done = recover(other, &["--record", record]);
     assert!(
-        output.refused(1).contains("not the successor phrase"),
+        done.refused(1).contains("not the successor phrase"),
         "{}",
-        output.err
+        done.err
     );
-    let output = recover(&second, &["--record", "/dev/null"]);
-    assert!(output.refused(1).contains("not valid"), "{}", output.err);
+    let done = recover(&second, &["--record", "/dev/null"]);
+    assert!(done.refused(1).contains("not valid"), "{}", done.err);
     assert!(!shell.folder().join("succession.cbor").exists());
     assert!(!shell.home().exists());
 
-    let output = recover(&second, &["--statement", "nowhere/succession.cbor"]);
-    assert!(output.refused(1).contains("does not exist"), "{}", output.err);
+    let done = recover(&second, &["--statement", "nowhere/succession.cbor"]);
+    assert!(done.refused(1).contains("does not exist"), "{}", done.err);
     assert!(!shell.home().exists(), "the path is checked before");
 
     let done = recover(&second, &["--record", record]).json();

@@ -207,7 +207,10 @@ fn wallet_init_prints_only_typed_data_to_stdout() {
         "{}",
         output.err
     );
-    let words = output.err.lines().find(|line| line.split(' ').count() == 12);
+    let words = output
+        .err
+        .lines()
+        .find(|line| line.split(' ').count() == 12);
     assert!(words.is_some(), "{}", output.err);
     let again = shell.run(&["init", "--yes", "--wallet", OTHER]);
     assert_eq!(again.ok(), output.out);

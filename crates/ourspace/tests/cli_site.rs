@@ -88,7 +88,8 @@ fn invalid_export_and_verify_arguments_are_reported() {
     let output = shell.run(&["verify", "empty"]);
     assert_eq!(output.code, 1);
     assert!(
-        output.out
+        output
+            .out
             .contains("the folder is empty, so there is nothing to verify"),
         "{}",
         output.out

@@ -49,7 +49,11 @@ fn refollow_preserves_unspecified_options() {
         shell.run(&["follow", url]).refused(2);
     }
     let output = shell.run(&["follow", "Ada Lovelace"]);
-    assert!(output.refused(2).contains("isn't an address"), "{}", output.err);
+    assert!(
+        output.refused(2).contains("isn't an address"),
+        "{}",
+        output.err
+    );
 }
 
 #[test]

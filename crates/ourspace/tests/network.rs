@@ -218,7 +218,11 @@ fn invite_link_is_enough_to_follow() {
     // A link with any unsupported parameter is rejected entirely.
     for more in ["&peer=/dns4/example.org/tcp/1", "&at=x", "&peer="] {
         let message = follower.shell.run(&["follow", &format!("{link}{more}")]);
-        assert!(message.refused(2).contains("link"), "{more}: {}", message.err);
+        assert!(
+            message.refused(2).contains("link"),
+            "{more}: {}",
+            message.err
+        );
     }
 }
 

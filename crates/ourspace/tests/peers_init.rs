@@ -131,7 +131,11 @@ fn eth_account_keystore_is_imported() {
         ])
     };
     let output = import("wrong");
-    assert!(output.refused(1).contains("wrong password"), "{}", output.err);
+    assert!(
+        output.refused(1).contains("wrong password"),
+        "{}",
+        output.err
+    );
     let made = import("right").json();
     assert_eq!(made["account"], ADDRESS);
     assert_eq!(made["words"], Value::Null);

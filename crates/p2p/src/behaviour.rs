@@ -42,8 +42,7 @@ const RELAYED_BYTES: u64 = 16 * 1024 * 1024;
 const RELAYED_TIME: Duration = Duration::from_secs(60 * 60);
 /// Maximum relay reservations: no more than the connections this node can keep open.
 const RESERVATIONS: usize = 128;
-/// Maximum concurrent circuits, in total and per peer (libp2p: 16 and 4). This caps relayed traffic
-/// at 1 GiB per hour.
+/// Maximum concurrent circuits, in total and per peer (libp2p: 16 and 4).
 const CIRCUITS: usize = 64;
 const CIRCUITS_PER_PEER: usize = 8;
 

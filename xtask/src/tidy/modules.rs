@@ -62,8 +62,8 @@ pub(super) fn read(root: &Path, first: &Path) -> Result<Found> {
 fn read_file(position: &Position<'_>, found: &mut Found) -> Result<()> {
     let text = fs::read_to_string(&position.file)
         .with_context(|| format!("cannot read {}", position.file.display()))?;
-    let file =
-        syn::parse_file(&text).with_context(|| format!("cannot parse {}", position.file.display()))?;
+    let file = syn::parse_file(&text)
+        .with_context(|| format!("cannot parse {}", position.file.display()))?;
     if position.test {
         found.tests.push(relative(position));
     }
@@ -71,7 +71,10 @@ fn read_file(position: &Position<'_>, found: &mut Found) -> Result<()> {
 }
 
 fn relative(position: &Position<'_>) -> String {
-    let path = position.file.strip_prefix(position.root).unwrap_or(&position.file);
+    let path = position
+        .file
+        .strip_prefix(position.root)
+        .unwrap_or(&position.file);
     path.to_string_lossy().into_owned()
 }
 

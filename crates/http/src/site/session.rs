@@ -176,7 +176,9 @@ impl WebSession {
             .piece
             .as_ref()
             .map_or_else(|fate| *fate, |_| Outcome::Came);
-        let verdict = self.plan.fate((result.place, result.way), &result.cid, fate);
+        let verdict = self
+            .plan
+            .fate((result.place, result.way), &result.cid, fate);
         let host = self
             .sources
             .get(result.place)

@@ -141,7 +141,10 @@ impl Seen {
     /// Number of requests for `path`.
     pub(crate) fn times(&self, path: &str) -> usize {
         let response = self.asked.lock().unwrap();
-        response.iter().filter(|response| response.as_str() == path).count()
+        response
+            .iter()
+            .filter(|response| response.as_str() == path)
+            .count()
     }
 }
 

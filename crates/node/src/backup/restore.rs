@@ -192,7 +192,11 @@ fn unpack(reader: impl Read, location: &Path) -> Result<Manifest, BackupError> {
         .next()
         .ok_or_else(|| BackupError::Archive("it is empty".to_owned()))?;
     let manifest = read_manifest(first.map_err(broken)?)?;
-    for folder in [location.to_owned(), location.join("keys"), location.join("files")] {
+    for folder in [
+        location.to_owned(),
+        location.join("keys"),
+        location.join("files"),
+    ] {
         let made = fs::DirBuilder::new().mode(0o700).create(&folder);
         made.map_err(BackupError::file("create", &folder))?;
     }
@@ -320,7 +324,11 @@ fn check(location: &Path, manifest: &Manifest) -> Result<Home, BackupError> {
 
 /// Makes the check's writes and all directory entries durable.
 fn sync_all(location: &Path) -> Result<(), BackupError> {
-    let folders: [PathBuf; 3] = [location.join("keys"), location.join("files"), location.to_owned()];
+    let folders: [PathBuf; 3] = [
+        location.join("keys"),
+        location.join("files"),
+        location.to_owned(),
+    ];
     folders.iter().try_for_each(|folder| sync_folder(folder))
 }
 

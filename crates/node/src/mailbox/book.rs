@@ -205,7 +205,8 @@ fn put_all(
             continue;
         }
         let key = (sender, matter.item);
-        let known = mailbox.mailbox.get(&key).is_some() || writer.has_notice(mailbox.target, key)?;
+        let known =
+            mailbox.mailbox.get(&key).is_some() || writer.has_notice(mailbox.target, key)?;
         if matter.state == State::Gone && !known {
             ends += 1;
             if ends > MAX_DELETIONS {

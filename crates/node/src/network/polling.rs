@@ -1,6 +1,6 @@
 //! Periodic polling for feeds that do not push updates.
 //!
-//! Quiet follows are never queried in a batch or disclosed to peers: each is looked up separately,
+//! Quiet follows are never queried in a batch: each is looked up separately,
 //! on its own schedule. Web feeds are polled when they are due.
 
 use std::{

@@ -241,7 +241,9 @@ impl Candidates {
     pub(super) fn dialled_back(&mut self, nonce: u64) -> bool {
         let mut response = self.all.values_mut().filter_map(|one| one.asked.as_mut());
         let response = response.find(|response| response.nonce == nonce);
-        response.map(|response| response.dialled_back = true).is_some()
+        response
+            .map(|response| response.dialled_back = true)
+            .is_some()
     }
 
     /// Handles a server's response; `works` is `None` if it did not dial. A response that

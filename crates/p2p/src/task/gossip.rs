@@ -398,7 +398,10 @@ impl Gossip {
         last: bool,
         now: Millis,
     ) -> Vec<Action> {
-        let requested = self.questions.get(&id).filter(|requested| requested.peer == peer);
+        let requested = self
+            .questions
+            .get(&id)
+            .filter(|requested| requested.peer == peer);
         let Some(requested) = requested else {
             return vec![Action::Count("answers_unasked")];
         };

@@ -165,9 +165,11 @@ pub(crate) fn find(
         } else {
             found.next = more.then_some(SearchCursor(before));
         }
-        found
-            .hits
-            .extend(some.into_iter().take(capacity).map(|candidate| candidate.hit));
+        found.hits.extend(
+            some.into_iter()
+                .take(capacity)
+                .map(|candidate| candidate.hit),
+        );
         if !more {
             break;
         }

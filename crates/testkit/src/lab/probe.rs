@@ -124,7 +124,9 @@ fn enters(from: &UdpSocket, mapped: SocketAddr, inside: &UdpSocket) -> Result<bo
 
 /// Reads "20 packets transmitted, 19 received, …" and "rtt min/avg/max/mdev = 1/2/3/4 ms".
 fn pinged(message: &str) -> Option<Pinged> {
-    let answers = message.split(", ").find(|part| part.ends_with(" received"))?;
+    let answers = message
+        .split(", ")
+        .find(|part| part.ends_with(" received"))?;
     let times = message.split("rtt min/avg/max/mdev = ").nth(1)?;
     let mut times = times.split('/');
     Some(Pinged {

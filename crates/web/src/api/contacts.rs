@@ -129,8 +129,7 @@ fn region(code: Option<&str>) -> Result<Option<Region>, Problem> {
 /// The node, for a caller that may use the address book.
 fn node(call: &ApiCall) -> Result<&Node, Problem> {
     let why = "this API token has no access to the address book; create one that has in Settings";
-    call
-        .access
+    call.access
         .address_book
         .then_some(&*call.app.node)
         .ok_or_else(|| Problem::forbidden(why))

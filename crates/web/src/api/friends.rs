@@ -128,8 +128,7 @@ fn add(call: &ApiCall) -> Result<Answer, Problem> {
 fn remove(call: &ApiCall) -> Result<Answer, Problem> {
     call.needs_friends()?;
     let account = call.account()?;
-    call
-        .snapshot()?
+    call.snapshot()?
         .friend_state(account)?
         .ok_or_else(Problem::absent)?;
     call.app.node.remove_friends(&[account])?;

@@ -160,8 +160,7 @@ struct Transaction {
 fn attach(call: &ApiCall) -> Result<Answer, Problem> {
     let Transaction { tx_hash, proof } = call.sent()?;
     let hash = tx_hash.parse().map_err(Problem::unreadable)?;
-    call
-        .app
+    call.app
         .node
         .attach_transaction(id(call), (hash, false), proof.as_deref())?;
     get(call)

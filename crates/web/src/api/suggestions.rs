@@ -111,11 +111,12 @@ fn share(call: &ApiCall) -> Result<Answer, Problem> {
         description,
         accounts,
     } = call.object()?;
-    Ok(Answer::of(&call.app.node.share_starter_pack(
-        &title,
-        &description,
-        accounts.as_deref(),
-    )?)?
+    Ok(Answer::of(
+        &call
+            .app
+            .node
+            .share_starter_pack(&title, &description, accounts.as_deref())?,
+    )?
     .made())
 }
 

@@ -140,7 +140,10 @@ pub(super) async fn timeline(request: PageRequest, Query(params): Query<Params>)
             if request.swaps && params.before.is_some() {
                 return html(&posts);
             }
-            let at = params.list.as_deref().map_or("/".to_owned(), lists::address);
+            let at = params
+                .list
+                .as_deref()
+                .map_or("/".to_owned(), lists::address);
             let newest = params.before.is_none() && params.from.is_none() && params.list.is_none();
             let read = snapshot.read_position()?.filter(|_| newest);
             if let Some(read) = read {

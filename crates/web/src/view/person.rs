@@ -97,7 +97,10 @@ impl View<'_> {
             true => self.snapshot.announced_name(account)?,
             false => None,
         };
-        let name = announced.as_ref().unwrap_or(&profile.display_name.value).trim();
+        let name = announced
+            .as_ref()
+            .unwrap_or(&profile.display_name.value)
+            .trim();
         let picture = profile.avatar.value.as_ref();
         let picture = picture.map(|picture| Media::new(self.snapshot, account, picture));
         let here = picture.transpose()?.filter(|picture| picture.here());

@@ -269,9 +269,15 @@ fn nothing_comes(shown: &MirrorsView) -> Failure {
             true => format::counted(files, "file"),
             false => "everything".to_owned(),
         };
-        push(&mut message, format_args!("\n  {what} from {}", one.account));
+        push(
+            &mut message,
+            format_args!("\n  {what} from {}", one.account),
+        );
         if let Some(trouble) = &one.state.trouble {
-            push(&mut message, format_args!(": {}", format::harmless(trouble)));
+            push(
+                &mut message,
+                format_args!(": {}", format::harmless(trouble)),
+            );
         }
     }
     Failure::refused(message)
