@@ -11,19 +11,18 @@ use std::{
 };
 
 use ourspace_dns::Resolver;
+use ourspace_platform::ipc;
 use ourspace_protocol::{
     onion::is_onion_host,
     seams::{self, BoxFuture, Dial, Stream},
 };
-use tokio::{
-    net::{TcpStream, UnixListener},
-    task::JoinSet,
-    time,
-};
+use tokio::{net::TcpStream, task::JoinSet, time};
 use tokio_util::compat::TokioAsyncReadCompatExt as _;
 
 pub type Listener = tokio::net::TcpListener;
 
+/// The pause after `accept` has failed.
+const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 /// Maximum addresses tried per host name.
 const ADDRESSES: usize = 6;
 /// Delay before trying the next address in parallel (RFC 8305).
@@ -97,14 +96,29 @@ pub(crate) fn lan_addresses() -> Vec<Ipv4Addr> {
     all
 }
 
-/// Listens on a Unix socket.
-pub(crate) fn listen_local(path: &Path) -> io::Result<UnixListener> {
-    UnixListener::bind(path)
+/// A listener for the streams that the Tor helper passes on.
+pub(crate) struct LocalListener(ipc::Listener);
+
+pub(crate) fn listen_local(path: &Path) -> io::Result<LocalListener> {
+    ipc::Listener::bind(path).map(LocalListener)
 }
 
-/// Connects to a Unix socket.
-pub(crate) fn connect_local(path: &Path) -> io::Result<std::os::unix::net::UnixStream> {
-    std::os::unix::net::UnixStream::connect(path)
+impl axum::serve::Listener for LocalListener {
+    type Io = ipc::Stream;
+    type Addr = ();
+
+    async fn accept(&mut self) -> (Self::Io, ()) {
+        loop {
+            match self.0.accept().await {
+                Ok(stream) => return (stream, ()),
+                Err(_) => time::sleep(ACCEPT_PAUSE).await,
+            }
+        }
+    }
+
+    fn local_addr(&self) -> io::Result<()> {
+        Ok(())
+    }
 }
 
 impl seams::Net for Net {

@@ -5,9 +5,10 @@ use std::{
     collections::BTreeMap,
     fs, io,
     net::{Ipv4Addr, SocketAddr},
-    os::unix::fs::OpenOptionsExt as _,
     path::Path,
 };
+
+use ourspace_platform::fs::private_file;
 
 use crate::{
     error::Result,
@@ -54,8 +55,8 @@ impl Port {
         }
         own.truncate(REMEMBERED - 1);
         own.push(port);
-        let mut options = fs::File::options();
-        options.write(true).create(true).truncate(true).mode(0o600);
+        let mut options = private_file();
+        options.write(true).create(true).truncate(true);
         let file = options.open(home.join(FILE));
         if let Err(error) = file.and_then(|file| Ok(serde_json::to_writer(file, &all)?)) {
             tracing::debug!(%error, "could not save the ports");

@@ -2,19 +2,14 @@
 //! directory yet, so the lock is in a private folder among the temporary files.
 
 use std::{
-    env,
     fs::{self, File},
     io::{self, Write as _},
-    os::unix::{
-        ffi::OsStrExt as _,
-        fs::{DirBuilderExt as _, MetadataExt as _},
-    },
     path::{self, Path, PathBuf},
 };
 
 use ourspace_node::running::read_locked;
+use ourspace_platform::fs::runtime_dir;
 use ourspace_protocol::hash::sha256;
-use rustix::process::{Pid, getuid};
 use tempfile::NamedTempFile;
 
 /// Held while the setup pages are served.
@@ -26,9 +21,9 @@ pub struct SetupLock {
 
 impl SetupLock {
     pub fn create(home: &Path, link: &str) -> io::Result<Self> {
-        let (folder, name) = (folder()?, home_id(home)?);
+        let (folder, name) = (runtime_dir()?, home_id(home)?);
         let mut file = NamedTempFile::new_in(&folder)?;
-        file.as_file().lock()?;
+        ourspace_platform::lock::wait(file.as_file())?;
         write!(file, "{} {link}", std::process::id())?;
         let path = folder.join(name);
         Ok(Self {
@@ -38,10 +33,10 @@ impl SetupLock {
     }
 
     /// The process that holds the lock, and its sign-in link.
-    pub fn holder(home: &Path) -> Option<(Pid, String)> {
-        let text = read_locked(&folder().ok()?.join(home_id(home).ok()?))?;
+    pub fn holder(home: &Path) -> Option<(u32, String)> {
+        let text = read_locked(&runtime_dir().ok()?.join(home_id(home).ok()?))?;
         let (pid, link) = text.split_once(' ')?;
-        Some((Pid::from_raw(pid.parse().ok()?)?, link.to_owned()))
+        Some((pid.parse().ok()?, link.to_owned()))
     }
 }
 
@@ -55,28 +50,10 @@ impl Drop for SetupLock {
 /// A short name for a data directory, which need not exist.
 pub fn home_id(home: &Path) -> io::Result<String> {
     let path: PathBuf = path::absolute(home)?.components().collect();
-    let digest = sha256(path.as_os_str().as_bytes());
+    let digest = sha256(path.as_os_str().as_encoded_bytes());
     Ok(digest
         .iter()
         .take(6)
         .map(|byte| format!("{byte:02x}"))
         .collect())
-}
-
-/// A temporary folder that only this user can read.
-pub fn folder() -> io::Result<PathBuf> {
-    let user = getuid().as_raw();
-    let path = env::temp_dir().join(format!("ourspace-user-{user}"));
-    fs::DirBuilder::new()
-        .recursive(true)
-        .mode(0o700)
-        .create(&path)?;
-    let found = fs::symlink_metadata(&path)?;
-    match found.is_dir() && found.uid() == user && found.mode() & 0o077 == 0 {
-        true => Ok(path),
-        false => Err(io::Error::other(format!(
-            "{} is not private to you: remove it, or set TMPDIR",
-            path.display()
-        ))),
-    }
 }

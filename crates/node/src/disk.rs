@@ -6,10 +6,10 @@
 use std::{
     fs::{self, File},
     io::{self, Write as _},
-    os::unix::fs::OpenOptionsExt as _,
     path::Path,
 };
 
+use ourspace_platform::fs::{disk_space, private_file};
 use ourspace_store::PartialFile;
 
 /// Downloads leave a tenth of the disk free, but no more than this.
@@ -30,13 +30,8 @@ pub(crate) struct Space {
 impl Space {
     /// Some network file systems report no size; nothing is known then.
     pub(crate) fn of(path: &Path) -> Option<Self> {
-        let disk = rustix::fs::statvfs(path)
-            .ok()
-            .filter(|disk| disk.f_blocks > 0)?;
-        Some(Self {
-            free: disk.f_bavail.saturating_mul(disk.f_frsize),
-            size: disk.f_blocks.saturating_mul(disk.f_frsize),
-        })
+        let (free, size) = disk_space(path).ok()?;
+        (size > 0).then_some(Self { free, size })
     }
 
     pub(crate) fn available(self) -> u64 {
@@ -79,11 +74,7 @@ pub fn keep_emergency_space(home: &Path) -> io::Result<()> {
     if missing < FULL || missing > space.available() {
         return Ok(());
     }
-    let mut file = File::options()
-        .append(true)
-        .create(true)
-        .mode(0o600)
-        .open(path)?;
+    let mut file = private_file().append(true).create(true).open(path)?;
     // Random bytes, because file systems compress zeros away.
     let mut noise = vec![0; FULL as usize];
     for _ in 0..missing / FULL {

@@ -15,6 +15,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use ourspace_platform::fs::disk_space;
 use ourspace_protocol::account::Account;
 use ourspace_store::{Store, StoreError};
 
@@ -112,8 +113,7 @@ impl Home {
     /// # Errors
     /// If the file system cannot be queried.
     pub fn free(path: &Path) -> io::Result<u64> {
-        let disk = rustix::fs::statvfs(path)?;
-        Ok(disk.f_bavail.saturating_mul(disk.f_frsize))
+        disk_space(path).map(|(free, _)| free)
     }
 
     /// Wraps a store that is already open: for tests with an observer.

@@ -10,6 +10,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use ourspace_platform::fs::{rename, sync_dir};
 use ourspace_protocol::{
     account::Account,
     feed::{
@@ -88,8 +89,8 @@ pub(crate) fn put_aside(
         // Left over from an interrupted attempt.
         fs::remove_dir_all(&named).map_err(failed)?;
     }
-    fs::rename(folder.path(), &named)
-        .and_then(|()| File::open(home.path())?.sync_all())
+    rename(folder.path(), &named)
+        .and_then(|()| sync_dir(home.path()))
         .map_err(failed)?;
     Ok(())
 }

@@ -4,10 +4,10 @@
 use std::{
     fs::{self, File},
     io,
-    os::unix::fs::DirBuilderExt as _,
     path::{Path, PathBuf},
 };
 
+use ourspace_platform::fs::{create_private_dir, rename, sync_dir, sync_file};
 use ourspace_protocol::{account::Account, dag::Cid, time::Millis};
 use ourspace_store::{Salvage, Store, StoreError};
 use ourspace_wallet::{KeystoreError, keystore};
@@ -183,10 +183,10 @@ pub fn rebuild(
             )?;
         }
         for folder in [new.join("keys"), new.join("files"), new.clone()] {
-            File::open(folder)?.sync_all()?;
+            sync_dir(folder)?;
         }
-        File::open(new.join("keys/device.json"))?.sync_all()?;
-        fs::rename(new, path.join(READY))?;
+        sync_file(new.join("keys/device.json"))?;
+        rename(new, path.join(READY))?;
     }
     report.saved = Some(swap(path)?);
     Ok(report)
@@ -198,10 +198,7 @@ fn copy_folder(
     name: &str,
     copy: fn(&Path, &Path) -> io::Result<()>,
 ) -> io::Result<()> {
-    fs::DirBuilder::new()
-        .recursive(true)
-        .mode(0o700)
-        .create(to.join(name))?;
+    create_private_dir(to.join(name))?;
     for entry in fs::read_dir(from.join(name)).into_iter().flatten() {
         let entry = entry?;
         if entry.file_type()?.is_file() {
@@ -278,7 +275,7 @@ fn swap(path: &Path) -> Result<PathBuf, RepairError> {
         for name in REPLACED.into_iter().rev() {
             let is_due = name.starts_with(DATABASE) || new.join(name).exists();
             if is_due && path.join(name).exists() {
-                fs::rename(path.join(name), saved.join(name))?;
+                rename(path.join(name), saved.join(name))?;
             }
         }
     }
@@ -294,10 +291,10 @@ fn swap(path: &Path) -> Result<PathBuf, RepairError> {
         .chain(REPLACED)
         .filter(|name| new.join(name).exists())
     {
-        fs::rename(new.join(name), path.join(name))?;
+        rename(new.join(name), path.join(name))?;
     }
     for folder in [&path.join("keys"), path] {
-        File::open(folder)?.sync_all()?;
+        sync_dir(folder)?;
     }
     fs::remove_dir_all(new)?;
     Ok(saved)
@@ -308,8 +305,5 @@ fn new_folder(home: &Path) -> io::Result<PathBuf> {
         .map(|number: u32| home.join(format!("damaged-{number}")))
         .find(|path| !path.exists());
     let folder = free.ok_or(io::ErrorKind::AlreadyExists)?;
-    fs::DirBuilder::new()
-        .mode(0o700)
-        .create(&folder)
-        .map(|()| folder)
+    create_private_dir(&folder).map(|()| folder)
 }

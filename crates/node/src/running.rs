@@ -4,18 +4,13 @@
 //! process exits.
 
 use std::{
-    fs::{File, OpenOptions},
+    fs::File,
     io::{self, Read as _, Seek as _, Write as _},
-    os::unix::fs::OpenOptionsExt as _,
     path::{Path, PathBuf},
-    thread,
-    time::{Duration, Instant},
+    time::Duration,
 };
 
-use rustix::{
-    fs::{FlockOperation, flock},
-    io::Errno,
-};
+use ourspace_platform::{fs::private_file, lock};
 
 use crate::home::Home;
 
@@ -60,7 +55,7 @@ pub fn address(home: &Path) -> Option<String> {
 #[must_use]
 pub fn read_locked(path: &Path) -> Option<String> {
     let file = File::open(path).ok()?;
-    let is_held = flock(&file, FlockOperation::NonBlockingLockShared) == Err(Errno::WOULDBLOCK);
+    let is_held = lock::is_held(&file);
     is_held.then(|| io::read_to_string(file.take(MAX_ADDRESS_BYTES)).unwrap_or_default())
 }
 
@@ -82,32 +77,21 @@ impl Running {
             path: path.clone(),
             source,
         };
-        let mut options = OpenOptions::new();
+        let mut options = private_file();
         options.read(true).write(true).create(true).truncate(false);
-        let mut file = options.mode(0o600).open(&path).map_err(fail)?;
-        let begin = Instant::now();
-        let lock = || flock(&file, FlockOperation::NonBlockingLockExclusive);
-        let mut locked = lock();
+        let mut file = options.open(&path).map_err(fail)?;
         // A node that was just killed may not have exited yet.
-        while locked == Err(Errno::WOULDBLOCK) && begin.elapsed() < EXIT_TIMEOUT {
-            thread::sleep(EXIT_TIMEOUT / 40);
-            locked = lock();
-        }
-        match locked {
-            Ok(()) => {}
-            Err(Errno::WOULDBLOCK) => {
-                let mut address = String::new();
-                let read = (&mut file)
-                    .take(MAX_ADDRESS_BYTES)
-                    .read_to_string(&mut address);
-                read.map_err(fail)?;
-                let address = match address.trim() {
-                    "" => "an address that is not known yet".to_owned(),
-                    address => address.chars().filter(|c| !c.is_control()).collect(),
-                };
-                return Err(RunningError::Already(address));
-            }
-            Err(errno) => return Err(fail(errno.into())),
+        if !lock::acquire(&file, EXIT_TIMEOUT).map_err(fail)? {
+            let mut address = String::new();
+            let read = (&mut file)
+                .take(MAX_ADDRESS_BYTES)
+                .read_to_string(&mut address);
+            read.map_err(fail)?;
+            let address = match address.trim() {
+                "" => "an address that is not known yet".to_owned(),
+                address => address.chars().filter(|c| !c.is_control()).collect(),
+            };
+            return Err(RunningError::Already(address));
         }
         let this = Self { file, path };
         this.write("")?;

@@ -16,7 +16,6 @@ mod log;
 use std::{env, io, process::ExitCode};
 
 use clap::{CommandFactory as _, Parser as _, error::ErrorKind};
-use rustix::process::{Resource, getrlimit, setrlimit};
 
 use crate::{
     cli::{commands::Arguments, context::Context},
@@ -86,10 +85,7 @@ fn print_help(requested: &clap::Error) -> ExitCode {
 /// connections.
 fn allow_sockets() {
     const WANTED: u64 = 8_192;
-    let mut limit = getrlimit(Resource::Nofile);
-    let most = limit.maximum.map_or(WANTED, |most| most.min(WANTED));
-    limit.current = limit.current.map(|now| now.max(most));
-    if let Err(error) = setrlimit(Resource::Nofile, limit) {
+    if let Err(error) = ourspace_platform::process::allow_open_files(WANTED) {
         tracing::debug!(%error, "could not raise the open file limit");
     }
 }

@@ -168,8 +168,7 @@ fn watched(stream: tcp::tokio::TcpStream) -> tcp::tokio::TcpStream {
         .with_interval(PROBE_INTERVAL);
     let set = socket.set_tcp_keepalive(&asking);
     // Keep-alive does not apply while sent data is unacknowledged.
-    #[cfg(any(target_os = "linux", target_os = "android"))]
-    let set = set.and_then(|()| socket.set_tcp_user_timeout(Some(IDLE_TIMEOUT)));
+    let set = set.and_then(|()| ourspace_platform::tcp::set_user_timeout(&socket, IDLE_TIMEOUT));
     if let Err(error) = set {
         tracing::debug!(
             "could not set TCP keepalive; dead connections will be detected late: {error}"

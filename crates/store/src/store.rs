@@ -3,12 +3,12 @@
 use std::{
     cell::RefCell,
     fs,
-    os::unix::fs::DirBuilderExt,
     path::Path,
     sync::{Arc, Mutex, PoisonError, TryLockError},
     time::{Duration, Instant},
 };
 
+use ourspace_platform::fs::create_private_dir;
 use rusqlite::{Connection, TransactionBehavior};
 
 use crate::{
@@ -452,10 +452,7 @@ fn make_folder(path: &Path) -> Result<(), StoreError> {
     if path.is_dir() {
         return Ok(());
     }
-    let made = fs::DirBuilder::new()
-        .recursive(true)
-        .mode(0o700)
-        .create(path);
+    let made = create_private_dir(path);
     made.map_err(|error| match error.kind() {
         std::io::ErrorKind::PermissionDenied => StoreError::ReadOnly,
         _ => StoreError::file("create", path)(error),

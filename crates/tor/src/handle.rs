@@ -2,6 +2,7 @@
 
 use std::{io, path::PathBuf, sync::Arc};
 
+use ourspace_platform::ipc;
 use ourspace_protocol::{
     onion::{Onion, is_onion_host},
     seams::{Stream, TorProblem, TorStatus},
@@ -9,7 +10,6 @@ use ourspace_protocol::{
 use serde::{Deserialize, Serialize};
 use tokio::{
     io::BufReader,
-    net::UnixStream,
     sync::{Notify, watch},
 };
 use tokio_util::compat::TokioAsyncReadCompatExt as _;
@@ -86,7 +86,7 @@ impl Tor {
             isolation: isolation.to_owned(),
         };
         let ask = async {
-            let mut stream = BufReader::new(UnixStream::connect(socket).await?);
+            let mut stream = BufReader::new(ipc::connect(&socket).await?);
             wire::write(&mut stream, &request).await?;
             io::Result::Ok((wire::read(&mut stream).await?, stream))
         };

@@ -1,10 +1,8 @@
 //! Runs the helper process, and restarts it when it fails, ends or hangs.
 
-use std::{
-    fs::Permissions, io, os::unix::fs::PermissionsExt as _, path::PathBuf, process::Stdio,
-    time::Duration,
-};
+use std::{io, path::PathBuf, process::Stdio, time::Duration};
 
+use ourspace_platform::{fs::private_temp_dir, process::detach};
 use ourspace_protocol::seams::{TorProblem, TorState, TorStatus};
 use tempfile::TempDir;
 use tokio::{
@@ -38,10 +36,7 @@ impl Sockets {
     /// # Errors
     /// If the folder cannot be created.
     pub fn new() -> io::Result<Self> {
-        let mut folder = tempfile::Builder::new();
-        let private = Permissions::from_mode(0o700);
-        folder.prefix("ourspace-tor-").permissions(private);
-        folder.tempdir().map(Self)
+        private_temp_dir(&std::env::temp_dir(), "ourspace-tor-").map(Self)
     }
 
     /// Where to listen for the streams to one port of the onion service.
@@ -169,11 +164,12 @@ impl Tor {
 }
 
 fn spawn(options: &Options) -> io::Result<Child> {
-    Command::new(&options.program)
+    let mut command = Command::new(&options.program);
+    // Ctrl-C must not reach it: it saves its guards when the node closes its input.
+    detach(command.as_std_mut());
+    command
         .arg(helper::ARGUMENT)
         .env_remove("OURSPACE_PASSWORD")
-        // Ctrl-C must not reach it: it saves its guards when the node closes its input.
-        .process_group(0)
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .spawn()

@@ -6,7 +6,6 @@ use std::{
     fs::File,
     io::{self, SeekFrom, Write as _},
     net::{Ipv4Addr, SocketAddr},
-    os::unix::fs::FileExt as _,
     path::{Path, PathBuf},
     pin::Pin,
     sync::{
@@ -25,6 +24,7 @@ use librqbit::{
     dht::Id20,
     storage::{BoxStorageFactory, StorageFactory, StorageFactoryExt as _, TorrentStorage},
 };
+use ourspace_platform::fs::FileExt as _;
 use ourspace_protocol::{
     gittorrent::{
         object::Id,

@@ -6,13 +6,16 @@ use std::{
     fs::{self, File},
     io::{self, Write as _},
     net::{SocketAddr, ToSocketAddrs as _},
-    os::fd::AsFd as _,
-    path::Path,
     sync::mpsc::{self, RecvTimeoutError, SyncSender},
     thread,
     time::{Duration, Instant},
 };
 
+use ourspace_platform::{
+    fs::{FileExt as _, private_file},
+    process::raw_stdout,
+    sandbox,
+};
 use ourspace_protocol::{
     feed::clean,
     hash::sha256,
@@ -62,6 +65,7 @@ enum Input {
 struct Helper<'a> {
     tox: Instance<'a>,
     config: Config,
+    profile_file: Option<File>,
     contacts: BTreeMap<ToxKey, Contact>,
     nodes: Vec<(SocketAddr, ToxKey)>,
     calls: Calls,
@@ -116,7 +120,7 @@ fn report(event: &ToxEvent) -> io::Result<()> {
 
 /// Bypasses the line buffer of the standard output.
 fn write(event: Option<&ToxEvent>) -> io::Result<()> {
-    File::from(io::stdout().as_fd().try_clone_to_owned()?).write_all(&pipe::encode(&event)?)
+    raw_stdout()?.write_all(&pipe::encode(&event)?)
 }
 
 /// Looks host names up in a thread, because the library would block on them.
@@ -161,10 +165,20 @@ impl<'a> Helper<'a> {
         let new = |profile, ipv6| Instance::new(api, &config.secret, profile, ipv6);
         let tox = new(profile, !config.local).or_else(|| new(None, false));
         let tox = tox.ok_or_else(|| io::Error::other("libtoxcore could not open a UDP port"))?;
-        #[cfg(target_os = "linux")]
         if config.local {
-            crate::ffi::confine_to_loopback()?;
+            sandbox::confine_to_loopback()?;
         }
+        let open = |path| {
+            private_file()
+                .write(true)
+                .create(true)
+                .truncate(false)
+                .open(path)
+                .ok()
+        };
+        let profile_file = config.profile.as_ref().and_then(open);
+        // A flaw in the library must not expose the data directory.
+        sandbox::deny_files()?;
         let [a, b, c, d, ..] = checksum(&config.secret, b"nospam");
         let id = tox.id(u32::from_be_bytes([a, b, c, d]));
         report(&ToxEvent::Started(id.ok_or(io::ErrorKind::InvalidData)?))?;
@@ -185,6 +199,7 @@ impl<'a> Helper<'a> {
             },
             tox,
             config,
+            profile_file,
         })
     }
 
@@ -344,12 +359,13 @@ impl<'a> Helper<'a> {
 
     /// Remembers the known nodes, unless there are none that work.
     fn save(&self) -> io::Result<()> {
-        let Some(path) = self.config.profile.as_ref().filter(|_| self.online) else {
+        let Some(file) = self.profile_file.as_ref().filter(|_| self.online) else {
             return Ok(());
         };
-        let (profile, folder) = (self.tox.profile(), path.parent().unwrap_or(Path::new(".")));
-        let mut file = tempfile::NamedTempFile::new_in(folder)?;
-        file.write_all(&[&checksum(&self.config.secret, &profile), &profile[..]].concat())?;
-        file.persist(path).map(drop).map_err(|error| error.error)
+        // The checksum detects an interrupted write.
+        let profile = self.tox.profile();
+        let bytes = [&checksum(&self.config.secret, &profile), &profile[..]].concat();
+        file.write_all_at(&bytes, 0)?;
+        file.set_len(bytes.len() as u64)
     }
 }

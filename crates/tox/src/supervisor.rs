@@ -3,7 +3,6 @@
 use std::{
     env,
     io::{self, BufReader, Write as _},
-    os::unix::process::CommandExt as _,
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
     sync::{
@@ -15,6 +14,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use ourspace_platform::process::detach;
 use ourspace_protocol::seams::{Tox, ToxCommand, ToxEvent};
 
 use crate::{config::Config, ffi::LIBRARY_VARIABLE, helper, pipe};
@@ -162,11 +162,15 @@ impl Shared {
 /// The helper gets no passwords from the environment. It has its own process group, so that Ctrl-C
 /// reaches only the node, which then ends it in order.
 fn command(program: &Path) -> Command {
-    let is_needed = |name: &str| name == LIBRARY_VARIABLE || name.ends_with("LD_LIBRARY_PATH");
+    let is_needed = |name: &str| {
+        name == LIBRARY_VARIABLE
+            || name.ends_with("LD_LIBRARY_PATH")
+            || name.eq_ignore_ascii_case("SystemRoot")
+    };
     let variables = env::vars_os().filter(|(name, _)| name.to_str().is_some_and(is_needed));
     let mut command = Command::new(program);
     command.arg(helper::ARGUMENT).env_clear().envs(variables);
-    command.process_group(0).stdout(Stdio::piped());
+    detach(&mut command).stdout(Stdio::piped());
     command
 }
 

@@ -1,11 +1,12 @@
 //! Small secret files: written atomically, and readable only by their owner.
 
 use std::{
-    fs::{self, File, OpenOptions},
+    fs::{self, File},
     io::{self, Read as _, Write as _},
     path::{Path, PathBuf},
 };
 
+use ourspace_platform::fs::{private_file, rename, sync_dir};
 use zeroize::Zeroizing;
 
 /// Why a file could not be read or written.
@@ -79,13 +80,13 @@ pub(crate) fn write_new(path: &Path, bytes: &[u8]) -> Result<(), FileError> {
         if path.try_exists()? {
             return Err(io::ErrorKind::AlreadyExists.into());
         }
-        fs::rename(temporary, path)
+        rename(temporary, path)
     })
 }
 
 /// Atomically creates or replaces a file.
 pub(crate) fn replace(path: &Path, bytes: &[u8]) -> Result<(), FileError> {
-    write(path, bytes, |temporary| fs::rename(temporary, path))
+    write(path, bytes, |temporary| rename(temporary, path))
 }
 
 fn write(
@@ -127,26 +128,19 @@ fn fill(temporary: &Path, bytes: &[u8]) -> io::Result<()> {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
         _ => {}
     }
-    let mut options = OpenOptions::new();
-    options.write(true).create_new(true);
-    #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    let mut file = options.open(temporary)?;
+    let mut file = private_file()
+        .write(true)
+        .create_new(true)
+        .open(temporary)?;
     file.write_all(bytes)?;
     file.sync_all()
 }
 
-#[cfg(unix)]
 fn sync_folder(path: &Path) -> io::Result<()> {
     let folder = path
         .parent()
         .filter(|folder| !folder.as_os_str().is_empty());
-    File::open(folder.unwrap_or(Path::new(".")))?.sync_all()
-}
-
-#[cfg(not(unix))]
-fn sync_folder(_path: &Path) -> io::Result<()> {
-    Ok(())
+    sync_dir(folder.unwrap_or(Path::new(".")))
 }
 
 /// Reads a file of at most `limit` bytes. Returns its content, zeroized on drop, and its permission
@@ -186,17 +180,7 @@ pub(crate) fn read(path: &Path, limit: u64) -> Result<(Zeroizing<Vec<u8>>, u32),
         return Err(too_large());
     }
     bytes.truncate(filled);
-    Ok((bytes, permission_bits(&metadata)))
-}
-
-#[cfg(unix)]
-fn permission_bits(metadata: &fs::Metadata) -> u32 {
-    std::os::unix::fs::PermissionsExt::mode(&metadata.permissions()) & 0o777
-}
-
-#[cfg(not(unix))]
-fn permission_bits(_metadata: &fs::Metadata) -> u32 {
-    0
+    Ok((bytes, ourspace_platform::fs::mode(&metadata)))
 }
 
 #[cfg(test)]

@@ -727,6 +727,7 @@ contact-offline-tox = Offline. Deine Nachrichten werden gesendet, sobald ihr bei
 tox-explained = Nachrichten sind Ende-zu-Ende-verschlüsselt. Tox verbindet dich direkt mit deinen Kontakten, daher erfahrt ihr gegenseitig eure IP-Adresse. Um das zu vermeiden, starte OurSpace mit --no-tox.
 tox-understood = Verstanden
 tox-missing = Die Tox-Bibliothek ist nicht installiert, daher werden Nachrichten nur über Feeds zugestellt. Installiere sie mit:
+tox-unavailable = OurSpace für Windows enthält kein Tox. Nachrichten werden daher über Feeds zugestellt, und Anrufe sind nicht möglich.
 tox-off = Tox ist ausgeschaltet, daher werden Nachrichten nur über Feeds zugestellt.
 tox-connecting = Verbindung zum Tox-Netzwerk wird hergestellt …
 tox-id = Die Tox-ID dieses Geräts, für Personen mit einem anderen Tox-Client:

@@ -727,6 +727,7 @@ contact-offline-tox = Offline. Your messages are sent when you are both online.
 tox-explained = Messages are end-to-end encrypted. Tox connects you to your contacts directly, so you learn each other's IP address. To avoid that, start OurSpace with --no-tox.
 tox-understood = Got it
 tox-missing = The Tox library is not installed, so messages travel in feeds only. To install it, run:
+tox-unavailable = OurSpace for Windows does not include Tox, so messages travel in feeds and there are no calls.
 tox-off = Tox is off, so messages travel in feeds only.
 tox-connecting = Connecting to the Tox network…
 tox-id = This device's Tox ID, for people who use another Tox client:

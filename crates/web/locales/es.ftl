@@ -727,6 +727,7 @@ contact-offline-tox = Sin conexión. Tus mensajes se enviarán cuando ambos est�
 tox-explained = Los mensajes están cifrados de extremo a extremo. Tox te conecta directamente con tus contactos, así que cada uno conoce la dirección IP del otro. Para evitarlo, inicia OurSpace con --no-tox.
 tox-understood = Entendido
 tox-missing = La biblioteca de Tox no está instalada, así que los mensajes solo viajan en los feeds. Para instalarla, ejecuta:
+tox-unavailable = OurSpace para Windows no incluye Tox, así que los mensajes viajan en los feeds y no hay llamadas.
 tox-off = Tox está desactivado, así que los mensajes solo viajan en los feeds.
 tox-connecting = Conectando con la red Tox…
 tox-id = El ID de Tox de este dispositivo, para quienes usan otro cliente de Tox:

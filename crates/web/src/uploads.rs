@@ -4,7 +4,7 @@
 //! Each is a file in the data directory, named by its ID, which includes the total length.
 
 use std::{
-    fs::{self, File, OpenOptions, TryLockError},
+    fs::{self, File, OpenOptions},
     io::{self, Write as _},
     path::{Path, PathBuf},
     time::{Duration, SystemTime},
@@ -111,11 +111,12 @@ impl Upload {
 
     /// Appends `body` at offset `at`, which must be the current size. Returns the new size.
     pub(crate) async fn append(&self, at: u64, body: Body) -> Result<u64, UploadError> {
-        let mut file = OpenOptions::new().append(true).open(&self.path)?;
-        match file.try_lock() {
-            Ok(()) => {}
-            Err(TryLockError::WouldBlock) => return Err(UploadError::Busy),
-            Err(TryLockError::Error(error)) => return Err(error.into()),
+        let mut file = OpenOptions::new()
+            .read(true)
+            .append(true)
+            .open(&self.path)?;
+        if !ourspace_platform::lock::acquire(&file, Duration::ZERO)? {
+            return Err(UploadError::Busy);
         }
         let mut here = self.here()?;
         if here != at {

@@ -8,6 +8,7 @@ use super::Complaints;
 /// adding one is a deliberate decision.
 const ALLOWED: &[(&str, &[&str])] = &[
     ("ourspace-protocol", &[]),
+    ("ourspace-platform", &[]),
     ("ourspace-media", &[]),
     ("ourspace-e2ee", &["ourspace-protocol"]),
     ("ourspace-store", &["ourspace-protocol", "ourspace-e2ee"]),
@@ -107,6 +108,9 @@ fn wrong(edge: Edge<'_>) -> Option<String> {
     if to == TESTKIT {
         let fine = for_tests || NOT_SHIPPED.contains(&from);
         return (!fine).then(|| format!("{from} must not depend on {to} but for its tests"));
+    }
+    if to == "ourspace-platform" && !["ourspace-protocol", "ourspace-e2ee"].contains(&from) {
+        return None;
     }
     // The test vectors of friend requests need the wallet's ECDH.
     if for_tests && (from, to) == ("ourspace-e2ee", "ourspace-wallet") {

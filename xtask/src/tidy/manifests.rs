@@ -10,8 +10,8 @@ use super::Complaints;
 /// Only the main binary has features, so that build options are decided in one place.
 const WITH_FEATURES: &str = "ourspace";
 
-/// The one crate that calls a C library, and therefore has its own copy of the lints.
-const WITH_UNSAFE_CODE: &str = "ourspace-tox";
+/// The crates that call C code, and therefore have their own copy of the lints.
+const WITH_UNSAFE_CODE: [&str; 2] = ["ourspace-tox", "ourspace-platform"];
 
 /// Settings that all crates share.
 const SHARED: [&str; 4] = [
@@ -46,7 +46,7 @@ fn check_text(name: &str, manifest: &str) -> Complaints {
         }
     }
     let lints = lines().skip_while(|line| *line != "[lints]").nth(1);
-    if lints != Some("workspace = true") && name != WITH_UNSAFE_CODE {
+    if lints != Some("workspace = true") && !WITH_UNSAFE_CODE.contains(&name) {
         complaints.push(format!("{name}: its [lints] are not the workspace's"));
     }
     let mut in_dependencies = false;

@@ -42,15 +42,7 @@ const OWNERS: &[(&[&str], &[&str])] = &[
     ),
     (&["image"], &["ourspace-media", "ourspace"]),
     (
-        &[
-            "feed-rs",
-            "quick-xml",
-            "htmd",
-            "zip",
-            "tar",
-            "csv",
-            "rlibphonenumber",
-        ],
+        &["feed-rs", "htmd", "zip", "tar", "csv", "rlibphonenumber"],
         &["ourspace-node"],
     ),
     (
@@ -66,6 +58,7 @@ const OWNERS: &[(&[&str], &[&str])] = &[
     (
         &["tokio"],
         &[
+            "ourspace-platform",
             "ourspace-web",
             "ourspace-daemon",
             "ourspace",
@@ -89,6 +82,11 @@ const OWNERS: &[(&[&str], &[&str])] = &[
             "tor-rtcompat",
         ],
         &["ourspace-tor"],
+    ),
+    (&["quick-xml"], &["ourspace-node", "ourspace-platform"]),
+    (
+        &["rustix", "windows-sys"],
+        &["ourspace-platform", "ourspace-testkit"],
     ),
     (&["libloading"], &["ourspace-tox"]),
     (&["tokio-tun"], &["ourspace-testkit"]),
@@ -132,6 +130,7 @@ const OWNERS: &[(&[&str], &[&str])] = &[
     (
         &["getrandom"],
         &[
+            "ourspace-platform",
             "ourspace-wallet",
             "ourspace-p2p",
             "ourspace-node",

@@ -12,8 +12,8 @@ const NET: &str = "crates/daemon/src/net.rs";
 /// A process of its own, whose C library opens sockets regardless of the seam.
 const TOX_HELPER: &str = "crates/tox/src/helper.rs";
 
-/// The Tor adapter, whose two processes talk over Unix sockets. It may open no other kind.
-const TOR: &str = "crates/tor/src/";
+/// The module that connects our own processes. It may open Unix sockets only.
+const IPC: &str = "crates/platform/src/unix/ipc.rs";
 
 /// Socket types. Naming them is allowed, so that code can receive a socket from `Net`; using their
 /// associated functions or aliasing them is not.
@@ -66,8 +66,8 @@ pub(super) fn check(source: &Source) -> Complaints {
     let complain = |mention: &Mention| {
         let what = mention.path.join("::");
         let is_unix = mention.path.iter().any(|name| name.starts_with("Unix"));
-        let allowed = [NET, TOX_HELPER].contains(&source.path.as_str())
-            || is_unix && source.path.starts_with(TOR);
+        let allowed =
+            [NET, TOX_HELPER].contains(&source.path.as_str()) || is_unix && source.path == IPC;
         let why = if !allowed && opens_sockets(&mention.path) {
             format!("opens sockets, which only {NET} does")
         } else if pure && reaches_outside(&mention.path) {

@@ -2,15 +2,15 @@
 
 use std::{
     io::{self, BufRead as _, BufReader, Write as _},
-    os::unix::net::UnixStream,
     path::Path,
     time::Duration,
 };
 
+use ourspace_platform::ipc;
 use serde_json::Value;
 
 use super::{Line, Request, socket_path};
-use crate::{error::Result, net::connect_local, status::NetworkView};
+use crate::{error::Result, status::NetworkView};
 
 /// How long to wait for a response before treating the node as unresponsive.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
@@ -24,7 +24,7 @@ pub const UNRESPONSIVE: &str = "the node is not responding: if you suspended it 
 /// A connection to the running node.
 #[derive(Debug)]
 pub struct Client {
-    stream: BufReader<UnixStream>,
+    stream: BufReader<ipc::BlockingStream>,
 }
 
 impl Client {
@@ -33,14 +33,14 @@ impl Client {
     /// # Errors
     /// If a running node is unreachable.
     pub fn connect(home: &Path) -> Result<Option<Self>> {
-        match connect_local(&socket_path(home)) {
-            Ok(stream) => {
-                stream.set_read_timeout(Some(RESPONSE_TIMEOUT))?;
-                stream.set_write_timeout(Some(RESPONSE_TIMEOUT))?;
-                Ok(Some(Self {
-                    stream: BufReader::new(stream),
-                }))
-            }
+        Self::with_timeout(home, RESPONSE_TIMEOUT)
+    }
+
+    fn with_timeout(home: &Path, timeout: Duration) -> Result<Option<Self>> {
+        match ipc::connect_blocking(&socket_path(home), timeout) {
+            Ok(stream) => Ok(Some(Self {
+                stream: BufReader::new(stream),
+            })),
             Err(error) => match error.kind() {
                 io::ErrorKind::NotFound | io::ErrorKind::ConnectionRefused => Ok(None),
                 _ => Err(anyhow::Error::msg(format!(
@@ -108,15 +108,10 @@ fn is_timeout(error: &io::Error) -> bool {
 /// Whether a node is running but does not respond.
 #[must_use]
 pub fn is_unresponsive(home: &Path) -> bool {
-    let Ok(Some(mut client)) = Client::connect(home) else {
+    let Ok(Some(mut client)) = Client::with_timeout(home, PING_TIMEOUT) else {
         return false;
     };
-    client
-        .stream
-        .get_ref()
-        .set_read_timeout(Some(PING_TIMEOUT))
-        .is_ok()
-        && client.send(&Request::Health).is_ok()
+    client.send(&Request::Health).is_ok()
         && client
             .stream
             .fill_buf()

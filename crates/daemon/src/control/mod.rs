@@ -1,6 +1,6 @@
 //! The control socket: IPC between CLI commands and the running node.
 //!
-//! It is a Unix socket in the data directory, so only users who can read that directory can
+//! It is a Unix socket in the data directory, or a named pipe on Windows. Only this user can
 //! connect. A request is one line of JSON. The response is a sequence of JSON lines, the last of
 //! which marks the end. Commands write to the store themselves; they use the socket only to notify
 //! the node of a change or to query state that only the node has.
@@ -24,8 +24,6 @@ use serde::{Deserialize, Serialize};
 
 /// Maximum request size, in bytes.
 const MAX_REQUEST_BYTES: u64 = 16 * 1024;
-/// Longest portable Unix socket path.
-const MAX_SOCKET_PATH: usize = 100;
 
 /// A request to the node.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -124,7 +122,7 @@ pub(crate) enum Line {
 /// Path of a data directory's control socket.
 pub(crate) fn socket_path(home: &Path) -> PathBuf {
     let path = home.join("node.sock");
-    if path.as_os_str().len() <= MAX_SOCKET_PATH {
+    if path.as_os_str().len() <= ourspace_platform::ipc::MAX_PATH {
         return path;
     }
     let mut hasher = DefaultHasher::new();

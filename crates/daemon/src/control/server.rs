@@ -1,22 +1,17 @@
 //! The control socket server, run by the node.
 
-use std::{
-    fs,
-    os::unix::fs::{DirBuilderExt as _, PermissionsExt as _},
-    path::Path,
-    sync::Arc,
-};
+use std::{path::Path, sync::Arc};
 
 use ourspace_node::{
     messages::Messenger,
     network::{Input, Transfer},
 };
+use ourspace_platform::{fs::create_private_dir, ipc};
 use ourspace_protocol::account::Account;
 use ourspace_web::AppRouter;
 use serde_json::json;
 use tokio::{
     io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader},
-    net::{UnixListener, UnixStream},
     sync::mpsc,
 };
 use tokio_util::sync::CancellationToken;
@@ -25,7 +20,6 @@ use super::{Line, MAX_REQUEST_BYTES, PeopleQuery, Request, socket_path};
 use crate::{
     error::{Describe as _, Result},
     http::phone::PhoneServer,
-    net::listen_local,
     people::People,
     resolve::Resolution,
     supervisor::Health,
@@ -46,11 +40,11 @@ pub(crate) struct Control {
 
 /// Serves control requests until `stop`.
 pub(crate) async fn serve(
-    (control, listener): (Control, Arc<UnixListener>),
+    (control, listener): (Control, Arc<ipc::Listener>),
     stop: CancellationToken,
 ) -> Result<()> {
     while let Some(accepted) = stop.run_until_cancelled(listener.accept()).await {
-        let (control, (stream, _)) = (control.clone(), accepted?);
+        let (control, stream) = (control.clone(), accepted?);
         tokio::spawn(async move {
             if let Err(error) = control.serve(stream).await {
                 tracing::debug!(%error, "control client disconnected");
@@ -62,21 +56,12 @@ pub(crate) async fn serve(
 
 /// Binds the socket. We hold the data directory's lock, so an existing socket was left by a killed
 /// node.
-pub(crate) fn listen(home: &Path) -> Result<UnixListener> {
+pub(crate) fn listen(home: &Path) -> Result<ipc::Listener> {
     let path = &socket_path(home);
     if let Some(folder) = path.parent() {
-        fs::DirBuilder::new()
-            .recursive(true)
-            .mode(0o700)
-            .create(folder)?;
+        create_private_dir(folder)?;
     }
-    match fs::remove_file(path) {
-        Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(error.into()),
-        _ => {}
-    }
-    let listener = listen_local(path)?;
-    fs::set_permissions(path, fs::Permissions::from_mode(0o600))?;
-    Ok(listener)
+    Ok(ipc::Listener::bind(path)?)
 }
 
 async fn reply(response: &mpsc::Sender<Line>, part: serde_json::Value) -> Result<(), String> {
@@ -124,8 +109,8 @@ impl Control {
         self.input(Input::Changed).await
     }
 
-    async fn serve(self, stream: UnixStream) -> std::io::Result<()> {
-        let (read, mut write) = stream.into_split();
+    async fn serve(self, stream: ipc::Stream) -> std::io::Result<()> {
+        let (read, mut write) = tokio::io::split(stream);
         let mut read = BufReader::new(read);
         loop {
             let mut line = String::new();

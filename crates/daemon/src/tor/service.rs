@@ -3,6 +3,7 @@
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
+use axum::serve::Listener as _;
 use ourspace_node::{
     Home,
     network::Input,
@@ -16,10 +17,8 @@ use ourspace_protocol::{
 use ourspace_tor::{OnionKey, Options};
 use ourspace_web::{Hosts, Site};
 use tokio::{
-    net::UnixListener,
     sync::{mpsc, watch},
     task::spawn_blocking,
-    time::sleep,
 };
 use tokio_util::{compat::TokioAsyncReadCompatExt as _, sync::CancellationToken};
 
@@ -27,14 +26,12 @@ use crate::{
     clock::now,
     egress::Egress,
     error::{Describe as _, Result},
-    net::listen_local,
+    net::{LocalListener, listen_local},
 };
 
 /// The minimum interval between checks of the record: another device or `profile --at` may replace
 /// the locations, and a restored home may not sign at once.
 const LOCATION_INTERVAL: Duration = Duration::from_secs(10);
-/// The pause after `accept` has failed.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
 /// The switch of a node's onion service, which holds its address while it is on.
 #[derive(Clone, Debug)]
@@ -159,12 +156,10 @@ impl TorService {
         Ok(())
     }
 
-    async fn accept_peers(&self, listener: UnixListener) {
+    async fn accept_peers(&self, mut listener: LocalListener) {
         loop {
-            match listener.accept().await {
-                Ok((stream, _)) => self.node.accept_onion(Box::new(stream.compat())).await,
-                Err(_) => sleep(ACCEPT_PAUSE).await,
-            }
+            let (stream, ()) = listener.accept().await;
+            self.node.accept_onion(Box::new(stream.compat())).await;
         }
     }
 

@@ -2,15 +2,14 @@
 
 use std::{
     fs::{self, File},
-    io::{self, Write as _},
-    os::unix::fs::DirBuilderExt as _,
+    io,
     path::{Path, PathBuf},
 };
 
 use data_encoding::HEXLOWER;
+use ourspace_platform::fs::create_private_dir;
 use ourspace_protocol::{hash::sha256, time::Millis};
 use serde::{Deserialize, Serialize};
-use tempfile::NamedTempFile;
 
 use super::{AccessError, Browser, Channel, LOGIN_LIFETIME, PAIRING_LIFETIME, user_agent};
 use crate::attach::random_seed;
@@ -99,13 +98,8 @@ impl State {
 
     /// Waits for the lock that all processes share. Dropping the file releases it.
     pub(crate) fn lock(home: &Path) -> io::Result<File> {
-        fs::DirBuilder::new()
-            .recursive(true)
-            .mode(0o700)
-            .create(folder(home))?;
-        let lock = File::open(folder(home))?;
-        lock.lock()?;
-        Ok(lock)
+        create_private_dir(folder(home))?;
+        ourspace_platform::lock::directory(&folder(home))
     }
 
     /// Changes the state durably.
@@ -179,12 +173,7 @@ pub fn folder(home: &Path) -> PathBuf {
 /// # Errors
 /// Those of the file system.
 pub fn save(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    let folder = path.parent().unwrap_or(path);
-    let mut file = NamedTempFile::new_in(folder)?;
-    file.write_all(bytes)?;
-    file.as_file().sync_all()?;
-    file.persist(path)?;
-    File::open(folder)?.sync_all()
+    ourspace_platform::fs::save(path, bytes)
 }
 
 /// The switches. All are off if the state cannot be read.

@@ -13,10 +13,10 @@
 //! nothing is created.
 
 use crate::{device_trust, friends::preferences, vault};
+use ourspace_platform::fs::{create_private_dir, make_private, rename, sync_dir};
 use ourspace_store::{StoreError, Writer};
 use std::{
     fs,
-    os::unix::fs::PermissionsExt as _,
     path::{Path, PathBuf},
 };
 
@@ -81,7 +81,7 @@ pub struct Made {
 pub fn begin(path: &Path) -> Result<Home, InitError> {
     if place(path)? == Place::Free && path.is_dir() {
         // The empty directory already existed, and will now hold private data.
-        let private = fs::set_permissions(path, fs::Permissions::from_mode(0o700));
+        let private = make_private(path);
         private.map_err(|source| InitError::Folder {
             path: path.to_owned(),
             source,
@@ -130,15 +130,14 @@ pub fn set_aside(home: &Home) -> Result<Option<PathBuf>, InitError> {
         path: keys.clone(),
         source,
     };
-    let mut entries = fs::read_dir(&keys).map_err(failed)?;
-    if entries.next().is_none() {
+    if fs::read_dir(&keys).map_err(failed)?.next().is_none() {
         return Ok(None);
     }
     let free = (1..)
         .map(|number: u32| home.path().join(format!("keys.{number}")))
         .find(|path| !path.exists());
     let Some(aside) = free else { return Ok(None) };
-    fs::rename(&keys, &aside).map_err(failed)?;
+    rename(&keys, &aside).map_err(failed)?;
     make_keys_folder(home)?;
     wait_no_more(home)?;
     Ok(Some(aside))
@@ -372,17 +371,12 @@ fn keys_folder(home: &Home) -> PathBuf {
 
 /// Creates the owner-only keys directory and syncs it, so a crash cannot lose it and its keys.
 fn make_keys_folder(home: &Home) -> Result<(), InitError> {
-    use std::os::unix::fs::DirBuilderExt as _;
     let path = keys_folder(home);
-    let made = fs::DirBuilder::new()
-        .recursive(true)
-        .mode(0o700)
-        .create(&path)
-        .and_then(|()| {
-            let above = home.path().parent();
-            let above = above.filter(|above| !above.as_os_str().is_empty());
-            fs::File::open(home.path())?.sync_all()?;
-            fs::File::open(above.unwrap_or(Path::new(".")))?.sync_all()
-        });
+    let made = create_private_dir(&path).and_then(|()| {
+        let above = home.path().parent();
+        let above = above.filter(|above| !above.as_os_str().is_empty());
+        sync_dir(home.path())?;
+        sync_dir(above.unwrap_or(Path::new(".")))
+    });
     made.map_err(|source| InitError::Folder { path, source })
 }

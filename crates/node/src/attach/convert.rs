@@ -7,7 +7,6 @@ use std::{
     env,
     fs::{self, File},
     io::{self, Seek as _},
-    os::unix::fs::PermissionsExt as _,
     path::{Path, PathBuf},
     process::{Command, Stdio},
     thread,
@@ -15,6 +14,7 @@ use std::{
 };
 
 use ourspace_media::{Heif, MediaError, PICTURE_BYTES};
+use ourspace_platform::fs::{is_program, private_temp_dir};
 
 /// The programs that may decode HEIC and AVIF, best first. libheif's was renamed in version 1.18.
 const DECODERS: [&str; 3] = ["heif-dec", "heif-convert", "ffmpeg"];
@@ -27,12 +27,10 @@ const FAILED: &str = "the installed heif-convert or ffmpeg could not decode it; 
 
 fn installed(program: &str) -> Option<PathBuf> {
     let path = env::var_os("PATH")?;
-    let is_program = |file: &PathBuf| {
-        let found = fs::metadata(file);
-        found.is_ok_and(|found| found.is_file() && found.permissions().mode() & 0o111 != 0)
-    };
     let folders = env::split_paths(&path).filter(|folder| folder.is_absolute());
-    folders.map(|folder| folder.join(program)).find(is_program)
+    folders
+        .map(|folder| folder.join(program))
+        .find(|file| is_program(file))
 }
 
 /// Checks that a decoder for the image is installed.
@@ -66,8 +64,7 @@ pub fn decodable(bytes: Vec<u8>) -> Result<Vec<u8>, MediaError> {
         return Err(MediaError::TooLarge { what, size, limit });
     }
     check(heif)?;
-    let private = fs::Permissions::from_mode(0o700);
-    let folder = tempfile::Builder::new().permissions(private).tempdir();
+    let folder = private_temp_dir(&env::temp_dir(), "ourspace-");
     let folder = folder.map_err(MediaError::Write)?;
     let input = if heif.is_avif { "in.avif" } else { "in.heic" };
     fs::write(folder.path().join(input), bytes).map_err(MediaError::Write)?;

@@ -19,10 +19,10 @@ mod restore;
 use std::{
     fs::{self, File},
     io::{self, Read as _, Write},
-    os::unix::fs::PermissionsExt as _,
     path::{Path, PathBuf},
 };
 
+use ourspace_platform::fs::{private_temp_dir, sync_dir};
 use ourspace_protocol::{
     account::Account,
     time::{Millis, rfc3339},
@@ -308,13 +308,7 @@ fn scratch(home: &Path, beside: &Path) -> Result<tempfile::TempDir, BackupError>
     let temporary = std::env::temp_dir();
     let places = [home, &temporary, Path::new("/dev/shm"), beside];
     let place = places.into_iter().find(fits).unwrap_or(home);
-    let mut folder = tempfile::Builder::new();
-    folder
-        .prefix(SCRATCH)
-        .permissions(fs::Permissions::from_mode(0o700));
-    folder
-        .tempdir_in(place)
-        .map_err(BackupError::file("write to", place))
+    private_temp_dir(place, SCRATCH).map_err(BackupError::file("write to", place))
 }
 
 impl Sources {
@@ -432,8 +426,5 @@ fn clear_scratch(home: &Path) {
 }
 
 fn sync_folder(folder: &Path) -> Result<(), BackupError> {
-    let opened = File::open(folder);
-    opened
-        .and_then(|folder| folder.sync_all())
-        .map_err(BackupError::file("sync", folder))
+    sync_dir(folder).map_err(BackupError::file("sync", folder))
 }

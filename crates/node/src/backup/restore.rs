@@ -2,12 +2,12 @@
 
 use std::{
     collections::BTreeSet,
-    fs::{self, File, OpenOptions},
+    fs::{self, File},
     io::{self, Read},
-    os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _},
     path::{Path, PathBuf},
 };
 
+use ourspace_platform::fs::{create_private_dir, private_file, rename, rename_locked};
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::{Store, StoreError, Writer};
 use ourspace_wallet::{backup as sealed, device, keystore, successor::Successor};
@@ -172,9 +172,11 @@ fn move_in(location: &Path, home: &Path, aside: &Path) -> Result<(), BackupError
     };
     if old.is_some() {
         check_free(home)?;
-        fs::rename(home, aside.join("old")).map_err(BackupError::file("move", home))?;
+        rename_locked(old, home, &aside.join("old")).map_err(BackupError::file("move", home))?;
     }
-    fs::rename(location, home).map_err(|error| match error.kind() {
+    // Windows cannot rename onto an empty directory. If it stays, the rename reports that.
+    drop(fs::remove_dir(home));
+    rename(location, home).map_err(|error| match error.kind() {
         io::ErrorKind::DirectoryNotEmpty | io::ErrorKind::AlreadyExists => {
             BackupError::NotEmpty(home.to_owned())
         }
@@ -197,7 +199,7 @@ fn unpack(reader: impl Read, location: &Path) -> Result<Manifest, BackupError> {
         location.join("keys"),
         location.join("files"),
     ] {
-        let made = fs::DirBuilder::new().mode(0o700).create(&folder);
+        let made = create_private_dir(&folder);
         made.map_err(BackupError::file("create", &folder))?;
     }
     let mut expected = manifest.entries.iter();
@@ -278,10 +280,9 @@ fn is_name(entry: &Entry) -> bool {
 
 fn write(from: &mut impl Read, path: &Path, size: u64) -> Result<(), BackupError> {
     let failed = || BackupError::file("write", path);
-    let mut file = OpenOptions::new()
+    let mut file = private_file()
         .write(true)
         .create_new(true)
-        .mode(0o600)
         .open(path)
         .map_err(failed())?;
     let written = io::copy(from, &mut file).map_err(failed())?;

@@ -42,9 +42,6 @@ const QUERY_PACE: Duration = Duration::from_millis(25);
 const MIN_INTERVAL: Duration = Duration::from_secs(5);
 /// The pause after an error.
 const ERROR_DELAY: Duration = Duration::from_secs(30);
-/// The niceness of background hashing.
-#[cfg(target_os = "linux")]
-const NICENESS: i32 = 10;
 
 /// The condition of the background search.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -432,12 +429,8 @@ fn key_of(slot: &mut Option<Hasher>, topic: &ContactTopic) -> Result<Key, Contac
     hasher.key(outgoing(topic)).map_err(ContactError::other)
 }
 
-/// On other systems, this call would affect the whole process.
 fn lower_priority() {
-    #[cfg(target_os = "linux")]
-    if let Err(error) =
-        rustix::process::setpriority_process(Some(rustix::thread::gettid()), NICENESS)
-    {
+    if let Err(error) = ourspace_platform::process::lower_thread_priority() {
         tracing::debug!(%error, "could not lower the priority of contact hashing");
     }
 }

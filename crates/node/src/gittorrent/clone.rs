@@ -54,8 +54,7 @@ impl ClonedHistory {
     pub fn open(git_dir: &Path, account: Account) -> Result<Self> {
         let (root, quarantine) = (git_dir.join("gittorrent"), Self::quarantine(git_dir));
         create_folder(&root)?;
-        let lock = File::open(&root)?;
-        lock.lock()?;
+        let lock = ourspace_platform::lock::directory(&root)?;
         remove_folder(&quarantine)?;
         create_folder(&quarantine)?;
         let folder = root.join(account.to_string());

@@ -8,11 +8,11 @@ use std::{
     collections::BTreeMap,
     fs::{self, File},
     io::{self, Write as _},
-    os::unix::fs::{DirBuilderExt as _, FileExt as _},
     path::Path,
 };
 
 use data_encoding::HEXLOWER;
+use ourspace_platform::fs::{FileExt as _, create_private_dir};
 use ourspace_protocol::{
     account::Account,
     dag::Cid,
@@ -119,8 +119,7 @@ fn index_bytes(manifest: &VerifiedManifest) -> u64 {
 
 /// Creates a folder that only the user can read.
 pub(super) fn create_folder(folder: &Path) -> io::Result<()> {
-    let mut builder = fs::DirBuilder::new();
-    builder.recursive(true).mode(0o700).create(folder)
+    create_private_dir(folder)
 }
 
 /// Deletes a folder, if there is one.
@@ -214,12 +213,7 @@ impl Draft {
 
 /// Replaces a file atomically and durably.
 pub(super) fn write_json(path: &Path, value: &impl Serialize) -> io::Result<()> {
-    let temporary = path.with_extension("new");
-    let mut file = File::create(&temporary)?;
-    file.write_all(&serde_json::to_vec(value)?)?;
-    file.sync_data()?;
-    fs::rename(temporary, path)?;
-    File::open(path.parent().unwrap_or(path))?.sync_all()
+    ourspace_platform::fs::save(path, &serde_json::to_vec(value)?)
 }
 
 impl Files for Draft {

@@ -1,7 +1,8 @@
 //! The log: the pack entries of a history, in order. Every pack is a range of it.
 
-use std::{fs::File, io, ops::Range, os::unix::fs::FileExt as _, path::Path, sync::Arc};
+use std::{fs::File, io, ops::Range, path::Path, sync::Arc};
 
+use ourspace_platform::fs::FileExt as _;
 use ourspace_protocol::{
     gittorrent::{
         object::{BRANCH, Id},

@@ -3,6 +3,7 @@
 use std::{io, path::PathBuf};
 
 use crate::{attach::AttachError, home::HomeError, publish::PublishError, site::folder::FileError};
+use ourspace_platform::fs::is_link_loop;
 use ourspace_store::StoreError;
 
 /// Hint that lists the supported formats.
@@ -113,9 +114,7 @@ fn why(error: &io::Error) -> String {
         io::ErrorKind::NotFound => "no such file or folder".to_owned(),
         io::ErrorKind::PermissionDenied => "permission denied".to_owned(),
         io::ErrorKind::NotADirectory => "part of the path is a file, not a folder".to_owned(),
-        _ if error.raw_os_error() == Some(rustix::io::Errno::LOOP.raw_os_error()) => {
-            "it is a symbolic link loop".to_owned()
-        }
+        _ if is_link_loop(error) => "it is a symbolic link loop".to_owned(),
         _ => error.to_string(),
     }
 }

@@ -3,14 +3,14 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    fs::{self, OpenOptions},
-    os::unix::fs::{FileExt as _, OpenOptionsExt as _},
+    fs::{self},
     path::PathBuf,
     sync::Arc,
     thread::{self, JoinHandle},
 };
 
 use ourspace_e2ee::chat::{MAX_FILE, MAX_WANTED, MessageId, Packet};
+use ourspace_platform::fs::{FileExt as _, private_file};
 use ourspace_protocol::{
     hash::sha256,
     seams::{FileBlock, FileCommand, FileEvent, FileOffer, ToxCommand, TransferId},
@@ -199,11 +199,10 @@ impl Downloads {
             return Ok(());
         };
         fs::create_dir_all(self.home.path().join(FOLDER))?;
-        let file = OpenOptions::new()
+        let file = private_file()
             .write(true)
             .create(true)
             .truncate(false)
-            .mode(0o600)
             .open(self.path(number))?;
         file.write_all_at(&block.bytes, block.position)?;
         let received = block.position + block.bytes.len() as u64;

@@ -5,6 +5,7 @@ use std::{
     sync::{Mutex, MutexGuard, PoisonError, mpsc},
 };
 
+use ourspace_platform::{SYSTEM, System};
 use ourspace_protocol::{
     call::Frame,
     seams::ToxEvent,
@@ -53,10 +54,11 @@ pub struct ToxStatus {
 }
 
 impl ToxStatus {
-    /// The command that installs the library.
-    pub const INSTALL: &str = match cfg!(target_os = "macos") {
-        true => "brew install toxcore",
-        false => "sudo apt install libtoxcore2",
+    /// The command that installs the library; empty on Windows, which has no package of it.
+    pub const INSTALL: &str = match SYSTEM {
+        System::Linux => "sudo apt install libtoxcore2",
+        System::MacOs => "brew install toxcore",
+        System::Windows => "",
     };
 
     /// Records the library's version.

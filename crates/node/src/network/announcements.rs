@@ -3,7 +3,6 @@
 use std::{sync::Arc, time::Duration};
 
 use ourspace_protocol::announcement::Announcement;
-use rustix::time::{ClockId, clock_gettime};
 
 use crate::{
     home::Home,
@@ -64,9 +63,7 @@ pub(super) fn apply(home: &Home, announcement: Vec<Arc<Announcement>>) -> Vec<Ou
 
 /// This thread's CPU time, so that waiting for the disk or another writer is not charged.
 fn worked() -> Duration {
-    clock_gettime(ClockId::ThreadCPUTime)
-        .try_into()
-        .unwrap_or_default()
+    ourspace_platform::process::thread_time()
 }
 
 fn one(home: &Home, announcement: &Announcement) -> Result<Applied, MirrorError> {

@@ -5,16 +5,13 @@
 
 use std::{
     fs::File,
-    io::{self, Read, Write},
-    os::fd::{AsFd, BorrowedFd, OwnedFd},
+    io::{self, ErrorKind, Read, Write},
     path::{Path, PathBuf},
 };
 
+pub use ourspace_platform::dir::Found;
+use ourspace_platform::dir::{Dir, Lock, Stat};
 use ourspace_protocol::{dag::block::is_name, limits};
-use rustix::{
-    fs::{self, AtFlags, CWD, FileType, Mode, OFlags},
-    io::Errno,
-};
 
 use crate::sources::Files;
 
@@ -33,31 +30,10 @@ pub struct FileError {
     pub source: io::Error,
 }
 
-/// The kind of entry at a path.
-#[derive(Debug)]
-pub enum Found {
-    /// The path does not exist.
-    Nothing,
-    /// A regular file, open for reading, and its size in bytes.
-    File(File, u64),
-    /// A folder.
-    Folder,
-    /// A symbolic link, a pipe, a device: not opened.
-    Other(&'static str),
-}
-
-/// The size of a regular file, and when its content and its inode last changed.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Stat {
-    pub(super) size: u64,
-    pub(super) modified: i128,
-    pub(super) changed: i128,
-}
-
 /// An open folder.
 #[derive(Debug)]
 pub struct Folder {
-    root: OwnedFd,
+    root: Dir,
     path: PathBuf,
 }
 
@@ -67,15 +43,15 @@ impl Folder {
     /// # Errors
     /// [`FileError`] if it is missing, unreadable or not a folder.
     pub fn open(path: &Path) -> Result<Self, FileError> {
-        let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::CLOEXEC;
-        let root = fs::openat(CWD, path, flags, Mode::empty());
-        let root = root.map_err(|errno| FileError {
+        let root = Dir::open(path).map_err(|error| FileError {
             doing: "open the folder",
             path: path.to_owned(),
-            source: match errno {
-                Errno::NOTDIR => in_words(errno, "it is a file, not a folder"),
-                Errno::NOENT => in_words(errno, "no such folder"),
-                errno => errno.into(),
+            source: match error.kind() {
+                kind @ ErrorKind::NotADirectory => {
+                    io::Error::new(kind, "it is a file, not a folder")
+                }
+                kind @ ErrorKind::NotFound => io::Error::new(kind, "no such folder"),
+                _ => error,
             },
         })?;
         Ok(Self {
@@ -94,15 +70,8 @@ impl Folder {
     ///
     /// # Errors
     /// [`FileError`] on I/O failure.
-    pub fn lock(&self) -> Result<Option<OwnedFd>, FileError> {
-        let fail = |errno| self.failed("lock", "", errno);
-        let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::CLOEXEC;
-        let own = fs::openat(&self.root, ".", flags, Mode::empty()).map_err(fail)?;
-        match fs::flock(&own, fs::FlockOperation::NonBlockingLockExclusive) {
-            Ok(()) => Ok(Some(own)),
-            Err(Errno::WOULDBLOCK) => Ok(None),
-            Err(errno) => Err(fail(errno)),
-        }
+    pub fn lock(&self) -> Result<Option<Lock>, FileError> {
+        self.root.lock().map_err(|error| self.io("lock", "", error))
     }
 
     /// Looks up `path` without following symbolic links.
@@ -110,39 +79,16 @@ impl Folder {
     /// # Errors
     /// [`FileError`] on I/O failure.
     pub fn find(&self, path: &str) -> Result<Found, FileError> {
-        let fail = |errno| self.failed("read", path, errno);
+        let fail = |error| self.io("read", path, error);
         let Some((parent, name)) = self.open_parent(path).map_err(fail)? else {
             return Ok(Found::Nothing);
         };
-        // Without O_NONBLOCK, opening a pipe would block.
-        let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
-        let file = match fs::openat(&parent, name, flags, Mode::empty()) {
-            Ok(file) => file,
-            Err(Errno::NOENT | Errno::NOTDIR) => return Ok(Found::Nothing),
-            Err(Errno::LOOP) => return Ok(Found::Other("a symbolic link")),
-            Err(Errno::NXIO | Errno::NODEV) => return Ok(Found::Other("not a regular file")),
-            Err(errno) => return Err(fail(errno)),
-        };
-        let stat = fs::fstat(&file).map_err(fail)?;
-        Ok(match FileType::from_raw_mode(stat.st_mode) {
-            FileType::RegularFile => {
-                let size = u64::try_from(stat.st_size).unwrap_or_default();
-                Found::File(File::from(file), size)
-            }
-            FileType::Directory => Found::Folder,
-            _ => Found::Other("not a regular file"),
-        })
+        parent.find(name).map_err(fail)
     }
 
     /// Looks at a regular file with one system call, which follows links among the folders above.
     pub(super) fn stat(&self, path: &str) -> Option<Stat> {
-        let found = fs::statat(&self.root, path, AtFlags::SYMLINK_NOFOLLOW).ok()?;
-        let nanos = |seconds: i128, nanos: i128| seconds * 1_000_000_000 + nanos;
-        (FileType::from_raw_mode(found.st_mode) == FileType::RegularFile).then(|| Stat {
-            size: found.st_size.unsigned_abs(),
-            modified: nanos(found.st_mtime.into(), found.st_mtime_nsec.into()),
-            changed: nanos(found.st_ctime.into(), found.st_ctime_nsec.into()),
-        })
+        self.root.stat(path)
     }
 
     /// Reads a whole file. Returns `None` if it is missing or larger than `most` bytes.
@@ -173,17 +119,16 @@ impl Folder {
         path: &str,
         visit: &mut dyn FnMut(&str, bool) -> Result<(), E>,
     ) -> Result<(), E> {
-        let fail = |errno| self.failed("list", path, errno);
+        let fail = |error| self.io("list", path, error);
         let Some(folder) = self.below(path, false).map_err(fail)? else {
             return Ok(());
         };
-        for entry in fs::Dir::read_from(&folder).map_err(fail)? {
-            let entry = entry.map_err(fail)?;
-            let name = entry.file_name();
+        for name in folder.names().map_err(fail)? {
+            let name = name.map_err(fail)?;
             match name.to_str() {
-                Ok("." | "..") => {}
-                Ok(name) => visit(name, true)?,
-                Err(_) => visit(&name.to_string_lossy(), false)?,
+                Some("." | "..") => {}
+                Some(name) => visit(name, true)?,
+                None => visit(&name.to_string_lossy(), false)?,
             }
         }
         Ok(())
@@ -199,23 +144,20 @@ impl Folder {
         path: &str,
         fill: &mut dyn FnMut(&mut File) -> io::Result<()>,
     ) -> Result<(), FileError> {
-        let fail = |errno| self.failed("write", path, errno);
+        let fail = |error| self.io("write", path, error);
         let (from, fresh) = self
             .made(TEMP_PATH)
-            .map_err(|errno| self.barred(TEMP_PATH, errno))?;
+            .map_err(|error| self.barred(TEMP_PATH, error))?;
         // Remove any file left by a crash or placed by another program.
-        match fs::unlinkat(&from, fresh, AtFlags::empty()) {
-            Ok(()) | Err(Errno::NOENT) => {}
-            Err(errno) => return Err(fail(errno)),
+        match from.remove_file(fresh) {
+            Err(error) if error.kind() != ErrorKind::NotFound => return Err(fail(error)),
+            _ => {}
         }
-        let flags = OFlags::WRONLY | OFlags::CREATE | OFlags::EXCL | OFlags::CLOEXEC;
-        let mode = Mode::from_raw_mode(0o644);
-        let file = fs::openat(&from, fresh, flags, mode).map_err(fail)?;
-        let mut file = File::from(file);
+        let mut file = from.create_new(fresh).map_err(fail)?;
         fill(&mut file).map_err(|error| self.io("write", path, error))?;
         drop(file);
-        let (to, name) = self.made(path).map_err(|errno| self.barred(path, errno))?;
-        fs::renameat(&from, fresh, &to, name).map_err(fail)
+        let (to, name) = self.made(path).map_err(|error| self.barred(path, error))?;
+        from.rename(fresh, &to, name).map_err(fail)
     }
 
     /// Like [`write`](Self::write), but takes a byte slice.
@@ -231,10 +173,10 @@ impl Folder {
     /// # Errors
     /// [`FileError`] on I/O failure.
     pub fn rename(&self, from: &str, to: &str) -> Result<(), FileError> {
-        let fail = |errno| self.failed("rename", from, errno);
+        let fail = |error| self.io("rename", from, error);
         let (old, old_name) = self.made(from).map_err(fail)?;
         let (new, new_name) = self.made(to).map_err(fail)?;
-        fs::renameat(&old, old_name, &new, new_name).map_err(fail)
+        old.rename(old_name, &new, new_name).map_err(fail)
     }
 
     /// Opens a file for appending, creating it if needed.
@@ -242,16 +184,9 @@ impl Folder {
     /// # Errors
     /// [`FileError`] on I/O failure or if it is a symbolic link.
     pub fn append(&self, path: &str) -> Result<File, FileError> {
-        let fail = |errno| self.failed("write", path, errno);
-        let (parent, name) = self.made(path).map_err(|errno| self.barred(path, errno))?;
-        let flags = OFlags::WRONLY
-            | OFlags::CREATE
-            | OFlags::APPEND
-            | OFlags::NOFOLLOW
-            | OFlags::NONBLOCK
-            | OFlags::CLOEXEC;
-        let file = fs::openat(&parent, name, flags, Mode::from_raw_mode(0o644)).map_err(fail)?;
-        Ok(File::from(file))
+        let fail = |error| self.io("write", path, error);
+        let (parent, name) = self.made(path).map_err(|error| self.barred(path, error))?;
+        parent.append(name).map_err(fail)
     }
 
     /// Removes a file or symbolic link, and any parents left empty. Returns whether it existed.
@@ -259,22 +194,24 @@ impl Folder {
     /// # Errors
     /// [`FileError`] on I/O failure or if it is a folder.
     pub fn remove(&self, path: &str) -> Result<bool, FileError> {
-        let fail = |errno| self.failed("remove", path, errno);
+        let fail = |error| self.io("remove", path, error);
         let Some((parent, name)) = self.open_parent(path).map_err(fail)? else {
             return Ok(false);
         };
-        let there = match fs::unlinkat(&parent, name, AtFlags::empty()) {
+        let there = match parent.remove_file(name) {
             Ok(()) => true,
-            Err(Errno::NOENT) => false,
-            Err(errno) => return Err(fail(errno)),
+            Err(error) if error.kind() == ErrorKind::NotFound => false,
+            Err(error) => return Err(fail(error)),
         };
+        // Windows cannot remove an open folder.
+        drop(parent);
         let mut at = split(path).0;
         while !at.is_empty() {
             let Some((parent, name)) = self.open_parent(at).map_err(fail)? else {
                 break;
             };
             at = split(at).0;
-            if fs::unlinkat(&parent, name, AtFlags::REMOVEDIR).is_err() {
+            if parent.remove_dir(name).is_err() {
                 break;
             }
         }
@@ -286,9 +223,7 @@ impl Folder {
     /// # Errors
     /// [`FileError`] on I/O failure.
     pub fn sync(&self) -> Result<(), FileError> {
-        #[cfg(target_os = "linux")]
-        fs::syncfs(&self.root).map_err(|errno| self.failed("sync", "", errno))?;
-        Ok(())
+        self.root.sync().map_err(|error| self.io("sync", "", error))
     }
 
     /// Builds an error for a file in this folder.
@@ -300,12 +235,8 @@ impl Folder {
         }
     }
 
-    fn failed(&self, doing: &'static str, path: &str, errno: Errno) -> FileError {
-        self.io(doing, path, errno.into())
-    }
-
     /// Builds a write error that names the obstructing path component, if any.
-    fn barred(&self, path: &str, errno: Errno) -> FileError {
+    fn barred(&self, path: &str, error: io::Error) -> FileError {
         for (end, _) in path.match_indices('/') {
             let on_the_way = path.get(..end).unwrap_or_default();
             let words = match self.find(on_the_way) {
@@ -318,52 +249,49 @@ impl Folder {
                 }
                 Ok(Found::Nothing) | Err(_) => break,
             };
-            return self.io("write to", on_the_way, in_words(errno, words));
+            return self.io("write to", on_the_way, io::Error::new(error.kind(), words));
         }
-        self.failed("write", path, errno)
+        self.io("write", path, error)
     }
 
     /// Opens the folder at `path`. Returns `None` if any component is missing or not a folder.
-    fn below(&self, path: &str, make: bool) -> Result<Option<OwnedFd>, Errno> {
-        let mut at = Walk::Root(self.root.as_fd());
-        let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::NOFOLLOW | OFlags::CLOEXEC;
+    fn below(&self, path: &str, make: bool) -> io::Result<Option<Dir>> {
+        let mut at: Option<Dir> = None;
         let names = || path.split('/').filter(|_| !path.is_empty());
         if names().count() > limits::PATH_DEPTH || !names().all(is_name) {
-            return Err(Errno::INVAL);
+            return Err(ErrorKind::InvalidInput.into());
         }
         for name in names() {
-            let found = match fs::openat(at.fd(), name, flags, Mode::empty()) {
-                Err(Errno::NOENT) if make => {
-                    fs::mkdirat(at.fd(), name, Mode::from_raw_mode(0o755))?;
-                    fs::openat(at.fd(), name, flags, Mode::empty())?
+            let parent = at.as_ref().unwrap_or(&self.root);
+            let child = parent.child(name);
+            at = Some(match child.as_ref().map_err(io::Error::kind) {
+                Err(ErrorKind::NotFound) if make => {
+                    parent.create_dir(name)?;
+                    parent.child(name)?
                 }
-                Err(Errno::NOENT | Errno::NOTDIR | Errno::LOOP) if !make => return Ok(None),
-                other => other?,
-            };
-            at = Walk::Below(found);
+                Err(ErrorKind::NotFound | ErrorKind::NotADirectory) if !make => return Ok(None),
+                _ => child?,
+            });
         }
-        match at {
-            Walk::Root(root) => fs::openat(root, ".", flags, Mode::empty()).map(Some),
-            Walk::Below(found) => Ok(Some(found)),
-        }
+        at.map_or_else(|| self.root.reopen(), Ok).map(Some)
     }
 
     /// Opens a path's parent folder, if it exists, and returns it with the file name.
-    fn open_parent<'p>(&self, path: &'p str) -> Result<Option<(OwnedFd, &'p str)>, Errno> {
+    fn open_parent<'p>(&self, path: &'p str) -> io::Result<Option<(Dir, &'p str)>> {
         let (parent, name) = split(path);
         if !is_name(name) {
-            return Err(Errno::INVAL);
+            return Err(ErrorKind::InvalidInput.into());
         }
         Ok(self.below(parent, false)?.map(|parent| (parent, name)))
     }
 
     /// Like [`open_parent`](Self::open_parent), but creates the folder.
-    fn made<'p>(&self, path: &'p str) -> Result<(OwnedFd, &'p str), Errno> {
+    fn made<'p>(&self, path: &'p str) -> io::Result<(Dir, &'p str)> {
         let (parent, name) = split(path);
         if !is_name(name) {
-            return Err(Errno::INVAL);
+            return Err(ErrorKind::InvalidInput.into());
         }
-        let parent = self.below(parent, true)?.ok_or(Errno::NOTDIR)?;
+        let parent = self.below(parent, true)?.ok_or(ErrorKind::NotADirectory)?;
         Ok((parent, name))
     }
 }
@@ -387,25 +315,6 @@ impl Files for Folder {
     }
 }
 
-enum Walk<'f> {
-    Root(BorrowedFd<'f>),
-    Below(OwnedFd),
-}
-
-impl Walk<'_> {
-    fn fd(&self) -> BorrowedFd<'_> {
-        match self {
-            Self::Root(root) => *root,
-            Self::Below(below) => below.as_fd(),
-        }
-    }
-}
-
-/// Gives an OS error a custom message.
-pub(super) fn in_words(errno: Errno, words: &'static str) -> io::Error {
-    io::Error::new(io::Error::from(errno).kind(), words)
-}
-
 /// Splits a path into its parent (empty at the top level) and file name.
 fn split(path: &str) -> (&str, &str) {
     path.rsplit_once('/').unwrap_or(("", path))
@@ -414,6 +323,8 @@ fn split(path: &str) -> (&str, &str) {
 #[cfg(test)]
 mod tests {
     use std::os::unix::fs::symlink;
+
+    use rustix::fs::{self, CWD, FileType, Mode};
 
     use super::*;
 

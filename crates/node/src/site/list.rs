@@ -10,9 +10,10 @@ use std::{
     collections::{BTreeSet, HashSet},
     fs::File,
     hash::{DefaultHasher, Hash as _, Hasher as _},
-    io::{self, BufRead as _, BufReader, BufWriter, Read as _, Write as _},
+    io::{self, BufRead as _, BufReader, BufWriter, Read as _, Seek as _, Write as _},
 };
 
+use ourspace_platform::fs::touch;
 use ourspace_protocol::account::Account;
 
 use super::{
@@ -49,6 +50,7 @@ impl<'f> Lists<'f> {
             Ok(())
         })?;
         old.set_len(header.len() as u64 + whole)
+            .and_then(|()| old.seek(io::SeekFrom::End(0)))
             .map_err(|error| folder.io("write", LIST, error))?;
         lines(folder, NEW_LIST, &mut |path| {
             let noted = old.write_all(format!("{path}\n").as_bytes());
@@ -104,14 +106,8 @@ impl<'f> Lists<'f> {
     pub(super) fn finish(&self) -> Result<(), FileError> {
         // File times may be as coarse as a tick of the kernel's clock.
         std::thread::sleep(TICK);
-        let (tv_sec, tv_nsec) = (0, rustix::fs::UTIME_NOW);
-        let now = rustix::fs::Timespec { tv_sec, tv_nsec };
-        let times = rustix::fs::Timestamps {
-            last_access: now,
-            last_modification: now,
-        };
         // Without it, the next export only takes longer.
-        rustix::fs::futimens(self.new.get_ref(), &times).unwrap_or(());
+        touch(self.new.get_ref()).unwrap_or(());
         self.folder.rename(NEW_LIST, LIST)
     }
 }

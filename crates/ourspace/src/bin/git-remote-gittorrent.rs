@@ -4,19 +4,17 @@
 use std::{
     env,
     io::{self, Write as _},
-    os::unix::process::CommandExt as _,
     process::{Command, ExitCode},
 };
+
+use ourspace_platform::{fs::is_program, process::replace};
 
 fn main() -> ExitCode {
     let own = env::current_exe().and_then(|path| path.canonicalize());
     let beside = own.map(|path| path.with_file_name("ourspace")).ok();
-    let program = beside.filter(|path| path.exists());
+    let program = beside.filter(|path| is_program(path));
     let mut command = Command::new(program.unwrap_or_else(|| "ourspace".into()));
-    let error = command
-        .arg("--git-remote")
-        .args(env::args_os().skip(1))
-        .exec();
+    let error = replace(command.arg("--git-remote").args(env::args_os().skip(1)));
     // Nothing more can be done if standard error is closed.
     drop(writeln!(
         io::stderr(),

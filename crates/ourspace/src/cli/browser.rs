@@ -1,14 +1,12 @@
 //! Opens the sign-in link in the user's browser, without putting it on a command line.
 //!
 //! Other users can read process arguments, and sandboxed browsers cannot read a private file. So on
-//! Linux the browser gets the URL of a temporary server, which redirects one request if it comes from
+//! Linux and Windows the browser gets the URL of a temporary server, which redirects one request if it comes from
 //! a socket of this user. On macOS the link goes to `osascript` on standard input.
 
 use std::{
-    env, fs,
     io::{self, Write as _},
-    net::{Ipv4Addr, SocketAddr},
-    os::unix::process::CommandExt as _,
+    net::Ipv4Addr,
     process::{Child, Command, Stdio},
     thread,
     time::Duration,
@@ -18,6 +16,11 @@ use futures::{StreamExt as _, stream::FuturesUnordered};
 use ourspace_daemon::{
     http::new_key,
     net::{Listener, Net},
+};
+use ourspace_platform::{
+    SYSTEM, System,
+    browser::{self, is_own},
+    process::detach,
 };
 use tokio::{
     io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader},
@@ -35,15 +38,10 @@ const REQUEST_BYTES: u64 = 64 * 1024;
 
 /// Opens the link, and says whether a browser has taken it.
 pub(crate) async fn open(link: String) -> bool {
-    let variable = |name| env::var(name).ok().filter(|value| !value.is_empty());
-    let opened = match (
-        variable("BROWSER"),
-        variable("DISPLAY").or_else(|| variable("WAYLAND_DISPLAY")),
-    ) {
-        _ if cfg!(target_os = "macos") => open_on_macos(&link).await,
-        (Some(browser), _) => open_by_redirect(&browser, &link).await,
-        (None, Some(_)) => open_by_redirect("xdg-open", &link).await,
-        (None, None) => Ok(false),
+    let opened = match &browser::command()[..] {
+        _ if SYSTEM == System::MacOs => open_on_macos(&link).await,
+        [program, arguments @ ..] => open_by_redirect(program, arguments, &link).await,
+        [] => Ok(false),
     };
     opened.unwrap_or_else(|failure| {
         tracing::debug!(error = failure.text(), "could not open a browser");
@@ -59,19 +57,16 @@ async fn open_on_macos(link: &str) -> Result<bool, Failure> {
     Ok(succeeds(child).await)
 }
 
-/// `browsers` has the form of `BROWSER`: commands between colons, of which the first is used.
-async fn open_by_redirect(browsers: &str, link: &str) -> Result<bool, Failure> {
+async fn open_by_redirect(
+    program: &str,
+    arguments: &[String],
+    link: &str,
+) -> Result<bool, Failure> {
     let listener = Net.listen((Ipv4Addr::LOCALHOST, 0).into()).await?;
     // Web pages use this user's sockets too, but cannot guess the path.
     let path = format!("/{}", new_key()?.code());
-    let mut words = browsers
-        .split(':')
-        .take(1)
-        .flat_map(str::split_whitespace)
-        .filter(|word| *word != "%s");
-    let mut command = detached(words.next().unwrap_or_default());
-    let child = command
-        .args(words)
+    let child = detached(program)
+        .args(arguments)
         .arg(format!("http://{}{path}", listener.local_addr()?))
         .spawn()?;
     tokio::select! {
@@ -83,8 +78,8 @@ async fn open_by_redirect(browsers: &str, link: &str) -> Result<bool, Failure> {
 
 fn detached(program: &str) -> Command {
     let mut command = Command::new(program);
-    command.env_remove("OURSPACE_PASSWORD").process_group(0);
-    command
+    detach(&mut command)
+        .env_remove("OURSPACE_PASSWORD")
         .stdin(Stdio::null())
         .stdout(Stdio::null())
         .stderr(Stdio::null());
@@ -132,16 +127,4 @@ async fn redirect(mut stream: TcpStream, path: &str, link: &str) -> io::Result<(
     let response =
         format!("HTTP/1.1 303 See Other\r\nLocation: {link}\r\nContent-Length: 0\r\n\r\n");
     stream.write_all(response.as_bytes()).await
-}
-
-/// Whether the client's end of an established loopback connection belongs to this user (proc_net(5)).
-fn is_own(client: SocketAddr, server: SocketAddr) -> io::Result<bool> {
-    let loopback = u32::from_ne_bytes(Ipv4Addr::LOCALHOST.octets());
-    let [local, remote] = [client, server].map(|end| format!("{loopback:08X}:{:04X}", end.port()));
-    let user = rustix::process::geteuid().as_raw().to_string();
-    let matches = |line: &str| {
-        let fields: Vec<&str> = line.split_whitespace().collect();
-        matches!(fields[..], [_, from, to, "01", _, _, _, owner, ..] if from == local && to == remote && owner == user)
-    };
-    Ok(client.ip() == server.ip() && fs::read_to_string("/proc/net/tcp")?.lines().any(matches))
 }

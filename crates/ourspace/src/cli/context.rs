@@ -11,6 +11,7 @@ use std::{
 use clap::Args;
 use ourspace_daemon::{adapters::doh_servers, control::Remote, net};
 use ourspace_node::{Home, HomeError, account, api::Node};
+use ourspace_platform::fs::data_dir;
 use ourspace_protocol::time::{Millis, rfc3339};
 
 use crate::{cli::output::Output, failure::Failure};
@@ -163,17 +164,7 @@ fn plausible(now: Millis) -> Result<Millis, Failure> {
 
 /// The default data directory, under the platform's application data.
 pub(crate) fn default_home() -> Result<PathBuf, Failure> {
-    let folder = |name: &str| {
-        env::var_os(name)
-            .map(PathBuf::from)
-            .filter(|folder| folder.is_absolute())
-    };
-    let base = if cfg!(target_os = "macos") {
-        folder("HOME").map(|home| home.join("Library/Application Support"))
-    } else {
-        folder("XDG_DATA_HOME").or_else(|| folder("HOME").map(|home| home.join(".local/share")))
-    };
-    base.map(|base| base.join("ourspace")).ok_or_else(|| {
+    data_dir().ok_or_else(|| {
         Failure::usage(
             "could not determine the data directory: use --home DIR or set OURSPACE_HOME",
         )

@@ -2,7 +2,6 @@
 
 use std::{
     env, fs,
-    os::unix::process::CommandExt as _,
     path::{self, Path},
     process::{Command, Stdio},
     thread,
@@ -11,9 +10,10 @@ use std::{
 
 use ourspace_daemon::{
     net::is_local_mode,
-    setup_lock::{self, SetupLock, home_id},
+    setup_lock::{SetupLock, home_id},
 };
 use ourspace_node::{autostart::Autostart, running};
+use ourspace_platform::{fs::runtime_dir, process::detach};
 
 use crate::{cli::context::default_home, failure::Failure};
 
@@ -89,13 +89,12 @@ pub(crate) fn service(
 
 /// Starts the service's command in its own process group, and returns the sign-in link.
 pub(crate) fn spawn(home: &Path, service: &Autostart) -> Result<String, Failure> {
-    let log = setup_lock::folder()?.join(format!("{}.log", service.name));
-    let mut child = Command::new(env::current_exe()?)
+    let log = runtime_dir()?.join(format!("{}.log", service.name));
+    let mut child = detach(&mut Command::new(env::current_exe()?))
         .args(service.command.iter().skip(1))
         .envs(service.environment.iter().cloned())
         .env_remove("OURSPACE_PASSWORD")
         .current_dir("/")
-        .process_group(0)
         .stdin(Stdio::null())
         .stdout(Stdio::null())
         .stderr(fs::File::create(&log)?)

@@ -1,13 +1,12 @@
 //! Atomic writes of a command's output files: a file is either complete or absent.
 
 use std::{
-    fs::Permissions,
     io::{self, Write as _},
-    os::unix::fs::PermissionsExt as _,
     path::Path,
 };
 
-use tempfile::{Builder, NamedTempFile};
+use ourspace_platform::fs::ordinary_temp_file;
+use tempfile::NamedTempFile;
 
 use crate::failure::Failure;
 
@@ -41,12 +40,7 @@ pub(crate) fn check_new(path: &Path) -> Result<(), Failure> {
 /// Writes a temporary file next to `path`, which is deleted unless persisted.
 fn fill(path: &Path, bytes: &[u8]) -> io::Result<NamedTempFile> {
     let above = path.parent().filter(|above| !above.as_os_str().is_empty());
-    let mut builder = Builder::new();
-    // World-readable, subject to the user's umask.
-    builder.permissions(Permissions::from_mode(0o666));
-    let mut file = builder
-        .prefix(".ourspace-")
-        .tempfile_in(above.unwrap_or(Path::new(".")))
+    let mut file = ordinary_temp_file(above.unwrap_or(Path::new(".")), ".ourspace-")
         .map_err(|error| io::Error::from(error.kind()))?;
     file.write_all(bytes)?;
     file.as_file().sync_all()?;

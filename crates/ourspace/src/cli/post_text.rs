@@ -3,7 +3,6 @@
 use std::{
     env, fs,
     io::{self, IsTerminal as _, Read},
-    process::Command,
 };
 
 use ourspace_protocol::limits;
@@ -117,9 +116,7 @@ pub(crate) fn written(context: &Context, old: &str) -> Result<Words, Failure> {
         .tempfile()?;
     fs::write(file.path(), format!("{old}\n\n{MARK}\n{HELP}\n"))?;
     // By convention the variable may include options, so run it through a shell.
-    let status = Command::new("sh")
-        .args(["-c", &format!("{editor} \"$1\""), "sh"])
-        .arg(file.path())
+    let status = ourspace_platform::process::shell(&editor, file.path())
         .status()
         .map_err(|error| Failure::refused(format!("could not run the editor {editor}: {error}")))?;
     if !status.success() {

@@ -6,6 +6,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use ourspace_platform::fs::rename;
 use ourspace_protocol::{
     account::Account,
     dag::{Block, Cid, Codec},
@@ -133,7 +134,7 @@ impl<'s> Incoming<'s> {
             Some(volume) => volume,
             None => {
                 let volume = *self.volume.insert(self.volumes.create(Kind::Whole)?.0);
-                let moved = fs::rename(&self.path, self.volumes.path(volume));
+                let moved = rename(&self.path, self.volumes.path(volume));
                 moved.map_err(StoreError::file("move", &self.path))?;
                 volume
             }

@@ -7,6 +7,7 @@ use std::{
     path::Path,
 };
 
+use ourspace_platform::fs::{FileExt as _, read_at};
 use ourspace_protocol::{
     dag::{Block, Cid, Codec, pb::PbNode},
     limits::{BLOCK_BYTES, CHUNK_BYTES},
@@ -14,7 +15,7 @@ use ourspace_protocol::{
 use rusqlite::{Connection, OptionalExtension, params};
 
 use crate::{
-    blobs::volume::{Kind, VolumeId, read_at},
+    blobs::volume::{Kind, VolumeId},
     error::StoreError,
 };
 
@@ -67,8 +68,7 @@ impl KeptFile {
         let cid = Cid::from_digest(Codec::Raw, *digest);
         let length = CHUNK.min(self.size - at * CHUNK);
         buffer.resize(usize::try_from(length).unwrap_or(CHUNK_BYTES), 0);
-        let read =
-            std::os::unix::fs::FileExt::read_exact_at(&self.file, buffer, self.start + at * CHUNK);
+        let read = self.file.read_exact_at(buffer, self.start + at * CHUNK);
         match read {
             Ok(()) if cid.matches(buffer) => Ok(()),
             Err(error) if error.kind() != io::ErrorKind::UnexpectedEof => Err(error),

@@ -1,6 +1,8 @@
 //! Appending small files to packs.
 
-use std::{fs::File, os::unix::fs::FileExt};
+use std::fs::File;
+
+use ourspace_platform::fs::FileExt as _;
 
 use crate::{
     blobs::volume::{Kind, OpenPack, PACK_BYTES, VolumeId, Volumes},

@@ -6,13 +6,12 @@
 use std::{
     fs::{self, File},
     io,
-    os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _},
     path::{Path, PathBuf},
-    time::SystemTime,
+    time::{Duration, SystemTime},
 };
 
+use ourspace_platform::fs::{create_private_dir, private_file};
 use ourspace_protocol::{account::Account, dag::Cid};
-use rustix::fs::{FlockOperation, flock};
 
 use crate::error::StoreError;
 
@@ -65,19 +64,16 @@ fn folder(home: &Path) -> PathBuf {
 }
 
 fn lock(file: &File) -> bool {
-    flock(file, FlockOperation::NonBlockingLockExclusive).is_ok()
+    ourspace_platform::lock::acquire(file, Duration::ZERO).unwrap_or(false)
 }
 
 /// Opens or creates the file of a download, and locks it.
 pub(crate) fn open(home: &Path, account: Account, cid: Cid) -> Result<(File, PathBuf), StoreError> {
-    let (folder, mut options) = (folder(home), File::options());
-    let made = fs::DirBuilder::new()
-        .recursive(true)
-        .mode(0o700)
-        .create(&folder);
+    let (folder, mut options) = (folder(home), private_file());
+    let made = create_private_dir(&folder);
     made.map_err(StoreError::file("create", &folder))?;
     let path = folder.join(format!("{account}.{cid}"));
-    options.read(true).write(true).create(true).mode(0o600);
+    options.read(true).write(true).create(true);
     let file = options
         .open(&path)
         .map_err(StoreError::file("open", &path))?;

@@ -7,13 +7,13 @@
 use std::{
     fs::File,
     io::{self, Read},
-    os::unix::fs::FileExt as _,
     path::Path,
 };
 
+use ourspace_platform::fs::{FileExt as _, open_direct, read_at};
 use ourspace_protocol::limits::CHUNK_BYTES;
 
-use crate::{blobs::volume::read_at, error::StoreError};
+use crate::error::StoreError;
 
 /// Buffer alignment: the largest that current disks require.
 const ALIGNMENT: usize = 4096;
@@ -136,20 +136,6 @@ impl Output {
         self.file.set_len(self.size)?;
         self.file.sync_data()
     }
-}
-
-#[cfg(target_os = "linux")]
-fn open_direct(path: &Path) -> Option<File> {
-    use std::os::unix::fs::OpenOptionsExt as _;
-
-    let flags = i32::try_from(rustix::fs::OFlags::DIRECT.bits()).ok()?;
-    let mut options = File::options();
-    options.write(true).custom_flags(flags).open(path).ok()
-}
-
-#[cfg(not(target_os = "linux"))]
-fn open_direct(_path: &Path) -> Option<File> {
-    None
 }
 
 #[cfg(test)]

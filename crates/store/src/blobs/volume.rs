@@ -9,18 +9,13 @@ use std::{
     collections::{BTreeMap, HashMap, HashSet},
     fs::{self, File, OpenOptions},
     io,
-    os::unix::fs::{DirBuilderExt, OpenOptionsExt},
     path::{Path, PathBuf},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant},
 };
 
+use ourspace_platform::fs::{create_private_dir, private_file, sync_dir};
 use rusqlite::{Connection, params};
-
-use rustix::{
-    buffer::spare_capacity,
-    io::{pread, retry_on_intr},
-};
 
 use crate::{
     error::StoreError,
@@ -225,8 +220,8 @@ impl Volumes {
             let number = self.next_number();
             let volume = VolumeId { number, kind };
             let path = self.path(volume);
-            let mut options = OpenOptions::new();
-            options.read(true).write(true).create_new(true).mode(0o600);
+            let mut options = private_file();
+            options.read(true).write(true).create_new(true);
             match options.open(&path) {
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
                 Err(error) => return Err(StoreError::file("create", &path)(error)),
@@ -337,31 +332,13 @@ impl Volumes {
 
 /// Makes the entries of a folder durable.
 pub(crate) fn sync_folder(folder: &Path) -> Result<(), StoreError> {
-    match File::open(folder).and_then(|opened| opened.sync_all()) {
-        // Some file systems neither need nor support directory syncs.
-        Err(error) if error.kind() == io::ErrorKind::InvalidInput => Ok(()),
-        result => result.map_err(StoreError::file("sync", folder)),
-    }
+    sync_dir(folder).map_err(StoreError::file("sync", folder))
 }
 
 fn make(folder: &Path, home: &Path) -> Result<(), StoreError> {
-    match fs::DirBuilder::new().mode(0o700).create(folder) {
-        Ok(()) => sync_folder(home),
-        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
-        Err(error) => Err(StoreError::file("create", folder)(error)),
+    if folder.exists() {
+        return Ok(());
     }
-}
-
-/// Reads exactly `length` bytes at `start`; `None` when the file is shorter.
-pub(crate) fn read_at(file: &File, start: u64, length: usize) -> io::Result<Option<Vec<u8>>> {
-    // Avoid a zeroed buffer: at 1 MiB, the allocator would request fresh pages from the kernel.
-    let mut bytes = Vec::with_capacity(length);
-    while bytes.len() < length {
-        let at = start + bytes.len() as u64;
-        if retry_on_intr(|| pread(file, spare_capacity(&mut bytes), at))? == 0 {
-            return Ok(None);
-        }
-    }
-    bytes.truncate(length);
-    Ok(Some(bytes))
+    create_private_dir(folder).map_err(StoreError::file("create", folder))?;
+    sync_folder(home)
 }

@@ -3,6 +3,7 @@
 
 use std::fs::File;
 
+use ourspace_platform::fs::read_at;
 use rusqlite::{Connection, OptionalExtension, params};
 
 use ourspace_protocol::dag::{Cid, Codec};
@@ -12,7 +13,7 @@ use crate::{
         changes::FileChanges,
         pack::{PackLocation, PackWriter},
         stage::Staged,
-        volume::{Volumes, read_at},
+        volume::Volumes,
     },
     db::blob_refs::{Tally, int, pack, put_packs},
     error::StoreError,

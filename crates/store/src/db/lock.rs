@@ -7,24 +7,17 @@
 //! its unfinished files.
 
 use std::{
-    fs::{File, OpenOptions},
+    fs::File,
     io::{Read, Seek, Write},
-    os::unix::fs::OpenOptionsExt as _,
     path::{Path, PathBuf},
     sync::{Mutex, PoisonError},
     thread,
     time::{Duration, Instant},
 };
 
-use rustix::{
-    fs::{FlockOperation, flock},
-    io::Errno,
-};
+use ourspace_platform::{fs::private_file, lock};
 
 use crate::error::StoreError;
-
-/// Polling interval while another process holds the lock.
-const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// Write lock on a data directory, released on drop.
 #[derive(Debug)]
@@ -40,23 +33,22 @@ impl HomeLock {
             std::io::ErrorKind::PermissionDenied => StoreError::ReadOnly,
             _ => StoreError::file("open", &path)(source),
         };
-        let mut file = OpenOptions::new()
+        let mut file = private_file()
             .read(true)
             .write(true)
             .create(true)
             .truncate(false)
-            .mode(0o600)
             .open(&path)
             .map_err(failed)?;
-        match lock(&file, wait) {
-            Ok(()) => {}
-            Err(Errno::WOULDBLOCK) => {
+        match lock::acquire(&file, wait) {
+            Ok(true) => {}
+            Ok(false) => {
                 return Err(StoreError::InUse {
                     home: home.to_owned(),
                     holder: holder(&mut file),
                 });
             }
-            Err(errno) => return Err(StoreError::file("lock", &path)(errno.into())),
+            Err(error) => return Err(StoreError::file("lock", &path)(error)),
         }
         // The holder's PID is only informational, and a full disk must not stop the user from
         // freeing space.
@@ -77,14 +69,14 @@ impl Residence {
     /// Acquires the lock, or returns `None` if another process holds it.
     pub(crate) fn take(home: &Path) -> Result<Option<Self>, StoreError> {
         let path = home.join("resident");
-        let mut options = OpenOptions::new();
+        let mut options = private_file();
         options.read(true).write(true).create(true).truncate(false);
-        let file = options.mode(0o600).open(&path);
+        let file = options.open(&path);
         let file = file.map_err(StoreError::file("open", &path))?;
-        match lock(&file, Duration::ZERO) {
-            Ok(()) => Ok(Some(Self { _file: file })),
-            Err(Errno::WOULDBLOCK) => Ok(None),
-            Err(errno) => Err(StoreError::file("lock", &path)(errno.into())),
+        match lock::acquire(&file, Duration::ZERO) {
+            Ok(true) => Ok(Some(Self { _file: file })),
+            Ok(false) => Ok(None),
+            Err(error) => Err(StoreError::file("lock", &path)(error)),
         }
     }
 }
@@ -143,17 +135,6 @@ impl Drop for Turn<'_> {
         if self.since.elapsed() > YIELD_AFTER {
             let mut after = self.after.lock().unwrap_or_else(PoisonError::into_inner);
             *after = Instant::now() + PAUSE;
-        }
-    }
-}
-
-/// Polls for the lock, because `flock` has no timeout.
-fn lock(file: &File, wait: Duration) -> Result<(), Errno> {
-    let begin = Instant::now();
-    loop {
-        match flock(file, FlockOperation::NonBlockingLockExclusive) {
-            Err(Errno::WOULDBLOCK) if begin.elapsed() < wait => thread::sleep(POLL_INTERVAL),
-            result => return result,
         }
     }
 }

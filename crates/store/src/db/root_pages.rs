@@ -1,8 +1,9 @@
 //! A second copy of each table's root page number. SQLite keeps them only in `sqlite_schema`, so one
 //! damaged page of that would make intact tables unreadable.
 
-use std::{fs::File, io, os::unix::fs::FileExt as _, path::Path};
+use std::{fs::File, io, path::Path};
 
+use ourspace_platform::fs::FileExt as _;
 use rusqlite::{Connection, params};
 
 use crate::error::StoreError;

@@ -4,12 +4,12 @@
 //! unmodified.
 
 use std::{
-    fs::{self, OpenOptions},
+    fs::{self},
     io::Read,
-    os::unix::fs::OpenOptionsExt as _,
     path::{Path, PathBuf},
 };
 
+use ourspace_platform::fs::private_file;
 use rusqlite::{Connection, OpenFlags, TransactionBehavior, config::DbConfig};
 
 use crate::{
@@ -94,13 +94,8 @@ fn make_private(path: &Path) -> Result<(), StoreError> {
     if path.exists() {
         return Ok(());
     }
-    let mut options = OpenOptions::new();
-    let made = options
-        .write(true)
-        .create(true)
-        .truncate(false)
-        .mode(0o600)
-        .open(path);
+    let mut options = private_file();
+    let made = options.write(true).create(true).truncate(false).open(path);
     made.map(drop).map_err(|error| match error.kind() {
         std::io::ErrorKind::PermissionDenied => StoreError::ReadOnly,
         _ => StoreError::file("create", path)(error),

@@ -5,13 +5,12 @@
 //! a killed process loses nothing, and a power failure loses the most recent writes.
 
 use std::{
-    fs::OpenOptions,
     net::SocketAddrV4,
-    os::unix::fs::OpenOptionsExt as _,
     path::Path,
     sync::{Mutex, MutexGuard, PoisonError},
 };
 
+use ourspace_platform::fs::private_file;
 use ourspace_protocol::{seams::DhtStore, time::Millis};
 use rusqlite::{Connection, OptionalExtension as _, params};
 
@@ -265,8 +264,8 @@ impl DhtStore for NetworkStore {
 }
 
 fn open(path: &Path) -> Result<Connection, StoreError> {
-    let mut options = OpenOptions::new();
-    let made = options.write(true).create(true).truncate(false).mode(0o600);
+    let mut options = private_file();
+    let made = options.write(true).create(true).truncate(false);
     drop(made.open(path).map_err(StoreError::file("create", path))?);
     let conn = Connection::open(path)?;
     conn.execute_batch(

@@ -10,10 +10,10 @@ use std::{
 
 use arti_client::{DataStream, ErrorKind, HasKind as _, StreamPrefs, isolation::IsolationHelper};
 use futures::future::{Either, select};
+use ourspace_platform::ipc;
 use ourspace_protocol::{onion::is_onion_host, seams::TorStatus};
 use tokio::{
     io::{AsyncBufReadExt as _, BufReader},
-    net::{UnixListener, UnixStream},
     sync::{Semaphore, watch},
     time::{sleep, timeout},
 };
@@ -52,14 +52,14 @@ impl IsolationHelper for Group {
 
 /// Answers dial requests for ever.
 pub(super) async fn serve(
-    listener: UnixListener,
+    listener: ipc::Listener,
     client: Client,
     status: watch::Receiver<TorStatus>,
 ) {
     let slots = Arc::new(Semaphore::new(DIALS));
     let generations = Arc::default();
     loop {
-        let Ok((stream, _)) = listener.accept().await else {
+        let Ok(stream) = listener.accept().await else {
             sleep(ACCEPT_PAUSE).await;
             continue;
         };
@@ -86,7 +86,7 @@ struct Dialer {
 }
 
 impl Dialer {
-    async fn answer(mut self, stream: UnixStream) -> io::Result<()> {
+    async fn answer(mut self, stream: ipc::Stream) -> io::Result<()> {
         let mut stream = BufReader::new(stream);
         let request = wire::read(&mut stream).await?;
         let connected = tokio::select! {

@@ -10,10 +10,10 @@ mod status;
 use std::{fs, io, sync::Arc, time::Duration};
 
 use arti_client::{BootstrapBehavior, TorClient};
+use ourspace_platform::ipc;
 use ourspace_protocol::seams::{TorProblem, TorStatus};
 use tokio::{
     io::{AsyncReadExt as _, BufReader},
-    net::UnixListener,
     sync::watch,
 };
 use tor_guardmgr::GuardMgrConfig as _;
@@ -66,7 +66,7 @@ async fn work(launch: &Launch) -> Result<(), Option<TorStatus>> {
         .create_unbootstrapped_async()
         .await
         .map_err(failed)?;
-    let listener = listen(launch).map_err(|error| {
+    let listener = ipc::Listener::bind(&launch.sockets.join(DIAL_SOCKET)).map_err(|error| {
         TorStatus::failed(
             TorProblem::Other,
             format!("could not open its socket: {error}"),
@@ -93,13 +93,5 @@ async fn work(launch: &Launch) -> Result<(), Option<TorStatus>> {
     tokio::select! {
         result = bootstrap => result.map_err(Some),
         _ = status::report((&client, bridges), service_state, wrong_clock, &status) => Err(None),
-    }
-}
-
-fn listen(launch: &Launch) -> io::Result<UnixListener> {
-    let path = launch.sockets.join(DIAL_SOCKET);
-    match fs::remove_file(&path) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-        _ => UnixListener::bind(path),
     }
 }

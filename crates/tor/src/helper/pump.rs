@@ -3,9 +3,9 @@
 use std::{io, time::Duration};
 
 use arti_client::DataStream;
+use ourspace_platform::ipc;
 use tokio::{
     io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _},
-    net::UnixStream,
     time::timeout,
 };
 
@@ -15,8 +15,8 @@ const BUFFER: usize = 16 * 1024;
 const STALL_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Copies both ways until either side closes. Tor streams cannot be half-closed.
-pub(super) async fn pump(mut local: UnixStream, remote: DataStream) -> io::Result<()> {
-    let (mut local_in, mut local_out) = local.split();
+pub(super) async fn pump(local: ipc::Stream, remote: DataStream) -> io::Result<()> {
+    let (mut local_in, mut local_out) = tokio::io::split(local);
     let (mut remote_in, mut remote_out) = remote.split();
     let copied = tokio::select! {
         copied = copy(&mut local_in, &mut remote_out) => copied,

@@ -13,12 +13,12 @@ use std::{
 
 use arti_client::{ErrorKind, HasKind as _};
 use futures::{Stream, StreamExt as _};
+use ourspace_platform::ipc;
 use ourspace_protocol::{
     onion::{PEER_PORT, SITE_PORT},
     seams::{TorProblem, TorStatus},
 };
 use tokio::{
-    net::UnixStream,
     sync::{OwnedSemaphorePermit, Semaphore, watch},
     task::JoinSet,
     time::{Instant, sleep, timeout},
@@ -193,7 +193,7 @@ impl Limits {
 }
 
 async fn forward(request: StreamRequest, socket: &Path) -> io::Result<()> {
-    let local = UnixStream::connect(socket).await?;
+    let local = ipc::connect(&socket).await?;
     let remote = request.accept(Connected::new_empty()).await;
     Box::pin(pump(local, remote.map_err(io::Error::other)?)).await
 }

@@ -6,14 +6,16 @@ use std::{
 };
 
 use libloading::Library;
+use ourspace_platform::{SYSTEM, System};
 
 /// The environment variable that names another build of the library.
 pub(crate) const LIBRARY_VARIABLE: &str = "OURSPACE_TOX_LIBRARY";
-const NAMES: [&str; 3] = [
-    "libtoxcore.so.2",
-    "libtoxcore.2.dylib",
-    "/opt/homebrew/lib/libtoxcore.dylib",
-];
+/// Windows has no standard build, and would search folders that other users can write to.
+const NAMES: &[&str] = match SYSTEM {
+    System::Linux => &["libtoxcore.so.2"],
+    System::MacOs => &["libtoxcore.2.dylib", "/opt/homebrew/lib/libtoxcore.dylib"],
+    System::Windows => &[],
+};
 
 /// A `Tox *`, a `ToxAV *`, a `Tox_Options *` or user data.
 pub(super) type Pointer = *mut c_void;

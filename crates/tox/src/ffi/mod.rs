@@ -1,4 +1,4 @@
-//! A safe wrapper around `libtoxcore`. This is the only unsafe code of OurSpace.
+//! A safe wrapper around `libtoxcore`.
 //!
 //! The library is not thread-safe. An [`Instance`] holds a raw pointer, so it is neither `Send` nor
 //! `Sync`. Every function accepts null for its error output.
@@ -200,26 +200,4 @@ impl Drop for Instance<'_> {
             (self.api.tox_kill)(self.tox());
         }
     }
-}
-
-/// Binds the process's UDP sockets to the loopback interface. The library always listens on all
-/// addresses, and does not expose its socket.
-#[cfg(target_os = "linux")]
-pub(crate) fn confine_to_loopback() -> std::io::Result<()> {
-    for entry in std::fs::read_dir("/proc/self/fd")? {
-        let name = entry?.file_name();
-        let Some(number) = name.to_str().and_then(|name| name.parse().ok()) else {
-            continue;
-        };
-        // SAFETY: the descriptor is open, and no other thread runs yet that could close it.
-        let descriptor = unsafe { std::os::fd::BorrowedFd::borrow_raw(number) };
-        let socket = socket2::SockRef::from(&descriptor);
-        if socket
-            .protocol()
-            .is_ok_and(|protocol| protocol == Some(socket2::Protocol::UDP))
-        {
-            socket.bind_device(Some(b"lo"))?;
-        }
-    }
-    Ok(())
 }

@@ -1,6 +1,6 @@
 //! Download of a password-encrypted backup of the whole data directory, including keys.
 
-use std::{fs::File, io, os::unix::fs::FileExt as _};
+use std::{fs::File, io};
 
 use axum::{
     Form,
@@ -13,6 +13,7 @@ use ourspace_node::{
     access::Channel,
     backup::{self, Options},
 };
+use ourspace_platform::fs::FileExt as _;
 use serde::Deserialize;
 use zeroize::Zeroizing;
 

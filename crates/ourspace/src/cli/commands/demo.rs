@@ -8,12 +8,10 @@ mod samples;
 use std::{io, process::ExitCode};
 
 use clap::Args;
+use ourspace_platform::process::StopSignals;
 use ourspace_protocol::feed::model::Target;
 use serde::Serialize;
-use tokio::{
-    signal::unix::{Signal, SignalKind, signal},
-    sync::mpsc,
-};
+use tokio::sync::mpsc;
 
 use self::{
     accounts::DemoAccount,
@@ -88,7 +86,7 @@ fn read_requests() -> mpsc::Receiver<Target> {
 
 /// Signals, and the parent's requests.
 struct Inputs {
-    signals: [Signal; 3],
+    signals: StopSignals,
     requests: Option<mpsc::Receiver<Target>>,
 }
 
@@ -99,12 +97,7 @@ fn until_stopped(
     requests: Option<mpsc::Receiver<Target>>,
 ) -> Outcome {
     // Closing the terminal sends SIGHUP, which must also trigger cleanup.
-    let signal = |kind| runtime.block_on(async { signal(kind) });
-    let signals = [
-        signal(SignalKind::interrupt())?,
-        signal(SignalKind::terminate())?,
-        signal(SignalKind::hangup())?,
-    ];
+    let signals = runtime.block_on(async { StopSignals::new(true) })?;
     let mut inputs = Inputs { signals, requests };
     let path = folder.to_owned();
     let preparing = runtime.spawn_blocking(move || prepare(&path));
@@ -137,7 +130,6 @@ fn until_stopped(
 impl Inputs {
     /// The next post to reply to; `None` if the demo is to stop.
     async fn next(&mut self) -> Option<Target> {
-        let [interrupt, terminate, hangup] = &mut self.signals;
         let requests = async {
             match &mut self.requests {
                 Some(requests) => requests.recv().await,
@@ -145,9 +137,7 @@ impl Inputs {
             }
         };
         tokio::select! {
-            _ = interrupt.recv() => None,
-            _ = terminate.recv() => None,
-            _ = hangup.recv() => None,
+            () = self.signals.recv() => None,
             post = requests => post,
         }
     }

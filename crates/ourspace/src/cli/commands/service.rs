@@ -10,7 +10,7 @@ use crate::cli::{context::Context, launch};
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
-The service is a systemd user unit on Linux, and a launchd agent on macOS.
+The service is a systemd user unit on Linux, a launchd agent on macOS and a startup app on Windows.
 
 Examples:
   ourspace service install

@@ -7,7 +7,6 @@ use ourspace_daemon::{
     control::{Client, Request},
     setup_lock::SetupLock,
 };
-use rustix::process::{Signal, kill_process};
 use serde_json::json;
 
 use super::Outcome;
@@ -28,7 +27,7 @@ pub(crate) fn run(context: &Context) -> Outcome {
     let home = &context.home;
     let stopped = launch::link(home).is_some();
     if let Some((process, _)) = SetupLock::holder(home) {
-        kill_process(process, Signal::TERM)?;
+        ourspace_platform::process::terminate(process)?;
     }
     // A node that is starting has no control socket yet, and one that stops may not answer.
     let gone = launch::poll(|| {

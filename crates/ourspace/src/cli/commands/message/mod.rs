@@ -273,7 +273,7 @@ fn save(context: &Context, (peer, id): (Peer, MessageId), path: &Path) -> Result
         .snapshot()?
         .message_file(peer, id)?;
     let path = if path.is_dir() {
-        path.join(&file.name)
+        path.join(&*ourspace_platform::names::local(&file.name))
     } else {
         path.to_owned()
     };
@@ -326,6 +326,9 @@ pub(super) fn tox_status(context: &Context) -> Result<(ToxStatus, String), Failu
         }
     }
     let mut text = match status.state {
+        ToxState::Missing if ToxStatus::INSTALL.is_empty() => {
+            "OurSpace for Windows does not include Tox, so messages travel in feeds only".to_owned()
+        }
         ToxState::Missing => format!(
             "the Tox library is not installed, so messages travel in feeds only; install it with `{}`",
             ToxStatus::INSTALL

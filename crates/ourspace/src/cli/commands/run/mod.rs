@@ -11,10 +11,10 @@ use std::{future::pending, process::ExitCode};
 use clap::Args;
 use ourspace_daemon::{Handle, Launch, Options, tor::TorSwitch};
 use ourspace_node::HomeError;
+use ourspace_platform::process::StopSignals;
 use ourspace_protocol::{account::Account, onion::Onion};
 use ourspace_tox::BootstrapNode;
 use serde::Serialize;
-use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 
 pub(super) use self::forwarded::Forwarded;
@@ -179,15 +179,11 @@ async fn wait(node: &Handle, context: &Context) -> bool {
 /// Requests a stop on SIGINT or SIGTERM, and returns a token that only those cancel.
 fn stop_on_signal(launch: &Launch) -> Result<CancellationToken, Failure> {
     let _runtime = launch.runtime().enter();
-    let mut interrupt = signal(SignalKind::interrupt())?;
-    let mut terminate = signal(SignalKind::terminate())?;
+    let mut signals = StopSignals::new(false)?;
     let signaled = CancellationToken::new();
     let tokens = [signaled.clone(), launch.stop_token().clone()];
     tokio::spawn(async move {
-        tokio::select! {
-            _ = interrupt.recv() => {}
-            _ = terminate.recv() => {}
-        }
+        signals.recv().await;
         tokens.iter().for_each(CancellationToken::cancel);
     });
     Ok(signaled)

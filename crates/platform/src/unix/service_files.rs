@@ -2,7 +2,7 @@
 
 use quick_xml::escape::escape;
 
-use super::Autostart;
+use crate::types::Autostart;
 
 /// A unit, as in systemd.service(5).
 pub(super) fn unit(service: &Autostart) -> String {

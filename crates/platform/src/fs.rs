@@ -1,0 +1,65 @@
+//! Private files, durable renames, positioned I/O and the standard directories.
+
+use std::{
+    fs::{self, File},
+    io::{self, Write as _},
+    path::{Path, PathBuf},
+    thread,
+    time::{Duration, Instant},
+};
+
+use tempfile::NamedTempFile;
+
+pub use crate::sys::fs::*;
+
+/// How long a rename waits for a virus scanner or a reader to close the file.
+const BUSY_TIMEOUT: Duration = Duration::from_secs(3);
+const BUSY_INTERVAL: Duration = Duration::from_millis(10);
+
+/// The default data directory. On Windows it is outside the roaming profile, which would copy the
+/// device key to other computers.
+#[must_use]
+pub fn data_dir() -> Option<PathBuf> {
+    Some(data_root()?.join("ourspace"))
+}
+
+/// Renames a file or directory, and replaces a file. On Windows, nothing inside a directory may be
+/// open, and the target cannot be a directory.
+pub fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<()> {
+    let start = Instant::now();
+    loop {
+        match fs::rename(&from, &to) {
+            Err(error) if is_busy(&error) && start.elapsed() < BUSY_TIMEOUT => {
+                thread::sleep(BUSY_INTERVAL);
+            }
+            result => return result,
+        }
+    }
+}
+
+/// Renames a directory that `guard` has locked. Windows needs the guard's files closed first, and
+/// refuses the rename if another process opens one meanwhile.
+pub fn rename_locked<G>(guard: G, from: &Path, to: &Path) -> io::Result<()> {
+    let _guard = cfg!(unix).then_some(guard);
+    rename(from, to)
+}
+
+/// Replaces a file atomically and durably. The new file is private.
+pub fn save(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    let folder = path.parent().unwrap_or(path);
+    let mut file = NamedTempFile::new_in(folder)?;
+    file.write_all(bytes)?;
+    file.as_file().sync_all()?;
+    let temporary = file.into_temp_path().keep()?;
+    rename(&temporary, path).inspect_err(|_| drop(fs::remove_file(&temporary)))?;
+    sync_dir(folder)
+}
+
+/// Makes a closed file durable. Windows syncs only files that are open for writing.
+pub fn sync_file(path: impl AsRef<Path>) -> io::Result<()> {
+    File::options()
+        .read(true)
+        .write(cfg!(windows))
+        .open(path)?
+        .sync_all()
+}
