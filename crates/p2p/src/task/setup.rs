@@ -143,9 +143,16 @@ fn swarm(
     let behaviour = Behaviour::new(&key, built.relay, config, sockets)?;
     let own = key.public().to_peer_id();
     let mut swarm = Swarm::new(built.transport, behaviour, own, swarm_config());
+    let has_fallback = !listen.iter().all(crate::address::is_quic);
     for address in listen {
-        let listened = swarm.listen_on(address.clone());
-        listened.map_err(|error| NodeError::listen(address, &error))?;
+        match swarm.listen_on(address.clone()) {
+            Err(error)
+                if has_fallback && crate::address::is_quic(&address) && is_unsupported(&error) =>
+            {
+                tracing::warn!("this system does not support QUIC; using TCP only");
+            }
+            result => drop(result.map_err(|error| NodeError::listen(address, &error))?),
+        }
     }
     for address in addresses(&internet.optional_listen)? {
         if let Err(error) = swarm.listen_on(address.clone()) {
@@ -156,6 +163,15 @@ fn swarm(
     let onions = Onions::new(built.tor);
     let reach = Reach::new(built.relayed, built.neighbours, external, onions);
     Ok((swarm, reach, built.memory))
+}
+
+/// Whether Winsock lacks a socket option that QUIC needs (WSAENOPROTOOPT, WSAEOPNOTSUPP), as under
+/// Wine. libp2p's error wrappers keep only the text of the cause.
+fn is_unsupported(error: &dyn std::error::Error) -> bool {
+    let text = NodeError::listen("", error).to_string();
+    ["(os error 10042)", "(os error 10045)"]
+        .iter()
+        .any(|code| text.contains(code))
 }
 
 fn swarm_config() -> libp2p::swarm::Config {
