@@ -2,7 +2,7 @@
 //! fetches it again from mirrors. Nothing is deleted: the damaged data moves to `damaged-N/`.
 
 use std::{
-    fs::{self, File},
+    fs::{self},
     io,
     path::{Path, PathBuf},
 };

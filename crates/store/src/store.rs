@@ -2,7 +2,6 @@
 
 use std::{
     cell::RefCell,
-    fs,
     path::Path,
     sync::{Arc, Mutex, PoisonError, TryLockError},
     time::{Duration, Instant},

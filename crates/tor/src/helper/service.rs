@@ -193,7 +193,7 @@ impl Limits {
 }
 
 async fn forward(request: StreamRequest, socket: &Path) -> io::Result<()> {
-    let local = ipc::connect(&socket).await?;
+    let local = ipc::connect(socket).await?;
     let remote = request.accept(Connected::new_empty()).await;
     Box::pin(pump(local, remote.map_err(io::Error::other)?)).await
 }
