@@ -10,6 +10,7 @@ pub mod dag;
 pub mod encryption;
 pub mod feed;
 pub mod gittorrent;
+pub mod hosting;
 pub mod import;
 pub mod media;
 pub mod mirror;
@@ -225,6 +226,14 @@ pub const TARGETS: &[Target] = &[
     Target {
         name: "recovery",
         run: recovery::secrets,
+    },
+    Target {
+        name: "host",
+        run: hosting::host,
+    },
+    Target {
+        name: "peers",
+        run: hosting::peers,
     },
 ];
 

@@ -1,7 +1,6 @@
-//! `cargo xtask dist`: a tarball and a Debian package for this machine's architecture.
+//! `cargo xtask dist`: a tarball and a Debian package with the same files, or the Windows installer.
 //!
-//! Both hold the same `bin` and `share` folders. They need at least the C library that they were
-//! built against, so build them on the oldest system to be supported.
+//! Without `--target`, the packages need the C library of the machine that built them.
 
 use std::{
     env::consts::{ARCH, OS},
@@ -11,9 +10,11 @@ use std::{
 };
 
 use anyhow::{Context as _, Result, bail};
-use cargo_metadata::MetadataCommand;
 
-use crate::run::{self, command, output, succeed};
+use crate::{
+    cross::{self, GLIBC, LINUX_ARM64, LINUX_X64, WINDOWS},
+    run::{self, command, output, succeed},
+};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 const PROGRAMS: [&str; 2] = ["ourspace", "git-remote-gittorrent"];
@@ -32,6 +33,8 @@ const FILES: [(&str, &str); 6] = [
     ("LICENSE-MIT", "doc/ourspace/LICENSE-MIT"),
     ("LICENSE-APACHE", "doc/ourspace/LICENSE-APACHE"),
 ];
+/// The system user of the mirror service.
+const SYSUSERS: &str = "u ourspace - \"OurSpace mirror\" /var/lib/ourspace\n";
 const COMPLETIONS: [(&str, &str); 3] = [
     ("bash", "bash-completion/completions/ourspace"),
     ("fish", "fish/vendor_completions.d/ourspace.fish"),
@@ -40,59 +43,111 @@ const COMPLETIONS: [(&str, &str); 3] = [
 
 /// Runs the task.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
-    let metadata = MetadataCommand::new()
-        .current_dir(run::root())
-        .no_deps()
-        .exec()?;
-    let target = metadata.target_directory.as_std_path();
-    let programs = match arguments {
+    let out = run::target_dir()?.join("packages");
+    let packages = match arguments {
         [] => {
             succeed(run::cargo().args(["build", "--release", "--locked"]))?;
-            target.join("release")
+            package(&run::target_dir()?.join("release"), None, &out)?
         }
-        [folder] => path::absolute(folder)?,
-        _ => bail!("takes at most one folder"),
+        [flag, target] if flag == "--target" => for_target(target, &out)?,
+        [folder] if !folder.starts_with('-') => package(&path::absolute(folder)?, None, &out)?,
+        _ => bail!("takes one folder, or --target TARGET"),
     };
-    for package in package(&programs, &target.join("packages"))? {
+    for package in packages {
         println!("{}", package.display());
     }
     Ok(ExitCode::SUCCESS)
 }
 
-/// Packages the programs of a folder into `out`. The `.deb` is left out without Debian's tools.
-pub(crate) fn package(programs: &Path, out: &Path) -> Result<Vec<PathBuf>> {
+/// Builds and packages the programs for a target.
+pub(crate) fn for_target(target: &str, out: &Path) -> Result<Vec<PathBuf>> {
+    match target {
+        WINDOWS => Ok(vec![installer(&cross::build(target)?, out)?]),
+        LINUX_X64 | LINUX_ARM64 => package(&cross::build(target)?, target.split('-').next(), out),
+        _ => bail!("the targets are {LINUX_X64}, {LINUX_ARM64} and {WINDOWS}"),
+    }
+}
+
+fn installer(programs: &Path, out: &Path) -> Result<PathBuf> {
+    fs::create_dir_all(out)?;
+    let (work, installer) = (
+        tempfile::tempdir_in(out)?,
+        out.join(format!("ourspace-{VERSION}-x86_64-windows.exe")),
+    );
+    let programs = PROGRAMS
+        .iter()
+        .chain(&["ourspacew"])
+        .map(|name| programs.join(format!("{name}.exe")));
+    let others = ["LICENSE-MIT", "LICENSE-APACHE", "xtask/dist/ourspace.ico"];
+    succeed(command("cp").args(programs).args(others).arg(work.path()))?;
+    succeed(command("makensis").args([
+        "-V2",
+        &format!("-DVERSION={VERSION}"),
+        &format!("-DFILES={}", work.path().display()),
+        &format!("-DOUTPUT={}", installer.display()),
+        "xtask/dist/installer.nsi",
+    ]))?;
+    Ok(installer)
+}
+
+/// Packages the programs of a folder into `out`. `cross` is the architecture of programs from
+/// [`cross::build`]. The `.deb` is left out without Debian's tools.
+pub(crate) fn package(programs: &Path, cross: Option<&str>, out: &Path) -> Result<Vec<PathBuf>> {
     fs::create_dir_all(out)?;
     let (work, name) = (
         tempfile::tempdir_in(out)?,
-        format!("ourspace-{VERSION}-{ARCH}-{OS}"),
+        format!("ourspace-{VERSION}-{}-{OS}", cross.unwrap_or(ARCH)),
     );
-    let (prefix, tarball) = (work.path().join(&name), out.join(format!("{name}.tar.gz")));
-    stage(programs, &prefix)?;
+    // xz is slow, and only worth it for downloads.
+    let extension = if cross.is_some() { "xz" } else { "gz" };
+    let (prefix, tarball) = (
+        work.path().join(&name),
+        out.join(format!("{name}.tar.{extension}")),
+    );
+    stage(programs, cross, &prefix)?;
     normalize_modes(&prefix)?;
+    let owner = if OS == "linux" {
+        ["--owner=0", "--group=0"]
+    } else {
+        ["--uid=0", "--gid=0"]
+    };
     succeed(
         command("tar")
-            .args(["--owner=0", "--group=0", "-czf"])
+            .args(owner)
+            .arg("-caf")
             .arg(&tarball)
             .arg(&name)
+            .env("XZ_OPT", "-T0")
             .current_dir(work.path()),
     )?;
     if run::find("dpkg-shlibdeps").is_none() {
         eprintln!("no .deb was built: install dpkg-dev for that");
         return Ok(vec![tarball]);
     }
-    Ok(vec![tarball, deb(work.path(), &prefix, out)?])
+    Ok(vec![tarball, deb(work.path(), &prefix, cross, out)?])
 }
 
-fn stage(programs: &Path, prefix: &Path) -> Result<()> {
+fn stage(programs: &Path, cross: Option<&str>, prefix: &Path) -> Result<()> {
     let (bin, share) = (prefix.join("bin"), prefix.join("share"));
     fs::create_dir_all(&bin)?;
     for name in PROGRAMS {
-        succeed(
-            command("strip")
-                .arg("-o")
-                .arg(bin.join(name))
-                .arg(programs.join(name)),
+        match cross {
+            Some(_) => drop(fs::copy(programs.join(name), bin.join(name))?),
+            None => succeed(
+                command("strip")
+                    .arg("-o")
+                    .arg(bin.join(name))
+                    .arg(programs.join(name)),
+            )?,
+        }
+    }
+    if OS == "linux" {
+        let unit = include_str!("../dist/ourspace-mirror.service");
+        write(
+            &prefix.join("lib/systemd/system/ourspace-mirror.service"),
+            unit,
         )?;
+        write(&prefix.join("lib/sysusers.d/ourspace.conf"), SYSUSERS)?;
     }
     for (from, to) in FILES {
         write(
@@ -101,36 +156,44 @@ fn stage(programs: &Path, prefix: &Path) -> Result<()> {
         )?;
     }
     let ourspace = || {
-        let mut program = command(bin.join("ourspace"));
+        let mut program = cross::emulated(&bin.join("ourspace"), cross.unwrap_or(ARCH))?;
         program.env("OURSPACE_HOME", prefix.join("unused"));
-        program
+        anyhow::Ok(program)
     };
     for (shell, to) in COMPLETIONS {
         write(
             &share.join(to),
-            &output(ourspace().args(["completions", shell]))?,
+            &output(ourspace()?.args(["completions", shell]))?,
         )?;
     }
     let pages = share.join("man/man1");
-    output(ourspace().arg("man").arg(&pages))?;
+    output(ourspace()?.arg("man").arg(&pages))?;
     succeed(command("gzip").arg("-9nr").arg(pages))
 }
 
-fn deb(work: &Path, prefix: &Path, out: &Path) -> Result<PathBuf> {
+fn deb(work: &Path, prefix: &Path, cross: Option<&str>, out: &Path) -> Result<PathBuf> {
     // dpkg-shlibdeps insists on the layout of a source package.
     write(&work.join("debian/control"), "")?;
     let root = work.join("debian/ourspace");
     fs::create_dir_all(root.join("DEBIAN"))?;
     fs::rename(prefix, root.join("usr"))?;
     let programs = PROGRAMS.map(|name| root.join("usr/bin").join(name));
-    let libraries = output(
-        command("dpkg-shlibdeps")
-            .arg("-O")
-            .args(programs)
-            .current_dir(work),
-    )?;
+    let (libraries, architecture) = match cross {
+        Some(name) => (
+            format!("libc6 (>= {GLIBC})"),
+            name.replace("x86_64", "amd64").replace("aarch64", "arm64"),
+        ),
+        None => (
+            output(
+                command("dpkg-shlibdeps")
+                    .arg("-O")
+                    .args(programs)
+                    .current_dir(work),
+            )?,
+            output(command("dpkg").arg("--print-architecture"))?,
+        ),
+    };
     let libraries = libraries.trim().trim_start_matches("shlibs:Depends=");
-    let architecture = output(command("dpkg").arg("--print-architecture"))?;
     let architecture = architecture.trim();
     let size = output(command("du").arg("-sk").arg(&root))?;
     let size = size.split_whitespace().next().context("du gave no size")?;
@@ -146,7 +209,7 @@ fn deb(work: &Path, prefix: &Path, out: &Path) -> Result<PathBuf> {
     let package = out.join(format!("ourspace_{VERSION}_{architecture}.deb"));
     output(
         command("dpkg-deb")
-            .args(["--root-owner-group", "-z3", "--build"])
+            .args(["--root-owner-group", "-Zxz", "-z3", "--build"])
             .arg(root)
             .arg(&package),
     )?;

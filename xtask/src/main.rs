@@ -12,6 +12,7 @@
 mod bench;
 mod ci;
 mod compat;
+mod cross;
 mod dist;
 mod fuzz;
 mod nextest;
@@ -20,6 +21,7 @@ mod peers;
 mod peers_dist;
 #[cfg(test)]
 mod peers_linters;
+mod platforms;
 mod run;
 mod scripts;
 mod soak;
@@ -71,9 +73,15 @@ const TASKS: &[Task] = &[
     },
     Task {
         name: "dist",
-        arguments: "[FOLDER]",
-        about: "build a tarball and a .deb, or package the programs in FOLDER",
+        arguments: "[--target TARGET | FOLDER]",
+        about: "build a tarball and a .deb, or the Windows installer, or package the programs in FOLDER",
         run: dist::run,
+    },
+    Task {
+        name: "platforms",
+        arguments: "[STEP...]",
+        about: "build for Windows, ARM64 and old Linux, test under Wine and qemu, and check macOS",
+        run: platforms::run,
     },
     Task {
         name: "peers",

@@ -11,7 +11,7 @@ fn both_packages_run_outside_the_checkout() {
         std::env::current_exe().unwrap(),
         tempfile::tempdir().unwrap(),
     );
-    dist::package(test.ancestors().nth(2).unwrap(), folder.path()).unwrap();
+    dist::package(test.ancestors().nth(2).unwrap(), None, folder.path()).unwrap();
     let script = "
         dpkg-deb -x *.deb deb; mkdir tar; tar -xf *.tar.gz -C tar --strip-components=1
         diff -r tar deb/usr; dpkg-deb -f *.deb Depends; cd tar

@@ -73,7 +73,7 @@ impl MainlineOptions {
             bootstrap: self.dht_nodes.clone(),
             known,
             private: self.private,
-            ..Settings::default()
+            bind: self.private.then_some(std::net::Ipv4Addr::LOCALHOST),
         };
         Rendezvous::with_fallback(settings, self.fallback())
     }

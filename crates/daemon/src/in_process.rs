@@ -15,6 +15,7 @@ use ourspace_node::{
     discovery::Discovery,
     gittorrent::{GitTorrentError, Magnet},
     health::ServiceHealth,
+    hosting::{HostCall, HostError},
     messages::Messenger,
     network::{EventBus, Input, Player, Playing},
     preview::{Depth, Preview, PreviewError, Previews},
@@ -339,6 +340,13 @@ impl Daemon for InProcess {
 
     fn public_port(&self) -> Option<u16> {
         self.public_server.port()
+    }
+
+    fn host_call(&self, call: HostCall) -> Result<serde_json::Value, HostError> {
+        let result = self
+            .wait(crate::hosting::call(&self.control.parts, call))
+            .ok_or(HostError::NotRunning)?;
+        result.map_err(|error| HostError::Other(error.describe()))
     }
 
     fn services(&self) -> Option<&Services> {

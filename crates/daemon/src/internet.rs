@@ -7,6 +7,7 @@ use ourspace_node::{
     connectivity::{Connectivity, Dht, DhtState, Party, Reach, ThirdParty},
     discovery::{Connected, Directory, Discovery, Method, Outcome},
     gittorrent::{GitTorrentError, GitTorrentView},
+    hosting::mirror_addresses,
 };
 use ourspace_p2p::{Internet, Ipfs, IpfsState, Node, NodeError, Searched, Status, Switches};
 use ourspace_protocol::{
@@ -184,7 +185,11 @@ impl Uplink {
             searches: self.discovery.searches(),
             media_waiting: self.discovery.media_waiting(),
         };
-        Ok(NetworkView::new(&status, connectivity))
+        Ok(NetworkView {
+            mirrors: mirror_addresses(&self.tor.home).unwrap_or_default(),
+            ipfs_peers: network.ipfs.peers,
+            ..NetworkView::new(&status, connectivity)
+        })
     }
 
     fn third_parties(

@@ -27,7 +27,29 @@ pub fn of(account: Account, node: &NetworkView) -> Link {
 }
 
 /// The same link in the form that release 0.1.0 reads.
+///
+/// Beside the node's own addresses it has those of the user's mirror, which works while the node is
+/// offline, and of IPFS peers, for a friend whose bootstrap hosts do not respond.
 pub fn without_onion(account: Account, node: &NetworkView) -> Link {
+    let own = own_addresses(node);
+    let lists = [
+        (&own, &[0, 2, 3, 6][..]),
+        (&node.mirrors, &[1, 5]),
+        (&node.ipfs_peers, &[4, 7]),
+    ];
+    let mut ranked: Vec<_> = lists
+        .iter()
+        .flat_map(|(list, ranks)| ranks.iter().zip(*list))
+        .collect();
+    ranked.sort();
+    Link::new(
+        account,
+        ranked.into_iter().map(|(_, address)| address.as_str()),
+    )
+}
+
+/// The node's addresses, the most useful first.
+pub(crate) fn own_addresses(node: &NetworkView) -> Vec<String> {
     let mut all: Vec<(u8, Address)> = Vec::new();
     for text in node.confirmed.iter().chain(&node.listen) {
         let Ok(address) = text.parse::<Address>() else {
@@ -48,7 +70,7 @@ pub fn without_onion(account: Account, node: &NetworkView) -> Link {
     all.sort_by_key(|(rank, address)| (*rank, address.ip().is_ipv6()));
     let best = all.first().map(|(rank, _)| *rank);
     all.retain(|(rank, _)| *rank < 4 || best >= Some(4));
-    Link::new(account, varied(&all))
+    varied(&all).into_iter().map(str::to_owned).collect()
 }
 
 /// Orders ranked addresses so that the few in a link cover the most cases: one for each rank,

@@ -35,6 +35,7 @@ pub mod egress;
 pub mod error;
 #[doc(hidden)]
 pub mod gittorrent;
+mod hosting;
 #[doc(hidden)]
 pub mod http;
 #[doc(hidden)]

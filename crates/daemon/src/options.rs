@@ -4,7 +4,9 @@ use std::path::PathBuf;
 
 use anyhow::{anyhow, ensure};
 use ourspace_node::autostart::Autostart;
-use ourspace_p2p::{IPFS_BOOTSTRAP, Internet, Ipfs, NodeError, Switches, external_addresses};
+use ourspace_p2p::{
+    INDEPENDENT_BOOTSTRAP, IPFS_BOOTSTRAP, Internet, Ipfs, NodeError, Switches, external_addresses,
+};
 use ourspace_tox::BootstrapNode;
 
 use crate::{bootstrap::MainlineOptions, error::Result, gittorrent::GitTorrentOptions};
@@ -154,7 +156,10 @@ impl Options {
 
     pub(crate) fn internet(&self) -> Result<Internet> {
         let uses_standard = self.ipfs && self.uses_well_known_hosts() && self.ipfs_peers.is_empty();
-        let standard = IPFS_BOOTSTRAP.iter().filter(|_| uses_standard);
+        let standard = IPFS_BOOTSTRAP
+            .iter()
+            .chain(INDEPENDENT_BOOTSTRAP)
+            .filter(|_| uses_standard);
         let mut external = Vec::new();
         for text in &self.external_addresses {
             let expanded = external_addresses(text, self.node_port.unwrap_or(NODE_PORT));

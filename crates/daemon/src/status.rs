@@ -30,6 +30,12 @@ pub struct NetworkView {
     /// How it is reached, and what it is searching for. An older node that still runs sends none.
     #[serde(default)]
     pub connectivity: Connectivity,
+    /// Addresses of the user's always-on mirrors.
+    #[serde(default)]
+    pub mirrors: Vec<String>,
+    /// IPFS DHT servers that answered recently.
+    #[serde(default)]
+    pub ipfs_peers: Vec<String>,
 }
 
 /// Encrypted bytes transferred over relayed connections since startup.
@@ -73,6 +79,8 @@ impl NetworkView {
         });
         Self {
             connectivity,
+            mirrors: Vec::new(),
+            ipfs_peers: Vec::new(),
             peer: status.peer.clone(),
             listen: status.listen.clone(),
             confirmed: status.confirmed.clone(),

@@ -240,9 +240,11 @@ impl Parts {
         let open = async {
             // Addresses are reported one at a time, so poll until the list stops changing.
             while let Ok(status) = self.node.status().await {
+                let is_tcp_only =
+                    status.counts.contains_key("quic_unsupported") && !status.listen.is_empty();
                 let before = std::mem::replace(&mut listen, status.listen);
                 let has_onion = listen.iter().any(|one| one.starts_with("/onion3/"));
-                let has_all = (tor.egress.tor_only || is_whole(&listen))
+                let has_all = (tor.egress.tor_only || is_tcp_only || is_whole(&listen))
                     && has_onion == tor.address().is_some();
                 if before == listen && has_all {
                     break;

@@ -1,6 +1,11 @@
 //! The connectivity report behind `doctor`, the Network page and the API.
 
-use ourspace_protocol::{account::Account, link::Link, time::Millis};
+use ourspace_protocol::{
+    account::Account,
+    link::{Address, Link},
+    seams::is_public,
+    time::Millis,
+};
 use serde::{Deserialize, Serialize};
 
 use crate::{discovery::Search, follows::FollowedView, gittorrent::GitTorrentView, tor::TorView};
@@ -54,6 +59,14 @@ pub enum Reach {
     Unknown,
     /// It has no relay, and probes have failed.
     Unreachable,
+}
+
+impl Reach {
+    /// Whether the node needs a relay and has none.
+    #[must_use]
+    pub fn lacks_relay(self) -> bool {
+        matches!(self, Self::Ipv6Only | Self::Unknown | Self::Unreachable)
+    }
 }
 
 /// Membership in a public DHT.
@@ -148,6 +161,18 @@ impl Invite {
         }
     }
 
+    /// Counts the link as working outside the local network if it has a mirror's public address.
+    #[must_use]
+    pub fn with_mirrors(mut self, mirrors: &[String]) -> Self {
+        let in_link = mirrors
+            .iter()
+            .filter(|one| self.link.contains(one.as_str()));
+        self.works_outside_lan |= in_link
+            .filter_map(|one| one.parse().ok())
+            .any(|one: Address| is_public(one.ip()));
+        self
+    }
+
     /// Whether the link has an onion address.
     #[must_use]
     pub fn has_onion(&self) -> bool {
@@ -172,6 +197,12 @@ pub struct FollowStatus {
 }
 
 impl Connectivity {
+    /// Whether to offer Tor, because no relay was found.
+    #[must_use]
+    pub fn suggests_tor(&self) -> bool {
+        self.reach.lacks_relay() && self.ipfs.state != DhtState::Joining && self.tor.url.is_none()
+    }
+
     /// The search for an account, if there is one.
     #[must_use]
     pub fn search(&self, account: Account) -> Option<&Search> {

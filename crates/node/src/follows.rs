@@ -12,7 +12,7 @@ use ourspace_protocol::{
     },
     time::{Millis, rfc3339},
 };
-use ourspace_store::{Feed, Follow, StoreError, Writer};
+use ourspace_store::{Feed, Follow, Reader, StoreError, Writer};
 use serde::Serialize;
 
 use crate::{
@@ -298,6 +298,19 @@ pub fn reconcile(home: &Home) -> Result<bool, FollowError> {
         }
         Ok(changed)
     })
+}
+
+/// The accounts whose feeds carry keys and messages for the user.
+pub(crate) fn friends_and_contacts(reader: &Reader<'_>) -> Result<Vec<Account>, StoreError> {
+    let private = reader.private()?;
+    let active = private
+        .contacts()?
+        .into_iter()
+        .filter(|one| one.state.is_active());
+    Ok(active
+        .filter_map(|one| one.peer.account())
+        .chain(private.added_friends()?)
+        .collect())
 }
 
 /// Whether an account is in the user's public follow list.

@@ -27,6 +27,9 @@ const ACCOUNT: &str = "node.account";
 /// The setting that makes everything go through Tor. Nothing ever clears it.
 pub(crate) const TOR_ONLY: &str = "tor.only";
 
+/// The setting of an always-on mirror, whose account is a placeholder without keys.
+pub(crate) const MIRROR_ONLY: &str = "host.only";
+
 /// The file that identifies a data directory.
 pub(crate) const DATABASE: &str = "store.db";
 
@@ -192,6 +195,14 @@ impl Home {
     /// [`StoreError`]. Callers must then not use the network.
     pub fn is_tor_only(&self) -> Result<bool, StoreError> {
         Ok(self.store.read()?.setting(TOR_ONLY)?.unwrap_or(false))
+    }
+
+    /// Whether it is an always-on mirror, which has no keys and publishes nothing.
+    ///
+    /// # Errors
+    /// [`StoreError`].
+    pub fn is_mirror_only(&self) -> Result<bool, StoreError> {
+        Ok(self.store.read()?.setting(MIRROR_ONLY)?.unwrap_or(false))
     }
 
     /// The path of the account's keystore.

@@ -47,6 +47,7 @@ pub mod gittorrent;
 pub mod guardians;
 pub mod health;
 pub mod home;
+pub mod hosting;
 pub mod identity;
 pub mod import;
 pub mod item_ref;

@@ -122,6 +122,9 @@ pub(crate) fn ensure_secret(writer: &Writer<'_>) -> Result<[u8; 32], StoreError>
 /// # Errors
 /// [`PublishError`], also if the record has no room for it.
 pub fn set_location(home: &Home, now: Millis, onion: Option<Onion>) -> Result<bool, PublishError> {
+    if home.is_mirror_only()? {
+        return Ok(false);
+    }
     compose::set_location(home, now, LOCATION, onion.map(Onion::url).as_deref())
 }
 

@@ -355,3 +355,44 @@ fn a_provider_record_does_not_lead_into_the_local_network() {
     let page = ann.page("/people");
     assert!(page.contains("listed, but the node did not answer"));
 }
+
+/// The built-in hosts do not exist in the lab. Only the veteran knows an IPFS peer, and it is no relay.
+#[test]
+fn two_homes_meet_with_every_built_in_ipfs_host_dead() {
+    let mut net = internet(3, &[]);
+    let dht = MainlineNodes::start(net.host(Nat::Open).unwrap()).unwrap();
+    let mainline = ["--dht-node", &dht.bootstrap()];
+    let lonely = Home::start(net.host(Nat::PortRestricted).unwrap(), &["--no-rendezvous"]);
+    let options = [&mainline, &IPFS[..2], &["--no-relay"]].concat();
+    let mut veteran = Home::start(net.host(Nat::Open).unwrap(), &options);
+    until("the veteran's announcement", || {
+        veteran
+            .doctor("mainline")
+            .1
+            .contains("announced your account")
+    });
+    let [ann, bob] =
+        [(); 2].map(|()| Home::start(net.host(Nat::PortRestricted).unwrap(), &mainline));
+    ann.is_announced();
+    bob.is_announced();
+    let invite = veteran.invite();
+    veteran.kill();
+    ann.post_photo("without the bootstrap hosts");
+    bob.follow(&ann);
+    bob.receives(&ann, "without the bootstrap hosts");
+
+    until("the cause", || {
+        lonely
+            .doctor("reach")
+            .1
+            .contains("none of its bootstrap hosts responds")
+    });
+    assert!(lonely.page("/invite").contains("Turn on Tor"));
+    // The link's IPFS peers still work, though its owner is offline.
+    lonely
+        .shell
+        .run(&["follow", invite["link"].as_str().unwrap()])
+        .ok();
+    lonely.is_announced();
+    assert!(!lonely.page("/invite").contains("Turn on Tor"));
+}

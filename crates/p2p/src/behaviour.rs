@@ -12,18 +12,18 @@ use libp2p::{
     swarm::{NetworkBehaviour, behaviour::toggle::Toggle},
     upnp,
 };
-use ourspace_protocol::machine::rng::Rng;
+use ourspace_protocol::{host, machine::rng::Rng, succession};
 
 use crate::{
     NodeError,
     address_book::AddressBook,
-    autonat, bitswap,
+    autonat, bitswap, bytes_protocol,
     config::{Config, Ipfs, Switches},
     dht,
     dht::{Guarded, RowStore},
     gittorrent,
     identify_filter::Identify,
-    peer_protocol, ranges,
+    peer_list, peer_protocol, ranges,
     relay_client::RelayClient,
     relay_server::RelayServer,
 };
@@ -74,7 +74,9 @@ pub(crate) struct Behaviour {
     pub(crate) ranges: ranges::Behaviour,
     pub(crate) gittorrent: gittorrent::Behaviour,
     pub(crate) contacts: dht::contacts::Behaviour,
-    pub(crate) successions: crate::successions::Behaviour,
+    pub(crate) successions: bytes_protocol::Behaviour,
+    pub(crate) hosts: bytes_protocol::Behaviour,
+    pub(crate) peer_exchange: bytes_protocol::Behaviour,
     pub(crate) rows: Guarded,
     pub(crate) ipfs: Toggle<dht::ipfs::Behaviour>,
     pub(crate) peer_protocol: peer_protocol::Behaviour,
@@ -138,7 +140,12 @@ impl Behaviour {
             reach: Reach::new(own, relay_client, config, tor_only),
             ranges: ranges::behaviour(),
             gittorrent: gittorrent::behaviour(),
-            successions: crate::successions::behaviour(),
+            successions: bytes_protocol::behaviour(
+                "/ourspace/succession/1",
+                succession::MAX_LIST_BYTES,
+            ),
+            hosts: bytes_protocol::behaviour("/ourspace/host/1", host::MESSAGE_BYTES),
+            peer_exchange: bytes_protocol::behaviour("/ourspace/peers/1", peer_list::MAX_BYTES),
             contacts: dht::contacts::behaviour(own, config.clock.clone(), tor_only),
             rows: rows(own, config, tor_only),
             ipfs: dht::ipfs::join(own, config.switches.ipfs).into(),

@@ -81,10 +81,28 @@ pub(crate) enum Command {
     Range(PeerId, ranges::Request, oneshot::Sender<ranges::Response>),
     Post(Post),
     Tor(TorCommand),
+    Host(HostCommand),
     GitTorrent(GitTorrentCommand),
     Contact(ContactCommand),
     Successions(Vec<Vec<u8>>, oneshot::Sender<Vec<Vec<u8>>>),
     Time(oneshot::Sender<Option<Millis>>),
+}
+
+/// A request to an always-on mirror: the sender's peer ID, the message, and where to respond.
+pub(crate) type HostRequest = (String, Vec<u8>, oneshot::Sender<Vec<u8>>);
+
+/// Commands for always-on mirrors. [`crate::host_handle`] describes them.
+#[derive(Debug)]
+pub(crate) enum HostCommand {
+    Serve(mpsc::Sender<HostRequest>),
+    SetMirrors(Vec<PeerId>),
+    Send {
+        mirror: PeerId,
+        trusted: Vec<String>,
+        reported: Vec<String>,
+        request: Vec<u8>,
+        response: oneshot::Sender<Vec<u8>>,
+    },
 }
 
 /// A query of the contact DHT.

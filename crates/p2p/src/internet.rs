@@ -15,6 +15,16 @@ pub const IPFS_BOOTSTRAP: [&str; 7] = [
     "/ip4/104.131.131.82/udp/4001/quic-v1/p2p/QmaCpDMGvV2BGHeYERUEnRQAwe3N8SzbUtfsmvsqQLuvuJ",
 ];
 
+/// Peers in the same DHT that other projects run and list in their software, as of mid-2026: Aleph,
+/// Peergos (two), Pinnable and 4EVERLAND.
+pub const INDEPENDENT_BOOTSTRAP: &[&str] = &[
+    "/ip4/46.255.204.209/tcp/4001/p2p/12D3KooWHWNCn8t9NKQPBPZU61Fq6BoVw9XV37YsWTuMLwZXrEtj",
+    "/ip4/172.104.143.23/tcp/4001/p2p/12D3KooWFv6ZcoUKyaDBB7nR5SQg6HpmEbDXad48WyFSyEk7xrSR",
+    "/ip4/172.104.157.121/tcp/4001/p2p/QmVdFZgHnEgcedCS2G2ZNiEN59LuVrnRm7z3yXtEBv2XiF",
+    "/ip4/167.71.172.216/tcp/4001/p2p/12D3KooWBJY6ZVV8Tk8UDDFMEqWoxn89Xc8wnpm8uBFSR3ijDkui",
+    "/dnsaddr/node-1.ipfs.4everland.net/p2p/12D3KooWQ85aSCFwFkByr5e3pUCQeuheVhobVxGSSs1DrRQHGv1t",
+];
+
 /// Options for [`Task::with_internet`](crate::Task::with_internet), all of them multiaddrs. The
 /// default contacts nobody.
 #[derive(Clone, Debug, Default)]

@@ -20,6 +20,7 @@ mod address_book;
 mod autonat;
 mod behaviour;
 pub mod bitswap;
+mod bytes_protocol;
 mod circuits;
 mod config;
 mod contact_dht;
@@ -29,6 +30,7 @@ mod dns;
 mod error;
 mod gittorrent;
 mod handle;
+mod host_handle;
 mod identify_filter;
 mod inbound_limit;
 mod internet;
@@ -36,6 +38,7 @@ mod ip_rate_limit;
 mod latency;
 mod lingering;
 mod metering;
+mod peer_list;
 mod peer_protocol;
 mod range_session;
 mod ranges;
@@ -44,7 +47,6 @@ mod relay_server;
 mod request_rate_limit;
 mod resolvers;
 mod status;
-mod successions;
 mod task;
 mod token_bucket;
 mod tor_transport;
@@ -56,10 +58,12 @@ pub use dns::dnsaddr_record;
 pub use error::NodeError;
 pub use handle::{Event, Node, Stored};
 pub use internet::{
-    Connectivity, IPFS_BOOTSTRAP, Internet, IpfsState, IpfsStatus, Searched, TorOptions,
+    Connectivity, INDEPENDENT_BOOTSTRAP, IPFS_BOOTSTRAP, Internet, IpfsState, IpfsStatus, Searched,
+    TorOptions,
 };
 pub use latency::{Slow, SlowStream};
 pub use metering::{Counted, Meter};
+pub use peer_list::peer_list;
 pub use peer_protocol::frames;
 pub use ranges::first_range;
 pub use status::{Peer, Relayed, Status};

@@ -23,6 +23,7 @@ pub mod gittorrent;
 pub mod grant;
 pub mod hash;
 pub mod heads;
+pub mod host;
 pub mod limits;
 pub mod link;
 pub mod machine;

@@ -102,7 +102,7 @@ impl FromStr for Address {
 }
 
 /// Whether `text` looks like a base58 peer ID: 52 characters for Ed25519 keys, 46 for hashed keys.
-fn is_peer(text: &str) -> bool {
+pub(crate) fn is_peer(text: &str) -> bool {
     let base58 = |byte: u8| byte.is_ascii_alphanumeric() && !b"0OIl".contains(&byte);
     (46..=52).contains(&text.len()) && text.bytes().all(base58)
 }

@@ -217,7 +217,11 @@ impl Client {
 /// Resolves host names and opens the socket, both of which may block.
 fn begin(start: &Start, known: &[SocketAddrV4]) -> io::Result<AsyncDht> {
     let mut builder = Dht::builder();
-    builder.request_timeout(REQUEST_TIMEOUT).no_bootstrap();
+    // The library's default port, 6881, would be taken from the user's BitTorrent client.
+    builder
+        .port(0)
+        .request_timeout(REQUEST_TIMEOUT)
+        .no_bootstrap();
     builder
         .extra_bootstrap(known)
         .extra_bootstrap(&start.bootstrap);

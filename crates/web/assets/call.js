@@ -58,7 +58,7 @@ function render() {
  * @param {string} selector the element with its text
  */
 function notify(selector) {
-  if (document.hasFocus() || globalThis.Notification?.permission !== "granted") return;
+  if (document.hasFocus() || globalThis.Notification?.permission !== "granted" || navigator.userAgent.includes("Android")) return;
   const body = find("#call-name").textContent ?? "";
   new Notification(find(selector).textContent ?? "", { body, tag: "call" }).onclick = () => focus();
 }

@@ -89,7 +89,8 @@ explained?.addEventListener("submit", async (event) => {
 
 document.querySelector(".calls")?.removeAttribute("hidden");
 const notify = /** @type {HTMLButtonElement} */ (document.querySelector("#notify"));
-notify.hidden = globalThis.Notification?.permission !== "default";
+// On Android, only service workers can show notifications.
+notify.hidden = globalThis.Notification?.permission !== "default" || navigator.userAgent.includes("Android");
 notify.addEventListener("click", async () => {
   notify.hidden = (await Notification.requestPermission()) !== "default";
 });

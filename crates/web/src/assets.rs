@@ -13,13 +13,14 @@ use axum::{
 };
 use flate2::{Compression, write::GzEncoder};
 use ourspace_protocol::hash::sha256;
+use serde_json::json;
 
 const CSS: &str = "text/css; charset=utf-8";
 const JS: &str = "text/javascript; charset=utf-8";
 const SVG: &str = "image/svg+xml";
 
 /// Name, media type and content of each asset.
-static FILES: [(&str, &str, &[u8]); 22] = [
+static FILES: [(&str, &str, &[u8]); 24] = [
     ("pairing.js", JS, include_bytes!("../assets/pairing.js")),
     ("app.css", CSS, include_bytes!("../assets/app.css")),
     ("app.js", JS, include_bytes!("../assets/app.js")),
@@ -57,6 +58,16 @@ static FILES: [(&str, &str, &[u8]); 22] = [
         include_bytes!("../assets/reader/ethereum.js"),
     ),
     ("icons.svg", SVG, include_bytes!("../assets/icons.svg")),
+    (
+        "icon-192.png",
+        "image/png",
+        include_bytes!("../assets/icon-192.png"),
+    ),
+    (
+        "icon-512.png",
+        "image/png",
+        include_bytes!("../assets/icon-512.png"),
+    ),
     ("mark.svg", SVG, include_bytes!("../assets/mark.svg")),
 ];
 
@@ -116,9 +127,20 @@ pub(crate) async fn asset(
 
 /// Serves the web app manifest, for installation on a phone or desktop.
 pub(crate) async fn manifest() -> Response {
-    let icon = format!("{}/mark.svg", folder());
-    let text = format!(
-        r##"{{"name":"OurSpace","short_name":"OurSpace","start_url":"/","display":"standalone","background_color":"#f5f3ee","theme_color":"#14594f","icons":[{{"src":"{icon}","sizes":"any","type":"image/svg+xml","purpose":"any"}}]}}"##
-    );
+    let icon = |name, sizes, purpose| json!({ "src": format!("{}/{name}", folder()), "sizes": sizes, "purpose": purpose });
+    let text = json!({
+        "name": "OurSpace",
+        "short_name": "OurSpace",
+        "start_url": "/",
+        "display": "standalone",
+        "background_color": "#f5f3ee",
+        "theme_color": "#14594f",
+        "icons": [
+            icon("mark.svg", "any", "any"),
+            icon("icon-192.png", "192x192", "any"),
+            icon("icon-512.png", "512x512", "any maskable"),
+        ],
+    })
+    .to_string();
     ([(CONTENT_TYPE, "application/manifest+json")], text).into_response()
 }

@@ -136,9 +136,9 @@ impl Explain {
         all
     }
 
-    fn reach(self, report: &Connectivity) -> Finding {
+    pub(crate) fn reach(self, report: &Connectivity) -> Finding {
         let no_internet =
-            report.ipfs.state == DhtState::Failed && report.mainline.state != DhtState::Joined;
+            report.ipfs.state == DhtState::Failed && report.mainline.state == DhtState::Failed;
         let mut text = self.0.t(match report.reach {
             Reach::Unknown | Reach::Unreachable if no_internet => "reach-no-internet",
             Reach::Offline => "network-off",
@@ -150,10 +150,18 @@ impl Explain {
             Reach::Unknown => "reach-unknown",
             Reach::Unreachable => "reach-unreachable",
         });
-        let lacks_relay = matches!(
-            report.reach,
-            Reach::Ipv6Only | Reach::Unknown | Reach::Unreachable
-        );
+        let lacks_relay = report.reach.lacks_relay();
+        let cause = match report.ipfs.state {
+            _ if !lacks_relay || no_internet => None,
+            DhtState::Joining => None,
+            DhtState::Failed => Some("no-relay-bootstrap"),
+            DhtState::Off | DhtState::NoPeers => Some("no-relay-ipfs-off"),
+            DhtState::Joined => Some("no-relay-accepted"),
+        };
+        let advice = report.suggests_tor().then_some("no-relay-tor");
+        for key in cause.into_iter().chain(advice) {
+            text = format!("{text} {}", self.0.t(key));
+        }
         if let Some(error) = report.relay_error.as_ref().filter(|_| lacks_relay) {
             text = format!("{text} {}", self.0.x("reach-relay-error", error));
         }
@@ -345,6 +353,7 @@ impl Explain {
             Reach::Tor => "invite-tor",
             Reach::Direct => "invite-direct",
             Reach::Relayed => "invite-relayed",
+            _ if invite.works_outside_lan => "invite-mirror",
             Reach::Ipv6Only => "invite-ipv6",
             Reach::Unknown | Reach::Unreachable => "invite-lan",
             Reach::Local => "invite-local",

@@ -104,7 +104,11 @@ impl AppRouter {
         });
         tokio::spawn(network::go_on_sharing(Arc::clone(&app)));
         let api = api::router(Arc::clone(&app));
-        self.show(pages::router(app).nest(api::ROOT, api));
+        let pages = match app.node.home().is_mirror_only() {
+            Ok(true) => pages::mirror_router(app),
+            _ => pages::router(app),
+        };
+        self.show(pages.nest(api::ROOT, api));
         self.open.send_replace(true);
     }
 

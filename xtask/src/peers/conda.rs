@@ -53,6 +53,20 @@ pub(crate) fn cargo_deny() -> Result<PathBuf> {
     Ok(folder.join("conda/bin/cargo-deny"))
 }
 
+/// Installs actionlint and the ntfy server, and returns their folder.
+pub(crate) fn platform_tools() -> Result<PathBuf> {
+    const PIN: &str = "conda-platforms.txt";
+    let about = (
+        "conda",
+        "actionlint and ntfy, with micromamba",
+        "100 MB on disk",
+    );
+    let parts = [Part::new(about, &[PIN], |folder| create(folder, PIN))?];
+    let folder = own_folder(&parts)?;
+    install(&parts, &folder)?;
+    Ok(folder.join("conda/bin"))
+}
+
 fn create(folder: &Path, packages: &str) -> Result<()> {
     let prefix = folder.join("conda");
     if prefix.exists() {

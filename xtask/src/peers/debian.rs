@@ -17,7 +17,7 @@ enum Sign {
     PythonModules(&'static str),
 }
 
-struct Package {
+pub(crate) struct Package {
     name: &'static str,
     /// The oldest version that the tests are known to pass with.
     least: &'static str,
@@ -64,6 +64,7 @@ const PACKAGES: &[Package] = &[
     // These depend on libtoxcore2.
     program("toxcore-utils", "0.2.18", "tox-bootstrapd"),
     program("toxic", "0.11", "toxic"),
+    program("xz-utils", "5", "xz"),
     program("xsltproc", "1.1", "xsltproc"),
     Package {
         name: "python3-venv",
@@ -87,6 +88,29 @@ const PACKAGES: &[Package] = &[
     },
 ];
 
+/// What builds the Windows installer, what runs it, and what runs ARM64 programs.
+pub(crate) const MINGW: &[Package] = &[
+    program("gcc-mingw-w64-x86-64-win32", "12", "x86_64-w64-mingw32-gcc"),
+    program("nasm", "2.16", "nasm"),
+    program("nsis", "3.08", "makensis"),
+];
+pub(crate) const WINE: &[Package] = &[
+    program("wine", "8", "wine"),
+    Package {
+        name: "wine64",
+        least: "8",
+        sign: Sign::File("/usr/lib/wine/wine64"),
+    },
+];
+pub(crate) const QEMU: &[Package] = &[
+    program("qemu-user", "7.2", "qemu-aarch64"),
+    Package {
+        name: "libc6-arm64-cross",
+        least: "2.17",
+        sign: Sign::File("/usr/aarch64-linux-gnu/lib/libc.so.6"),
+    },
+];
+
 impl Package {
     fn is_there(&self) -> bool {
         match self.sign {
@@ -101,11 +125,17 @@ impl Package {
     }
 }
 
-/// Installs missing packages, or fails with their names and installation instructions.
+/// Installs the packages of the tests.
 pub(super) fn install() -> Result<()> {
-    let absent = absent();
+    require(PACKAGES)?;
+    refuse_old()
+}
+
+/// Installs missing packages, or fails with their names and installation instructions.
+pub(crate) fn require(packages: &[Package]) -> Result<()> {
+    let absent = absent(packages);
     if absent.is_empty() {
-        return refuse_old();
+        return Ok(());
     }
     let names = absent.join(" ");
     let line = format!("apt-get update && apt-get install -y --no-install-recommends {names}");
@@ -120,11 +150,11 @@ pub(super) fn install() -> Result<()> {
     let mut install = apt();
     install.args(["-qq", "install", "-y", "--no-install-recommends"]);
     run::succeed(install.args(&absent))?;
-    let absent = self::absent();
+    let absent = self::absent(packages);
     if !absent.is_empty() {
         bail!("installed, but still absent: {}", absent.join(" "));
     }
-    refuse_old()
+    Ok(())
 }
 
 fn apt() -> Command {
@@ -133,8 +163,8 @@ fn apt() -> Command {
     apt
 }
 
-fn absent() -> Vec<&'static str> {
-    let absent = PACKAGES.iter().filter(|package| !package.is_there());
+fn absent(packages: &[Package]) -> Vec<&'static str> {
+    let absent = packages.iter().filter(|package| !package.is_there());
     absent.map(|package| package.name).collect()
 }
 

@@ -7,7 +7,7 @@
 
 pub(crate) mod beside;
 pub(crate) mod conda;
-mod debian;
+pub(crate) mod debian;
 mod npm;
 mod pypi;
 
@@ -77,6 +77,14 @@ pub(crate) fn linters() -> Result<PathBuf> {
     let folder = own_folder(&parts)?;
     install(&parts, &folder)?;
     Ok(folder)
+}
+
+/// Installs cargo-zigbuild, and returns the folder to put on `PATH`.
+pub(crate) fn zig() -> Result<PathBuf> {
+    let parts = [pypi::zig()?];
+    let folder = own_folder(&parts)?;
+    install(&parts, &folder)?;
+    Ok(folder.join("venv/bin"))
 }
 
 /// A group of peers that are installed together.

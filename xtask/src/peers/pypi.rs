@@ -64,6 +64,16 @@ pub(super) fn ingest() -> Result<Part> {
     )
 }
 
+/// Zig as a C compiler and linker for other systems.
+pub(super) fn zig() -> Result<Part> {
+    const PINS: &str = "requirements-zig.txt";
+    Part::new(
+        ("zig", "Zig and cargo-zigbuild", "100 MB download"),
+        &[PINS],
+        |folder| environment(folder, "venv", PINS),
+    )
+}
+
 /// ruff and mypy.
 pub(super) fn linters() -> Result<Part> {
     const PINS: &str = "xtask/lint/requirements.txt";

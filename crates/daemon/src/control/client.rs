@@ -6,6 +6,7 @@ use std::{
     time::Duration,
 };
 
+use ourspace_node::{Home, hosting::mirror_addresses};
 use ourspace_platform::ipc;
 use serde_json::Value;
 
@@ -118,14 +119,22 @@ pub fn is_unresponsive(home: &Path) -> bool {
             .is_err_and(|error| is_timeout(&error))
 }
 
-/// The network status of a data directory's node; empty if none runs.
+/// The network status of a data directory's node; only the user's mirrors if none runs.
 ///
 /// # Errors
 /// As [`Client::connect`] and [`Client::ask`].
 pub fn network(home: &Path) -> Result<NetworkView> {
     match Client::connect(home)? {
         Some(mut node) => Ok(serde_json::from_value(node.one(&Request::Network)?)?),
-        None => Ok(NetworkView::default()),
+        None => {
+            let mirrors = Home::open_reader(home)
+                .ok()
+                .and_then(|home| mirror_addresses(&home).ok());
+            Ok(NetworkView {
+                mirrors: mirrors.unwrap_or_default(),
+                ..NetworkView::default()
+            })
+        }
     }
 }
 

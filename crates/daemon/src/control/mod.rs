@@ -18,7 +18,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use ourspace_node::{contacts::Identifier, preview::Depth};
+use ourspace_node::{contacts::Identifier, hosting::HostCall, preview::Depth};
 use ourspace_protocol::{account::Account, feed::model::ItemId};
 use serde::{Deserialize, Serialize};
 
@@ -74,6 +74,8 @@ pub enum Request {
         /// The question.
         query: PeopleQuery,
     },
+    /// A request for always-on mirrors or phone alerts.
+    Host { call: HostCall },
     /// Get the network status.
     Network,
     /// Get the bytes downloaded per account since startup.

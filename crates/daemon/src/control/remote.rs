@@ -13,6 +13,7 @@ use ourspace_node::{
     contacts::{ContactError, Identifier, SearchState, Sighting},
     gittorrent::{GitTorrentError, Magnet},
     health::ServiceHealth,
+    hosting::{HostCall, HostError},
     messages::{CallError, ChatStatus},
     preview::{Depth, Preview, PreviewError},
     services::Services,
@@ -231,6 +232,14 @@ impl Daemon for Remote {
             .filter(|ended| *ended == true)
             .map(drop)
             .ok_or(CallError::NoCall)
+    }
+
+    fn host_call(&self, call: HostCall) -> Result<serde_json::Value, HostError> {
+        let failed = |error: anyhow::Error| HostError::Other(error.describe());
+        let mut daemon = Client::connect(&self.home)
+            .map_err(failed)?
+            .ok_or(HostError::NotRunning)?;
+        daemon.one(&Request::Host { call }).map_err(failed)
     }
 
     fn services(&self) -> Option<&Services> {

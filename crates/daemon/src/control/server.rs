@@ -3,6 +3,7 @@
 use std::{path::Path, sync::Arc};
 
 use ourspace_node::{
+    hosting::HostCall,
     messages::Messenger,
     network::{Input, Transfer},
 };
@@ -19,6 +20,7 @@ use tokio_util::sync::CancellationToken;
 use super::{Line, MAX_REQUEST_BYTES, PeopleQuery, Request, socket_path};
 use crate::{
     error::{Describe as _, Result},
+    hosting,
     http::phone::PhoneServer,
     people::People,
     resolve::Resolution,
@@ -182,6 +184,7 @@ impl Control {
                     .map_err(|failure| failure.describe())
             }
             Request::People { query } => self.people(query, &response).await,
+            Request::Host { call } => self.host(call, &response).await,
             Request::Network => self.network(&response).await,
             Request::Came => reply(&response, self.downloaded()).await,
             Request::Dial { address } => {
@@ -199,6 +202,11 @@ impl Control {
         };
         // The client may have disconnected.
         drop(response.send(last).await);
+    }
+
+    async fn host(&self, call: HostCall, response: &mpsc::Sender<Line>) -> Result<(), String> {
+        let result = hosting::call(&self.parts, call).await;
+        reply(response, result.map_err(|error| error.describe())?).await
     }
 
     async fn resync(&self, purged: bool) -> Result<(), String> {

@@ -21,6 +21,7 @@ use self::messages::Messages;
 use crate::{
     control::{self, Control},
     error::Result,
+    hosting,
     http::{WebServer, phone::PhoneServer},
     internet::presence,
     known_peers,
@@ -60,7 +61,7 @@ pub(crate) fn all(
         node: parts.node.clone(),
         inputs: parts.inputs.clone(),
     };
-    Ok(vec![
+    let mut all = vec![
         // A panic can leave libp2p's state inconsistent, and every other service has a handle to it.
         Service::once("network", Network, loops.network, network),
         Service::new("tor", Network, &tor, TorService::run),
@@ -72,17 +73,27 @@ pub(crate) fn all(
         Service::new("discovery", Delivery, parts, discovery),
         Service::new("mainline", Delivery, parts, mainline),
         Service::new("peers", Delivery, parts, peers),
-        Service::new("contacts", Delivery, parts, contacts),
         Service::new("gittorrent", Delivery, parts, gittorrent),
+        check("account", node, BackgroundCheck::Account),
+        check("alerts", node, BackgroundCheck::Alerts),
+    ];
+    if parts.home.is_mirror_only()? {
+        let state = (Arc::clone(node), Arc::clone(parts));
+        all.push(Service::new("hosting", Producers, &state, hosting::serve));
+        return Ok(all);
+    }
+    all.extend([
+        Service::new("contacts", Delivery, parts, contacts),
         Service::new("messages", Producers, &messages, Messages::run),
         Service::new("phone", Producers, &control.phone, PhoneServer::run),
         check("payments", node, BackgroundCheck::Payments),
         check("names", node, BackgroundCheck::Names),
         check("friends", node, BackgroundCheck::Friends),
         check("export", node, BackgroundCheck::Export),
-        check("account", node, BackgroundCheck::Account),
         check("backups", node, BackgroundCheck::Backups),
-    ])
+        check("hosts", node, BackgroundCheck::Hosts),
+    ]);
+    Ok(all)
 }
 
 /// The server of the app or of the feed.

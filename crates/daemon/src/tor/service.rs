@@ -36,7 +36,7 @@ const LOCATION_INTERVAL: Duration = Duration::from_secs(10);
 /// The switch of a node's onion service, which holds its address while it is on.
 #[derive(Clone, Debug)]
 pub struct TorSwitch {
-    home: Arc<Home>,
+    pub(crate) home: Arc<Home>,
     pub egress: Egress,
     pub(crate) program: PathBuf,
     key: watch::Sender<Option<OnionKey>>,

@@ -148,8 +148,23 @@ impl Client {
     /// # Errors
     /// [`HttpError`] when there was no answer.
     pub async fn post_json(&self, ask: Ask<'_>, json: &[u8]) -> Result<Answer, HttpError> {
+        self.post(ask, "application/json", json).await
+    }
+
+    /// Like [`post_json`](Self::post_json), for a body of any media type.
+    ///
+    /// # Errors
+    /// [`HttpError`] when there was no answer.
+    pub async fn post(
+        &self,
+        ask: Ask<'_>,
+        media_type: &str,
+        body: &[u8],
+    ) -> Result<Answer, HttpError> {
         let origin = Origin::of(ask.url, ask.private)?;
-        let (response, lease) = self.one(&ask, Some(json), ask.url, &origin).await?;
+        let (response, lease) = self
+            .one(&ask, Some((media_type, body)), ask.url, &origin)
+            .await?;
         self.answer(response, lease, ask.url.clone(), &ask.limits)
     }
 
@@ -172,7 +187,7 @@ impl Client {
     async fn one(
         &self,
         ask: &Ask<'_>,
-        json: Option<&[u8]>,
+        posted: Option<(&str, &[u8])>,
         url: &Url,
         origin: &Origin,
     ) -> Result<(Response<Incoming>, Lease), HttpError> {
@@ -188,7 +203,7 @@ impl Client {
             true => ask.limits.head + TOR_TIMEOUT,
             false => ask.limits.head,
         };
-        let asked = time::timeout(limit, self.talk(ask, json, url, origin)).await;
+        let asked = time::timeout(limit, self.talk(ask, posted, url, origin)).await;
         let answered = asked.unwrap_or_else(|_| Err(HttpError::Slow(host())));
         let (response, connection) = answered.inspect_err(|error| {
             let ours = matches!(error, HttpError::Connect { source, .. }
@@ -209,11 +224,11 @@ impl Client {
     async fn talk(
         &self,
         ask: &Ask<'_>,
-        json: Option<&[u8]>,
+        posted: Option<(&str, &[u8])>,
         url: &Url,
         origin: &Origin,
     ) -> Result<(Response<Incoming>, connect::Connection), HttpError> {
-        let request = || build_request(ask, json, url, origin);
+        let request = || build_request(ask, posted, url, origin);
         // The host may close an idle connection just as it is reused, so retry on a new one (RFC
         // 9112, 9.3.1).
         if let Some(mut idle) = self.pool.idle(origin)
@@ -246,7 +261,7 @@ impl Client {
 /// Builds the request, without cookies, a referrer or other information about the user.
 fn build_request(
     ask: &Ask<'_>,
-    json: Option<&[u8]>,
+    posted: Option<(&str, &[u8])>,
     url: &Url,
     origin: &Origin,
 ) -> Result<HttpRequest, HttpError> {
@@ -273,13 +288,13 @@ fn build_request(
     if let Some(date) = &ask.known.last_modified {
         request = request.header(header::IF_MODIFIED_SINCE, date);
     }
-    if json.is_some() {
+    if let Some((media_type, _)) = posted {
         request = request
             .method(Method::POST)
-            .header(header::CONTENT_TYPE, "application/json");
+            .header(header::CONTENT_TYPE, media_type);
     }
     request
-        .body(Bytes::copy_from_slice(json.unwrap_or_default()).into())
+        .body(Bytes::copy_from_slice(posted.unwrap_or_default().1).into())
         .map_err(|_| HttpError::Url {
             url: url.as_str().chars().take(200).collect(),
             why: "it does not form a valid HTTP request",

@@ -48,6 +48,10 @@ pub enum BackgroundCheck {
     Account,
     /// Makes the automatic backups.
     Backups,
+    /// Keeps the user's always-on mirrors up to date.
+    Hosts,
+    /// Sends phone alerts.
+    Alerts,
 }
 
 /// What a round of payment checks covers.
@@ -61,11 +65,13 @@ struct PaymentRound {
 impl Node {
     /// Runs every [`BackgroundCheck`] until `stop`, for a program that has no supervisor.
     pub async fn run_background_checks(self, stop: CancellationToken) {
-        use BackgroundCheck::{Account, Backups, Export, Friends, Names, Payments};
+        use BackgroundCheck::{Account, Alerts, Backups, Export, Friends, Hosts, Names, Payments};
         let (node, mut tasks) = (Arc::new(self), JoinSet::new());
         let stop = stop.child_token();
         let _cancel = stop.clone().drop_guard();
-        for check in [Payments, Names, Friends, Export, Account, Backups] {
+        for check in [
+            Payments, Names, Friends, Export, Account, Backups, Hosts, Alerts,
+        ] {
             let (node, stop) = (Arc::clone(&node), stop.clone());
             tasks.spawn(async move {
                 while tokio::spawn(Arc::clone(&node).run_check(check, stop.clone()))
@@ -92,6 +98,8 @@ impl Node {
                 BackgroundCheck::Export => self.watch_export(&stop).await,
                 BackgroundCheck::Account => self.watch_account().await,
                 BackgroundCheck::Backups => self.watch_backups().await,
+                BackgroundCheck::Hosts => self.watch_hosts().await,
+                BackgroundCheck::Alerts => self.watch_alerts().await,
             }
         };
         stop.run_until_cancelled(work).await;

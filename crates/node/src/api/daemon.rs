@@ -14,6 +14,7 @@ use crate::{
     discovery::Discovery,
     gittorrent::{GitTorrentError, Magnet},
     health::ServiceHealth,
+    hosting::{HostCall, HostError},
     messages::{CallError, ChatStatus, Messenger},
     network::{EventBus, Playing, Transfer},
     preview::{Depth, Preview, PreviewError, Previews},
@@ -199,6 +200,14 @@ pub trait Daemon: Send + Sync + 'static {
     fn hang_up(&self) -> Result<(), CallError> {
         self.messenger()
             .map_or(Err(CallError::NoCall), Messenger::hang_up)
+    }
+
+    /// Handles a request for always-on mirrors or phone alerts. This method blocks.
+    ///
+    /// # Errors
+    /// [`HostError::NotRunning`].
+    fn host_call(&self, _call: HostCall) -> Result<serde_json::Value, HostError> {
+        Err(HostError::NotRunning)
     }
 
     /// The daemon's events.

@@ -269,7 +269,7 @@ impl Node {
 }
 
 impl Snapshot<'_> {
-    fn is_hidden(&self, peer: Peer) -> Result<bool, ReadError> {
+    pub(super) fn is_hidden(&self, peer: Peer) -> Result<bool, ReadError> {
         Ok(peer
             .account()
             .map_or(Ok(false), |account| self.reader.denies_account(account))?)

@@ -126,7 +126,8 @@ impl Node {
         let reach = self.daemon.connectivity().await.reach;
         let link = self.daemon.network().await.map(|network| network.link);
         let bare = || format!("ourspace:{}", self.account);
-        Invite::new(link.unwrap_or_else(bare), reach)
+        let mirrors = crate::hosting::mirror_addresses(&self.home).unwrap_or_default();
+        Invite::new(link.unwrap_or_else(bare), reach).with_mirrors(&mirrors)
     }
 
     /// The position in the event stream; it differs after every event.

@@ -23,7 +23,8 @@ pub const THEME: Setting<String> = Setting("web.look", PhantomData);
 /// The [`NOTIFICATION_REASONS`] that are turned off.
 pub const HIDDEN_NOTIFICATIONS: Setting<Vec<String>> = Setting("web.alerts", PhantomData);
 /// Whether the public web server starts with the node.
-pub const PUBLIC_SERVER: Setting<bool> = Setting("web.public", PhantomData);
+pub const PUBLIC_SERVER: Setting<bool> =
+    Setting(crate::hosting::server::PUBLIC_SERVER, PhantomData);
 /// Whether the account was created elsewhere, so that its posts may still arrive.
 pub const RESTORED: Setting<bool> = Setting("web.returned", PhantomData);
 /// Whether the user has read that Tox contacts learn each other's IP address.

@@ -97,6 +97,9 @@ impl Node {
 
     /// One round. A job that fails does not hold up the others.
     fn keep_up(&self, memory: &mut Memory) -> Result<(), MoveError> {
+        if self.home().is_mirror_only()? {
+            return self.exchange_claims(memory);
+        }
         let results = [
             self.correct_dates().map_err(MoveError::from),
             self.exchange_claims(memory),

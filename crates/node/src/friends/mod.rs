@@ -26,7 +26,7 @@ pub(crate) mod guarded;
 mod items;
 pub(crate) mod manage;
 mod media;
-mod outbox;
+pub(crate) mod outbox;
 pub(crate) mod own_state;
 mod pending;
 pub(crate) mod posts;

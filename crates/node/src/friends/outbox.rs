@@ -27,6 +27,13 @@ pub(super) fn is_due(private: Private<'_>, now: Millis) -> Result<bool, StoreErr
     Ok(false)
 }
 
+/// Whether a request, an acceptance or a removal has not been sent yet.
+pub(crate) fn has_unsent(private: Private<'_>) -> Result<bool, StoreError> {
+    Ok(pending::all(private)?
+        .iter()
+        .any(|entry| entry.tell_friend && entry.request.is_none()))
+}
+
 fn can_tell_friend(private: Private<'_>, entry: &Pending, now: Millis) -> Result<bool, StoreError> {
     Ok(entry.tell_friend
         && match roster::state_of(private, entry.account)? {

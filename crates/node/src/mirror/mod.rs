@@ -50,6 +50,7 @@ pub use index::index_pages;
 pub use media::{MediaDone, media};
 pub use media_state::{is_missing, names_no_media, wants_media};
 pub use own::{Merged, merge};
+pub(crate) use pause::is_paused;
 pub use pause::pause;
 pub use peer_blocks::PeerBlocks;
 pub(crate) use pieces::{piece, pieces};

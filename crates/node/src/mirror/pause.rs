@@ -22,6 +22,6 @@ pub fn pause(home: &Home, paused: bool) -> Result<(), MirrorError> {
     })
 }
 
-pub(super) fn is_paused(home: &Home) -> Result<bool, StoreError> {
+pub(crate) fn is_paused(home: &Home) -> Result<bool, StoreError> {
     Ok(home.store().read()?.setting(PAUSED)?.unwrap_or(false))
 }

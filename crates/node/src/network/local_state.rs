@@ -8,7 +8,12 @@ use std::{
 use ourspace_protocol::{account::Account, announcement::Announcement, dag::Cid, time::Millis};
 use ourspace_store::{Follow, Named};
 
-use crate::{HomeError, follows, home::Home, webfeeds};
+use crate::{
+    HomeError,
+    follows::{self, friends_and_contacts},
+    home::Home,
+    webfeeds,
+};
 
 /// Announcements read from the outbox per batch.
 const OUTBOX_BATCH: usize = 64;
@@ -48,7 +53,11 @@ pub(super) fn read(home: &Home, seen: Option<Cid>, now: Millis) -> Result<LocalS
     let public = public.iter().map(|follow| follow.account).chain([own]);
     let mut pushed: BTreeMap<Account, bool> = public.map(|account| (account, true)).collect();
     let mut quiet: BTreeSet<Account> = quiet.iter().map(|follow| follow.account).collect();
-    for friend in friends_and_contacts(home)? {
+    let subscribed = match home.is_mirror_only()? {
+        true => quiet.iter().copied().collect(),
+        false => friends_and_contacts(&home.store().read()?)?,
+    };
+    for friend in subscribed {
         pushed.extend(quiet.remove(&friend).then_some((friend, false)));
     }
     let (named, waiting) = {
@@ -77,17 +86,4 @@ fn reconcile(home: &Home, now: Millis) {
     if let Err(error) = webfeeds::reconcile(home, now) {
         tracing::warn!(%error, "could not apply your public web feed follows");
     }
-}
-
-fn friends_and_contacts(home: &Home) -> Result<Vec<Account>, HomeError> {
-    let reader = home.store().read()?;
-    let private = reader.private()?;
-    let active = private
-        .contacts()?
-        .into_iter()
-        .filter(|one| one.state.is_active());
-    Ok(active
-        .filter_map(|one| one.peer.account())
-        .chain(private.added_friends()?)
-        .collect())
 }

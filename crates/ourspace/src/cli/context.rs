@@ -143,6 +143,14 @@ impl Context {
         }
     }
 
+    /// Whether the data directory is that of an always-on mirror.
+    pub(crate) fn is_mirror_only(&self) -> bool {
+        // A mirror has no device key, so other nodes need not open their store for this.
+        !self.home.join("keys").join("device.json").exists()
+            && Home::open_reader(&self.home)
+                .is_ok_and(|home| home.is_mirror_only().unwrap_or(false))
+    }
+
     /// Opens the data directory read-only.
     pub(crate) fn open_reader(&self) -> Result<Home, Failure> {
         Home::open_reader(&self.home).map_err(|error| self.unopened(error))

@@ -10,7 +10,7 @@ const GROUPS: [(&str, &[&str]); 12] = [
         "Getting started",
         &["open", "init", "demo", "whoami", "invite"],
     ),
-    ("Running", &["run", "stop", "service", "phone"]),
+    ("Running", &["run", "stop", "service", "phone", "host"]),
     (
         "Posting",
         &[

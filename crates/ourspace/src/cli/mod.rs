@@ -16,4 +16,5 @@ pub(crate) mod person;
 pub(crate) mod post_text;
 pub(crate) mod prompt;
 pub(crate) mod qr;
+pub(crate) mod secret_arg;
 pub(crate) mod wallet;

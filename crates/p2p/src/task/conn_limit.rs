@@ -110,7 +110,7 @@ impl Task {
             .filter(|(id, _)| !leases.peers.contains(id));
         let mut others: Vec<_> = others.collect();
         others.sort_by_cached_key(|(id, peer)| (Reverse(worth.get(id)), peer.since));
-        let mut used = self.relays_in_use();
+        let mut used = &self.relays_in_use() | &self.hosts.mirrors;
         for kind in kinds {
             let all = others.iter().filter(|(id, peer)| kind(id, peer));
             used.extend(all.take(leases.budget.div_ceil(3)).map(|(id, _)| **id));

@@ -92,7 +92,11 @@ impl IpfsDht {
         }
     }
 
-    fn is_searchable(&self) -> bool {
+    pub(super) fn is_public(&self) -> bool {
+        self.which == Ipfs::Public
+    }
+
+    pub(super) fn is_searchable(&self) -> bool {
         self.finds_accounts() && self.bootstrap.joined
     }
 

@@ -119,6 +119,7 @@ impl Task {
         self.rows().store_mut().expire(before);
         self.contact_dht().store_mut().expire(now);
         self.keep_reach(now);
+        self.request_peers(now);
         self.check_public_address(now, false);
         let gossip = &self.gossip;
         self.upkeep

@@ -9,12 +9,14 @@ mod contacts;
 mod external;
 mod gittorrent;
 mod gossip;
+mod hosts;
 mod ipfs;
 mod links;
 mod maintenance;
 mod notices;
 mod observed;
 mod onion;
+mod peer_exchange;
 mod peers;
 mod provide;
 mod queries;
@@ -92,6 +94,8 @@ pub struct Task {
     gittorrent: gittorrent::Ports,
     contacts: contacts::Queries,
     successions: successions::Claims,
+    hosts: hosts::Hosts,
+    peer_requests: peer_exchange::Requests,
     counts: BTreeMap<&'static str, u64>,
     /// Accounts whose announcements did not fit in the event channel.
     deferred: Vec<Account>,
@@ -149,6 +153,7 @@ impl Task {
                 event = self.swarm.select_next_some() => self.swarm_event(event),
                 Some(checked) = self.ipfs.checks.join_next() => self.checked(checked),
                 Some(Ok(read)) = self.ranges.reads.join_next() => self.send_range(read),
+                Some(Ok(handled)) = self.hosts.handling.join_next() => self.send_host_response(handled),
                 Some(Ok(found)) = self.reach.external.lookups.join_next() => {
                     self.names_resolved(&found);
                 }
@@ -249,6 +254,7 @@ impl Task {
             Command::Post(post) => self.post(post),
             Command::GitTorrent(command) => self.gittorrent_command(command),
             Command::Contact(command) => self.contact_command(command),
+            Command::Host(command) => self.host_command(command),
             Command::Tor(command) => self.tor_command(command),
             Command::Successions(own, tell) => drop(tell.send(self.exchange_successions(own))),
             Command::Time(tell) => tell.send(self.peers.time()).unwrap_or(()),

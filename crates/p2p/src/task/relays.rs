@@ -70,13 +70,23 @@ impl Task {
         own.chain(self.reach.links.relays()).collect()
     }
 
+    pub(super) fn has_relay(&self) -> bool {
+        self.swarm.listeners().any(is_relayed)
+    }
+
     /// Makes and gives up reservations until they are as wanted.
     pub(super) fn keep_relays(&mut self, wanted: Wanted, now: Millis) {
         let relays = &mut self.reach.relays;
         relays
             .paused
             .retain(|_, pause| now < pause.at + FAILURE_TTL);
-        let ourspace = self.keep_kind(true, wanted.ourspace, now);
+        // A mirror that connects after other relays is used in addition to them.
+        let held = self.reach.relays.reservations.values().map(|one| one.relay);
+        let mut relays = held.chain(self.relay_candidates(true, now).map(|(relay, _)| relay));
+        let has_mirror =
+            wanted.ourspace > 0 && relays.any(|relay| self.hosts.mirrors.contains(&relay));
+        drop(relays);
+        let ourspace = self.keep_kind(true, wanted.ourspace + usize::from(has_mirror), now);
         // A stock relay stays beside OurSpace ones: its address is in provider records and links.
         let held = self.reservations(false).len().min(wanted.total);
         let missing = wanted.total.saturating_sub(ourspace);
@@ -128,7 +138,7 @@ impl Task {
         self.reservations(ourspace).len()
     }
 
-    /// Connected relays that may be asked, the nearest first.
+    /// Connected relays that may be asked: the user's mirrors, then the nearest.
     fn relay_candidates(
         &self,
         ourspace: bool,
@@ -144,7 +154,12 @@ impl Task {
             peer.relays && direct && is_ourspace(peer) == ourspace && is_free(id)
         });
         let mut usable: Vec<_> = usable.collect();
-        usable.sort_by_key(|(_, peer)| peer.round_trip.unwrap_or(Duration::MAX));
+        usable.sort_by_key(|(id, peer)| {
+            (
+                !self.hosts.mirrors.contains(id),
+                peer.round_trip.unwrap_or(Duration::MAX),
+            )
+        });
         let usable = usable.into_iter();
         let usable: Vec<_> = usable
             .map(|(id, peer)| (*id, peer.address.clone()))

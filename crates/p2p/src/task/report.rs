@@ -81,7 +81,7 @@ impl Task {
         Connectivity {
             probes_failed: self.reach.probes_failed,
             relay_error: self.reach.relays.error.clone(),
-            has_relay: self.swarm.listeners().any(is_relayed),
+            has_relay: self.has_relay(),
             failed_external: self.failed_configured_addresses(),
             ipfs: self.ipfs.status(),
         }

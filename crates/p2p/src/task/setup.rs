@@ -75,7 +75,8 @@ impl Task {
         config: &Config,
         internet: &Internet,
     ) -> Result<(Node, mpsc::Receiver<Event>, Self), NodeError> {
-        let (swarm, reach, memory) = swarm(config, internet)?;
+        let mut counts = BTreeMap::new();
+        let (swarm, reach, memory) = swarm(config, internet, &mut counts)?;
         let own = *swarm.local_peer_id();
         let (commands, come) = mpsc::channel(COMMANDS);
         let (events, told) = mpsc::channel(EVENTS);
@@ -102,7 +103,9 @@ impl Task {
             gittorrent: Default::default(),
             contacts: Default::default(),
             successions: Default::default(),
-            counts: BTreeMap::new(),
+            hosts: Default::default(),
+            peer_requests: BTreeMap::new(),
+            counts,
             deferred: Vec::new(),
             reach,
             next_maintenance: 0,
@@ -130,6 +133,7 @@ impl Task {
 fn swarm(
     config: &Config,
     internet: &Internet,
+    counts: &mut BTreeMap<&'static str, u64>,
 ) -> Result<(Swarm<Behaviour>, Reach, Meter), NodeError> {
     let key = key(&config.seed)?;
     let listen = addresses(&config.listen)?;
@@ -150,6 +154,7 @@ fn swarm(
                 if has_fallback && crate::address::is_quic(&address) && is_unsupported(&error) =>
             {
                 tracing::warn!("this system does not support QUIC; using TCP only");
+                counts.insert("quic_unsupported", 1);
             }
             result => drop(result.map_err(|error| NodeError::listen(address, &error))?),
         }

@@ -1,13 +1,15 @@
-//! The exchange of succession claims with peers. The protocol is in [`crate::successions`].
+//! The exchange of succession claims with peers (`/ourspace/succession/1`, spec 6.4).
+//!
+//! The request is a list of claims, and the response is empty. A node never asks about an account, so
+//! it does not reveal whom it follows quietly.
 
 use std::collections::{BTreeSet, HashMap};
 
-use libp2p::{
-    PeerId,
-    request_response::{Event, Message},
-};
+use libp2p::{PeerId, request_response::Message};
+use ourspace_protocol::succession;
 
 use super::Task;
+use crate::bytes_protocol::Event;
 
 /// This node's claims, and the last list of each connected peer.
 #[derive(Debug, Default)]
@@ -38,11 +40,11 @@ impl Task {
             self.swarm
                 .behaviour_mut()
                 .successions
-                .send_request(&peer, own.clone());
+                .send_request(&peer, succession::pack(own));
         }
     }
 
-    pub(super) fn succession_event(&mut self, event: Event<Vec<Vec<u8>>, ()>) {
+    pub(super) fn succession_event(&mut self, event: Event) {
         if let Event::Message {
             peer,
             message: Message::Request {
@@ -53,12 +55,15 @@ impl Task {
         {
             let heard = &mut self.successions.heard;
             heard.retain(|peer, _| self.swarm.is_connected(peer));
-            heard.insert(peer, request);
+            heard.insert(
+                peer,
+                succession::unpack(&request).map(<[u8]>::to_vec).collect(),
+            );
             // The peer may have gone.
             self.swarm
                 .behaviour_mut()
                 .successions
-                .send_response(channel, ())
+                .send_response(channel, Vec::new())
                 .unwrap_or(());
         }
     }

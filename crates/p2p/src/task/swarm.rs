@@ -158,6 +158,8 @@ impl Task {
             BehaviourEvent::Gittorrent(event) => self.gittorrent_event(event),
             BehaviourEvent::Contacts(event) => self.contact_event(event),
             BehaviourEvent::Successions(event) => self.succession_event(event),
+            BehaviourEvent::Hosts(event) => self.host_event(event),
+            BehaviourEvent::PeerExchange(event) => self.peer_exchange_event(event),
             BehaviourEvent::Ranges(event) => self.range_event(event),
             BehaviourEvent::Upnp(event) => self.upnp.on_event(event),
             BehaviourEvent::Reach(event) => self.reach_event(event),
@@ -195,6 +197,7 @@ impl Task {
                 self.execute(out);
                 self.ask_who_speaks(peer);
                 self.send_successions(peer);
+                self.request_peers(now);
                 self.queries.met(&mut self.swarm.behaviour_mut().rows, peer);
             }
             peer_protocol::Event::Another(peer) => {

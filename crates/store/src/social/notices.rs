@@ -257,6 +257,18 @@ impl Reader<'_> {
         owed(self.conn()?, rest, &[&instant(now)?, &most(limit)])
     }
 
+    /// The recipients of outgoing notices, newest first, and whether each has one that no mirror stores.
+    ///
+    /// # Errors
+    /// [`StoreError`] on a database error.
+    pub fn notice_recipients(&self) -> Result<Vec<(Account, bool)>, StoreError> {
+        let mut find = self.conn()?.prepare_cached(
+            "SELECT target, max(keepers = '') FROM notice WHERE owed > 0 GROUP BY target ORDER BY max(came) DESC",
+        )?;
+        let rows = find.query_map([], |row| Ok((Account(row.get(0)?), row.get(1)?)))?;
+        Ok(rows.collect::<Result<_, _>>()?)
+    }
+
     /// When the next outgoing notice is due.
     ///
     /// # Errors

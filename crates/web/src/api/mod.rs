@@ -13,6 +13,7 @@ mod export;
 mod follow_options;
 mod friends;
 mod gittorrent;
+mod hosts;
 mod message_files;
 mod messages;
 mod names;
@@ -135,6 +136,7 @@ fn routes() -> impl Iterator<Item = &'static Route> {
         .chain(contacts::ROUTES)
         .chain(suggestions::ROUTES)
         .chain(admin::ROUTES)
+        .chain(hosts::ROUTES)
         .chain(recovery::ROUTES)
 }
 

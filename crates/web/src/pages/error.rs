@@ -13,6 +13,7 @@ use ourspace_node::{
     backup::BackupError,
     devices::DevicesError,
     follows::FollowError,
+    hosting::HostError,
     import::ImportError,
     mirror::MirrorError,
     notices::ThreadError,
@@ -20,7 +21,7 @@ use ourspace_node::{
     read::ReadError,
     webfeeds::WebFeedError,
 };
-use ourspace_protocol::{account::AccountError, verify::Refusal};
+use ourspace_protocol::{account::AccountError, host, verify::Refusal};
 use ourspace_wallet::{KeystoreError, backup::BackupError as SealError, join::JoinError};
 
 use crate::{i18n::Locale, site::FindError, uploads::UploadError};
@@ -167,6 +168,15 @@ known!(
         BackupError::Seal(
             SealError::Damaged { .. } | SealError::Truncated { .. } | SealError::Trailing { .. },
         ) => Some("file-cut"),
+        _ => None,
+    },
+    HostError: |error| match error {
+        HostError::Code(_) => Some("host-code-invalid"),
+        HostError::Refused(host::Refusal::Code) => Some("host-code-used"),
+        HostError::Refused(host::Refusal::Full) => Some("host-no-room"),
+        HostError::Refused(host::Refusal::Revoked) => Some("host-revoked"),
+        HostError::Unreachable => Some("host-unreachable"),
+        HostError::Topic => Some("ntfy-invalid"),
         _ => None,
     },
     JoinError: |_| Some("device-code-wrong"),

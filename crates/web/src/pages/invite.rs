@@ -20,12 +20,15 @@ struct Page {
     name: Option<String>,
     /// Where the link works.
     scope: String,
+    /// Why there is no relay, if Tor is offered.
+    no_relay: Option<String>,
     /// The link as an SVG picture.
     code: String,
 }
 
 pub(super) async fn invite(request: PageRequest) -> Response {
     let invite = request.node().invite().await;
+    let report = request.node().daemon().connectivity().await;
     request
         .answer(move |request| {
             let snapshot = request.snapshot()?;
@@ -34,6 +37,9 @@ pub(super) async fn invite(request: PageRequest) -> Response {
                 shell: request.shell(&view, "people", request.words.t("invite"))?,
                 name: snapshot.name_of(request.own())?.map(|name| name.display()),
                 scope: Explain(request.words).invite(&invite),
+                no_relay: report
+                    .suggests_tor()
+                    .then(|| Explain(request.words).reach(&report).text),
                 code: Qr::of(&invite.link).map_err(PageError::failed)?.svg(),
                 invite,
             })

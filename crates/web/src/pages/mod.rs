@@ -18,13 +18,14 @@ mod edit;
 mod error;
 mod friends;
 mod handles;
-
+mod hosts;
 mod import_export;
 mod invite;
 mod lists;
 mod magnet;
 mod message_files;
 mod messages;
+mod mirror_status;
 mod moves;
 mod name;
 pub(crate) mod network;
@@ -134,6 +135,20 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .with_state(app)
 }
 
+/// The pages of a mirror-only node.
+pub(crate) fn mirror_router(app: Arc<AppState>) -> Router {
+    Router::new()
+        .route("/", get(mirror_status::page).post(mirror_status::change))
+        .route("/network/public", post(network::share))
+        .merge(open())
+        .fallback(|| async { request::go("/") })
+        .layer(middleware::from_fn_with_state(
+            app.auth.clone(),
+            sign_in::guard,
+        ))
+        .with_state(app)
+}
+
 fn settings_and_access() -> Router<Arc<AppState>> {
     Router::new()
         .route(
@@ -146,6 +161,9 @@ fn settings_and_access() -> Router<Arc<AppState>> {
         .route("/password-strength", post(password::rate))
         .route("/settings/phone", get(phone::page).post(phone::switch))
         .route("/settings/phone/revoke", post(phone::revoke))
+        .route("/settings/phone/alerts", post(phone::alerts))
+        .route("/settings/mirror", get(hosts::page).post(hosts::add))
+        .route("/settings/mirror/change", post(hosts::change))
         .route("/settings/startup", post(startup::set))
         .route("/settings/quit", post(startup::quit))
         .route("/devices/ask", post(devices::ask))

@@ -54,6 +54,7 @@ struct Page {
 struct Report {
     /// Failed services, reachability and the DHTs.
     status: Vec<Finding>,
+    suggests_tor: bool,
     third_parties: Vec<String>,
     tor: TorView,
     tor_findings: Vec<Finding>,
@@ -77,6 +78,7 @@ impl Report {
                 explain.status(connectivity),
             ]
             .concat(),
+            suggests_tor: connectivity.suggests_tor(),
             third_parties: explain.third_parties(connectivity),
             tor_findings: explain.tor(&tor),
             tor: TorView { url, ..tor },

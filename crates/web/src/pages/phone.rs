@@ -3,7 +3,10 @@
 use askama::Template;
 use axum::{Extension, Form, response::Response};
 use ourspace_media::Qr;
-use ourspace_node::access::{AccessError, Channel, Endpoint, PhoneView};
+use ourspace_node::{
+    access::{AccessError, Channel, Endpoint, PhoneView},
+    hosting::{AlertsView, HostError},
+};
 use ourspace_protocol::time::{Millis, parse_rfc3339};
 use serde::Deserialize;
 
@@ -21,6 +24,7 @@ struct Page {
     shell: Shell,
     tabs: Vec<Tab>,
     phone: PhoneView,
+    alerts: AlertsView,
     tor_only: bool,
     now: Millis,
     tor_status: Option<String>,
@@ -57,6 +61,28 @@ pub(super) struct Switch {
 #[derive(Deserialize)]
 pub(super) struct Revoke {
     id: String,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Alerts {
+    topic: Option<String>,
+    off: Option<String>,
+}
+
+/// Turns alerts off, or sets the topic if there is one and sends a test alert.
+pub(super) async fn alerts(request: PageRequest, Form(form): Form<Alerts>) -> Response {
+    request
+        .answer(move |request| {
+            if form.off.is_some() || form.topic.is_some() {
+                request.node().set_phone_alerts(form.topic.as_deref())?;
+            }
+            match request.node().send_phone_alert() {
+                // The page shows the cause.
+                Ok(()) | Err(HostError::Alert(_)) => Ok(go("/settings/phone#ntfy")),
+                Err(error) => Err(error.into()),
+            }
+        })
+        .await
 }
 
 pub(super) async fn page(request: PageRequest, Extension(session): Extension<Session>) -> Response {
@@ -121,5 +147,6 @@ fn render(
         own_login: session.login().unwrap_or_default(),
         codes: codes.collect::<Result<_, _>>().map_err(PageError::failed)?,
         phone,
+        alerts: request.node().phone_alerts()?,
     })
 }

@@ -34,7 +34,7 @@ use ourspace_wallet::SecretKey;
 use super::error::PageError;
 use crate::{
     assets,
-    explain::Explain,
+    explain::{Explain, Finding},
     i18n::Locale,
     state::AppState,
     view::{Person, View},
@@ -128,6 +128,8 @@ pub(super) struct Banners {
     /// The account's problems, each as the key of a text and the page that solves it.
     pub(super) problems: Vec<(&'static str, &'static str)>,
     pub(super) posted: Option<Posted>,
+    /// Whether it is safe to turn off the computer.
+    pub(super) mirror: Option<Finding>,
     /// A lack of disk space.
     pub(super) disk: Option<String>,
     /// Whether the timeline offers to start the node at login.
@@ -274,6 +276,18 @@ impl PageRequest {
         Ok(view)
     }
 
+    /// The state of the user's best mirror.
+    pub(super) fn mirror_state(&self) -> Result<Option<Finding>, PageError> {
+        let best = self
+            .node()
+            .hosting()?
+            .hosts
+            .iter()
+            .map(|host| host.state)
+            .min();
+        Ok(best.map(|state| Explain(self.words).host(state)))
+    }
+
     /// The follows whose feed has never arrived, each with what was tried.
     pub(super) fn pending(&self) -> Vec<(Account, Vec<String>)> {
         let (discovery, now) = (self.app.node.daemon().discovery(), self.app.node.now());
@@ -303,6 +317,7 @@ impl PageRequest {
             heard: self.heard.clone(),
             banners: Banners {
                 problems: Vec::new(),
+                mirror: None,
                 autostart: self.app.offers_autostart.load(Ordering::Relaxed),
                 posted: self.posted(view)?,
                 disk: DiskProblem::noticed(self.home())?.map(|problem| match problem {

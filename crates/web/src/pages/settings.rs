@@ -80,11 +80,12 @@ enum Section {
 }
 
 /// The tabs' names, which are also the keys of their titles.
-const TABS: [&str; 7] = [
+const TABS: [&str; 8] = [
     "profile",
     "preferences",
     "moderation",
     "phone",
+    "mirror",
     "account",
     "recovery",
     "system",
@@ -95,7 +96,7 @@ pub(super) fn tabs(words: Locale, open: &str) -> Vec<Tab> {
         name: words.t(name),
         open: name == open,
         href: match name {
-            "phone" | "recovery" => format!("/settings/{name}"),
+            "phone" | "mirror" | "recovery" => format!("/settings/{name}"),
             _ => format!("/settings?tab={name}"),
         },
     };

@@ -116,6 +116,17 @@ pub(super) struct Posts {
     pub(super) older: Option<String>,
 }
 
+/// What an open timeline updates.
+#[derive(Template)]
+#[template(
+    source = r#"{{ posts|safe }}{% include "mirror_state.html" %}"#,
+    ext = "html"
+)]
+struct Newest {
+    posts: Posts,
+    mirror: Option<crate::explain::Finding>,
+}
+
 /// The fragment for a post just published from an open page.
 #[derive(Template)]
 #[template(path = "fresh.html")]
@@ -157,12 +168,8 @@ pub(super) async fn timeline(request: PageRequest, Query(params): Query<Params>)
             };
             let neighbours = !snapshot.setting(&DEMO_ACCOUNTS)?.is_empty();
             let returned = snapshot.setting(&RESTORED)?;
-            let mut shell = request.shell(&view, "timeline", request.words.t("timeline"))?;
-            // Reading works without a device key, too.
-            let problems = request.node().account_problems().unwrap_or_default();
-            shell.banners.problems = problems.into_iter().filter_map(banner).collect();
             html(&Page {
-                shell,
+                shell: shell(request, &view)?,
                 tabs: Tab::all(request.words, &snapshot, &at)?,
                 posts,
                 newest,
@@ -183,6 +190,15 @@ pub(super) async fn timeline(request: PageRequest, Query(params): Query<Params>)
             })
         })
         .await
+}
+
+fn shell(request: &PageRequest, view: &View<'_>) -> Result<Shell, PageError> {
+    let mut shell = request.shell(view, "timeline", request.words.t("timeline"))?;
+    // Reading works without a device key, too.
+    let problems = request.node().account_problems().unwrap_or_default();
+    shell.banners.problems = problems.into_iter().filter_map(banner).collect();
+    shell.banners.mirror = request.mirror_state()?;
+    Ok(shell)
 }
 
 fn banner(problem: AccountProblem) -> Option<(&'static str, &'static str)> {
@@ -295,7 +311,10 @@ pub(super) async fn newest(request: PageRequest, Query(params): Query<Params>) -
     request
         .answer(move |request| {
             let snapshot = request.snapshot()?;
-            html(&posts(request, &request.view(&snapshot)?, &params)?)
+            html(&Newest {
+                posts: posts(request, &request.view(&snapshot)?, &params)?,
+                mirror: request.mirror_state()?,
+            })
         })
         .await
 }

@@ -16,6 +16,7 @@ mod stream;
 
 use std::sync::Arc;
 
+use askama::Template;
 use axum::{
     Router,
     body::Bytes,
@@ -39,6 +40,13 @@ pub(crate) use reply::found;
 
 /// Browsers ask for it beside any page; it is not part of the feed.
 static ICON: &[u8] = include_bytes!("../../assets/favicon.ico");
+
+/// The front page of a mirror-only node, which does not name its users.
+#[derive(Template)]
+#[template(path = "mirror_public.html")]
+struct MirrorPage {
+    words: Locale,
+}
 
 /// A data directory's feed, served as a site.
 #[derive(Debug)]
@@ -129,6 +137,10 @@ async fn answer(
     // Rendering and reading are blocking operations.
     let found = tokio::task::spawn_blocking(move || match path.strip_prefix(READER) {
         Some(pay::FILE) => Ok(Found::in_memory(&path, pay::answer(&site.0, &query, words))),
+        _ if path.is_empty() && site.home().is_mirror_only()? => {
+            let page = MirrorPage { words }.render().unwrap_or_default();
+            Ok(Found::in_memory("index.html", page.into()))
+        }
         _ => match podcast {
             Some(base) => site.1.find((site.home(), site.account()), &path, &base),
             None => site.find(&path, openly),

@@ -120,8 +120,11 @@ impl PhoneServer {
     }
 
     async fn listen_lan(&self, address: Ipv4Addr) -> Result<Listener> {
-        let certificate =
-            tls::Certificate::load_or_create(&access::folder(self.home.path()), address)?;
+        let certificate = tls::Certificate::load_or_create(
+            &access::folder(self.home.path()),
+            address,
+            crate::clock::now(),
+        )?;
         let tcp = Port::usual(PORT).listen(address, self.home.path()).await?;
         let address = tcp.local_addr()?;
         let endpoint = Endpoint {

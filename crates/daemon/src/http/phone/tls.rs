@@ -10,7 +10,7 @@ use std::{
 };
 
 use ourspace_node::access;
-use ourspace_protocol::{hash::sha256, seams::is_public};
+use ourspace_protocol::{hash::sha256, seams::is_public, time::Millis};
 use rcgen::{CertificateParams, DnType, ExtendedKeyUsagePurpose, KeyPair};
 use tokio::{
     net::TcpStream,
@@ -33,6 +33,12 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Beyond this many unfinished handshakes, the oldest is dropped.
 const MAX_HANDSHAKES: usize = 64;
 
+const DAY: Millis = 24 * 60 * 60 * 1000;
+/// Apple accepts certificates that are valid for at most 825 days.
+const LIFETIME: Millis = 820 * DAY;
+/// An older certificate is replaced when its listener starts.
+const RENEW_AFTER: Millis = 730 * DAY;
+
 /// The certificate of one address. It is kept, because browsers remember the one that was accepted.
 pub(super) struct Certificate {
     der: CertificateDer<'static>,
@@ -40,9 +46,17 @@ pub(super) struct Certificate {
 }
 
 impl Certificate {
-    pub(super) fn load_or_create(folder: &Path, address: Ipv4Addr) -> Result<Self> {
+    pub(super) fn load_or_create(folder: &Path, address: Ipv4Addr, now: Millis) -> Result<Self> {
         let path = folder.join(format!("{address}.pem"));
-        if let Ok(stored) = Self::parse(&fs::read(&path).unwrap_or_default()) {
+        // The file's first line is the start of the validity period.
+        let text = fs::read_to_string(&path).unwrap_or_default();
+        let age = text
+            .lines()
+            .next()
+            .and_then(|line| now.checked_sub(line.parse().ok()?));
+        if age.is_some_and(|age| age < RENEW_AFTER)
+            && let Ok(stored) = Self::parse(text.as_bytes())
+        {
             return Ok(stored);
         }
         let (key, mut params) = (
@@ -53,7 +67,14 @@ impl Certificate {
             .distinguished_name
             .push(DnType::CommonName, "OurSpace");
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
-        let pem = params.self_signed(&key)?.pem() + &key.serialize_pem();
+        let start = now.saturating_sub(DAY);
+        params.not_before = rcgen::date_time_ymd(1970, 1, 1) + Duration::from_millis(start);
+        params.not_after = params.not_before + Duration::from_millis(LIFETIME);
+        let pem = format!(
+            "{start}\n{}{}",
+            params.self_signed(&key)?.pem(),
+            key.serialize_pem()
+        );
         access::save(&path, pem.as_bytes())?;
         Self::parse(pem.as_bytes())
     }
@@ -140,5 +161,32 @@ impl axum::serve::Listener for Listener {
 
     fn local_addr(&self) -> io::Result<SocketAddr> {
         self.tcp.local_addr()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_certificate_lasts_820_days_and_is_renewed_before_that() {
+        let folder = tempfile::tempdir().unwrap();
+        // Day 20,455 is 2 January 2026.
+        let on = |day: u64| {
+            Certificate::load_or_create(folder.path(), Ipv4Addr::LOCALHOST, (20_455 + day) * DAY)
+                .unwrap()
+                .der
+        };
+        let first = on(0);
+        let der = String::from_utf8_lossy(&first);
+        assert!(der.contains("260101000000Z") && der.contains("280331000000Z"));
+        assert_eq!(on(700), first);
+        let second = on(750);
+        assert_ne!(second, first);
+        assert_ne!(
+            on(0),
+            second,
+            "one from a clock that was ahead is not valid yet"
+        );
     }
 }

@@ -73,13 +73,25 @@ pub(crate) fn run(context: &Context) -> Outcome {
         }],
         false => node(context)?,
     };
-    findings.push(posts(context));
+    let has_account = !context.is_mirror_only();
+    findings.extend(has_account.then(|| posts(context)));
     findings.extend(files(context));
-    findings.extend(device(context));
-    findings.extend(backups(context));
+    if has_account {
+        findings.extend(device(context));
+        findings.extend(backups(context));
+        let hosting = context
+            .read_only_node()
+            .ok()
+            .and_then(|node| node.hosting().ok());
+        let hosts = hosting.iter().flat_map(|view| &view.hosts);
+        findings.extend(hosts.map(|host| Explain::english().host(host.state)));
+    }
     findings.push(disk(&context.home));
     // Tox is optional, so its absence does not fail the check.
-    if !is_unresponsive && let Ok((_, text)) = super::message::tox_status(context) {
+    if has_account
+        && !is_unresponsive
+        && let Ok((_, text)) = super::message::tox_status(context)
+    {
         findings.push(Finding {
             what: "tox",
             ok: true,

@@ -6,11 +6,7 @@ use clap::{Args, Subcommand};
 use ourspace_node::guardians::Guardians;
 use ourspace_protocol::account::Account;
 
-use super::{
-    Outcome,
-    friend::accounts,
-    init::{phrase, source::Unread},
-};
+use super::{Outcome, friend::accounts, init::phrase};
 use crate::{
     cli::{
         context::Context,
@@ -18,6 +14,7 @@ use crate::{
         parse,
         person::Person,
         prompt,
+        secret_arg::SecretArg,
     },
     failure::Failure,
 };
@@ -54,7 +51,7 @@ Examples:
         threshold: u8,
         /// Read the successor phrase from standard input (only `-` is accepted)
         #[arg(long, value_name = "-")]
-        mnemonic: Option<Unread>,
+        mnemonic: Option<SecretArg>,
     },
     /// Get the recovery code of a friend who has lost their account
     #[command(after_help = "\
@@ -85,7 +82,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             threshold,
             mnemonic,
         }) => {
-            Unread::check(mnemonic.as_ref(), &[])?;
+            SecretArg::check(mnemonic.as_ref(), &[])?;
             let guardians = accounts(context, who)?;
             let text = match context.can_ask() {
                 true => prompt::hidden("Successor phrase (input hidden): ")?,

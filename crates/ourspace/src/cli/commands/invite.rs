@@ -33,7 +33,9 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         true => invite_link::without_onion(node.account(), &network).to_string(),
         false => invite_link::of(node.account(), &network).to_string(),
     };
-    let invite = node.named_invite(Invite::new(link, network.connectivity.reach))?;
+    let invite = node.named_invite(
+        Invite::new(link, network.connectivity.reach).with_mirrors(&network.mirrors),
+    )?;
     let link = &invite.invite.link;
     let picture = qr::show(link, arguments.qr.as_deref())?;
     let mut text = format!(

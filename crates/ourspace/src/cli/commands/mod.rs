@@ -28,6 +28,7 @@ mod follows;
 mod friend;
 mod gittorrent;
 mod guardians;
+mod host;
 mod import;
 mod init;
 mod invite;
@@ -45,6 +46,7 @@ mod payments;
 mod peers;
 mod people;
 mod phone;
+mod phone_alerts;
 mod post;
 mod posted;
 mod profile;
@@ -143,6 +145,8 @@ pub(crate) enum Command {
     Service(service::Arguments),
     /// Pair a phone, and list or revoke signed-in browsers
     Phone(phone::Arguments),
+    /// Stay online through an always-on mirror, or manage one
+    Host(host::Arguments),
     /// Change your password
     Password(password::Arguments),
     /// Follow an account or a web feed
@@ -260,9 +264,39 @@ fn chosen(arguments: Arguments) -> Result<Command, Failure> {
     }
 }
 
+/// On a mirror-only node, refuses the commands that need an account.
+fn check_mirror(command: Command, context: &Context) -> Result<Command, Failure> {
+    use Command::{
+        Completions, Doctor, Follows, Host, Init, Man, Mirror, Open, Peers, Purge,
+        Recovery as Other, Resolve, Run, Service, Status, Stop, Timeline, Tor,
+    };
+    match command {
+        Completions(_)
+        | Doctor(_)
+        | Follows(_)
+        | Host(_)
+        | Init(_)
+        | Man(_)
+        | Mirror(_)
+        | Open(_)
+        | Peers(_)
+        | Purge(_)
+        | Resolve(_)
+        | Run(_)
+        | Service(_)
+        | Stop(_)
+        | Timeline(_)
+        | Tor(_)
+        | Other(Recovery::Repair(_)) => Ok(command),
+        _ if !context.is_mirror_only() => Ok(command),
+        Status(_) => Ok(Host(host::Arguments::default())),
+        _ => Err(ourspace_node::hosting::HostError::MirrorOnly.into()),
+    }
+}
+
 /// Runs a command.
 pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
-    let command = chosen(arguments)?;
+    let command = check_mirror(chosen(arguments)?, context)?;
     let told = match &command {
         // It may run for weeks, so print warnings first.
         Command::Run(_) => {
@@ -320,6 +354,7 @@ fn dispatch(command: Command, context: &Context) -> Outcome {
         Command::Open(arguments) => open::run(&arguments, context),
         Command::Service(arguments) => service::run(&arguments, context),
         Command::Phone(arguments) => phone::run(&arguments, context),
+        Command::Host(arguments) => host::run(&arguments, context),
         Command::Password(arguments) => password::run(&arguments, context),
         Command::Man(arguments) => man::run(&arguments, context),
         Command::Stop(stop::Arguments {}) => stop::run(context),

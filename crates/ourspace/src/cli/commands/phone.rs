@@ -44,6 +44,8 @@ enum Action {
         #[arg(long, value_name = "FILE")]
         qr: Option<PathBuf>,
     },
+    /// Get an alert on your phone when something new arrives
+    Alerts(super::phone_alerts::Arguments),
     /// Sign out a browser
     Revoke {
         /// Login ID, as `ourspace phone` lists it
@@ -72,6 +74,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             (lan || !tor).then_some(false),
             (tor || !lan).then_some(false),
         )?,
+        Action::Alerts(arguments) => return super::phone_alerts::run(arguments, context),
         Action::Pair { qr } => return pair(&node, qr.as_deref(), context),
         Action::Revoke { id } => {
             node.revoke_login(id)?;

@@ -26,10 +26,12 @@ use zeroize::Zeroizing;
 
 use super::{
     Outcome, init,
-    init::{phrase, phrase::New, source::Unread},
+    init::{phrase, phrase::New},
 };
 use crate::{
-    cli::{context::Context, output_file, parse, password::PasswordArgs, prompt},
+    cli::{
+        context::Context, output_file, parse, password::PasswordArgs, prompt, secret_arg::SecretArg,
+    },
     failure::Failure,
 };
 
@@ -72,10 +74,10 @@ pub(crate) struct Arguments {
     password: PasswordArgs,
     /// Read the successor phrase or guardians' codes from standard input (only `-` is accepted)
     #[arg(long, value_name = "-")]
-    mnemonic: Option<Unread>,
+    mnemonic: Option<SecretArg>,
     /// Catches a phrase passed as arguments, so that it is never printed
     #[arg(hide = true)]
-    rest: Vec<Unread>,
+    rest: Vec<SecretArg>,
     /// Check the phrase against the lost account's signed record (record.cbor on its site)
     #[arg(long, value_name = "FILE")]
     record: Option<PathBuf>,
@@ -113,7 +115,7 @@ struct Answer {
 type Words = Vec<&'static str>;
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    Unread::check(arguments.mnemonic.as_ref(), &arguments.rest)?;
+    SecretArg::check(arguments.mnemonic.as_ref(), &arguments.rest)?;
     let named = arguments
         .account
         .as_deref()

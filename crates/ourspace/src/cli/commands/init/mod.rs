@@ -31,6 +31,7 @@ const EXAMPLES: &str = "\
 Examples:
   ourspace init
   ourspace init --tor-only
+  ourspace init --mirror-only
   ourspace init --yes --password-file password.txt --json
   ourspace init --yes --mnemonic - < phrase.txt
   ourspace init --import-keystore UTC--2026-01-01--f39fd6e5
@@ -55,6 +56,9 @@ pub(crate) struct Arguments {
     /// Send nothing outside Tor from this data directory, ever
     #[arg(long)]
     tor_only: bool,
+    /// Set up an always-on mirror, with no account and no keys (see `ourspace host`)
+    #[arg(long, conflicts_with_all = ["tor_only", "mnemonic", "import_keystore", "wallet"])]
+    mirror_only: bool,
     /// Don't create a successor phrase (you can't recover the account if its key is lost)
     #[arg(long, help_heading = "New phrase options")]
     no_successor: bool,
@@ -62,6 +66,15 @@ pub(crate) struct Arguments {
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     arguments.source.check()?;
+    if arguments.mirror_only {
+        ourspace_node::hosting::init(&context.home)?;
+        return super::host::run(&Default::default(), context);
+    }
+    if context.is_mirror_only() {
+        return Err(Failure::refused(
+            "this data directory is a mirror: choose another for your account with --home",
+        ));
+    }
     if let Some(wallet) = arguments.elsewhere.wallet()? {
         return elsewhere::run(arguments, wallet, context);
     }

@@ -1,11 +1,8 @@
 //! Imports an existing account key from a recovery phrase or a keystore file.
 
 use std::{
-    convert::Infallible,
-    fmt,
     io::{self, Write as _},
     path::{Path, PathBuf},
-    str::FromStr,
 };
 
 use clap::Args;
@@ -15,47 +12,12 @@ use ourspace_wallet::{
     mnemonic::{Length, Mnemonic},
     pasted,
 };
-use zeroize::Zeroizing;
 
 use super::phrase::{key_of, read_list};
 use crate::{
-    cli::{context::Context, password::PasswordArgs, prompt},
+    cli::{context::Context, password::PasswordArgs, prompt, secret_arg::SecretArg},
     failure::Failure,
 };
-
-/// An argument that may be a secret passed by mistake; never printed.
-#[derive(Clone)]
-pub(crate) struct Unread(Zeroizing<String>);
-
-impl FromStr for Unread {
-    type Err = Infallible;
-
-    fn from_str(text: &str) -> Result<Self, Infallible> {
-        Ok(Self(Zeroizing::new(text.to_owned())))
-    }
-}
-
-impl fmt::Debug for Unread {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("…")
-    }
-}
-
-impl Unread {
-    /// Accepts only `-` (standard input), with no further arguments.
-    pub(crate) fn check(given: Option<&Self>, rest: &[Self]) -> Result<(), Failure> {
-        match given {
-            _ if !rest.is_empty() => {}
-            Some(word) if word.0.as_str() != "-" => {}
-            _ => return Ok(()),
-        }
-        Err(Failure::usage(
-            "phrases are not accepted as arguments, because other programs can read the command \
-             line: use `--mnemonic -` and standard input (if that was a real phrase, treat it \
-             as compromised)",
-        ))
-    }
-}
 
 /// Options for the source of the account key.
 #[derive(Debug, Args)]
@@ -63,10 +25,10 @@ pub(super) struct Source {
     /// Read an existing recovery phrase from standard input (only `-` is accepted)
     #[arg(long, value_name = "-", conflicts_with_all = ["import_keystore", "wallet"])]
     #[arg(help_heading = "Existing key options")]
-    mnemonic: Option<Unread>,
+    mnemonic: Option<SecretArg>,
     /// Catches a phrase passed as arguments, so that it is never printed
     #[arg(hide = true)]
-    rest: Vec<Unread>,
+    rest: Vec<SecretArg>,
     /// Import the account key from a keystore file (Web3 Secret Storage v3)
     #[arg(long, value_name = "FILE", conflicts_with = "wallet")]
     #[arg(help_heading = "Existing key options")]
@@ -92,7 +54,7 @@ pub(super) struct Lists {
 impl Source {
     /// Validates the arguments before anything is changed.
     pub(super) fn check(&self) -> Result<(), Failure> {
-        Unread::check(self.mnemonic.as_ref(), &self.rest)
+        SecretArg::check(self.mnemonic.as_ref(), &self.rest)
     }
 
     /// Length of generated phrases.

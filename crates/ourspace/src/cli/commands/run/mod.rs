@@ -220,6 +220,13 @@ fn print(context: &Context, answer: &Answer<'_>) -> Result<(), Failure> {
             answer.app
         ));
     };
+    if context.is_mirror_only() {
+        return context.output.raw(&format!(
+            "The mirror is running. Add a user with `ourspace host pair`.\n\
+             Its status page, on this computer (keep this link private):\n{}\nPress Ctrl-C to stop.\n",
+            answer.app
+        ));
+    }
     let mut text = format!(
         "Open OurSpace in a browser on this computer (keep this link private):\n{}\n",
         answer.app

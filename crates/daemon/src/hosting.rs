@@ -1,0 +1,127 @@
+//! Connects always-on mirrors and phone alerts to the network.
+
+use std::{sync::Arc, time::Duration};
+
+use anyhow::{anyhow, bail, ensure};
+use ourspace_http::{
+    HttpError,
+    client::{Ask, Limits},
+};
+use ourspace_node::{
+    api::Node,
+    connectivity::Connectivity,
+    hosting::{ALERT_TEXT, HostCall, NodeAddresses},
+};
+use ourspace_protocol::host::{MAX_ADDRESSES, Response, addresses_of};
+use serde_json::{Value, json};
+use tokio::{
+    task::spawn_blocking,
+    time::{sleep, timeout},
+};
+use tokio_util::sync::CancellationToken;
+
+use crate::{
+    adapters::http_client,
+    egress::Purpose,
+    error::{Describe as _, Result},
+    invite_link,
+    status::NetworkView,
+    wiring::Parts,
+};
+
+/// The timeout of a request to a mirror, including the dial.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(45);
+/// The pause after each request, so that strangers cannot keep a core busy with signatures.
+const REQUEST_PAUSE: Duration = Duration::from_millis(10);
+const ALERT_LIMITS: Limits = Limits {
+    head: Duration::from_secs(10),
+    total: Duration::from_secs(15),
+    ..Limits::bytes(64 << 10)
+};
+
+/// The service of a mirror-only node, which answers its users.
+pub(crate) async fn serve(
+    (node, parts): (Arc<Node>, Arc<Parts>),
+    stop: CancellationToken,
+) -> Result<()> {
+    let mut requests = parts.node.serve_hosting().await;
+    while let Some(Some((peer, request, respond))) = stop.run_until_cancelled(requests.recv()).await
+    {
+        let node = Arc::clone(&node);
+        // The request may have timed out.
+        drop(respond.send(spawn_blocking(move || node.serve_host_request(&peer, &request)).await?));
+        sleep(REQUEST_PAUSE).await;
+    }
+    Ok(())
+}
+
+pub(crate) async fn call(parts: &Parts, call: HostCall) -> Result<Value> {
+    Ok(match call {
+        HostCall::Addresses => json!(addresses(parts).await?),
+        HostCall::SetMirrors(peers) => json!(parts.node.set_mirrors(&peers).await),
+        HostCall::Send {
+            peer,
+            trusted,
+            reported,
+            request,
+        } => {
+            let sent = parts
+                .node
+                .request_hosting(&peer, trusted, reported, request);
+            let bytes = timeout(REQUEST_TIMEOUT, sent).await.ok().flatten();
+            json!(bytes.and_then(|bytes| serde_json::from_slice::<Response>(&bytes).ok()))
+        }
+        HostCall::Alert { url, private } => json!(
+            alert(parts, &url, private)
+                .await
+                .err()
+                .map(|error| error.describe())
+        ),
+        _ => bail!("unknown request"),
+    })
+}
+
+/// The addresses of an invite link, and the DNS names and the onion address, which outlast them.
+async fn addresses(parts: &Parts) -> Result<NodeAddresses> {
+    let view = NetworkView::new(&parts.node.status().await?, Connectivity::default());
+    let configured = parts.uplink.options.internet.external_addresses.iter();
+    let names = configured.filter(|one| one.starts_with("/dns")).take(2);
+    let mut all = invite_link::own_addresses(&view);
+    all.truncate(MAX_ADDRESSES - 3);
+    all.extend(names.map(|name| format!("{name}/p2p/{}", view.peer)));
+    all.extend(
+        view.listen
+            .into_iter()
+            .filter(|one| one.starts_with("/onion3/")),
+    );
+    let mut node = NodeAddresses::default();
+    node.addresses = addresses_of(&view.peer, all);
+    node.connected = view.peers.into_iter().map(|one| one.peer).collect();
+    node.peer = view.peer;
+    Ok(node)
+}
+
+/// Errors leave out the URL, whose topic is a secret.
+async fn alert(parts: &Parts, url: &str, private: bool) -> Result<()> {
+    let (egress, url) = (&parts.uplink.tor.egress, url.parse()?);
+    let request = Ask {
+        private: private || egress.local,
+        ..Ask::new(&url, ALERT_LIMITS)
+    };
+    let client = http_client(egress, Purpose::Services)?;
+    let response = client
+        .post(request, "text/plain", ALERT_TEXT.as_bytes())
+        .await;
+    let status = response
+        .map_err(|error| match error {
+            HttpError::Url { why, .. } => anyhow!("invalid URL: {why}"),
+            error => error.into(),
+        })?
+        .head
+        .status;
+    ensure!(
+        (200..300).contains(&status),
+        "the server responded with status {status}"
+    );
+    Ok(())
+}

@@ -1,0 +1,148 @@
+//! The background service that keeps the user's mirrors up to date.
+
+use std::{
+    collections::BTreeMap,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use futures::{StreamExt as _, stream::FuturesUnordered};
+use ourspace_protocol::host::{Refusal, Request};
+
+use super::Node;
+use crate::hosting::{
+    HostCall, HostError, HostState, NodeAddresses,
+    client::{self, Host},
+};
+
+/// The pause between equal requests doubles from this.
+const MIN_INTERVAL: Duration = Duration::from_secs(1);
+/// Its maximum while a mirror downloads, while it has a problem, and otherwise.
+const SYNCING_INTERVAL: Duration = Duration::from_secs(8);
+const RETRY_INTERVAL: Duration = Duration::from_secs(30);
+const IDLE_INTERVAL: Duration = Duration::from_mins(5);
+/// How often a removed mirror is tried before it is forgotten: for about an hour.
+const LEAVE_ATTEMPTS: u32 = 120;
+
+/// The last request to a mirror.
+#[derive(Clone, Copy)]
+struct Attempt {
+    /// The request's fingerprint, the pairing, and whether the mirror was connected.
+    inputs: ([u8; 32], [u8; 32], bool),
+    repeats: u32,
+    next: Instant,
+}
+
+impl Node {
+    /// Runs one loop for each mirror, so that an unreachable one delays no other.
+    pub(super) async fn watch_hosts(self: &Arc<Self>) {
+        let mut watcher = self.home().changes().watch_store(MIN_INTERVAL);
+        let (mut loops, mut running) = (FuturesUnordered::new(), BTreeMap::new());
+        loop {
+            let hosts = self
+                .run_job(|node| client::hosts(&node.home().store().read()?))
+                .await;
+            watcher.retry_if(hosts.is_none());
+            let before = running.clone();
+            for Host { peer, leaving, .. } in hosts.unwrap_or_default() {
+                if running.insert(peer.clone(), leaving).is_none() {
+                    loops.push(self.watch_host(peer));
+                }
+            }
+            if running != before {
+                let used = running.iter().filter(|(_, leaving)| !**leaving);
+                let call = HostCall::SetMirrors(used.map(|(peer, _)| peer.clone()).collect());
+                self.run_job(|node| node.host_call::<()>(call)).await;
+            }
+            tokio::select! {
+                () = watcher.wait() => {}
+                Some(peer) = loops.next() => drop(running.remove(&peer)),
+            }
+        }
+    }
+
+    /// Returns the mirror's peer ID once it is forgotten.
+    async fn watch_host(self: &Arc<Self>, peer: String) -> String {
+        let (mut watcher, mut last) = (self.home().changes().watch_all(MIN_INTERVAL), None);
+        loop {
+            let id = peer.clone();
+            match self.run_job(move |node| node.sync_host(&id, last)).await {
+                Some(None) => return peer,
+                Some(attempt) => last = attempt,
+                None => last = None,
+            }
+            watcher.wake_in(last.map_or(RETRY_INTERVAL, |last| last.next - Instant::now()));
+            watcher.wait().await;
+        }
+    }
+
+    /// Sends the current request if it has changed or is due again.
+    fn sync_host(&self, peer: &str, last: Option<Attempt>) -> Result<Option<Attempt>, HostError> {
+        let (reader, own) = (self.home().store().read()?, self.account());
+        let Some(host) = client::hosts(&reader)?
+            .into_iter()
+            .find(|one| one.peer == peer)
+        else {
+            return Ok(None);
+        };
+        let (request, _) = host.request(&reader, own)?;
+        drop(reader);
+        let node: NodeAddresses = self.host_call(HostCall::Addresses)?;
+        let inputs = (
+            client::fingerprint(&request),
+            host.code,
+            node.connected.contains(&host.peer),
+        );
+        let last = last.filter(|last| last.inputs == inputs);
+        if last.is_some_and(|last| Instant::now() < last.next) {
+            return Ok(last);
+        }
+        let repeats = last.map_or(0, |last| last.repeats.saturating_add(1));
+        let new = self.exchange(host.clone(), &request)?;
+        let has_left =
+            host.leaving && (new.failure != Some(Refusal::Other) || repeats >= LEAVE_ATTEMPTS);
+        let backoff = MIN_INTERVAL * (1 << repeats.min(8));
+        let pause = match new.view(&self.home().store().read()?, own)?.state {
+            HostState::Synced | HostState::Undelivered => IDLE_INTERVAL,
+            HostState::Syncing => backoff.min(SYNCING_INTERVAL),
+            HostState::Removed => backoff,
+            _ => backoff.min(RETRY_INTERVAL),
+        };
+        if has_left || new != host {
+            // A change that the user made in the meantime wins.
+            let replace = |stored: Option<Host>| {
+                if stored == Some(host) {
+                    (!has_left).then_some(new)
+                } else {
+                    stored
+                }
+            };
+            self.home()
+                .store()
+                .write(|writer| client::update(writer, peer, replace))?;
+            self.refresh_clients();
+        }
+        Ok(Some(Attempt {
+            inputs,
+            repeats,
+            next: Instant::now() + pause,
+        }))
+    }
+
+    fn exchange(&self, host: Host, request: &Request) -> Result<Host, HostError> {
+        let failure = match self.send_to_host(&host, request) {
+            Ok(response) => {
+                return Ok(Host {
+                    response,
+                    answered: client::fingerprint(request),
+                    failure: None,
+                    ..host
+                });
+            }
+            Err(HostError::Refused(refusal)) => Some(refusal),
+            Err(HostError::Unreachable) => Some(Refusal::Other),
+            Err(error) => return Err(error),
+        };
+        Ok(Host { failure, ..host })
+    }
+}

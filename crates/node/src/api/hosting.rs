@@ -1,0 +1,224 @@
+//! Always-on mirrors: using one, and being one.
+
+use ourspace_protocol::{
+    account::Account,
+    host::{PairingCode, Refusal, Request, Response, addresses_of},
+    link::Address,
+    seams::is_public,
+    time::rfc3339,
+};
+use serde::de::DeserializeOwned;
+
+use super::{Node, Wake};
+use crate::{
+    hosting::{
+        HostCall, HostError, HostPairing, HostState, HostingView, NodeAddresses,
+        client::{self, Host, MAX_HOSTS},
+        server,
+    },
+    identity::Identity,
+};
+
+impl Node {
+    /// This device's mirrors or, on a mirror, its users.
+    ///
+    /// # Errors
+    /// [`HostError`] if the store cannot be read.
+    pub fn hosting(&self) -> Result<HostingView, HostError> {
+        let status = || {
+            server::status(
+                self.home(),
+                self.host_call(HostCall::Addresses).ok().as_ref(),
+            )
+        };
+        let mirror = self.home().is_mirror_only()?.then(status).transpose()?;
+        let reader = self.home().store().read()?;
+        let hosts = client::hosts(&reader)?
+            .into_iter()
+            .filter(|host| !host.leaving);
+        let hosts = hosts
+            .map(|host| host.view(&reader, self.account()))
+            .collect::<Result<Vec<_>, _>>()?;
+        Ok(HostingView {
+            safe_to_close: hosts.iter().any(|host| host.state == HostState::Synced),
+            hosts,
+            mirror,
+        })
+    }
+
+    /// Pairs with a mirror. With `contacts`, it learns the user's friends and contacts, and keeps
+    /// their messages.
+    ///
+    /// # Errors
+    /// [`HostError`]; the code can then be tried again.
+    pub fn add_host(&self, code: &str, contacts: bool) -> Result<(), HostError> {
+        self.require_mirror(false)?;
+        let code: PairingCode = code.parse()?;
+        let (mut host, mut known) = (
+            Host::new(&code, contacts),
+            client::hosts(&self.home().store().read()?)?,
+        );
+        known.retain(|one| !one.leaving);
+        if known.iter().any(|one| one.code == host.code) {
+            return Err(Refusal::Code.into());
+        }
+        if known.iter().filter(|one| one.peer != host.peer).count() >= MAX_HOSTS {
+            return Err(HostError::TooMany);
+        }
+        let mut request = Request::default();
+        request.pair = Some(code.secret);
+        host.response = self.send_to_host(&host, &request)?;
+        self.home().write(|writer| {
+            Ok::<_, HostError>(client::update(writer, &code.peer, |_| Some(host))?)
+        })?;
+        self.daemon().wake(Wake::Changed);
+        Ok(())
+    }
+
+    /// Sets whether a mirror is told the user's friends and contacts.
+    ///
+    /// # Errors
+    /// [`HostError::Unknown`].
+    pub fn set_host_contacts(&self, id: &str, contacts: bool) -> Result<(), HostError> {
+        self.change_host(id, |host| Host { contacts, ..host })
+    }
+
+    /// Stops using a mirror, which is told when it is next reached.
+    ///
+    /// # Errors
+    /// [`HostError::Unknown`].
+    pub fn remove_host(&self, id: &str) -> Result<(), HostError> {
+        self.change_host(id, |host| Host {
+            leaving: true,
+            ..host
+        })
+    }
+
+    fn change_host(&self, id: &str, change: impl FnOnce(Host) -> Host) -> Result<(), HostError> {
+        self.require_mirror(false)?;
+        let (id, known) = (id.trim(), client::hosts(&self.home().store().read()?)?);
+        if !known.iter().any(|host| host.peer == id && !host.leaving) {
+            return Err(HostError::Unknown);
+        }
+        self.home().write(|writer| {
+            Ok::<_, HostError>(client::update(writer, id, |host| host.map(change))?)
+        })?;
+        self.daemon().wake(Wake::Changed);
+        Ok(())
+    }
+
+    /// On a mirror: creates a code that admits one account, with a quota in bytes.
+    ///
+    /// # Errors
+    /// [`HostError::NotAMirror`], [`HostError::NotRunning`].
+    pub fn create_host_pairing(&self, quota: Option<u64>) -> Result<HostPairing, HostError> {
+        self.require_mirror(true)?;
+        let NodeAddresses {
+            peer, addresses, ..
+        } = self.host_call(HostCall::Addresses)?;
+        let (secret, expires) = self
+            .home()
+            .write(|writer| server::create_code(writer, quota, self.now()))?;
+        let is_private =
+            |text: &String| text.parse().is_ok_and(|one: Address| !is_public(one.ip()));
+        Ok(HostPairing {
+            works_outside_lan: !addresses.iter().all(is_private),
+            code: PairingCode::new(secret, peer, addresses).to_string(),
+            expires: rfc3339(expires),
+        })
+    }
+
+    /// On a mirror: sets a user's quota in bytes. Lowering it deletes nothing.
+    ///
+    /// # Errors
+    /// [`HostError::NotAMirror`], [`HostError::Unknown`].
+    pub fn set_user_quota(&self, user: Account, quota: u64) -> Result<(), HostError> {
+        self.change_user(user, Some(quota), Wake::Resync)
+    }
+
+    /// On a mirror: removes a user, and the feeds that were kept only for them.
+    ///
+    /// # Errors
+    /// [`HostError::NotAMirror`], [`HostError::Unknown`].
+    pub fn remove_user(&self, user: Account) -> Result<(), HostError> {
+        self.change_user(user, None, Wake::Purged)
+    }
+
+    fn change_user(&self, user: Account, quota: Option<u64>, wake: Wake) -> Result<(), HostError> {
+        self.require_mirror(true)?;
+        server::set_quota(self.home(), user, quota, self.now())?;
+        self.daemon().wake(wake);
+        Ok(())
+    }
+
+    /// On a mirror: handles a peer's request, and returns the encoded response.
+    #[must_use]
+    pub fn serve_host_request(&self, peer: &str, request: &[u8]) -> Vec<u8> {
+        let response = self
+            .try_host_request(peer, request)
+            .unwrap_or_else(|error| {
+                let mut response = Response::default();
+                response.refused = Some(match error {
+                    HostError::Refused(refusal) => refusal,
+                    error => {
+                        tracing::warn!(%error, "could not handle a user's request");
+                        Refusal::Other
+                    }
+                });
+                response
+            });
+        serde_json::to_vec(&response).unwrap_or_default()
+    }
+
+    fn try_host_request(&self, peer: &str, request: &[u8]) -> Result<Response, HostError> {
+        self.require_mirror(true)?;
+        let own: NodeAddresses = self.host_call(HostCall::Addresses)?;
+        let verified = Request::verify(request, (peer, &own.peer)).ok_or(Refusal::Other)?;
+        if server::handle(self.home(), &verified, peer, self.now())? {
+            self.daemon().wake(Wake::Changed);
+        }
+        let (request, grant) = verified;
+        let mut response = server::report(self.home(), grant.account, &request.root)?;
+        if request.pair.is_some() {
+            // The feed may have been cached for another user, with a smaller quota.
+            self.daemon().find(grant.account, Vec::new());
+        }
+        (response.addresses, response.page_port) = (own.addresses, self.daemon().public_port());
+        Ok(response)
+    }
+
+    pub(super) fn send_to_host(
+        &self,
+        host: &Host,
+        request: &Request,
+    ) -> Result<Response, HostError> {
+        let own: NodeAddresses = self.host_call(HostCall::Addresses)?;
+        let Identity { device, grant, .. } = Identity::load(self.home())?;
+        let response: Option<Response> = self.host_call(HostCall::Send {
+            peer: host.peer.clone(),
+            trusted: host.addresses.clone(),
+            reported: host.response.addresses.clone(),
+            request: request.sign(grant.get(), (&own.peer, &host.peer), |digest| {
+                device.sign_digest(digest)
+            }),
+        })?;
+        let mut response = response.ok_or(HostError::Unreachable)?;
+        response.addresses = addresses_of(&host.peer, response.addresses);
+        response
+            .refused
+            .map_or(Ok(response), |refusal| Err(refusal.into()))
+    }
+
+    pub(super) fn host_call<T: DeserializeOwned>(&self, call: HostCall) -> Result<T, HostError> {
+        serde_json::from_value(self.daemon().host_call(call)?)
+            .map_err(|error| HostError::Other(error.to_string()))
+    }
+
+    pub(super) fn require_mirror(&self, wanted: bool) -> Result<(), HostError> {
+        match (wanted, self.home().is_mirror_only()?) {
+            (true, false) => Err(HostError::NotAMirror),
+            (false, true) => Err(HostError::MirrorOnly),
+            _ => Ok(()),
+        }
+    }
+}

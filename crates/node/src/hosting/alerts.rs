@@ -1,0 +1,126 @@
+//! Phone alerts through ntfy: the topic, and when an alert is due.
+
+use std::time::{Duration, Instant};
+
+use url::Url;
+
+use super::HostError;
+
+/// The whole content of every alert.
+pub const ALERT_TEXT: &str = "Something new in OurSpace";
+/// The settings with the topic's URL, and with the cause of the last failure.
+pub(crate) const TOPIC: &str = "alerts.topic";
+pub(crate) const PROBLEM: &str = "alerts.problem";
+
+const MIN_INTERVAL: Duration = Duration::from_mins(1);
+const MAX_ATTEMPTS: u8 = 5;
+const URL_BYTES: usize = 512;
+
+/// Parses a topic's URL. The scheme may be left out, as the ntfy app does.
+pub(crate) fn parse_topic(text: &str) -> Result<Url, HostError> {
+    let text = text
+        .trim_start_matches('\u{feff}')
+        .trim()
+        .trim_end_matches('/');
+    let scheme = if text.contains("://") { "" } else { "https://" };
+    let url = Url::parse(&format!("{scheme}{text}")).map_err(|_| HostError::Topic)?;
+    let topic = url.path().rsplit('/').next().unwrap_or_default();
+    let is_valid = text.len() <= URL_BYTES
+        && matches!(url.scheme(), "http" | "https")
+        && url.username().is_empty()
+        && (1..=64).contains(&topic.len())
+        && topic
+            .bytes()
+            .all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
+    is_valid.then_some(url).ok_or(HostError::Topic)
+}
+
+/// Turns a rising counter into rate-limited alerts.
+#[derive(Debug, Default)]
+pub(crate) struct Trigger {
+    level: u64,
+    attempts_left: u8,
+    last_attempt: Option<Instant>,
+}
+
+impl Trigger {
+    /// A trigger that also fires for what has arrived since the counter had this level.
+    pub(crate) fn since(level: u64) -> Self {
+        Self {
+            level,
+            ..Self::default()
+        }
+    }
+
+    /// Records the counter. A rise makes an alert pending, which is dropped unless it `is_wanted`.
+    pub(crate) fn update(&mut self, level: u64, is_wanted: bool) {
+        if level > std::mem::replace(&mut self.level, level) {
+            self.attempts_left = MAX_ATTEMPTS;
+        }
+        if !is_wanted {
+            self.attempts_left = 0;
+        }
+    }
+
+    /// Calls `send` if an alert is due, and returns the time until the next one is.
+    pub(crate) fn poll(&mut self, now: Instant, send: impl FnOnce() -> bool) -> Duration {
+        if self.delay(now).is_zero() {
+            self.last_attempt = Some(now);
+            self.attempts_left = if send() { 0 } else { self.attempts_left - 1 };
+        }
+        self.delay(now)
+    }
+
+    fn delay(&self, now: Instant) -> Duration {
+        match self.attempts_left {
+            0 => Duration::MAX,
+            _ => self
+                .last_attempt
+                .map_or(Duration::ZERO, |at| at + MIN_INTERVAL - now),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn alerts_are_rate_limited_and_retried() {
+        let (mut trigger, start, mut sent) = (Trigger::since(3), Instant::now(), Vec::new());
+        for (seconds, level) in [
+            (0, 3),
+            (1, 4),
+            (2, 5),
+            (61, 5),
+            (121, 5),
+            (181, 5),
+            (241, 2),
+        ] {
+            trigger.update(level, true);
+            trigger.poll(start + Duration::from_secs(seconds), || {
+                sent.push(seconds);
+                seconds != 61
+            });
+        }
+        assert_eq!(sent, [1, 61, 121]);
+    }
+
+    #[test]
+    fn a_topic_needs_a_server_and_a_name() {
+        assert_eq!(
+            parse_topic(" ntfy.example/a_B-1/\r\n").unwrap().as_str(),
+            "https://ntfy.example/a_B-1"
+        );
+        for wrong in [
+            "",
+            "name",
+            "https://ntfy.example/",
+            "ftp://a/b",
+            "a/b c",
+            "https://u:p@a/b",
+        ] {
+            assert!(parse_topic(wrong).is_err(), "{wrong}");
+        }
+    }
+}

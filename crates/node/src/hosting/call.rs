@@ -1,0 +1,51 @@
+//! What mirrors and alerts need from the running node.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+/// A request to the daemon. Each names the type of its JSON response.
+#[derive(Clone, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum HostCall {
+    /// Returns [`NodeAddresses`].
+    Addresses,
+    /// Sets the peer IDs of the user's mirrors, and returns null.
+    SetMirrors(Vec<String>),
+    /// Sends a request to a mirror, and returns its response or null.
+    Send {
+        /// The mirror's peer ID.
+        peer: String,
+        /// The addresses in its pairing code.
+        trusted: Vec<String>,
+        /// Those in its last response.
+        reported: Vec<String>,
+        /// The signed request.
+        request: Vec<u8>,
+    },
+    /// Posts [`ALERT_TEXT`](super::ALERT_TEXT), and returns null or the cause of the failure.
+    Alert {
+        /// The topic's URL.
+        url: String,
+        /// Whether the host may be on a private network.
+        private: bool,
+    },
+}
+
+impl fmt::Debug for HostCall {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("HostCall").finish_non_exhaustive()
+    }
+}
+
+/// Where a node is, and who is connected to it.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct NodeAddresses {
+    /// Its peer ID.
+    pub peer: String,
+    /// Its multiaddrs, the best first.
+    pub addresses: Vec<String>,
+    /// The IDs of the connected peers.
+    pub connected: Vec<String>,
+}

@@ -1,0 +1,200 @@
+//! The mirrors that this device uses: what it asks of them, and whether they have it.
+
+use std::{collections::BTreeSet, net::SocketAddr};
+
+use ourspace_protocol::{
+    account::Account,
+    hash::sha256,
+    host::{MAX_ACCOUNTS, PairingCode, Refusal, Request, Response},
+    link::Address,
+    tox::Peer,
+};
+use ourspace_store::{Delivery, Reader, StoreError, Writer};
+use serde::{Deserialize, Serialize};
+
+use super::{HostState, HostView, alerts};
+use crate::{follows::friends_and_contacts, home::Home, mailbox::DEMO_SETTING};
+
+pub(crate) const MAX_HOSTS: usize = 4;
+const HOSTS: &str = "host.mirror/";
+
+/// A paired mirror.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Host {
+    pub(crate) peer: String,
+    /// The addresses in its pairing code, and the hash of the code's secret.
+    pub(crate) addresses: Vec<String>,
+    pub(crate) code: [u8; 32],
+    pub(crate) contacts: bool,
+    /// The user has removed it, but it has not been told yet.
+    pub(crate) leaving: bool,
+    /// Its last response, and the fingerprint of the request.
+    pub(crate) response: Response,
+    pub(crate) answered: [u8; 32],
+    /// Why the last request failed; [`Refusal::Other`] includes no response.
+    pub(crate) failure: Option<Refusal>,
+}
+
+pub(crate) fn hosts(reader: &Reader<'_>) -> Result<Vec<Host>, StoreError> {
+    reader.settings_under(HOSTS)
+}
+
+/// Replaces a mirror's entry with the result of `change`.
+pub(crate) fn update(
+    writer: &Writer<'_>,
+    peer: &str,
+    change: impl FnOnce(Option<Host>) -> Option<Host>,
+) -> Result<(), StoreError> {
+    let key = format!("{HOSTS}{peer}");
+    match change(writer.setting(&key)?) {
+        Some(host) => writer.put_setting(&key, &host),
+        None => writer.remove_setting(&key),
+    }
+}
+
+/// The addresses of the user's mirrors for an invite link, the best of each first. A Tor-only account
+/// gives none, because a mirror's IP address could identify its user.
+///
+/// # Errors
+/// [`StoreError`].
+pub fn mirror_addresses(home: &Home) -> Result<Vec<String>, StoreError> {
+    let (mut hosts, is_tor_only) = (hosts(&home.store().read()?)?, home.is_tor_only()?);
+    hosts.retain(|host| !is_tor_only && !host.leaving && host.failure != Some(Refusal::NotPaired));
+    hosts.sort_by_key(|host| host.failure.is_some());
+    let mut all: Vec<_> = hosts
+        .iter()
+        .flat_map(|host| host.ip_addresses().enumerate())
+        .collect();
+    all.sort_by_key(|(rank, _)| *rank);
+    Ok(all.iter().map(|(_, one)| one.as_str().to_owned()).collect())
+}
+
+pub(crate) fn fingerprint(request: &Request) -> [u8; 32] {
+    sha256(&serde_json::to_vec(request).unwrap_or_default())
+}
+
+impl Host {
+    pub(crate) fn new(code: &PairingCode, contacts: bool) -> Self {
+        Self {
+            peer: code.peer.clone(),
+            addresses: code.addresses.clone(),
+            code: sha256(&code.secret),
+            contacts,
+            leaving: false,
+            response: Response::default(),
+            answered: [0; 32],
+            failure: None,
+        }
+    }
+
+    fn ip_addresses(&self) -> impl Iterator<Item = Address> {
+        self.response
+            .addresses
+            .iter()
+            .filter_map(|text| text.parse().ok())
+    }
+
+    /// The current request, and the number of accounts that do not fit in it. Quiet follows are never
+    /// named, unless they are friends, contacts or the recipients of a notice.
+    pub(crate) fn request(
+        &self,
+        reader: &Reader<'_>,
+        own: Account,
+    ) -> Result<(Request, usize), StoreError> {
+        let mut request = Request::default();
+        request.leave = self.leaving;
+        if self.leaving {
+            return Ok((request, 0));
+        }
+        let mut accounts = Vec::new();
+        if self.contacts {
+            let contacts: BTreeSet<Account> = friends_and_contacts(reader)?.into_iter().collect();
+            accounts.extend(contacts);
+            accounts.extend(
+                reader
+                    .notice_recipients()?
+                    .into_iter()
+                    .map(|(account, _)| account),
+            );
+        }
+        accounts.extend(
+            reader
+                .follows()?
+                .iter()
+                .filter(|one| !one.quiet)
+                .map(|one| one.account),
+        );
+        let mut seen: BTreeSet<Account> = reader.setting(DEMO_SETTING)?.unwrap_or_default();
+        accounts.retain(|account| *account != own && seen.insert(*account));
+        let skipped = accounts.len().saturating_sub(MAX_ACCOUNTS);
+        accounts.truncate(MAX_ACCOUNTS);
+        request.accounts = accounts;
+        request.root = reader
+            .root(own)?
+            .map(|root| root.cid.to_string())
+            .unwrap_or_default();
+        request.alerts = reader.setting(alerts::TOPIC)?;
+        Ok((request, skipped))
+    }
+
+    /// Compares the last response with the store, so a new post counts before the daemon has seen it.
+    pub(crate) fn view(&self, reader: &Reader<'_>, own: Account) -> Result<HostView, StoreError> {
+        let ((request, skipped), response) = (self.request(reader, own)?, &self.response);
+        let media = reader.media(own)?;
+        let lacks_media = response.files < media.files_here || response.used < media.bytes_here;
+        let state = match self.failure {
+            Some(Refusal::Revoked) => HostState::Revoked,
+            Some(Refusal::NotPaired) => HostState::Removed,
+            Some(_) => HostState::Unreachable,
+            None if self.answered != fingerprint(&request) || !response.has_root => {
+                HostState::Syncing
+            }
+            None if lacks_media && media.bytes_here > response.quota => HostState::OverQuota,
+            None if lacks_media && response.full => HostState::Full,
+            None if lacks_media => HostState::Syncing,
+            None if has_undelivered(reader, own)? => HostState::Undelivered,
+            None => HostState::Synced,
+        };
+        let direct = self
+            .ip_addresses()
+            .find(|one| !one.as_str().contains("/p2p-circuit"));
+        let server = direct
+            .zip(response.page_port)
+            .map(|(one, port)| SocketAddr::new(one.ip(), port));
+        Ok(HostView {
+            id: self.peer.clone(),
+            state,
+            contacts: self.contacts,
+            accounts: request.accounts.len(),
+            skipped,
+            used: response.used,
+            quota: response.quota,
+            page: server
+                .filter(|_| state != HostState::Removed)
+                .map(|at| format!("http://{at}/feeds/{own}/")),
+            addresses: response.addresses.clone(),
+        })
+    }
+}
+
+/// Whether a notice has reached no mailbox, or a message is not in the feed yet.
+fn has_undelivered(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError> {
+    let private = reader.private()?;
+    for recipient in private.outbox_recipients()? {
+        let pending = match recipient {
+            Peer::Account(account) if account == own => continue,
+            _ => private.pending_messages(recipient, None)?,
+        };
+        if pending
+            .iter()
+            .any(|one| one.message.status == Delivery::Waiting)
+        {
+            return Ok(true);
+        }
+    }
+    Ok(crate::friends::outbox::has_unsent(private)?
+        || reader
+            .notice_recipients()?
+            .iter()
+            .any(|(_, is_unsent)| *is_unsent))
+}

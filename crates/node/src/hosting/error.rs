@@ -1,0 +1,66 @@
+//! Errors of always-on mirrors and phone alerts.
+
+use ourspace_protocol::host::{InvalidCode, Refusal};
+use ourspace_store::StoreError;
+
+use crate::{HomeError, account::InitError, identity::IdentityError, read::ReadError};
+
+/// An operation on a mirror or on phone alerts failed.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum HostError {
+    /// See [`StoreError`].
+    #[error(transparent)]
+    Store(#[from] StoreError),
+    /// See [`HomeError`].
+    #[error(transparent)]
+    Home(#[from] HomeError),
+    /// See [`ReadError`].
+    #[error(transparent)]
+    Read(#[from] ReadError),
+    /// See [`InitError`].
+    #[error(transparent)]
+    Init(#[from] InitError),
+    /// See [`IdentityError`].
+    #[error(transparent)]
+    Identity(#[from] IdentityError),
+    /// See [`InvalidCode`].
+    #[error(transparent)]
+    Code(#[from] InvalidCode),
+    /// See [`Refusal`].
+    #[error(transparent)]
+    Refused(#[from] Refusal),
+    /// The operation needs a running node.
+    #[error("the node is not running: start it with `ourspace run`, then try again")]
+    NotRunning,
+    /// The mirror did not respond.
+    #[error(
+        "could not reach the mirror: check that it is running, and that `ourspace doctor` there finds it reachable; you can try the same code again"
+    )]
+    Unreachable,
+    /// The operation is for a mirror-only node.
+    #[error(
+        "this node is not a mirror: run this on one that was set up with `ourspace init --mirror-only`"
+    )]
+    NotAMirror,
+    /// The operation needs an account.
+    #[error(
+        "this node is a mirror and has no account: run this on your own computer, or see `ourspace host --help`"
+    )]
+    MirrorOnly,
+    /// The device has its maximum number of mirrors.
+    #[error("this device already uses four mirrors: remove one first")]
+    TooMany,
+    /// There is no such mirror or user.
+    #[error("no such mirror or user: `ourspace host` lists them")]
+    Unknown,
+    /// The text is not an ntfy topic.
+    #[error("expected the URL of an ntfy topic, such as https://ntfy.sh/a-long-random-name")]
+    Topic,
+    /// The alert was not accepted.
+    #[error("could not send the alert: {0}")]
+    Alert(String),
+    /// Any other failure.
+    #[error("{0}")]
+    Other(String),
+}

@@ -1,0 +1,214 @@
+//! `ourspace host`: uses an always-on mirror, or manages the users of one.
+
+use std::{
+    process::ExitCode,
+    thread,
+    time::{Duration, Instant},
+};
+
+use clap::{Args, Subcommand};
+use ourspace_node::{
+    api::Node,
+    hosting::{HostError, HostState, HostView, MirrorStatus},
+};
+use ourspace_protocol::account::Account;
+use ourspace_web::Explain;
+
+use super::Outcome;
+use crate::{
+    cli::{
+        context::Context,
+        format::{counted, harmless, local_date, size},
+        launch, parse, prompt,
+        secret_arg::SecretArg,
+    },
+    failure::Failure,
+};
+
+/// `wait` gives up after this long without progress.
+const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
+
+#[derive(Debug, Default, Args)]
+#[command(after_help = "\
+A mirror keeps your feed, notifications and incoming messages while your computer is off.
+It holds none of your keys.
+
+Examples:
+  ourspace init --mirror-only   # on a Raspberry Pi or a server; then start it
+  ourspace host pair            # there, once for each user
+  ourspace host add CODE        # on your own computer
+  ourspace host")]
+pub(crate) struct Arguments {
+    #[command(subcommand)]
+    action: Option<Action>,
+}
+
+#[derive(Debug, Subcommand)]
+enum Action {
+    /// Show your mirrors or, on a mirror, its users (default)
+    #[command(alias = "list")]
+    Status,
+    /// Use a mirror
+    Add {
+        /// Its pairing code, or `-` for standard input
+        code: SecretArg,
+        /// Don't tell it your friends and contacts; it then can't keep their messages
+        #[arg(long)]
+        no_contacts: bool,
+        /// Don't prompt
+        #[arg(long)]
+        yes: bool,
+    },
+    /// Wait until it is safe to turn off this computer
+    Wait,
+    /// Choose whether a mirror is told your friends and contacts
+    Contacts {
+        /// The mirror's ID
+        id: String,
+        /// Whether it is told
+        #[arg(value_parser = ["on", "off"])]
+        switch: String,
+    },
+    /// Stop using a mirror or, on a mirror, remove a user
+    Remove {
+        /// The mirror's ID, or the user's address
+        id: String,
+    },
+    /// On a mirror: print a code that admits one account, within 7 days
+    Pair {
+        /// Storage for that user's media [default: 5GB]
+        #[arg(long, value_name = "SIZE", value_parser = parse::size)]
+        quota: Option<u64>,
+    },
+    /// On a mirror: change a user's quota
+    Quota {
+        /// The user's address
+        #[arg(value_parser = parse::account)]
+        address: Account,
+        /// Storage for their media, e.g. 20GB
+        #[arg(value_parser = parse::size)]
+        size: u64,
+    },
+}
+
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    let node = context.read_only_node()?;
+    match arguments.action.as_ref().unwrap_or(&Action::Status) {
+        Action::Status => {}
+        Action::Add {
+            code,
+            no_contacts,
+            yes,
+        } => {
+            let code = code.or_stdin("the pairing code")?;
+            node.add_host(&code, !no_contacts && shares_contacts(*yes, context)?)?;
+        }
+        Action::Wait => wait(&node, context)?,
+        Action::Contacts { id, switch } => node.set_host_contacts(id, switch == "on")?,
+        Action::Remove { id } if context.is_mirror_only() => {
+            node.remove_user(parse::account(id).map_err(Failure::usage)?)?
+        }
+        Action::Remove { id } => node.remove_host(id)?,
+        Action::Pair { quota } => return pair(&node, *quota, context),
+        Action::Quota { address, size } => node.set_user_quota(*address, *size)?,
+    }
+    let view = node.hosting()?;
+    let mut lines = match &view.mirror {
+        Some(mirror) => describe_mirror(mirror),
+        None if view.hosts.is_empty() => vec![NO_MIRROR.to_owned()],
+        None => view.hosts.iter().flat_map(describe_host).collect(),
+    };
+    if !view.hosts.is_empty() && launch::link(&context.home).is_none() {
+        lines.push("Your node is not running, so nothing is being sent.".to_owned());
+    }
+    context.output.answer(&view, lines.join("\n"))?;
+    Ok(ExitCode::SUCCESS)
+}
+
+const NO_MIRROR: &str = "You don't use a mirror: see `ourspace host --help`.";
+
+fn shares_contacts(yes: bool, context: &Context) -> Result<bool, Failure> {
+    if !context.json {
+        context.output.say(Explain::english().host_disclosure());
+    }
+    Ok(yes || !context.can_ask() || prompt::yes("Let this mirror keep your messages?")?)
+}
+
+fn pair(node: &Node, quota: Option<u64>, context: &Context) -> Outcome {
+    let pairing = node.create_host_pairing(quota)?;
+    let text = format!(
+        "{}\n\nourspace host add {}",
+        Explain::english().host_pairing(&pairing),
+        pairing.code
+    );
+    context.output.answer(&pairing, text)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn wait(node: &Node, context: &Context) -> Result<(), Failure> {
+    let (mut progress, mut since) = (0, Instant::now());
+    loop {
+        let best = node
+            .hosting()?
+            .hosts
+            .into_iter()
+            .min_by_key(|host| host.state);
+        let best = best.ok_or_else(|| Failure::refused(NO_MIRROR))?;
+        if best.state == HostState::Synced {
+            return Ok(());
+        }
+        launch::link(&context.home).ok_or(HostError::NotRunning)?;
+        if std::mem::replace(&mut progress, best.used) != best.used {
+            since = Instant::now();
+        }
+        if since.elapsed() > WAIT_TIMEOUT || best.state > HostState::Unreachable {
+            return Err(Failure::refused(Explain::english().host(best.state).text));
+        }
+        thread::sleep(Duration::from_millis(250));
+    }
+}
+
+fn describe_host(host: &HostView) -> Vec<String> {
+    let explain = Explain::english();
+    let mut details = vec![explain.host(host.state).text];
+    details.extend(explain.host_details(host));
+    details.extend(host.page.iter().map(|url| format!("Public page: {url}")));
+    let details = details.into_iter().map(|line| format!("  {line}"));
+    [format!("Mirror {}", host.id)]
+        .into_iter()
+        .chain(details)
+        .collect()
+}
+
+fn describe_mirror(mirror: &MirrorStatus) -> Vec<String> {
+    let mut lines = vec![format!(
+        "This node is a mirror: {} of {} users, {}, {} of {}.",
+        mirror.users.len(),
+        mirror.max_users,
+        counted(mirror.feeds as u64, "feed"),
+        size(mirror.used),
+        size(mirror.limit),
+    )];
+    for user in &mirror.users {
+        let seen = match user.online {
+            true => "online".to_owned(),
+            false => format!("last seen {}", local_date(&user.last_seen)),
+        };
+        lines.push(format!("{} {}", user.account, harmless(&user.display_name)));
+        lines.push(format!(
+            "  {} of {}{}, {}, {seen}",
+            size(user.used),
+            size(user.quota),
+            if user.over_quota { " (over quota)" } else { "" },
+            counted(user.accounts as u64, "other feed"),
+        ));
+    }
+    lines.extend((!mirror.running).then(|| "Start it with `ourspace run`.".to_owned()));
+    lines.extend(
+        mirror
+            .users
+            .is_empty()
+            .then(|| "Add a user with `ourspace host pair`.".to_owned()),
+    );
+    lines
+}

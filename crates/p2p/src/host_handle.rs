@@ -1,0 +1,49 @@
+//! The part of a node's handle that talks to always-on mirrors, or serves as one.
+
+use tokio::sync::mpsc;
+
+use crate::handle::{Command, HostCommand, HostRequest, Node};
+
+/// Further requests are dropped while this many wait.
+const QUEUE: usize = 64;
+
+impl Node {
+    /// Returns the requests that peers send from now on: the peer ID, the message, and where to respond.
+    pub async fn serve_hosting(&self) -> mpsc::Receiver<HostRequest> {
+        let (sender, requests) = mpsc::channel(QUEUE);
+        // If the node has stopped, the channel closes.
+        drop(self.ask(Command::Host(HostCommand::Serve(sender))).await);
+        requests
+    }
+
+    /// Sets the peer IDs of the user's mirrors, which stay connected and are preferred as relays.
+    pub async fn set_mirrors(&self, peers: &[String]) {
+        let peers = peers.iter().filter_map(|peer| peer.parse().ok()).collect();
+        drop(
+            self.ask(Command::Host(HostCommand::SetMirrors(peers)))
+                .await,
+        );
+    }
+
+    /// Sends a request to a mirror, dialing it if needed. The `trusted` addresses are from the user and
+    /// may be private; those that the mirror has `reported` pass the dial filter.
+    pub async fn request_hosting(
+        &self,
+        mirror: &str,
+        trusted: Vec<String>,
+        reported: Vec<String>,
+        request: Vec<u8>,
+    ) -> Option<Vec<u8>> {
+        let mirror = mirror.parse().ok()?;
+        let send = |response| {
+            Command::Host(HostCommand::Send {
+                mirror,
+                trusted,
+                reported,
+                request,
+                response,
+            })
+        };
+        self.call(send).await.ok()
+    }
+}

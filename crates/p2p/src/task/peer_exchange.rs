@@ -1,0 +1,89 @@
+//! Peer exchange (`/ourspace/peers/1`): a node that has no way into the IPFS DHT, or no relay, asks
+//! the OurSpace nodes that it meets for the DHT servers and relays that work for them.
+
+use std::collections::BTreeMap;
+
+use libp2p::{PeerId, request_response::Message};
+use ourspace_protocol::{link::Address, time::Millis};
+
+use super::Task;
+use crate::{address::is_ipv6, bytes_protocol::Event, peer_list::peer_list};
+
+/// At most this many peers are asked per interval, which bounds the dials that they can cause.
+const MAX_REQUESTS: usize = 3;
+const INTERVAL: Millis = 60_000;
+/// The share of a response that goes to relays.
+const MAX_RELAYS: usize = 3;
+
+/// When each peer was last asked.
+pub(super) type Requests = BTreeMap<PeerId, Millis>;
+
+impl Task {
+    /// Asks the peers whose turn it is, if this node needs more.
+    pub(super) fn request_peers(&mut self, now: Millis) {
+        let is_reachable = self.has_relay() || self.confirmed().any(|one| !is_ipv6(one));
+        if !self.ipfs.is_public() || self.ipfs.is_searchable() && is_reachable {
+            return;
+        }
+        let (requests, is_recent) = (&mut self.peer_requests, |at: &Millis| now < at + INTERVAL);
+        requests.retain(|peer, at| is_recent(at) || self.peers.speaks(peer));
+        let allowed =
+            MAX_REQUESTS.saturating_sub(requests.values().filter(|at| is_recent(at)).count());
+        let peers = self
+            .peers
+            .iter()
+            .filter(|(id, peer)| peer.speaks && !requests.get(id).is_some_and(is_recent));
+        let mut peers: Vec<PeerId> = peers.map(|(id, _)| *id).collect();
+        peers.sort_by_key(|peer| requests.get(peer).copied());
+        for peer in peers.into_iter().take(allowed) {
+            requests.insert(peer, now);
+            self.swarm
+                .behaviour_mut()
+                .peer_exchange
+                .send_request(&peer, Vec::new());
+        }
+    }
+
+    pub(super) fn peer_exchange_event(&mut self, event: Event) {
+        let Event::Message { message, .. } = event else {
+            return;
+        };
+        match message {
+            Message::Request { channel, .. } => {
+                let list = self.working_peers().into_bytes();
+                // The peer may have disconnected.
+                drop(
+                    self.swarm
+                        .behaviour_mut()
+                        .peer_exchange
+                        .send_response(channel, list),
+                );
+            }
+            Message::Response { response, .. } => {
+                for peer in peer_list(&response) {
+                    self.count("peers_received", 1);
+                    self.meet_named(peer.as_str());
+                }
+            }
+        }
+    }
+
+    /// Connected relays, then the DHT servers that answered last. The user's own mirrors are private.
+    fn working_peers(&self) -> String {
+        if !self.ipfs.is_public() {
+            return String::new();
+        }
+        let relays = self.peers.iter().filter(|(id, peer)| {
+            peer.relays && peer.lasting && !peer.relayed && !self.hosts.mirrors.contains(id)
+        });
+        let relays = relays.filter_map(|(id, peer)| peer.address.clone().with_p2p(*id).ok());
+        let mut all: Vec<String> = relays.take(MAX_RELAYS).map(|one| one.to_string()).collect();
+        all.extend(self.ipfs.status().peers);
+        let valid = peer_list(all.join("\n").as_bytes());
+        valid
+            .iter()
+            .map(Address::as_str)
+            .collect::<Vec<_>>()
+            .join("\n")
+    }
+}

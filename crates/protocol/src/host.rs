@@ -1,0 +1,273 @@
+//! Pairing codes and messages of an always-on mirror (`/ourspace/host/1`, spec 15).
+
+use std::{fmt, str::FromStr};
+
+use data_encoding::BASE32_NOPAD;
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    account::Account,
+    grant::{Grant, SignedGrant},
+    hash::sha256,
+    link::is_peer,
+    signature::Signature,
+    verify::{KnownGrants, verify_grant},
+};
+
+/// Maximum size of a request or a response.
+pub const MESSAGE_BYTES: usize = 32 * 1024;
+/// Maximum accounts that a user can have mirrored beside their own.
+pub const MAX_ACCOUNTS: usize = 500;
+/// Maximum addresses of a mirror.
+pub const MAX_ADDRESSES: usize = 8;
+
+const ADDRESS_BYTES: usize = 400;
+const CODE_BYTES: usize = 8 * 1024;
+const CODE_PREFIX: &str = "ourspace-mirror:";
+
+/// A one-time invitation to use a mirror.
+#[derive(Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct PairingCode {
+    /// The secret that the mirror accepts.
+    pub secret: [u8; 16],
+    /// The mirror's peer ID.
+    pub peer: String,
+    /// Its multiaddrs, each ending in that ID.
+    pub addresses: Vec<String>,
+}
+
+/// The text is not a complete pairing code.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "this is not a mirror's pairing code, or part of it is missing: copy all that `ourspace host pair` prints after \"host add\""
+)]
+#[non_exhaustive]
+pub struct InvalidCode;
+
+impl PairingCode {
+    /// A code with the first addresses that belong to `peer`.
+    #[must_use]
+    pub fn new(secret: [u8; 16], peer: String, addresses: Vec<String>) -> Self {
+        Self {
+            secret,
+            addresses: addresses_of(&peer, addresses),
+            peer,
+        }
+    }
+}
+
+/// Keeps the first [`MAX_ADDRESSES`] printable multiaddrs that end in `peer`.
+#[must_use]
+pub fn addresses_of(peer: &str, mut addresses: Vec<String>) -> Vec<String> {
+    let suffix = format!("/p2p/{peer}");
+    addresses.retain(|address| {
+        address.len() <= ADDRESS_BYTES
+            && address
+                .strip_suffix(&suffix)
+                .is_some_and(|start| start.starts_with('/'))
+            && address.bytes().all(|byte| byte.is_ascii_graphic())
+    });
+    addresses.truncate(MAX_ADDRESSES);
+    addresses
+}
+
+impl fmt::Debug for PairingCode {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "PairingCode({})", self.peer)
+    }
+}
+
+impl fmt::Display for PairingCode {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let suffix = format!("/p2p/{}", self.peer);
+        let mut words = vec![self.peer.as_str()];
+        words.extend(
+            self.addresses
+                .iter()
+                .filter_map(|one| one.strip_suffix(&suffix)),
+        );
+        let mut bytes = [&self.secret, words.join(" ").as_bytes()].concat();
+        bytes.extend(&sha256(&bytes)[..4]);
+        write!(
+            f,
+            "{CODE_PREFIX}{}",
+            BASE32_NOPAD.encode(&bytes).to_lowercase()
+        )
+    }
+}
+
+impl FromStr for PairingCode {
+    type Err = InvalidCode;
+
+    /// Ignores letter case, line breaks, punctuation and any text before the code.
+    fn from_str(text: &str) -> Result<Self, InvalidCode> {
+        let parse = || {
+            let text = (text.len() <= CODE_BYTES).then(|| text.to_ascii_lowercase())?;
+            let digits = text.split_once(CODE_PREFIX)?.1.bytes();
+            let digits: Vec<u8> = digits.filter(u8::is_ascii_alphanumeric).collect();
+            let bytes = BASE32_NOPAD.decode(&digits.to_ascii_uppercase()).ok()?;
+            let (bytes, checksum) = bytes.split_last_chunk::<4>()?;
+            let (secret, rest) = bytes.split_first_chunk()?;
+            let mut words = str::from_utf8(rest).ok()?.split(' ');
+            let peer = words.next().filter(|peer| is_peer(peer))?;
+            let addresses = words.map(|start| format!("{start}/p2p/{peer}")).collect();
+            sha256(bytes)
+                .starts_with(checksum)
+                .then(|| Self::new(*secret, peer.to_owned(), addresses))
+        };
+        parse().ok_or(InvalidCode)
+    }
+}
+
+/// What a device asks of its mirror. Each request replaces the device's previous one.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Request {
+    /// The secret of a pairing code. Such a request only pairs.
+    pub pair: Option<[u8; 16]>,
+    /// Ends this device's use of the mirror.
+    pub leave: bool,
+    /// The root of the user's feed on this device.
+    pub root: String,
+    /// Other accounts whose feeds and mailboxes to keep, the most important first.
+    pub accounts: Vec<Account>,
+    /// The ntfy topic to alert while the device is offline.
+    pub alerts: Option<String>,
+}
+
+impl fmt::Debug for Request {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Request").finish_non_exhaustive()
+    }
+}
+
+/// The peer IDs of the device and of the mirror.
+type Peers<'a> = (&'a str, &'a str);
+
+fn digest((device, mirror): Peers<'_>, signed: &[u8]) -> [u8; 32] {
+    sha256(
+        &[
+            format!("ourspace/host/1\n{device}\n{mirror}\n").as_bytes(),
+            signed,
+        ]
+        .concat(),
+    )
+}
+
+impl Request {
+    /// Encodes the request for the peer IDs of the device and the mirror. No other pair can use it.
+    pub fn sign(
+        &self,
+        grant: &SignedGrant,
+        peers: Peers<'_>,
+        sign: impl FnOnce(&[u8; 32]) -> Signature,
+    ) -> Vec<u8> {
+        let (grant, json) = (
+            grant.to_bytes(),
+            serde_json::to_vec(self).unwrap_or_default(),
+        );
+        let length = u16::try_from(grant.len()).unwrap_or(0).to_be_bytes();
+        let signed = [&length[..], &grant, &json].concat();
+        [&sign(&digest(peers, &signed)).0[..], &signed].concat()
+    }
+
+    /// Verifies a request and its grant. The caller checks whether the grant has expired or is revoked.
+    #[must_use]
+    pub fn verify(bytes: &[u8], peers: Peers<'_>) -> Option<(Self, Grant)> {
+        let (signature, signed) = bytes.split_first_chunk()?;
+        let (length, rest) = signed.split_first_chunk()?;
+        let (grant, json) = rest.split_at_checked(u16::from_be_bytes(*length).into())?;
+        let request: Self = serde_json::from_slice(json).ok()?;
+        let grant = verify_grant(grant, &mut KnownGrants::new())
+            .ok()?
+            .get()
+            .grant
+            .clone();
+        let signer = Signature(*signature).signer(&digest(peers, signed)).ok()?;
+        (signer == grant.device && request.accounts.len() <= MAX_ACCOUNTS)
+            .then_some((request, grant))
+    }
+}
+
+/// A mirror's answer.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Response {
+    /// Why the request had no effect. The other fields are then empty.
+    pub refused: Option<Refusal>,
+    /// Whether the mirror has all text of the requested root.
+    pub has_root: bool,
+    /// The number of the user's media files that it has.
+    pub files: u64,
+    /// Their size in bytes.
+    pub used: u64,
+    /// The limit of that size.
+    pub quota: u64,
+    /// Whether it has stopped downloading media, for lack of space or by its operator's choice.
+    pub full: bool,
+    /// Its current multiaddrs, the best first.
+    pub addresses: Vec<String>,
+    /// The port of its public web server.
+    pub page_port: Option<u16>,
+}
+
+/// Why a mirror refuses a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Refusal {
+    /// The pairing code is unknown, used or expired.
+    #[error(
+        "this pairing code was already used or has expired: run `ourspace host pair` on the mirror for a new one"
+    )]
+    Code,
+    /// The mirror has its maximum number of users.
+    #[error(
+        "the mirror has no room for another user: its operator can remove one with `ourspace host remove`"
+    )]
+    Full,
+    /// The account is not one of its users.
+    #[error("the mirror no longer hosts this account: ask its operator for a new pairing code")]
+    NotPaired,
+    /// The device's grant is revoked or has expired.
+    #[error(
+        "the mirror refuses this device, whose authorization was revoked or has expired: see `ourspace device`"
+    )]
+    Revoked,
+    /// Any other reason.
+    #[error("the mirror could not handle the request: its operator can run `ourspace doctor`")]
+    #[serde(other)]
+    Other,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const PEER: &str = "12D3KooWKnDdG3iXw9eTFijk3EWSunZcFi54Zka4wmtqtt6rPxc8";
+
+    #[test]
+    fn a_code_survives_pasting_but_not_a_typo() {
+        let addresses = vec![
+            format!("/ip4/192.0.2.1/tcp/4011/p2p/{PEER}"),
+            "/ip4/192.0.2.2/tcp/1".to_owned(),
+        ];
+        let code = PairingCode::new([7; 16], PEER.to_owned(), addresses);
+        assert_eq!(code.addresses.len(), 1);
+        let text = code.to_string();
+        let (start, end) = text.split_at(60);
+        for pasted in [
+            text.to_uppercase(),
+            format!("\u{feff}{start}\r\n> {end}\r\n"),
+            format!("ourspace host add \"{text}\"."),
+        ] {
+            assert_eq!(pasted.parse(), Ok(code.clone()));
+        }
+        for wrong in [start, "", &text.replacen(":a", ":b", 1)] {
+            assert_eq!(wrong.parse::<PairingCode>(), Err(InvalidCode));
+        }
+    }
+}

@@ -1,0 +1,174 @@
+//! Routes for always-on mirrors and phone alerts. All need the admin scope.
+
+use ourspace_node::hosting::HostError;
+use serde::Deserialize;
+
+use super::{
+    ApiCall, Route,
+    admin::node,
+    answer::{Answer, Problem},
+    route, taking,
+};
+
+pub(super) const ROUTES: &[Route] = &[
+    route(
+        ("GET", "/hosts"),
+        "Get this device's mirrors and whether it is safe to go offline; on a mirror, its users.",
+        Some("host"),
+        status,
+    ),
+    taking(
+        route(("POST", "/hosts"), "Pair with a mirror.", Some("host"), add),
+        "new_host",
+    ),
+    taking(
+        route(
+            ("PATCH", "/hosts/{mirror}"),
+            "Choose whether a mirror is told the user's friends and contacts.",
+            Some("host"),
+            change,
+        ),
+        "host_change",
+    ),
+    route(
+        ("DELETE", "/hosts/{mirror}"),
+        "Stop using a mirror.",
+        None,
+        remove,
+    ),
+    taking(
+        route(
+            ("POST", "/hosting/pairings"),
+            "On a mirror: create a pairing code.",
+            Some("host-pair"),
+            pair,
+        ),
+        "host_quota",
+    ),
+    taking(
+        route(
+            ("PATCH", "/hosting/users/{account}"),
+            "On a mirror: change a user's quota.",
+            Some("host"),
+            set_quota,
+        ),
+        "host_quota",
+    ),
+    route(
+        ("DELETE", "/hosting/users/{account}"),
+        "On a mirror: remove a user.",
+        None,
+        remove_user,
+    ),
+    route(
+        ("GET", "/phone/alerts"),
+        "Get the state of phone alerts.",
+        Some("phone-alerts"),
+        alerts,
+    ),
+    taking(
+        route(
+            ("PUT", "/phone/alerts"),
+            "Set the ntfy topic, or turn alerts off.",
+            Some("phone-alerts"),
+            set_alerts,
+        ),
+        "alert_topic",
+    ),
+    route(
+        ("POST", "/phone/alerts/test"),
+        "Send an alert now.",
+        None,
+        test_alert,
+    ),
+];
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewHost {
+    code: String,
+    contacts: bool,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Change {
+    contacts: bool,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Quota {
+    quota: u64,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Topic {
+    url: Option<String>,
+}
+
+impl From<HostError> for Problem {
+    fn from(error: HostError) -> Self {
+        match error {
+            HostError::Unknown => Self::absent(),
+            HostError::Store(_) | HostError::Home(_) | HostError::Read(_) => Self::failed(error),
+            _ => Self::refused(error),
+        }
+    }
+}
+
+fn status(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&node(call)?.hosting()?)
+}
+
+fn add(call: &ApiCall) -> Result<Answer, Problem> {
+    let (node, NewHost { code, contacts }) = (node(call)?, call.object()?);
+    node.add_host(&code, contacts)?;
+    status(call).map(Answer::made)
+}
+
+fn change(call: &ApiCall) -> Result<Answer, Problem> {
+    let (node, Change { contacts }) = (node(call)?, call.object()?);
+    node.set_host_contacts(
+        call.path.get("mirror").ok_or_else(Problem::absent)?,
+        contacts,
+    )?;
+    status(call)
+}
+
+fn remove(call: &ApiCall) -> Result<Answer, Problem> {
+    node(call)?.remove_host(call.path.get("mirror").ok_or_else(Problem::absent)?)?;
+    Ok(Answer::done())
+}
+
+fn pair(call: &ApiCall) -> Result<Answer, Problem> {
+    let (node, Quota { quota }) = (node(call)?, call.object()?);
+    Answer::of(&node.create_host_pairing(Some(quota))?).map(Answer::made)
+}
+
+fn set_quota(call: &ApiCall) -> Result<Answer, Problem> {
+    let (node, Quota { quota }) = (node(call)?, call.object()?);
+    node.set_user_quota(call.account()?, quota)?;
+    status(call)
+}
+
+fn remove_user(call: &ApiCall) -> Result<Answer, Problem> {
+    node(call)?.remove_user(call.account()?)?;
+    Ok(Answer::done())
+}
+
+fn alerts(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&node(call)?.phone_alerts()?)
+}
+
+fn set_alerts(call: &ApiCall) -> Result<Answer, Problem> {
+    let (node, Topic { url }) = (node(call)?, call.object()?);
+    node.set_phone_alerts(url.as_deref())?;
+    alerts(call)
+}
+
+fn test_alert(call: &ApiCall) -> Result<Answer, Problem> {
+    node(call)?.send_phone_alert()?;
+    Ok(Answer::done())
+}

@@ -1,0 +1,65 @@
+//! Always-on mirrors in words, for the app and the command line.
+
+use ourspace_node::hosting::{HostPairing, HostState, HostView};
+
+use crate::explain::{Explain, Finding};
+
+impl Explain {
+    /// Whether it is safe to turn off the computer, and if not, why.
+    #[must_use]
+    pub fn host(self, state: HostState) -> Finding {
+        let text = self.0.t(match state {
+            HostState::Synced => "host-synced",
+            HostState::Undelivered => "host-undelivered",
+            HostState::Syncing => "host-syncing",
+            HostState::OverQuota => "host-over-quota",
+            HostState::Full => "host-full",
+            HostState::Revoked => "host-revoked",
+            HostState::Removed => "host-removed",
+            _ => "host-unreachable",
+        });
+        Finding {
+            what: "mirror",
+            ok: state <= HostState::Syncing,
+            text,
+        }
+    }
+
+    /// What a mirror keeps.
+    #[must_use]
+    pub fn host_details(self, host: &HostView) -> Vec<String> {
+        let mut all = vec![
+            self.usage(host.used, host.quota),
+            self.0.n("host-accounts", host.accounts),
+        ];
+        all.extend((host.skipped > 0).then(|| self.0.n("host-skipped", host.skipped)));
+        all.extend((!host.contacts).then(|| self.0.t("host-no-contacts")));
+        all
+    }
+
+    pub(crate) fn usage(self, used: u64, limit: u64) -> String {
+        self.0.x(
+            "host-usage",
+            &format!("{} / {}", self.0.size(&used), self.0.size(&limit)),
+        )
+    }
+
+    /// What a mirror's operator learns.
+    #[must_use]
+    pub fn host_disclosure(self) -> String {
+        self.0.t("host-disclosure")
+    }
+
+    /// What to do with a pairing code, and where it works.
+    #[must_use]
+    pub fn host_pairing(self, pairing: &HostPairing) -> String {
+        match pairing.works_outside_lan {
+            true => self.0.t("host-code-text"),
+            false => format!(
+                "{} {}",
+                self.0.t("host-code-text"),
+                self.0.t("host-code-lan")
+            ),
+        }
+    }
+}

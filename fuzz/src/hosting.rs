@@ -1,0 +1,27 @@
+//! The parsers of always-on mirrors and of peer exchange.
+
+use ourspace_protocol::{
+    host::{MAX_ACCOUNTS, PairingCode, Request, Response},
+    seams::is_public,
+};
+
+/// A pairing code, a request or a response.
+pub fn host(bytes: &[u8]) {
+    if let Ok(code) = String::from_utf8_lossy(bytes).parse::<PairingCode>() {
+        assert_eq!(code.to_string().parse(), Ok(code));
+    }
+    if let Some((request, _)) = Request::verify(bytes, ("device", "mirror")) {
+        assert!(request.accounts.len() <= MAX_ACCOUNTS);
+        assert!(Request::verify(bytes, ("other", "mirror")).is_none());
+    }
+    if let Ok(response) = serde_json::from_slice::<Response>(bytes) {
+        let again = serde_json::to_vec(&response).and_then(|json| serde_json::from_slice(&json));
+        assert_eq!(again.ok(), Some(response));
+    }
+}
+
+/// A list of peers, which leads to few and public hosts.
+pub fn peers(bytes: &[u8]) {
+    let peers = ourspace_p2p::peer_list(bytes);
+    assert!(peers.len() <= 8 && peers.iter().all(|peer| is_public(peer.ip())));
+}
