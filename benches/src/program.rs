@@ -57,6 +57,25 @@ pub fn subcommand(program: &Path, home: &Path, words: &[&str]) -> Result<()> {
     Ok(())
 }
 
+/// Runs a subcommand with `--json`, on this computer only.
+///
+/// # Errors
+/// The command's stderr, if it fails.
+pub fn json(program: &Path, home: &Path, arguments: &[&str]) -> Result<Value> {
+    let mut command = Command::new(program);
+    command
+        .env("OURSPACE_HOME", home)
+        .env("OURSPACE_LOCAL", "1")
+        .env("OURSPACE_PASSWORD", "correct horse");
+    let output = command.args(arguments).arg("--json").output()?;
+    ensure!(
+        output.status.success(),
+        "{}",
+        String::from_utf8_lossy(&output.stderr)
+    );
+    Ok(serde_json::from_slice(&output.stdout)?)
+}
+
 /// The CPU seconds of a process so far.
 ///
 /// # Errors

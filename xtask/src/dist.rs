@@ -33,8 +33,6 @@ const FILES: [(&str, &str); 6] = [
     ("LICENSE-MIT", "doc/ourspace/LICENSE-MIT"),
     ("LICENSE-APACHE", "doc/ourspace/LICENSE-APACHE"),
 ];
-/// The system user of the mirror service.
-const SYSUSERS: &str = "u ourspace - \"OurSpace mirror\" /var/lib/ourspace\n";
 const COMPLETIONS: [(&str, &str); 3] = [
     ("bash", "bash-completion/completions/ourspace"),
     ("fish", "fish/vendor_completions.d/ourspace.fish"),
@@ -147,7 +145,10 @@ fn stage(programs: &Path, cross: Option<&str>, prefix: &Path) -> Result<()> {
             &prefix.join("lib/systemd/system/ourspace-mirror.service"),
             unit,
         )?;
-        write(&prefix.join("lib/sysusers.d/ourspace.conf"), SYSUSERS)?;
+        write(
+            &prefix.join("lib/sysusers.d/ourspace.conf"),
+            include_str!("../dist/sysusers.conf"),
+        )?;
     }
     for (from, to) in FILES {
         write(
@@ -205,6 +206,9 @@ fn deb(work: &Path, prefix: &Path, cross: Option<&str>, out: &Path) -> Result<Pa
          Runs your own node, with a web app for your browser and your phone.\n"
     );
     write(&root.join("DEBIAN/control"), &control)?;
+    let script = root.join("DEBIAN/postinst");
+    write(&script, include_str!("../dist/postinst"))?;
+    succeed(command("chmod").arg("+x").arg(script))?;
     normalize_modes(&root)?;
     let package = out.join(format!("ourspace_{VERSION}_{architecture}.deb"));
     output(

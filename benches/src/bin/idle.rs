@@ -34,25 +34,10 @@ struct User {
     account: String,
 }
 
-fn run(program: &Path, home: &Path, arguments: &[&str]) -> Result<Value> {
-    let mut command = Command::new(program);
-    command
-        .env("OURSPACE_HOME", home)
-        .env("OURSPACE_LOCAL", "1")
-        .env("OURSPACE_PASSWORD", "correct horse");
-    let output = command.args(arguments).arg("--json").output()?;
-    ensure!(
-        output.status.success(),
-        "{}",
-        String::from_utf8_lossy(&output.stderr)
-    );
-    Ok(serde_json::from_slice(&output.stdout)?)
-}
-
 impl User {
     fn new(program: &Path) -> Result<Self> {
         let home = tempfile::tempdir()?;
-        let created = run(program, home.path(), &["init", "--yes"])?;
+        let created = program::json(program, home.path(), &["init", "--yes"])?;
         let options = [&ALONE[..], &["--no-tox"]].concat();
         Ok(Self {
             node: Running::start(Command::new(program), home.path(), &options)?,
@@ -66,7 +51,7 @@ impl User {
     }
 
     fn run(&self, arguments: &[&str]) -> Result<Value> {
-        run(&self.program, self.home.path(), arguments)
+        program::json(&self.program, self.home.path(), arguments)
     }
 
     /// Waits until a command prints `text`, and returns the seconds that took.

@@ -35,6 +35,7 @@ pub(crate) fn begin() {
     let log = tracing_subscriber::fmt()
         .with_max_level(own)
         .with_writer(io::stderr)
+        .with_ansi(false)
         .with_target(false)
         .without_time()
         .finish()

@@ -228,7 +228,7 @@ fn a_revoked_device_is_refused_and_its_requests_are_void() {
     }
     until("its contact", || status(&mirror)["mirror"]["feeds"] == 2);
     ann.shell
-        .run(&["device", "revoke", &device(&stolen.shell), "--yes"])
+        .run(&["device", "revoke", &device(&stolen.shell)])
         .ok();
     reaches(&ann, "synced");
     assert_eq!(status(&mirror)["mirror"]["feeds"], 1);
@@ -270,14 +270,21 @@ fn a_request_is_bound_to_its_sender_and_to_the_device_key() {
 fn the_api_pairs_and_a_restored_backup_keeps_the_mirror() {
     let (mirror, mut ann) = (mirror(), node());
     let browser = Guest::enter(&ann.app);
-    let body = json!({ "code": code(&mirror.shell), "contacts": true }).to_string();
+    let status_page = Guest::enter(&mirror.app);
+    let pairing = Program::new(&status_page, &[("name", "script")]).call(
+        "POST /api/v1/hosting/pairings",
+        "",
+        r#"{"quota":1000}"#,
+    );
+    let pairing: Value = serde_json::from_str(&pairing.text()).unwrap();
+    let body = json!({ "code": pairing["code"], "contacts": true }).to_string();
     let plain = Program::new(&browser, &[("name", "plain"), ("writes", "1")]);
-    assert_eq!(plain.call("POST /hosts", "", &body).status, 403);
+    assert_eq!(plain.call("POST /api/v1/hosts", "", &body).status, 403);
     let admin = Program::new(
         &browser,
         &[("name", "admin"), ("writes", "1"), ("admin", "1")],
     );
-    assert_eq!(admin.call("POST /hosts", "", &body).status, 201);
+    assert_eq!(admin.call("POST /api/v1/hosts", "", &body).status, 201);
     let backup = ann.shell.folder().join("backup");
     ann.shell.run(&["backup", backup.to_str().unwrap()]).ok();
     ann.post(&["after the backup"]);

@@ -45,5 +45,5 @@ fn a_mirror_relays_for_a_user_behind_a_symmetric_nat() {
         .run(&["follow", invite["link"].as_str().unwrap()])
         .ok();
     bob.receives(&ann, "asleep");
-    until("the photo", || bob.has_photo(&ann));
+    until("the photo", || bob.followed(&ann)["media_bytes"] != 0);
 }

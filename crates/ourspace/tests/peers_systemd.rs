@@ -38,3 +38,19 @@ fn the_service_starts_at_login_survives_a_crash_and_stays_stopped() {
         ]
     );
 }
+
+#[test]
+fn the_mirrors_system_unit_sets_itself_up_and_survives_a_crash() {
+    let (shell, root) = (Shell::empty(), env!("CARGO_MANIFEST_DIR"));
+    let mut script = Command::new("sh");
+    script
+        .arg(format!("{root}/tests/peers/systemd_mirror.sh"))
+        .current_dir(shell.folder());
+    script
+        .env("PROGRAM", env!("CARGO_BIN_EXE_ourspace"))
+        .env("DIST", format!("{root}/../../xtask/dist"));
+    assert_eq!(
+        Done::of(&script.output().unwrap()).ok(),
+        "1\nsuccess\nourspace 700\n"
+    );
+}

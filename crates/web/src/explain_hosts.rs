@@ -50,6 +50,12 @@ impl Explain {
         self.0.t("host-disclosure")
     }
 
+    /// The risk of a mirror for a Tor-only account.
+    #[must_use]
+    pub fn host_tor_warning(self) -> String {
+        self.0.t("host-tor-only")
+    }
+
     /// What to do with a pairing code, and where it works.
     #[must_use]
     pub fn host_pairing(self, pairing: &HostPairing) -> String {

@@ -15,6 +15,7 @@ use std::{
 
 use ourspace_media::{Heif, MediaError, PICTURE_BYTES};
 use ourspace_platform::fs::{is_program, private_temp_dir};
+use ourspace_platform::{SYSTEM, System};
 
 /// The programs that may decode HEIC and AVIF, best first. libheif's was renamed in version 1.18.
 const DECODERS: [&str; 3] = ["heif-dec", "heif-convert", "ffmpeg"];
@@ -22,14 +23,25 @@ const IMAGE_TIMEOUT: Duration = Duration::from_secs(120);
 const VIDEO_TIMEOUT: Duration = Duration::from_secs(1800);
 const POLL: Duration = Duration::from_millis(10);
 
-const INSTALL: &str = "install heif-convert (`apt install libheif-examples`, `dnf install libheif-tools` or `brew install libheif`) and try again, or export it as JPEG";
+const INSTALL: &str = match SYSTEM {
+    System::Windows => {
+        "install ffmpeg or heif-convert on your PATH and try again, or export it as JPEG"
+    }
+    _ => {
+        "install heif-convert (`apt install libheif-examples`, `dnf install libheif-tools` or `brew install libheif`) and try again, or export it as JPEG"
+    }
+};
 const FAILED: &str = "the installed heif-convert or ffmpeg could not decode it; unless it is damaged, install or update libheif with its HEVC and AV1 decoders, or export it as JPEG";
 
 fn installed(program: &str) -> Option<PathBuf> {
     let path = env::var_os("PATH")?;
     let folders = env::split_paths(&path).filter(|folder| folder.is_absolute());
     folders
-        .map(|folder| folder.join(program))
+        .map(|folder| {
+            folder
+                .join(program)
+                .with_extension(env::consts::EXE_EXTENSION)
+        })
         .find(|file| is_program(file))
 }
 
@@ -76,7 +88,7 @@ pub fn decodable(bytes: Vec<u8>) -> Result<Vec<u8>, MediaError> {
 fn decode(program: &Path, heif: Heif, folder: &Path, input: &str) -> Option<Vec<u8>> {
     let extension = if heif.has_alpha { "png" } else { "jpg" };
     let mut command = Command::new(program);
-    match program.ends_with("ffmpeg") {
+    match program.file_stem().is_some_and(|name| name == "ffmpeg") {
         true => command.args([
             "-nostdin",
             "-y",

@@ -157,7 +157,7 @@ impl Host {
         };
         let direct = self
             .ip_addresses()
-            .find(|one| !one.as_str().contains("/p2p-circuit"));
+            .find(|one| one.ip().is_ipv4() && !one.as_str().contains("/p2p-circuit"));
         let server = direct
             .zip(response.page_port)
             .map(|(one, port)| SocketAddr::new(one.ip(), port));

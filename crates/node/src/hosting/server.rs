@@ -86,7 +86,7 @@ impl User {
             self.devices.retain(|device, _| *device == grant.device);
         }
         let mut device = self.devices.remove(&grant.device).unwrap_or_default();
-        if request.leave {
+        if request.leave && request.pair.is_none() {
             return;
         }
         peer.clone_into(&mut device.peer);

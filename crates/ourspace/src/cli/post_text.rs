@@ -105,9 +105,13 @@ fn bounded(input: impl Read, what: &str) -> Result<String, Failure> {
 /// Lets the user write in an editor, starting from `old`.
 pub(crate) fn written(context: &Context, old: &str) -> Result<Words, Failure> {
     let Some(editor) = editor() else {
-        context
-            .output
-            .say("Write your post, then press Ctrl-D on an empty line (or set EDITOR):");
+        let keys = match ourspace_platform::SYSTEM {
+            ourspace_platform::System::Windows => "Ctrl-Z and Enter",
+            _ => "Ctrl-D",
+        };
+        context.output.say(format!(
+            "Write your post, then press {keys} on an empty line (or set EDITOR):"
+        ));
         return piped();
     };
     let file = tempfile::Builder::new()

@@ -21,7 +21,7 @@ await go('/')
 await inspect(user, 'mirror-timeline')
 
 await mirror.goto(job.mirror)
-await mirror.locator('summary').click()
+await mirror.locator('summary').first().click()
 await inspect(mirror, 'mirror-users')
 await mirror.getByRole('button', { name: 'Remove' }).click()
 await mirror.getByText('0 / 16').waitFor()

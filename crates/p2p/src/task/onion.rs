@@ -28,6 +28,8 @@ const KNOWN: usize = 1_024;
 #[derive(Debug, Default)]
 pub(super) struct Onions {
     pub(super) transport: TorControl,
+    /// Whether the system cannot open a QUIC socket.
+    pub(super) lacks_quic: bool,
     own: Option<(Onion, ListenerId)>,
     /// Which peer answered at an address. Peers' own claims do not count.
     known: HashMap<Onion, PeerId>,
@@ -48,9 +50,9 @@ impl Onions {
         waiting.for_each(|(_, all)| answer(all, connected));
     }
 
-    /// The form in which an address that a person named can be dialled: Tor carries no QUIC.
+    /// The form in which an address that a person named can be dialed: over TCP, where QUIC cannot work.
     pub(super) fn dialable(&self, address: Multiaddr) -> Multiaddr {
-        match self.transport.only {
+        match self.transport.only || self.lacks_quic {
             true => over_tcp(&address),
             false => address,
         }

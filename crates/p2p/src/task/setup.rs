@@ -75,8 +75,7 @@ impl Task {
         config: &Config,
         internet: &Internet,
     ) -> Result<(Node, mpsc::Receiver<Event>, Self), NodeError> {
-        let mut counts = BTreeMap::new();
-        let (swarm, reach, memory) = swarm(config, internet, &mut counts)?;
+        let (swarm, reach, memory) = swarm(config, internet)?;
         let own = *swarm.local_peer_id();
         let (commands, come) = mpsc::channel(COMMANDS);
         let (events, told) = mpsc::channel(EVENTS);
@@ -105,7 +104,7 @@ impl Task {
             successions: Default::default(),
             hosts: Default::default(),
             peer_requests: BTreeMap::new(),
-            counts,
+            counts: BTreeMap::from_iter(reach.onions.lacks_quic.then_some(("quic_unsupported", 1))),
             deferred: Vec::new(),
             reach,
             next_maintenance: 0,
@@ -133,7 +132,6 @@ impl Task {
 fn swarm(
     config: &Config,
     internet: &Internet,
-    counts: &mut BTreeMap<&'static str, u64>,
 ) -> Result<(Swarm<Behaviour>, Reach, Meter), NodeError> {
     let key = key(&config.seed)?;
     let listen = addresses(&config.listen)?;
@@ -147,6 +145,7 @@ fn swarm(
     let behaviour = Behaviour::new(&key, built.relay, config, sockets)?;
     let own = key.public().to_peer_id();
     let mut swarm = Swarm::new(built.transport, behaviour, own, swarm_config());
+    let mut onions = Onions::new(built.tor);
     let has_fallback = !listen.iter().all(crate::address::is_quic);
     for address in listen {
         match swarm.listen_on(address.clone()) {
@@ -154,7 +153,7 @@ fn swarm(
                 if has_fallback && crate::address::is_quic(&address) && is_unsupported(&error) =>
             {
                 tracing::warn!("this system does not support QUIC; using TCP only");
-                counts.insert("quic_unsupported", 1);
+                onions.lacks_quic = true;
             }
             result => drop(result.map_err(|error| NodeError::listen(address, &error))?),
         }
@@ -165,7 +164,6 @@ fn swarm(
         }
     }
     let external = addresses(&internet.external_addresses)?;
-    let onions = Onions::new(built.tor);
     let reach = Reach::new(built.relayed, built.neighbours, external, onions);
     Ok((swarm, reach, built.memory))
 }

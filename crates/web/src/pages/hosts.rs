@@ -19,6 +19,7 @@ const PATH: &str = "/settings/mirror";
 struct Page {
     shell: Shell,
     tabs: Vec<Tab>,
+    tor_only: bool,
     /// Each mirror, after its state and details.
     hosts: Vec<(Finding, Vec<String>, HostView)>,
 }
@@ -49,6 +50,7 @@ pub(super) async fn page(request: PageRequest) -> Response {
             };
             html(&Page {
                 shell: request.shell(&request.view(&snapshot)?, "settings", words.t("settings"))?,
+                tor_only: snapshot.is_tor_only()?,
                 tabs: settings::tabs(words, "mirror"),
                 hosts: request
                     .node()

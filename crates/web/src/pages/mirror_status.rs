@@ -2,7 +2,8 @@
 
 use askama::Template;
 use axum::{Form, response::Response};
-use ourspace_node::hosting::{DEFAULT_QUOTA, HostError, HostPairing, HostedUser, MirrorStatus};
+use ourspace_node::api::{Scope, Scopes, Token};
+use ourspace_node::hosting::{DEFAULT_QUOTA, HostError, HostedUser, MirrorStatus};
 use ourspace_protocol::{
     account::Account,
     time::{Millis, parse_rfc3339},
@@ -15,7 +16,7 @@ use super::{
     request::{GIGABYTE, PageRequest, go, html},
 };
 use crate::{
-    assets,
+    api, assets,
     explain::{Explain, Finding},
     i18n::Locale,
 };
@@ -30,9 +31,12 @@ struct Page {
     usage: String,
     findings: Vec<Finding>,
     public_port: Option<u16>,
-    /// The instructions for a new pairing code, and the code.
-    pairing: Option<(String, String)>,
+    tokens: Vec<Token>,
+    created: Option<Created>,
 }
+
+/// A new pairing code or API token: the key of its title, the instructions, and the secret.
+type Created = (&'static str, String, String);
 
 impl Page {
     fn gigabytes(user: Option<&HostedUser>) -> u64 {
@@ -77,7 +81,11 @@ pub(super) async fn change(request: PageRequest, Form(form): Form<Change>) -> Re
                 form.user,
                 form.quota.map(|quota| u64::from(quota) * GIGABYTE),
             ) {
-                (None, quota) => return render(request, Some(node.create_host_pairing(quota)?)),
+                (None, quota) => {
+                    let pairing = node.create_host_pairing(quota)?;
+                    let text = Explain(request.words).host_pairing(&pairing);
+                    return render(request, Some(("host-code", text, pairing.code)));
+                }
                 (Some(user), Some(quota)) => node.set_user_quota(user, quota),
                 (Some(user), None) => node.remove_user(user),
             };
@@ -89,7 +97,37 @@ pub(super) async fn change(request: PageRequest, Form(form): Form<Change>) -> Re
         .await
 }
 
-fn render(request: &PageRequest, pairing: Option<HostPairing>) -> Result<Response, PageError> {
+#[derive(Deserialize)]
+pub(super) struct TokenForm {
+    #[serde(default)]
+    name: String,
+    revoke: Option<Millis>,
+}
+
+/// Creates or revokes an API token with the admin scope.
+pub(super) async fn token(request: PageRequest, Form(form): Form<TokenForm>) -> Response {
+    request
+        .answer(move |request| {
+            if let Some(created) = form.revoke {
+                request.node().revoke_token(created)?;
+                return Ok(go("/"));
+            }
+            let scopes = Scopes {
+                admin: true,
+                friends: false,
+                messages: false,
+                address_book: false,
+            };
+            let token = api::make_token(&request.app, form.name.trim(), (Scope::Write, scopes))?;
+            render(
+                request,
+                Some(("token-made", request.words.t("token-text"), token)),
+            )
+        })
+        .await
+}
+
+fn render(request: &PageRequest, created: Option<Created>) -> Result<Response, PageError> {
     let (daemon, explain) = (request.node().daemon(), Explain(request.words));
     let mirror = request
         .node()
@@ -106,6 +144,7 @@ fn render(request: &PageRequest, pairing: Option<HostPairing>) -> Result<Respons
         mirror,
         findings,
         public_port: daemon.public_port(),
-        pairing: pairing.map(|one| (explain.host_pairing(&one), one.code)),
+        tokens: request.node().tokens()?,
+        created,
     })
 }

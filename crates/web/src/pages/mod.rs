@@ -139,6 +139,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
 pub(crate) fn mirror_router(app: Arc<AppState>) -> Router {
     Router::new()
         .route("/", get(mirror_status::page).post(mirror_status::change))
+        .route("/tokens", post(mirror_status::token))
         .route("/network/public", post(network::share))
         .merge(open())
         .fallback(|| async { request::go("/") })

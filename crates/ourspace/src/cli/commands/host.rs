@@ -100,6 +100,12 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             no_contacts,
             yes,
         } => {
+            if !yes && node.home().is_tor_only()? {
+                let warning = Explain::english().host_tor_warning();
+                return Err(Failure::refused(format!(
+                    "this account is Tor-only. {warning} Add --yes to continue"
+                )));
+            }
             let code = code.or_stdin("the pairing code")?;
             node.add_host(&code, !no_contacts && shares_contacts(*yes, context)?)?;
         }
