@@ -213,7 +213,16 @@ fn windows_app_from_installation_to_removal() {
     let mut net = Internet::start(0, &[]).unwrap();
     let scenario = || {
         let wine = Wine::new();
-        let (windows, linux) = (first_run(&wine), node());
+        // Wine has no QUIC.
+        let mut linux = node();
+        let status = linux.shell.json(&["status"]);
+        let mut listen = status["listen"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .filter_map(|one| one.as_str());
+        linux.listen = listen.find(|one| one.contains("/tcp/")).unwrap().to_owned();
+        let windows = first_run(&wine);
         let account = windows.json(&["whoami"])["account"]
             .as_str()
             .unwrap()

@@ -40,6 +40,7 @@ mod lingering;
 mod metering;
 mod peer_list;
 mod peer_protocol;
+mod port_fallback;
 mod range_session;
 mod ranges;
 mod relay_client;

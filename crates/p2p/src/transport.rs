@@ -28,6 +28,7 @@ use crate::{
     latency::Slow,
     lingering::Lingering,
     metering::Meter,
+    port_fallback::PortFallback,
     tor_transport::{TorControl, TorTransport},
 };
 
@@ -108,7 +109,9 @@ pub(crate) fn build(
         let counted = move |connection, _| meter.count(connection);
         let in_memory = || Slow::new(MemoryTransport::default(), config.memory_delay).map(counted);
         let tcp = || {
-            let tcp = tcp::tokio::Transport::new(tcp::Config::default().nodelay(true));
+            let tcp = PortFallback(tcp::tokio::Transport::new(
+                tcp::Config::default().nodelay(true),
+            ));
             tcp.map(|stream, _| watched(stream))
         };
         let streams = optional(kinds.tcp.then(tcp))

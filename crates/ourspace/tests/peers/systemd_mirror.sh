@@ -5,7 +5,7 @@ if [ $# = 0 ]; then
     mkdir "$group"
     trap 'find "$group" -depth -type d -delete' EXIT
     sh -ec 'echo $$ > "$1/cgroup.procs"
-        exec timeout -s KILL 120 unshare --cgroup --net --uts --ipc --pid --mount-proc --kill-child sh "$0" boot' "$0" "$group"
+        exec timeout -s KILL 120 unshare --cgroup --net --uts --ipc --pid --mount-proc --kill-child sh "$0" boot' "$0" "$group" || echo failed
     cat report
 elif [ "$1" = boot ]; then
     mount -t tmpfs none /sys/fs/cgroup
@@ -16,8 +16,8 @@ elif [ "$1" = boot ]; then
     cp /etc/passwd /etc/group /etc/nsswitch.conf /run/etc
     mount --bind /run/etc /etc
     # A private /dev, so that the manager finds no console and no devices of this computer.
-    mkdir /run/dev
-    cp -a /dev/null /dev/zero /dev/full /dev/random /dev/urandom /dev/tty /run/dev
+    mkdir -p /run/dev/pts /run/dev/shm
+    cp -a /dev/null /dev/zero /dev/full /dev/random /dev/urandom /dev/tty /dev/ptmx /run/dev
     mount --bind /run/dev /dev
     touch /usr/local/bin/ourspace
     mount --bind "$PROGRAM" /usr/local/bin/ourspace
