@@ -24,8 +24,7 @@ const USERS: usize = 16;
 const FEEDS: usize = 2_000;
 const POSTS: u8 = 20;
 const SETTLE: Duration = Duration::from_mins(3);
-/// Long enough for one request of every user.
-const MEASURE: Duration = Duration::from_mins(5);
+const MEASURE: Duration = Duration::from_mins(3);
 
 fn author(path: &Path, now: u64) -> Result<Home> {
     let home = account::begin(path)?;

@@ -4,6 +4,7 @@
 use std::{
     path::{Path, PathBuf},
     sync::Arc,
+    time::Duration,
 };
 
 use ourspace_node::{
@@ -149,8 +150,14 @@ impl Launch {
         let _lock = SetupLock::create(&self.path, &self.link())
             .inspect_err(|error| tracing::warn!(%error, "`ourspace open` will not find this node"));
         on_ready(&self.link())?;
+        let created = async {
+            tokio::select! {
+                _ = created.recv() => {}
+                () = created_by_command(&self.path) => {}
+            }
+        };
         if runtime
-            .block_on(stop.run_until_cancelled(created.recv()))
+            .block_on(stop.run_until_cancelled(created))
             .is_some()
         {
             self.opened = open(&self.path)?;
@@ -234,6 +241,16 @@ impl Launch {
         router.serve_shared(site, Arc::clone(&node));
         Ok((node, control))
     }
+}
+
+/// Waits until a command such as `init` or `restore` has created the account.
+async fn created_by_command(path: &Path) {
+    const INTERVAL: Duration = Duration::from_secs(1);
+    while Home::open_reader(path).is_err() {
+        tokio::time::sleep(INTERVAL).await;
+    }
+    // If the setup pages have created it, they finish first.
+    tokio::time::sleep(3 * INTERVAL).await;
 }
 
 fn app_port(options: &Options) -> Port {

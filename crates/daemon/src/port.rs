@@ -72,11 +72,14 @@ impl Port {
                     self.remember(home, listener.local_addr()?.port());
                     return Ok(listener);
                 }
+                Err(error) if error.kind() == io::ErrorKind::AddrInUse => {
+                    failure = format!(
+                        "cannot listen on port {port}: it is already in use; choose another port"
+                    );
+                }
                 Err(error) => {
                     failure = format!("cannot listen on port {port}: {error}; choose another port");
-                    if error.kind() != io::ErrorKind::AddrInUse {
-                        break;
-                    }
+                    break;
                 }
             }
         }

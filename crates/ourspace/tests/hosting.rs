@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use crate::{
     messages::second_device,
     nodes::{Node, sound, until},
-    owner::{device, has_banner, is_notified, node, reads},
+    owner::{device, has_banner, is_notified, node, reads, set_clock},
     schema,
     served::{Guest, Program, Reply, send},
     support::Shell,
@@ -213,9 +213,13 @@ fn a_code_admits_one_account_and_a_quota_holds_back_only_media() {
     reaches(&ann, "synced");
     mirror.shell.run(&["host", "remove", &ann.account]).ok();
     assert_eq!(public_file(&ann, "feed.json").status, 404);
-    ann.post(&["after the removal"]);
-    reaches(&ann, "removed");
-    assert_eq!(ann.texts(&ann.account).len(), 4);
+    assert!(
+        ann.shell
+            .run(&["host", "wait"])
+            .refused(1)
+            .contains("no longer hosts")
+    );
+    assert_eq!(ann.texts(&ann.account).len(), 3);
 }
 
 #[test]
@@ -297,4 +301,43 @@ fn the_api_pairs_and_a_restored_backup_keeps_the_mirror() {
         reads(&restored, &ann.account, "after the backup")
     });
     reaches(&restored, "synced");
+}
+
+#[test]
+fn it_is_not_safe_while_a_message_needs_this_computer() {
+    let mirror = mirror();
+    let (ann, mut bob) = (user_of(&mirror), user_of(&mirror));
+    bob.post(&["--audience", "friends", "this publishes the device key"]);
+    close_laptop(&mut bob);
+    tox::send(&ann, &bob.account, "hello, stranger");
+    until("the outbox", || {
+        tox::last(&ann, &bob.account)["status"] == "sent"
+    });
+    reaches(&ann, "undelivered");
+    bob.start();
+    tox::follow_each_other(&ann, &bob);
+    reaches(&ann, "synced");
+    close_laptop(&mut bob);
+    tox::send_file(&ann, &bob.account, "large.bin", &vec![1; 17 << 20]);
+    until("the outbox", || {
+        tox::last(&ann, &bob.account)["status"] == "sent"
+    });
+    reaches(&ann, "undelivered");
+}
+
+#[test]
+fn a_wrong_clock_and_a_full_mirror_are_named() {
+    let mut shell = Shell::empty();
+    set_clock(&mut shell, "-3d");
+    let mut mirror = mirror_with(shell);
+    let ann = user_of(&mirror);
+    post_sound(&ann, 1);
+    reaches(&ann, "wrong_clock");
+    mirror.stop();
+    mirror.shell.env.clear();
+    mirror.shell.run(&["mirror", "--total", "1kB"]).ok();
+    mirror.start();
+    mirror.dial(&ann);
+    reaches(&ann, "full");
+    assert!(mirror.shell.run(&["doctor"]).out.contains("--total"));
 }

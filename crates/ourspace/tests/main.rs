@@ -34,6 +34,7 @@ mod cli_inputs;
 mod cli_killed;
 mod cli_read;
 mod cli_refused;
+mod cli_setup;
 mod cli_site;
 mod cli_texts;
 mod cli_write;

@@ -15,6 +15,7 @@ use serde_json::json;
 use tempfile::TempDir;
 
 use crate::{
+    hosting,
     nodes::{Node, until},
     owner::{node, reads},
     platform_linux::{PHOTO, script, subject},
@@ -229,6 +230,11 @@ fn windows_app_from_installation_to_removal() {
             .to_owned();
         exchange(&windows, &account, &linux);
         back_up_and_export(&windows, &account);
+        let mirror = hosting::mirror();
+        windows
+            .run(&["host", "add", &hosting::code(&mirror.shell)])
+            .ok();
+        windows.run(&["host", "wait"]).ok();
 
         windows.run(&["post", "before the power cut"]).ok();
         wine.kill();

@@ -11,6 +11,7 @@ use crate::{
     hash::sha256,
     link::is_peer,
     signature::Signature,
+    time::Millis,
     verify::{KnownGrants, verify_grant},
 };
 
@@ -212,6 +213,8 @@ pub struct Response {
     pub addresses: Vec<String>,
     /// The port of its public web server.
     pub page_port: Option<u16>,
+    /// Its clock.
+    pub time: Option<Millis>,
 }
 
 /// Why a mirror refuses a request.

@@ -1,6 +1,6 @@
 //! Always-on mirrors in words, for the app and the command line.
 
-use ourspace_node::hosting::{HostPairing, HostState, HostView};
+use ourspace_node::hosting::{HostPairing, HostState, HostView, MirrorStatus};
 
 use crate::explain::{Explain, Finding};
 
@@ -14,6 +14,7 @@ impl Explain {
             HostState::Syncing => "host-syncing",
             HostState::OverQuota => "host-over-quota",
             HostState::Full => "host-full",
+            HostState::WrongClock => "host-clock",
             HostState::Revoked => "host-revoked",
             HostState::Removed => "host-removed",
             _ => "host-unreachable",
@@ -23,6 +24,16 @@ impl Explain {
             ok: state <= HostState::Syncing,
             text,
         }
+    }
+
+    /// For a mirror's operator: what to do if it is full.
+    #[must_use]
+    pub fn mirror_full(self, mirror: &MirrorStatus) -> Option<Finding> {
+        mirror.full.then(|| Finding {
+            what: "storage",
+            ok: false,
+            text: self.0.t("host-storage"),
+        })
     }
 
     /// What a mirror keeps.

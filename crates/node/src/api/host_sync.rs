@@ -7,7 +7,10 @@ use std::{
 };
 
 use futures::{StreamExt as _, stream::FuturesUnordered};
-use ourspace_protocol::host::{Refusal, Request};
+use ourspace_protocol::{
+    host::{Refusal, Request},
+    limits::CLOCK_SKEW,
+};
 
 use super::Node;
 use crate::hosting::{
@@ -20,7 +23,7 @@ const MIN_INTERVAL: Duration = Duration::from_secs(1);
 /// Its maximum while a mirror downloads, while it has a problem, and otherwise.
 const SYNCING_INTERVAL: Duration = Duration::from_secs(8);
 const RETRY_INTERVAL: Duration = Duration::from_secs(30);
-const IDLE_INTERVAL: Duration = Duration::from_mins(5);
+const IDLE_INTERVAL: Duration = Duration::from_mins(1);
 /// How often a removed mirror is tried before it is forgotten: for about an hour.
 const LEAVE_ATTEMPTS: u32 = 120;
 
@@ -93,7 +96,8 @@ impl Node {
             host.code,
             node.connected.contains(&host.peer),
         );
-        let last = last.filter(|last| last.inputs == inputs);
+        let has_outcome = host.answered == inputs.0 || host.failure.is_some();
+        let last = last.filter(|last| has_outcome && last.inputs == inputs);
         if last.is_some_and(|last| Instant::now() < last.next) {
             return Ok(last);
         }
@@ -131,8 +135,13 @@ impl Node {
 
     fn exchange(&self, host: Host, request: &Request) -> Result<Host, HostError> {
         let failure = match self.send_to_host(&host, request) {
-            Ok(response) => {
+            Ok(mut response) => {
                 return Ok(Host {
+                    // Without the time, equal responses need no write.
+                    is_behind: response
+                        .time
+                        .take()
+                        .is_some_and(|time| time < self.now().saturating_sub(CLOCK_SKEW)),
                     response,
                     answered: client::fingerprint(request),
                     failure: None,

@@ -60,7 +60,7 @@ impl Node {
         );
         known.retain(|one| !one.leaving);
         if known.iter().any(|one| one.code == host.code) {
-            return Err(Refusal::Code.into());
+            return Err(HostError::AlreadyPaired);
         }
         if known.iter().filter(|one| one.peer != host.peer).count() >= MAX_HOSTS {
             return Err(HostError::TooMany);
@@ -73,6 +73,23 @@ impl Node {
         })?;
         self.daemon().wake(Wake::Changed);
         Ok(())
+    }
+
+    /// Discards the mirrors' last responses, so that the running node asks them again.
+    ///
+    /// # Errors
+    /// [`HostError::MirrorOnly`].
+    pub fn recheck_hosts(&self) -> Result<(), HostError> {
+        self.require_mirror(false)?;
+        let reset = |host| Host {
+            answered: [0; 32],
+            failure: None,
+            ..host
+        };
+        self.hosting()?
+            .hosts
+            .iter()
+            .try_for_each(|host| self.change_host(&host.id, reset))
     }
 
     /// Sets whether a mirror is told the user's friends and contacts.
@@ -183,6 +200,7 @@ impl Node {
             // The feed may have been cached for another user, with a smaller quota.
             self.daemon().find(grant.account, Vec::new());
         }
+        response.time = Some(self.now());
         (response.addresses, response.page_port) = (own.addresses, self.daemon().public_port());
         Ok(response)
     }

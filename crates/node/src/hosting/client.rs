@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeSet, net::SocketAddr};
 
+use ourspace_e2ee::chat::SMALL_FILE;
 use ourspace_protocol::{
     account::Account,
     hash::sha256,
@@ -9,11 +10,11 @@ use ourspace_protocol::{
     link::Address,
     tox::Peer,
 };
-use ourspace_store::{Delivery, Reader, StoreError, Writer};
+use ourspace_store::{Delivery, MessageBody, Pending, Reader, StoreError, Writer};
 use serde::{Deserialize, Serialize};
 
 use super::{HostState, HostView, alerts};
-use crate::{follows::friends_and_contacts, home::Home, mailbox::DEMO_SETTING};
+use crate::{follows::friends_and_contacts, home::Home, mailbox::DEMO_SETTING, messages::contacts};
 
 pub(crate) const MAX_HOSTS: usize = 4;
 const HOSTS: &str = "host.mirror/";
@@ -31,6 +32,8 @@ pub(crate) struct Host {
     /// Its last response, and the fingerprint of the request.
     pub(crate) response: Response,
     pub(crate) answered: [u8; 32],
+    /// Whether its clock is so far behind that it refuses new records.
+    pub(crate) is_behind: bool,
     /// Why the last request failed; [`Refusal::Other`] includes no response.
     pub(crate) failure: Option<Refusal>,
 }
@@ -83,6 +86,7 @@ impl Host {
             leaving: false,
             response: Response::default(),
             answered: [0; 32],
+            is_behind: false,
             failure: None,
         }
     }
@@ -146,6 +150,7 @@ impl Host {
             Some(Refusal::Revoked) => HostState::Revoked,
             Some(Refusal::NotPaired) => HostState::Removed,
             Some(_) => HostState::Unreachable,
+            None if self.is_behind && !response.has_root => HostState::WrongClock,
             None if self.answered != fingerprint(&request) || !response.has_root => {
                 HostState::Syncing
             }
@@ -177,19 +182,32 @@ impl Host {
     }
 }
 
-/// Whether a notice has reached no mailbox, or a message is not in the feed yet.
+/// Whether a notice has reached no mailbox, or a message cannot arrive through the feed alone.
 fn has_undelivered(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError> {
     let private = reader.private()?;
-    for recipient in private.outbox_recipients()? {
-        let pending = match recipient {
-            Peer::Account(account) if account == own => continue,
-            _ => private.pending_messages(recipient, None)?,
-        };
-        if pending
-            .iter()
-            .any(|one| one.message.status == Delivery::Waiting)
+    let mut recipients = private.outbox_recipients()?;
+    recipients.retain(|peer| *peer != Peer::Account(own));
+    let mutual = contacts::mutual(private, own)?;
+    for peer in recipients {
+        // A stranger does not read the feed, and has to get a contact request over Tox first.
+        let reads_feed = peer
+            .account()
+            .is_some_and(|account| mutual.contains(&account))
+            || private
+                .contact(peer)?
+                .is_some_and(|contact| contact.confirmed)
+            || private.unread_messages(peer, 0)?.0 > 0;
+        for Pending {
+            message, receipts, ..
+        } in private.pending_messages(peer, None)?
         {
-            return Ok(true);
+            let is_large =
+                matches!(&message.body, MessageBody::File(file) if file.size > SMALL_FILE);
+            if receipts.is_empty()
+                && (message.status == Delivery::Waiting || is_large || !reads_feed)
+            {
+                return Ok(true);
+            }
         }
     }
     Ok(crate::friends::outbox::has_unsent(private)?

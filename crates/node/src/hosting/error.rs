@@ -48,6 +48,9 @@ pub enum HostError {
         "this node is a mirror and has no account: run this on your own computer, or see `ourspace host --help`"
     )]
     MirrorOnly,
+    /// The device has paired with this code.
+    #[error("this pairing code was already used here: this device is paired with that mirror")]
+    AlreadyPaired,
     /// The device has its maximum number of mirrors.
     #[error("this device already uses four mirrors: remove one first")]
     TooMany,

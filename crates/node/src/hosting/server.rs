@@ -314,12 +314,19 @@ pub(crate) fn report(home: &Home, account: Account, root: &str) -> Result<Respon
         .follow(account)?
         .and_then(|follow| follow.quota)
         .unwrap_or(0);
-    // A tree counts as whole once the download has ended, also if files did not fit.
-    let has_skipped =
-        media.files_here < media.files && trees.iter().all(|tree| tree.state == TreeState::Whole);
-    response.full =
-        has_skipped || mirror::is_paused(home)? || DiskProblem::noticed(home)?.is_some();
+    response.full = is_full(home, &reader, account)?;
     Ok(response)
+}
+
+/// Whether some of a user's media is missing, and is not being downloaded.
+fn is_full(home: &Home, reader: &Reader<'_>, account: Account) -> Result<bool, ReadError> {
+    // A tree counts as whole once the download has ended, also if files did not fit.
+    let has_ended = reader
+        .trees(account)?
+        .iter()
+        .all(|tree| tree.state == TreeState::Whole);
+    Ok(reader.lacks_media(account)?
+        && (has_ended || mirror::is_paused(home)? || DiskProblem::noticed(home)?.is_some()))
 }
 
 pub(crate) fn status(home: &Home, node: Option<&NodeAddresses>) -> Result<MirrorStatus, ReadError> {
@@ -341,12 +348,18 @@ pub(crate) fn status(home: &Home, node: Option<&NodeAddresses>) -> Result<Mirror
             over_quota: media.bytes > user.quota,
         })
     };
+    let users: Vec<HostedUser> = users(&reader)?
+        .into_iter()
+        .map(view)
+        .collect::<Result<_, ReadError>>()?;
+    let mut full = false;
+    for user in users.iter().filter(|user| !user.over_quota) {
+        full |= is_full(home, &reader, user.account)?;
+    }
     Ok(MirrorStatus {
         running: node.is_some(),
-        users: users(&reader)?
-            .into_iter()
-            .map(view)
-            .collect::<Result<_, ReadError>>()?,
+        users,
+        full,
         max_users: MAX_USERS,
         feeds: reader.follows()?.len(),
         used: reader.kept()?.bytes,

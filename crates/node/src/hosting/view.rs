@@ -57,6 +57,8 @@ pub struct MirrorStatus {
     pub used: u64,
     /// The limit of those bytes.
     pub limit: u64,
+    /// Whether it leaves out media that is within a user's quota.
+    pub full: bool,
 }
 
 /// A user of this mirror.
@@ -120,6 +122,8 @@ pub enum HostState {
     OverQuota,
     /// It has the text, but has stopped downloading media.
     Full,
+    /// It refuses new posts, because its clock or this computer's is wrong.
+    WrongClock,
     /// It does not respond.
     Unreachable,
     /// It refuses this device.

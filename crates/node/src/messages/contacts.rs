@@ -27,7 +27,7 @@ const MAX_REQUESTS: u64 = 100;
 const MAX_NAME: usize = 128;
 
 /// The accounts that connect without a request.
-fn mutual(private: Private<'_>, own: Account) -> Result<BTreeSet<Account>, StoreError> {
+pub(crate) fn mutual(private: Private<'_>, own: Account) -> Result<BTreeSet<Account>, StoreError> {
     let friends = Roster::load(private, own)?.accounts().into_iter();
     let friends = friends.filter(|(_, state)| *state == FriendState::Friends);
     let mut all: BTreeSet<Account> = friends

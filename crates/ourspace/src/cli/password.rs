@@ -111,8 +111,20 @@ fn read_file(path: &PathBuf) -> Result<Zeroizing<String>, Failure> {
     if length > MAX_FILE_BYTES {
         return Err(failed(format!("too large ({length} bytes)")));
     }
-    let text = fs::read_to_string(path).map_err(|e| failed(e.to_string()))?;
-    let text = Zeroizing::new(text);
+    let bytes = Zeroizing::new(fs::read(path).map_err(|e| failed(e.to_string()))?);
+    let text = match bytes.strip_prefix(b"\xff\xfe") {
+        // Windows PowerShell writes UTF-16.
+        Some(rest) => {
+            let units = rest
+                .as_chunks()
+                .0
+                .iter()
+                .map(|pair| u16::from_le_bytes(*pair));
+            char::decode_utf16(units).map(Result::ok).collect()
+        }
+        None => str::from_utf8(&bytes).ok().map(str::to_owned),
+    };
+    let text = Zeroizing::new(text.ok_or_else(|| failed("it is not valid UTF-8".to_owned()))?);
     Ok(Zeroizing::new(
         without_mark(&text)
             .lines()

@@ -43,7 +43,8 @@ impl Server {
         let out = child.stdout.take().unwrap();
         BufReader::new(out).read_line(&mut line).unwrap();
         let output: serde_json::Value = serde_json::from_str(&line).unwrap();
-        let url = output["url"].as_str().unwrap();
+        // During setup there is neither a feed nor an account.
+        let url = output["url"].as_str().unwrap_or("http://");
         Self {
             child,
             host: url
@@ -52,7 +53,7 @@ impl Server {
                 .trim_end_matches('/')
                 .to_owned(),
             app: output["app"].as_str().unwrap().to_owned(),
-            account: output["account"].as_str().unwrap().to_owned(),
+            account: output["account"].as_str().unwrap_or_default().to_owned(),
         }
     }
 

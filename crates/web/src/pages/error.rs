@@ -172,7 +172,7 @@ known!(
     },
     HostError: |error| match error {
         HostError::Code(_) => Some("host-code-invalid"),
-        HostError::Refused(host::Refusal::Code) => Some("host-code-used"),
+        HostError::Refused(host::Refusal::Code) | HostError::AlreadyPaired => Some("host-code-used"),
         HostError::Refused(host::Refusal::Full) => Some("host-no-room"),
         HostError::Refused(host::Refusal::Revoked) => Some("host-revoked"),
         HostError::Unreachable => Some("host-unreachable"),

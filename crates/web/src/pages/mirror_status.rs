@@ -135,6 +135,7 @@ fn render(request: &PageRequest, created: Option<Created>) -> Result<Response, P
         .mirror
         .ok_or_else(PageError::absent)?;
     let mut findings = explain.services(&daemon.health());
+    findings.extend(explain.mirror_full(&mirror));
     findings.push(explain.reach(&Handle::current().block_on(daemon.connectivity())));
     html(&Page {
         words: request.words,

@@ -79,12 +79,20 @@ pub(crate) fn run(context: &Context) -> Outcome {
     if has_account {
         findings.extend(device(context));
         findings.extend(backups(context));
-        let hosting = context
-            .read_only_node()
-            .ok()
-            .and_then(|node| node.hosting().ok());
-        let hosts = hosting.iter().flat_map(|view| &view.hosts);
-        findings.extend(hosts.map(|host| Explain::english().host(host.state)));
+    }
+    if !is_unresponsive
+        && let Ok(node) = context.read_only_node()
+        && let Ok(view) = node.hosting()
+    {
+        findings.extend(
+            view.hosts
+                .iter()
+                .map(|host| Explain::english().host(host.state)),
+        );
+        findings.extend(
+            view.mirror
+                .and_then(|mirror| Explain::english().mirror_full(&mirror)),
+        );
     }
     findings.push(disk(&context.home));
     // Tox is optional, so its absence does not fail the check.

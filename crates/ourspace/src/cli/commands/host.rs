@@ -152,6 +152,10 @@ fn pair(node: &Node, quota: Option<u64>, context: &Context) -> Outcome {
 }
 
 fn wait(node: &Node, context: &Context) -> Result<(), Failure> {
+    if launch::link(&context.home).is_some() {
+        node.recheck_hosts()?;
+        context.notify_daemon()?;
+    }
     let (mut progress, mut since) = (0, Instant::now());
     loop {
         let best = node
@@ -209,6 +213,11 @@ fn describe_mirror(mirror: &MirrorStatus) -> Vec<String> {
             counted(user.accounts as u64, "other feed"),
         ));
     }
+    lines.extend(
+        Explain::english()
+            .mirror_full(mirror)
+            .map(|finding| finding.text),
+    );
     lines.extend((!mirror.running).then(|| "Start it with `ourspace run`.".to_owned()));
     lines.extend(
         mirror

@@ -24,8 +24,15 @@ use crate::{
 };
 use format::{contact, lines, message};
 
-const EXPLANATION: &str = "note: Tox connects you to your contacts directly, so you learn each other's \
-                           IP address; `ourspace run --no-tox` turns it off";
+const EXPLANATION: &str = match ourspace_platform::SYSTEM {
+    ourspace_platform::System::Windows => {
+        "note: without Tox, messages reach only friends, mutual follows and people who have added you"
+    }
+    _ => {
+        "note: Tox connects you to your contacts directly, so you learn each other's \
+                           IP address; `ourspace run --no-tox` turns it off"
+    }
+};
 
 /// The arguments.
 #[derive(Debug, Args)]
