@@ -315,7 +315,7 @@ fn it_is_not_safe_while_a_message_needs_this_computer() {
     });
     reaches(&ann, "undelivered");
     bob.start();
-    tox::follow_each_other(&ann, &bob);
+    bob.shell.run(&["message", "add", &ann.account]).ok();
     reaches(&ann, "synced");
     close_laptop(&mut bob);
     tox::send_file(&ann, &bob.account, "large.bin", &vec![1; 17 << 20]);

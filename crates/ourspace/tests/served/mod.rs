@@ -40,7 +40,7 @@ impl Server {
             .spawn()
             .unwrap();
         let mut line = String::new();
-        let out = child.stdout.take().unwrap();
+        let out = child.stdout.as_mut().unwrap();
         BufReader::new(out).read_line(&mut line).unwrap();
         let output: serde_json::Value = serde_json::from_str(&line).unwrap();
         // During setup there is neither a feed nor an account.
