@@ -4,6 +4,7 @@ Target amd64-unicode
 RequestExecutionLevel user
 ManifestDPIAware true
 SetCompressor /SOLID lzma
+SetCompressorDictSize 64
 
 !include LogicLib.nsh
 
