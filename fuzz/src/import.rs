@@ -16,3 +16,25 @@ pub fn import(mut bytes: &[u8]) {
         }
     }
 }
+
+/// Another service's archive, without the checksums that would stop a mutation early. The files are
+/// separated by form feeds, and each starts with a line that names it.
+pub fn archive(bytes: &[u8]) {
+    let mut tar = tar::Builder::new(Vec::new());
+    for file in bytes.split(|byte| *byte == 0x0c).take(16) {
+        let mut parts = file.splitn(2, |byte| *byte == b'\n');
+        let (name, content) = (
+            parts.next().unwrap_or_default(),
+            parts.next().unwrap_or_default(),
+        );
+        let mut header = tar::Header::new_gnu();
+        header.set_size(content.len() as u64);
+        if tar
+            .append_data(&mut header, &*String::from_utf8_lossy(name), content)
+            .is_err()
+        {
+            return;
+        }
+    }
+    import(&tar.into_inner().unwrap_or_default());
+}

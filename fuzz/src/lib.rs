@@ -18,6 +18,7 @@ pub mod network;
 pub mod payments;
 pub mod recovery;
 pub mod signed;
+pub mod social;
 pub mod web;
 
 /// A named fuzz target.
@@ -130,6 +131,14 @@ pub const TARGETS: &[Target] = &[
     Target {
         name: "range",
         run: network::range,
+    },
+    Target {
+        name: "social",
+        run: social::response,
+    },
+    Target {
+        name: "archive",
+        run: import::archive,
     },
     Target {
         name: "address-book",

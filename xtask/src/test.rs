@@ -64,6 +64,17 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
     let mut tests = nextest.run(call.profile);
     tests.args(&call.filters);
     prepare(&mut tests, peers.as_ref())?;
+    let needs_servers = |filter: &String| {
+        ["bluesky", "mastodon", "networks"]
+            .iter()
+            .any(|name| filter.contains(name))
+    };
+    if call.peers
+        && call.profile == "full"
+        && (call.filters.is_empty() || call.filters.iter().any(needs_servers))
+    {
+        crate::peers::servers::lend(&mut tests)?;
+    }
     let mut counts = nextest::run_counted(&mut tests, call.profile)?;
     if call.filters.is_empty() && call.profile != "quick" {
         counts = counts.add(run_examples(peers.as_ref())?);

@@ -8,7 +8,10 @@ use ourspace_http::{
     site::Sites,
 };
 use ourspace_node::services::Services;
-use ourspace_protocol::{onion::Onion, seams::Dns};
+use ourspace_protocol::{
+    onion::Onion,
+    seams::{Dns, social::Social},
+};
 use tokio::runtime::Handle;
 use tokio_util::sync::CancellationToken;
 
@@ -87,4 +90,26 @@ pub(crate) fn services(
 pub(crate) fn web(egress: &Egress) -> Result<(Client, Arc<Sites>)> {
     let client = http_client(egress, Purpose::Feeds)?;
     Ok((client.clone(), sites(client, egress)))
+}
+
+/// The adapter for Bluesky, Mastodon and Nostr. The environment can replace its default servers.
+pub(crate) fn social(egress: &Egress) -> Result<Arc<dyn Social>> {
+    let url = |text: &str| text.trim().trim_end_matches('/').to_owned();
+    let variable = |name| {
+        env::var(name)
+            .ok()
+            .map(|text| url(&text))
+            .filter(|text| !text.is_empty())
+    };
+    let defaults = ourspace_social::Config::default();
+    let config = ourspace_social::Config {
+        appview: variable("OURSPACE_BLUESKY_APPVIEW").unwrap_or(defaults.appview),
+        plc: variable("OURSPACE_BLUESKY_PLC").unwrap_or(defaults.plc),
+        relays: variable("OURSPACE_NOSTR_RELAYS")
+            .map_or(defaults.relays, |list| list.split(',').map(url).collect()),
+        local: egress.local,
+        tor_only: egress.tor_only,
+    };
+    let client = http_client(egress, Purpose::Social)?.without_backoff();
+    Ok(ourspace_social::adapter(Arc::new(client), config))
 }

@@ -18,6 +18,8 @@ pub(crate) enum Purpose {
     Feeds,
     /// Link previews, names and RPC.
     Services,
+    /// Accounts on other social networks.
+    Social,
     /// libp2p.
     Peers,
 }

@@ -29,6 +29,7 @@ use ourspace_protocol::{
     link::Address,
     onion::Onion,
     seams::BoxFuture,
+    seams::social::Social,
     time::Millis,
 };
 use ourspace_store::NetworkStore;
@@ -36,7 +37,7 @@ use ourspace_web::Site;
 use tokio::{runtime::Handle, time::timeout};
 
 use crate::{
-    adapters::services,
+    adapters::{services, social},
     clock,
     control::Control,
     demo_process::{self, DemoAccounts},
@@ -57,6 +58,7 @@ pub(crate) struct InProcess {
     public_server: PublicServer,
     player: Player,
     services: Services,
+    social: Arc<dyn Social>,
     options: Options,
     /// The demo accounts, while they run.
     demo_accounts: Mutex<Option<DemoAccounts>>,
@@ -71,6 +73,7 @@ impl InProcess {
             public_server: PublicServer::new(site, egress.local, stop.clone()),
             player: Player::new(&control.parts.adapters),
             services: services(egress, Handle::current(), stop.clone())?,
+            social: social(egress)?,
             control,
             options: options.clone(),
             demo_accounts: Mutex::default(),
@@ -347,6 +350,10 @@ impl Daemon for InProcess {
             .wait(crate::hosting::call(&self.control.parts, call))
             .ok_or(HostError::NotRunning)?;
         result.map_err(|error| HostError::Other(error.describe()))
+    }
+
+    fn social(&self) -> Option<&dyn Social> {
+        Some(&*self.social)
     }
 
     fn services(&self) -> Option<&Services> {

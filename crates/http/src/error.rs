@@ -2,6 +2,8 @@
 
 use std::{io, time::Duration};
 
+use ourspace_protocol::seams::WebError;
+
 /// A failure to get a usable response. A status such as 404 is not an error.
 #[derive(Debug, thiserror::Error)]
 pub enum HttpError {
@@ -77,5 +79,16 @@ impl HttpError {
             self,
             Self::Connect { .. } | Self::Http { .. } | Self::Slow(_) | Self::Later { .. }
         )
+    }
+}
+
+pub(crate) fn to_web_error(error: &HttpError) -> WebError {
+    WebError {
+        text: error.to_string(),
+        wait: match error {
+            HttpError::Later { wait, .. } => Some(*wait),
+            _ => None,
+        },
+        too_large: matches!(error, HttpError::TooLarge { .. }),
     }
 }

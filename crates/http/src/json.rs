@@ -8,7 +8,7 @@ use url::Url;
 use crate::{
     HttpError,
     client::{Ask, Client, Limits},
-    web::to_web_error,
+    error::to_web_error,
 };
 
 const LIMITS: Limits = Limits {

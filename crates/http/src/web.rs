@@ -8,6 +8,7 @@ use url::Url;
 use crate::{
     HttpError,
     client::{Answer, Ask, Client, Limits, Validators},
+    error::to_web_error,
 };
 
 /// Size threshold, in bytes, for a response that gets more time than a page or feed.
@@ -82,15 +83,4 @@ fn charset(kind: &str) -> Option<String> {
         .filter_map(|one| one.split_once('='));
     let (_, name) = parameters.find(|(name, _)| name.trim().eq_ignore_ascii_case("charset"))?;
     Some(name.trim().trim_matches('"').to_owned())
-}
-
-pub(crate) fn to_web_error(error: &HttpError) -> WebError {
-    WebError {
-        text: error.to_string(),
-        wait: match error {
-            HttpError::Later { wait, .. } => Some(*wait),
-            _ => None,
-        },
-        too_large: matches!(error, HttpError::TooLarge { .. }),
-    }
 }

@@ -111,6 +111,12 @@ pub fn follow(
     if home.account()? == account {
         return Err(FollowError::Own);
     }
+    if ourspace_protocol::foreign::Network::of(account).is_some() {
+        return Err(PublishError::AccountOptions(
+            "that account is on another network; follow it by its handle".to_owned(),
+        )
+        .into());
+    }
     let public = !options.quiet;
     let listed = is_listed(home, account)?;
     let identity = match public || listed {

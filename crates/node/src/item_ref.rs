@@ -129,7 +129,8 @@ pub fn item(home: &Home, text: &str) -> Result<(Account, ItemId), WhichError> {
     }
 }
 
-/// The items in a range of IDs that notices have brought, or that were decrypted.
+/// The items in a range of IDs that notices have brought, that were decrypted, or that are
+/// cached from other networks.
 fn outside_feeds(
     reader: &Reader<'_>,
     range: (ItemId, ItemId),
@@ -137,6 +138,7 @@ fn outside_feeds(
     let mut found = reader.noticed_ids(range, MAX_CANDIDATES)?;
     found.retain(|(_, id)| *id != carrier::REQUEST);
     found.extend(reader.private()?.ids(range, MAX_CANDIDATES)?);
+    found.extend(reader.private()?.foreign_ids(range)?);
     Ok(found)
 }
 
@@ -167,8 +169,13 @@ pub(crate) fn is_encrypted_post(item: &Item) -> bool {
 /// [`WhichError`], whose message explains what to enter.
 pub fn own_item(home: &Home, text: &str) -> Result<ItemId, WhichError> {
     let own = home.account()?;
+    let is_own = |account| {
+        Ok::<_, StoreError>(
+            account == own || home.store().read()?.private()?.is_connection(account)?,
+        )
+    };
     if let Some(Name::Item(account, _)) = named(text)
-        && account != own
+        && !is_own(account)?
     {
         return Err(WhichError::NotOwn(shown(text)));
     }
@@ -184,7 +191,7 @@ pub fn own_item(home: &Home, text: &str) -> Result<ItemId, WhichError> {
         return Ok(id);
     }
     match item(home, text)? {
-        (account, id) if account == own => Ok(id),
+        (account, id) if is_own(account)? => Ok(id),
         _ => Err(WhichError::NotOwn(shown(text))),
     }
 }

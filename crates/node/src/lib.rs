@@ -42,6 +42,7 @@ pub mod devices;
 pub mod discovery;
 pub mod disk;
 pub mod follows;
+pub mod foreign;
 pub mod friends;
 pub mod gittorrent;
 pub mod guardians;

@@ -278,3 +278,69 @@ fn identifiers_have_one_form() {
         );
     }
 }
+
+#[test]
+fn older_forms_extensions_and_lists_give_the_current_number() {
+    for (region, line, expected) in [
+        ("AR", "TEL:11 2345-6789", "+5491123456789"),
+        ("AR", "TEL:011 15 2345-6789", "+5491123456789"),
+        ("DE", "TEL:+54 11 2345-6789", "+5491123456789"),
+        ("DE", "TEL:+52 1 55 1234 5678", "+525512345678"),
+        ("MX", "TEL:044 55 1234 5678", "+525512345678"),
+        ("DE", "TEL:+55 31 9123-4567", "+5531991234567"),
+        ("BR", "TEL:99123-4567\nTEL:31 3123-4567", "+553131234567"),
+        ("DE", "TEL:+49 30 901820p12", "+4930901820"),
+        ("DE", "TEL:+43 1 5550123 DW 12", "+4315550123"),
+        (
+            "DE",
+            "TEL:+1 202 555 0143 / +1 202 555 0144",
+            "+12025550143 +12025550144",
+        ),
+        (
+            "DE",
+            r"EMAIL:a@example.net\, a@example.org",
+            "a@example.net a@example.org",
+        ),
+    ] {
+        let card = format!("BEGIN:VCARD\nFN:A\n{line}\nEND:VCARD\n");
+        assert_eq!(
+            lines(&parse(card.as_bytes(), region).unwrap()),
+            [format!("A: {expected}")],
+            "{line}"
+        );
+    }
+}
+
+#[test]
+fn outlook_headers_in_other_languages_keep_people_apart() {
+    for header in [
+        "Título,Primeiro nome,Nome do meio,Último nome,Fax comercial,Fone de casa",
+        "Tytuł,Imię,Drugie imię,Nazwisko,Faks służbowy,Telefon komórkowy",
+        "肩書き,名,ミドル ネーム,姓,会社 FAX,携帯電話",
+    ] {
+        let table =
+            format!("{header}\nDr,Ann,,Lee,+12025550199,+12025550143\nDr,Ann,,Roe,,+12025550144\n");
+        assert_eq!(
+            lines(&parse(table.as_bytes(), "US").unwrap()),
+            ["Ann Lee: +12025550143", "Ann Roe: +12025550144"],
+            "{header}"
+        );
+    }
+}
+
+#[test]
+fn lookalike_files_are_refused_with_a_hint() {
+    for (file, hint) in [
+        (
+            "dn: cn=Ada Lind,mail=ada@example.org\nobjectclass: top\n",
+            "vCard",
+        ),
+        (
+            "Account address,Show boosts\nada@toot.example,true\n",
+            "ourspace import",
+        ),
+    ] {
+        let error = parse(file.as_bytes(), "US").unwrap_err().to_string();
+        assert!(error.contains(hint), "{error}");
+    }
+}

@@ -19,6 +19,8 @@ pub mod dag;
 pub mod delta;
 pub mod eip712;
 pub mod feed;
+#[doc(hidden)]
+pub mod foreign;
 pub mod gittorrent;
 pub mod grant;
 pub mod hash;

@@ -51,6 +51,12 @@ pub use private::{
     messages::{Delivery, Pending, StoredMessage},
     notices::PrivateNotice,
 };
+#[doc(hidden)]
+pub use private::{
+    foreign_accounts::{ForeignFollow, ForeignPerson},
+    foreign_copies::CopyRow,
+    foreign_posts::ForeignPost,
+};
 pub use salvage::Salvage;
 pub use snapshot::SnapshotFile;
 pub use social::{

@@ -136,7 +136,10 @@ impl Salvage {
         conn.execute_batch("PRAGMA foreign_keys = OFF")?;
         let tx = conn.transaction()?;
         let changes = read_feed(&tx, own)?;
-        for table in FEED_TABLES.into_iter().chain(["carrier"]) {
+        for table in FEED_TABLES
+            .into_iter()
+            .chain(["carrier", "foreign_post", "foreign_media"])
+        {
             tx.execute(&format!("DELETE FROM {table}"), [])?;
         }
         // A row of a lost account must not pass to the next account with its number.
@@ -154,6 +157,7 @@ impl Salvage {
         tx.execute_batch(
             "DELETE FROM block WHERE volume NOT IN (SELECT number FROM volume);
              UPDATE account SET root = NULL, tsize = NULL;
+             DELETE FROM foreign_id WHERE id NOT IN (SELECT id FROM foreign_copy);
              UPDATE web_feed SET etag = NULL, modified = NULL, next = 0;
              DELETE FROM setting WHERE name GLOB 'store.left.*' OR name GLOB 'store.outdated.*'
                                     OR name = 'store.search';",

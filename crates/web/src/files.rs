@@ -1,10 +1,10 @@
 //! Serves feed files to the app and API clients. A missing file is streamed while it downloads.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use axum::{
     http::{StatusCode, request::Parts},
-    response::{IntoResponse as _, Response},
+    response::{IntoResponse as _, Redirect, Response},
 };
 
 use crate::{
@@ -17,7 +17,13 @@ use axum::http::{
     HeaderValue,
     header::{CACHE_CONTROL, CONTENT_DISPOSITION},
 };
-use ourspace_node::{api::EncryptedFile, friends::DecryptingStream, messages::OpenFile};
+use ourspace_node::{
+    api::EncryptedFile,
+    foreign::{Network, RemoteFile},
+    friends::DecryptingStream,
+    messages::OpenFile,
+};
+use ourspace_protocol::account::Account;
 
 /// Answers with a media file of an account, or with a range of it. Files of friends-only posts are
 /// found only if `private`.
@@ -30,6 +36,11 @@ pub(crate) async fn give(
     let Ok(account) = account.parse() else {
         return StatusCode::NOT_FOUND.into_response();
     };
+    if Network::of(account).is_some()
+        && let Some(response) = remote(app, account, &path, request).await
+    {
+        return response;
+    }
     let reading = Arc::clone(app);
     let found = tokio::task::spawn_blocking(move || {
         let found = reading.site.media(account, &path)?;
@@ -58,6 +69,27 @@ pub(crate) async fn give(
         })
     });
     site::found(request, playing)
+}
+
+/// A file of another network. A browser has six connections to the app, so a slow download
+/// redirects to itself, which frees its connection for the next page.
+async fn remote(app: &AppState, account: Account, path: &str, request: &Parts) -> Option<Response> {
+    const MAX_REDIRECTS: u64 = 15;
+    let attempt: u64 = request
+        .uri
+        .query()
+        .and_then(|query| query.strip_prefix("attempt=")?.parse().ok())
+        .unwrap_or(0);
+    let wait = Duration::from_millis(if path.ends_with(".jpg") { 1500 } else { 20_000 });
+    let (node, wanted) = (Arc::clone(&app.node), path.to_owned());
+    let found = tokio::task::spawn_blocking(move || node.remote_file(account, &wanted, wait));
+    Some(match found.await.ok()?.ok()?? {
+        RemoteFile::Ready(file, extension) => site::media_file(request, path, (file, extension)),
+        RemoteFile::Pending if attempt < MAX_REDIRECTS => {
+            Redirect::temporary(&format!("?attempt={}", attempt + 1)).into_response()
+        }
+        _ => StatusCode::NOT_FOUND.into_response(),
+    })
 }
 
 async fn decrypted(app: &AppState, file: EncryptedFile, path: String, request: &Parts) -> Response {

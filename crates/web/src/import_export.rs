@@ -5,7 +5,10 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-use ourspace_node::api::Imported;
+use ourspace_node::{
+    api::Imported,
+    import::{Report, Review},
+};
 
 /// The progress of the running import or export, or the result of the last one.
 #[derive(Debug, Default)]
@@ -24,6 +27,8 @@ pub(crate) enum State {
     Packed(Arc<File>),
     /// A folder was written, with these warnings.
     Exported(Vec<String>),
+    /// An archive that waits for the user's confirmation.
+    Review(Arc<File>, Box<Review>, Report),
     Taken(Imported),
     Failed(String),
 }

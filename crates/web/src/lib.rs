@@ -34,6 +34,7 @@ mod auth;
 mod compat;
 mod conn_limit;
 mod explain;
+mod explain_connections;
 mod explain_hosts;
 mod explain_people;
 mod files;

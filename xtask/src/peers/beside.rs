@@ -21,6 +21,9 @@ pub(super) fn parts(bench: &str) -> Result<Vec<Part>> {
 
 /// Installs a benchmark's peers and passes their directory to `command`.
 pub(crate) fn lend(bench: &str, command: &mut Command) -> Result<()> {
+    if bench == "networks" {
+        return super::servers::lend(command);
+    }
     let parts = parts(bench)?;
     if parts.is_empty() {
         return Ok(());

@@ -67,7 +67,7 @@ pub(crate) fn platform_tools() -> Result<PathBuf> {
     Ok(folder.join("conda/bin"))
 }
 
-fn create(folder: &Path, packages: &str) -> Result<()> {
+pub(super) fn create(folder: &Path, packages: &str) -> Result<()> {
     let prefix = folder.join("conda");
     if prefix.exists() {
         fs::remove_dir_all(&prefix)?;

@@ -10,6 +10,7 @@ pub(crate) mod conda;
 pub(crate) mod debian;
 mod npm;
 mod pypi;
+pub(crate) mod servers;
 
 use std::{
     env,
@@ -149,6 +150,7 @@ fn parts() -> Result<Vec<Part>> {
         pypi::photos()?,
         pypi::kubo()?,
         pypi::api()?,
+        pypi::relay()?,
         npm::modules()?,
     ])
 }

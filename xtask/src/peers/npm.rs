@@ -69,7 +69,7 @@ pub(super) fn linters() -> Result<Part> {
 }
 
 /// Installs the pinned packages into a directory.
-fn modules_of(node: &Path, files: &[&str]) -> Result<()> {
+pub(super) fn modules_of(node: &Path, files: &[&str]) -> Result<()> {
     fs::create_dir_all(node)?;
     for name in files {
         let copied = Path::new(name).file_name().unwrap_or_default();

@@ -21,7 +21,7 @@ const TOOLS: [&str; 10] = [
     "tuspy",
 ];
 
-const NOSTR: &str = "benches/peers/requirements-nostr.txt";
+const NOSTR: &str = "requirements-nostr.txt";
 
 pub(super) fn tools() -> Result<Part> {
     Part::new(
@@ -52,6 +52,18 @@ pub(super) fn api() -> Result<Part> {
         ),
         &["requirements-api.txt"],
         |folder| environment(folder, "venv-api", "requirements-api.txt"),
+    )
+}
+
+pub(super) fn relay() -> Result<Part> {
+    Part::new(
+        (
+            "relay",
+            "a Nostr relay from PyPI",
+            "7 MB download, 45 MB on disk",
+        ),
+        &[NOSTR],
+        |folder| environment(folder, "venv-nostr", NOSTR),
     )
 }
 

@@ -16,6 +16,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("ourspace-p2p", &["ourspace-protocol"]),
     ("ourspace-http", &["ourspace-protocol"]),
     ("ourspace-chain", &["ourspace-protocol"]),
+    ("ourspace-social", &["ourspace-protocol"]),
     ("ourspace-dns", &["ourspace-protocol"]),
     ("ourspace-torrent", &["ourspace-protocol"]),
     ("ourspace-tor", &["ourspace-protocol"]),

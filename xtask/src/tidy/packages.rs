@@ -65,6 +65,7 @@ const OWNERS: &[(&[&str], &[&str])] = &[
             "ourspace-node",
             "ourspace-p2p",
             "ourspace-http",
+            "ourspace-social",
             "ourspace-tor",
             "ourspace-torrent",
             "ourspace-testkit",

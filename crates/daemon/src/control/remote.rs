@@ -18,14 +18,16 @@ use ourspace_node::{
     preview::{Depth, Preview, PreviewError},
     services::Services,
 };
-use ourspace_protocol::{account::Account, feed::model::ItemId, link::Address, time::Millis};
+use ourspace_protocol::{
+    account::Account, feed::model::ItemId, link::Address, seams::social::Social, time::Millis,
+};
 use ourspace_store::NetworkStore;
 use serde::de::DeserializeOwned;
 use tokio_util::sync::CancellationToken;
 
 use super::{PeopleQuery, Request, client::Client};
 use crate::{
-    adapters::services,
+    adapters::{services, social},
     clock,
     error::{Describe as _, Result},
     invite_link::worth_dialling,
@@ -45,6 +47,7 @@ pub struct Remote {
     /// The program that runs Tor if no node does.
     program: PathBuf,
     queue: Mutex<Queue>,
+    social: OnceLock<Option<Arc<dyn Social>>>,
     /// Started when a command first needs a chain or a name.
     services: OnceLock<Option<(Services, CommandEgress)>>,
 }
@@ -62,6 +65,7 @@ impl Remote {
             home,
             queue: Mutex::default(),
             services: OnceLock::new(),
+            social: OnceLock::new(),
         }
     }
 
@@ -240,6 +244,14 @@ impl Daemon for Remote {
             .map_err(failed)?
             .ok_or(HostError::NotRunning)?;
         daemon.one(&Request::Host { call }).map_err(failed)
+    }
+
+    fn social(&self) -> Option<&dyn Social> {
+        self.services()?;
+        let (_, command) = self.services.get()?.as_ref()?;
+        self.social
+            .get_or_init(|| social(&command.egress).ok())
+            .as_deref()
     }
 
     fn services(&self) -> Option<&Services> {

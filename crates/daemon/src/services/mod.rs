@@ -92,6 +92,7 @@ pub(crate) fn all(
         check("export", node, BackgroundCheck::Export),
         check("backups", node, BackgroundCheck::Backups),
         check("hosts", node, BackgroundCheck::Hosts),
+        check("connections", node, BackgroundCheck::Connections),
     ]);
     Ok(all)
 }

@@ -195,7 +195,7 @@ where
         source,
     })?;
     let task = tokio::spawn(async move {
-        if let Err(error) = connection.await {
+        if let Err(error) = connection.with_upgrades().await {
             tracing::trace!(%error, "connection to a web host closed");
         }
     });

@@ -4,6 +4,7 @@
 //! duration are all limited. The client backs off from a host that fails or asks it to. It follows
 //! redirects itself and validates each hop like the first request.
 
+mod api;
 mod ask;
 mod backoff;
 mod body;
@@ -18,7 +19,7 @@ mod proxy;
 use std::{io, sync::Arc, time::Duration};
 
 use hyper::{
-    Method, Request, Response,
+    Request, Response,
     body::{Bytes, Incoming},
     header,
 };
@@ -68,6 +69,16 @@ pub struct Answer {
     pub head: Head,
     /// The streaming body.
     pub body: Body,
+}
+
+/// The method, extra headers and body of a request that is not a plain GET.
+#[derive(Clone, Copy)]
+struct Payload<'a> {
+    method: &'a str,
+    headers: &'a [(&'static str, String)],
+    body: &'a [u8],
+    /// Whether it may be sent twice, and so on a connection that may have been closed.
+    is_idempotent: bool,
 }
 
 impl Client {
@@ -162,9 +173,13 @@ impl Client {
         body: &[u8],
     ) -> Result<Answer, HttpError> {
         let origin = Origin::of(ask.url, ask.private)?;
-        let (response, lease) = self
-            .one(&ask, Some((media_type, body)), ask.url, &origin)
-            .await?;
+        let payload = Payload {
+            method: "POST",
+            headers: &[("content-type", media_type.to_owned())],
+            body,
+            is_idempotent: true,
+        };
+        let (response, lease) = self.one(&ask, Some(payload), ask.url, &origin).await?;
         self.answer(response, lease, ask.url.clone(), &ask.limits)
     }
 
@@ -187,7 +202,7 @@ impl Client {
     async fn one(
         &self,
         ask: &Ask<'_>,
-        posted: Option<(&str, &[u8])>,
+        posted: Option<Payload<'_>>,
         url: &Url,
         origin: &Origin,
     ) -> Result<(Response<Incoming>, Lease), HttpError> {
@@ -224,14 +239,15 @@ impl Client {
     async fn talk(
         &self,
         ask: &Ask<'_>,
-        posted: Option<(&str, &[u8])>,
+        posted: Option<Payload<'_>>,
         url: &Url,
         origin: &Origin,
     ) -> Result<(Response<Incoming>, connect::Connection), HttpError> {
         let request = || build_request(ask, posted, url, origin);
         // The host may close an idle connection just as it is reused, so retry on a new one (RFC
         // 9112, 9.3.1).
-        if let Some(mut idle) = self.pool.idle(origin)
+        if posted.is_none_or(|payload| payload.is_idempotent)
+            && let Some(mut idle) = self.pool.idle(origin)
             && let Ok(response) = idle.ask(request()?).await
         {
             return Ok((response, idle));
@@ -261,7 +277,7 @@ impl Client {
 /// Builds the request, without cookies, a referrer or other information about the user.
 fn build_request(
     ask: &Ask<'_>,
-    posted: Option<(&str, &[u8])>,
+    posted: Option<Payload<'_>>,
     url: &Url,
     origin: &Origin,
 ) -> Result<HttpRequest, HttpError> {
@@ -288,13 +304,14 @@ fn build_request(
     if let Some(date) = &ask.known.last_modified {
         request = request.header(header::IF_MODIFIED_SINCE, date);
     }
-    if let Some((media_type, _)) = posted {
-        request = request
-            .method(Method::POST)
-            .header(header::CONTENT_TYPE, media_type);
+    if let Some(payload) = posted {
+        request = request.method(payload.method);
+        for (name, value) in payload.headers {
+            request = request.header(*name, value);
+        }
     }
     request
-        .body(Bytes::copy_from_slice(posted.unwrap_or_default().1).into())
+        .body(Bytes::copy_from_slice(posted.map_or(&[], |payload| payload.body)).into())
         .map_err(|_| HttpError::Url {
             url: url.as_str().chars().take(200).collect(),
             why: "it does not form a valid HTTP request",

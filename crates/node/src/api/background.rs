@@ -52,6 +52,8 @@ pub enum BackgroundCheck {
     Hosts,
     /// Sends phone alerts.
     Alerts,
+    /// Reads from and sends to Bluesky, Mastodon and Nostr.
+    Connections,
 }
 
 /// What a round of payment checks covers.
@@ -65,12 +67,22 @@ struct PaymentRound {
 impl Node {
     /// Runs every [`BackgroundCheck`] until `stop`, for a program that has no supervisor.
     pub async fn run_background_checks(self, stop: CancellationToken) {
-        use BackgroundCheck::{Account, Alerts, Backups, Export, Friends, Hosts, Names, Payments};
+        use BackgroundCheck::{
+            Account, Alerts, Backups, Connections, Export, Friends, Hosts, Names, Payments,
+        };
         let (node, mut tasks) = (Arc::new(self), JoinSet::new());
         let stop = stop.child_token();
         let _cancel = stop.clone().drop_guard();
         for check in [
-            Payments, Names, Friends, Export, Account, Backups, Hosts, Alerts,
+            Payments,
+            Names,
+            Friends,
+            Export,
+            Account,
+            Backups,
+            Hosts,
+            Alerts,
+            Connections,
         ] {
             let (node, stop) = (Arc::clone(&node), stop.clone());
             tasks.spawn(async move {
@@ -100,6 +112,7 @@ impl Node {
                 BackgroundCheck::Backups => self.watch_backups().await,
                 BackgroundCheck::Hosts => self.watch_hosts().await,
                 BackgroundCheck::Alerts => self.watch_alerts().await,
+                BackgroundCheck::Connections => self.watch_connections().await,
             }
         };
         stop.run_until_cancelled(work).await;

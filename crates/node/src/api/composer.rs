@@ -1,16 +1,20 @@
 //! New posts. The audience is fixed before any file is staged, so plaintext is never staged for an
 //! encrypted post.
 
-use ourspace_protocol::time::Millis;
+use ourspace_e2ee::post::PostId;
+use ourspace_protocol::{feed::model::Target, time::Millis};
 
 use super::{Node, Wake};
 use crate::{
     attach::Attacher,
-    compose::{Draft, Posted, Relation},
+    compose::{self, Draft, Posted, Relation},
+    foreign::{ForeignError, Network, connection::Connection},
     friends::{
         FriendError,
         posts::{self, Readers},
     },
+    moderation::filter,
+    publish::PublishError,
 };
 
 /// A post that is being written, from [`Node::composer`].
@@ -21,11 +25,22 @@ pub struct Composer<'n> {
     /// `None` for a public post.
     readers: Option<Readers>,
     attacher: Attacher<'n>,
+    /// The networks to cross-post to.
+    also: Vec<Network>,
+}
+
+/// The post of another network that a relation is about.
+fn foreign_target(relation: &Relation) -> Option<(Network, PostId)> {
+    match *relation.target()? {
+        Target::Item(account, id) => Some((Network::of(account)?, (account, id))),
+        Target::Url(_) => None,
+    }
 }
 
 impl Node {
     /// Starts a post of this `date` for an audience: `public`, `friends` or a group's name. Without
-    /// one, a reply or like has the audience of its target, and anything else is public.
+    /// one, a reply or like has the audience of its target, and anything else is public. A reply, like
+    /// or repost of another network's post goes only to that network.
     ///
     /// # Errors
     /// [`FriendError`] if there is no such audience, or the relation does not allow it.
@@ -35,6 +50,7 @@ impl Node {
         relation: Relation,
         date: Millis,
     ) -> Result<Composer<'_>, FriendError> {
+        let relation = self.route(audience, relation).map_err(PublishError::from)?;
         let reader = self.home().store().read()?;
         let readers = posts::readers(reader.private()?, self.account(), audience, &relation)?;
         let attacher = match readers {
@@ -46,7 +62,42 @@ impl Node {
             relation,
             readers,
             attacher,
+            also: Vec::new(),
         })
+    }
+
+    /// Checks a response to another network's post. A quote of one becomes a quote of its page.
+    fn route(
+        &self,
+        audience: Option<&str>,
+        mut relation: Relation,
+    ) -> Result<Relation, ForeignError> {
+        let Some((network, (account, id))) = foreign_target(&relation) else {
+            return Ok(relation);
+        };
+        let reader = self.home().store().read()?;
+        let original = reader
+            .item(account, id)?
+            .map(|item| filter::reposted(&reader, &item))
+            .transpose()?
+            .flatten();
+        if let (Some((account, item)), Some(target)) = (original, relation.target_mut()) {
+            *target = Target::Item(account, item.id);
+        }
+        if matches!(relation, Relation::Quote(_)) {
+            let mut draft = Draft {
+                relation,
+                ..Draft::default()
+            };
+            compose::hide_placeholders(self.home(), &mut draft)?;
+            return Ok(draft.relation);
+        }
+        if audience.is_some_and(|audience| audience != "public") {
+            return Err(ForeignError::refused(format!(
+                "a response to this post goes to {network}, where it cannot be limited to your friends"
+            )));
+        }
+        Connection::required(reader.private()?, network).map(|_| relation)
     }
 }
 
@@ -55,6 +106,33 @@ impl<'n> Composer<'n> {
     #[must_use]
     pub fn is_private(&self) -> bool {
         self.readers.is_some()
+    }
+
+    /// Cross-posts it to these networks.
+    ///
+    /// # Errors
+    /// [`ForeignError`] unless it is a public post and they are connected.
+    pub fn also(&mut self, networks: &[Network]) -> Result<(), ForeignError> {
+        for network in networks {
+            if self.is_private() {
+                return Err(ForeignError::refused(
+                    "a friends-only post is never sent to other networks; make it public, or turn them off",
+                ));
+            }
+            match foreign_target(&self.relation) {
+                Some((own, _)) if own == *network => {}
+                None if !matches!(self.relation, Relation::Like(..) | Relation::Repost(_)) => {
+                    self.also.push(*network)
+                }
+                _ => {
+                    return Err(ForeignError::refused(
+                        "a reply, like or repost goes to the network of its post, and to no other",
+                    ));
+                }
+            }
+            Connection::required(self.node.home().store().read()?.private()?, *network)?;
+        }
+        Ok(())
     }
 
     /// The attacher for the post's files.
@@ -74,8 +152,13 @@ impl<'n> Composer<'n> {
             relation: self.relation,
             ..draft
         };
+        if let Some((network, target)) = foreign_target(&draft.relation) {
+            return Ok(node
+                .respond(network, target, draft, stage)
+                .map_err(PublishError::from)?);
+        }
         let Some(readers) = self.readers else {
-            return Ok(node.post(draft, stage)?);
+            return Ok(node.cross_post(draft, stage, &self.also)?);
         };
         let posted = posts::post(node.home(), node.now(), (draft, readers), (stage, keys))?;
         node.daemon().wake(Wake::Changed);

@@ -54,6 +54,9 @@ impl Node {
         file: &[u8],
         region: Option<Region>,
     ) -> Result<ImportReport, ContactError> {
+        if crate::import::follow_list::is_meant(file) {
+            return Err(ContactError::Other("this is Mastodon's list of follows, not an address book; follow them with `ourspace import FILE`, or under Import and export".to_owned()));
+        }
         let region = self.region(region)?;
         let file = AddressBookFile::parse(file, region)?;
         self.change_contacts(|writer, now| book::import(writer, now, file, region))

@@ -3,7 +3,12 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use ourspace_protocol::{
-    account::Account, dag::Cid, feed::model::ItemId, link::Address, seams::BoxFuture, time::Millis,
+    account::Account,
+    dag::Cid,
+    feed::model::ItemId,
+    link::Address,
+    seams::{BoxFuture, social::Social},
+    time::Millis,
 };
 
 use crate::{
@@ -180,6 +185,12 @@ pub trait Daemon: Send + Sync + 'static {
 
     /// The adapters for payments and names.
     fn services(&self) -> Option<&Services> {
+        None
+    }
+
+    /// The adapter for Bluesky, Mastodon and Nostr.
+    #[doc(hidden)]
+    fn social(&self) -> Option<&dyn Social> {
         None
     }
 

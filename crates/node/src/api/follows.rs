@@ -17,6 +17,7 @@ use super::{
 use crate::{
     disk::{self, Need},
     follows::{self, AccountOptions, FollowError},
+    foreign::{ForeignError, Network},
     home::HomeError,
     mirror::{self, MirrorError},
     names::{LookupError, Source, cache, check, sources::Lookup},
@@ -58,6 +59,12 @@ pub enum FollowsError {
 impl From<HomeError> for FollowsError {
     fn from(error: HomeError) -> Self {
         Self::Follow(error.into())
+    }
+}
+
+impl From<ForeignError> for FollowsError {
+    fn from(error: ForeignError) -> Self {
+        Self::Follow(FollowError::Publish(error.into()))
     }
 }
 
@@ -134,6 +141,14 @@ impl Node {
     ) -> Result<Followed, FollowsError> {
         match target {
             FollowTarget::WebFeed(url) => self.writable(|node| node.follow_web_feed(url, options)),
+            FollowTarget::Account(account) if Network::of(*account).is_some() => {
+                let quiet = self.follow_foreign(*account, options.quiet)?;
+                Ok(Followed::new(
+                    *account,
+                    Some(&self.client_for(*account)?.1.reference.url),
+                    quiet,
+                ))
+            }
             FollowTarget::Account(account) => {
                 self.writable(|node| node.follow_account(*account, options))
             }
@@ -278,6 +293,14 @@ impl Node {
     /// # Errors
     /// [`FollowsError`].
     pub fn unfollow(&self, target: &FollowTarget) -> Result<Followee, FollowsError> {
+        if let FollowTarget::Account(account) = *target
+            && let Some(network) = Network::of(account)
+        {
+            return Ok(Followee::Feed(
+                self.unfollow_foreign(network, account)?
+                    .ok_or(FollowError::Unknown(account))?,
+            ));
+        }
         let (home, now) = (self.home(), self.now());
         disk::make_room(home.path(), Need::Delete);
         let followee = match target {

@@ -94,7 +94,7 @@ impl Node {
         let reader = self.home().store().read()?;
         let is_person = match addressee.peer {
             Peer::Account(account) => {
-                account != self.account() && reader.web_feed(account)?.is_none()
+                account != self.account() && !reader.is_placeholder(account)?
             }
             Peer::Tox(key) => !reader
                 .private()?

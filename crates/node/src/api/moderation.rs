@@ -24,7 +24,7 @@ use crate::{
 pub enum ModerationError {
     /// Web feeds cannot be on the public block list.
     #[error(
-        "this is a web feed, and your public block list would reveal that you read it: mute it instead"
+        "this is a web feed or an account on another network, and your public block list would reveal that you read it: mute it instead"
     )]
     WebFeed,
     /// See [`MirrorError`].
@@ -113,7 +113,7 @@ impl Node {
         reason: String,
     ) -> Result<(), ModerationError> {
         let store = self.home().store();
-        if store.read()?.web_feed(account)?.is_some() {
+        if store.read()?.is_placeholder(account)? {
             return Err(ModerationError::WebFeed);
         }
         let earlier = block_lists::entries_for(&store.read()?, self.account(), account)?;

@@ -219,6 +219,9 @@ impl Snapshot<'_> {
             .collect::<BTreeSet<_>>()
         {
             let handle = match (self.web_feed(account)?, self.name_of(account)?) {
+                _ if let Some(person) = self.foreign_person(account)? => {
+                    format!("{} · {}", person.handle, person.network)
+                }
                 (Some(feed), _) => feed.url,
                 (None, Some(name)) => format!("@{}", name.display()),
                 (None, None) => account.to_string(),

@@ -11,6 +11,7 @@ use super::{
 use crate::{
     access::rate_limit::RateLimit,
     connectivity::Invite,
+    foreign::runtime::Runtime,
     home::{Home, HomeError},
     moderation::block_lists,
     network::{EventBus, NodeEvent},
@@ -25,6 +26,7 @@ pub struct Node {
     account: Account,
     block_lists: block_lists::Cache,
     pub(super) password_attempts: RateLimit,
+    pub(super) foreign: Runtime,
 }
 
 impl fmt::Debug for Node {
@@ -52,6 +54,7 @@ impl Node {
             account,
             block_lists: block_lists::Cache::default(),
             password_attempts: RateLimit::default(),
+            foreign: Runtime::default(),
         }
     }
 

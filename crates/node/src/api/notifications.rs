@@ -19,6 +19,7 @@ use super::{
 use crate::{
     alerts,
     contacts::{NOTICE_ID, NOTICE_REASON},
+    foreign::{Network, people},
     notices::{self, NotificationView},
     payments::{PaymentView, tips::Received},
     read::{self, ReadError},
@@ -43,7 +44,9 @@ pub struct Notification {
 }
 
 /// The reasons of private notices.
-const REASONS: [&str; 8] = [
+const REASONS: [&str; 10] = [
+    "repost",
+    "follow",
     "reply",
     "like",
     "quote",
@@ -56,7 +59,7 @@ const REASONS: [&str; 8] = [
 
 /// Whether a private notice is about its sender, and not about an item.
 fn has_no_item(id: ItemId) -> bool {
-    id == REQUEST || id == NOTICE_ID
+    id == REQUEST || id == NOTICE_ID || id == people::PROFILE
 }
 
 impl Snapshot<'_> {
@@ -67,7 +70,10 @@ impl Snapshot<'_> {
         limit: usize,
     ) -> Result<Vec<Notification>, ReadError> {
         let public = notices::filtered(&self.reader, self.own, (before, limit), self.notifies()?)?;
-        let private = self.private(|private| private.notices_before(before, MAX_EXAMINED))?;
+        let private = self
+            .reader
+            .private()?
+            .notices_before(before, MAX_EXAMINED)?;
         let mut all = self.with_tips(public)?;
         for notice in self.shown(private, limit)? {
             all.push(self.private_notification(&notice)?);
@@ -125,7 +131,7 @@ impl Snapshot<'_> {
     fn unread_private(&self, limit: usize) -> Result<Vec<PrivateNotice>, ReadError> {
         let read = self.reader.setting(notices::READ)?.unwrap_or(0);
         self.shown(
-            self.private(|private| private.notices_since(read, MAX_EXAMINED))?,
+            self.reader.private()?.notices_since(read, MAX_EXAMINED)?,
             limit,
         )
     }
@@ -141,7 +147,12 @@ impl Snapshot<'_> {
             if shown.len() >= limit {
                 break;
             }
+            let is_foreign = Network::of(notice.key.0).is_some();
+            if !self.shows_private && !is_foreign {
+                continue;
+            }
             let exists = has_no_item(notice.key.1)
+                || is_foreign && self.item(notice.key.0, notice.key.1)?.is_some()
                 || self.private_item(notice.key)?.is_some()
                 || self.is_demo_item(notice.key)?;
             let is_alert = alerts::REASONS.contains(&notice.reason.as_str());
@@ -164,7 +175,7 @@ impl Snapshot<'_> {
             .into_iter()
             .chain(alerts::REASONS)
             .find(|reason| *reason == notice.reason);
-        let view = NotificationView {
+        let mut view = NotificationView {
             reason: reason.unwrap_or("mention"),
             account,
             display_name: read::name(&self.reader, account)?,
@@ -180,6 +191,13 @@ impl Snapshot<'_> {
         } else {
             self.view(account, id)?
         };
+        if Network::of(account).is_some() {
+            view.near = self.is_near_foreign(account, &Target::Item(self.own, id))?;
+            let about = item.as_ref().and_then(|item| item.about.clone());
+            view.about = about
+                .map(|about| about.target)
+                .filter(|_| view.reason != "mention");
+        }
         Ok(Notification {
             view,
             item,

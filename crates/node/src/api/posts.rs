@@ -9,9 +9,11 @@ use ourspace_store::Stage;
 use super::{daemon::Wake, node::Node};
 use crate::{
     compose::{self, Draft, Edit, NamedMentions, Posted, ProfileEdit, Relation},
+    foreign::{Network, outbox},
     home::HomeError,
     publish::{PublishError, Published},
     read::ReadError,
+    site::KeptExport,
 };
 
 /// A reaction that a user toggles.
@@ -40,13 +42,42 @@ impl Node {
     ///
     /// # Errors
     /// [`PublishError`]; nothing is changed then.
-    pub fn post(&self, mut draft: Draft, media: Option<Stage<'_>>) -> Result<Posted, PublishError> {
+    pub fn post(&self, draft: Draft, media: Option<Stage<'_>>) -> Result<Posted, PublishError> {
+        self.cross_post(draft, media, &[])
+    }
+
+    /// Also queues the post for other networks, in the same transaction.
+    pub(super) fn cross_post(
+        &self,
+        mut draft: Draft,
+        media: Option<Stage<'_>>,
+        networks: &[Network],
+    ) -> Result<Posted, PublishError> {
         for account in self.mentioned_by_name(&draft.text) {
             if !draft.labels.mentions.contains(&account) {
                 draft.labels.mentions.push(account);
             }
         }
-        self.published(compose::post(self.home(), self.now(), draft, media))
+        let (now, export) = (self.now(), KeptExport::get(&self.home().store().read()?)?);
+        let site = export.and_then(|export| export.base_url);
+        self.published(compose::post_then(
+            self.home(),
+            now,
+            draft,
+            media,
+            |writer, item| {
+                let queue = |network: &Network| {
+                    outbox::queue(
+                        writer.private(),
+                        *network,
+                        (self.account(), item),
+                        site.as_deref(),
+                        now,
+                    )
+                };
+                Ok(networks.iter().try_for_each(queue)?)
+            },
+        ))
     }
 
     /// Publishes a new version of a post.
@@ -54,6 +85,13 @@ impl Node {
     /// # Errors
     /// [`PublishError`]; nothing is changed then.
     pub fn edit(&self, id: ItemId, edit: Edit) -> Result<Posted, PublishError> {
+        if let Some(network) =
+            outbox::author(self.home().store().read()?.private()?, id)?.and_then(Network::of)
+        {
+            return Err(PublishError::AccountOptions(format!(
+                "this post is only on {network}, and cannot be edited here; delete it and write it again"
+            )));
+        }
         if self
             .home()
             .store()
@@ -87,7 +125,18 @@ impl Node {
     /// # Errors
     /// [`PublishError`]; nothing is changed then.
     pub fn delete(&self, ids: &[ItemId]) -> Result<Published, PublishError> {
-        let published = self.published(compose::delete(self.home(), self.now(), ids))?;
+        let (mut own, mut foreign) = (Vec::new(), Vec::new());
+        for &id in ids {
+            match outbox::author(self.home().store().read()?.private()?, id)? {
+                Some(account) => foreign.push((account, id)),
+                None => own.push(id),
+            }
+        }
+        let published = match own.is_empty() && !foreign.is_empty() {
+            true => self.unchanged_feed()?,
+            false => self.published(compose::delete(self.home(), self.now(), &own))?,
+        };
+        self.delete_foreign(&foreign)?;
         self.decrypt()?;
         Ok(published)
     }

@@ -247,7 +247,7 @@ impl PublicFiles {
 
 /// Looks up a media file of a web feed. Web feeds have no tree, so only stored files are found.
 fn web_media(reader: &Reader<'_>, account: Account, path: &str) -> Result<Found, FindError> {
-    if reader.web_feed(account)?.is_none() || forms::media_path(path).is_err() {
+    if !reader.is_placeholder(account)? || forms::media_path(path).is_err() {
         return Ok(Found::Nothing);
     }
     let cid = forms::media_cid(path).and_then(|cid| cid.parse().ok());

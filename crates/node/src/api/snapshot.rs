@@ -9,6 +9,7 @@ use ourspace_protocol::{
         model::{Item, ItemId},
         state::FeedState as _,
     },
+    foreign::Network,
     time::Millis,
 };
 use ourspace_store::{Bookmark, Cursor, Reader};
@@ -72,6 +73,7 @@ impl<'n> Snapshot<'n> {
     #[must_use]
     pub fn public_only(mut self) -> Self {
         self.shows_private = false;
+        self.filter.hides_restricted = true;
         self
     }
 
@@ -79,13 +81,14 @@ impl<'n> Snapshot<'n> {
     pub fn item(&self, account: Account, id: ItemId) -> Result<Option<Item>, ReadError> {
         match self.private_item((account, id))? {
             Some(row) => Ok(Some(row.item)),
-            None => notices::known(&self.reader, account, id),
+            None => Ok(notices::known(&self.reader, account, id)?
+                .filter(|item| !self.filter.withholds(account, item))),
         }
     }
 
     /// All versions of a post. An encrypted one has only its newest.
     pub fn versions(&self, account: Account, id: ItemId) -> Result<Vec<Item>, ReadError> {
-        if self.reader.private()?.is_private((account, id))? {
+        if Network::of(account).is_some() || self.reader.private()?.is_private((account, id))? {
             return Ok(self.item(account, id)?.into_iter().collect());
         }
         Ok(self.reader.feed(account)?.versions(id)?)
@@ -110,7 +113,7 @@ impl<'n> Snapshot<'n> {
     pub fn reactions(&self, post: (Account, ItemId)) -> Result<Echo, ReadError> {
         match self.private_item(post)? {
             Some(_) => self.private_reactions(post),
-            None => notices::echo(&self.reader, self.own, post),
+            None => self.with_remote_reactions(post, notices::echo(&self.reader, self.own, post)?),
         }
     }
 
@@ -141,8 +144,11 @@ impl<'n> Snapshot<'n> {
         Ok(self.reader.has_file(cid)?)
     }
 
-    /// Whether the media file at a path of an account's items is stored.
+    /// Whether the media file at a path of an account's items is stored, or downloads on demand.
     pub fn has_media(&self, account: Account, path: &str) -> Result<bool, ReadError> {
+        if Network::of(account).is_some() {
+            return Ok(true);
+        }
         let cid: Option<Cid> = match self.private_file(account, path)? {
             Some(file) => Some(file.cid),
             None => ourspace_protocol::feed::check::forms::media_cid(path)

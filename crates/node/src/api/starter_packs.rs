@@ -150,7 +150,7 @@ impl Snapshot<'_> {
         };
         let mut public = Vec::new();
         for account in &all {
-            if self.web_feed(*account)?.is_none()
+            if !self.reader.is_placeholder(*account)?
                 && !self.follow(*account)?.is_some_and(|follow| follow.quiet)
             {
                 public.push(*account);

@@ -206,6 +206,7 @@ impl Snapshot<'_> {
         let is_hidden = self.is_muted(account) || self.listing(Subject::Account(account)).is_some();
         Ok(account != self.own
             && !is_hidden
+            && crate::foreign::Network::of(account).is_none()
             && self.follow(account)?.is_none()
             && !self.is_blocked(account)?)
     }

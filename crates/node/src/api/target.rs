@@ -55,7 +55,7 @@ pub enum TargetError {
     NoAccount,
     /// It is an email address or a phone number.
     #[error(
-        "that looks like an email address or a phone number: search for it with `ourspace contacts find`, or write a Mastodon handle as @name@host"
+        "that looks like an email address or a phone number: search for it with `ourspace contacts find`, write a Mastodon handle as @name@host, or a Nostr name as nostr:name@host"
     )]
     Contact,
     /// It is a link to a post by this account.

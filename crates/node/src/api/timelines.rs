@@ -4,7 +4,7 @@ use ourspace_protocol::{
     account::Account,
     feed::model::{Item, ItemId, ItemKey, Target},
 };
-use ourspace_store::{Cursor, Hit, Search, SearchCursor, StoreError, Timeline};
+use ourspace_store::{Cursor, Hit, Search, SearchCursor, Timeline};
 
 use super::{Reply, Snapshot, Subject, Thread};
 use crate::{
@@ -53,7 +53,14 @@ impl Snapshot<'_> {
             let page = self.reader.home_timeline(self.own, from, limit)?;
             let private =
                 self.private(|private| private.home_timeline(self.own, from, limit + 1))?;
-            Ok(merge(page, private, limit))
+            let (hits, next) = merge(page, private, limit);
+            let mut once = Vec::with_capacity(hits.len());
+            for hit in hits {
+                if !self.is_cross_post(hit.account, &hit.item)? {
+                    once.push(hit);
+                }
+            }
+            Ok((once, next))
         })?;
         Ok(Timeline { hits, next })
     }
@@ -107,7 +114,7 @@ impl Snapshot<'_> {
         &self,
         mut from: Option<C>,
         limit: usize,
-        page: impl Fn(Option<C>, usize) -> Result<(Vec<Hit>, Option<C>), StoreError>,
+        page: impl Fn(Option<C>, usize) -> Result<(Vec<Hit>, Option<C>), ReadError>,
     ) -> Result<(Vec<Hit>, Option<C>), ReadError> {
         let (mut shown, mut skipped) = (Vec::new(), 0);
         loop {
@@ -171,7 +178,7 @@ impl Snapshot<'_> {
     /// [`ThreadError::Unknown`] if nothing of the thread is stored.
     pub fn thread(&self, account: Account, id: ItemId) -> Result<Thread, ThreadError> {
         let shown = |author, item: &Item| {
-            (author, item.id) == (account, id)
+            (author, item.id) == (account, id) && !self.filter.withholds(author, item)
                 || !self.filter.mutes(author, item)
                     && self.listing(Subject::Item(author, item.id)).is_none()
         };
@@ -182,14 +189,15 @@ impl Snapshot<'_> {
                 let item = self.with_audience(reply.item)?;
                 replies.push(Reply {
                     depth: reply.depth,
-                    near: reply.near,
+                    near: reply.near || self.is_near_foreign(item.account, &thread.root)?,
                     item,
                 });
             }
             let item = thread
                 .item
-                .map(|item| self.with_audience(item))
-                .transpose()?;
+                .map(|item| self.view(item.account, item.id))
+                .transpose()?
+                .flatten();
             return Ok(Thread {
                 root: thread.root,
                 item,

@@ -10,13 +10,13 @@ use ourspace_store::Hit;
 use serde::Serialize;
 
 use super::Snapshot;
-use crate::{read::ReadError, view::ItemView};
+use crate::{foreign::Network, read::ReadError, view::ItemView};
 
 /// An item.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct PostView {
-    /// The item.
-    #[serde(flatten)]
+    /// The item. In JSON, one from another network also has that `network`.
+    #[serde(flatten, serialize_with = "with_network")]
     pub item: ItemView,
     /// The [label](crate::friends::Audience::label) of its audience, unless it is public.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -24,6 +24,21 @@ pub struct PostView {
     /// See [`Snapshot::awaits_relay`].
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub awaits_relay: bool,
+}
+
+fn with_network<S: serde::Serializer>(item: &ItemView, serializer: S) -> Result<S::Ok, S::Error> {
+    #[derive(Serialize)]
+    struct Labeled<'i> {
+        #[serde(flatten)]
+        item: &'i ItemView,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        network: Option<Network>,
+    }
+    Labeled {
+        item,
+        network: Network::of(item.account),
+    }
+    .serialize(serializer)
 }
 
 impl Deref for PostView {
@@ -73,7 +88,12 @@ impl Snapshot<'_> {
 
     pub(super) fn with_audience(&self, item: ItemView) -> Result<PostView, ReadError> {
         let audience = self.audience(item.account, item.id)?;
-        let audience = audience.map(|audience| audience.label().to_owned());
+        let mut audience = audience.map(|audience| audience.label().to_owned());
+        if Network::of(item.account).is_some()
+            && let Some(stored) = self.item(item.account, item.id)?
+        {
+            audience = Self::restriction(item.account, &stored).map(str::to_owned);
+        }
         let awaits_relay = self.awaits_relay(item.account, item.id)?;
         Ok(PostView {
             item,

@@ -29,6 +29,16 @@ pub enum Relation {
 }
 
 impl Relation {
+    pub(crate) fn target_mut(&mut self) -> Option<&mut Target> {
+        match self {
+            Self::Post => None,
+            Self::Reply(target)
+            | Self::Quote(target)
+            | Self::Repost(target)
+            | Self::Like(target, _) => Some(target),
+        }
+    }
+
     /// The target, unless this is a standalone post.
     #[must_use]
     pub fn target(&self) -> Option<&Target> {

@@ -25,6 +25,6 @@ pub(crate) use inline::mentioned_names;
 pub use inline::{HASH_SIGNS, leading_name, leading_tag, opens_mark};
 pub use places::lies_at;
 pub(crate) use places::set_location;
-pub(crate) use post::{new_item, published_in, remember};
+pub(crate) use post::{hide_placeholders, new_item, post_then, published_in, remember};
 pub use post::{post, preview, published};
 pub use profile::{ProfileEdit, edit_profile};

@@ -22,6 +22,7 @@ use crate::{
     home::Home,
     identity::{Identity, IdentityError},
     mailbox::ItemReader,
+    moderation::filter::restriction,
     publish::{PublishError, When, publish_as},
     read::ReadError,
 };
@@ -49,10 +50,21 @@ const LAST: ItemKey = ItemKey {
 pub fn post(
     home: &Home,
     now: Millis,
-    mut draft: Draft,
+    draft: Draft,
     stage: Option<Stage<'_>>,
 ) -> Result<Posted, PublishError> {
-    hide_web_feed(home, &mut draft)?;
+    post_then(home, now, draft, stage, |_, _| Ok(()))
+}
+
+/// Like [`post`], and passes a new item to `then` in the same transaction.
+pub(crate) fn post_then(
+    home: &Home,
+    now: Millis,
+    mut draft: Draft,
+    stage: Option<Stage<'_>>,
+    then: impl FnOnce(&ourspace_store::Writer<'_>, &Item) -> Result<(), PublishError>,
+) -> Result<Posted, PublishError> {
+    hide_placeholders(home, &mut draft)?;
     let identity = Identity::load(home)?;
     let account = identity.account;
     let key = draft.key;
@@ -73,6 +85,7 @@ pub fn post(
             {
                 item.labels.language = feed.profile()?.language.value;
             }
+            then(writer, &item)?;
             Ok(Changes {
                 items: vec![item],
                 ..Changes::default()
@@ -89,26 +102,29 @@ pub fn post(
     })
 }
 
-/// Makes a draft about a web feed's post refer to that post's page. The feed's placeholder account is
-/// a hash of its URL, so it would reveal that the user follows the feed.
-fn hide_web_feed(home: &Home, draft: &mut Draft) -> Result<(), PublishError> {
+/// Makes a draft about a post of a web feed or another network refer to that post's page. Its
+/// placeholder account means nothing to others, and would reveal what the user follows.
+pub(crate) fn hide_placeholders(home: &Home, draft: &mut Draft) -> Result<(), PublishError> {
     let reader = home.store().read()?;
     let mut mentions = Vec::new();
     for account in draft.labels.mentions.drain(..) {
-        mentions.extend(reader.web_feed(account)?.is_none().then_some(account));
+        mentions.extend((!reader.is_placeholder(account)?).then_some(account));
     }
     draft.labels.mentions = mentions;
-    let (Relation::Reply(target)
-    | Relation::Quote(target)
-    | Relation::Repost(target)
-    | Relation::Like(target, _)) = &mut draft.relation
-    else {
+    let Some(target) = draft.relation.target_mut() else {
         return Ok(());
     };
     if let Target::Item(account, id) = *target
-        && reader.web_feed(account)?.is_some()
+        && reader.is_placeholder(account)?
     {
-        let page = reader.item(account, id)?.and_then(|item| item.origin);
+        let item = reader.item(account, id)?;
+        if item
+            .as_ref()
+            .is_some_and(|item| restriction(account, item).is_some())
+        {
+            return Err(options("this post is not public, so it cannot be quoted"));
+        }
+        let page = item.and_then(|item| item.origin);
         *target = Target::Url(page.ok_or_else(|| options("this post has no web page to link to, and naming its feed would reveal that you follow it"))?);
     }
     Ok(())

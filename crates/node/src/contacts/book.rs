@@ -80,9 +80,16 @@ pub(crate) fn remove(
     now: Millis,
     identifier: Option<&Identifier>,
 ) -> Result<(), ContactError> {
-    let removed = writer
+    let mut removed = writer
         .private()
         .remove_from_address_book(identifier.map(Identifier::uri))?;
+    for entry in writer.private().address_book(MAX_IDENTIFIERS)? {
+        if identifier.is_some_and(|identifier| identifier.is_stored_as(&entry.identifier)) {
+            removed |= writer
+                .private()
+                .remove_from_address_book(Some(&entry.identifier))?;
+        }
+    }
     match identifier {
         Some(_) if !removed => return Err(ContactError::NotInBook),
         Some(_) => {}
@@ -112,7 +119,12 @@ pub(crate) fn withdraw(
     now: Millis,
     identifier: &Identifier,
 ) -> Result<(), ContactError> {
-    match writer.private().delete_own_identifier(identifier.uri())? {
+    let mut removed = false;
+    for own in writer.private().own_identifiers()? {
+        removed |= identifier.is_stored_as(&own.identifier)
+            && writer.private().delete_own_identifier(&own.identifier)?;
+    }
+    match removed {
         true => topics::sync(writer, now),
         false => Err(ContactError::NotOwn),
     }

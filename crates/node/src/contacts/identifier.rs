@@ -87,6 +87,11 @@ impl Identifier {
         self.0.starts_with("mailto:")
     }
 
+    /// Whether a stored URI is this identifier, perhaps in the form that release 0.2.0 gave it.
+    pub(super) fn is_stored_as(&self, uri: &str) -> bool {
+        uri == self.0 || uri.starts_with("tel:+5") && Self::parse(uri, None).as_ref() == Ok(self)
+    }
+
     /// The region of a phone number.
     pub(super) fn region(&self) -> Option<Region> {
         let number = NUMBERS.parse(self.0.strip_prefix("tel:")?, None).ok()?;
@@ -163,6 +168,7 @@ fn number(text: &str, region: Option<Region>) -> Result<Identifier, IdentifierEr
         return Err(IdentifierError::Rounded);
     }
     let is_digits = |text: &&str| text.bytes().all(|byte| byte.is_ascii_digit());
+    let text = without_extension(text);
     let text = without_label(text.strip_suffix(".0").filter(is_digits).unwrap_or(text));
     // A spreadsheet stores a number as a numeric value, and drops its plus sign or leading zero.
     let bare = Some(text).filter(|text| is_digits(text) && text.len() > 10);
@@ -180,12 +186,66 @@ fn number(text: &str, region: Option<Region>) -> Result<Identifier, IdentifierEr
             .and_then(international)
             .ok_or(IdentifierError::Number)?,
     };
+    let number = current_form(&number).unwrap_or(number);
+    if lacks_area_code(text, &number) {
+        return Err(IdentifierError::Number);
+    }
     // Numbers in ranges that the library does not know yet are accepted, but not with a stray zero.
     let is_plausible = NUMBERS.is_valid_number(&number)
         || NUMBERS.is_possible_number_with_reason(&number) == Ok(NumberLengthType::IsPossible)
             && !number.italian_leading_zero();
     let uri = || Identifier(format!("tel:{}", number.format_as(PhoneNumberFormat::E164)));
     is_plausible.then(uri).ok_or(IdentifierError::Number)
+}
+
+/// The form that a mobile number has today. Address books keep the one from when it was saved.
+fn current_form(number: &PhoneNumber) -> Option<PhoneNumber> {
+    let digits = number.national_number.to_string();
+    let current = match (number.country_code, digits.as_bytes()) {
+        // Argentina's 9 is dialed only from abroad, so every geographic number gets it.
+        (54, [b'1'..=b'3', ..]) if digits.len() == 10 => format!("9{digits}"),
+        // Mexico dropped the prefixes 1, 044 and 045.
+        (52, [b'1', ..]) if digits.len() == 11 => digits[1..].to_owned(),
+        (52, [b'4', b'4' | b'5', ..]) if digits.len() == 12 => digits[2..].to_owned(),
+        // Brazil added a ninth digit.
+        (55, [_, _, b'6'..=b'9', ..]) if digits.len() == 10 => {
+            format!("{}9{}", &digits[..2], &digits[2..])
+        }
+        _ => return None,
+    };
+    international(&format!("{}{current}", number.country_code))
+}
+
+/// Whether a number was saved as it is dialed within its town. It would be read as somebody else's.
+fn lacks_area_code(text: &str, number: &PhoneNumber) -> bool {
+    let digits: Vec<char> = text.chars().filter(|c| c.is_numeric()).collect();
+    if text.contains(['+', '＋']) || digits.first() == Some(&'0') || digits.len() > 9 {
+        return false;
+    }
+    let needs_zero = number
+        .format_as(PhoneNumberFormat::National)
+        .trim_start_matches('(')
+        .starts_with('0');
+    // A spreadsheet drops the zero, but only from bare digits.
+    let shortest = if digits.len() == text.len() { 8 } else { 9 };
+    !NUMBERS.is_valid_number(number) || needs_zero && digits.len() < shortest
+}
+
+/// Removes a pause or an extension in any language: a word between a whole number and more digits.
+fn without_extension(text: &str) -> &str {
+    let mut digits = 0;
+    let end = text.find(|c: char| {
+        digits += usize::from(c.is_numeric());
+        digits >= 7 && c.is_alphabetic()
+    });
+    match end.map(|end| text.split_at(end)) {
+        Some((number, rest))
+            if rest.contains(char::is_numeric) && !rest.contains("phone-context") =>
+        {
+            number
+        }
+        _ => text,
+    }
 }
 
 /// Removes words such as "(home)" after a whole number, which the library would dial as letters.

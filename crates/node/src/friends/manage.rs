@@ -59,7 +59,7 @@ pub(crate) fn add(
     history: bool,
 ) -> Result<(), FriendError> {
     for &account in accounts {
-        if account == home.account()? || home.store().read()?.web_feed(account)?.is_some() {
+        if account == home.account()? || home.store().read()?.is_placeholder(account)? {
             return Err(FriendError::NotAPerson);
         }
     }

@@ -13,9 +13,11 @@ use ourspace_protocol::{
 
 use super::{
     Progress,
+    choices::{Choices, Excerpt, Review},
     convert::{self, DraftConverter, Ready},
     draft::{Draft, Excluded, Media},
     error::ImportError,
+    inline,
     input::Meter,
     links::join,
     persona::Persona,
@@ -52,6 +54,8 @@ pub(super) struct Gathered {
     pub(super) subscriptions: Option<Vec<String>>,
     /// When the export's record was signed, if the export was verified against it.
     pub(super) signed: Option<Millis>,
+    /// Set for another service's archive.
+    pub(super) review: Option<Review>,
 }
 
 /// Options for reading a source.
@@ -67,15 +71,18 @@ pub(super) struct CollectorConfig<'w> {
     pub(super) url: Option<&'w str>,
     /// Directory for temporary files.
     pub(super) scratch: &'w Path,
+    pub(super) choices: &'w Choices,
 }
 
 /// Converts drafts and collects the results.
 pub(super) struct Collector<'b> {
     pub(super) workshop: DraftConverter,
     config: CollectorConfig<'b>,
-    meter: &'b Meter,
+    pub(super) meter: &'b Meter,
     progress: &'b mut dyn FnMut(Progress),
     bytes: u64,
+    /// Whether the files that the source lacks are downloaded.
+    pub(super) downloads: bool,
     pub(super) gathered: Gathered,
 }
 
@@ -91,6 +98,7 @@ impl<'b> Collector<'b> {
             meter,
             progress,
             bytes: 0,
+            downloads: false,
             gathered: Gathered::default(),
         }
     }
@@ -104,13 +112,8 @@ impl<'b> Collector<'b> {
     /// # Errors
     /// [`ImportError::TooMuch`], [`ImportError::OwnPart`].
     pub(super) fn take(&mut self, mut draft: Draft) -> Result<(), ImportError> {
-        if let Some(why) = draft.excluded {
-            self.exclude(why);
-            if (self.gathered.excluded.len() as u64) < MAX_POSTS {
-                let post = self.workshop.item(draft, &mut Tally::default());
-                let name = post.map(|post| (post.item.id, post.bare));
-                self.gathered.excluded.extend(name);
-            }
+        if let Some(why) = draft.excluded.filter(|why| self.withholds(*why)) {
+            self.skip(draft, why);
             return Ok(());
         }
         if self.is_own(&draft) {
@@ -122,7 +125,7 @@ impl<'b> Collector<'b> {
         if let Some(url) = self.config.url {
             draft.resolve(url);
         }
-        let base = draft.base.clone();
+        let (base, folders) = (draft.base.clone(), std::mem::take(&mut draft.folders));
         let Gathered {
             ready,
             tally,
@@ -134,7 +137,7 @@ impl<'b> Collector<'b> {
         };
         let mut linked = Vec::new();
         for mut media in std::mem::take(&mut post.media) {
-            if let Some(name) = lies_in(vault.as_ref(), &media) {
+            if let Some(name) = lies_in(vault.as_ref(), &media, self.downloads) {
                 let local = Some(name);
                 post.media.push(Media { local, ..media });
                 continue;
@@ -151,6 +154,7 @@ impl<'b> Collector<'b> {
                 tally.lost_media += 1;
             }
         }
+        inline::extract(&mut post, &folders, vault.as_ref(), self.downloads, tally);
         if self.config.linked {
             // Linked files that get downloaded must not count as a difference from the source.
             post.missing |= !linked.is_empty();
@@ -158,12 +162,52 @@ impl<'b> Collector<'b> {
         }
         self.bytes += post.item.text.len() as u64;
         ready.push(post);
+        self.check_limits()
+    }
+
+    fn check_limits(&self) -> Result<(), ImportError> {
         let too_much = |what, limit| Err(ImportError::TooMuch { what, limit });
-        match (ready.len() as u64 > MAX_POSTS, self.bytes > MAX_TEXT_BYTES) {
+        match (
+            self.gathered.ready.len() as u64 > MAX_POSTS,
+            self.bytes > MAX_TEXT_BYTES,
+        ) {
             (true, _) => too_much("posts", MAX_POSTS),
             (_, true) => too_much("bytes of text", MAX_TEXT_BYTES),
             _ => Ok(()),
         }
+    }
+
+    pub(super) fn withholds(&self, why: Excluded) -> bool {
+        !matches!(why, Excluded::Uncertain(_)) || !self.config.choices.include_held_back
+    }
+
+    fn skip(&mut self, draft: Draft, why: Excluded) {
+        if matches!(why, Excluded::Uncertain(_))
+            && draft
+                .published
+                .is_some_and(|date| Some(date) < self.config.since)
+        {
+            self.count(draft.published);
+            return;
+        }
+        self.exclude(why);
+        let Some(post) = self.workshop.item(draft, &mut Tally::default()) else {
+            return;
+        };
+        if let (Excluded::Uncertain(_), Some(review)) = (why, &mut self.gathered.review) {
+            review.held_back += 1;
+            Excerpt::add(&mut review.newest_held_back, &post.item);
+        } else if (self.gathered.excluded.len() as u64) < MAX_POSTS {
+            self.gathered.excluded.push((post.item.id, post.bare));
+        }
+    }
+
+    /// Opens a file of the source.
+    pub(super) fn open(&self, name: &str) -> Result<Option<std::fs::File>, ImportError> {
+        self.gathered
+            .vault
+            .as_ref()
+            .map_or(Ok(None), |vault| vault.open(name))
     }
 
     /// Whether a draft is one of this account's items. A single file of an export holds only part
@@ -180,6 +224,7 @@ impl<'b> Collector<'b> {
         match why {
             Excluded::Private => tally.private += 1,
             Excluded::NotAPost => tally.not_posts += 1,
+            Excluded::Uncertain(why) => *tally.uncertain.entry(why).or_default() += 1,
         }
     }
 
@@ -199,8 +244,11 @@ impl<'b> Collector<'b> {
     }
 }
 
-/// Returns the path of a referenced file, if the source contains it.
-fn lies_in(vault: Option<&Vault>, media: &Media) -> Option<String> {
+/// Returns the path of a referenced file, if the source contains it, or its URL if it is downloaded.
+fn lies_in(vault: Option<&Vault>, media: &Media, downloads: bool) -> Option<String> {
+    if let Some(url) = media.download() {
+        return downloads.then(|| url.to_owned());
+    }
     let relative = (!media.url.contains(':')).then_some(&media.url);
     let name = media.local.as_ref().or(relative)?;
     vault?.has(name).then(|| name.clone())

@@ -2,6 +2,8 @@
 
 use ourspace_protocol::{feed::model::Kind, time::Millis};
 
+pub(super) use ourspace_protocol::foreign::Text;
+
 use super::{
     chapters::Chapter,
     links::{is_web, join},
@@ -36,6 +38,8 @@ pub(super) struct Draft {
     pub(super) chapters: Vec<Chapter>,
     /// Why it must not be imported, if its source says so.
     pub(super) excluded: Option<Excluded>,
+    /// The folders of the source in which its inline images are looked for.
+    pub(super) folders: Vec<String>,
 }
 
 impl Draft {
@@ -60,25 +64,8 @@ pub(super) enum Excluded {
     Private,
     /// A setting, template, menu entry, attachment record or comment.
     NotAPost,
-}
-
-/// Text and its format.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Text {
-    /// Literal text without markup.
-    Plain(String),
-    /// Untrusted HTML.
-    Html(String),
-    Markdown(String),
-}
-
-impl Text {
-    /// The raw text.
-    pub(super) fn source(&self) -> &str {
-        match self {
-            Self::Plain(text) | Self::Html(text) | Self::Markdown(text) => text,
-        }
-    }
+    /// It might not have been public, for this reason. The user can include it.
+    Uncertain(&'static str),
 }
 
 /// Another post, as identified in the source.
@@ -92,7 +79,7 @@ pub(super) struct Reference {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Media {
     pub(super) url: String,
-    /// Its expected path within the source, if any.
+    /// Its expected path within the source, or the URL to download it from.
     pub(super) local: Option<String>,
     /// The MIME type that the source declares.
     pub(super) mime: Option<String>,
@@ -103,4 +90,20 @@ pub(super) struct Media {
     pub(super) duration: Option<u64>,
     /// URL of its chapters file.
     pub(super) chapters: Option<String>,
+}
+
+impl Media {
+    pub(super) fn download(&self) -> Option<&str> {
+        self.local.as_deref().filter(|name| name.contains("://"))
+    }
+
+    /// A file of the source.
+    pub(super) fn at(path: String, alt: &str) -> Self {
+        Self {
+            url: path.clone(),
+            local: Some(path),
+            alt: alt.to_owned(),
+            ..Self::default()
+        }
+    }
 }

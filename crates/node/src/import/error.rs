@@ -7,7 +7,7 @@ use ourspace_platform::fs::is_link_loop;
 use ourspace_store::StoreError;
 
 /// Hint that lists the supported formats.
-const FORMATS_HINT: &str = "you can import an RSS, Atom or JSON feed, a Mastodon archive (packed or unpacked), an OPML list of subscriptions, or a folder created by `ourspace export`";
+const FORMATS_HINT: &str = "you can import an RSS, Atom or JSON feed, a Mastodon archive (packed or unpacked), an export of X, Bluesky, Instagram, Facebook, Substack or Ghost, a folder of Markdown files, an OPML or Mastodon list of subscriptions, or a folder created by `ourspace export`";
 
 /// An import failed. The data directory is unchanged.
 #[derive(Debug, thiserror::Error)]

@@ -20,7 +20,9 @@ use ourspace_protocol::{
 use ourspace_store::Stage;
 
 use super::{
+    draft::Media,
     error::ImportError,
+    inline,
     merge::{Planned, file_name},
     persona::Persona,
     report::Tally,
@@ -30,6 +32,9 @@ use crate::{
     attach::{AttachError, Attacher},
     home::Home,
 };
+
+/// Downloads a URL into a temporary file.
+pub(crate) type Download<'d> = &'d dyn Fn(&str) -> Result<std::fs::File, String>;
 
 /// Imports media files as attachments of posts.
 #[derive(Debug)]
@@ -60,32 +65,25 @@ impl<'h, 'v> MediaImporter<'h, 'v> {
     /// # Errors
     /// [`ImportError::Attach`] if they cannot be stored. Files other than images, audio and video
     /// are only counted.
-    pub(super) fn attach(&mut self, planned: &mut Planned) -> Result<bool, ImportError> {
+    pub(super) fn attach(
+        &mut self,
+        planned: &mut Planned,
+        download: Download<'_>,
+    ) -> Result<bool, ImportError> {
         self.attacher.date(planned.item.date);
         let before = match planned.had {
             Some(_) => std::mem::take(&mut planned.item.attachments),
             None => Vec::new(),
         };
-        for media in std::mem::take(&mut planned.media) {
+        for (at, media) in std::mem::take(&mut planned.media).iter().enumerate() {
             let name = media.local.as_deref().unwrap_or_default();
             if planned.item.attachments.len() >= limits::ATTACHMENTS {
                 self.lost(name, "a post can have at most 32 files");
-                continue;
-            }
-            let Some(file) = self.vault.open(name)? else {
-                self.lost(name, "file not found");
-                continue;
-            };
-            let mut alt = media.alt;
-            ourspace_protocol::feed::clean::shorten(&mut alt, limits::ALT_BYTES);
-            match self.attacher.add(file, &alt, false) {
-                Ok(attachment) => {
-                    planned.item.attachments.push(attachment);
-                    if let Some(warning) = self.attacher.warning() {
-                        self.tally.warn(format!("{name}: {warning}"));
-                    }
-                }
-                Err(error) => self.not_taken(name, error)?,
+            } else if let Some(attachment) = self.attachment(name, media, download)? {
+                inline::place(&mut planned.item, at, &attachment.file.path);
+                planned.item.attachments.push(attachment);
+            } else if let Some(url) = media.download() {
+                inline::place(&mut planned.item, at, url);
             }
         }
         let mut new = planned.item.attachments.len();
@@ -98,6 +96,39 @@ impl<'h, 'v> MediaImporter<'h, 'v> {
             return Ok(false);
         }
         Ok(true)
+    }
+
+    fn attachment(
+        &mut self,
+        name: &str,
+        media: &Media,
+        download: Download<'_>,
+    ) -> Result<Option<Attachment>, ImportError> {
+        let mut alt = media.alt.clone();
+        ourspace_protocol::feed::clean::shorten(&mut alt, limits::ALT_BYTES);
+        let added = match media.download() {
+            Some(url) => download(url).map(|file| self.attacher.add_remote(file, &alt)),
+            None => self
+                .vault
+                .open(name)?
+                .map(|file| self.attacher.add(file, &alt, false))
+                .ok_or_else(|| "file not found".to_owned()),
+        };
+        match added {
+            Ok(Ok(attachment)) => {
+                if let Some(warning) = self
+                    .attacher
+                    .warning()
+                    .filter(|_| media.download().is_none())
+                {
+                    self.tally.warn(format!("{name}: {warning}"));
+                }
+                return Ok(Some(attachment));
+            }
+            Ok(Err(error)) => self.not_taken(name, error)?,
+            Err(why) => self.lost(name, &why),
+        }
+        Ok(None)
     }
 
     /// Imports the avatar and banner.

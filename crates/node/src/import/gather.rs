@@ -7,9 +7,10 @@ use std::{
 };
 
 use super::{
-    Progress, Source,
+    Progress, Source, archives,
     collector::{Collector, CollectorConfig, Gathered},
     error::ImportError,
+    follow_list,
     input::{Decoded, Meter},
     jsonfeed, mastodon, opml, site,
     source::{Form, form},
@@ -135,6 +136,17 @@ fn of_file(
             collector.gathered.subscriptions = Some(opml::read(input)?);
             Ok(())
         }
+        Form::Follows => {
+            collector.gathered.subscriptions = Some(follow_list::read(input)?);
+            Ok(())
+        }
+        form @ (Form::Car | Form::Ghost) => {
+            (&file).rewind().map_err(ImportError::Read)?;
+            archives::read_file(form, &file, collector)
+        }
+        Form::PartOfArchive => Err(ImportError::NotAFeed(
+            "this is one file of an X archive, which does not say what was private; import the whole archive",
+        )),
         Form::Outbox => {
             mastodon::read(input, meter, collector)?;
             mastodon::person(collector)
@@ -171,14 +183,15 @@ fn of_vault(
     if vault.find("feed.json") && site::is_ours(&vault)? {
         return site::read(vault, collector);
     }
+    // The `feed.xml` of a Jekyll site is a template.
+    let is_jekyll = vault.find("_config.yml") && !vault.list("_posts").is_empty();
     for name in FEEDS {
         if vault.find(name)
+            && !is_jekyll
             && let Some(file) = vault.open(name)?
         {
             return of_file(file, Some(vault), meter, collector);
         }
     }
-    Err(ImportError::NotAFeed(
-        "no feed found (looked for outbox.json, feed.json, feed.xml, rss.xml, atom.xml, index.xml and feed.rss)",
-    ))
+    archives::read(vault, collector)
 }

@@ -43,6 +43,28 @@ pub(super) fn read<R: BufRead>(
     }
 }
 
+/// Passes each element of a top-level array to `take`. What follows the array is ignored.
+///
+/// # Errors
+/// As [`read`].
+pub(super) fn read_array(
+    input: impl BufRead,
+    meter: &Meter,
+    take: &mut Take<'_>,
+) -> Result<(), ImportError> {
+    let mut failed = None;
+    let list = List {
+        meter,
+        take,
+        failed: &mut failed,
+        head: &Map::new(),
+    };
+    let read = list.deserialize(&mut serde_json::Deserializer::from_reader(
+        std::io::BufReader::new(input),
+    ));
+    failed.map_or(read.map_err(syntax), Err)
+}
+
 /// Converts a JSON error to an import error.
 pub(super) fn syntax(error: serde_json::Error) -> ImportError {
     if error.is_io() {

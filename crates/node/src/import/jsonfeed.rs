@@ -81,6 +81,7 @@ fn draft(post: &Map<String, Value>, head: &Map<String, Value>) -> Draft {
         media: with_picture(post, media, base.as_deref()),
         chapters: Vec::new(),
         excluded: None,
+        folders: Vec::new(),
         base,
     }
 }

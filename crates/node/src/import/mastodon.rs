@@ -142,8 +142,7 @@ fn of_note(note: &Map<String, Value>) -> Draft {
             .filter_map(media)
             .take(MAX_LIST_LEN)
             .collect(),
-        chapters: Vec::new(),
-        excluded: None,
+        ..Draft::default()
     }
 }
 

@@ -306,7 +306,7 @@ fn same(a: &Item, b: &Item) -> bool {
     a.kind == b.kind
         && a.date == b.date
         && a.title == b.title
-        && a.text == b.text
+        && super::inline::same_text(&a.text, &b.text)
         && a.labels == b.labels
         && a.about == b.about
         && a.origin == b.origin

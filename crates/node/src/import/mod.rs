@@ -2,16 +2,19 @@
 //! attachments and threads.
 //!
 //! ```text
-//! file, directory or archive → source (detect format) → xml, jsonfeed, mastodon, site
+//! file, directory or archive → source (detect format) → xml, jsonfeed, mastodon, site, archives
 //!   → drafts → convert (HTML to Markdown, limits) → merge (new items only) → publish
 //! ```
 //!
-//! All input is untrusted: every parser has limits, nothing is fetched, and a referenced file is
-//! opened only if it is inside the source. The whole source is read before anything is modified and
+//! All input is untrusted: every parser has limits, and a referenced file is opened only if it is
+//! inside the source. Only the media that a Bluesky, Substack or Ghost export lacks is downloaded.
+//! The whole source is read before anything is modified and
 //! is committed as one change, so an interrupted import leaves the data directory as it was.
 
+mod archives;
 mod chapters;
 mod charset;
+mod choices;
 mod collector;
 mod convert;
 mod dates;
@@ -19,8 +22,10 @@ mod detached;
 mod draft;
 mod error;
 mod files;
+pub(crate) mod follow_list;
 mod gather;
 mod identity;
+mod inline;
 mod input;
 mod json;
 mod jsonfeed;
@@ -31,6 +36,7 @@ mod merge;
 mod opml;
 mod persona;
 mod plain;
+pub(crate) mod remote;
 mod report;
 mod scope;
 mod site;
@@ -56,11 +62,13 @@ use ourspace_store::Stage;
 
 pub use self::{
     chapters::{CHAPTERS, Chapter},
+    choices::{Choices, Excerpt, Review},
     error::ImportError,
     report::Report,
 };
 pub(crate) use self::{
     chapters::{of_file as chapters_of, written as written_chapters},
+    files::Download,
     plain::words,
     site::foreign as as_own,
 };
@@ -126,17 +134,28 @@ pub fn import(
     options: Options,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<Report, ImportError> {
-    match import_or_list(home, now, source, options, progress)? {
-        Contents::Posts(report) => Ok(report),
+    let choices = Choices {
+        confirmed: true,
+        no_download: true,
+        ..Choices::default()
+    };
+    match import_or_list(
+        home,
+        now,
+        source,
+        (options, &choices, &|_| Err(String::new())),
+        progress,
+    )? {
+        Contents::Posts(report, _) => Ok(report),
         Contents::Subscriptions(_) => Err(ImportError::NotAFeed(opml::NOT_A_FEED)),
     }
 }
 
 /// What a source turned out to hold.
 pub(crate) enum Contents {
-    /// Posts, which were imported.
-    Posts(Report),
-    /// The feed URLs of an OPML file, which the caller follows.
+    /// Posts, and the review of another service's archive.
+    Posts(Report, Option<Review>),
+    /// Feed URLs or Mastodon handles, which the caller follows.
     Subscriptions(Vec<String>),
 }
 
@@ -145,7 +164,7 @@ pub(crate) fn import_or_list(
     home: &Home,
     now: Millis,
     source: Source<'_>,
-    options: Options,
+    (options, choices, download): (Options, &Choices, Download<'_>),
     progress: &mut dyn FnMut(Progress),
 ) -> Result<Contents, ImportError> {
     let account = home.account()?;
@@ -157,6 +176,7 @@ pub(crate) fn import_or_list(
         linked: false,
         url: None,
         scratch: home.path(),
+        choices,
     };
     let mut gathered = gather::gather(source, config, progress)?;
     if let Some(urls) = gathered.subscriptions {
@@ -164,14 +184,26 @@ pub(crate) fn import_or_list(
     }
     let plan = compare(home, (account, now), &mut gathered)?;
     progress(Progress::Write((plan.posts.len() + plan.own.len()) as u64));
-    if options.dry_run {
+    let mut review = gathered.review.take();
+    if let Some(review) = &mut review {
+        review.pending = options.dry_run || !choices.confirmed;
+        for post in &plan.posts {
+            Excerpt::add(&mut review.newest, &post.item);
+            review.downloads += post
+                .media
+                .iter()
+                .filter(|media| media.download().is_some())
+                .count() as u64;
+        }
+    }
+    if options.dry_run || review.as_ref().is_some_and(|review| review.pending) {
         let waiting = plan.posts.iter().map(|post| post.media.len() as u64);
         gathered.tally.media += waiting.sum::<u64>();
-        return Ok(Contents::Posts(gathered.tally.report()));
+        return Ok(Contents::Posts(gathered.tally.report(), review));
     }
-    let changes = take_files(home, now, plan, &mut gathered)?;
+    let changes = take_files(home, now, plan, &mut gathered, download)?;
     write(home, now, changes, &mut gathered)?;
-    Ok(Contents::Posts(gathered.tally.report()))
+    Ok(Contents::Posts(gathered.tally.report(), review))
 }
 
 /// Converts a source to items without a data directory. Undated posts are dated `now`, and files
@@ -192,6 +224,7 @@ pub fn preview(
         linked: false,
         url: None,
         scratch,
+        choices: &Choices::default(),
     };
     let gathered = gather::gather(source, config, &mut |_| {})?;
     let empty = MemoryState::new();
@@ -264,6 +297,7 @@ fn take_files<'h>(
     now: Millis,
     plan: Plan,
     gathered: &mut Gathered,
+    download: Download<'_>,
 ) -> Result<Filled<'h>, ImportError> {
     let (mut waiting, ready): (Vec<_>, Vec<_>) = plan
         .posts
@@ -283,7 +317,7 @@ fn take_files<'h>(
     {
         let mut importer = MediaImporter::new(home, vault, &mut gathered.tally)?;
         for mut post in std::mem::take(&mut waiting) {
-            if importer.attach(&mut post)? {
+            if importer.attach(&mut post, download)? {
                 waiting.push(post);
             }
         }

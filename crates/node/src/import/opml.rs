@@ -2,9 +2,7 @@
 
 use std::{collections::HashSet, io::BufRead};
 
-use quick_xml::{Reader, events::Event};
-
-use super::{error::ImportError, xml};
+use super::{error::ImportError, plain, xml};
 
 /// The error of a caller that expects posts.
 pub(super) const NOT_A_FEED: &str =
@@ -12,38 +10,43 @@ pub(super) const NOT_A_FEED: &str =
 /// The most subscriptions in one file.
 const SUBSCRIPTIONS: usize = 10_000;
 
-/// The feed URLs of all outlines, in any folder, each once.
+/// The feed URLs of all outlines, in any folder, each once. The attributes are scanned for, because
+/// many apps do not escape the quotes in titles, which derails an XML parser.
 ///
 /// # Errors
 /// [`ImportError`] if the file is damaged, truncated or too large.
 pub(super) fn read(input: impl BufRead) -> Result<Vec<String>, ImportError> {
-    let mut reader = Reader::from_reader(input);
-    let config = reader.config_mut();
-    config.check_end_names = false;
-    config.allow_unmatched_ends = true;
-    config.allow_dangling_amp = true;
-    let (mut urls, mut seen, mut buffer) = (Vec::new(), HashSet::new(), Vec::new());
-    loop {
-        buffer.clear();
-        let event = reader.read_event_into(&mut buffer);
-        match event.map_err(|error| xml::syntax(error, reader.error_position()))? {
-            Event::Start(tag) | Event::Empty(tag) => {
-                let mut attributes = tag.html_attributes();
-                let url = attributes.with_checks(false).flatten().find(|attribute| {
-                    let key: &str = attribute.key.as_ref();
-                    key.eq_ignore_ascii_case("xmlUrl")
-                });
-                let url = url.map(|url| xml::unescaped(url.value.trim()));
-                urls.extend(url.filter(|url| !url.is_empty() && seen.insert(url.clone())));
-            }
-            Event::End(tag) if tag.name().as_ref().eq_ignore_ascii_case("opml") => return Ok(urls),
-            Event::Eof => return Err(ImportError::Truncated),
-            _ => {}
-        }
+    let text = std::io::read_to_string(input).map_err(ImportError::Read)?;
+    let text = plain::without_sections(&text, "<!--", "-->");
+    let lower = text.to_ascii_lowercase();
+    let end = lower.rfind("</opml").ok_or(ImportError::Truncated)?;
+    let (mut urls, mut seen, mut read) = (Vec::new(), HashSet::new(), 0);
+    for (at, name) in lower[..end].match_indices("xmlurl") {
+        let Some(url) = (at >= read)
+            .then(|| value(&text[at + name.len()..]))
+            .flatten()
+        else {
+            continue;
+        };
+        read = at + url.len();
+        urls.extend(
+            Some(xml::unescaped(url.trim()))
+                .filter(|url| !url.is_empty() && seen.insert(url.clone())),
+        );
         if urls.len() > SUBSCRIPTIONS {
             return Err(ImportError::NotAFeed(
                 "this OPML file has more than 10,000 subscriptions",
             ));
         }
+    }
+    Ok(urls)
+}
+
+/// The value after an attribute's name.
+fn value(text: &str) -> Option<&str> {
+    let text = text.trim_start().strip_prefix('=')?.trim_start();
+    match text.chars().next()? {
+        quote @ ('"' | '\'') => text[1..].split(quote).next(),
+        _ => text.split(|c: char| c.is_whitespace() || c == '>').next(),
     }
 }

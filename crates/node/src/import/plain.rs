@@ -27,6 +27,16 @@ pub(super) fn markdown(text: &str) -> String {
     out
 }
 
+/// Removes everything from each `open` to its `close`, or to the end.
+pub(super) fn without_sections(mut text: &str, open: &str, close: &str) -> String {
+    let mut out = String::new();
+    while let Some((before, inside)) = text.split_once(open) {
+        out.push_str(before);
+        text = inside.split_once(close).unwrap_or_default().1;
+    }
+    out + text
+}
+
 fn push_line(out: &mut String, line: &str) {
     let mut rest = escape_start(out, line);
     let mut before = ' ';

@@ -1,6 +1,6 @@
 //! Import statistics and warnings.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_protocol::feed::model::ItemId;
 use serde::Serialize;
@@ -47,6 +47,8 @@ pub(super) struct Tally {
     pub(super) twice: u64,
     pub(super) private: u64,
     pub(super) not_posts: u64,
+    /// The posts that are held back, by reason.
+    pub(super) uncertain: BTreeMap<&'static str, u64>,
     /// Posts of the feed that are not public in the source.
     pub(super) exposed: BTreeSet<ItemId>,
     pub(super) invalid: u64,
@@ -67,10 +69,11 @@ impl Tally {
         }
     }
 
-    pub(super) fn report(self) -> Report {
+    fn warnings(self) -> Vec<String> {
         let mut warnings: Vec<String> = self.unsigned.into_iter().map(str::to_owned).collect();
         warnings.extend(self.encoding);
         warnings.extend(exposed(&self.exposed));
+        warnings.extend(self.uncertain.iter().filter_map(held_back));
         for (count, what) in [
             (
                 self.private,
@@ -118,6 +121,10 @@ impl Tally {
         warnings.extend(not_posts(self.not_posts));
         warnings.extend(only_linked(self.linked_media));
         warnings.extend(self.named);
+        warnings
+    }
+
+    pub(super) fn report(self) -> Report {
         Report {
             found: self.found,
             added: self.added,
@@ -125,7 +132,7 @@ impl Tally {
             skipped: self.found.saturating_sub(self.added + self.updated),
             media: self.media,
             linked_media: self.linked_media,
-            warnings,
+            warnings: self.warnings(),
         }
     }
 }
@@ -176,4 +183,8 @@ fn only_linked(count: u64) -> Option<String> {
             "{count} files are only linked in the source: the links were kept, but the files were not downloaded"
         )),
     }
+}
+
+fn held_back((why, count): (&&str, &u64)) -> Option<String> {
+    posts(*count, &format!("held back: {why}"))
 }

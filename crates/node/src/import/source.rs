@@ -2,7 +2,7 @@
 
 use encoding_rs::UTF_8;
 
-use super::input;
+use super::{follow_list, input};
 
 /// A file format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -14,6 +14,13 @@ pub(super) enum Form {
     Json,
     /// An ActivityStreams collection, such as a Mastodon outbox.
     Outbox,
+    /// Mastodon's list of follows.
+    Follows,
+    /// A Bluesky repository.
+    Car,
+    Ghost,
+    /// One file of an X archive.
+    PartOfArchive,
     Other,
 }
 
@@ -21,6 +28,12 @@ pub(super) enum Form {
 pub(super) fn form(head: &[u8]) -> Form {
     let (text, _, _) = input::declared_encoding(head).unwrap_or(UTF_8).decode(head);
     match text.trim_start().chars().next() {
+        _ if head.get(1..8) == Some(b"\xa2eroots") => Form::Car,
+        _ if follow_list::is_meant(head) => Form::Follows,
+        _ if text.trim_start().starts_with("window.YTD.") => Form::PartOfArchive,
+        Some('{') if text.contains("\"exported_on\"") || text.split('"').nth(1) == Some("db") => {
+            Form::Ghost
+        }
         Some('<') if is_opml(&text) => Form::Opml,
         Some('<') => Form::Xml,
         Some('{') if is_outbox(&text) => Form::Outbox,

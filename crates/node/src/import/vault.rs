@@ -117,6 +117,57 @@ impl Vault {
         }
     }
 
+    /// A source without files.
+    pub(super) fn empty(scratch: &Path) -> Result<Self, ImportError> {
+        let (file, _) = unpack(&mut io::empty(), scratch, 0)?;
+        Ok(Self::new(
+            Holder::Tar {
+                file,
+                places: HashMap::new(),
+            },
+            0,
+            scratch,
+        ))
+    }
+
+    /// The sorted paths of all files, apart from hidden ones, links and build tools' folders.
+    pub(super) fn names(&mut self) -> Vec<String> {
+        self.prefix.clear();
+        let is_wanted =
+            |name: &str| !name.starts_with('.') && !["__MACOSX", "node_modules"].contains(&name);
+        let mut names: Vec<String> = match &self.holder {
+            Holder::Zip { names, .. } => names.keys().cloned().collect(),
+            Holder::Tar { places, .. } => places.keys().cloned().collect(),
+            Holder::Folder(root) => {
+                let (mut names, mut folders) = (Vec::new(), vec![String::new()]);
+                while let Some(folder) = folders.pop().filter(|_| names.len() < FILES) {
+                    for entry in std::fs::read_dir(root.join(&folder))
+                        .into_iter()
+                        .flatten()
+                        .flatten()
+                    {
+                        match (
+                            entry.file_name().to_str().filter(|name| is_wanted(name)),
+                            entry.file_type(),
+                        ) {
+                            (Some(name), Ok(kind)) if kind.is_dir() => {
+                                folders.push(format!("{folder}{name}/"))
+                            }
+                            (Some(name), Ok(kind)) if kind.is_file() => {
+                                names.push(format!("{folder}{name}"))
+                            }
+                            _ => {}
+                        }
+                    }
+                }
+                names
+            }
+        };
+        names.retain(|name| name.split('/').all(is_wanted));
+        names.sort_unstable();
+        names
+    }
+
     fn new(holder: Holder, capacity: u64, scratch: &Path) -> Self {
         Self {
             holder,

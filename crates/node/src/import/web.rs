@@ -78,6 +78,7 @@ pub(crate) fn read(
         since: None,
         profile: false,
         linked: true,
+        choices: &super::choices::Choices::default(),
         url: Some(url),
         // Only archives need scratch space.
         scratch: Path::new(""),
@@ -90,7 +91,12 @@ pub(crate) fn read(
         Form::Xml => xml::read(input, &meter, &mut |draft| collector.take(draft))?,
         Form::Json => jsonfeed::read(input, &meter, &mut |draft| collector.take(draft))?,
         Form::Opml => return Err(ImportError::NotAFeed(opml::NOT_A_FEED)),
-        Form::Outbox | Form::Other => {
+        Form::Outbox
+        | Form::Follows
+        | Form::Car
+        | Form::Ghost
+        | Form::PartOfArchive
+        | Form::Other => {
             return Err(ImportError::NotAFeed(
                 "this is not a recognized feed format",
             ));

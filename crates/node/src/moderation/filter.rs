@@ -3,6 +3,7 @@
 use ourspace_protocol::{
     account::Account,
     feed::model::{Item, Kind, Target},
+    foreign::Network,
     time::Millis,
 };
 use ourspace_store::{Muted, Reader, StoreError};
@@ -12,6 +13,15 @@ use super::{
     words,
 };
 use crate::{notices, read::ReadError, successors};
+
+/// The extension field that names the audience of another network's post, unless it is public.
+pub(crate) const RESTRICTED: &str = "restricted";
+
+pub(crate) fn restriction(account: Account, item: &Item) -> Option<&str> {
+    Network::of(account)
+        .and(item.more.get(RESTRICTED))
+        .map(String::as_str)
+}
 
 /// The mutes and block lists of one snapshot. They never hide the user's own posts.
 #[derive(Debug)]
@@ -23,6 +33,8 @@ pub(crate) struct Filter {
     pub(crate) block_lists: BlockLists,
     /// Whether posts that are block list entries count as muted, even the user's own.
     pub(crate) hides_entries: bool,
+    /// Whether other networks' posts count as muted unless they are public.
+    pub(crate) hides_restricted: bool,
 }
 
 impl Filter {
@@ -43,6 +55,7 @@ impl Filter {
                 .collect(),
             block_lists: cache.load(reader)?,
             hides_entries: false,
+            hides_restricted: false,
         })
     }
 
@@ -85,13 +98,20 @@ impl Filter {
         let original = reposted(reader, item)?;
         Ok(muted
             || self.is_hidden_entry(item)
+            || self.withholds(account, item)
             || original.is_some_and(|(by, item)| self.mutes(by, &item)))
     }
 
     /// Whether a post is muted.
     pub(crate) fn mutes(&self, account: Account, item: &Item) -> bool {
         let muted = || self.muted.iter().any(|muted| matches(muted, account, item));
-        self.is_hidden_entry(item) || account != self.own && muted()
+        self.is_hidden_entry(item)
+            || self.withholds(account, item)
+            || account != self.own && muted()
+    }
+
+    pub(crate) fn withholds(&self, account: Account, item: &Item) -> bool {
+        self.hides_restricted && restriction(account, item).is_some()
     }
 
     fn is_hidden_entry(&self, item: &Item) -> bool {

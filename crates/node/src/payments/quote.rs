@@ -214,6 +214,8 @@ fn check_recipient(online: Online<'_>, account: Account) -> Result<(), PayError>
     check_not_moved(&online.home.store().read()?, account)?;
     let why = if account.0.starts_with(&[0; 18]) {
         "that is the zero address or a reserved one: money sent to it is lost"
+    } else if ourspace_protocol::foreign::Network::of(account).is_some() {
+        "that is an account on another network, which has no wallet: money sent to it is lost"
     } else if online.home.store().read()?.web_feed(account)?.is_some() {
         "that is a web feed, not an account: money sent to it is lost"
     } else if chains::is_token(&online.home.store().read()?, account)? {

@@ -318,6 +318,10 @@ async fn fetch(
             why: "the server needs a user name and password (status 401): follow https://USER:PASSWORD@HOST/PATH".to_owned(),
             wait: None,
         }),
+        403 if answer.url.starts_with("https://bsky.app/") => Err(Outcome::Failed {
+            why: "this Bluesky account is only shown to people who are signed in (status 403): connect a Bluesky account, then unfollow and follow it again".to_owned(),
+            wait: None,
+        }),
         410 => Err(Outcome::Gone),
         status => Err(Outcome::Failed {
             why: format!("the server responded with status {status}"),

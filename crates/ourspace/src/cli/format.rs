@@ -157,7 +157,14 @@ pub(crate) fn item(item: &PostView) -> String {
 
 fn attached(n: usize, attachment: &AttachmentView) -> String {
     let file = &attachment.file;
-    let mut line = format!("[{n}] {} {}", file.mime_type, size(file.size_in_bytes));
+    let mut line = match file.size_in_bytes {
+        // The size and format of another network's file are unknown.
+        0 => format!(
+            "[{n}] {}",
+            file.mime_type.split('/').next().unwrap_or_default()
+        ),
+        bytes => format!("[{n}] {} {}", file.mime_type, size(bytes)),
+    };
     if let (Some(width), Some(height)) = (file.width, file.height) {
         push(&mut line, format_args!(", {width}x{height}"));
     }

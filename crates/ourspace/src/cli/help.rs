@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use clap::{Command, builder::StyledStr};
 
 /// Each heading with its commands.
-const GROUPS: [(&str, &[&str]); 12] = [
+const GROUPS: [(&str, &[&str]); 13] = [
     (
         "Getting started",
         &["open", "init", "demo", "whoami", "invite"],
@@ -26,6 +26,10 @@ const GROUPS: [(&str, &[&str]); 12] = [
         &["follow", "unfollow", "follows", "mirror", "purge"],
     ),
     ("Finding people", &["contacts", "people", "preview", "pack"]),
+    (
+        "Bluesky, Mastodon and Nostr",
+        &["connect", "connections", "disconnect"],
+    ),
     ("Friends and messages", &["friend", "audience", "message"]),
     (
         "Payments and names",

@@ -177,14 +177,18 @@ impl Reader<'_> {
         let mut find = view.conn.prepare_cached(
             "SELECT date, id, source, address FROM post CROSS JOIN account ON number = account
              WHERE label <= ?1 AND label = date / 256 AND (address = ?2
-               OR EXISTS (SELECT 1 FROM follow WHERE follow.account = number))
+               OR EXISTS (SELECT 1 FROM follow WHERE follow.account = number)
+               OR EXISTS (SELECT 1 FROM foreign_post AS one
+                          WHERE one.id = post.id AND one.address = account.address AND home))
              ORDER BY label DESC",
         )?;
         let mut find_moved = view.conn.prepare_cached(
             "SELECT date, id, source, address
              FROM post INDEXED BY post_moved CROSS JOIN account ON number = account
              WHERE date <= ?1 AND label <> date / 256 AND (address = ?2
-               OR EXISTS (SELECT 1 FROM follow WHERE follow.account = number))
+               OR EXISTS (SELECT 1 FROM follow WHERE follow.account = number)
+               OR EXISTS (SELECT 1 FROM foreign_post AS one
+                          WHERE one.id = post.id AND one.address = account.address AND home))
              ORDER BY date DESC, id DESC",
         )?;
         let mut placed = Walk::new(find.query(params![label, own.0])?, from)?;

@@ -18,6 +18,9 @@ mod carriers;
 pub(crate) mod contact_topics;
 pub(crate) mod contacts;
 pub(crate) mod files;
+pub(crate) mod foreign_accounts;
+pub(crate) mod foreign_copies;
+pub(crate) mod foreign_posts;
 mod friends;
 pub(crate) mod items;
 pub(crate) mod keys;
@@ -118,6 +121,12 @@ impl Private<'_> {
         let mut find = self.view.conn.prepare_cached(sql)?;
         find.query_and_then(params, read)?.next().transpose()
     }
+}
+
+/// A JSON column. The error leaves out its text, which may be secret.
+fn json<T: DeserializeOwned>(row: &Row<'_>, column: usize) -> Result<T, StoreError> {
+    serde_json::from_str(&row.get::<_, String>(column)?)
+        .map_err(|_| StoreError::damaged("data of another network".to_owned()))
 }
 
 /// An unsigned column.

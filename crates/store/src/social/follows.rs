@@ -223,6 +223,7 @@ impl Writer<'_> {
             let sql = format!("DELETE FROM {table} WHERE account = ?");
             self.conn.execute(&sql, [number])?;
         }
+        self.private().forget_foreign_person(account)?;
         let waiting = "DELETE FROM notice WHERE target = ? AND standing <> 0";
         self.conn.execute(waiting, [account.0])?;
         self.conn

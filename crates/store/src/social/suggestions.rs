@@ -64,6 +64,7 @@ impl Reader<'_> {
                AND target NOT IN
                  (SELECT address FROM follow JOIN account ON number = follow.account)
                AND target NOT IN (SELECT address FROM denied_account)
+               AND substr(target, 1, 7) <> x'00000000657874' -- placeholders of other networks
              GROUP BY target ORDER BY people DESC, target LIMIT ?2",
         )?;
         let rows = find.query_map(params![own.0, int(limit as u64)], |row| {

@@ -1,7 +1,7 @@
 //! Subscriptions to ordinary web feeds. Each gets a synthetic account that is followed privately (a
 //! quiet follow), so none of its content is ever served.
 
-use ourspace_protocol::{account::Account, time::Millis};
+use ourspace_protocol::{account::Account, foreign::Network, time::Millis};
 use rusqlite::{Connection, OptionalExtension, Row, params};
 
 use crate::{
@@ -80,6 +80,14 @@ impl Reader<'_> {
     pub fn web_feeds_due(&self, now: Millis) -> Result<Vec<WebFeed>, StoreError> {
         let due = "WHERE (next <= ?1 OR next > ?1 + 2678400000) AND NOT gone ORDER BY next, url";
         feeds(self.conn()?, due, instant(now)?)
+    }
+
+    /// Whether an account stands for a web feed or a person on another network, and so has no key.
+    ///
+    /// # Errors
+    /// [`StoreError`] on a database error.
+    pub fn is_placeholder(&self, account: Account) -> Result<bool, StoreError> {
+        Ok(Network::of(account).is_some() || self.web_feed(account)?.is_some())
     }
 
     /// The web feed with this synthetic account.

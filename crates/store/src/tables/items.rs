@@ -268,6 +268,7 @@ pub(crate) fn put_versions(
             .conn
             .prepare_cached("DELETE FROM version WHERE account = ? AND id = ?")?;
         drop.execute(params![account, id.0])?;
+        wake_copies(view.conn, account, id)?;
     }
     let (newest, older) = match versions.split_first() {
         Some((newest, older)) => (Some(newest), older),
@@ -409,5 +410,15 @@ pub(crate) fn put_tombstone(
     let mut put =
         conn.prepare_cached("INSERT INTO tombstone (account, date, id, ends) VALUES (?, ?, ?, ?)")?;
     put.execute(params![account, instant(date)?, id.0, id.ends_page()])?;
+    wake_copies(conn, account, id)
+}
+
+/// Queues an edit or deletion for the item's copies on other networks, whichever device made it.
+fn wake_copies(conn: &Connection, account: i64, id: ItemId) -> Result<(), StoreError> {
+    let mut wake = conn.prepare_cached(
+        "UPDATE foreign_copy SET due = 0, revision = revision + 1
+         WHERE id = ?2 AND address = (SELECT address FROM account WHERE number = ?1)",
+    )?;
+    wake.execute(params![account, id.0])?;
     Ok(())
 }

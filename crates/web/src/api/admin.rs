@@ -98,7 +98,7 @@ pub(super) fn node(call: &ApiCall) -> Result<&Node, Problem> {
     match call.access.admin {
         true => Ok(&call.app.node),
         false => Err(Problem::forbidden(
-            "this API token cannot manage sign-ins, the password, recovery, mirrors or startup",
+            "this API token cannot manage sign-ins, the password, recovery, mirrors, connected accounts or startup",
         )),
     }
 }

@@ -7,6 +7,7 @@
 mod admin;
 mod answer;
 mod call;
+mod connections;
 mod contacts;
 mod describe;
 mod export;
@@ -14,6 +15,7 @@ mod follow_options;
 mod friends;
 mod gittorrent;
 mod hosts;
+mod import;
 mod message_files;
 mod messages;
 mod names;
@@ -137,6 +139,8 @@ fn routes() -> impl Iterator<Item = &'static Route> {
         .chain(suggestions::ROUTES)
         .chain(admin::ROUTES)
         .chain(hosts::ROUTES)
+        .chain(connections::ROUTES)
+        .chain(import::ROUTES)
         .chain(recovery::ROUTES)
 }
 

@@ -15,6 +15,9 @@ use super::{
     answer::{Answer, Problem},
 };
 
+/// How long a thread waits for another network's server.
+const FOREIGN_WAIT: std::time::Duration = std::time::Duration::from_secs(2);
+
 impl ApiCall {
     pub(super) fn snapshot(&self) -> Result<Snapshot<'_>, Problem> {
         let snapshot = self.app.node.snapshot()?;
@@ -98,6 +101,9 @@ pub(super) fn item(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 pub(super) fn thread(call: &ApiCall) -> Result<Answer, Problem> {
+    call.app
+        .node
+        .fetch_foreign(call.account()?, Some(call.id()?), FOREIGN_WAIT);
     let thread = call.snapshot()?.thread(call.account()?, call.id()?)?;
     Answer::of(&thread)
 }
@@ -145,8 +151,14 @@ pub(super) fn follows(call: &ApiCall) -> Result<Answer, Problem> {
     let home = call.app.node.home();
     let connectivity =
         tokio::runtime::Handle::current().block_on(call.app.node.daemon().connectivity());
-    Answer::of(&json!({
+    let elsewhere = call.snapshot()?.foreign_follows()?;
+    let answer = Answer::of(&json!({
         "accounts": connectivity.annotate(following::list_all(home)?),
         "feeds": webfeeds::list_all(home)?,
-    }))
+    }))?;
+    Ok(if elsewhere.is_empty() {
+        answer
+    } else {
+        answer.with("elsewhere", json!(elsewhere))
+    })
 }

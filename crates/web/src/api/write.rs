@@ -8,6 +8,7 @@ use ourspace_node::{
     api::{FollowTarget, FollowsError},
     attach::Attacher,
     compose::{self, Edit, Key, Relation},
+    foreign::Network,
 };
 use ourspace_protocol::feed::model::{Attachment, ItemId, Labels, Target};
 use serde::{Deserialize, Deserializer, de::DeserializeOwned};
@@ -36,6 +37,7 @@ struct Draft {
     targets: Targets,
     files: Vec<File>,
     audience: Option<String>,
+    also: Vec<Network>,
 }
 
 /// The item that a draft refers to. At most one may be given.
@@ -140,7 +142,8 @@ impl ApiCall {
 
     /// The ID in the path, which must name an existing item in the user's feed.
     fn own_id(&self) -> Result<ItemId, Problem> {
-        let (own, id) = (self.app.node.account(), self.id()?);
+        let id = self.id()?;
+        let own = self.snapshot()?.author_of(id)?;
         if self.account()? != own {
             return Err(Problem::forbidden("this item belongs to another account"));
         }
@@ -161,7 +164,7 @@ impl ApiCall {
     }
 
     fn shown(&self, id: ItemId) -> Result<Answer, Problem> {
-        Answer::of(&self.view(self.app.node.account(), id)?)
+        Answer::of(&self.view(self.snapshot()?.author_of(id)?, id)?)
     }
 
     /// The caller's idempotency key, if any, bound to the request body.
@@ -231,6 +234,12 @@ pub(super) fn publish(call: &ApiCall) -> Result<Answer, Problem> {
     if audience.is_some_and(|audience| audience != "public") {
         call.needs_friends()?;
     }
+    // A token cannot respond to a post that it cannot read.
+    if let Some(&Target::Item(account, id)) = draft.targets.relation()?.target()
+        && Network::of(account).is_some()
+    {
+        call.view(account, id)?;
+    }
     let mut composer = call
         .app
         .node
@@ -238,6 +247,7 @@ pub(super) fn publish(call: &ApiCall) -> Result<Answer, Problem> {
     if composer.is_private() {
         call.needs_friends()?;
     }
+    composer.also(&draft.also)?;
     let mut warnings = Vec::new();
     let (attachments, uploads) = draft.attach(home, composer.attacher(), &mut warnings)?;
     let draft = compose::Draft {
@@ -293,7 +303,11 @@ pub(super) fn follow(call: &ApiCall) -> Result<Answer, Problem> {
 
 pub(super) fn follow_named(call: &ApiCall) -> Result<Answer, Problem> {
     let Named { whom, how } = call.sent()?;
-    let followed = call.app.node.follow(&whom.parse()?, &how.into())?;
+    let (node, options) = (&call.app.node, how.into());
+    let foreign = node
+        .find_foreign(&whom, &options)?
+        .map(FollowTarget::Account);
+    let followed = node.follow(&foreign.map_or_else(|| whom.parse(), Ok)?, &options)?;
     let answer = Answer::of(&json!({ "account": followed.account }))?.made();
     Ok(match followed.warnings.is_empty() {
         true => answer,

@@ -30,6 +30,9 @@ pub use key::Key;
 
 const SEC_FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 
+/// Where a Mastodon server sends the browser back to. It arrives without its cookie.
+pub(crate) const OAUTH_RETURN: &str = "/oauth-return";
+
 /// The most cookies with our name that are checked.
 const MAX_COOKIES: usize = 4;
 

@@ -188,7 +188,7 @@ fn on_post(
             let (account, id) = node.snapshot()?.thread_root(account, id)?;
             node.mute(&Muted::Thread(account, id), until)?;
         }
-        "delete" if account == request.own() => {
+        "delete" if node.snapshot()?.is_own(account)? => {
             node.delete(&[id])?;
             node.refresh_clients();
         }

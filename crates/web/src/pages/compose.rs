@@ -13,6 +13,7 @@ use ourspace_node::{
     Home,
     attach::Attacher,
     compose::{self, Draft, Key, Relation},
+    foreign::Network,
     webfeeds::{CARD, Card, Linked},
 };
 use ourspace_protocol::{
@@ -232,6 +233,12 @@ fn post(request: &PageRequest, form: &Form) -> Result<Response, PageError> {
     }
     let node = request.node();
     let mut composer = node.composer(form.given("audience"), relation(form)?, node.now())?;
+    // The switches are hidden, but still sent, while the audience is not public.
+    let is_on = |network: &Network| {
+        !composer.is_private() && form.given(&format!("also-{}", network.key())).is_some()
+    };
+    let networks: Vec<_> = Network::all().filter(is_on).collect();
+    composer.also(&networks)?;
     let (mut attachments, mut warning) = (Vec::new(), None);
     for (file, alt) in &form.files {
         attachments.push(composer.attacher().add(file, alt, false)?);

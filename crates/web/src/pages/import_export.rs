@@ -2,7 +2,7 @@
 //!
 //! Both can be slow, so they run on a background thread while the page shows their progress.
 
-use std::{ops::ControlFlow, path::Path, sync::Arc, thread};
+use std::{fs::File, io::Seek as _, ops::ControlFlow, path::Path, sync::Arc, thread};
 
 use askama::Template;
 use axum::{
@@ -11,7 +11,7 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use ourspace_node::{
-    import::{Options, Progress, Source},
+    import::{Choices, Options, Progress, Source},
     site::{self, Category, KeptExport, Show, Step},
 };
 use serde::Deserialize;
@@ -151,30 +151,64 @@ pub(super) async fn take(request: PageRequest, body: Multipart) -> Response {
         .answer(move |request| {
             let mut form = form?;
             let profile = form.given("profile").is_some();
-            let (mut file, _) = form
+            let (file, _) = form
                 .files
                 .pop()
                 .ok_or_else(|| PageError::refused(request.words.t("moving-nothing")))?;
-            let size = file.metadata()?.len();
-            let words = request.words;
-            Ok(begin(request, move |app| {
-                app.import_export.step(|_| 0, Some(size));
-                let mut progress = |progress: Progress| match progress {
-                    Progress::Read(bytes) => app.import_export.step(|_| bytes, None),
-                    Progress::Write(posts) => app.import_export.step(|_| 0, Some(posts)),
-                };
-                let options = Options {
+            import(
+                request,
+                Arc::new(file),
+                Options {
                     profile,
                     ..Options::default()
-                };
-                let taken = app
-                    .node
-                    .import(Source::Pipe(&mut file), options, &mut progress);
-                match taken {
-                    Ok(report) => State::Taken(report),
-                    Err(error) => State::Failed(PageError::from(error).said(words).1),
-                }
-            }))
+                },
+                Choices::default(),
+            )
         })
         .await
+}
+
+/// Imports the archive that was previewed, or discards it.
+pub(super) async fn confirm(request: PageRequest, Fields(choices): Fields<Choices>) -> Response {
+    request
+        .answer(move |request| {
+            let state = request.app.import_export.state().clone();
+            match state {
+                State::Review(file, ..) if choices.confirmed => {
+                    return import(request, file, Options::default(), choices);
+                }
+                State::Review(..) => *request.app.import_export.state() = State::Nothing,
+                _ => {}
+            }
+            Ok(go("/moving"))
+        })
+        .await
+}
+
+fn import(
+    request: &PageRequest,
+    file: Arc<File>,
+    options: Options,
+    choices: Choices,
+) -> Result<Response, PageError> {
+    let (size, words) = (file.metadata()?.len(), request.words);
+    Ok(begin(request, move |app| {
+        app.import_export.step(|_| 0, Some(size));
+        let mut progress = |progress: Progress| match progress {
+            Progress::Read(bytes) => app.import_export.step(|_| bytes, None),
+            Progress::Write(posts) => app.import_export.step(|_| 0, Some(posts)),
+        };
+        let result = (&*file).rewind().map_err(PageError::from).and_then(|()| {
+            Ok(app
+                .node
+                .import_with(Source::Pipe(&mut &*file), options, &choices, &mut progress)?)
+        });
+        match result {
+            Ok(result) => match result.review.filter(|review| review.pending) {
+                Some(review) => State::Review(file, Box::new(review), result.imported.report),
+                None => State::Taken(result.imported),
+            },
+            Err(error) => State::Failed(error.said(words).1),
+        }
+    }))
 }

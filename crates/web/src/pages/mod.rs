@@ -10,6 +10,7 @@ mod bookmarks;
 mod catch_up;
 mod chains;
 mod compose;
+mod connections;
 mod contacts;
 mod conversations;
 mod demo;
@@ -165,6 +166,7 @@ fn settings_and_access() -> Router<Arc<AppState>> {
         .route("/settings/phone/alerts", post(phone::alerts))
         .route("/settings/mirror", get(hosts::page).post(hosts::add))
         .route("/settings/mirror/change", post(hosts::change))
+        .merge(connections::router())
         .route("/settings/startup", post(startup::set))
         .route("/settings/quit", post(startup::quit))
         .route("/devices/ask", post(devices::ask))
@@ -179,6 +181,7 @@ fn import_and_export() -> Router<Arc<AppState>> {
                 .post(import_export::take)
                 .layer(files()),
         )
+        .route("/moving/confirm", post(import_export::confirm))
         .route("/moving/folder", post(import_export::keep))
         .route("/moving/pack", post(import_export::pack))
         .route("/moving/ourspace.zip", get(import_export::packed))

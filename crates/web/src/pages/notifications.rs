@@ -115,6 +115,7 @@ pub(super) async fn alerts(request: PageRequest) -> Response {
             let mut shell = request.shell(&view, "alerts", request.words.t("alerts"))?;
             // Also mark those not shown, or they would count as unread forever.
             if request.visits {
+                request.node().refresh_connections_soon();
                 request.node().mark_notifications_read(None)?;
                 if shell.unread.0 > 0 {
                     let nothing_else = request.node().event_position() == shell.heard;
@@ -162,7 +163,9 @@ fn alert(
             .map(|item| view.line(account, &item).excerpt),
         _ => None,
     };
-    let offers_follow = one.reason == "follow" && view.snapshot.follow(one.account)?.is_none();
+    let offers_follow = one.reason == "follow"
+        && view.snapshot.follow(one.account)?.is_none()
+        && !view.person(one.account)?.is_followed_elsewhere();
     Ok(Alert {
         people: vec![(view.person(one.account)?, offers_follow)],
         kind: one.reason,

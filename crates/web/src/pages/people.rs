@@ -8,7 +8,7 @@ use axum::{
 };
 use ourspace_media::Qr;
 use ourspace_node::{
-    api::{FollowOptions, LookError, SuggestionGroup, TargetError},
+    api::{FollowOptions, FollowTarget, LookError, SuggestionGroup, TargetError},
     starter_pack::StarterPack,
 };
 use ourspace_protocol::{account::Account, feed::model::Target};
@@ -29,6 +29,8 @@ use crate::{
 const SUGGESTED: usize = 8;
 /// Pending follows that are shown with their searches.
 const PENDING: usize = 20;
+/// Follows on other networks that are listed.
+const FOLLOWED_ELSEWHERE: usize = 1_000;
 
 #[derive(Template)]
 #[template(path = "people.html")]
@@ -52,6 +54,8 @@ struct Followed {
 }
 
 struct Suggestions {
+    /// The OurSpace accounts of people whom the user follows on other networks.
+    also_here: Vec<Suggested>,
     mutual: Vec<Suggested>,
     popular: Vec<Suggested>,
     /// Whether names and avatars are still on their way.
@@ -85,6 +89,17 @@ pub(super) async fn people(request: PageRequest) -> Response {
                     here: snapshot.has_feed(follow.account)? || person.web.is_some(),
                     person,
                     quiet: follow.quiet,
+                });
+            }
+            for one in snapshot
+                .foreign_follows()?
+                .into_iter()
+                .take(FOLLOWED_ELSEWHERE)
+            {
+                people.push(Followed {
+                    person: view.person(one.account)?,
+                    here: true,
+                    quiet: one.quiet,
                 });
             }
             people.sort_by_key(|one| one.person.name.to_lowercase());
@@ -131,7 +146,17 @@ impl Suggestions {
                 SuggestionGroup::Popular => popular.push(Suggested { person, why }),
             }
         }
+        let mut also_here = Vec::new();
+        for one in view.snapshot.also_here()? {
+            let person = view.person(one.account)?;
+            let why = format!("{} · {}", person.short, one.network);
+            also_here.extend(one.ourspace.map(|account| Suggested {
+                person: Person { account, ..person },
+                why,
+            }));
+        }
         Ok(Self {
+            also_here,
             mutual,
             popular,
             loading,
@@ -182,7 +207,16 @@ pub(super) async fn follow(request: PageRequest, Form(sent): Form<Whom>) -> Resp
                 return Ok(go(&address));
             }
             let target = match sent.whom.parse() {
-                Err(TargetError::Contact) => return contacts::search(request, &sent.whom),
+                // Trying it as a Nostr name would tell its domain about the search.
+                Err(TargetError::Contact) if !sent.whom.contains("nostr:") => {
+                    return contacts::search(request, &sent.whom);
+                }
+                _ if let Some(account) = request
+                    .node()
+                    .find_foreign(&sent.whom, &FollowOptions::default())? =>
+                {
+                    FollowTarget::Account(account)
+                }
                 target => target?,
             };
             let account = match sent.look {

@@ -46,6 +46,7 @@ pub(super) struct Section {
 pub(super) fn applies(request: &PageRequest, account: Account) -> Result<bool, PageError> {
     let snapshot = request.snapshot()?;
     let is_known = account == request.own()
+        || ourspace_node::foreign::Network::of(account).is_some()
         || snapshot.follow(account)?.is_some()
         || snapshot.is_blocked(account)?;
     Ok(!is_known && !snapshot.has_feed(account)? && request.node().daemon().previews().is_some())

@@ -232,6 +232,7 @@ pub(super) async fn profile(
             if is_preview && request.visits {
                 preview::start(request, account, params.post);
             }
+            request.fetch_foreign(account, None);
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             let posts = posts(&view, account, (tab, &params))?;
@@ -304,7 +305,8 @@ fn about(
             (false, false) => Away::Not,
         },
         nothing: nothing(view, account, tab)?,
-        posts: match snapshot.has_feed(account)? || person.web.is_some() {
+        posts: match snapshot.has_feed(account)? || person.web.is_some() && person.foreign.is_none()
+        {
             true => Some(snapshot.post_count(account)?),
             false => None,
         },
@@ -326,6 +328,12 @@ fn nothing(view: &View<'_>, account: Account, tab: Tab) -> Result<String, PageEr
         Tab::Follows => return Ok(words.t("follows-none")),
         Tab::Followers => return Ok(words.t("followers-none")),
         Tab::Posts | Tab::Replies | Tab::Media => {}
+    }
+    if let Some(person) = snapshot.foreign_person(account)? {
+        return Ok(person.error.map_or_else(
+            || words.t("profile-empty"),
+            |error| words.x("profile-unread", &error),
+        ));
     }
     if let Some(feed) = snapshot.web_feed(account)? {
         return Ok(match (&feed.error, feed.next) {

@@ -26,6 +26,7 @@ use ourspace_node::{
     },
     attach::MediaWarning,
     discovery::Discovery,
+    foreign::Network,
     mirror::DiskProblem,
 };
 use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
@@ -149,6 +150,8 @@ pub(super) struct Typed {
     pub(super) thread: Option<String>,
     /// The number of friends that the user has yet to confirm.
     pub(super) unconfirmed: usize,
+    /// The connected networks.
+    pub(super) networks: Vec<Network>,
 }
 
 /// A banner that confirms a new post and offers to undo it.
@@ -156,7 +159,7 @@ pub(super) struct Typed {
 #[template(path = "posted.html")]
 pub(super) struct Posted {
     words: Locale,
-    account: Account,
+    pub(super) account: Account,
     pub(super) id: ItemId,
     /// The post is pending because no connected peer would mirror it.
     waits: bool,
@@ -221,6 +224,15 @@ impl PageRequest {
         &self.app.node
     }
 
+    /// Fetches a thread or a profile that the user has opened from another network. The user's own
+    /// post does not wait for that.
+    pub(super) fn fetch_foreign(&self, account: Account, post: Option<ItemId>) {
+        if self.visits {
+            let wait = std::time::Duration::from_secs((account != self.own()).into());
+            self.app.node.fetch_foreign(account, post, wait);
+        }
+    }
+
     /// The account key, within the rate limit on passwords.
     pub(super) fn unlock(&self, password: &str) -> Result<SecretKey, PageError> {
         self.node()
@@ -252,13 +264,14 @@ impl PageRequest {
         let Some((id, warning)) = self.posted else {
             return Ok(None);
         };
-        let item = view.snapshot.item(self.own(), id)?;
+        let account = view.snapshot.author_of(id)?;
+        let item = view.snapshot.item(account, id)?;
         let new = item.is_some_and(|item| item.date.saturating_add(RECENT_AGE) > view.now);
         Ok(new.then_some(Posted {
             words: self.words,
-            account: self.own(),
+            account,
             id,
-            waits: self.alone,
+            waits: self.alone && account == self.own(),
             warning: warning.map(|warning| match warning {
                 MediaWarning::Codec(name) => format!("{} ({name})", self.words.t("file-codec")),
                 _ => self.words.t("file-narrow"),
@@ -330,6 +343,12 @@ impl PageRequest {
             typed: Typed {
                 groups: view.snapshot.group_names()?,
                 unconfirmed: view.snapshot.unconfirmed_friends()?,
+                networks: view
+                    .snapshot
+                    .connections()?
+                    .iter()
+                    .map(|one| one.network)
+                    .collect(),
                 ..Typed::default()
             },
             assets: assets::folder(),
@@ -351,6 +370,15 @@ impl Shell {
     /// Whether the composer writes a reply, which has the audience of its thread.
     pub(super) fn replies(&self, relation: &Option<(&'static str, String)>) -> bool {
         matches!(relation, Some(("reply", _)))
+    }
+
+    /// The other network that a reply goes to.
+    pub(super) fn reply_network(
+        &self,
+        relation: &Option<(&'static str, String)>,
+    ) -> Option<Network> {
+        let (_, target) = relation.as_ref().filter(|_| self.replies(relation))?;
+        Network::of(item(target).ok()?.0)
     }
 
     /// The composer's prompt for a quote, reply or new post.

@@ -80,8 +80,9 @@ enum Section {
 }
 
 /// The tabs' names, which are also the keys of their titles.
-const TABS: [&str; 8] = [
+const TABS: [&str; 9] = [
     "profile",
+    "connections",
     "preferences",
     "moderation",
     "phone",
@@ -96,7 +97,7 @@ pub(super) fn tabs(words: Locale, open: &str) -> Vec<Tab> {
         name: words.t(name),
         open: name == open,
         href: match name {
-            "phone" | "mirror" | "recovery" => format!("/settings/{name}"),
+            "connections" | "phone" | "mirror" | "recovery" => format!("/settings/{name}"),
             _ => format!("/settings?tab={name}"),
         },
     };

@@ -25,7 +25,7 @@ use super::{
 };
 use crate::{
     assets,
-    auth::{Auth, Refusal, Session, safe},
+    auth::{Auth, OAUTH_RETURN, Refusal, Session, safe},
     i18n::Locale,
 };
 
@@ -65,7 +65,8 @@ pub(super) async fn guard(State(auth): State<Auth>, request: Request, next: Next
     }
     let (path, is_post) = (parts.uri.path().to_owned(), parts.method == Method::POST);
     let form = || SignIn::new(&auth, &parts, &session);
-    let is_open = path.starts_with("/assets/") || path == "/manifest.webmanifest";
+    let is_open =
+        path.starts_with("/assets/") || path == "/manifest.webmanifest" || path == OAUTH_RETURN;
     safe(if let Some(code) = path.strip_prefix("/enter/") {
         match auth
             .enter(code)

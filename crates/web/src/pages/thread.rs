@@ -12,7 +12,10 @@ use ourspace_node::{
     notices::{Branch, Outline, ThreadError},
     read::ReadError,
 };
-use ourspace_protocol::{account::Account, feed::model::ItemId};
+use ourspace_protocol::{
+    account::Account,
+    feed::model::{ItemId, Target},
+};
 use serde::Deserialize;
 
 use super::{
@@ -121,6 +124,7 @@ pub(super) async fn thread(
             if (request.visits || request.swaps) && needs_preview(request, requested)? {
                 return Ok(go(&format!("/at/{}?post={}", requested.0, requested.1)));
             }
+            request.fetch_foreign(requested.0, Some(requested.1));
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             let outline = snapshot.thread_outline(requested.0, requested.1)?;
@@ -222,7 +226,7 @@ impl Ranked {
         let whose = branch.key.0;
         let known = whose == view.own
             || whose == self.root.0
-            || self.follows.contains(&whose)
+            || self.follows.contains(&whose) || view.snapshot.is_near_foreign(whose, &Target::Item(self.root.0, self.root.1))?
             || view.snapshot.is_in(&self.circle, whose)?
             // The thread's author chose everyone who can reply to an encrypted post.
             || view.snapshot.audience(whose, branch.key.1)?.is_some();

@@ -142,9 +142,9 @@ pub(super) async fn timeline(request: PageRequest, Query(params): Query<Params>)
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             if let (true, Some(posted)) = (request.swaps, request.posted(&view)?) {
-                let item = snapshot.item(request.own(), posted.id)?;
+                let item = snapshot.item(posted.account, posted.id)?;
                 let item = item.ok_or_else(PageError::absent)?;
-                let post = view.post(request.own(), &item)?;
+                let post = view.post(posted.account, &item)?;
                 return html(&Fresh { posted, post });
             }
             let mut posts = posts(request, &view, &params)?;
@@ -175,7 +175,7 @@ pub(super) async fn timeline(request: PageRequest, Query(params): Query<Params>)
                 newest,
                 notes: params.before.is_none() && params.list.is_none(),
                 left: left.map(|(account, id)| format!("/?from={account}/{id}")),
-                start: match snapshot.follows()?.is_empty() {
+                start: match snapshot.follows()?.is_empty() && !snapshot.uses_other_networks()? {
                     false => Start::None,
                     true if snapshot.is_tor_only()? => Start::TorOnly,
                     true => Start::Demo,
@@ -197,6 +197,20 @@ fn shell(request: &PageRequest, view: &View<'_>) -> Result<Shell, PageError> {
     // Reading works without a device key, too.
     let problems = request.node().account_problems().unwrap_or_default();
     shell.banners.problems = problems.into_iter().filter_map(banner).collect();
+    if view
+        .snapshot
+        .connections()?
+        .iter()
+        .any(|one| one.signed_out)
+    {
+        shell
+            .banners
+            .problems
+            .push(("connect-expired", "/settings/connections"));
+    }
+    if request.visits {
+        request.node().refresh_connections_soon();
+    }
     shell.banners.mirror = request.mirror_state()?;
     Ok(shell)
 }

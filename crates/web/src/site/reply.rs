@@ -76,9 +76,45 @@ pub(crate) fn found(request: &Parts, found: Found) -> Response {
 }
 
 fn file(request: &Parts, resource: Resource) -> Response {
-    let tag = format!("\"{}\"", resource.cid);
-    let kind = kind(&resource.path);
-    let is_page = kind.shown && !resource.path.starts_with("media/");
+    let size = match &resource.content {
+        Content::Bytes(bytes) => bytes.len() as u64,
+        Content::Kept(kept) => kept.size(),
+        Content::Playing(playing) => playing.size(),
+        Content::Encrypted(_, cipher) => cipher.size,
+        Content::EncryptedStream(stream) => stream.size(),
+    };
+    let tag = (resource.cid.to_string(), resource.immutable);
+    ranged(request, &resource.path, tag, size, |range| {
+        content(resource.content, range)
+    })
+}
+
+/// The response for a media file on disk, whose type follows from `extension`.
+pub(crate) fn media_file(
+    request: &Parts,
+    name: &str,
+    (file, extension): (std::fs::File, &str),
+) -> Response {
+    let size = file.metadata().map_or(0, |metadata| metadata.len());
+    ranged(
+        request,
+        &format!("media/file.{extension}"),
+        (name.to_owned(), false),
+        size,
+        |range| stream::on_disk(file, range),
+    )
+}
+
+fn ranged(
+    request: &Parts,
+    path: &str,
+    (tag, immutable): (String, bool),
+    size: u64,
+    body: impl FnOnce(Range<u64>) -> Body,
+) -> Response {
+    let tag = format!("\"{tag}\"");
+    let kind = kind(path);
+    let is_page = kind.shown && !path.starts_with("media/");
     let mut headers = HeaderMap::new();
     let mut put = |name, value: &str| {
         if let Ok(value) = HeaderValue::try_from(value) {
@@ -86,7 +122,7 @@ fn file(request: &Parts, resource: Resource) -> Response {
         }
     };
     put(ETAG, &tag);
-    let caching = if resource.immutable {
+    let caching = if immutable {
         CACHE_IMMUTABLE
     } else {
         "no-cache"
@@ -101,13 +137,6 @@ fn file(request: &Parts, resource: Resource) -> Response {
     if !kind.shown {
         put(CONTENT_DISPOSITION, "attachment");
     }
-    let size = match &resource.content {
-        Content::Bytes(bytes) => bytes.len() as u64,
-        Content::Kept(kept) => kept.size(),
-        Content::Playing(playing) => playing.size(),
-        Content::Encrypted(_, cipher) => cipher.size,
-        Content::EncryptedStream(stream) => stream.size(),
-    };
     if names_tag(&request.headers, &tag) {
         headers.remove(CONTENT_TYPE);
         return response(StatusCode::NOT_MODIFIED, headers, Body::empty());
@@ -131,7 +160,7 @@ fn file(request: &Parts, resource: Resource) -> Response {
     let body = if request.method == Method::HEAD {
         Body::empty()
     } else {
-        content(resource.content, range)
+        body(range)
     };
     response(status, headers, body)
 }

@@ -41,6 +41,18 @@ pub(crate) fn stored(mut file: KeptFile, cipher: Option<Cipher>, range: Range<u6
     Body::new(Chunks(receiver))
 }
 
+/// A range of an ordinary file.
+pub(crate) fn on_disk(mut file: std::fs::File, range: Range<u64>) -> Body {
+    let (sender, receiver) = mpsc::channel(READ_AHEAD);
+    tokio::task::spawn_blocking(move || {
+        let sent = file
+            .seek(SeekFrom::Start(range.start))
+            .and_then(|_| send(file, range.end - range.start, &sender));
+        sent.or_else(|error| sender.blocking_send(Err(error)))
+    });
+    Body::new(Chunks(receiver))
+}
+
 fn send(
     mut file: impl Read,
     mut rest: u64,

@@ -1,6 +1,9 @@
 //! The view model for an account: its name, avatar and address.
 
-use ourspace_node::read::ReadError;
+use ourspace_node::{
+    foreign::{Network, PersonView},
+    read::ReadError,
+};
 use ourspace_protocol::{account::Account, feed::model::Profile};
 
 use super::{View, media::Media};
@@ -22,11 +25,20 @@ pub(crate) struct Person {
     pub(crate) verified: bool,
     /// The avatar URL.
     pub(crate) face: String,
-    /// The feed URL, for a web feed.
+    /// The URL of a web feed, or of a profile on another network.
     pub(crate) web: Option<String>,
+    pub(crate) foreign: Option<PersonView>,
 }
 
 impl Person {
+    pub(crate) fn network(&self) -> Option<Network> {
+        Network::of(self.account)
+    }
+
+    pub(crate) fn is_followed_elsewhere(&self) -> bool {
+        self.foreign.as_ref().is_some_and(|person| person.followed)
+    }
+
     /// The profile page's URL.
     pub(crate) fn href(&self) -> String {
         format!("/at/{}", self.account)
@@ -86,9 +98,15 @@ impl View<'_> {
         account: Account,
         profile: &Profile,
     ) -> Result<Person, ReadError> {
-        let web = self.snapshot.web_feed(account)?.map(|feed| feed.url);
+        let foreign = self.snapshot.foreign_person(account)?;
+        let web = self
+            .snapshot
+            .web_feed(account)?
+            .map(|feed| feed.url)
+            .or_else(|| Some(foreign.as_ref()?.url.clone()));
         let verified = self.snapshot.verified_name(account, profile)?;
         let short = match (&web, &verified) {
+            _ if let Some(person) = &foreign => short_handle(person),
             (Some(url), _) => host(url).to_owned(),
             (None, Some(name)) => format!("@{}", name.display()),
             (None, None) => account.short(),
@@ -116,6 +134,7 @@ impl View<'_> {
             verified: verified.is_some(),
             face,
             web,
+            foreign,
         })
     }
 }
@@ -124,4 +143,12 @@ fn host(url: &str) -> &str {
     let rest = url.split_once("://").map_or(url, |(_, rest)| rest);
     let host = rest.split('/').next().unwrap_or(rest);
     host.strip_prefix("www.").unwrap_or(host)
+}
+
+fn short_handle(person: &PersonView) -> String {
+    match (person.handle.get(..10), person.handle.get(57..)) {
+        (Some(start), Some(end)) if person.network == Network::Nostr => format!("{start}…{end}"),
+        _ if person.handle.is_empty() => person.network.to_string(),
+        _ => person.handle.clone(),
+    }
 }

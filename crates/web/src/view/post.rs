@@ -4,6 +4,8 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use askama::Template;
 use ourspace_node::{
+    api::Snapshot,
+    foreign::{CopyState, CopyView},
     notices::Echo,
     read::ReadError,
     replication_status::UNDER_WAY,
@@ -60,6 +62,9 @@ pub(crate) struct Post {
     pub(crate) audience: Option<String>,
     /// Whether the thread's author has yet to pass it on.
     pub(crate) awaits_relay: bool,
+    /// The message key for the audience of another network's post, unless it is public.
+    pub(crate) restricted: Option<&'static str>,
+    pub(crate) copies: Vec<CopyView>,
 }
 
 /// How a post relates to the one above it.
@@ -132,7 +137,7 @@ impl Post {
                 .for_each(|one| (one.here(), !one.here() && body.relayed).hash(&mut hasher));
         }
         (&self.author.name, &self.author.face).hash(&mut hasher);
-        (self.waits, self.awaits_relay, &self.audience).hash(&mut hasher);
+        (self.waits, self.awaits_relay, &self.audience, &self.copies).hash(&mut hasher);
         let answers = self.answers.as_ref();
         answers
             .map(|(_, to)| (&to.name, &to.excerpt))
@@ -198,7 +203,15 @@ impl View<'_> {
             by: None,
             quoted,
             echo,
-            own: account == self.own,
+            own: self.snapshot.is_own(account)?,
+            restricted: Snapshot::restriction(account, item).map(|audience| {
+                if audience == "followers" {
+                    "audience-followers"
+                } else {
+                    "audience-mentioned"
+                }
+            }),
+            copies: self.snapshot.copies(account, item.id)?,
             bookmarked: self.snapshot.is_bookmarked(account, item.id)?,
             waits: account == self.own && !heard && self.waits(item.date),
             audience: self.audience(account, item.id)?,

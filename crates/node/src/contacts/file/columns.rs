@@ -21,15 +21,15 @@ const NAMES: [(Column, &str); 7] = [
     ),
     (
         Column::First,
-        "first firstname givenname forename vorname nombre prénom nome voornaam имя",
+        "first firstname givenname forename vorname nombre prénom nome voornaam имя primeironome imię jméno förnamn fornavn etunimi ad utónév όνομα 名 名字 이름 الاسمالأول",
     ),
     (
         Column::Middle,
-        "middlename additionalname weiterevornamen segundonombre",
+        "middlename additionalname weiterevornamen segundonombre nomedomeio drugieimię deuxièmeprénom secondonome отчество",
     ),
     (
         Column::Last,
-        "last lastname familyname surname nachname familienname apellido apellidos nom cognome sobrenome achternaam фамилия",
+        "last lastname familyname surname nachname familienname apellido apellidos nom cognome sobrenome achternaam фамилия últimonome apelido nazwisko příjmení efternamn efternavn etternavn sukunimi soyadı vezetéknév επώνυμο 姓 姓氏 성 اسمالعائلة",
     ),
     (
         Column::Organization,
@@ -39,11 +39,12 @@ const NAMES: [(Column, &str); 7] = [
 /// Words in the headers of other columns. Those of phone numbers also count within a word.
 const EMAIL: &str =
     "email emails emailaddress emailadresse mail correo courriel почта البريد メール 邮箱";
-const PHONE: &str = "phone telefo teléfo télépho mobil móvil celular cellu handy portable whatsapp телефон هاتف 電話 电话 手机";
-const PHONE_WORDS: &str = "tel cell mob";
+const PHONE: &str = "phone telefo teléfo télépho mobil móvil celular cellu handy portable whatsapp телефон هاتف 電話 电话 手机 携帯 전화 휴대폰 telemóvel puhelin τηλέφωνο";
+const PHONE_WORDS: &str = "tel cell mob fone";
+/// These also count within a word.
+const FAX: [&str; 5] = ["fax", "faks", "факс", "传真", "فاكس"];
 const LABEL: &str = "type label typ tipo";
-const IGNORED: &str =
-    "fax telefax pager phonetic display angezeigter mostrar assistant assistent status verified";
+const IGNORED: &str = "φαξ télécopie 팩스 pager phonetic display angezeigter mostrar assistant assistent status verified";
 
 /// The meaning of a column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -141,7 +142,8 @@ impl Layout {
             |cell: &str| !cell.starts_with('0') && cell.bytes().all(|byte| byte.is_ascii_digit());
         let is_phone = |cell: &str| {
             looks_like_number(cell)
-                && (cell.contains('+') || !has_phones && (self.first_row == 0 || !is_plain(cell)))
+                && (cell.contains(['+', '('])
+                    || !has_phones && (self.first_row == 0 || !is_plain(cell)))
         };
         let is_email = |cell: &str| cell.contains('@') && Identifier::is_meant(cell);
         for (at, column) in self.columns.iter_mut().enumerate() {
@@ -164,6 +166,17 @@ impl Layout {
             self.columns.get(*at) == Some(&Column::Other)
                 && mostly(*at, &|cell| cell.contains(char::is_alphabetic))
         };
+        // In a language that is not listed, Outlook still starts with a title and three names.
+        if self.first_row > 0
+            && width > 5
+            && self.columns[..4] == [Column::Other; 4]
+            && is_text(&1)
+            && !is_text(&2)
+            && is_text(&3)
+        {
+            self.columns[1..4].copy_from_slice(&[Column::First, Column::Middle, Column::Last]);
+            return;
+        }
         match (0..width).find(is_text) {
             Some(at) if is_text(&(at + 1)) && mostly(at, &|cell| !cell.contains(' ')) => {
                 self.columns[at..=at + 1].copy_from_slice(&[Column::First, Column::Last]);
@@ -186,7 +199,12 @@ impl Column {
         match named {
             Some((column, _)) => *column,
             None if has_word(LABEL) => Self::Label,
-            None if has_word(IGNORED) || words.len() > 12 => Self::Ignored,
+            None if has_word(IGNORED)
+                || FAX.iter().any(|part| joined.contains(part))
+                || words.len() > 12 =>
+            {
+                Self::Ignored
+            }
             None if has_word(EMAIL) || joined.contains("email") => Self::Email,
             None if has_word(PHONE_WORDS) || PHONE.split(' ').any(|part| joined.contains(part)) => {
                 Self::Phone

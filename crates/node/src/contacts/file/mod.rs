@@ -14,6 +14,8 @@ use super::{
     identifier::{Identifier, Region},
 };
 
+use crate::import::follow_list;
+
 pub use self::text::MAX_CONTACTS;
 pub(super) use self::text::MAX_IDENTIFIERS;
 
@@ -56,6 +58,17 @@ impl std::fmt::Debug for Skipped {
     }
 }
 
+/// LDIF would pass for a table.
+fn is_ldif(bytes: &[u8]) -> bool {
+    bytes
+        .split(|byte| b"\r\n".contains(byte))
+        .take(20)
+        .any(|line| {
+            line.get(..3)
+                .is_some_and(|start| start.eq_ignore_ascii_case(b"dn:"))
+        })
+}
+
 impl AddressBookFile {
     /// Parses a file. `region` applies to phone numbers without a country code.
     ///
@@ -69,6 +82,9 @@ impl AddressBookFile {
         let (mut decoder, mut cards) = (Decoder::new(&bytes, region), Cards::default());
         match vcard::is_meant(&bytes) {
             true => vcard::read(&bytes, &mut decoder, &mut cards)?,
+            false if is_ldif(&bytes) || follow_list::is_meant(&bytes) => {
+                return Err(FileError::NotAnAddressBook);
+            }
             false => table::read(&decoder.decode(&bytes, None), &mut cards)?,
         }
         let mut file = Self {

@@ -114,7 +114,7 @@ fn rows(text: &str, separator: u8) -> impl Iterator<Item = Row> {
 }
 
 /// The values in a cell. Google joins them with colons, and people with punctuation.
-fn split(cell: &str) -> impl Iterator<Item = &str> {
+pub(super) fn split(cell: &str) -> impl Iterator<Item = &str> {
     let has_decimal_comma = cell.contains("E+");
     let has_slashes = cell.split('/').all(looks_like_number);
     let separates = move |c| {

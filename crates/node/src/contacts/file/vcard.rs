@@ -8,7 +8,7 @@ use encoding_rs::Encoding;
 use quoted_printable::ParseMode;
 
 use super::text::{Card, Cards, Decoder, MAX_IDENTIFIERS};
-use crate::contacts::error::FileError;
+use crate::contacts::{error::FileError, identifier::Identifier};
 
 /// Unfolded lines are cut here. Only photos and notes are longer.
 const LINE_BYTES: usize = 8 * 1024;
@@ -70,7 +70,16 @@ pub(super) fn read(
             "EMAIL" | "TEL" if !property.parameters.contains("FAX") => {
                 let value = property.parts(decoder)?.join(";");
                 if !value.trim().is_empty() && open.card.values.len() <= MAX_IDENTIFIERS {
-                    open.card.values.push((number, value));
+                    let values: Vec<_> = super::table::split(&value).collect();
+                    let values =
+                        if values.len() > 1 && values.iter().all(|one| Identifier::is_meant(one)) {
+                            values
+                        } else {
+                            vec![value.as_str()]
+                        };
+                    open.card
+                        .values
+                        .extend(values.into_iter().map(|one| (number, one.to_owned())));
                 }
             }
             _ => {}

@@ -8,6 +8,7 @@ use super::{
         dates,
         draft::{Draft, Media, Reference, Text},
         links::{is_web, join},
+        plain,
     },
     names::Field,
     visibility::{KIND_SCHEME, Visibility},
@@ -135,7 +136,10 @@ impl Entry {
             Field::Chapters => self.chapters = attributes.get("url").map(|url| join(base, url)),
             Field::Reply => self.reply(attributes, base),
             Field::Language => self.draft.language = Some(text.trim().to_owned()),
-            Field::Post | Field::Around | Field::Skip | Field::Ttl => {}
+            Field::Rating if text.trim() == "adult" => {
+                self.draft.warning = Some("Sensitive content".to_owned())
+            }
+            Field::Rating | Field::Post | Field::Around | Field::Skip | Field::Ttl => {}
         }
     }
 
@@ -268,6 +272,7 @@ impl Entry {
             }
             draft.body = Some(description);
         }
+        unfold_microblog(&mut draft);
         draft.language = draft.language.or(self.body_language).or(language);
         if let Some(media) = draft.media.first_mut() {
             media.duration = media.duration.or(self.duration);
@@ -275,6 +280,42 @@ impl Entry {
         }
         draft
     }
+}
+
+/// Reads Mastodon's content warning, and keeps a Bluesky post that has only media as its link.
+fn unfold_microblog(draft: &mut Draft) {
+    match &draft.body {
+        _ if draft.title.is_some() => {}
+        Some(Text::Html(html)) => {
+            if let Some((warning, rest)) = split_warning(html) {
+                (draft.warning, draft.body) = (
+                    Some(plain::words(warning)),
+                    Some(Text::Html(rest.to_owned())),
+                );
+            }
+        }
+        None if draft
+            .identity
+            .as_ref()
+            .is_some_and(|id| id.starts_with("at://")) =>
+        {
+            draft.body = draft.url.clone().map(Text::Plain)
+        }
+        _ => {}
+    }
+}
+
+/// A first paragraph with a bold label, followed by a rule. The label is in the post's language.
+fn split_warning(html: &str) -> Option<(&str, &str)> {
+    let (first, rest) = html
+        .trim_start()
+        .strip_prefix("<p><strong>")?
+        .split_once("</p>")?;
+    let warning = Some(first.split_once("</strong>")?.1).filter(|text| !text.trim().is_empty())?;
+    Some((
+        warning,
+        rest.trim_start().strip_prefix("<hr")?.split_once('>')?.1,
+    ))
 }
 
 /// Tags text with its format: declared in Atom, HTML in RSS.

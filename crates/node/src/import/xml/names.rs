@@ -134,6 +134,8 @@ pub(super) enum Field {
     FileAlt,
     /// Title of the preceding file.
     FileTitle,
+    /// Whether the media is for adults.
+    Rating,
     /// Audio or video duration.
     Duration,
     /// An inline chapter.
@@ -162,6 +164,7 @@ pub(super) fn field(space: Space, name: &str, in_post: bool) -> Field {
             "content" => Field::File,
             "description" | "text" => Field::FileAlt,
             "title" => Field::FileTitle,
+            "rating" => Field::Rating,
             _ => Field::Skip,
         },
         Space::Itunes => match lower.as_str() {

@@ -57,7 +57,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             ));
         }
         for id in &ids {
-            if let Some(item) = reader.snapshot()?.view(account, *id)? {
+            let snapshot = reader.snapshot()?;
+            if let Some(item) = snapshot.view(snapshot.author_of(*id)?, *id)? {
                 context.output.say(format::item(&item));
             }
         }

@@ -31,8 +31,10 @@ to 25 minutes to arrive. The peers and DHT servers that your node queries can st
 which account it is looking up.
 
 A domain that names an account follows that account; any other follows its website's feed.
-Write https://example.org to always mean the website. A Mastodon or Bluesky handle follows
-that account's public RSS feed.
+Write https://example.org to always mean the website.
+
+A Bluesky or Mastodon handle, an npub or a NIP-05 name is followed with your connected account on
+that network. Without one, or with --quiet, this device reads their public posts.
 
 If you already follow the account, only the options you specify are changed.
 
@@ -44,6 +46,7 @@ Examples:
   ourspace follow https://example.org/podcast.xml
   ourspace follow @ada@mastodon.example
   ourspace follow @ada.bsky.social
+  ourspace follow npub1…
   ourspace follow http://ADDRESS.onion/
   ourspace follow 'ourspace:0x52908400098527886E0F7030069857D2E4169EE7?peer=/ip4/…'
   ourspace follow 0x52908400098527886E0F7030069857D2E4169EE7 --peer /ip4/192.0.2.7/tcp/4011/p2p/12D3Koo…")]
@@ -140,6 +143,52 @@ struct Answer {
 }
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    if let Some(outcome) = follow_foreign(arguments, context)? {
+        return Ok(outcome);
+    }
+    follow(arguments, context)
+}
+
+/// Follows a person on another network, if the argument names one.
+fn follow_foreign(arguments: &Arguments, context: &Context) -> Result<Option<ExitCode>, Failure> {
+    let (Ok(node), Ok(options)) = (
+        context.read_only_node(),
+        arguments.options(&FollowTarget::WebFeed(String::new())),
+    ) else {
+        return Ok(None);
+    };
+    let Some(account) = node.find_foreign(&arguments.whom, &options)? else {
+        return Ok(None);
+    };
+    let Followed {
+        url,
+        quiet,
+        warnings,
+        ..
+    } = node.follow(&FollowTarget::Account(account), &options)?;
+    let person = node.snapshot()?.foreign_person(account)?;
+    let name = person
+        .map(|one| format!("{} on {}", one.handle, one.network))
+        .unwrap_or_default();
+    let how = if quiet {
+        "quietly; your node reads their public posts while it runs"
+    } else {
+        "with your connected account"
+    };
+    let answer = Answer {
+        account,
+        url,
+        quiet,
+        node: Client::connect(&context.home)?.is_some(),
+        warnings,
+    };
+    context
+        .output
+        .done(&answer, &format!("following {name} {how}"))?;
+    Ok(Some(ExitCode::SUCCESS))
+}
+
+fn follow(arguments: &Arguments, context: &Context) -> Outcome {
     let target = context.target_of(&arguments.whom, Among::Everyone)?;
     let options = arguments.options(&target)?;
     let node = context.read_only_node()?;

@@ -7,6 +7,7 @@ use ourspace_daemon::control::{self, Request};
 use ourspace_node::{
     connectivity::FollowStatus,
     follows,
+    foreign::PersonView,
     webfeeds::{self, WebFeedView},
 };
 use ourspace_protocol::name::Name;
@@ -40,6 +41,8 @@ pub(crate) struct Arguments {
 struct Answer {
     accounts: Vec<FollowStatus>,
     feeds: Vec<WebFeedView>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    elsewhere: Vec<PersonView>,
 }
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
@@ -60,6 +63,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let answer = Answer {
         accounts: connectivity.annotate(follows::list_all(&home)?),
         feeds: webfeeds::list_all(&home)?,
+        elsewhere: context.read_only_node()?.snapshot()?.foreign_follows()?,
     };
     let (node, mut lines) = (context.read_only_node()?, Vec::new());
     let snapshot = node.snapshot()?;
@@ -70,12 +74,33 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         lines.extend(warnings.map(|warning| format!("  warning: {warning}")));
     }
     lines.extend(answer.feeds.iter().map(describe_feed));
+    lines.extend(answer.elsewhere.iter().map(describe_foreign));
     let text = match lines.is_empty() {
         true => "you don't follow anyone yet; use `ourspace follow ADDRESS`".to_owned(),
         false => lines.join("\n"),
     };
     context.output.answer(&answer, text)?;
     Ok(ExitCode::SUCCESS)
+}
+
+pub(super) fn describe_foreign(person: &PersonView) -> String {
+    let mut text = format!(
+        "{}  {}  on {}",
+        person.handle, person.display_name, person.network
+    );
+    text.extend(person.quiet.then_some("  quiet"));
+    text.extend(
+        person
+            .ourspace
+            .map(|account| format!("\n  also on OurSpace: `ourspace follow {account}`")),
+    );
+    text.extend(
+        person
+            .error
+            .iter()
+            .map(|error| format!("\n  could not sync: {error}")),
+    );
+    format::harmless(&text)
 }
 
 fn describe_feed(feed: &WebFeedView) -> String {

@@ -16,6 +16,7 @@ mod backups;
 mod balance;
 mod chain;
 mod completions;
+mod connect;
 mod contacts;
 mod delete;
 mod demo;
@@ -147,6 +148,8 @@ pub(crate) enum Command {
     Phone(phone::Arguments),
     /// Stay online through an always-on mirror, or manage one
     Host(host::Arguments),
+    #[command(flatten)]
+    Connections(connect::Command),
     /// Change your password
     Password(password::Arguments),
     /// Follow an account or a web feed
@@ -355,6 +358,7 @@ fn dispatch(command: Command, context: &Context) -> Outcome {
         Command::Service(arguments) => service::run(&arguments, context),
         Command::Phone(arguments) => phone::run(&arguments, context),
         Command::Host(arguments) => host::run(&arguments, context),
+        Command::Connections(command) => connect::run(command, context),
         Command::Password(arguments) => password::run(&arguments, context),
         Command::Man(arguments) => man::run(&arguments, context),
         Command::Stop(stop::Arguments {}) => stop::run(context),

@@ -49,7 +49,20 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         [] if arguments.unread => "no unread notifications".to_owned(),
         [] => "no notifications yet; replies, likes, mentions and new followers appear here"
             .to_owned(),
-        all => all.iter().map(text).collect::<Vec<_>>().join("\n\n"),
+        all => {
+            let (snapshot, mut lines) = (node.snapshot()?, Vec::new());
+            for one in all {
+                let person = snapshot.foreign_person(one.view.account)?;
+                lines.push(text(
+                    one,
+                    &person.map_or_else(
+                        || one.view.account.to_string(),
+                        |person| format!("{} on {}", person.handle, person.network),
+                    ),
+                ));
+            }
+            lines.join("\n\n")
+        }
     };
     context.output.answer(&all, text)?;
     Ok(ExitCode::SUCCESS)
@@ -61,6 +74,7 @@ fn text(
         item,
         tip,
     }: &Notification,
+    sender: &str,
 ) -> String {
     let tipped = tip.as_ref().map(super::payments::tipped);
     let did = match one.reason {
@@ -97,7 +111,7 @@ fn text(
         _ => "mentioned you",
     };
     let new = if one.unread { "* " } else { "" };
-    let mut out = format!("{new}{}", one.account);
+    let mut out = format!("{new}{sender}");
     if !one.display_name.is_empty() {
         push(&mut out, format_args!(" ({})", harmless(&one.display_name)));
     }

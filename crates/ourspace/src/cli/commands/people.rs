@@ -55,7 +55,12 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         };
         format!("{heading}:{}", group.iter().map(line).collect::<String>())
     });
-    let text = match all.is_empty() {
+    let elsewhere = context.read_only_node()?.snapshot()?.also_here()?;
+    let groups = elsewhere
+        .iter()
+        .map(super::follows::describe_foreign)
+        .chain(groups);
+    let text = match all.is_empty() && elsewhere.is_empty() {
         true => "no suggestions yet; follow a few accounts, or try `ourspace contacts`".to_owned(),
         false => groups.collect::<Vec<_>>().join("\n"),
     };

@@ -9,6 +9,7 @@ use ourspace_node::{
     Home,
     api::Node,
     compose::{Draft, Relation},
+    foreign::Network,
     friends::AudienceView,
     item_ref,
 };
@@ -37,6 +38,7 @@ Examples:
   ourspace post --title \"Three days in Ghent\" < ghent.md
   ourspace post \"At the sea\" --media sea.jpg --alt \"Waves under a grey sky\"
   ourspace post --audience friends \"Only my friends can read this\"
+  ourspace post --also bluesky,mastodon \"Hello everywhere\"
   ourspace post --reply-to k3qxw2pl \"I think so too\"
   ourspace post --repost ourspace:0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266/k3qxw2plmna4tz7c
   ourspace post --like k3qx 🎉
@@ -56,6 +58,9 @@ pub(crate) struct Arguments {
     /// Who can read it: public, friends, or a group [default: public; for a reply or like, that of the post]
     #[arg(long, value_name = "public|friends|NAME")]
     audience: Option<String>,
+    /// Also post it from your connected accounts, e.g. bluesky,mastodon,nostr
+    #[arg(long, value_name = "NETWORKS", value_delimiter = ',')]
+    also: Vec<Network>,
     #[command(flatten)]
     media: MediaArgs,
     /// Also include the original images, with metadata removed
@@ -215,6 +220,7 @@ fn publish(
     let date = date(arguments.date, context)?;
     let mut composer =
         node.composer(arguments.audience.as_deref(), relation, date.unwrap_or(now))?;
+    composer.also(&arguments.also)?;
     let mut draft = Draft {
         date,
         title: arguments.title,
@@ -242,14 +248,23 @@ fn publish(
         true => format!("published {}", posted.id),
         false => format!("{there} {}", posted.id),
     };
-    report(&posted, &text, context)
+    report(&node, posted, text, context)
 }
 
-fn report(posted: &Posted, text: &str, context: &Context) -> Outcome {
+fn report(node: &Node, mut posted: Posted, mut text: String, context: &Context) -> Outcome {
+    posted.copies = node.snapshot()?.copies(posted.account, posted.id)?;
+    if posted.changed && !posted.copies.is_empty() {
+        let own = (posted.account == node.account()).then_some(text);
+        let lines: Vec<_> = own
+            .into_iter()
+            .chain(posted.copies.iter().map(super::connect::describe_copy))
+            .collect();
+        text = lines.join("\n") + "\nyour node sends it while it runs; see `ourspace connections`";
+    }
     for warning in &posted.warnings {
         context.output.say(format_args!("warning: {warning}"));
     }
-    context.output.done(posted, text)?;
+    context.output.done(&posted, &text)?;
     Ok(ExitCode::SUCCESS)
 }
 

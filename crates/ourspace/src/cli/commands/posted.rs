@@ -1,6 +1,6 @@
 //! Output shared by `ourspace post` and `ourspace edit`.
 
-use ourspace_node::{compose, view::item_url};
+use ourspace_node::{compose, foreign::CopyView, view::item_url};
 use ourspace_protocol::{
     account::Account,
     dag::Cid,
@@ -13,7 +13,7 @@ use serde::Serialize;
 #[derive(Debug, Serialize)]
 pub(crate) struct Posted {
     /// The author.
-    account: Account,
+    pub(crate) account: Account,
     /// The ID within the author's feed.
     pub(crate) id: ItemId,
     /// The global identifier.
@@ -29,6 +29,9 @@ pub(crate) struct Posted {
     /// Warnings about its files.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) warnings: Vec<String>,
+    /// Its copies on other networks.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) copies: Vec<CopyView>,
 }
 
 impl Posted {
@@ -44,6 +47,7 @@ impl Posted {
             uri: Target::Item(account, id).to_string(),
             url: item_url(id),
             warnings: Vec::new(),
+            copies: Vec::new(),
             root: published.root,
             timestamp: published.timestamp,
             changed: published.changed,

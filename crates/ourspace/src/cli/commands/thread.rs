@@ -1,6 +1,6 @@
 //! `ourspace thread`: shows an item and its locally known replies.
 
-use std::{collections::BTreeMap, process::ExitCode};
+use std::{collections::BTreeMap, process::ExitCode, sync::Arc, time::Duration};
 
 use clap::Args;
 use ourspace_node::{
@@ -26,13 +26,14 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    let node = context.read_only_node()?;
+    let node = Arc::new(context.read_only_node()?);
     let home = node.home();
     let Target::Item(account, id) = item_ref::target(home, &arguments.item)? else {
         return Err(Failure::usage(
             "web pages don't have threads: specify a post ID or link",
         ));
     };
+    node.fetch_foreign(account, Some(id), Duration::from_secs(10));
     let thread = node.snapshot()?.thread(account, id)?;
     let replies = thread.replies.iter().map(|reply| &reply.item);
     let items: Vec<PostView> = thread.item.iter().chain(replies).cloned().collect();

@@ -1,0 +1,124 @@
+//! Threads, profiles and media of other networks, fetched when the user opens them.
+
+use std::{sync::Arc, thread, time::Duration};
+
+use ourspace_protocol::{account::Account, feed::model::ItemId};
+
+use super::Node;
+use crate::{
+    foreign::{ForeignError, Network, RemoteFile, files, ingest::Purpose, outbox::Outgoing, poll},
+    read::ReadError,
+};
+
+impl Node {
+    /// Fetches the thread of a post that is on another network, or without a post the profile of a
+    /// person there. After `wait` it returns, and the fetch goes on.
+    pub fn fetch_foreign(self: &Arc<Self>, account: Account, post: Option<ItemId>, wait: Duration) {
+        let has_copies = |id| {
+            self.home()
+                .store()
+                .read()
+                .and_then(|reader| reader.private()?.has_copies((account, id)))
+                .unwrap_or(false)
+        };
+        if Network::of(account).is_none() && !post.is_some_and(has_copies) {
+            return;
+        }
+        self.fetch_once(
+            &format!("{account} {post:?}"),
+            wait,
+            move |node| match post {
+                Some(id) => node.fetch_thread((account, id)),
+                None => node.fetch_profile(account),
+            },
+        );
+    }
+
+    fn fetch_thread(&self, key: (Account, ItemId)) -> Result<(), ForeignError> {
+        let reader = self.home().store().read()?;
+        let (cached, copies): (_, Vec<Outgoing>) = (
+            reader.private()?.foreign_post(key)?,
+            reader.private()?.copies_of(key)?,
+        );
+        drop(reader);
+        let copies = copies
+            .into_iter()
+            .filter_map(|copy| Some((copy.sender, copy.state.parts.into_iter().next()?.sent?)));
+        let mut result = Ok(());
+        for (author, post) in copies.chain(cached.and_then(|post| Some((key.0, post.reference?)))) {
+            match self
+                .client_for(author)
+                .and_then(|(mut client, _)| poll::thread(&mut client, key, &post))
+            {
+                Ok(true) => self.refresh_clients(),
+                Ok(false) => {}
+                Err(error) => result = Err(error),
+            }
+        }
+        result
+    }
+
+    fn fetch_profile(&self, account: Account) -> Result<(), ForeignError> {
+        let (mut client, person) = self.client_for(account)?;
+        if poll::author(&mut client, &person, Purpose::View)? {
+            self.refresh_clients();
+        }
+        // Bluesky's posts come without the bio.
+        if client.network == Network::Bluesky {
+            poll::lookup(&mut client, &person.reference.id)?;
+        }
+        Ok(())
+    }
+
+    /// The file behind a media path of another network's post or profile, if the path is one.
+    ///
+    /// # Errors
+    /// [`ReadError`].
+    pub fn remote_file(
+        self: &Arc<Self>,
+        account: Account,
+        path: &str,
+        wait: Duration,
+    ) -> Result<Option<RemoteFile>, ReadError> {
+        let Some(url) = self
+            .home()
+            .store()
+            .read()?
+            .private()?
+            .foreign_media_url(account, path)?
+        else {
+            return Ok(None);
+        };
+        let cached = files::folder(self.home()).join(path.rsplit('/').next().unwrap_or_default());
+        if let Some(file) = files::open(&cached) {
+            return Ok(Some(file));
+        }
+        let to = cached.clone();
+        let has_ended = self.fetch_once(path, wait, move |node| {
+            files::download(&mut node.client_for(account)?.0, &url, &to)
+                .map_err(|error| ForeignError::refused(error.to_string()))
+        });
+        Ok(files::open(&cached).or(Some(if has_ended {
+            RemoteFile::Unavailable
+        } else {
+            RemoteFile::Pending
+        })))
+    }
+
+    fn fetch_once(
+        self: &Arc<Self>,
+        name: &str,
+        wait: Duration,
+        job: impl FnOnce(&Self) -> Result<(), ForeignError> + Send + 'static,
+    ) -> bool {
+        let (node, owned) = (Arc::clone(self), name.to_owned());
+        let run = move || {
+            if let Err(error) = job(&node) {
+                tracing::debug!(%error, "could not fetch from another network");
+            }
+            node.foreign.finish(&owned);
+        };
+        self.foreign
+            .fetch_once(name, wait, || thread::Builder::new().spawn(run).is_ok())
+    }
+}

@@ -1,0 +1,29 @@
+//! Bluesky, Mastodon and Nostr: connected accounts, the cache of their posts, and the outgoing queue
+//! (decision 0052).
+//!
+//! Their posts are stored as items of placeholder accounts, which are never served. Nothing from
+//! them enters the user's feed, except a link to a public page.
+
+pub(crate) mod cache;
+pub(crate) mod connection;
+pub(crate) mod convert;
+pub(crate) mod deliver;
+mod error;
+pub(crate) mod files;
+pub(crate) mod handle;
+pub(crate) mod ingest;
+pub(crate) mod outbox;
+pub(crate) mod people;
+pub(crate) mod plan;
+pub(crate) mod poll;
+pub(crate) mod runtime;
+pub(crate) mod text;
+pub(crate) mod view;
+
+pub use error::ForeignError;
+pub use files::RemoteFile;
+#[doc(inline)]
+pub use ourspace_protocol::foreign::Network;
+pub use view::{
+    ConnectRequest, ConnectionView, Connections, CopyState, CopyView, NostrKey, PersonView,
+};

@@ -1,0 +1,9 @@
+//! Bluesky, Mastodon and Nostr, against their real servers. The user is Ada, and Bob is on the other
+//! network only.
+
+mod bluesky;
+mod hostile;
+mod mastodon;
+mod nostr;
+mod scenarios;
+mod server;

@@ -1,0 +1,15 @@
+//! Nostr: signed events on relays. Every event is verified before it is used.
+
+mod account;
+mod event;
+mod names;
+mod parse;
+mod read;
+mod relays;
+mod write;
+
+pub(crate) use self::{
+    account::sign_in,
+    read::read,
+    write::{change, publish},
+};

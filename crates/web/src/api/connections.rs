@@ -1,0 +1,106 @@
+//! Routes for Bluesky, Mastodon and Nostr accounts. None returns a credential.
+
+use ourspace_node::foreign::{ForeignError, Network};
+use serde::Deserialize;
+
+use super::{
+    ApiCall, Route,
+    admin::node,
+    answer::{Answer, Problem},
+    route, taking,
+};
+
+pub(super) const ROUTES: &[Route] = &[
+    route(
+        ("GET", "/connections"),
+        "List the connected accounts and what is being sent to them.",
+        Some("connections"),
+        status,
+    ),
+    taking(
+        route(
+            ("POST", "/connections/{social_network}"),
+            "Connect an account. For Mastodon, open the `authorize_url` of the response, then send the code as `secret`. Needs the admin scope.",
+            Some("connections"),
+            connect,
+        ),
+        "new_connection",
+    ),
+    taking(
+        route(
+            ("PATCH", "/connections/{social_network}"),
+            "Choose whether the account's bio and the user's profile name each other. Needs the admin scope.",
+            Some("connections"),
+            link,
+        ),
+        "connection_change",
+    ),
+    route(
+        ("DELETE", "/connections/{social_network}"),
+        "Disconnect an account. Needs the admin scope.",
+        None,
+        disconnect,
+    ),
+    route(
+        ("POST", "/connections-refresh"),
+        "Read the connected accounts' timelines, notifications and follows now.",
+        None,
+        refresh,
+    ),
+    route(
+        ("POST", "/connections-retry"),
+        "Send pending and failed items again now.",
+        None,
+        retry,
+    ),
+];
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Change {
+    linked: bool,
+}
+
+impl From<ForeignError> for Problem {
+    fn from(error: ForeignError) -> Self {
+        Self::refused(error)
+    }
+}
+
+fn network(call: &ApiCall) -> Result<Network, Problem> {
+    call.path
+        .get("social_network")
+        .and_then(|name| name.parse().ok())
+        .ok_or_else(Problem::absent)
+}
+
+fn status(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&call.app.node.connections()?)
+}
+
+fn connect(call: &ApiCall) -> Result<Answer, Problem> {
+    Ok(match node(call)?.connect(network(call)?, &call.sent()?)? {
+        Some(url) => status(call)?.with("authorize_url", url.into()),
+        None => status(call)?.made(),
+    })
+}
+
+fn link(call: &ApiCall) -> Result<Answer, Problem> {
+    node(call)?.link_connection(network(call)?, call.object::<Change>()?.linked)?;
+    status(call)
+}
+
+fn disconnect(call: &ApiCall) -> Result<Answer, Problem> {
+    node(call)?.disconnect(network(call)?)?;
+    Ok(Answer::done())
+}
+
+fn refresh(call: &ApiCall) -> Result<Answer, Problem> {
+    call.app.node.refresh_connections(None)?;
+    Ok(Answer::done())
+}
+
+fn retry(call: &ApiCall) -> Result<Answer, Problem> {
+    call.app.node.retry_outbox()?;
+    Ok(Answer::done())
+}

@@ -1,0 +1,47 @@
+//! The route that imports a feed, an archive or a list of subscriptions.
+
+use ourspace_node::import::{Choices, Options, Source};
+use serde::Deserialize;
+
+use super::{
+    ApiCall, Route,
+    admin::node,
+    answer::{Answer, Problem},
+    route, taking,
+    write::File,
+};
+use crate::uploads::Upload;
+
+pub(super) const ROUTES: &[Route] = &[taking(
+    route(
+        ("POST", "/imports"),
+        "Preview an import, or with `confirmed` make it. Needs the admin scope.",
+        Some("import"),
+        import,
+    ),
+    "new_import",
+)];
+
+#[derive(Deserialize)]
+struct Sent {
+    file: File,
+    #[serde(flatten)]
+    choices: Choices,
+}
+
+fn import(call: &ApiCall) -> Result<Answer, Problem> {
+    let (node, Sent { file, choices }, mut uploads) = (node(call)?, call.object()?, Vec::new());
+    let mut file = file.open(node.home(), &mut uploads)?;
+    let options = Options {
+        dry_run: !choices.confirmed,
+        ..Options::default()
+    };
+    let result = node
+        .import_with(Source::Pipe(&mut file), options, &choices, &mut |_| {})
+        .map_err(Problem::refused)?;
+    if !choices.confirmed {
+        return Answer::of(&result);
+    }
+    uploads.iter().for_each(Upload::forget);
+    Answer::of(&result).map(Answer::made)
+}

@@ -1,0 +1,235 @@
+//! Settings for Bluesky, Mastodon and Nostr accounts.
+
+use std::sync::Arc;
+
+use askama::Template;
+use axum::{
+    Extension, Form, Router,
+    extract::{Query, RawQuery},
+    http::{
+        HeaderMap,
+        header::{ORIGIN, REFRESH},
+    },
+    response::{IntoResponse as _, Response},
+    routing::{get, post},
+};
+use ourspace_node::foreign::{
+    ConnectRequest, ConnectionView, Connections, CopyState, ForeignError, Network, NostrKey,
+};
+use serde::Deserialize;
+use zeroize::Zeroizing;
+
+use super::{
+    beginning,
+    error::PageError,
+    request::{PageRequest, Shell, go, html},
+    settings,
+    timeline::Tab,
+};
+use crate::{
+    assets,
+    auth::{OAUTH_RETURN, Session},
+    explain::Explain,
+    i18n::Locale,
+    state::AppState,
+};
+
+const PATH: &str = "/settings/connections";
+
+pub(super) fn router() -> Router<Arc<AppState>> {
+    Router::new()
+        .route(PATH, get(page).post(connect))
+        .route("/settings/connections/change", post(change))
+        .route("/settings/connections/finish", get(finish))
+        .route(OAUTH_RETURN, get(oauth_return))
+}
+
+#[derive(Template)]
+#[template(path = "connections.html")]
+struct Page {
+    shell: Shell,
+    tabs: Vec<Tab>,
+    state: Connections,
+    tor_only: bool,
+    has_password: bool,
+    /// The secret keys, once the user has asked for them.
+    keys: Vec<NostrKey>,
+}
+
+impl Page {
+    fn connection(&self, network: &Network) -> Option<&ConnectionView> {
+        self.state
+            .connections
+            .iter()
+            .find(|one| one.network == *network)
+    }
+
+    fn disclosure(&self, network: &Network) -> String {
+        Explain(self.shell.words).connecting(*network, self.tor_only)
+    }
+}
+
+/// Goes on to another page by itself. A form may not redirect to another site, and a redirect from
+/// one comes without the cookie.
+#[derive(Template)]
+#[template(path = "forward.html")]
+struct Forward<'u> {
+    words: Locale,
+    assets: String,
+    url: &'u str,
+    /// Whether the user has to open it in Tor Browser instead, and bring back the code.
+    is_manual: bool,
+}
+
+fn forward(words: Locale, url: &str, is_manual: bool) -> Response {
+    let page = beginning::page(&Forward {
+        words,
+        assets: assets::folder(),
+        url,
+        is_manual,
+    });
+    match is_manual {
+        true => page,
+        false => ([(REFRESH, format!("0; url={url}"))], page).into_response(),
+    }
+}
+
+impl From<ForeignError> for PageError {
+    fn from(error: ForeignError) -> Self {
+        match error {
+            ForeignError::Local(error) => error.into(),
+            ForeignError::NotConnected(network) => Self::known("connect-needed").because(&network),
+            error => Self::refused(error),
+        }
+    }
+}
+
+fn render(request: &PageRequest, keys: Vec<NostrKey>) -> Result<Response, PageError> {
+    let (snapshot, words, mut state) = (
+        request.snapshot()?,
+        request.words,
+        request.node().connections()?,
+    );
+    state.outbox.retain(|copy| copy.state != CopyState::Sent);
+    html(&Page {
+        shell: request.shell(&request.view(&snapshot)?, "settings", words.t("settings"))?,
+        tabs: settings::tabs(words, "connections"),
+        tor_only: snapshot.is_tor_only()?,
+        has_password: request.node().has_password(),
+        state,
+        keys,
+    })
+}
+
+async fn page(request: PageRequest) -> Response {
+    request.answer(|request| render(request, Vec::new())).await
+}
+
+#[derive(Deserialize)]
+struct Connect {
+    network: Network,
+    handle: Option<String>,
+    secret: Option<Zeroizing<String>>,
+    servers: Option<String>,
+    media_server: Option<String>,
+    over_tor: Option<String>,
+}
+
+async fn connect(
+    request: PageRequest,
+    Extension(session): Extension<Session>,
+    headers: HeaderMap,
+    Form(form): Form<Connect>,
+) -> Response {
+    request
+        .answer(move |request| {
+            let (mut wanted, tor_only) = (
+                ConnectRequest::default(),
+                request.snapshot()?.is_tor_only()?,
+            );
+            (wanted.handle, wanted.secret) = (
+                form.handle.unwrap_or_default(),
+                form.secret.unwrap_or_default(),
+            );
+            wanted.servers = form
+                .servers
+                .unwrap_or_default()
+                .replace(',', " ")
+                .split_whitespace()
+                .map(str::to_owned)
+                .collect();
+            wanted.media_server = form.media_server.filter(|url| !url.trim().is_empty());
+            wanted.over_tor = form.over_tor.is_some();
+            let origin = headers
+                .get(ORIGIN)
+                .and_then(|origin| origin.to_str().ok())
+                .unwrap_or(&session.browser.origin);
+            // The phone's onion address is a secret.
+            let is_manual = tor_only || origin.contains(".onion");
+            wanted.redirect = (!is_manual).then(|| format!("{origin}{OAUTH_RETURN}"));
+            Ok(request
+                .node()
+                .connect(form.network, &wanted)?
+                .map_or_else(|| go(PATH), |url| forward(request.words, &url, is_manual)))
+        })
+        .await
+}
+
+async fn oauth_return(headers: HeaderMap, RawQuery(query): RawQuery) -> Response {
+    forward(
+        Locale::wanted(&headers),
+        &format!("{PATH}/finish?{}", query.unwrap_or_default()),
+        false,
+    )
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Authorized {
+    /// Empty if the user declined.
+    code: Zeroizing<String>,
+    state: String,
+}
+
+async fn finish(request: PageRequest, Query(answer): Query<Authorized>) -> Response {
+    request
+        .answer(move |request| {
+            let mut wanted = ConnectRequest::default();
+            (wanted.secret, wanted.state) = (answer.code, Some(answer.state));
+            if !wanted.secret.is_empty() {
+                request.node().connect(Network::Mastodon, &wanted)?;
+            }
+            Ok(go(PATH))
+        })
+        .await
+}
+
+/// The button that was pressed. With none of these, the outbox is retried.
+#[derive(Deserialize)]
+struct Change {
+    link: Option<Network>,
+    unlink: Option<Network>,
+    disconnect: Option<Network>,
+    /// Sent to see the Nostr keys.
+    password: Option<Zeroizing<String>>,
+}
+
+async fn change(request: PageRequest, Form(form): Form<Change>) -> Response {
+    request
+        .answer(move |request| {
+            let node = request.node();
+            if let Some(password) = form.password {
+                if node.has_password() {
+                    request.unlock(&password)?;
+                }
+                return render(request, node.nostr_keys()?);
+            }
+            match (form.link.or(form.unlink), form.disconnect) {
+                (Some(network), _) => node.link_connection(network, form.link.is_some())?,
+                (_, Some(network)) => node.disconnect(network)?,
+                _ => node.retry_outbox()?,
+            }
+            Ok(go(PATH))
+        })
+        .await
+}
