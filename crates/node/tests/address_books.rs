@@ -337,7 +337,7 @@ fn lookalike_files_are_refused_with_a_hint() {
         ),
         (
             "Account address,Show boosts\nada@toot.example,true\n",
-            "ourspace import",
+            "not an address book",
         ),
     ] {
         let error = parse(file.as_bytes(), "US").unwrap_err().to_string();

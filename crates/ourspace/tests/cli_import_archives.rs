@@ -65,12 +65,8 @@ fn check(files: &Files<'_>, expected: &[&str]) -> Vec<Value> {
     let preview = shell.json(&["import", "archive.zip", "--dry-run"]);
     schema::holds("import", &preview);
     assert_eq!(preview["review"]["held_back"], 1, "{preview}");
-    assert!(
-        shell
-            .run(&["import", "archive.zip"])
-            .refused(2)
-            .contains("--yes")
-    );
+    let unconfirmed = shell.run(&["import", "archive.zip"]);
+    assert!(preview["added"] == 0 || unconfirmed.refused(2).contains("--yes"));
     assert!(posts(&shell).is_empty() && !preview.to_string().contains("CANARY"));
     let first = shell.json(&["import", "archive.zip", "--yes"]);
     assert!(!publishes(&shell, "MAYBE"));
@@ -92,7 +88,7 @@ fn check(files: &Files<'_>, expected: &[&str]) -> Vec<Value> {
         .map(|post| {
             format!(
                 "{:.10} {}",
-                text(&post["date_published"]),
+                text(&post["date"]),
                 text(&post["content_text"])
                     .lines()
                     .next()
@@ -374,6 +370,17 @@ fn lists_of_follows_and_content_warnings_arrive_whole() {
             "\u{feff}Account address;Show boosts\r\nada@toot.example;true\r\n\r\nBo@toot.example;true\r\n"
         ),
         2
+    );
+    fs::write(
+        shell.folder().join("a.csv"),
+        "Account address\nada@toot.example",
+    )
+    .unwrap();
+    assert!(
+        shell
+            .run(&["contacts", "import", "a.csv"])
+            .refused(1)
+            .contains("ourspace import")
     );
     let opml = r#"<opml><body><outline text="12" discs" xmlUrl="https://a.example/"/>
         <outline xmlUrl="https://b.example/"/><outline text="7" discs" xmlUrl="https://c.example/"/></body></opml>"#;

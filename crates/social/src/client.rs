@@ -156,7 +156,9 @@ impl<'a> Client<'a> {
                 later("did not respond with JSON")
             }
             (200..300, _) => return Ok((body, response.link)),
-            (401, _) | (400, "ExpiredToken" | "InvalidToken") if !request.headers.is_empty() => {
+            (401, _) | (400, "ExpiredToken" | "InvalidToken")
+                if request.headers.iter().any(|(name, _)| *name != "accept") =>
+            {
                 SocialError::SignedOut
             }
             (404 | 410, _) | (400, "NotFound" | "RecordNotFound") => SocialError::NotFound,

@@ -75,6 +75,7 @@ like = إعجاب
 play-speed = سرعة التشغيل
 play-coming = لم يُنزَّل بعد. يمكنك تشغيله أثناء التنزيل.
 media-coming = لم يُنزَّل بعد. في انتظار نظير لديه هذا الملف.
+media-undescribed = صورة بلا وصف
 
 follow = متابعة
 unfollow = إلغاء المتابعة

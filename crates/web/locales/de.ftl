@@ -71,6 +71,7 @@ like = Gefällt mir
 play-speed = Wiedergabegeschwindigkeit
 play-coming = Noch nicht heruntergeladen. Starte die Wiedergabe, um zu streamen.
 media-coming = Noch nicht heruntergeladen. Warten auf einen Peer, der diese Datei hat.
+media-undescribed = Bild ohne Beschreibung
 
 follow = Folgen
 unfollow = Entfolgen

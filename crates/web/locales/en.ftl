@@ -71,6 +71,7 @@ like = Like
 play-speed = Playback speed
 play-coming = Not downloaded yet. Press play to stream it.
 media-coming = Not downloaded yet. Waiting for a peer that has this file.
+media-undescribed = Image without a description
 
 follow = Follow
 unfollow = Unfollow

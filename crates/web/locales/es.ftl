@@ -71,6 +71,7 @@ like = Me gusta
 play-speed = Velocidad de reproducción
 play-coming = Aún no se ha descargado. Puedes reproducirlo mientras se descarga.
 media-coming = Aún no se ha descargado. Esperando a un par que tenga este archivo.
+media-undescribed = Imagen sin descripción
 
 follow = Seguir
 unfollow = Dejar de seguir

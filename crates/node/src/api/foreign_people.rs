@@ -103,6 +103,10 @@ impl Node {
             client.trusted = handle.servers();
         }
         let account = poll::lookup(&mut client, &handle.name)?;
+        // Some servers show a profile without a login, but its posts only as RSS.
+        if handle.network == Network::Mastodon && !client.is_signed_in() {
+            poll::author(&mut client, &self.client_for(account)?.1, Purpose::View)?;
+        }
         self.home().write(|writer| {
             people::update(writer, account, |person| {
                 person.alias = Some(handle.name.clone());

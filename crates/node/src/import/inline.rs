@@ -17,6 +17,7 @@ fn marker(at: usize) -> String {
 
 /// The file that a URL names in one of the folders. It cannot leave the source.
 fn find(vault: &Vault, folders: &[String], url: &str) -> Option<String> {
+    let url = url.trim_start_matches(UNKNOWN_SITE);
     let path = match url.find("/content/images/") {
         Some(at) => &url[at..],
         None if url.contains("//") => return None,

@@ -36,7 +36,7 @@ fn a_name_is_followed_anonymously_and_mutes_and_lists_apply() {
             reader
                 .shell
                 .run(&["pay", bob, "1", "--link"])
-                .refused(1)
+                .refused(2)
                 .contains("money sent to it is lost")
         );
         reader.post(&[

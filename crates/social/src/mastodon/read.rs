@@ -37,14 +37,18 @@ pub(crate) async fn read(client: &Client<'_>, query: Query<'_>) -> Result<Page> 
         Query::Author(person) => {
             let account = account_url(client, person).await?;
             parser = Parser::new(client, &account);
-            parser.statuses(
-                &send(
-                    client,
-                    get(&format!("{account}/statuses"), &[("limit", "40")]),
-                )
-                .await?,
-                Role::Timeline,
-            );
+            let list = match send(
+                client,
+                get(&format!("{account}/statuses"), &[("limit", "40")]),
+            )
+            .await
+            {
+                Err(SocialError::Refused(_)) if !is_home(client, &account) => {
+                    super::outbox::statuses(client, person).await?
+                }
+                list => list?,
+            };
+            parser.statuses(&list, Role::Timeline);
         }
         Query::Thread(post) => {
             parser = Parser::new(client, &post.id);

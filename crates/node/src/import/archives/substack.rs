@@ -6,6 +6,7 @@ use crate::import::{
     dates,
     draft::{Draft, Excluded, Media, Text},
     error::ImportError,
+    inline::UNKNOWN_SITE,
 };
 
 pub(super) fn is_index(path: &str) -> bool {
@@ -83,6 +84,7 @@ pub(super) fn read(names: &[String], collector: &mut Collector<'_>) -> Result<()
                 .into_iter()
                 .collect(),
             folders: vec![format!("{folder}posts")],
+            base: Some(format!("{UNKNOWN_SITE}/")),
             published,
             excluded,
             ..Draft::default()

@@ -4,6 +4,8 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { folder, gate, photo, serve, servers, start } from './gate.mjs'
 
 const snac = `${servers}/snac/usr/bin/snac`
+// snac names a semaphore after its PID, which is the same in every namespace.
+execFileSync('mount', ['-t', 'tmpfs', 'tmpfs', '/dev/shm'])
 
 async function server(login, port) {
   const [data, url] = [`${folder}/${login}`, `http://localhost:${port}`]
