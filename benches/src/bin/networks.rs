@@ -120,6 +120,13 @@ fn until(began: Instant, words: &str, mut read: impl FnMut() -> Result<Value>) -
     Ok(began.elapsed().as_secs_f64())
 }
 
+/// The requests that the node makes in this time.
+fn requests(server: &mut Lines, seconds: u64) -> Result<f64> {
+    call(server, "requests", ())?;
+    sleep(Duration::from_secs(seconds));
+    Ok(call(server, "requests", ())?.as_array().map_or(0, Vec::len) as f64)
+}
+
 fn connect(mut command: Command, server: &mut Lines, about: &Value) -> Result<()> {
     command
         .args(["connect", "--yes"])
@@ -196,11 +203,6 @@ fn account(program: &Path, home: &Path, network: &str) -> Result<()> {
             unit,
             Some(Goal::AtMost(most)),
         )
-    };
-    let requests = |server: &mut Lines, seconds| -> Result<f64> {
-        call(server, "requests", ())?;
-        sleep(Duration::from_secs(seconds));
-        Ok(call(server, "requests", ())?.as_array().map_or(0, Vec::len) as f64)
     };
     connect(command(), server, &about)?;
     run(&["follow", about["handle"].as_str().context("no handle")?])?;

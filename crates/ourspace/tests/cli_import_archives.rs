@@ -411,3 +411,36 @@ fn a_bluesky_export_is_checked_and_its_deleted_records_are_ignored() {
     import(whole).ok();
     assert!(publishes(&shell, "https://a.example/x") && !publishes(&shell, "CANARY"));
 }
+
+#[test]
+fn a_site_keeps_its_translations_and_its_unpublished_posts() {
+    let (shell, post) = (Shell::new(), |title| {
+        format!("---\ntitle: {title}\ndate: 2020-01-01\n---\n{title}")
+    });
+    write(
+        &shell,
+        &[
+            ("en/a.md", post("Hello")),
+            ("de/a.md", post("Hallo")),
+            ("de/_b.md", post("CANARY")),
+            ("_drafts/a.md", post("MAYBE")),
+            ("blog/_posts/a.md", post("MAYBE")),
+            (
+                "blog/_config.yml",
+                "defaults:\n- values: {published: false}".to_owned(),
+            ),
+            (
+                "blog/feed.xml",
+                "<rss><channel><item><title>{{ post.title }}</title></item></channel></rss>"
+                    .to_owned(),
+            ),
+        ],
+    );
+    for (folder, added) in [("en", 1), ("de", 1), ("_drafts", 0), ("blog", 0)] {
+        assert_eq!(
+            shell.json(&["import", &format!("archive/{folder}"), "--yes"])["added"],
+            added,
+            "{folder}"
+        );
+    }
+}

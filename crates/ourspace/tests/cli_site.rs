@@ -16,8 +16,11 @@ fn a_feed_is_exported_and_verified() {
     assert_eq!(exported["timestamp"], who["timestamp"]);
     insta::assert_json_snapshot!(exported, {
         ".account" => "[account]", ".root" => "[root]", ".timestamp" => "[timestamp]",
-        ".bytes" => "[bytes]",
+        ".bytes" => "[bytes]", ".files" => "[files]", ".written" => "[written]",
     });
+    // The post's random ID may end an archive page.
+    let counts = ["files", "written"].map(|key| exported[key].as_u64().unwrap());
+    assert!(matches!(counts, [10, 26] | [13, 30]), "{counts:?}");
     let verified = shell.json(&["verify", "site"]);
     assert_eq!(verified["account"], who["account"]);
     assert_eq!(verified["root"], who["root"]);

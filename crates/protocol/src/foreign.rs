@@ -294,6 +294,17 @@ pub fn bluesky_text(record: &Value) -> String {
     out + text.get(done..).unwrap_or_default()
 }
 
+/// The extension field that names the audience of another network's post, unless it is public.
+pub const RESTRICTED: &str = "restricted";
+
+/// The audience of another network's post, unless it is public.
+#[must_use]
+pub fn restriction(account: Account, item: &crate::feed::model::Item) -> Option<&str> {
+    Network::of(account)
+        .and(item.more.get(RESTRICTED))
+        .map(String::as_str)
+}
+
 #[cfg(test)]
 mod tests {
     use serde_json::json;

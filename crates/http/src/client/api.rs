@@ -71,8 +71,12 @@ impl Client {
             private,
         } = request;
         let url = Url::parse(url).map_err(|_| invalid(url, "invalid URL"))?;
+        let (accept, headers) = match headers.as_slice() {
+            [("accept", value), others @ ..] => (value.as_str(), others),
+            all => ("application/json", all),
+        };
         let mut ask = Ask {
-            accept: "application/json",
+            accept,
             private: *private,
             ..Ask::new(&url, LIMITS)
         };

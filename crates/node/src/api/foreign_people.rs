@@ -24,6 +24,7 @@ use crate::{
 pub(super) const IMPORTED_HANDLES: &str = "foreign.imported";
 /// The time between two polls of a quiet follow.
 const QUIET_INTERVAL: Millis = 15 * 60_000;
+const REFRESHED_AT_ONCE: usize = 10;
 /// The time between two checks of the OurSpace account in a bio.
 const CLAIM_INTERVAL: Millis = 6 * 3_600_000;
 
@@ -156,10 +157,15 @@ impl Node {
         let was_connected = person.follow == Some(ForeignFollow::Connected);
         let mut is_quiet =
             quiet.unwrap_or(!was_connected && (person.follow.is_some() || !client.is_signed_in()));
-        if is_quiet == was_connected {
+        if is_quiet && was_connected {
+            return Err(ForeignError::refused(
+                "your connected account follows them; to follow quietly instead, unfollow them first",
+            ));
+        }
+        if !is_quiet && !was_connected {
             match self
                 .signed_in_client(client.network)?
-                .change(Change::Follow(&person.reference, !is_quiet))
+                .change(Change::Follow(&person.reference, true))
             {
                 // The key's follow list is on none of its relays, and a new one would replace it.
                 Err(ForeignError::Remote(Network::Nostr, SocialError::NotFound)) => is_quiet = true,
@@ -203,6 +209,19 @@ impl Node {
             .write(|writer| people::set_follow(writer, account, None))?;
         self.foreign_changed();
         Ok(Some(person.reference.url))
+    }
+
+    /// Makes every quiet follow due, and polls the first ones. A running node does the rest.
+    pub(super) fn refresh_quiet_follows(&self) -> Result<(), ForeignError> {
+        let mut all = self.snapshot()?.foreign_follows()?;
+        all.retain(|person| person.quiet);
+        self.home().write(|writer| {
+            all.iter()
+                .try_for_each(|person| people::update(writer, person.account, people::reschedule))
+        })?;
+        all.iter()
+            .take(REFRESHED_AT_ONCE)
+            .try_for_each(|person| self.check_next_person(person.network))
     }
 
     /// Polls the quiet follow that is due first, and checks the OurSpace account in a bio.

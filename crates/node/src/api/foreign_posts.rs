@@ -23,7 +23,6 @@ use crate::{
         outbox::{self, Outgoing},
         people, text,
     },
-    moderation::filter,
     notices::Echo,
     publish::Published,
     read::ReadError,
@@ -104,7 +103,7 @@ impl Snapshot<'_> {
     /// Who can read another network's post, unless everyone can: `followers` or `mentioned`.
     #[must_use]
     pub fn restriction(account: Account, item: &Item) -> Option<&str> {
-        filter::restriction(account, item)
+        ourspace_protocol::foreign::restriction(account, item)
     }
 
     /// Where one of the user's items was sent.

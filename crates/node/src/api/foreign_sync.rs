@@ -61,6 +61,7 @@ impl Node {
         let results: Vec<_> = all
             .iter()
             .map(|one| self.poll_network(one.network, &mut Schedule::default()))
+            .chain(only.is_none().then(|| self.refresh_quiet_follows()))
             .collect();
         self.foreign_changed();
         results.into_iter().collect()

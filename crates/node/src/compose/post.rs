@@ -8,6 +8,7 @@ use ourspace_protocol::{
         set::Changes,
         state::{FeedState, Span, StateError},
     },
+    foreign::restriction,
     time::{MAX_MILLIS, Millis},
 };
 use ourspace_store::{Feed, Stage};
@@ -22,7 +23,6 @@ use crate::{
     home::Home,
     identity::{Identity, IdentityError},
     mailbox::ItemReader,
-    moderation::filter::restriction,
     publish::{PublishError, When, publish_as},
     read::ReadError,
 };

@@ -8,13 +8,12 @@ use ourspace_protocol::{
         model::{Attachment, File, Item, ItemId, Kind},
         tree::link_of,
     },
-    foreign::{LinkPreview, Media, Post, Visibility},
+    foreign::{LinkPreview, Media, Post, RESTRICTED, Visibility},
     limits,
 };
 
 use crate::{
     import::remote::Sanitizer,
-    moderation::filter::RESTRICTED,
     webfeeds::{CARD, Card},
 };
 

@@ -205,11 +205,18 @@ impl Delivery<'_, '_> {
                 format!("{network} posts cannot be edited, so the earlier text stays there")
             });
         } else {
+            let quoted = outbox::quoted_url(
+                self.client.online.home.store().read()?.private()?,
+                self.copy.sender,
+                item,
+            )
+            .unwrap_or_default();
             let destination = Destination {
                 network,
                 session: &self.client.session,
                 target: state.target.as_ref(),
                 site: state.site.as_deref(),
+                quoted: quoted.as_deref(),
             };
             let (mut parts, note) = destination.plan(item)?;
             self.delete_from(parts.len())?;

@@ -8,7 +8,7 @@ use ourspace_protocol::{
         model::{Item, ItemId, Kind},
         state::FeedState as _,
     },
-    foreign::{Network, PostRef},
+    foreign::{Network, PostRef, RESTRICTED},
     time::Millis,
 };
 use ourspace_store::{CopyRow, ForeignPost, Private, Stage, StoreError, Writer};
@@ -24,7 +24,6 @@ use super::{
 };
 use crate::{
     compose::{self, Draft},
-    moderation::filter::RESTRICTED,
     publish::PublishError,
 };
 
@@ -86,8 +85,20 @@ pub(crate) fn reference(
         None => private.foreign_post(item)?.and_then(|post| post.reference),
     };
     found.map(Some).ok_or_else(|| {
-        ForeignError::refused("the post that this responds to is not on that network")
+        ForeignError::refused("the post that this responds to or quotes is not on that network")
     })
+}
+
+/// The URL of the copy of the post that an item quotes. Its OurSpace URI would reveal an address.
+pub(crate) fn quoted_url(
+    private: Private<'_>,
+    sender: Account,
+    item: &Item,
+) -> Result<Option<String>> {
+    match ingest::target(item).filter(|_| item.kind == Kind::Quote) {
+        Some(quoted) => Ok(reference(private, sender, quoted)?.map(|post| post.url)),
+        None => Ok(None),
+    }
 }
 
 /// Queues a stored item, if the network can take it.
@@ -109,6 +120,7 @@ pub(crate) fn queue(
         session: &connection.session,
         target: target.as_ref(),
         site,
+        quoted: quoted_url(private, sender, item)?.as_deref(),
     }
     .plan(item)?;
     let progress = Progress {

@@ -41,6 +41,8 @@ pub(crate) struct Destination<'a> {
     pub(crate) target: Option<&'a PostRef>,
     /// The URL of the user's website.
     pub(crate) site: Option<&'a str>,
+    /// The URL of the quoted post's copy.
+    pub(crate) quoted: Option<&'a str>,
 }
 
 impl Destination<'_> {
@@ -50,7 +52,7 @@ impl Destination<'_> {
             return Ok((vec![Part::default()], None));
         }
         let (mut parts, note) = self.with_files(item);
-        let body = full_text(item);
+        let body = full_text(item, self.quoted);
         let prefix = self.prefix(item, &body);
         let warning = item
             .labels
@@ -179,11 +181,10 @@ impl Destination<'_> {
 }
 
 /// The text, with a link to what it quotes.
-pub(crate) fn full_text(item: &Item) -> String {
-    match item.about.as_ref().map(|about| &about.target) {
-        Some(target) if item.kind == Kind::Quote || matches!(target, Target::Url(_)) => {
-            format!("{}\n\n{target}", text::plain(item))
-        }
+fn full_text(item: &Item, quoted: Option<&str>) -> String {
+    match (item.about.as_ref().map(|about| &about.target), quoted) {
+        (Some(Target::Url(url)), _) => format!("{}\n\n{url}", text::plain(item)),
+        (_, Some(url)) => format!("{}\n\n{url}", text::plain(item)),
         _ => text::plain(item),
     }
 }

@@ -184,7 +184,10 @@ fn of_vault(
         return site::read(vault, collector);
     }
     // The `feed.xml` of a Jekyll site is a template.
-    let is_jekyll = vault.find("_config.yml") && !vault.list("_posts").is_empty();
+    let is_jekyll = vault
+        .names()
+        .iter()
+        .any(|name| name.split('/').take(2).any(|part| part == "_posts"));
     for name in FEEDS {
         if vault.find(name)
             && !is_jekyll

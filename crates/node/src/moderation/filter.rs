@@ -3,7 +3,7 @@
 use ourspace_protocol::{
     account::Account,
     feed::model::{Item, Kind, Target},
-    foreign::Network,
+    foreign::restriction,
     time::Millis,
 };
 use ourspace_store::{Muted, Reader, StoreError};
@@ -13,15 +13,6 @@ use super::{
     words,
 };
 use crate::{notices, read::ReadError, successors};
-
-/// The extension field that names the audience of another network's post, unless it is public.
-pub(crate) const RESTRICTED: &str = "restricted";
-
-pub(crate) fn restriction(account: Account, item: &Item) -> Option<&str> {
-    Network::of(account)
-        .and(item.more.get(RESTRICTED))
-        .map(String::as_str)
-}
 
 /// The mutes and block lists of one snapshot. They never hide the user's own posts.
 #[derive(Debug)]

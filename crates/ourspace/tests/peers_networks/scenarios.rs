@@ -16,6 +16,12 @@ pub(super) fn conversation(server: &Server) {
     let ada = server.ada();
     assert_eq!(ada.shell.json(&["follow", server.bob()])["quiet"], false);
     until("the follow", || server.call("followed", ()) == true);
+    assert!(
+        ada.shell
+            .run(&["follow", "--quiet", server.bob()])
+            .refused(1)
+            .contains("unfollow them first")
+    );
     read_and_react(server, &ada);
     cross_post(server, &ada);
     long_post(server, &ada);
@@ -168,12 +174,25 @@ fn long_post(server: &Server, ada: &Node) {
     } else {
         500
     });
-    ada.post(&[
+    let post = ada.shell.json(&[
+        "post",
         &format!("Beginning. {filler}Ending."),
         "--also",
         server.network(),
     ]);
     assert!(text(&server.receives("Ending")["parent"]).contains("Beginning"));
+    ada.post(&[
+        "Quoting",
+        "--quote",
+        text(&post["id"]),
+        "--also",
+        server.network(),
+    ]);
+    let quote = server.receives("Quoting").to_string();
+    assert!(
+        quote.contains("http") && !quote.contains("ourspace:"),
+        "{quote}"
+    );
 }
 
 /// Kills the node before the first request, before its response, before the second, and so on.
@@ -258,5 +277,7 @@ pub(super) fn anonymous_follow(server: &Server, handle: &str) -> Node {
             .refused(1)
             .contains("ourspace connect")
     );
+    server.call("post", json!({"text": "Later"}));
+    reads(&reader, "Later");
     reader
 }

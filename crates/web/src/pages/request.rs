@@ -372,6 +372,16 @@ impl Shell {
         matches!(relation, Some(("reply", _)))
     }
 
+    /// Whether the composer offers other networks. A reply can continue the user's own thread there.
+    pub(super) fn may_cross_post(&self, relation: &Option<(&'static str, String)>) -> bool {
+        let is_own = |(_, target): &(_, String)| {
+            item(target).is_ok_and(|(author, _)| author == self.own.account)
+        };
+        !self.typed.networks.is_empty()
+            && self.typed.thread.is_none()
+            && (!self.replies(relation) || relation.as_ref().is_some_and(is_own))
+    }
+
     /// The other network that a reply goes to.
     pub(super) fn reply_network(
         &self,

@@ -11,12 +11,13 @@ use crate::import::{
     dates,
     draft::{Draft, Excluded, Text},
     error::ImportError,
-    plain::without_sections,
 };
 
 const UNDATED: Excluded = Excluded::Uncertain(
     "without a title and a date in the front matter, a file may be a private note",
 );
+const UNPUBLISHED: Excluded =
+    Excluded::Uncertain("this is a folder of drafts, or _config.yml leaves some posts unpublished");
 const UNSHOWN_FOLDERS: [&str; 7] = [
     "_drafts",
     "drafts",
@@ -25,15 +26,6 @@ const UNSHOWN_FOLDERS: [&str; 7] = [
     "unpublished",
     "trash",
     "_trash",
-];
-/// Text that a site does not show.
-const COMMENTS: [(&str, &str); 6] = [
-    ("<!--", "-->"),
-    ("{% comment", "endcomment %}"),
-    ("{%- comment", "endcomment -%}"),
-    ("{{< comment", "/comment >}}"),
-    ("{{% comment", "/comment %}}"),
-    ("\n[//]:", "\n"),
 ];
 
 pub(super) fn is_post(path: &str) -> bool {
@@ -58,7 +50,7 @@ fn is_private(fields: &FrontMatter, now: Millis) -> bool {
     let is_false = |value: &str| is_any(value, &["false", "no", "off", "0"]);
     fields
         .all(&[
-            "draft", "private", "hidden", "unlisted", "password", "headless",
+            "draft", "isdraft", "is_draft", "private", "hidden", "unlisted", "password", "headless",
         ])
         .any(|value| !is_false(value))
         || fields
@@ -80,6 +72,23 @@ fn is_private(fields: &FrontMatter, now: Millis) -> bool {
             .any(|date| date <= now)
 }
 
+fn hides_by_default(names: &[String], collector: &Collector<'_>) -> Result<bool, ImportError> {
+    let root = collector
+        .gathered
+        .vault
+        .as_ref()
+        .and_then(|vault| vault.path()?.file_name()?.to_str());
+    let mut hides = root.is_some_and(|root| is_in(&format!("{root}/"), &UNSHOWN_FOLDERS));
+    for name in names.iter().filter(|name| split(name).1 == "_config.yml") {
+        let config = text(collector, name)?
+            .to_lowercase()
+            .replace("unpublished", "")
+            .replace(' ', "");
+        hides |= config.contains("published:false");
+    }
+    Ok(hides)
+}
+
 pub(super) fn read(names: &[String], collector: &mut Collector<'_>) -> Result<(), ImportError> {
     let (now, mut private_folders) = (collector.config().now, Vec::new());
     for name in names
@@ -92,6 +101,7 @@ pub(super) fn read(names: &[String], collector: &mut Collector<'_>) -> Result<()
             private_folders.push(split(name).0);
         }
     }
+    let hides_by_default = hides_by_default(names, collector)?;
     let is_content = |name: &String| is_in(name, &["content", "_posts", "_drafts"]);
     let posts = names.iter().filter(|name| is_post(name));
     let is_site = posts
@@ -110,6 +120,7 @@ pub(super) fn read(names: &[String], collector: &mut Collector<'_>) -> Result<()
         if is_private(&fields, now)
             || draft.published > Some(now)
             || is_in(name, &UNSHOWN_FOLDERS)
+            || split(name).1.starts_with('_')
             || private_folders
                 .iter()
                 .any(|folder| name.starts_with(folder))
@@ -125,44 +136,12 @@ pub(super) fn read(names: &[String], collector: &mut Collector<'_>) -> Result<()
                 .tally
                 .warn(format!("{shown}: its shortcodes are kept as text"));
         }
+        if hides_by_default && fields.all(&["published"]).next().is_none() {
+            draft.excluded.get_or_insert(UNPUBLISHED);
+        }
         collector.take(draft)?;
     }
     Ok(())
-}
-
-/// Removes comments, except within code.
-fn without_comments(mut rest: &str) -> String {
-    let mut out = String::new();
-    while let Some(at) = rest.find(['`', '<', '{', '%', '\n']) {
-        out.push_str(&rest[..at]);
-        rest = &rest[at..];
-        let comment = COMMENTS.iter().find(|(open, _)| rest.starts_with(open));
-        let closed =
-            |mark: &str, text: &str| Some(text.strip_prefix(mark)?.find(mark)? + 2 * mark.len());
-        let line = || {
-            rest[..rest.floor_char_boundary(500)]
-                .lines()
-                .next()
-                .unwrap_or_default()
-        };
-        if let Some((open, close)) = comment {
-            let inside = &rest[open.len()..];
-            rest = inside
-                .find(close)
-                .map_or("", |end| &inside[end + close.trim_end().len()..]);
-        } else if let Some(end) = closed("%%", rest) {
-            rest = &rest[end..];
-        } else {
-            let (kept, after) = rest.split_at(
-                closed("```", rest)
-                    .or_else(|| closed("`", line()))
-                    .unwrap_or(1),
-            );
-            out.push_str(kept);
-            rest = after;
-        }
-    }
-    out + rest
 }
 
 fn draft(path: &str, fields: &FrontMatter, body: &str) -> Draft {
@@ -180,10 +159,25 @@ fn draft(path: &str, fields: &FrontMatter, body: &str) -> Draft {
         .all(&["title"])
         .next()
         .map(|title| Text::Plain(title.to_owned()));
-    let body = without_sections(&without_comments(body), "{{ site.baseurl", "}}")
-        .replace("{{ site.url }}", "");
+    let mut body = super::template::render(body);
+    let is_image = |value: &&str| {
+        [".jpg", ".jpeg", ".png", ".webp"]
+            .iter()
+            .any(|end| value.ends_with(end))
+    };
+    let cover = fields
+        .all(&["cover", "image", "featured_image", "heroimage"])
+        .find(is_image);
+    if let Some(cover) = cover.filter(|cover| !body.contains(cover)) {
+        body = format!("![](<{cover}>)\n\n{body}");
+    }
+    // Translations share their file name and date.
+    let heading = title.as_ref().map_or("", Text::source);
     Draft {
-        identity: Some(format!("urn:markdown:{}:{name}", published.unwrap_or(0))),
+        identity: Some(format!(
+            "urn:markdown:{}:{name}:{heading}",
+            published.unwrap_or(0)
+        )),
         excluded: (published.is_none() || title.is_none() && !is_in(path, &["_posts", "content"]))
             .then_some(UNDATED),
         title,

@@ -9,6 +9,7 @@ mod markdown;
 mod meta;
 mod read;
 mod substack;
+mod template;
 mod x;
 
 use std::{

@@ -174,7 +174,6 @@ impl<'n> Archive<'n> {
         let Some(kind) = kinds.into_iter().find(|kind| is_of(kind, name)) else {
             return Ok(());
         };
-        self.marks_circles |= kind == "twitter-circle-tweet";
         each(collector, name, |_, entry| {
             let (change, note) = (&entry["protectedHistory"], &entry["noteTweet"]);
             let why = if kind == "deleted-tweet" {
@@ -183,6 +182,7 @@ impl<'n> Archive<'n> {
                 Excluded::Private
             };
             if let Some(id) = id(&entry.get("tweet").unwrap_or(entry)["id_str"]) {
+                self.marks_circles |= kind == "twitter-circle-tweet";
                 self.private.insert(id, why);
             } else if kind == "protected-history" {
                 let date = dates::parse(string(&change["protectedAt"])).unwrap_or(Millis::MAX);

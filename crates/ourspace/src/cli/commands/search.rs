@@ -39,12 +39,15 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let account = node.searched_account(&query, false).map(|account| {
         format!("account {account}; see their posts with `ourspace timeline --account {account}`")
     });
+    let posts = format::timeline(
+        &items,
+        node.account(),
+        &node.snapshot()?.author_labels(&items)?,
+    );
     let text = match (account, items.as_slice()) {
         (None, []) => "no results".to_owned(),
-        (None, items) => format::items(items),
-        (Some(account), items) => format!("{account}\n\n{}", format::items(items))
-            .trim_end()
-            .to_owned(),
+        (None, _) => posts,
+        (Some(account), _) => format!("{account}\n\n{posts}").trim_end().to_owned(),
     };
     context.output.answer(&items, text)?;
     Ok(ExitCode::SUCCESS)

@@ -47,6 +47,9 @@ if (job.network === 'mastodon') {
   await post.locator('.send .button').click()
   await page.locator('.post .text', { hasText: 'Nice photo' }).waitFor()
   await inspect(page, 'foreign-timeline')
+  const own = page.locator('.post', { hasText: 'From the app' })
+  await own.locator('[data-reply]').click()
+  await own.getByRole('switch', { name: 'Nostr' }).waitFor()
 
   await go('/moving')
   await page.setInputFiles('[name=file]', job.archive)

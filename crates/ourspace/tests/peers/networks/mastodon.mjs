@@ -34,7 +34,7 @@ await ada.call('/api/v1/accounts/update_credentials', { note: 'My bio' }, 'PATCH
 const { accounts } = await bob.call('/api/v2/search?type=accounts&resolve=true&q=http://localhost:8001/ada')
 await bob.call(`/api/v1/accounts/${accounts[0].id}/follow`, {})
 const timeline = async (of = bob) => (await of.call('/api/v1/timelines/home?limit=200')).map((one) => one.reblog ?? one)
-const find = async (text) => (await timeline()).find((one) => one.content.includes(text))
+const find = async (text, of) => (await timeline(of)).find((one) => one.content.includes(text))
 const posts = (all) =>
   all.filter((one) => one.account.username === 'ada').map((one) => ({
     text: one.content,
@@ -54,7 +54,8 @@ await serve(
     },
     like: async (text) => bob.call(`/api/v1/statuses/${(await find(text)).id}/favourite`, {}),
     posts: async (where) => posts(await timeline(where === 'home' ? ada : bob)),
-    reactions: async (text) => find(text).then((one) => [one.favourites_count, one.reblogs_count]),
+    // The author's snac goes on counting a boost that was undone.
+    reactions: async (text) => [(await find(text)).favourites_count, (await find(text, ada)).reblogs_count],
     followed: async () => (await bob.call(`/api/v1/accounts/relationships?id[]=${accounts[0].id}`))[0].followed_by,
     bio: async () => (await ada.call('/api/v1/accounts/verify_credentials')).source.note,
   },
