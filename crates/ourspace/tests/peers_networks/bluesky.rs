@@ -93,7 +93,7 @@ fn an_account_is_read_anonymously_and_its_export_is_imported() {
         schema::holds("import", &report);
         assert_eq!(
             json!([report["added"], report["media"]]),
-            json!([3, 1]),
+            json!([4, 1]),
             "{report}"
         );
         assert_eq!(
@@ -111,7 +111,7 @@ fn an_account_is_read_anonymously_and_its_export_is_imported() {
         server.call("export", &*car);
         assert_eq!(
             bob.shell.json(&["import", &car, "--dry-run"])["review"]["held_back"],
-            3
+            4
         );
     });
 }
