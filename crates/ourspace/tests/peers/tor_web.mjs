@@ -1,6 +1,6 @@
 // Web hosts for the Tor tests. Port 443 has a blog, DNS over HTTPS in front of the host's dnsmasq,
-// and a proxy to the RPC endpoint in the first argument. Port 8080 has the blog for a stock onion
-// service, which starts each connection with a PROXY line that names its circuit.
+// and proxies to the RPC endpoint in the first argument and to the Nostr relay. Port 8080 has the blog
+// for a stock onion service, which starts each connection with a PROXY line that names its circuit.
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -48,6 +48,13 @@ const onion = net.createServer((socket) => {
   });
 });
 const secure = https.createServer({ key: readFileSync("key.pem"), cert: readFileSync("cert.pem") }, answer);
+secure.on("upgrade", (request, socket) => {
+  requests.push({ host: request.headers.host, path: request.url, from: socket.remoteAddress });
+  const relay = net.connect(8001, "127.0.0.1").on("error", () => socket.destroy());
+  const headers = Object.entries(request.headers).map(([name, value]) => `${name}: ${value}\r\n`);
+  relay.write(`GET / HTTP/1.1\r\n${headers.join("")}\r\n`);
+  socket.on("error", () => relay.destroy()).pipe(relay).pipe(socket);
+});
 await once(onion.listen(8080, "127.0.0.1"), "listening");
 await once(secure.listen(443, "0.0.0.0"), "listening");
 console.log("{}");

@@ -7,3 +7,4 @@ mod mastodon;
 mod nostr;
 mod scenarios;
 mod server;
+mod tor;

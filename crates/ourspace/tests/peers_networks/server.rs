@@ -55,32 +55,37 @@ pub(super) fn with(script: &str, test: impl FnOnce(&Server)) {
             .unwrap()
             .success()
     );
-    let (folder, servers) = (
-        tempfile::tempdir().unwrap(),
-        env::var_os("OURSPACE_SERVERS"),
-    );
-    assert!(
-        servers.is_some() || ["nostr", "mock"].contains(&script),
-        "run `cargo xtask test peers_networks`"
-    );
-    image::RgbImage::from_fn(240, 120, |x, y| [x as u8, y as u8, 160].into())
-        .save(folder.path().join("photo.png"))
-        .unwrap();
-    let mut command = Command::new(peers().join("node22/bin/node"));
-    command
-        .arg(format!("tests/peers/networks/{script}.mjs"))
-        .arg(folder.path())
-        .arg(peers())
-        .args(servers);
-    let mut lines = Lines::start(command).unwrap();
-    test(&Server {
-        about: lines.next(TIMEOUT).unwrap(),
-        lines: lines.into(),
-        folder,
-    });
+    test(&Server::start(script));
 }
 
 impl Server {
+    /// Starts the servers in the calling thread's network namespace.
+    pub(super) fn start(script: &str) -> Self {
+        let (folder, servers) = (
+            tempfile::tempdir().unwrap(),
+            env::var_os("OURSPACE_SERVERS"),
+        );
+        assert!(
+            servers.is_some() || ["nostr", "mock"].contains(&script),
+            "run `cargo xtask test peers_networks`"
+        );
+        image::RgbImage::from_fn(240, 120, |x, y| [x as u8, y as u8, 160].into())
+            .save(folder.path().join("photo.png"))
+            .unwrap();
+        let mut command = Command::new(peers().join("node22/bin/node"));
+        command
+            .arg(format!("tests/peers/networks/{script}.mjs"))
+            .arg(folder.path())
+            .arg(peers())
+            .args(servers);
+        let mut lines = Lines::start(command).unwrap();
+        Self {
+            about: lines.next(TIMEOUT).unwrap(),
+            lines: lines.into(),
+            folder,
+        }
+    }
+
     pub(super) fn call(&self, name: &str, argument: impl Into<Value>) -> Value {
         self.lines
             .borrow_mut()
