@@ -1,6 +1,11 @@
 //! Fuzz target for imported feeds and archives.
 
-use ourspace_node::import::{Source, preview};
+use ourspace_node::{
+    articles::{self, Article, ArticleFile},
+    compose,
+    import::{Source, preview},
+    polls,
+};
 use ourspace_protocol::{account::Account, feed::check};
 
 /// A fixed current time.
@@ -37,4 +42,24 @@ pub fn archive(bytes: &[u8]) {
         }
     }
     import(&tar.into_inner().unwrap_or_default());
+}
+
+/// An article's file, and a remote item with this text and extension fields.
+pub fn article(bytes: &[u8]) {
+    let text = String::from_utf8_lossy(bytes).into_owned();
+    let body = ArticleFile::parse(bytes).map_or_else(|_| text.clone(), |file| file.content.text);
+    let Ok(mut item) = compose::preview(body, NOW) else {
+        return;
+    };
+    item.title = Some("Title".to_owned());
+    item.more = ["article", "poll"]
+        .map(|name| (name.to_owned(), text.clone()))
+        .into();
+    let (html, fields) = (
+        articles::render(&item),
+        Article::of(&item).unwrap_or_default(),
+    );
+    assert_eq!(html.matches('<').count(), html.matches('>').count());
+    assert!(!html.contains("<script") && !fields.slug.contains(['/', '.']));
+    assert!(fields.teaser(&item).len() <= 1_000 && item.text.starts_with(polls::question(&item)));
 }

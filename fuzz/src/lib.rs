@@ -141,6 +141,10 @@ pub const TARGETS: &[Target] = &[
         run: import::archive,
     },
     Target {
+        name: "article",
+        run: import::article,
+    },
+    Target {
         name: "address-book",
         run: contacts::address_book,
     },

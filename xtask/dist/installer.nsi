@@ -59,6 +59,9 @@ Section
   SetOutPath "$INSTDIR"
   File "${FILES}/*"
   WriteUninstaller "$INSTDIR\uninstall.exe"
+  WriteRegStr HKCU "Software\Classes\ourspace" "" "URL:OurSpace"
+  WriteRegStr HKCU "Software\Classes\ourspace" "URL Protocol" ""
+  WriteRegStr HKCU "Software\Classes\ourspace\shell\open\command" "" '"$INSTDIR\ourspacew.exe" open --handle "%1"'
   WriteRegStr HKCU "${UNINSTALL_KEY}" DisplayName OurSpace
   WriteRegStr HKCU "${UNINSTALL_KEY}" DisplayVersion "${VERSION}"
   WriteRegStr HKCU "${UNINSTALL_KEY}" DisplayIcon "$INSTDIR\ourspace.ico"
@@ -88,5 +91,6 @@ Section Uninstall
   Delete "$INSTDIR\LICENSE-APACHE"
   Delete "$INSTDIR\uninstall.exe"
   RMDir "$INSTDIR"
+  DeleteRegKey HKCU "Software\Classes\ourspace"
   DeleteRegKey HKCU "${UNINSTALL_KEY}"
 SectionEnd

@@ -201,7 +201,7 @@ fn deb(work: &Path, prefix: &Path, cross: Option<&str>, out: &Path) -> Result<Pa
     let control = format!(
         "Package: ourspace\nVersion: {VERSION}\nArchitecture: {architecture}\n\
          Maintainer: The OurSpace developers\nInstalled-Size: {size}\nDepends: {libraries}\n\
-         Recommends: xdg-utils, libtoxcore2, libheif-examples\nSuggests: ffmpeg, git\n\
+         Recommends: xdg-utils, libtoxcore2, libheif-examples, libheif-plugin-libde265\nSuggests: ffmpeg, git\n\
          Section: net\nPriority: optional\nDescription: social network without servers\n \
          Runs your own node, with a web app for your browser and your phone.\n"
     );

@@ -25,7 +25,7 @@ pub const NATIVE_DECIMALS: u8 = 18;
 const MAX_ENTRIES: usize = 16;
 
 const CHAINS: &str = "payments.chains";
-const USED: &str = "payments.used";
+pub(crate) const USED: &str = "payments.used";
 
 /// Name, chain ID, RPC endpoint, block explorer and USDC contract.
 const BUILT_IN: [(&str, u64, &str, &str, &str); 4] = [

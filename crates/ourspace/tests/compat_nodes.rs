@@ -64,6 +64,41 @@ fn a_current_node_follows_and_mirrors_a_released_one() {
 }
 
 #[test]
+fn the_release_reads_polls_and_articles_and_verifies_a_websites_feed() {
+    let (ada, old) = (Node::new(), Node::of(released()));
+    old.follow(&ada.account, &ada);
+    let poll = ada.post(&[
+        "Lunch?",
+        "--poll",
+        "Pizza",
+        "--poll",
+        "Sushi",
+        "--replies",
+        "nobody",
+    ]);
+    ada.shell.run(&["vote", &poll, "1"]).ok();
+    ada.shell.run(&["pin", &poll]).ok();
+    crate::articles::bench(&ada.shell);
+    until("both posts", || old.texts(&ada.account).len() == 2);
+    let page = crate::served::Guest::enter(&old.app).page("/");
+    for part in [
+        "○ Pizza",
+        "A bench from",
+        "[^1]: Barely.",
+        "Pines at the sawmill",
+    ] {
+        assert!(page.contains(part), "{part}");
+    }
+    ada.shell.run(&["website", "publish", "site"]).ok();
+    old.shell
+        .run(&[
+            "verify",
+            ada.shell.folder().join("site/feed").to_str().unwrap(),
+        ])
+        .ok();
+}
+
+#[test]
 fn the_release_verifies_a_current_export() {
     let (current, old) = (Shell::new(), released());
     current.run(&["post", "Exported today"]).ok();

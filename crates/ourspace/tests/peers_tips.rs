@@ -160,3 +160,46 @@ fn forged_and_replayed_tips_do_not_count() {
         ]
     );
 }
+
+#[test]
+fn a_recipient_is_told_of_a_payment_with_its_private_note() {
+    let (mut chain, (ada, _, bea)) = (Chain::start(&[]), author_and_follower());
+    chain.join(&bea.shell);
+    chain.join(&ada.shell);
+    assert!(
+        bea.shell
+            .run(&[
+                "pay",
+                "--yes",
+                &ada.account,
+                "1",
+                "--note",
+                &"x".repeat(600)
+            ])
+            .err
+            .contains("512 bytes")
+    );
+    pay(&bea.shell, &[&ada.account, "0.2", "--no-notify"]);
+    // Ada does not follow Bea, so her node has to look up Bea's devices.
+    for (from, to) in [(&bea, &ada), (&ada, &bea)] {
+        pay(&from.shell, &[&to.account, "0.1", "--note", "For <lunch>"]);
+        until("the payment", || {
+            tips(to).iter().any(|tip| tip["status"] == "confirmed")
+        });
+        assert_eq!(
+            (tips(to).len(), &payments(&to.shell)[0]["note"]),
+            (1, &json!("For <lunch>"))
+        );
+        crate::schema::holds("notifications", &to.shell.json(&["notifications"]));
+        assert!(
+            Guest::enter(&to.app)
+                .page("/alerts")
+                .contains("sent you money")
+        );
+    }
+    bea.shell.run(&["export", "site"]).ok();
+    assert_eq!(
+        crate::observed::containing(&bea.shell.folder().join("site"), b"lunch"),
+        [""; 0]
+    );
+}

@@ -83,7 +83,7 @@ document.addEventListener("click", async ({ target }) => {
   const button = target.closest("[data-copy]");
   if (!button) return;
   await navigator.clipboard.writeText(button.dataset.copy);
-  say(button.dataset.copy);
+  say(button.dataset.copied ?? button.dataset.copy);
 });
 
 // What was published can be taken back for ten seconds, and is there to be written again, where it was.

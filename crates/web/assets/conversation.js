@@ -63,4 +63,16 @@ document.addEventListener("keydown", ({ key, target }) => {
   if (key === "Enter" && target instanceof Element && target.matches("[data-post]")) openThread(target);
 });
 
+// Exact times, in the reader's time zone.
+/** @param {HTMLTimeElement} time */
+const exact = (time) => new Date(time.dateTime).toLocaleString(document.documentElement.lang, { dateStyle: "long", timeStyle: "short" });
+document.addEventListener("pointerover", ({ target }) => {
+  if (target instanceof HTMLTimeElement) target.title = exact(target);
+});
+function localize() {
+  for (const time of document.querySelectorAll("time[data-local]")) time.textContent = exact(/** @type {HTMLTimeElement} */ (time));
+}
+document.addEventListener("came", localize);
+localize();
+
 export {};

@@ -200,19 +200,21 @@ export async function published(path, parent) {
 }
 
 // How many notifications are not read.
-async function counted() {
+export async function counted() {
   const answer = await fetch("/alerts/count");
   setBadge($("#alerts"), answer.ok ? Number(await answer.text()) : 0);
   setBadge($("#messages"), Number(answer.headers.get("X-Messages")));
+  const count = all(".rail .badge").reduce((sum, badge) => sum + Number(badge.textContent), 0);
+  document.title = (count ? `(${count}) ` : "") + title;
+  if (count) dispatchEvent(new Event("unread"));
 }
 // In a conversation the badges wait, so that they do not delay its messages.
 let counting;
 function countLater() {
   counting ??= setTimeout(() => (counting = void counted().catch(() => {})), 200);
 }
-const title = $("#alerts .badge") ? document.title.replace(/^\(\d+\) /, "") : document.title;
+const title = $(".rail .badge") ? document.title.replace(/^\(\d+\) /, "") : document.title;
 function setBadge(link, count) {
-  if (link.id === "alerts") document.title = (count ? `(${count}) ` : "") + title;
   $(".badge", link)?.remove();
   if (count === 0) return;
   const badge = document.createElement("b");

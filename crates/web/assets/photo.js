@@ -3,13 +3,22 @@
 // The largest canvas that every browser provides.
 const PIXELS = 16_000_000;
 
+/** False where the browser returns noise from a canvas to resist fingerprinting, as Tor Browser does. */
+export function canReadCanvas() {
+  const context = document.createElement("canvas").getContext("2d");
+  if (!context) return false;
+  context.fillStyle = "rgb(40 120 200)";
+  context.fillRect(0, 0, 4, 4);
+  return context.getImageData(0, 0, 4, 4).data.every((value, at) => Math.abs(value - [40, 120, 200, 255][at % 4]) < 4);
+}
+
 /**
  * @param {File} file
  * @returns {Promise<File>} A JPEG or PNG without metadata, or the file itself for the node to convert.
  */
 export async function decodable(file) {
   const brand = await file.slice(4, 12).text().catch(() => "");
-  if (!/^ftyp(avi[fs]|hei[cxms]|m[is]f1)/.test(brand)) return file;
+  if (!/^ftyp(avi[fs]|hei[cxms]|m[is]f1)/.test(brand) || !canReadCanvas()) return file;
   const image = await createImageBitmap(file).catch(() => undefined);
   if (!image) return file;
   const scale = Math.min(1, Math.sqrt(PIXELS / (image.width * image.height)));

@@ -1,10 +1,11 @@
 // Reading a QR code with the camera. The own node looks at the pictures, and nobody else gets them.
 import { $, say, why } from "./app.js";
+import { canReadCanvas } from "./photo.js";
 
 const form = $("[data-scan]");
 const video = $("video", form);
 const button = $("[data-camera]", form);
-button.hidden = !navigator.mediaDevices;
+button.hidden = !navigator.mediaDevices || !canReadCanvas();
 
 async function look(canvas) {
   [canvas.width, canvas.height] = [video.videoWidth, video.videoHeight];

@@ -88,7 +88,12 @@ export function attach(composer, parent, signal) {
     text.style.height = text.scrollHeight + "px";
   };
   // Also what was written on another page: beside this one, or before one came back.
-  function take({ text: said = "", warning: why = "", to }) {
+  function take({ text: said = "", warning: why = "", to, options = {} }) {
+    for (const field of all("[data-draft]", composer)) {
+      const initial = field.getAttribute("value") ?? $("[selected]", field)?.value ?? "";
+      field.value = options[field.name] ?? initial;
+      if (field.value !== initial) field.closest("details").open = true;
+    }
     address(to);
     text.value = said;
     warning.value = why;
@@ -163,7 +168,8 @@ export function attach(composer, parent, signal) {
 
   function keep() {
     for (const alt of all("[data-number]", composer)) alts[alt.dataset.number] = alt.value;
-    localStorage.setItem(draft, JSON.stringify({ text: text.value, warning: warning.value, people: [...people], alts, unwanted, to: audience?.value }));
+    const options = Object.fromEntries(all("[data-draft]:enabled", composer).map((field) => [field.name, field.value]));
+    localStorage.setItem(draft, JSON.stringify({ text: text.value, warning: warning.value, people: [...people], alts, unwanted, to: audience?.value, options }));
   }
   composer.addEventListener("input", () => {
     grow();
@@ -293,6 +299,16 @@ export function attach(composer, parent, signal) {
   text.addEventListener("focus", preview, { once: true });
   if (location.pathname === "/write") text.focus();
 
+  const emoji = $("[data-emoji]", composer);
+  emoji.hidden = false;
+  emoji.addEventListener("click", () => import("./emoji.js").then(({ pick }) => pick(emoji, text), (error) => say(why(error))));
+  // A closed poll is not posted.
+  const poll = $("[data-poll]", composer);
+  poll?.addEventListener("toggle", () => {
+    for (const field of all("[data-draft]", poll)) field.disabled = !poll.open;
+    if (text.value) keep();
+  });
+
   const chooser = $("[data-choose]", composer);
   const add = $("[data-add]", composer);
   add.hidden = false;
@@ -357,6 +373,7 @@ export function attach(composer, parent, signal) {
         return location.assign(path);
       }
       composer.reset();
+      if (poll) poll.open = false;
       names.replaceChildren();
       toggle.ariaPressed = false;
       render();

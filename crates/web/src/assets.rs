@@ -20,7 +20,16 @@ const JS: &str = "text/javascript; charset=utf-8";
 const SVG: &str = "image/svg+xml";
 
 /// Name, media type and content of each asset.
-static FILES: [(&str, &str, &[u8]); 24] = [
+static FILES: &[(&str, &str, &[u8])] = &[
+    ("notify.js", JS, include_bytes!("../assets/notify.js")),
+    ("picker.js", JS, include_bytes!("../assets/picker.js")),
+    ("editor.js", JS, include_bytes!("../assets/editor.js")),
+    ("emoji.js", JS, include_bytes!("../assets/emoji.js")),
+    (
+        "articles.css",
+        CSS,
+        include_bytes!("../assets/articles.css"),
+    ),
     ("pairing.js", JS, include_bytes!("../assets/pairing.js")),
     ("app.css", CSS, include_bytes!("../assets/app.css")),
     ("app.js", JS, include_bytes!("../assets/app.js")),

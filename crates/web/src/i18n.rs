@@ -215,8 +215,17 @@ impl Locale {
         }
     }
 
+    /// A number of minutes, rounded to the largest unit that fits.
+    pub(crate) fn duration(self, minutes: u64) -> String {
+        match minutes {
+            0..60 => self.n("duration-minutes", minutes),
+            60..1_440 => self.n("duration-hours", (minutes + 30) / 60),
+            _ => self.n("duration-days", (minutes + 720) / 1_440),
+        }
+    }
+
     /// Formats a date.
-    fn day(self, at: Millis) -> String {
+    pub(crate) fn day(self, at: Millis) -> String {
         let date = rfc3339(at);
         let part = |from: usize, to: usize| date.get(from..to).unwrap_or_default();
         let mut args = FluentArgs::new();

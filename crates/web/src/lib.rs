@@ -36,6 +36,7 @@ mod conn_limit;
 mod explain;
 mod explain_connections;
 mod explain_hosts;
+mod explain_invite;
 mod explain_people;
 mod files;
 mod i18n;

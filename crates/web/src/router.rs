@@ -100,6 +100,7 @@ impl AppRouter {
             auth,
             offers_autostart,
             import_export,
+            shown_phrases: None.into(),
             contact_search: Mutex::default(),
         });
         tokio::spawn(network::go_on_sharing(Arc::clone(&app)));

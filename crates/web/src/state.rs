@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, atomic::AtomicBool};
 use ourspace_node::{
     api::Node,
     contacts::{ContactMatch, Identifier},
+    phrases::Phrases,
 };
 
 use crate::{auth::Auth, import_export::ImportExport, site::Site};
@@ -20,4 +21,6 @@ pub(crate) struct AppState {
     pub(crate) import_export: ImportExport,
     /// The last search for one identifier. It is kept here so that no URL contains the identifier.
     pub(crate) contact_search: Mutex<Option<(Identifier, Vec<ContactMatch>)>>,
+    /// The phrases between the page that shows them and their check.
+    pub(crate) shown_phrases: Mutex<Option<Phrases>>,
 }

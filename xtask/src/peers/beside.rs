@@ -5,7 +5,7 @@ use std::process::Command;
 
 use anyhow::Result;
 
-use super::{Part, install, npm, own_folder, pypi};
+use super::{Part, debian, install, npm, own_folder, pypi};
 
 /// Environment variable through which a benchmark finds its peers.
 const VARIABLE: &str = "OURSPACE_BENCH_PEERS";
@@ -14,7 +14,7 @@ const VARIABLE: &str = "OURSPACE_BENCH_PEERS";
 pub(super) fn parts(bench: &str) -> Result<Vec<Part>> {
     match bench {
         "ingest" => Ok(vec![pypi::ingest()?, npm::ingest()?]),
-        "pages" => Ok(vec![npm::lighthouse()?]),
+        "pages" | "website" => Ok(vec![npm::lighthouse()?]),
         _ => Ok(Vec::new()),
     }
 }
@@ -23,6 +23,9 @@ pub(super) fn parts(bench: &str) -> Result<Vec<Part>> {
 pub(crate) fn lend(bench: &str, command: &mut Command) -> Result<()> {
     if bench == "networks" {
         return super::servers::lend(command);
+    }
+    if bench == "website" {
+        debian::require(&[debian::program("hugo", "0.111", "hugo")])?;
     }
     let parts = parts(bench)?;
     if parts.is_empty() {

@@ -24,7 +24,11 @@ pub(crate) struct Package {
     sign: Sign,
 }
 
-const fn program(name: &'static str, least: &'static str, program: &'static str) -> Package {
+pub(super) const fn program(
+    name: &'static str,
+    least: &'static str,
+    program: &'static str,
+) -> Package {
     Package {
         name,
         least,

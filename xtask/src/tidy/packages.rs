@@ -10,7 +10,8 @@ use crate::run;
 
 /// Encapsulated packages, and the workspace crates that may depend on them directly.
 const OWNERS: &[(&[&str], &[&str])] = &[
-    (&["comrak", "entities"], &["ourspace-protocol"]),
+    (&["entities"], &["ourspace-protocol"]),
+    (&["comrak"], &["ourspace-protocol", "ourspace-node"]),
     (
         &["caseless", "finl_unicode", "unicode-normalization"],
         &["ourspace-protocol", "ourspace-store"],

@@ -93,6 +93,8 @@ pub(crate) fn all(
         check("backups", node, BackgroundCheck::Backups),
         check("hosts", node, BackgroundCheck::Hosts),
         check("connections", node, BackgroundCheck::Connections),
+        check("drafts", node, BackgroundCheck::Drafts),
+        check("website", node, BackgroundCheck::Website),
     ]);
     Ok(all)
 }

@@ -54,6 +54,10 @@ pub enum BackgroundCheck {
     Alerts,
     /// Reads from and sends to Bluesky, Mastodon and Nostr.
     Connections,
+    /// Publishes scheduled articles.
+    Drafts,
+    /// Updates the website's folder.
+    Website,
 }
 
 /// What a round of payment checks covers.
@@ -68,7 +72,8 @@ impl Node {
     /// Runs every [`BackgroundCheck`] until `stop`, for a program that has no supervisor.
     pub async fn run_background_checks(self, stop: CancellationToken) {
         use BackgroundCheck::{
-            Account, Alerts, Backups, Connections, Export, Friends, Hosts, Names, Payments,
+            Account, Alerts, Backups, Connections, Drafts, Export, Friends, Hosts, Names, Payments,
+            Website,
         };
         let (node, mut tasks) = (Arc::new(self), JoinSet::new());
         let stop = stop.child_token();
@@ -83,6 +88,8 @@ impl Node {
             Hosts,
             Alerts,
             Connections,
+            Drafts,
+            Website,
         ] {
             let (node, stop) = (Arc::clone(&node), stop.clone());
             tasks.spawn(async move {
@@ -113,6 +120,8 @@ impl Node {
                 BackgroundCheck::Hosts => self.watch_hosts().await,
                 BackgroundCheck::Alerts => self.watch_alerts().await,
                 BackgroundCheck::Connections => self.watch_connections().await,
+                BackgroundCheck::Drafts => self.watch_drafts().await,
+                BackgroundCheck::Website => self.watch_website(&stop).await,
             }
         };
         stop.run_until_cancelled(work).await;
@@ -148,6 +157,11 @@ impl Node {
             }
             let delay = self.run_job(move |node| node.check_payments(round)).await;
             watcher.wake_in(delay.unwrap_or_default());
+            watcher.wake_in(
+                self.run_job(Self::send_payment_notices)
+                    .await
+                    .unwrap_or(SLOW_INTERVAL),
+            );
             has_notices = tokio::select! {
                 () = watcher.wait() => false,
                 () = async { while events.recv().await.is_ok_and(|event| event != notices) {} } => true,

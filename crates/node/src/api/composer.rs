@@ -2,7 +2,10 @@
 //! encrypted post.
 
 use ourspace_e2ee::post::PostId;
-use ourspace_protocol::{feed::model::Target, time::Millis};
+use ourspace_protocol::{
+    feed::model::{Target, canonical},
+    time::Millis,
+};
 
 use super::{Node, Wake};
 use crate::{
@@ -14,7 +17,9 @@ use crate::{
         posts::{self, Readers},
     },
     moderation::filter,
+    polls::{self, Poll},
     publish::PublishError,
+    reply_policy::{self, ReplyPolicy},
 };
 
 /// A post that is being written, from [`Node::composer`].
@@ -27,6 +32,8 @@ pub struct Composer<'n> {
     attacher: Attacher<'n>,
     /// The networks to cross-post to.
     also: Vec<Network>,
+    poll: Option<Poll>,
+    replies: ReplyPolicy,
 }
 
 /// The post of another network that a relation is about.
@@ -52,6 +59,11 @@ impl Node {
     ) -> Result<Composer<'_>, FriendError> {
         let relation = self.route(audience, relation).map_err(PublishError::from)?;
         let reader = self.home().store().read()?;
+        if let Relation::Reply(Target::Item(account, id)) = relation
+            && !reply_policy::allows(&reader, (account, id), self.account())?
+        {
+            return Err(compose::refusal("the author of this thread has limited who can reply; you can quote the post instead").into());
+        }
         let readers = posts::readers(reader.private()?, self.account(), audience, &relation)?;
         let attacher = match readers {
             Some(_) => Attacher::encrypting(self.home(), date)?,
@@ -63,6 +75,8 @@ impl Node {
             readers,
             attacher,
             also: Vec::new(),
+            poll: None,
+            replies: ReplyPolicy::Everyone,
         })
     }
 
@@ -135,6 +149,26 @@ impl<'n> Composer<'n> {
         Ok(())
     }
 
+    /// Adds a poll, and limits who may reply.
+    ///
+    /// # Errors
+    /// [`PublishError`] if either is set, unless the post starts a thread.
+    pub fn configure(
+        &mut self,
+        poll: Option<Poll>,
+        replies: ReplyPolicy,
+    ) -> Result<(), PublishError> {
+        if (poll.is_some() || replies != ReplyPolicy::Everyone)
+            && !matches!(self.relation, Relation::Post | Relation::Quote(_))
+        {
+            return Err(compose::refusal(
+                "only the first post of a thread can have a poll or limit replies",
+            ));
+        }
+        (self.poll, self.replies) = (poll, replies);
+        Ok(())
+    }
+
     /// The attacher for the post's files.
     pub fn attacher(&mut self) -> &mut Attacher<'n> {
         &mut self.attacher
@@ -148,10 +182,20 @@ impl<'n> Composer<'n> {
     pub fn publish(self, draft: Draft) -> Result<Posted, FriendError> {
         let (node, (stage, keys)) = (self.node, self.attacher.finish_with_keys());
         let stage = (!draft.attachments.is_empty()).then_some(stage);
-        let draft = Draft {
+        let mut draft = Draft {
             relation: self.relation,
             ..draft
         };
+        if let Some(poll) = &self.poll {
+            draft.text = poll.with_options(&draft.text);
+            draft.more.insert(polls::FIELD.to_owned(), canonical(poll));
+        }
+        if self.replies != ReplyPolicy::Everyone {
+            draft.more.insert(
+                reply_policy::FIELD.to_owned(),
+                self.replies.name().to_owned(),
+            );
+        }
         if let Some((network, target)) = foreign_target(&draft.relation) {
             return Ok(node
                 .respond(network, target, draft, stage)

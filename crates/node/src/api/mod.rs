@@ -7,6 +7,7 @@
 //! Methods block on the store, and those for payments and names also on the network, so async callers use `spawn_blocking`.
 
 mod access;
+mod articles;
 mod background;
 mod composer;
 mod connections;
@@ -30,9 +31,12 @@ mod moderation;
 mod names;
 mod node;
 mod notifications;
+mod payment_notices;
 mod payments;
 mod people;
 mod phone_alerts;
+mod phrases;
+mod pins;
 mod podcast;
 mod posts;
 mod preferences;
@@ -41,16 +45,20 @@ mod problems;
 mod public;
 mod read_position;
 mod recovery;
+mod responses;
+mod search_query;
 pub mod settings;
 mod snapshot;
 mod starter_packs;
 mod suggestions;
 mod target;
+mod timeline_options;
 mod timelines;
 mod tokens;
 mod tor;
 mod upkeep;
 mod views;
+mod website;
 
 pub use crate::vault::VaultState;
 pub use background::BackgroundCheck;
@@ -69,19 +77,23 @@ pub use ourspace_store::{
     Bookmark, Circle, Cursor, Follow, Hit, KeptFile, Muted, SearchCursor, StoreError, Suggestion,
     Timeline, WebFeed,
 };
+pub use payment_notices::NotedPayment;
 pub use podcast::PodcastFiles;
 pub use posts::{Reaction, ReactionError};
 pub use private::EncryptedFile;
 pub use problems::AccountProblem;
 pub use public::{Content, FindError, Found, PublicFiles, Resource};
 pub use read_position::{ReadPosition, Visit};
+pub use responses::{Reactor, Reactors, VoteError};
 pub use snapshot::Snapshot;
 pub use starter_packs::{PackError, SharedPack};
 pub use suggestions::{LookError, NamedAccount, SuggestedAccount, SuggestionGroup};
 pub use target::{FollowTarget, TargetError, Who};
+pub use timeline_options::TimelineOptions;
 pub use timelines::AccountQuery;
 pub use tokens::{Scope, Scopes, Token};
-pub use views::{PostView, Reply, Thread};
+pub use views::{PostDetails, PostView, Reply, Thread};
+pub use website::{WebLinks, WebsiteFiles};
 
 pub use crate::moderation::{
     block_lists::{Listing, Subject},

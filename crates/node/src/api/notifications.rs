@@ -5,6 +5,7 @@ use std::cmp::Reverse;
 
 use ourspace_e2ee::post::PostId;
 use ourspace_protocol::{
+    account::Account,
     carrier::REQUEST,
     feed::model::{Item, ItemId, ItemKey, Target},
     time::{Millis, rfc3339},
@@ -20,8 +21,12 @@ use crate::{
     alerts,
     contacts::{NOTICE_ID, NOTICE_REASON},
     foreign::{Network, people},
+    friends::FriendState,
     notices::{self, NotificationView},
-    payments::{PaymentView, tips::Received},
+    payments::{
+        PaymentView,
+        tips::{self, Received},
+    },
     read::{self, ReadError},
 };
 
@@ -38,13 +43,15 @@ pub struct Notification {
     /// The sender's item.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub item: Option<PostView>,
-    /// The tip that the like claims, and whether it is confirmed.
+    /// The tip that the like claims or the `payment`, and whether it is confirmed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tip: Option<PaymentView>,
 }
 
 /// The reasons of private notices.
-const REASONS: [&str; 10] = [
+const REASONS: [&str; 12] = [
+    tips::PAYMENT,
+    "vote",
     "repost",
     "follow",
     "reply",
@@ -122,6 +129,24 @@ impl Snapshot<'_> {
         Ok((all.into_iter().map(|(_, one)| one).collect(), until))
     }
 
+    /// The senders of unanswered friend requests whose notification is unread, newest first.
+    pub fn friend_requests(&self) -> Result<Vec<Account>, ReadError> {
+        let (read, mut senders) = (self.reader.setting(notices::READ)?.unwrap_or(0), Vec::new());
+        let mut unread = self.reader.private()?.notices_since(read, MAX_EXAMINED)?;
+        unread.retain(|notice| notice.reason == "friend_request");
+        for (sender, _) in self
+            .shown(unread, MAX_EXAMINED)?
+            .iter()
+            .rev()
+            .map(|notice| notice.key)
+        {
+            senders.extend(
+                (self.friend_state(sender)? == Some(FriendState::Incoming)).then_some(sender),
+            );
+        }
+        Ok(senders)
+    }
+
     /// The number of unread notifications, counted up to `limit`.
     pub fn unread_count(&self, limit: usize) -> Result<usize, ReadError> {
         let public = notices::count_unread(&self.reader, self.own, limit, self.notifies()?)?;
@@ -152,6 +177,7 @@ impl Snapshot<'_> {
                 continue;
             }
             let exists = has_no_item(notice.key.1)
+                || notice.reason == tips::PAYMENT
                 || is_foreign && self.item(notice.key.0, notice.key.1)?.is_some()
                 || self.private_item(notice.key)?.is_some()
                 || self.is_demo_item(notice.key)?;
@@ -198,11 +224,17 @@ impl Snapshot<'_> {
                 .map(|about| about.target)
                 .filter(|_| view.reason != "mention");
         }
-        Ok(Notification {
-            view,
-            item,
-            tip: None,
-        })
+        let mut tip = None;
+        if view.reason == tips::PAYMENT {
+            let payment = tips::all(&self.reader)?
+                .into_iter()
+                .find(|one| (one.from, one.like) == notice.key);
+            tip = payment
+                .map(|one| PaymentView::received(&self.reader, self.own, &one))
+                .transpose()?;
+            view.near = self.follow(account)?.is_some();
+        }
+        Ok(Notification { view, item, tip })
     }
 
     fn with_tips(&self, all: Vec<NotificationView>) -> Result<Vec<Notification>, ReadError> {
@@ -246,7 +278,9 @@ impl Snapshot<'_> {
                 true => "tip",
                 false => reason,
             };
-            if hidden.iter().any(|hidden| hidden == reason) {
+            if hidden.iter().any(|hidden| hidden == reason)
+                || self.is_rejected(reason, (account, id))?
+            {
                 return Ok(false);
             }
             if self.filter.is_empty() {

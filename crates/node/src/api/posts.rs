@@ -14,6 +14,7 @@ use crate::{
     publish::{PublishError, Published},
     read::ReadError,
     site::KeptExport,
+    website::{FEED, WebsiteSettings},
 };
 
 /// A reaction that a user toggles.
@@ -53,13 +54,13 @@ impl Node {
         media: Option<Stage<'_>>,
         networks: &[Network],
     ) -> Result<Posted, PublishError> {
-        for account in self.mentioned_by_name(&draft.text) {
-            if !draft.labels.mentions.contains(&account) {
-                draft.labels.mentions.push(account);
-            }
-        }
+        self.add_mentions(&draft.text, &mut draft.labels.mentions);
         let (now, export) = (self.now(), KeptExport::get(&self.home().store().read()?)?);
-        let site = export.and_then(|export| export.base_url);
+        let website =
+            WebsiteSettings::get(&self.home().store().read()?)?.filter(|site| !site.url.is_empty());
+        let site = export
+            .and_then(|export| export.base_url)
+            .or_else(|| Some(website?.url + FEED));
         self.published(compose::post_then(
             self.home(),
             now,
@@ -78,6 +79,15 @@ impl Node {
                 Ok(networks.iter().try_for_each(queue)?)
             },
         ))
+    }
+
+    /// Adds the accounts that a text mentions by name.
+    pub(super) fn add_mentions(&self, text: &str, mentions: &mut Vec<Account>) {
+        for account in self.mentioned_by_name(text) {
+            if !mentions.contains(&account) {
+                mentions.push(account);
+            }
+        }
     }
 
     /// Publishes a new version of a post.

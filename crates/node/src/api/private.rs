@@ -110,12 +110,18 @@ impl Snapshot<'_> {
         }))
     }
 
+    pub(super) fn is_private_vote(&self, like: PostId) -> Result<bool, StoreError> {
+        Ok(self
+            .private_item(like)?
+            .is_some_and(|row| row.item.more.contains_key(crate::polls::VOTE)))
+    }
+
     pub(super) fn private_reactions(&self, post: PostId) -> Result<Echo, ReadError> {
         let (mut echo, mut fans) = (Echo::default(), BTreeSet::new());
         for ((author, id), is_reply) in self.private(|private| private.reactions(post))? {
             if is_reply {
                 echo.replies += 1;
-            } else {
+            } else if !self.is_private_vote((author, id))? {
                 echo.likes += u64::from(fans.insert(author));
                 echo.own_like = echo.own_like.or((author == self.own).then_some(id));
             }

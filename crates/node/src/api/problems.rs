@@ -1,11 +1,14 @@
 //! The states of an account that the user has to act on, for as long as they last.
 
+use ourspace_store::Reader;
+
 use super::Node;
 use crate::{
     backup::automatic,
     device_trust::{self, DeviceApproval, OwnDevices},
     health::ServiceState,
     identity::{Identity, IdentityError},
+    phrases::are_pending,
     recover, successors,
     vault::{self, VaultState},
 };
@@ -30,6 +33,8 @@ pub enum AccountProblem {
     BackupFailed,
     /// The account has friends, and the user has not decided about the vault.
     NoVault,
+    /// The recovery phrase is not written down.
+    PendingPhrases,
 }
 
 impl Node {
@@ -60,15 +65,7 @@ impl Node {
             && private
                 .commitment(own)?
                 .is_some_and(|one| one.hash != grant.successor_hash);
-        let is_unproven = match recover::kept_in(&reader)? {
-            // Unfollowing the old account ends the search.
-            Some(statement) => {
-                let old = statement.succession.account;
-                reader.follow(old)?.is_some()
-                    && !successors::get(private, old)?.is_some_and(|one| one.is_proven())
-            }
-            None => false,
-        };
+        let is_unproven = is_unproven(&reader)?;
         let lacks_vault = vault::state(private, own)? == VaultState::NotSetUp
             && grant.epoch == trust.epoch
             && self.has_password()
@@ -90,6 +87,7 @@ impl Node {
                 AccountProblem::BackupFailed,
                 automatic::schedule(&reader)?.problem.is_some(),
             ),
+            (AccountProblem::PendingPhrases, are_pending(&reader, own)?),
             (AccountProblem::NoVault, lacks_vault),
         ];
         Ok(all
@@ -97,4 +95,16 @@ impl Node {
             .filter_map(|(problem, applies)| applies.then_some(problem))
             .collect())
     }
+}
+
+fn is_unproven(reader: &Reader<'_>) -> Result<bool, IdentityError> {
+    Ok(match recover::kept_in(reader)? {
+        // Unfollowing the old account ends the search.
+        Some(statement) => {
+            let old = statement.succession.account;
+            reader.follow(old)?.is_some()
+                && !successors::get(reader.private()?, old)?.is_some_and(|one| one.is_proven())
+        }
+        None => false,
+    })
 }

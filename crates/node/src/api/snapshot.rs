@@ -111,10 +111,16 @@ impl<'n> Snapshot<'n> {
 
     /// The counts of replies, reposts and likes of a post, and the user's own reactions.
     pub fn reactions(&self, post: (Account, ItemId)) -> Result<Echo, ReadError> {
-        match self.private_item(post)? {
-            Some(_) => self.private_reactions(post),
-            None => self.with_remote_reactions(post, notices::echo(&self.reader, self.own, post)?),
+        let mut echo = match self.private_item(post)? {
+            Some(_) => self.private_reactions(post)?,
+            None => {
+                self.with_remote_reactions(post, notices::echo(&self.reader, self.own, post)?)?
+            }
+        };
+        if echo.replies > 0 {
+            echo.replies = echo.replies.saturating_sub(self.rejected_replies(post)?);
         }
+        Ok(echo)
     }
 
     /// The position of a post in timelines, if it is stored.

@@ -83,11 +83,24 @@ pub enum TargetError {
     Onion(#[from] OnionError),
 }
 
+impl FollowTarget {
+    /// The link in a pasted invitation, if it has exactly one among other words.
+    #[must_use]
+    pub fn link_in(text: &str) -> Option<&str> {
+        let mut links = text
+            .split(is_blank)
+            .filter(|word| word.starts_with("ourspace:0x"));
+        links
+            .next()
+            .filter(|link| links.next().is_none() && !text.trim_matches(is_blank).starts_with(link))
+    }
+}
+
 impl FromStr for FollowTarget {
     type Err = TargetError;
 
     fn from_str(text: &str) -> Result<Self, TargetError> {
-        let text = text.trim_matches(is_blank);
+        let text = Self::link_in(text).unwrap_or(text).trim_matches(is_blank);
         if PaymentRequest::is_meant(text) {
             return match payment_uri(text).parse() {
                 Ok(PaymentRequest {
@@ -227,6 +240,9 @@ impl FromStr for Who {
     type Err = TargetError;
 
     fn from_str(text: &str) -> Result<Self, TargetError> {
+        if FollowTarget::link_in(text).is_some() {
+            return Err(TargetError::NoAccount);
+        }
         // A payment must not lose the chain that its recipient has named.
         if !PaymentRequest::is_meant(text) && without_chain(text.trim_matches(is_blank)).is_some() {
             return Ok(Self::Account(text.parse()?));

@@ -2,11 +2,11 @@
 
 use ourspace_protocol::{
     account::Account,
-    feed::model::{Item, ItemId, ItemKey, Target},
+    feed::model::{Item, ItemId, ItemKey, Kind, Target},
 };
 use ourspace_store::{Cursor, Hit, Search, SearchCursor, Timeline};
 
-use super::{Reply, Snapshot, Subject, Thread};
+use super::{DisplayNameError, Reply, Snapshot, Subject, Thread};
 use crate::{
     notices::{self, Branch, Outline, ThreadError},
     read::ReadError,
@@ -53,7 +53,7 @@ impl Snapshot<'_> {
             let page = self.reader.home_timeline(self.own, from, limit)?;
             let private =
                 self.private(|private| private.home_timeline(self.own, from, limit + 1))?;
-            let (hits, next) = merge(page, private, limit);
+            let (hits, next) = self.without_hidden_reposts(merge(page, private, limit))?;
             let mut once = Vec::with_capacity(hits.len());
             for hit in hits {
                 if !self.is_cross_post(hit.account, &hit.item)? {
@@ -82,22 +82,37 @@ impl Snapshot<'_> {
             for member in &members {
                 private.extend(self.private_posts(*member, from, limit + 1)?);
             }
-            Ok(merge(page, private, limit))
+            self.without_hidden_reposts(merge(page, private, limit))
         })?;
         Ok(Some(Timeline { hits, next }))
     }
 
+    fn without_hidden_reposts<C>(
+        &self,
+        (mut hits, next): (Vec<Hit>, C),
+    ) -> Result<(Vec<Hit>, C), ReadError> {
+        let hidden = self.timeline_options()?.hidden_reposts;
+        hits.retain(|hit| hit.item.kind != Kind::Repost || !hidden.contains(&hit.account));
+        Ok((hits, next))
+    }
+
     /// Posts that contain all words of `query`, newest first, and the cursor of the next page.
+    /// There are none if [`parse_query`](Self::parse_query) finds no single author.
     pub fn search(
         &self,
         query: &str,
         from: Option<SearchCursor>,
         limit: usize,
     ) -> Result<(Vec<Hit>, Option<SearchCursor>), ReadError> {
+        let (account, query) = match self.parse_query(query) {
+            Ok(parsed) => parsed,
+            Err(DisplayNameError::Read(error)) => return Err(error),
+            Err(_) => return Ok((Vec::new(), None)),
+        };
         self.fill(from, limit, |from, limit| {
             let search = Search {
-                query,
-                account: None,
+                query: &query,
+                account,
                 from,
                 limit,
             };
@@ -171,15 +186,18 @@ impl Snapshot<'_> {
         }
     }
 
-    /// The thread around a post. Muted and block-listed replies are left out, except the post that
+    /// The thread around a post. Muted, block-listed and disallowed replies are left out, except the post that
     /// was asked for.
     ///
     /// # Errors
     /// [`ThreadError::Unknown`] if nothing of the thread is stored.
     pub fn thread(&self, account: Account, id: ItemId) -> Result<Thread, ThreadError> {
+        let root = self.thread_root(account, id)?;
+        let is_limited = self.limits_replies(root)?;
         let shown = |author, item: &Item| {
             (author, item.id) == (account, id) && !self.filter.withholds(author, item)
                 || !self.filter.mutes(author, item)
+                    && (!is_limited || self.may_reply(root, author).unwrap_or(false))
                     && self.listing(Subject::Item(author, item.id)).is_none()
         };
         let mut replies = Vec::new();
@@ -231,10 +249,18 @@ impl Snapshot<'_> {
 
     /// The IDs of a thread in order, for showing it in parts with [`reply`](Self::reply).
     pub fn thread_outline(&self, account: Account, id: ItemId) -> Result<Outline, ReadError> {
-        match self.private_outline((account, id))? {
-            Some(outline) => Ok(outline),
-            None => notices::outline(&self.reader, account, id),
+        let mut outline = match self.private_outline((account, id))? {
+            Some(outline) => outline,
+            None => notices::outline(&self.reader, account, id)?,
+        };
+        if self.limits_replies(outline.root)? {
+            for reply in std::mem::take(&mut outline.replies) {
+                if reply.key == (account, id) || self.may_reply(outline.root, reply.key.0)? {
+                    outline.replies.push(reply);
+                }
+            }
         }
+        Ok(outline)
     }
 
     /// A reply of an outline, unless it is muted. Check [`listing`](Self::listing) before showing it.

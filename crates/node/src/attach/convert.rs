@@ -28,10 +28,10 @@ const INSTALL: &str = match SYSTEM {
         "install ffmpeg or heif-convert on your PATH and try again, or export it as JPEG"
     }
     _ => {
-        "install heif-convert (`apt install libheif-examples`, `dnf install libheif-tools` or `brew install libheif`) and try again, or export it as JPEG"
+        "install heif-convert 1.18 or later (`apt install libheif-examples`, on Ubuntu with `libheif-plugin-libde265`; `dnf install libheif-tools` or `brew install libheif`) and try again, or export it as JPEG"
     }
 };
-const FAILED: &str = "the installed heif-convert or ffmpeg could not decode it; unless it is damaged, install or update libheif with its HEVC and AV1 decoders, or export it as JPEG";
+const FAILED: &str = "the installed heif-convert or ffmpeg could not decode it; photos from iOS 18 and later need libheif 1.18 or later and its HEVC decoder, `libheif-plugin-libde265` (on Debian 12, from bookworm-backports); install those, or export it as JPEG";
 
 fn installed(program: &str) -> Option<PathBuf> {
     let path = env::var_os("PATH")?;

@@ -18,6 +18,7 @@ use super::{
 use crate::{
     home::Home,
     identity::IdentityError,
+    polls::Poll,
     publish::{PublishError, publish},
 };
 
@@ -105,7 +106,9 @@ fn apply(mut item: Item, edit: Edit, named: &NamedMentions) -> Result<Item, Publ
     if let Some(text) = edit.text {
         // An address that was mistyped in the old text was never a mention.
         let old = inline::mentions(&item.text).unwrap_or_default();
-        item.text = fit::text(&text)?;
+        item.text = fit::text(
+            &Poll::of(&item).map_or_else(|| text.clone(), |poll| poll.with_options(&text)),
+        )?;
         let mentions = &mut item.labels.mentions;
         mentions.retain(|account| !old.contains(account) && !named.old.contains(account));
         for account in inline::mentions(&item.text)?

@@ -9,9 +9,9 @@ use ourspace_protocol::{
     time::{MAX_MILLIS, Millis, rfc3339},
 };
 
-use crate::{autolink, publish::PublishError};
+use crate::{autolink, markdown_source, publish::PublishError};
 
-pub(super) fn options(text: impl Into<String>) -> PublishError {
+pub(crate) fn options(text: impl Into<String>) -> PublishError {
     PublishError::AccountOptions(text.into())
 }
 
@@ -23,7 +23,10 @@ pub(super) fn text(text: &str) -> Result<String, PublishError> {
     let from = text
         .find(|c: char| !c.is_whitespace())
         .map_or(text.len(), |at| text[..at].rfind('\n').map_or(0, |n| n + 1));
-    let text = autolink::end_at_punctuation(&text[from..]);
+    let mut text = autolink::end_at_punctuation(&text[from..]).into_owned();
+    if text.len() <= limits::TEXT_BYTES {
+        text = markdown_source::keep_literals(&text);
+    }
     if text.len() > limits::TEXT_BYTES {
         return Err(options(format!(
             "the text is too long ({} bytes, limit {}); split it into several posts",
@@ -31,7 +34,7 @@ pub(super) fn text(text: &str) -> Result<String, PublishError> {
             limits::TEXT_BYTES
         )));
     }
-    Ok(text.into_owned())
+    Ok(text)
 }
 
 /// Normalizes a single-line value. Returns `None` if it is empty.
@@ -85,7 +88,7 @@ pub(super) fn date(date: Millis, now: Millis) -> Result<Millis, PublishError> {
 }
 
 /// The earliest time after `last` and not before `now`, so that the change wins a merge.
-pub(super) fn after(last: Millis, now: Millis) -> Millis {
+pub(crate) fn after(last: Millis, now: Millis) -> Millis {
     now.max(last.saturating_add(1)).min(MAX_MILLIS)
 }
 

@@ -19,6 +19,7 @@ pub use delete::delete;
 pub use draft::{Draft, Edit, Key, Posted, Relation};
 pub use edit::edit;
 pub(crate) use edit::{NamedMentions, edit_mentioning, edited};
+pub(crate) use fit::{after, options as refusal};
 pub use follow::{follow, unfollow};
 pub use ids::fresh_id;
 pub(crate) use inline::mentioned_names;

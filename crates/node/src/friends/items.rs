@@ -137,6 +137,9 @@ fn reason(row: &PrivateItem, own: Account) -> Option<(Reason, Option<ItemId>)> {
     };
     match row.item.kind {
         Kind::Reply if target.is_some() => Some((Reason::Reply, target)),
+        Kind::Like if target.is_some() && row.item.more.contains_key(crate::polls::VOTE) => {
+            Some((Reason::Vote, target))
+        }
         Kind::Like if target.is_some() => Some((Reason::Like, target)),
         Kind::Quote if target.is_some() => Some((Reason::Quote, target)),
         Kind::Reply if row.root.0 == own => Some((Reason::Thread, Some(row.root.1))),

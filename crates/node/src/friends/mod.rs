@@ -28,6 +28,7 @@ pub(crate) mod manage;
 mod media;
 pub(crate) mod outbox;
 pub(crate) mod own_state;
+pub(crate) mod payment_notice;
 mod pending;
 pub(crate) mod posts;
 pub(crate) mod preferences;

@@ -122,7 +122,7 @@ fn same_like(session: &Session<'_>, like: &Item) -> Result<Option<ItemId>, Frien
             && session
                 .private
                 .item(id)?
-                .is_some_and(|old| old.item.about == like.about)
+                .is_some_and(|old| old.item.about == like.about && old.item.more == like.more)
         {
             return Ok(Some(id.1));
         }

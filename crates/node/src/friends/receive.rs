@@ -22,8 +22,8 @@ use ourspace_protocol::{
 use ourspace_store::{CarrierState, PrivateNotice, StoreError, Writer};
 
 use super::{
-    FriendError, FriendState, guarded, items, pending, preferences,
-    requests::{self, Request},
+    FriendError, FriendState, guarded, items, payment_notice, pending, preferences,
+    requests::{self, Opened, Request},
     roster,
 };
 use crate::{
@@ -84,7 +84,13 @@ pub(crate) fn requests(home: &Home, now: Millis) -> Result<bool, FriendError> {
         let mut dropped: u64 = writer.setting(REQUESTS_DROPPED)?.unwrap_or(0);
         for request in opened.into_iter().filter_map(Result::transpose) {
             let receiver = Receiver::new(writer, own, now);
-            dropped += u64::from(!request.map_or(Ok(false), |request| receiver.request(&request))?);
+            dropped += u64::from(!match request {
+                Ok(Opened::Request(request)) => receiver.request(&request)?,
+                Ok(Opened::Payment(key, name, claim)) => {
+                    payment_notice::receive(writer, (own, now), &key, &name, claim)?
+                }
+                Err(_) => false,
+            });
         }
         writer.put_setting(REQUESTS_DROPPED, &dropped)?;
         writer.put_setting(REQUESTS_READ, &last.came)?;

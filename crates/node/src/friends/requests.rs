@@ -1,4 +1,5 @@
-//! The format of friend requests (spec 11.8): an ordinary notice, signed by a one-time account.
+//! The format of friend requests and payment claims (spec 11.8): an ordinary notice, signed by a
+//! one-time account.
 //!
 //! Mailboxes of every version store it, and learn only its recipient. The recipient may not have
 //! published an encryption key yet, so it is encrypted to the keys that sign their records.
@@ -28,10 +29,21 @@ use ourspace_protocol::{
 use ourspace_store::KeptNotice;
 use ourspace_wallet::SecretKey;
 
+use crate::payments::claim::Claim;
+
 /// What versions without friends show instead.
 const FALLBACK: &str = "Someone sent you a friend request. Update OurSpace to see it.";
+const PAYMENT_FALLBACK: &str = "Someone says they sent you money. Update OurSpace to see it.";
 
-/// A verified request, or the cancellation of one.
+/// A verified notice.
+#[derive(Debug)]
+pub(super) enum Opened {
+    Request(Request),
+    /// The sender's key and name, and their claim of a payment.
+    Payment(DeviceKey, String, Claim),
+}
+
+/// A request, or the cancellation of one.
 #[derive(Debug)]
 pub(super) struct Request {
     pub(super) status: Status,
@@ -61,7 +73,15 @@ pub(super) fn seal(
         device,
         rng,
     )?;
-    let mut item = Item::new(REQUEST, now, FALLBACK);
+    let mut item = Item::new(
+        REQUEST,
+        now,
+        if message.statuses.is_empty() {
+            PAYMENT_FALLBACK
+        } else {
+            FALLBACK
+        },
+    );
     item.labels.mentions.push(to);
     item.more = Carrier::new(payload).to_more().ok_or(Invalid::Format)?;
     let changes = Changes {
@@ -100,7 +120,7 @@ pub(super) fn open(
     kept: &KeptNotice,
     own: Account,
     device: &SecretKey,
-) -> Result<Option<Request>, Invalid> {
+) -> Result<Option<Opened>, Invalid> {
     let notice = check(&kept.record, &kept.delta)?;
     let carrier = notice
         .item(REQUEST)
@@ -113,14 +133,17 @@ pub(super) fn open(
         return Ok(None);
     };
     let key = DeviceKey::verify(&message.device_key)?;
-    match message.statuses[..] {
-        [status] if status.account == key.account && signer == key.device && key.account != own => {
-            Ok(Some(Request {
-                status,
-                key,
-                name: message.name,
-            }))
-        }
+    let claim = message
+        .chat
+        .and_then(|chat| Claim::parse(&chat.messages.first()?.text));
+    match (&message.statuses[..], claim) {
+        _ if signer != key.device || key.account == own => Err(Invalid::Signature),
+        (&[status], _) if status.account == key.account => Ok(Some(Opened::Request(Request {
+            status,
+            key,
+            name: message.name,
+        }))),
+        ([], Some(claim)) => Ok(Some(Opened::Payment(key, message.name, claim))),
         _ => Err(Invalid::Signature),
     }
 }

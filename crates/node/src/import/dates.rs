@@ -16,7 +16,7 @@ const MAX_BYTES: usize = 160;
 const EPOCH: i64 = 0;
 
 /// Parses a date. Returns `None` if it is invalid or past the protocol's maximum.
-pub(super) fn parse(text: &str) -> Option<Millis> {
+pub(crate) fn parse(text: &str) -> Option<Millis> {
     let at = Millis::try_from(signed(text)?.max(EPOCH)).ok()?;
     (at <= MAX_MILLIS).then_some(at)
 }

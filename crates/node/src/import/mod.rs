@@ -11,13 +11,13 @@
 //! The whole source is read before anything is modified and
 //! is committed as one change, so an interrupted import leaves the data directory as it was.
 
-mod archives;
+pub(crate) mod archives;
 mod chapters;
 mod charset;
 mod choices;
 mod collector;
 mod convert;
-mod dates;
+pub(crate) mod dates;
 mod detached;
 mod draft;
 mod error;

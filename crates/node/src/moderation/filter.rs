@@ -12,7 +12,7 @@ use super::{
     block_lists::{self, BlockLists, Cache, Listing, Subject},
     words,
 };
-use crate::{notices, read::ReadError, successors};
+use crate::{notices, read::ReadError, reply_policy, successors};
 
 /// The mutes and block lists of one snapshot. They never hide the user's own posts.
 #[derive(Debug)]
@@ -55,7 +55,8 @@ impl Filter {
         self.muted.is_empty() && self.block_lists.is_empty()
     }
 
-    /// Whether a timeline leaves out a post: it is muted or block-listed, or reposts one that is.
+    /// Whether a timeline leaves out a post: it is muted or block-listed, reposts one that is, or is a
+    /// reply that was not allowed.
     pub(crate) fn hides(
         &self,
         reader: &Reader<'_>,
@@ -68,11 +69,10 @@ impl Filter {
         let original = reposted(reader, item)?;
         let has_moved =
             self.moved.contains(&account) && !reader.private()?.is_private((account, item.id))?;
-        Ok(
-            has_moved
-                || hides(account, item)
-                || original.is_some_and(|(by, item)| hides(by, &item)),
-        )
+        Ok(has_moved
+            || account != self.own && reply_policy::rejects(reader, account, item)?
+            || hides(account, item)
+            || original.is_some_and(|(by, item)| hides(by, &item)))
     }
 
     /// Whether its author's profile leaves out a post: the post or its thread is muted, it reposts

@@ -8,6 +8,7 @@
 //! Money goes to the account's own address. No part of a feed can name another recipient.
 
 pub(crate) mod balances;
+pub(crate) mod claim;
 mod error;
 pub(crate) mod external;
 pub(crate) mod ledger;

@@ -6,15 +6,17 @@
 use ourspace_protocol::{
     account::Account,
     feed::model::{Item, ItemId, Target},
+    hash::sha256,
     notice::Reason,
-    payment::{Tip, Transfer},
+    payment::{Tip, Transfer, TxHash},
     seams::TxState,
     time::Millis,
 };
-use ourspace_store::{Reader, StoreError, Writer};
+use ourspace_store::{PrivateNotice, Reader, StoreError, Writer};
 use serde::{Deserialize, Serialize};
 
 use super::{
+    claim::Claim,
     error::PayError,
     model::{Asset, DAY, Status},
 };
@@ -32,13 +34,18 @@ const MAX_CHECKS: usize = 20;
 /// The first delay before a tip is checked again. It grows with the tip's age.
 const RETRY: Millis = 10_000;
 
-/// A tip for one of the user's posts.
+/// The reason of the notification about a payment that is not a tip.
+pub(crate) const PAYMENT: &str = "payment";
+
+/// A tip for one of the user's posts, or another payment.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Received {
     pub(crate) from: Account,
-    /// The like that claims it.
+    /// The like that claims it, or the ID of its notification.
     pub(crate) like: ItemId,
-    pub(crate) post: ItemId,
+    pub(crate) post: Option<ItemId>,
+    #[serde(default)]
+    pub(crate) note: String,
     /// When it arrived.
     pub(crate) date: Millis,
     pub(crate) tip: Tip,
@@ -62,7 +69,8 @@ impl Received {
         Some(Self {
             from,
             like: item.id,
-            post,
+            post: Some(post),
+            note: String::new(),
             date,
             tip: Tip::of(item).filter(|_| author == own)?,
             status: Status::Unconfirmed,
@@ -151,6 +159,62 @@ pub(crate) fn collect(home: &Home) -> Result<bool, PayError> {
     }
 }
 
+/// Stores the claim of a payment. It is announced once it is confirmed, or at once if the node checks nothing.
+pub(crate) fn add_payment(
+    writer: &Writer<'_>,
+    (own, from): (Account, Account),
+    Claim { tip, note }: Claim,
+    date: Millis,
+) -> Result<(), StoreError> {
+    let like = ItemId(
+        sha256(format!("{}/{}", tip.chain_id, tip.tx_hash).as_bytes())
+            .first_chunk()
+            .copied()
+            .unwrap_or_default(),
+    );
+    let payment = Received {
+        from,
+        like,
+        post: None,
+        note,
+        date,
+        tip,
+        status: Status::Unconfirmed,
+        decimals: None,
+        error: None,
+        next_check: 0,
+    };
+    if writer.setting::<Received>(&payment.key())?.is_none()
+        && writer.setting(crate::chains::USED)? != Some(true)
+    {
+        notify(writer, own, &payment, date)?;
+    }
+    add(writer, &[payment])
+}
+
+fn notify(
+    writer: &Writer<'_>,
+    own: Account,
+    payment: &Received,
+    now: Millis,
+) -> Result<(), StoreError> {
+    let (key, reason) = ((payment.from, payment.like), PAYMENT.to_owned());
+    writer.private().delete_notice(key)?;
+    match payment.status {
+        Status::Invalid => Ok(()),
+        _ => writer.private().put_notice(
+            own,
+            &PrivateNotice {
+                key,
+                reason,
+                about: None,
+                date: now,
+                came: now,
+            },
+        ),
+    }
+}
+
 fn add(writer: &Writer<'_>, tips: &[Received]) -> Result<(), StoreError> {
     for tip in tips {
         if writer.setting::<Received>(&tip.key())?.is_none() {
@@ -161,10 +225,10 @@ fn add(writer: &Writer<'_>, tips: &[Received]) -> Result<(), StoreError> {
     others.retain(|tip| tip.status != Status::Confirmed);
     others.sort_by_key(|tip| (tip.status == Status::Unconfirmed, tip.date));
     let surplus = others.len().saturating_sub(MAX_UNCONFIRMED);
-    others
-        .iter()
-        .take(surplus)
-        .try_for_each(|tip| writer.remove_setting(&tip.key()))
+    others.iter().take(surplus).try_for_each(|tip| {
+        writer.private().delete_notice((tip.from, tip.like))?;
+        writer.remove_setting(&tip.key())
+    })
 }
 
 /// The tips that wait for a check. With `due`, only those whose next check is not later.
@@ -186,7 +250,7 @@ pub(crate) fn check(
     chain: &Chain,
     tips: &[Received],
 ) -> Result<bool, PayError> {
-    let mut changed = false;
+    let (own, mut changed) = (online.home.account()?, false);
     for tip in tips
         .iter()
         .filter(|tip| tip.tip.chain_id == chain.id())
@@ -208,6 +272,9 @@ pub(crate) fn check(
                 Some(_) if tip.status == Status::Confirmed => tip.repeated(),
                 _ => tip,
             };
+            if tip.post.is_none() && tip.status != Status::Unconfirmed {
+                notify(writer, own, &tip, online.now)?;
+            }
             Ok(writer.put_setting(&tip.key(), &tip)?)
         })?;
         if failed {
@@ -260,4 +327,14 @@ fn judge(online: Online<'_>, chain: &Chain, mut received: Received) -> Result<Re
         received.decimals = described.map(|token| token.decimals);
     }
     Ok(received.with(Status::Confirmed, ""))
+}
+
+/// The claim that a sender made of a transaction.
+pub(crate) fn get(
+    reader: &Reader<'_>,
+    chain_id: u64,
+    hash: TxHash,
+    from: Account,
+) -> Result<Option<Received>, StoreError> {
+    reader.setting(&format!("{TIPS}{chain_id}/{hash}/{from}"))
 }

@@ -204,7 +204,7 @@ impl PaymentView {
                 to: own,
                 name: None,
                 display_name: read::name(reader, received.from)?,
-                post: Some(Target::Item(own, received.post)),
+                post: received.post.map(|post| Target::Item(own, post)),
                 announcement: None,
             },
             value: AmountView::new(&chain, received.asset(&chain), tip.amount),

@@ -350,6 +350,14 @@ impl Previews {
     }
 
     async fn newest_record(&self, account: Account) -> Option<Record> {
+        self.heads(account)
+            .await
+            .newest()
+            .map(|head| head.record().clone())
+    }
+
+    /// Looks up the newest records of an account's devices.
+    pub(crate) async fn heads(&self, account: Account) -> Heads {
         let mut results = resolve(
             &self.sources.resolvers,
             account,
@@ -363,7 +371,7 @@ impl Previews {
                 deadline = deadline.min(Instant::now() + SETTLE);
             }
         }
-        heads.newest().map(|head| head.record().clone())
+        heads
     }
 }
 

@@ -17,8 +17,16 @@ use crate::home::Home;
 /// # Errors
 /// As [`export`].
 pub fn archive(home: &Home, scratch: &Path, watch: &mut Watch<'_>) -> Result<File, ExportError> {
+    zipped(scratch, |site| export(home, site, None, watch).map(drop))
+}
+
+/// Packs the folder that `write` makes.
+pub(crate) fn zipped<E: From<FileError>>(
+    scratch: &Path,
+    write: impl FnOnce(&Path) -> Result<(), E>,
+) -> Result<File, E> {
     let failed = |source: io::Error| {
-        ExportError::from(FileError {
+        E::from(FileError {
             doing: "create the site archive in",
             path: scratch.to_owned(),
             source,
@@ -26,7 +34,7 @@ pub fn archive(home: &Home, scratch: &Path, watch: &mut Watch<'_>) -> Result<Fil
     };
     let folder = tempfile::tempdir_in(scratch).map_err(failed)?;
     let site = folder.path().join("site");
-    export(home, &site, None, watch)?;
+    write(&site)?;
     let file = tempfile::tempfile_in(scratch).map_err(failed)?;
     let mut packed = ZipWriter::new(file);
     pack(&mut packed, &site, "").map_err(failed)?;
@@ -45,7 +53,7 @@ fn pack(to: &mut ZipWriter<File>, folder: &Path, name: &str) -> io::Result<()> {
             continue;
         }
         // Media is already compressed.
-        let method = match name.starts_with("media/") {
+        let method = match name.contains("media/") {
             true => CompressionMethod::Stored,
             false => CompressionMethod::Deflated,
         };

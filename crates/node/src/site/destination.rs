@@ -12,7 +12,7 @@ use crate::home::Home;
 ///
 /// # Errors
 /// [`ExportError::InHome`]; [`ExportError::File`] if it is a file.
-pub(super) fn admit(home: &Home, to: &Path) -> Result<(), ExportError> {
+pub(crate) fn admit(home: &Home, to: &Path) -> Result<(), ExportError> {
     if to.exists() && !to.is_dir() {
         return Err(ExportError::File(FileError {
             doing: "export to",

@@ -6,7 +6,7 @@
 
 mod archive;
 pub mod blocks;
-mod destination;
+pub(crate) mod destination;
 mod error;
 mod export;
 pub mod folder;
@@ -20,6 +20,7 @@ pub mod record;
 mod start;
 mod sums;
 
+pub(crate) use archive::zipped;
 pub(crate) use hosts::is_of_host;
 pub(crate) use list::{is_unfinished, take_named};
 pub(crate) use sums::Sums;

@@ -6,7 +6,11 @@
 use std::{collections::BTreeMap, fmt::Write as _, path::Path};
 
 use jiff::{Timestamp, tz::TimeZone};
-use ourspace_node::{Home, api::PostView, view::AttachmentView};
+use ourspace_node::{
+    Home,
+    api::{PostDetails, PostView},
+    view::AttachmentView,
+};
 use ourspace_protocol::{account::Account, feed::clean::push_size};
 
 /// Maximum line width, for readability.
@@ -66,6 +70,61 @@ pub(crate) fn size(bytes: u64) -> String {
 pub(crate) fn counted(count: u64, what: &str) -> String {
     let end = if count == 1 { "" } else { "s" };
     format!("{count} {what}{end}")
+}
+
+/// The items, with their polls, pins and reply limits written into their texts.
+pub(crate) fn readable(all: &[PostDetails]) -> Vec<PostView> {
+    let readable = |details: &PostDetails| {
+        let (mut post, mut text) = (details.post.clone(), details.text.clone());
+        if let Some(poll) = &details.poll {
+            for (number, option) in (1..).zip(&poll.options) {
+                let mark = if poll.own_vote == Some(number) {
+                    " ✓"
+                } else {
+                    ""
+                };
+                push(
+                    &mut text,
+                    format_args!(
+                        "\n{number}. {} ({}){mark}",
+                        option.title,
+                        counted(option.votes, "vote")
+                    ),
+                );
+            }
+            let verb = if poll.ended { "ended" } else { "ends" };
+            push(
+                &mut text,
+                format_args!("\n[poll {verb} {}]", local_date(&poll.ends)),
+            );
+        }
+        text.extend(
+            details
+                .replies
+                .map(|policy| format!("\n[who can reply: {}]", policy.name())),
+        );
+        text.extend(details.pinned.then_some("\n[pinned]"));
+        post.item.content.content_text = text;
+        post
+    };
+    all.iter().map(readable).collect()
+}
+
+/// Markdown without the backslashes that keep `*`, `_` and `~` literal, except in code.
+fn unescaped(text: &str) -> String {
+    let prose = |part: &str| {
+        part.replace("\\*", "*")
+            .replace("\\_", "_")
+            .replace("\\~", "~")
+    };
+    let parts = text.split('`').enumerate().map(|(at, part)| {
+        if at % 2 == 0 {
+            prose(part)
+        } else {
+            part.to_owned()
+        }
+    });
+    parts.collect::<Vec<_>>().join("`")
 }
 
 /// Formats items, separated by blank lines.
@@ -134,7 +193,7 @@ pub(crate) fn item(item: &PostView) -> String {
     if !content.content_text.is_empty() {
         push(
             &mut out,
-            format_args!("\n{}", wrapped(&content.content_text, "  ")),
+            format_args!("\n{}", wrapped(&unescaped(&content.content_text), "  ")),
         );
     }
     for (n, attachment) in (1..).zip(&content.attachments) {

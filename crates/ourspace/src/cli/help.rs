@@ -14,12 +14,22 @@ const GROUPS: [(&str, &[&str]); 13] = [
     (
         "Posting",
         &[
-            "post", "reply", "like", "repost", "edit", "delete", "profile",
+            "post", "reply", "like", "repost", "vote", "article", "drafts", "edit", "delete",
+            "pin", "unpin", "profile", "website",
         ],
     ),
     (
         "Reading",
-        &["timeline", "notifications", "thread", "show", "search"],
+        &[
+            "timeline",
+            "notifications",
+            "thread",
+            "show",
+            "reactions",
+            "search",
+            "hashtags",
+            "reposts",
+        ],
     ),
     (
         "Following",
@@ -54,6 +64,7 @@ const GROUPS: [(&str, &[&str]); 13] = [
     (
         "Backup and recovery",
         &[
+            "phrases",
             "backup",
             "backups",
             "restore",

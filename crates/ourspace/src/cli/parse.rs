@@ -273,6 +273,21 @@ pub(crate) fn described(text: &str) -> Result<(usize, String), String> {
     }
 }
 
+/// A duration such as `90s`, `30m`, `6h` or `7d`, in seconds.
+pub(crate) fn seconds(text: &str) -> Result<u64, String> {
+    let units = [('s', 1), ('m', 60), ('h', 3_600), ('d', 86_400)];
+    let seconds = |(unit, factor)| {
+        text.strip_suffix(unit)?
+            .parse::<u64>()
+            .ok()?
+            .checked_mul(factor)
+    };
+    units
+        .into_iter()
+        .find_map(seconds)
+        .ok_or_else(|| "expected a duration such as 30m, 6h or 7d".to_owned())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -49,7 +49,7 @@ await go('/')
 assert.deepEqual(await group(), turns)
 assert.equal(await ada.inputValue('#text'), 'half a thought')
 
-await ada.fill('#text', '2*3*4 <img src=x>')
+await ada.fill('#text', '2 *3* 4 <img src=x>')
 assert.equal(await ada.textContent('.rendered em:visible'), '3')
 assert.equal(await ada.locator('.rendered img').count(), 0)
 await inspect(ada, 'conversation')

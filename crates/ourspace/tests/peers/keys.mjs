@@ -3,7 +3,6 @@
 import { createRequire } from 'node:module'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { phraseAnswers } from './tests/peers/common.mjs'
 
 const job = JSON.parse(process.argv.at(-1))
 const require = createRequire(join(job.modules, 'x.js'))
@@ -40,9 +39,6 @@ await type('[name=name]', 'Ada')
 await type('[name=password]', 'correct horse')
 await type('[name=again]', 'correct horse')
 await page.keyboard.press('Enter')
-await page.waitForSelector('.words li')
-for (const [field, word] of await phraseAnswers(page, () => press('form .button'))) await type(field, word)
-await press('form .button')
 await page.waitForSelector('#composer')
 await press('form[action="/look"] button')
 await page.waitForSelector('.post', { timeout: 90_000 })

@@ -1,6 +1,6 @@
 // The first run of an installed app: creates the account, and posts a photo under a name that Windows reserves.
 import { readFileSync } from 'node:fs'
-import { complaints, job, launch, open, phraseAnswers } from './tests/peers/common.mjs'
+import { complaints, job, launch, open } from './tests/peers/common.mjs'
 
 const browser = await launch()
 const page = await open(browser, job.app)
@@ -9,9 +9,6 @@ await page.fill('[name=name]', 'Zoë')
 await page.fill('[name=password]', job.password)
 await page.fill('[name=again]', job.password)
 await page.keyboard.press('Enter')
-await page.waitForSelector('.words li')
-for (const [field, word] of await phraseAnswers(page, () => page.click('form .button'))) await page.fill(field, word)
-await page.click('form .button')
 await page.waitForSelector('#composer')
 await page.waitForLoadState()
 await page.setInputFiles('[data-choose]', { name: 'CON.jpg', mimeType: 'image/jpeg', buffer: readFileSync(job.photo) })

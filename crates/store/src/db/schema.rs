@@ -37,15 +37,17 @@ const MIGRATIONS: &[&str] = &[
     ADDED[2],
     ADDED[3],
     ADDED[4],
+    ADDED[5],
 ];
 
 /// The migrations since release 0.1.0, which only add tables.
-const ADDED: [&str; 5] = [
+const ADDED: [&str; 6] = [
     include_str!("../../migrations/0014_friends.sql"),
     include_str!("../../migrations/0015_messages.sql"),
     include_str!("../../migrations/0016_address_book.sql"),
     include_str!("../../migrations/0017_recovery.sql"),
     include_str!("../../migrations/0018_other_networks.sql"),
+    include_str!("../../migrations/0019_drafts.sql"),
 ];
 /// The layouts of releases 0.1.0 and 0.2.0. They can be read without the rest of [`ADDED`].
 pub(crate) const RELEASED: [i64; 2] = [13, 16];

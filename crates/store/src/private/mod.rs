@@ -17,6 +17,7 @@ pub(crate) mod address_book;
 mod carriers;
 pub(crate) mod contact_topics;
 pub(crate) mod contacts;
+mod drafts;
 pub(crate) mod files;
 pub(crate) mod foreign_accounts;
 pub(crate) mod foreign_copies;

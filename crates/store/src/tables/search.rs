@@ -53,7 +53,7 @@ pub struct Search<'q> {
     /// post has all the words, the last one matches as a prefix, provided it has at least three
     /// letters.
     pub query: &'q str,
-    /// Only posts of this account.
+    /// Only posts of this account. An empty query then matches all of them.
     pub account: Option<Account>,
     /// Cursor from the previous page.
     pub from: Option<SearchCursor>,
@@ -130,29 +130,35 @@ pub(crate) fn find(
     // matches would all be merged before the first result.
     let mut query = words.query(search.query, false)?;
     if !query.words.is_empty()
-        && candidates(view, (&query.words, private), (i64::MAX, 1))?.is_empty()
+        && candidates(view, (&query.words, private), search.account, (i64::MAX, 1))?.is_empty()
     {
         query = words.query(search.query, true)?;
     }
     let mut found = Found::default();
-    if query.words.is_empty() || search.limit == 0 {
+    let lists_all = search.query.is_empty() && search.account.is_some();
+    if query.words.is_empty() && !lists_all || search.limit == 0 {
         return Ok(found);
     }
-    let exact = query.phrases.is_empty() && search.account.is_none();
-    let batch = if exact { search.limit } else { BATCH };
+    let batch = if query.phrases.is_empty() {
+        search.limit
+    } else {
+        BATCH
+    };
     let mut before = search.from.map_or(i64::MAX, |from| from.0);
     let mut looked_at = 0;
     while found.hits.len() < search.limit && looked_at < MAX_CANDIDATES.max(search.limit) {
-        let mut some = candidates(view, (&query.words, private), (before, batch))?;
+        let mut some = candidates(
+            view,
+            (&query.words, private),
+            search.account,
+            (before, batch),
+        )?;
         let Some(last) = some.last() else {
             return Ok(ordered(found));
         };
         let more = some.len() == batch;
         before = last.label;
         looked_at += some.len();
-        if let Some(account) = search.account {
-            some.retain(|candidate| candidate.hit.account == account);
-        }
         if !query.phrases.is_empty() {
             keep_phrases(words, &query.phrases, &mut some)?;
         }
@@ -207,23 +213,37 @@ fn keep_phrases(
 fn candidates(
     view: View<'_>,
     (words, private): (&str, bool),
+    account: Option<Account>,
     (before, limit): (i64, usize),
 ) -> Result<Vec<Candidate>, StoreError> {
     // Sort inside the index; sorting after the join would look up every match.
-    let mut find = view.conn.prepare_cached(
+    let labels = match words {
+        "" => "SELECT label AS rowid FROM post JOIN account ON number = account WHERE address = ?5 AND +label < ?2
+               UNION ALL SELECT label FROM private_item WHERE ?4 AND is_post AND address = ?5 AND label < ?2",
+        _ => "SELECT rowid FROM search WHERE search MATCH ?1 AND rowid < ?2
+              AND (?4 OR NOT EXISTS (SELECT 1 FROM private_item WHERE label = search.rowid))
+              AND (?5 IS NULL OR ?5 = coalesce(
+                (SELECT address FROM post JOIN account ON number = account WHERE label = search.rowid),
+                (SELECT address FROM private_item WHERE label = search.rowid)))",
+    };
+    let mut find = view.conn.prepare_cached(&format!(
         "SELECT post.date, post.id, post.source, hit.rowid,
                 coalesce(account.address, private_item.address), private_item.source
-         FROM (SELECT rowid FROM search WHERE search MATCH ?1 AND rowid < ?2
-                 AND (?4 OR NOT EXISTS (SELECT 1 FROM private_item WHERE label = search.rowid))
-               ORDER BY rowid DESC LIMIT ?3) AS hit
+         FROM ({labels} ORDER BY rowid DESC LIMIT ?3) AS hit
          LEFT JOIN post ON post.label = hit.rowid
          LEFT JOIN account ON account.number = post.account
          LEFT JOIN private_item ON private_item.label = hit.rowid
          WHERE post.label IS NOT NULL OR private_item.label IS NOT NULL
-         ORDER BY hit.rowid DESC",
-    )?;
+         ORDER BY hit.rowid DESC"
+    ))?;
     let limit = i64::try_from(limit).unwrap_or(i64::MAX);
-    let mut rows = find.query(params![words, before, limit, private])?;
+    let mut rows = find.query(params![
+        words,
+        before,
+        limit,
+        private,
+        account.map(|account| account.0)
+    ])?;
     let mut some = Vec::new();
     while let Some(row) = rows.next()? {
         let item = match row.get_ref(5)?.as_str() {

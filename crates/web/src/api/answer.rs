@@ -260,7 +260,8 @@ macro_rules! problems {
 problems!(failed: ourspace_node::HomeError, ourspace_node::read::ReadError,
     ourspace_node::webfeeds::WebFeedError, std::io::Error);
 problems!(refused: ourspace_node::publish::PublishError, ourspace_node::attach::AttachError,
-    ourspace_node::follows::FollowError, ourspace_node::friends::FriendError);
+    ourspace_node::follows::FollowError, ourspace_node::friends::FriendError,
+    ourspace_node::website::WebsiteError);
 
 impl From<ModerationError> for Problem {
     fn from(error: ModerationError) -> Self {

@@ -19,6 +19,13 @@ macro_rules! schemas {
 /// Response schemas, shared with the CLI.
 const SCHEMAS: &[(&str, &str)] = schemas![
     "attachment",
+    "article-draft",
+    "drafts",
+    "reactions",
+    "phrases",
+    "timeline-options",
+    "website",
+    "website-publish",
     "audience",
     "balance",
     "call",

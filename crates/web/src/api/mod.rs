@@ -10,12 +10,14 @@ mod call;
 mod connections;
 mod contacts;
 mod describe;
+mod drafts;
 mod export;
 mod follow_options;
 mod friends;
 mod gittorrent;
 mod hosts;
 mod import;
+mod interact;
 mod message_files;
 mod messages;
 mod names;
@@ -29,6 +31,7 @@ mod suggestions;
 mod tokens;
 mod tor;
 mod uploads;
+mod website;
 mod write;
 
 use std::{collections::BTreeMap, sync::Arc};
@@ -141,6 +144,9 @@ fn routes() -> impl Iterator<Item = &'static Route> {
         .chain(hosts::ROUTES)
         .chain(connections::ROUTES)
         .chain(import::ROUTES)
+        .chain(interact::ROUTES)
+        .chain(drafts::ROUTES)
+        .chain(website::ROUTES)
         .chain(recovery::ROUTES)
 }
 

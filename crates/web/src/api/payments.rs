@@ -100,7 +100,7 @@ fn balance(call: &ApiCall) -> Result<Answer, Problem> {
 fn list(call: &ApiCall) -> Result<Answer, Problem> {
     let limit = call.limit()?;
     call.app.node.sync_payments(None)?;
-    Answer::of(&call.snapshot()?.payments(limit)?)
+    Answer::of(&call.snapshot()?.noted_payments(limit)?)
 }
 
 #[derive(Debug, Default, Deserialize)]
@@ -111,6 +111,8 @@ struct Draft {
     token: Option<String>,
     chain: Option<String>,
     post: Option<String>,
+    note: Option<String>,
+    notify: Option<bool>,
 }
 
 fn prepare(call: &ApiCall) -> Result<Answer, Problem> {
@@ -120,6 +122,8 @@ fn prepare(call: &ApiCall) -> Result<Answer, Problem> {
         token,
         chain,
         post,
+        note,
+        notify,
     } = call.sent()?;
     let request = PayRequest {
         to,
@@ -130,6 +134,11 @@ fn prepare(call: &ApiCall) -> Result<Answer, Problem> {
         post,
     };
     let payment = call.app.node.prepare_payment(&request)?;
+    if notify != Some(false) {
+        call.app
+            .node
+            .notify_recipient(&payment, &note.unwrap_or_default())?;
+    }
     let answer = describe(call, &payment)?;
     Ok(match payment.progress.status {
         Status::Prepared => answer.made(),

@@ -303,5 +303,7 @@ pub(super) fn health(call: &ApiCall) -> Result<Answer, Problem> {
 
 pub(super) fn invite(call: &ApiCall) -> Result<Answer, Problem> {
     let node = &call.app.node;
-    Answer::of(&node.named_invite(Handle::current().block_on(node.invite()))?)
+    let invite = node.named_invite(Handle::current().block_on(node.invite()))?;
+    let text = crate::explain::Explain::english().invitation(node, &invite.invite.link)?;
+    Ok(Answer::of(&invite)?.with("text", text.into()))
 }

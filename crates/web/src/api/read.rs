@@ -1,7 +1,7 @@
 //! Read-only endpoints.
 
 use ourspace_node::{
-    api::{AccountQuery, Cursor, PostView, SearchCursor, Snapshot, Timeline},
+    api::{AccountQuery, Cursor, PostDetails, SearchCursor, Snapshot, Timeline},
     follows as following, read, webfeeds,
 };
 use ourspace_protocol::{
@@ -28,10 +28,10 @@ impl ApiCall {
     }
 
     /// An item that the caller may see.
-    pub(super) fn view(&self, account: Account, id: ItemId) -> Result<PostView, Problem> {
-        self.snapshot()?
-            .view(account, id)?
-            .ok_or_else(Problem::absent)
+    pub(super) fn view(&self, account: Account, id: ItemId) -> Result<PostDetails, Problem> {
+        let snapshot = self.snapshot()?;
+        let item = snapshot.item(account, id)?.ok_or_else(Problem::absent)?;
+        Ok(snapshot.details(account, &item)?)
     }
 
     pub(super) fn account(&self) -> Result<Account, Problem> {
@@ -75,7 +75,10 @@ impl ApiCall {
 }
 
 /// A page of items with the next page's cursor.
-pub(super) fn page(items: &[PostView], next: Option<String>) -> Result<Answer, Problem> {
+pub(super) fn page(
+    items: &[impl serde::Serialize],
+    next: Option<String>,
+) -> Result<Answer, Problem> {
     let mut body = json!({ "items": items });
     if let Some(next) = next {
         body["next"] = next.into();
@@ -91,7 +94,7 @@ pub(super) fn timeline(call: &ApiCall) -> Result<Answer, Problem> {
 
 fn posts(snapshot: &Snapshot<'_>, found: &Timeline) -> Result<Answer, Problem> {
     page(
-        &snapshot.views(&found.hits)?,
+        &snapshot.page_details(&found.hits)?,
         found.next.map(|next| next.to_string()),
     )
 }
@@ -133,7 +136,7 @@ pub(super) fn search(call: &ApiCall) -> Result<Answer, Problem> {
         .snapshot()?
         .search(query, from.map(SearchCursor), call.limit()?)?;
     let page = page(
-        &call.snapshot()?.views(&hits)?,
+        &call.snapshot()?.page_details(&hits)?,
         next.map(|next| next.0.to_string()),
     )?;
     Ok(match call.app.node.searched_account(query, false) {

@@ -18,6 +18,12 @@ use super::{
 
 pub(super) const ROUTES: &[Route] = &[
     route(
+        ("GET", "/phrases"),
+        "Get whether the user has yet to write down their recovery phrase.",
+        Some("phrases"),
+        phrases,
+    ),
+    route(
         ("GET", "/moves"),
         "List the accounts that have moved to a successor.",
         Some("moves"),
@@ -324,4 +330,8 @@ fn repair(call: &ApiCall) -> Result<Answer, Problem> {
         .map_err(Problem::failed)?;
     report.redated = clock && node.repair_clock(key.as_ref())?;
     Answer::of(&report)
+}
+
+fn phrases(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&json!({ "pending": call.app.node.has_pending_phrases()? }))
 }

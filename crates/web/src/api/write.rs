@@ -5,10 +5,12 @@ use std::io::{Cursor, Read, Seek};
 use data_encoding::BASE64;
 use ourspace_node::{
     Home,
-    api::{FollowTarget, FollowsError},
+    api::{Composer, FollowTarget, FollowsError},
     attach::Attacher,
     compose::{self, Edit, Key, Relation},
     foreign::Network,
+    polls::Poll,
+    reply_policy::ReplyPolicy,
 };
 use ourspace_protocol::feed::model::{Attachment, ItemId, Labels, Target};
 use serde::{Deserialize, Deserializer, de::DeserializeOwned};
@@ -38,6 +40,15 @@ struct Draft {
     files: Vec<File>,
     audience: Option<String>,
     also: Vec<Network>,
+    poll: Option<NewPoll>,
+    replies: ReplyPolicy,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewPoll {
+    options: Vec<String>,
+    seconds: Option<u64>,
 }
 
 /// The item that a draft refers to. At most one may be given.
@@ -141,7 +152,7 @@ impl ApiCall {
     }
 
     /// The ID in the path, which must name an existing item in the user's feed.
-    fn own_id(&self) -> Result<ItemId, Problem> {
+    pub(super) fn own_id(&self) -> Result<ItemId, Problem> {
         let id = self.id()?;
         let own = self.snapshot()?.author_of(id)?;
         if self.account()? != own {
@@ -204,6 +215,15 @@ impl Targets {
 }
 
 impl Draft {
+    fn configure(&self, composer: &mut Composer<'_>, now: u64) -> Result<(), Problem> {
+        let poll = self
+            .poll
+            .as_ref()
+            .map(|poll| Poll::new(&poll.options, poll.seconds, now));
+        composer.configure(poll.transpose().map_err(Problem::refused)?, self.replies)?;
+        Ok(composer.also(&self.also)?)
+    }
+
     /// Attaches the draft's files. Also returns the uploads to remove after publishing.
     fn attach(
         &self,
@@ -247,7 +267,7 @@ pub(super) fn publish(call: &ApiCall) -> Result<Answer, Problem> {
     if composer.is_private() {
         call.needs_friends()?;
     }
-    composer.also(&draft.also)?;
+    draft.configure(&mut composer, now)?;
     let mut warnings = Vec::new();
     let (attachments, uploads) = draft.attach(home, composer.attacher(), &mut warnings)?;
     let draft = compose::Draft {

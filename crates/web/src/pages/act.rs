@@ -53,6 +53,9 @@ pub(super) struct Sent {
     public: Option<String>,
     /// The reposter, if the post is shown as a repost.
     by: Option<Account>,
+    /// The option of a poll.
+    #[serde(default)]
+    choice: usize,
 }
 
 /// Delete confirmation page for browsers without JavaScript.
@@ -89,7 +92,7 @@ pub(super) async fn act(
                 Ok(go(&sent.back))
             }
             "mute" | "unmute" | "block" | "unblock" | "subscribe" | "unsubscribe"
-            | "show-anyway" | "show-by-advice" => {
+            | "show-anyway" | "show-by-advice" | "hide-reposts" | "show-reposts" => {
                 let account = sent.account.parse().map_err(|_| PageError::absent())?;
                 on_account(request.node(), (&what, sent.days), account)?;
                 Ok(go(&sent.back))
@@ -108,7 +111,7 @@ pub(super) async fn act(
             }
             _ => {
                 let named = item(&sent.item)?;
-                let stays = on_post(request, (&what, sent.days), named)?;
+                let stays = on_post(request, &what, &sent, named)?;
                 match (request.swaps, stays) {
                     (true, true) => again(request, named, sent.by),
                     (true, false) if what == "hide" => html(&Gone {
@@ -158,6 +161,7 @@ fn on_account(
             node.unmute(&Muted::Account(account))?;
             node.remove_from_block_list(account)?;
         }
+        "hide-reposts" | "show-reposts" => node.hide_reposts(account, what == "hide-reposts")?,
         "block" => node.block(Purge::Account(account))?,
         "unblock" => node.unblock(Purge::Account(account))?,
         "subscribe" | "unsubscribe" => {
@@ -171,17 +175,23 @@ fn on_account(
 /// Acts on a post, and returns whether it stays on the page.
 fn on_post(
     request: &PageRequest,
-    (what, days): (&str, Option<u64>),
+    what: &str,
+    sent: &Sent,
     (account, id): (Account, ItemId),
 ) -> Result<bool, PageError> {
     let node = request.node();
-    let until = until(node.now(), days);
+    let until = until(node.now(), sent.days);
     match what {
         "like" => node.react(Reaction::Like, Target::Item(account, id))?,
         "repost" => node.react(Reaction::Repost, Target::Item(account, id))?,
         "unlike" => node.undo_reaction(Reaction::Like, (account, id))?,
         "unrepost" => node.undo_reaction(Reaction::Repost, (account, id))?,
         "bookmark" | "unbookmark" => node.bookmark((account, id), what == "bookmark")?,
+        "vote" => node.vote((account, id), sent.choice)?,
+        "pin" | "unpin" => node.pin(id, what == "pin")?,
+        "website-show" | "website-hide" => {
+            node.show_on_website((account, id), what == "website-show")?
+        }
         "hide" => node.mute(&Muted::Item(account, id), until)?,
         "unhide" => node.unmute(&Muted::Item(account, id))?,
         "mute-thread" => {

@@ -21,7 +21,7 @@ use ourspace_node::{
     api::settings::RESTORED,
     attach::{AttachError, Attacher, decodable},
     compose::{ProfileEdit, edit_profile},
-    recover, tor,
+    phrases, recover, tor,
 };
 use ourspace_protocol::{
     account::Account, grant::Grant, succession::SignedSuccession, time::Millis,
@@ -195,12 +195,13 @@ impl Beginning {
         account::begin(&self.home)
     }
 
-    /// Creates the account for a key, with its initial feed.
+    /// Creates the account for a key, with its initial feed. It keeps `unwritten` phrases for later.
     pub(super) fn make(
         &self,
         key: &SecretKey,
         successor: Option<Successor>,
         (person, password): (&Newcomer, &str),
+        unwritten: Option<[&Mnemonic; 2]>,
     ) -> Result<(), InitError> {
         let home = self.begin()?;
         tor::restrict(&home, person.tor_only)?;
@@ -213,6 +214,9 @@ impl Beginning {
         if let Some((statement, until)) = &person.continues {
             until.map_or(Ok(()), |until| recover::set_cutoff(&home, until))?;
             recover::keep(&home, statement)?;
+        }
+        if let Some(unwritten) = unwritten {
+            phrases::keep(&home, key, unwritten).map_err(HomeError::from)?;
         }
         account::finish(&home, &prepared, key, password, self.now())?;
         if returns || person.continues.is_some() {

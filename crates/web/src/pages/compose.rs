@@ -14,6 +14,7 @@ use ourspace_node::{
     attach::Attacher,
     compose::{self, Draft, Key, Relation},
     foreign::Network,
+    polls::Poll,
     webfeeds::{CARD, Card, Linked},
 };
 use ourspace_protocol::{
@@ -23,8 +24,9 @@ use ourspace_protocol::{
 use serde::Deserialize;
 
 use super::{
+    composer_state::Typed,
     error::PageError,
-    request::{PageRequest, Shell, Typed, html, item},
+    request::{PageRequest, Shell, html, item},
     upload::Form,
 };
 use crate::{i18n::Locale, uploads::Upload, view::Post};
@@ -131,6 +133,8 @@ fn again(request: &PageRequest, form: &Form, error: PageError) -> Result<Respons
         text: form.text("text").to_owned(),
         warning: form.text("warning").to_owned(),
         audience: form.text("audience").to_owned(),
+        poll: poll_options(form),
+        replies: form.text("replies").to_owned(),
         ..page.shell.typed
     };
     Ok((status, html(&page)?).into_response())
@@ -239,6 +243,10 @@ fn post(request: &PageRequest, form: &Form) -> Result<Response, PageError> {
     };
     let networks: Vec<_> = Network::all().filter(is_on).collect();
     composer.also(&networks)?;
+    composer.configure(
+        poll(form, node.now())?,
+        form.text("replies").parse().unwrap_or_default(),
+    )?;
     let (mut attachments, mut warning) = (Vec::new(), None);
     for (file, alt) in &form.files {
         attachments.push(composer.attacher().add(file, alt, false)?);
@@ -270,6 +278,33 @@ fn post(request: &PageRequest, form: &Form) -> Result<Response, PageError> {
     let note = warning.map(|warning| format!("note={}&", warning.number()));
     let note = note.unwrap_or_default();
     Ok(request.lead(&format!("{back}{more}{note}posted={}", posted.id)))
+}
+
+fn poll_options(form: &Form) -> Vec<String> {
+    (1..=8)
+        .filter_map(|number| form.given(&format!("poll-{number}")).map(str::to_owned))
+        .collect()
+}
+
+fn poll(form: &Form, now: u64) -> Result<Option<Poll>, PageError> {
+    let (options, seconds) = (poll_options(form), form.text("poll-seconds").parse().ok());
+    Ok((!options.is_empty())
+        .then(|| Poll::new(&options, seconds, now))
+        .transpose()?)
+}
+
+/// Every emoji that common fonts have, one per line with its search terms.
+pub(super) async fn emoji() -> String {
+    let common = emojis::iter().filter(|emoji| emoji.unicode_version().major() <= 14);
+    common
+        .map(|emoji| {
+            format!(
+                "{emoji}\t{}\t{}\n",
+                emoji.name(),
+                emoji.shortcode().unwrap_or_default()
+            )
+        })
+        .collect()
 }
 
 fn relation(form: &Form) -> Result<Relation, PageError> {

@@ -8,7 +8,7 @@ use axum::{
     extract::Path,
     response::{IntoResponse as _, Response},
 };
-use ourspace_node::compose::Edit;
+use ourspace_node::{articles::Article, compose::Edit, polls};
 use ourspace_protocol::{
     feed::model::{Item, ItemId},
     time::{Millis, rfc3339},
@@ -56,9 +56,13 @@ pub(super) async fn edit(request: PageRequest, Path(id): Path<String>) -> Respon
         .answer(move |request| {
             let id: ItemId = id.parse().map_err(|_| PageError::absent())?;
             let snapshot = request.snapshot()?;
-            let item = snapshot
+            let mut item = snapshot
                 .item(request.own(), id)?
                 .ok_or_else(PageError::absent)?;
+            if Article::of(&item).is_some() {
+                return Ok(go(&format!("/articles/{id}")));
+            }
+            item.text = polls::question(&item).to_owned();
             let view = request.view(&snapshot)?;
             html(&Page {
                 shell: request.shell(&view, "", request.words.t("edit"))?,

@@ -8,7 +8,8 @@ use ourspace_media::MediaError;
 use ourspace_node::{
     HomeError,
     access::AccessError,
-    api::{FollowsError, ModerationError, ReactionError, TargetError},
+    api::{FollowsError, ModerationError, ReactionError, TargetError, VoteError},
+    articles::ArticleError,
     attach::AttachError,
     backup::BackupError,
     devices::DevicesError,
@@ -17,6 +18,7 @@ use ourspace_node::{
     import::ImportError,
     mirror::MirrorError,
     notices::ThreadError,
+    polls::PollError,
     publish::PublishError,
     read::ReadError,
     webfeeds::WebFeedError,
@@ -140,7 +142,11 @@ macro_rules! refusals {
 }
 
 failures!(HomeError, ReadError, FindError, std::io::Error);
-refusals!(FollowError, MirrorError);
+refusals!(
+    ourspace_node::website::WebsiteError,
+    FollowError,
+    MirrorError
+);
 
 /// Maps common errors to localized messages. Rare ones keep their English text.
 macro_rules! known {
@@ -177,6 +183,12 @@ known!(
         HostError::Refused(host::Refusal::Revoked) => Some("host-revoked"),
         HostError::Unreachable => Some("host-unreachable"),
         HostError::Topic => Some("ntfy-invalid"),
+        _ => None,
+    },
+    PollError: |error| match error {
+        PollError::Options => Some("poll-invalid"),
+        PollError::Ended => Some("poll-ended"),
+        PollError::Voted => Some("poll-voted"),
         _ => None,
     },
     JoinError: |_| Some("device-code-wrong"),
@@ -301,6 +313,32 @@ impl From<ThreadError> for PageError {
         match error {
             ThreadError::Unknown(..) => Self::absent(),
             ThreadError::Read(error) => Self::failed(error),
+        }
+    }
+}
+
+impl From<VoteError> for PageError {
+    fn from(error: VoteError) -> Self {
+        match error {
+            VoteError::Poll(error) => error.into(),
+            VoteError::Publish(error) => error.into(),
+            error => Self::failed(error),
+        }
+    }
+}
+
+impl From<ArticleError> for PageError {
+    fn from(error: ArticleError) -> Self {
+        match error {
+            ArticleError::NotFound => Self::absent(),
+            ArticleError::Untitled => Self::known("article-needs-title"),
+            ArticleError::SlugTaken(slug, _) => Self::known("article-slug-taken").because(&slug),
+            ArticleError::Conflict => Self::known("article-conflict"),
+            ArticleError::Past => Self::known("article-past"),
+            ArticleError::MissingImage(name) => Self::known("article-image-missing").because(&name),
+            ArticleError::Attach(error) => error.into(),
+            ArticleError::Publish(error) => error.into(),
+            error => Self::refused(error),
         }
     }
 }

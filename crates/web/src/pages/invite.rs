@@ -1,21 +1,24 @@
-//! The invite: the link and QR code that a friend follows this account with.
+//! The invite: the user's own, and opening someone else's link.
 
 use askama::Template;
-use axum::response::Response;
+use axum::{extract::Query, response::Response};
 use ourspace_media::Qr;
 use ourspace_node::connectivity::Invite;
+use ourspace_protocol::feed::model::Target;
 
 use super::{
     error::PageError,
-    request::{PageRequest, Shell, html},
+    request::{PageRequest, Shell, go, html},
 };
-use crate::explain::Explain;
+use crate::{explain::Explain, view::Person};
 
 #[derive(Template)]
 #[template(path = "invite.html")]
 struct Page {
     shell: Shell,
     invite: Invite,
+    invitation: String,
+    requests: Vec<Person>,
     /// The user's verified name.
     name: Option<String>,
     /// Where the link works.
@@ -36,6 +39,8 @@ pub(super) async fn invite(request: PageRequest) -> Response {
             html(&Page {
                 shell: request.shell(&view, "people", request.words.t("invite"))?,
                 name: snapshot.name_of(request.own())?.map(|name| name.display()),
+                invitation: Explain(request.words).invitation(request.node(), &invite.link)?,
+                requests: view.friend_requests()?,
                 scope: Explain(request.words).invite(&invite),
                 no_relay: report
                     .suggests_tor()
@@ -45,4 +50,25 @@ pub(super) async fn invite(request: PageRequest) -> Response {
             })
         })
         .await
+}
+
+#[derive(serde::Deserialize)]
+pub(super) struct Opened {
+    link: String,
+}
+
+/// Opens an `ourspace:` link. It follows nobody, and sends no request.
+pub(super) async fn open(request: PageRequest, Query(Opened { link }): Query<Opened>) -> Response {
+    request
+        .answer(move |request| show_link(request, &link))
+        .await
+}
+
+pub(super) fn show_link(request: &PageRequest, link: &str) -> Result<Response, PageError> {
+    if let Ok(Target::Item(account, id)) = link.parse() {
+        return Ok(go(&format!("/at/{account}/{id}")));
+    }
+    let account = request.node().friend_target(&link.parse()?)?;
+    let link: String = url::form_urlencoded::byte_serialize(link.as_bytes()).collect();
+    Ok(go(&format!("/at/{account}?invite={link}")))
 }

@@ -4,12 +4,14 @@
 //! changed.
 
 mod act;
+mod articles;
 mod backup;
 pub(crate) mod beginning;
 mod bookmarks;
 mod catch_up;
 mod chains;
 mod compose;
+mod composer_state;
 mod connections;
 mod contacts;
 mod conversations;
@@ -39,8 +41,10 @@ mod payments;
 mod people;
 mod phone;
 mod phrase_check;
+mod phrases;
 mod preview;
 mod profile;
+mod reactions;
 mod read_position;
 mod recovery;
 mod request;
@@ -52,10 +56,12 @@ mod sign_in;
 pub(crate) mod start;
 mod starter_packs;
 mod startup;
+mod system_notifications;
 mod thread;
 mod timeline;
 mod upload;
 mod wallet;
+mod website;
 
 use std::sync::Arc;
 
@@ -93,6 +99,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .route("/at/{account}", get(profile::profile))
         .route("/at/{account}/{id}", get(thread::thread))
         .route("/at/{account}/{id}/history", get(edit::history))
+        .route("/at/{account}/{id}/reactions", get(reactions::page))
         .route("/edit/{id}", get(edit::edit).post(edit::save))
         .route("/bookmarks", get(bookmarks::bookmarks))
         .route("/look", post(demo::look))
@@ -102,6 +109,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
             get(notifications::alerts).post(notifications::read),
         )
         .route("/alerts/count", get(notifications::count))
+        .route("/alerts/unread", get(system_notifications::unread))
         .route("/search", get(search::search))
         .route("/names", get(search::names))
         .merge(connecting())
@@ -109,14 +117,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .merge(friends_and_groups())
         .merge(messages::router().merge(message_files::router()))
         .merge(settings_and_access().merge(recovery::router()))
-        .route(
-            "/write",
-            get(compose::page).post(compose::publish).layer(files()),
-        )
-        .route("/do/{what}", post(act::act))
-        .route("/write/preview", post(compose::preview))
-        .route("/block/{account}", get(act::confirm_block))
-        .route("/card", post(compose::card))
+        .merge(writing())
         .route("/live", get(hear))
         .route("/media/{account}/{*path}", get(media))
         .route("/face/{account}", get(crate::identicon::face))
@@ -151,6 +152,21 @@ pub(crate) fn mirror_router(app: Arc<AppState>) -> Router {
         .with_state(app)
 }
 
+fn writing() -> Router<Arc<AppState>> {
+    articles::router()
+        .merge(website::router())
+        .route(
+            "/write",
+            get(compose::page).post(compose::publish).layer(files()),
+        )
+        .route("/do/{what}", post(act::act))
+        .route("/write/preview", post(compose::preview))
+        .route("/block/{account}", get(act::confirm_block))
+        .route("/card", post(compose::card))
+        .route("/emoji", get(compose::emoji))
+        .route("/hashtags", post(search::follow_hashtag))
+}
+
 fn settings_and_access() -> Router<Arc<AppState>> {
     Router::new()
         .route(
@@ -167,6 +183,7 @@ fn settings_and_access() -> Router<Arc<AppState>> {
         .route("/settings/mirror", get(hosts::page).post(hosts::add))
         .route("/settings/mirror/change", post(hosts::change))
         .merge(connections::router())
+        .merge(phrases::router())
         .route("/settings/startup", post(startup::set))
         .route("/settings/quit", post(startup::quit))
         .route("/devices/ask", post(devices::ask))
@@ -191,6 +208,7 @@ fn import_and_export() -> Router<Arc<AppState>> {
 fn connecting() -> Router<Arc<AppState>> {
     Router::new()
         .route("/invite", get(invite::invite))
+        .route("/open", get(invite::open))
         .merge(contacts::router())
         .route("/previews", post(preview::fetch))
         .route("/previews/{account}/{*path}", get(preview::image))

@@ -15,6 +15,7 @@ use ourspace_node::{
     network::{NEWS, TOR, Transfer},
     notices,
     tor::TorView,
+    website::WebsiteChange,
 };
 use ourspace_protocol::account::Account;
 use serde::Deserialize;
@@ -46,8 +47,6 @@ struct Page {
     /// Whether the newest post has yet to reach a peer.
     waits: bool,
     kept: Kept,
-    /// URLs of the public web page; `None` while it is off.
-    shared: Option<Vec<String>>,
 }
 
 /// The connectivity report, in the words that `doctor` uses.
@@ -97,6 +96,8 @@ const READER: &str = ".well-known/ourspace/reader/";
 /// The position of a switch.
 #[derive(Debug, Deserialize)]
 pub(super) struct Sharing {
+    /// Sent by the website's page, so that the server shows the website.
+    website: Option<String>,
     on: Option<String>,
 }
 
@@ -108,7 +109,10 @@ pub(super) async fn share(request: PageRequest, Form(form): Form<Sharing>) -> Re
         .answer(move |request| {
             shared.map_err(PageError::refused)?;
             PUBLIC_SERVER.set(request.home(), &on)?;
-            Ok(go("/network"))
+            if form.website.is_some() {
+                request.node().change_website(WebsiteChange::default())?;
+            }
+            Ok(go("/website"))
         })
         .await
 }
@@ -146,13 +150,13 @@ pub(crate) async fn go_on_sharing(app: Arc<AppState>) {
 }
 
 /// URLs of the public web page at this machine's known addresses.
-fn addresses(network: Option<&NetworkView>, port: u16) -> Vec<String> {
+pub(super) fn addresses(network: Option<&NetworkView>, port: u16) -> Vec<String> {
     let listen = network.iter().flat_map(|network| &network.listen);
     // A relayed address has the relay's IP, not ours.
     let listen = listen.filter(|address| !address.contains("/p2p-circuit"));
     let hosts = listen.filter_map(|address| address.strip_prefix("/ip4/")?.split('/').next());
     let hosts: BTreeSet<&str> = hosts.collect();
-    let at = |host: &str| format!("http://{host}:{port}/{READER}");
+    let at = |host: &str| format!("http://{host}:{port}/");
     hosts.into_iter().map(at).collect()
 }
 
@@ -248,12 +252,12 @@ pub(super) async fn network(request: PageRequest) -> Response {
             let view = request.view(&snapshot)?;
             let transfers = network.as_ref().map(|network| &network.transfers);
             let kept = Kept::new(request, &view, transfers, &connectivity.media_waiting)?;
-            let port = request.node().daemon().public_port();
+
             let followers = snapshot.followers(request.own(), FOLLOWERS)?;
             let notified = notices::notifications(request.home(), None, FOLLOWERS)?.into_iter();
             let notified = notified.filter(|one| one.reason == "follow");
             let keep: BTreeSet<_> = notified.map(|one| one.account).chain(followers).collect();
-            let shared = port.map(|port| addresses(network.as_ref(), port));
+
             let peers = network.iter().flat_map(|network| &network.peers);
             html(&Page {
                 shell: request.shell(&view, "network", request.words.t("network"))?,
@@ -264,7 +268,6 @@ pub(super) async fn network(request: PageRequest) -> Response {
                 kept_by: keep.len(),
                 waits: snapshot.has_unsent()?,
                 kept,
-                shared,
             })
         })
         .await

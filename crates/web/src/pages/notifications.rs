@@ -2,7 +2,7 @@
 
 use askama::Template;
 use axum::response::{IntoResponse as _, Response};
-use ourspace_node::{api::Notification, payments::Status};
+use ourspace_node::{api::Notification, friends::FriendState, payments::Status};
 use ourspace_protocol::{account::Account, feed::model::Target, time::parse_rfc3339};
 
 use super::{
@@ -32,7 +32,7 @@ impl Page {
 /// One notification, or all that say the same about one post.
 #[derive(Clone)]
 struct Alert {
-    /// Newest first, each with whether Follow back is offered.
+    /// Newest first, each with whether Follow back or Accept is offered.
     people: Vec<(Person, bool)>,
     /// The reason's key, which also picks the icon.
     kind: &'static str,
@@ -55,6 +55,7 @@ impl Alert {
             "like" if self.tip.is_none() => Some("reason-like-many"),
             "repost" => Some("reason-repost-many"),
             "follow" => Some("reason-follow-many"),
+            "vote" => Some("reason-vote-many"),
             _ => None,
         }
     }
@@ -62,6 +63,7 @@ impl Alert {
     fn icon(&self) -> &'static str {
         match self.kind {
             _ if self.tip.is_some() => "tip",
+            "vote" => "poll",
             "like" => "liked",
             "repost" | "quote" => "repost",
             "reply" | "thread" | "mention" => "reply",
@@ -137,14 +139,8 @@ pub(super) async fn alerts(request: PageRequest) -> Response {
         .await
 }
 
-fn alert(
-    view: &View<'_>,
-    Notification {
-        view: one,
-        item,
-        tip,
-    }: &Notification,
-) -> Result<Alert, PageError> {
+fn alert(view: &View<'_>, notification: &Notification) -> Result<Alert, PageError> {
+    let (one, item, tip) = (&notification.view, &notification.item, &notification.tip);
     let speaks = matches!(one.reason, "reply" | "quote" | "mention" | "thread");
     let mut post = None;
     if let (true, Some(item)) = (speaks, item)
@@ -163,25 +159,16 @@ fn alert(
             .map(|item| view.line(account, &item).excerpt),
         _ => None,
     };
-    let offers_follow = one.reason == "follow"
+    let has_action = one.reason == "follow"
         && view.snapshot.follow(one.account)?.is_none()
-        && !view.person(one.account)?.is_followed_elsewhere();
+        && !view.person(one.account)?.is_followed_elsewhere()
+        || one.reason == "friend_request"
+            && view.snapshot.friend_state(one.account)? == Some(FriendState::Incoming);
     Ok(Alert {
-        people: vec![(view.person(one.account)?, offers_follow)],
+        people: vec![(view.person(one.account)?, has_action)],
         kind: one.reason,
         excerpt: excerpt.unwrap_or_default(),
-        reason: match tip.as_ref().map(|tip| tip.status) {
-            Some(Status::Confirmed) => view.words.t("reason-tip"),
-            Some(_) => view.words.t("tip-claimed"),
-            None if one.reason == "like"
-                && item.as_ref().is_some_and(|like| like.audience.is_some()) =>
-            {
-                view.words.t("reason-like-private")
-            }
-            None => view
-                .words
-                .t(&format!("reason-{}", one.reason.replace('_', "-"))),
-        },
+        reason: reason(view, notification),
         tip: tip.clone().map(|tip| view.payment(tip)).transpose()?,
         ago: view
             .words
@@ -190,6 +177,31 @@ fn alert(
         about,
         post,
     })
+}
+
+/// What the sender did.
+pub(super) fn reason(
+    view: &View<'_>,
+    Notification {
+        view: one,
+        item,
+        tip,
+    }: &Notification,
+) -> String {
+    match tip.as_ref().map(|tip| tip.status) {
+        Some(Status::Confirmed) if one.reason == "payment" => view.words.t("reason-payment"),
+        Some(_) if one.reason == "payment" => view.words.t("payment-claimed"),
+        Some(Status::Confirmed) => view.words.t("reason-tip"),
+        Some(_) => view.words.t("tip-claimed"),
+        None if one.reason == "like"
+            && item.as_ref().is_some_and(|like| like.audience.is_some()) =>
+        {
+            view.words.t("reason-like-private")
+        }
+        None => view
+            .words
+            .t(&format!("reason-{}", one.reason.replace('_', "-"))),
+    }
 }
 
 /// The page that a notification without a post leads to.

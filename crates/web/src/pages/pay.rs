@@ -28,6 +28,8 @@ struct Page {
     person: Option<Person>,
     post: Option<ItemId>,
     chains: Vec<Chain>,
+    /// The first words of that post.
+    excerpt: Option<String>,
 }
 
 impl Page {
@@ -58,7 +60,13 @@ pub(super) async fn page(
                 .transpose()?;
             let post = post.filter(|_| person.is_some());
             let title = request.words.t(if post.is_some() { "tip" } else { "pay" });
+            let tipped = person.as_ref().zip(post).map(|(person, id)| {
+                snapshot
+                    .item(person.account, id)
+                    .map(|item| Some(view.line(person.account, &item?).excerpt))
+            });
             html(&Page {
+                excerpt: tipped.transpose()?.flatten(),
                 shell: request.shell(&view, "payments", title)?,
                 to,
                 person,
@@ -77,6 +85,9 @@ pub(super) struct Sent {
     chain: Option<String>,
     /// Present if the author is to be told.
     post: Option<String>,
+    #[serde(default)]
+    note: String,
+    notify: Option<String>,
 }
 
 pub(super) async fn prepare(request: PageRequest, Form(sent): Form<Sent>) -> Response {
@@ -94,6 +105,9 @@ pub(super) async fn prepare(request: PageRequest, Form(sent): Form<Sent>) -> Res
                 post: sent.post,
             };
             let payment = request.node().prepare_payment(&typed.preferring_link())?;
+            if sent.notify.is_some() {
+                request.node().notify_recipient(&payment, &sent.note)?;
+            }
             let query = match payment.progress.status {
                 Status::Prepared => "",
                 _ => "?resumed=1",

@@ -26,8 +26,8 @@ pub(super) struct Wanted {
 struct Page {
     shell: Shell,
     balances: Option<Balances>,
-    /// The receive code as an SVG image.
-    qr: String,
+    /// The receive code as an SVG image, once the phrases are written down.
+    qr: Option<String>,
     history: Vec<PaymentRow>,
 }
 
@@ -60,9 +60,14 @@ pub(super) async fn page(request: PageRequest, Query(wanted): Query<Wanted>) -> 
             html(&Page {
                 shell: request.shell(&view, "payments", request.words.t("payments"))?,
                 balances,
-                qr: Qr::of(&node.receive_uri())
-                    .map_err(PageError::failed)?
-                    .svg(),
+                qr: match node.has_pending_phrases()? {
+                    true => None,
+                    false => Some(
+                        Qr::of(&node.receive_uri())
+                            .map_err(PageError::failed)?
+                            .svg(),
+                    ),
+                },
                 history: history.collect::<Result<_, _>>()?,
             })
         })

@@ -203,6 +203,9 @@ pub(super) async fn follow(request: PageRequest, Form(sent): Form<Whom>) -> Resp
             if let Ok(Target::Item(account, id)) = sent.whom.trim().parse() {
                 return Ok(go(&format!("/at/{account}/{id}")));
             }
+            if let Some(link) = FollowTarget::link_in(&sent.whom) {
+                return super::invite::show_link(request, link);
+            }
             if let Some(address) = devices::address(sent.whom.trim()) {
                 return Ok(go(&address));
             }

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use askama::Template;
 use ourspace_protocol::account::Account;
+use ourspace_wallet::Mnemonic;
 
-use super::beginning::Draft;
 use crate::{assets, i18n::Locale};
 
 #[derive(Template)]
@@ -14,6 +14,8 @@ pub(super) struct Check {
     words: Locale,
     assets: String,
     account: Account,
+    /// Where the answers go, and the page with the phrases.
+    pub(super) urls: (&'static str, &'static str),
     /// Each phrase's heading and questions.
     phrases: [(String, Vec<Question>); 2],
 }
@@ -29,11 +31,16 @@ struct Question {
 impl Check {
     /// Asks for one word from each half of each phrase. The account picks them, so a reload asks for
     /// the same ones. Programs written for release 0.1.0 send no answers, and pass.
-    pub(super) fn new(draft: &Draft, words: Locale, answers: &BTreeMap<String, String>) -> Self {
-        let mut picks = draft.account.0.into_iter().map(usize::from);
+    pub(super) fn new(
+        account: Account,
+        [own, successor]: [&Mnemonic; 2],
+        words: Locale,
+        answers: &BTreeMap<String, String>,
+    ) -> Self {
+        let mut picks = account.0.into_iter().map(usize::from);
         let phrases = [
-            ("recovery", "list-title", draft.own.words()),
-            ("successor", "list-successor", draft.successor.words()),
+            ("recovery", "list-title", own.words()),
+            ("successor", "list-successor", successor.words()),
         ];
         let phrases = phrases.map(|(name, heading, phrase)| {
             let half = phrase.len() / 2;
@@ -56,7 +63,8 @@ impl Check {
         Self {
             words,
             assets: assets::folder(),
-            account: draft.account,
+            account,
+            urls: ("/made", "/words"),
             phrases,
         }
     }

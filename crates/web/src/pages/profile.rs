@@ -28,7 +28,7 @@ use super::{
 };
 use crate::{
     i18n::Locale,
-    view::{Person, View, warning_text},
+    view::{Person, Post, View, warning_text},
 };
 
 use ourspace_node::friends::FriendState;
@@ -48,6 +48,17 @@ pub(super) struct Params {
     tab: Option<String>,
     /// The post that a preview starts with.
     post: Option<ItemId>,
+    /// The link that was opened.
+    invite: Option<String>,
+}
+
+impl Params {
+    fn invite_of(&self, account: Account) -> Option<String> {
+        // A bare address is a link to a profile.
+        self.invite.clone().filter(|link| {
+            link.contains('?') && matches!(link.parse(), Ok(Who::Account(who)) if who == account)
+        })
+    }
 }
 
 #[derive(Template)]
@@ -65,6 +76,8 @@ struct Page {
     tried: Option<Vec<String>>,
     warnings: Vec<String>,
     handles: Vec<Handle>,
+    /// An invite link of this account that the user has opened.
+    invite: Option<String>,
 }
 
 /// The origin of a page's posts.
@@ -98,6 +111,8 @@ struct About {
     /// Each list, and whether the account is on it.
     lists: Vec<(String, bool)>,
     friend: Option<FriendState>,
+    pinned: Vec<Post>,
+    hides_reposts: bool,
 }
 
 /// Where else the account and its feed can be found.
@@ -160,6 +175,7 @@ impl About {
 enum Tab {
     Posts,
     Replies,
+    Articles,
     Media,
     Follows,
     Followers,
@@ -169,6 +185,7 @@ impl Tab {
     fn of(name: Option<&str>) -> Self {
         match name {
             Some("replies") => Self::Replies,
+            Some("articles") => Self::Articles,
             Some("media") => Self::Media,
             Some("follows") => Self::Follows,
             Some("followers") => Self::Followers,
@@ -176,28 +193,24 @@ impl Tab {
         }
     }
 
-    const ALL: [Self; 5] = [
+    const ALL: [Self; 6] = [
         Self::Posts,
         Self::Replies,
+        Self::Articles,
         Self::Media,
         Self::Follows,
         Self::Followers,
     ];
 
     fn title(self, words: &Locale) -> String {
-        match self {
-            Self::Posts => words.t("posts"),
-            Self::Replies => words.t("replies"),
-            Self::Media => words.t("media"),
-            Self::Follows => words.t("follows"),
-            Self::Followers => words.t("followers"),
-        }
+        words.t(self.name())
     }
 
     fn name(self) -> &'static str {
         match self {
             Self::Posts => "posts",
             Self::Replies => "replies",
+            Self::Articles => "articles",
             Self::Media => "media",
             Self::Follows => "follows",
             Self::Followers => "followers",
@@ -209,6 +222,7 @@ impl Tab {
         match self {
             Self::Posts => item.kind != Kind::Reply,
             Self::Replies => item.kind == Kind::Reply,
+            Self::Articles => item.kind == Kind::Post && item.title.is_some(),
             Self::Media => !item.attachments.is_empty(),
             Self::Follows | Self::Followers => false,
         }
@@ -243,13 +257,12 @@ pub(super) async fn profile(
             let person = view.with_profile(account, &profile)?;
             let tried = request.pending().into_iter().find(|one| one.0 == account);
             let warnings = snapshot.warnings(account)?;
+            let explain = |one| warning_text(request.words, one);
             let part = if account == request.own() { "own" } else { "" };
             html(&Page {
                 tried: tried.map(|(_, tried)| tried),
-                warnings: warnings
-                    .iter()
-                    .map(|one| warning_text(request.words, one))
-                    .collect(),
+                invite: params.invite_of(account),
+                warnings: warnings.iter().map(explain).collect(),
                 handles: handles::of(&profile, &warnings),
                 shell: request.shell(&view, part, person.name.clone())?,
                 about: about(&view, &person, &profile, tab)?,
@@ -283,6 +296,10 @@ fn about(
     tab: Tab,
 ) -> Result<About, PageError> {
     let (snapshot, account) = (view.snapshot, person.account);
+    let pinned = snapshot
+        .pinned(account)?
+        .into_iter()
+        .filter(|_| tab == Tab::Posts);
     Ok(About {
         bio: markdown::note_html(&profile.bio.value).replace("href=\"ourspace:", "href=\"/at/"),
         contact: Contact {
@@ -299,6 +316,13 @@ fn about(
         },
         follow: snapshot.follow(account)?,
         friend: snapshot.friend_state(account)?,
+        pinned: pinned
+            .map(|item| view.post(account, &item))
+            .collect::<Result<_, _>>()?,
+        hides_reposts: snapshot
+            .timeline_options()?
+            .hidden_reposts
+            .contains(&account),
         away: match (snapshot.is_blocked(account)?, snapshot.is_muted(account)) {
             (true, _) => Away::Blocked,
             (false, true) => Away::Muted,
@@ -327,7 +351,7 @@ fn nothing(view: &View<'_>, account: Account, tab: Tab) -> Result<String, PageEr
     match tab {
         Tab::Follows => return Ok(words.t("follows-none")),
         Tab::Followers => return Ok(words.t("followers-none")),
-        Tab::Posts | Tab::Replies | Tab::Media => {}
+        Tab::Posts | Tab::Replies | Tab::Articles | Tab::Media => {}
     }
     if let Some(person) = snapshot.foreign_person(account)? {
         return Ok(person.error.map_or_else(

@@ -32,7 +32,7 @@ use ourspace_node::{
 use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
 use ourspace_wallet::SecretKey;
 
-use super::error::PageError;
+use super::{composer_state::Typed, error::PageError};
 use crate::{
     assets,
     explain::{Explain, Finding},
@@ -135,23 +135,6 @@ pub(super) struct Banners {
     pub(super) disk: Option<String>,
     /// Whether the timeline offers to start the node at login.
     pub(super) autostart: bool,
-}
-
-/// The state of the composer.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Typed {
-    pub(super) text: String,
-    pub(super) warning: String,
-    /// The selected audience; empty for the default.
-    pub(super) audience: String,
-    /// The user's groups.
-    pub(super) groups: Vec<String>,
-    /// The audience of the encrypted thread that is replied to.
-    pub(super) thread: Option<String>,
-    /// The number of friends that the user has yet to confirm.
-    pub(super) unconfirmed: usize,
-    /// The connected networks.
-    pub(super) networks: Vec<Network>,
 }
 
 /// A banner that confirms a new post and offers to undo it.
@@ -267,15 +250,25 @@ impl PageRequest {
         let account = view.snapshot.author_of(id)?;
         let item = view.snapshot.item(account, id)?;
         let new = item.is_some_and(|item| item.date.saturating_add(RECENT_AGE) > view.now);
+        let is_unread = match view.snapshot.audience(account, id)? {
+            Some(audience) if view.snapshot.thread_root(account, id)? == (account, id) => view
+                .snapshot
+                .audiences()?
+                .iter()
+                .any(|one| one.name == audience.label() && one.members.is_empty()),
+            _ => false,
+        };
         Ok(new.then_some(Posted {
             words: self.words,
             account,
             id,
             waits: self.alone && account == self.own(),
-            warning: warning.map(|warning| match warning {
-                MediaWarning::Codec(name) => format!("{} ({name})", self.words.t("file-codec")),
-                _ => self.words.t("file-narrow"),
-            }),
+            warning: warning
+                .map(|warning| match warning {
+                    MediaWarning::Codec(name) => format!("{} ({name})", self.words.t("file-codec")),
+                    _ => self.words.t("file-narrow"),
+                })
+                .or_else(|| is_unread.then(|| self.words.t("audience-empty"))),
         }))
     }
 

@@ -153,7 +153,7 @@ async fn take_words(
         super::password::check_new(&form)?;
         let key = list.account_key().map_err(PageError::refused)?;
         let person = Newcomer::of(&mut form)?;
-        let made = beginning.make(&key, None, (&person, form.text("password")));
+        let made = beginning.make(&key, None, (&person, form.text("password")), None);
         made.map_err(PageError::refused)
     };
     take((beginning, headers, body), "words", step).await
@@ -259,7 +259,7 @@ async fn take_key(
         let password = form.text("password").to_owned();
         let key = keystore::decrypt(&json, &password)?;
         let person = Newcomer::of(&mut form)?;
-        let made = beginning.make(&key, None, (&person, &password));
+        let made = beginning.make(&key, None, (&person, &password), None);
         made.map_err(PageError::refused)
     };
     take((beginning, headers, body), "key", step).await

@@ -3,15 +3,18 @@
 use std::collections::HashSet;
 
 use askama::Template;
-use axum::{extract::Query, response::Response};
-use ourspace_node::api::SearchCursor;
+use axum::{Form, extract::Query, response::Response};
+use ourspace_node::{
+    api::{DisplayNameError, SearchCursor},
+    compose::leading_tag,
+};
 use ourspace_protocol::{account::Account, feed::model::Target};
 use serde::Deserialize;
 
 use super::{
     error::PageError,
     request::{PageRequest, Shell, go, html},
-    timeline::Posts,
+    timeline::{Posts, Tab},
 };
 use crate::view::{Person, View};
 
@@ -37,6 +40,12 @@ struct Page {
     query: String,
     people: Vec<Person>,
     posts: Posts,
+    /// The query, if it is one hashtag.
+    hashtag: Option<String>,
+    /// The timeline's tabs, if that hashtag is followed.
+    tabs: Vec<Tab>,
+    /// The message key for a `from:` that names no single account.
+    problem: Option<&'static str>,
 }
 
 pub(super) async fn search(request: PageRequest, Query(params): Query<Params>) -> Response {
@@ -56,7 +65,27 @@ pub(super) async fn search(request: PageRequest, Query(params): Query<Params>) -
             if request.swaps && params.from.is_some() {
                 return html(&posts);
             }
+            let hashtag = params
+                .q
+                .trim()
+                .strip_prefix('#')
+                .filter(|tag| leading_tag(tag) == Some(tag))
+                .map(str::to_lowercase);
             html(&Page {
+                tabs: match &hashtag {
+                    Some(tag) if snapshot.timeline_options()?.hashtags.contains(tag) => {
+                        Tab::all(request.words, &snapshot, &Tab::hashtag_url(tag))?
+                    }
+                    _ => Vec::new(),
+                },
+                hashtag,
+                problem: snapshot
+                    .parse_query(&params.q)
+                    .err()
+                    .map(|error| match error {
+                        DisplayNameError::Ambiguous(_) => "search-from-many",
+                        _ => "search-from-nobody",
+                    }),
                 shell: request.shell(&view, "search", request.words.t("search"))?,
                 people: match named {
                     Some(account) => vec![view.person(account)?],
@@ -65,6 +94,21 @@ pub(super) async fn search(request: PageRequest, Query(params): Query<Params>) -
                 query: params.q,
                 posts,
             })
+        })
+        .await
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Hashtag {
+    tag: String,
+    follow: bool,
+}
+
+pub(super) async fn follow_hashtag(request: PageRequest, Form(sent): Form<Hashtag>) -> Response {
+    request
+        .answer(move |request| {
+            request.node().follow_hashtag(&sent.tag, sent.follow)?;
+            Ok(go(&Tab::hashtag_url(&sent.tag)))
         })
         .await
 }

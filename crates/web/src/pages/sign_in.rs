@@ -72,7 +72,14 @@ pub(super) async fn guard(State(auth): State<Auth>, request: Request, next: Next
             .enter(code)
             .filter(|_| session.browser.channel == Channel::Loopback)
         {
-            Some(cookie) => ([(SET_COOKIE, cookie)], go("/")).into_response(),
+            Some(cookie) => {
+                let link = parts.uri.query().filter(|query| query.starts_with("link="));
+                (
+                    [(SET_COOKIE, cookie)],
+                    go(&link.map_or("/".to_owned(), |query| format!("/open?{query}"))),
+                )
+                    .into_response()
+            }
             None => form().locked(),
         }
     } else if let (Some(code), Some(node)) = (path.strip_prefix("/pair/"), &auth.node) {

@@ -1,5 +1,5 @@
-//! Account creation pages. Nothing is saved until the user has seen the recovery phrase, so closing
-//! the browser earlier leaves nothing behind.
+//! Account creation pages. A new account is created at once, and its phrases are kept for later.
+//! A successor is created only after its phrases were shown and checked.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -148,23 +148,30 @@ async fn make_words(
     if let Err(error) = password::check_new(&form) {
         return wrong(&person.name, error_text(error, words));
     }
-    let lists = || -> Result<_, MnemonicError> {
-        let own = Mnemonic::generate(Length::default())?;
-        let account = own.account_key()?.address();
-        Ok((account, own, Mnemonic::generate(Length::default())?))
-    };
-    let (account, own, successor) = match lists() {
-        Ok(lists) => lists,
-        Err(error) => return wrong(&person.name, error.to_string()),
-    };
-    *beginning.draft() = Some(Draft {
+    match generate(person, password) {
+        Err(error) => wrong(&name, error.to_string()),
+        Ok(draft) if form.given("later").is_some() => {
+            create(beginning, &headers, draft, true).await
+        }
+        Ok(draft) => {
+            *beginning.draft() = Some(draft);
+            go("/words")
+        }
+    }
+}
+
+fn generate(person: Newcomer, password: Zeroizing<String>) -> Result<Draft, MnemonicError> {
+    let (own, successor) = (
+        Mnemonic::generate(Length::default())?,
+        Mnemonic::generate(Length::default())?,
+    );
+    Ok(Draft {
         person,
         password,
-        account,
+        account: own.account_key()?.address(),
         own,
         successor,
-    });
-    go("/words")
+    })
 }
 
 /// Shows the phrases, which stay the same across reloads.
@@ -194,7 +201,12 @@ async fn check(
         .as_ref()
         .filter(|draft| draft.account == seen.account)
     {
-        Some(draft) => page(&Check::new(draft, words, &BTreeMap::new())),
+        Some(draft) => page(&Check::new(
+            draft.account,
+            [&draft.own, &draft.successor],
+            words,
+            &BTreeMap::new(),
+        )),
         None => outdated(words),
     }
 }
@@ -217,7 +229,14 @@ async fn make(
         .draft()
         .as_ref()
         .filter(|draft| draft.account == seen.account)
-        .map(|draft| Check::new(draft, words, &seen.answers));
+        .map(|draft| {
+            Check::new(
+                draft.account,
+                [&draft.own, &draft.successor],
+                words,
+                &seen.answers,
+            )
+        });
     if let Some(check) = check.filter(Check::has_mistake) {
         return refused(&check);
     }
@@ -229,19 +248,33 @@ async fn make(
         }
         return outdated(words);
     };
+    create(beginning, &headers, draft, false).await
+}
+
+async fn create(
+    beginning: Arc<Beginning>,
+    headers: &HeaderMap,
+    draft: Draft,
+    keep_phrases: bool,
+) -> Response {
     let (making, tor_only) = (Arc::clone(&beginning), draft.person.tor_only);
     let step = move || {
         let key = draft.own.account_key().map_err(|error| error.to_string())?;
         let successor = draft.successor.account_key();
         let successor = successor.map_err(|error| error.to_string())?;
         let successor = Some(Successor::of(&successor));
-        let made = making.make(&key, successor, (&draft.person, &draft.password));
+        let made = making.make(
+            &key,
+            successor,
+            (&draft.person, &draft.password),
+            keep_phrases.then_some([&draft.own, &draft.successor]),
+        );
         made.map_err(|error| error.to_string())
     };
     let again = |why| Welcome {
         tor_only,
         error: Some(why),
-        ..Welcome::new(&headers)
+        ..Welcome::new(headers)
     };
     beginning.end(step, again).await
 }

@@ -25,7 +25,7 @@ use super::{
 };
 use crate::{
     i18n::Locale,
-    view::{Post, View},
+    view::{Post, Reading, View},
 };
 
 /// Default and maximum number of replies per page.
@@ -42,6 +42,8 @@ const MAX_INDENT: usize = 3;
 struct Page {
     shell: Shell,
     root: Option<Post>,
+    article: Option<Reading>,
+    may_reply: bool,
     /// Whether the root post was deleted, and whether it is the requested post.
     deleted: bool,
     asks_first: bool,
@@ -148,15 +150,13 @@ pub(super) async fn thread(
             if request.swaps && from.is_some() {
                 return html(&answers);
             }
-            let title = root.as_ref().map_or_else(
-                || request.words.t("thread"),
-                |root| request.words.x("thread-of", &root.author.name),
-            );
-            let mut shell = request.shell(&view, "", title)?;
+            let mut shell = request.shell(&view, "", title(request.words, root.as_ref()))?;
             shell.typed.thread = view.audience(requested.0, requested.1)?;
             html(&Page {
                 shell,
                 root,
+                article: article(&view, requested)?,
+                may_reply: snapshot.may_reply(requested, request.own())?,
                 deleted,
                 asks_first,
                 answers,
@@ -339,4 +339,19 @@ impl Ranked {
 fn post(view: &View<'_>, (account, id): Named) -> Result<Option<Post>, ReadError> {
     let known = view.snapshot.item(account, id)?;
     known.map(|item| view.post(account, &item)).transpose()
+}
+
+fn article(view: &View<'_>, (account, id): Named) -> Result<Option<Reading>, ReadError> {
+    view.snapshot
+        .item(account, id)?
+        .map_or(Ok(None), |item| view.reading(account, &item))
+}
+
+fn title(words: Locale, root: Option<&Post>) -> String {
+    let Some(root) = root else {
+        return words.t("thread");
+    };
+    // A page's title stays in the browser's history.
+    let title = root.body.title.clone().filter(|_| root.audience.is_none());
+    title.unwrap_or_else(|| words.x("thread-of", &root.author.name))
 }

@@ -22,7 +22,7 @@ use super::{
 };
 use crate::{
     i18n::Locale,
-    view::{Joint, Post, View},
+    view::{Joint, Person, Post, View},
 };
 
 /// Posts per page, and the limit for a page that has grown while open.
@@ -50,6 +50,13 @@ pub(super) struct Tab {
 }
 
 impl Tab {
+    pub(super) fn hashtag_url(tag: &str) -> String {
+        ["/search?q=%23"]
+            .into_iter()
+            .chain(url::form_urlencoded::byte_serialize(tag.as_bytes()))
+            .collect()
+    }
+
     /// All timeline tabs, with the one at URL `open` selected.
     pub(super) fn all(
         words: Locale,
@@ -62,7 +69,12 @@ impl Tab {
             ("/".to_owned(), words.t("following")),
             ("/catch-up".to_owned(), words.t("catch-up")),
         ];
-        let all = first.into_iter().chain(lists);
+        let hashtags = snapshot
+            .timeline_options()?
+            .hashtags
+            .into_iter()
+            .map(|tag| (Self::hashtag_url(&tag), format!("#{tag}")));
+        let all = first.into_iter().chain(lists).chain(hashtags);
         Ok(all
             .map(|(href, name)| Self {
                 open: href == open,
@@ -89,6 +101,7 @@ enum Start {
 struct Page {
     shell: Shell,
     tabs: Vec<Tab>,
+    requests: Vec<Person>,
     posts: Posts,
     /// Whether the page starts at the newest post.
     newest: bool,
@@ -119,10 +132,11 @@ pub(super) struct Posts {
 /// What an open timeline updates.
 #[derive(Template)]
 #[template(
-    source = r#"{{ posts|safe }}{% include "mirror_state.html" %}"#,
+    source = r#"{{ posts|safe }}{% include "mirror_state.html" %}{% let words = posts.words %}{% include "friend_requests.html" %}"#,
     ext = "html"
 )]
 struct Newest {
+    requests: Vec<Person>,
     posts: Posts,
     mirror: Option<crate::explain::Finding>,
 }
@@ -170,6 +184,7 @@ pub(super) async fn timeline(request: PageRequest, Query(params): Query<Params>)
             let returned = snapshot.setting(&RESTORED)?;
             html(&Page {
                 shell: shell(request, &view)?,
+                requests: view.friend_requests()?,
                 tabs: Tab::all(request.words, &snapshot, &at)?,
                 posts,
                 newest,
@@ -224,6 +239,7 @@ fn banner(problem: AccountProblem) -> Option<(&'static str, &'static str)> {
         AccountProblem::UnprovenRecovery => ("move-own-waiting", "/moves"),
         AccountProblem::ServiceDown => ("problem-service", "/network"),
         AccountProblem::BackupFailed => ("backups-failed", "/settings/recovery"),
+        AccountProblem::PendingPhrases => ("problem-phrases", "/phrases"),
         AccountProblem::NoVault => ("problem-no-vault", "/settings/recovery#vault"),
         _ => return None,
     })
@@ -326,6 +342,7 @@ pub(super) async fn newest(request: PageRequest, Query(params): Query<Params>) -
         .answer(move |request| {
             let snapshot = request.snapshot()?;
             html(&Newest {
+                requests: request.view(&snapshot)?.friend_requests()?,
                 posts: posts(request, &request.view(&snapshot)?, &params)?,
                 mirror: request.mirror_state()?,
             })

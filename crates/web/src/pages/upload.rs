@@ -17,7 +17,7 @@ use crate::uploads::{self, Upload};
 /// Maximum size of a text field in bytes, allowing for browsers' CRLF line endings.
 const TEXT: usize = 2 * limits::TEXT_BYTES;
 /// Maximum fields per form: two per file, plus some extra.
-const FIELDS: usize = 2 * limits::ATTACHMENTS + 16;
+const FIELDS: usize = 2 * limits::ATTACHMENTS + 32;
 
 /// A parsed form.
 #[derive(Debug, Default)]

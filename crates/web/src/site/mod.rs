@@ -27,9 +27,10 @@ use axum::{
 pub(crate) use ourspace_node::api::{Content, FindError, Found, Resource};
 use ourspace_node::{
     Home, HomeError,
-    api::{PodcastFiles, PublicFiles},
+    api::{PodcastFiles, PublicFiles, WebsiteFiles},
     mirror::Served,
     site::BaseUrl,
+    website::FEED,
 };
 use ourspace_protocol::account::Account;
 
@@ -50,7 +51,7 @@ struct MirrorPage {
 
 /// A data directory's feed, served as a site.
 #[derive(Debug)]
-pub struct Site(PublicFiles, PodcastFiles);
+pub struct Site(PublicFiles, PodcastFiles, WebsiteFiles);
 
 impl Site {
     /// Creates the site for `home`, which may be read-only, and the blocks that it serves to peers.
@@ -61,6 +62,7 @@ impl Site {
         Ok(Self(
             PublicFiles::new(home, served)?,
             PodcastFiles::default(),
+            WebsiteFiles::default(),
         ))
     }
 
@@ -98,7 +100,30 @@ impl Site {
         }
         match path {
             "favicon.ico" => Ok(Found::in_memory(path, Bytes::from_static(ICON))),
-            _ => self.0.find(path, public),
+            _ => self.with_website(path, public),
+        }
+    }
+
+    /// A file of the website, or of the tree. The website has the home page and the unused paths.
+    fn with_website(&self, path: &str, public: bool) -> Result<Found, FindError> {
+        if let Some(inner) = path.strip_prefix(FEED) {
+            return self.0.find(inner, public);
+        }
+        let found = self.0.find(path, public)?;
+        if !path.is_empty() && !matches!(found, Found::Nothing) {
+            return Ok(found);
+        }
+        Ok(self.2.find(self.home(), path, false)?.unwrap_or(found))
+    }
+
+    /// A page or a media file of the website, even if it is not set up.
+    pub(crate) fn preview(&self, path: &str) -> Result<Option<Found>, FindError> {
+        match path
+            .strip_prefix(FEED)
+            .filter(|inner| inner.starts_with("media/"))
+        {
+            Some(media) => self.media(self.account(), media).map(Some),
+            None => self.2.find(self.home(), path, true),
         }
     }
 }

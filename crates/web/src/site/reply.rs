@@ -19,7 +19,7 @@ use axum::{
 use super::{Content, Found, Resource, kinds::kind, stream};
 
 /// CSP for a feed's pages: same-origin resources only.
-const OWN_PAGES: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; \
+const OWN_PAGES: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob: data:; \
     media-src 'self' blob:; connect-src 'self'; base-uri 'none'; form-action 'none'; \
     frame-ancestors 'none'";
 /// CSP for other files when opened directly: nothing is allowed.

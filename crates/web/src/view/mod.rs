@@ -3,6 +3,8 @@
 //! They are built from one snapshot of the store. Nothing is fetched from the network, and an
 //! author's own pages are never shown.
 
+mod article;
+mod extras;
 mod linked;
 mod media;
 mod payment;
@@ -17,9 +19,14 @@ use std::{
     sync::Arc,
 };
 
-use ourspace_node::{api::Snapshot, preview::Previews, read::ReadError};
+use ourspace_node::{
+    api::{Snapshot, WebLinks},
+    preview::Previews,
+    read::ReadError,
+};
 use ourspace_protocol::{account::Account, time::Millis};
 
+pub(crate) use article::Reading;
 pub(crate) use payment::{PaymentRow, amount_error, status_text, warning_text};
 pub(crate) use person::Person;
 pub(crate) use post::{Body, Joint, Named, Post};
@@ -35,6 +42,7 @@ pub(crate) struct View<'r> {
     pub(crate) words: Locale,
     pub(crate) now: Millis,
     people: RefCell<HashMap<Account, Person>>,
+    web_links: RefCell<HashMap<Account, WebLinks>>,
     /// The time up to which another node has the user's posts. Only the first later post of a page
     /// is marked as not delivered.
     reached: Cell<Millis>,
@@ -56,6 +64,7 @@ impl<'r> View<'r> {
             words,
             now,
             people: RefCell::default(),
+            web_links: RefCell::default(),
             relayed: Vec::new(),
             previews: None,
             reached: Cell::new(snapshot.replicated_until()?.unwrap_or(Millis::MAX)),

@@ -13,6 +13,7 @@ use crate::i18n::Locale;
 /// A payment or a received tip in a list.
 #[derive(Clone, Debug)]
 pub(crate) struct PaymentRow {
+    pub(crate) note: String,
     /// The other party.
     pub(crate) person: Person,
     /// The amount with its symbol.
@@ -40,6 +41,7 @@ impl View<'_> {
         let (parties, is_sent) = (&payment.parties, payment.direction == "sent");
         let warnings = payment.warnings.iter().filter(|_| !is_sent);
         Ok(PaymentRow {
+            note: self.snapshot.with_note(payment.clone())?.note,
             person: self.person(if is_sent { parties.to } else { parties.from })?,
             amount: format!("{} {}", payment.value.amount, payment.value.asset),
             status: status_text(self.words, payment.status),

@@ -46,6 +46,12 @@ impl Person {
 }
 
 impl View<'_> {
+    /// The senders of the newest friend requests.
+    pub(crate) fn friend_requests(&self) -> Result<Vec<Person>, ReadError> {
+        const SHOWN: usize = 2;
+        self.people(self.snapshot.friend_requests()?.into_iter().take(SHOWN))
+    }
+
     /// Builds an account's view model from local data.
     pub(crate) fn person(&self, account: Account) -> Result<Person, ReadError> {
         if let Some(known) = self.people.borrow().get(&account) {

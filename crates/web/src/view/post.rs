@@ -7,6 +7,7 @@ use ourspace_node::{
     api::Snapshot,
     foreign::{CopyState, CopyView},
     notices::Echo,
+    polls,
     read::ReadError,
     replication_status::UNDER_WAY,
     starter_pack::StarterPack,
@@ -24,6 +25,7 @@ use ourspace_protocol::{
 
 use super::{
     Person, View,
+    extras::{Controls, Teaser},
     linked::{ADDRESS, linked},
     media::{Media, Shape, time},
 };
@@ -65,6 +67,7 @@ pub(crate) struct Post {
     /// The message key for the audience of another network's post, unless it is public.
     pub(crate) restricted: Option<&'static str>,
     pub(crate) copies: Vec<CopyView>,
+    pub(crate) controls: Controls,
 }
 
 /// How a post relates to the one above it.
@@ -97,6 +100,8 @@ pub(crate) struct Body {
     pub(crate) relayed: bool,
     /// The original location of an imported post.
     pub(crate) origin: Option<String>,
+    /// The card that stands for an article.
+    pub(crate) teaser: Option<Teaser>,
 }
 
 /// A labeled link.
@@ -132,6 +137,10 @@ impl Post {
         let quoted = self.quoted.iter().map(|quoted| &quoted.body);
         for body in quoted.chain([&self.body]) {
             (&body.html, &body.title, &body.warning).hash(&mut hasher);
+            body.teaser
+                .as_ref()
+                .map(|one| (&one.text, one.cover.is_some()))
+                .hash(&mut hasher);
             body.media
                 .iter()
                 .for_each(|one| (one.here(), !one.here() && body.relayed).hash(&mut hasher));
@@ -142,8 +151,21 @@ impl Post {
         answers
             .map(|(_, to)| (&to.name, &to.excerpt))
             .hash(&mut hasher);
+        // Until the results show, new votes must not reset the user's selection.
+        let results = self
+            .controls
+            .poll
+            .as_ref()
+            .filter(|poll| self.own || poll.ended || poll.own_vote.is_some());
+        (results, self.controls.limit).hash(&mut hasher);
         let said = hasher.finish();
-        self.bookmarked.hash(&mut hasher);
+        (
+            self.bookmarked,
+            self.controls.pinned,
+            self.controls.on_website,
+            self.controls.may_reply,
+        )
+            .hash(&mut hasher);
         let echo = &self.echo;
         let own = (echo.own_like.is_some(), echo.own_repost.is_some());
         (echo.replies, echo.passed_on, echo.likes, own).hash(&mut hasher);
@@ -198,7 +220,8 @@ impl View<'_> {
             joint: Joint::None,
             id: item.id,
             author: self.person(account)?,
-            body: self.body(account, item)?,
+            body: self.brief(account, item, polls::question(item))?,
+            controls: self.controls(account, item)?,
             answers: about.transpose()?,
             by: None,
             quoted,
@@ -243,6 +266,25 @@ impl View<'_> {
         waits
     }
 
+    /// The content of a post in a timeline: a card for an article, or else with this text.
+    fn brief(&self, account: Account, item: &Item, text: &str) -> Result<Body, ReadError> {
+        match self.teaser(account, item)? {
+            None if text.len() == item.text.len() => self.body(account, item),
+            None => self.body(
+                account,
+                &Item {
+                    text: text.to_owned(),
+                    ..item.clone()
+                },
+            ),
+            teaser => Ok(Body {
+                teaser,
+                media: Vec::new(),
+                ..self.body_with(account, item, "")?
+            }),
+        }
+    }
+
     /// Builds the content of one version of a post.
     pub(crate) fn body(&self, account: Account, item: &Item) -> Result<Body, ReadError> {
         let html = match StarterPack::of(account, item) {
@@ -255,6 +297,15 @@ impl View<'_> {
             }
             None => html(account, item),
         };
+        self.body_with(account, item, &html)
+    }
+
+    pub(super) fn body_with(
+        &self,
+        account: Account,
+        item: &Item,
+        html: &str,
+    ) -> Result<Body, ReadError> {
         let name = |account| {
             self.person(account)
                 .map_or_else(|_| account.short(), |one| one.name)
@@ -279,11 +330,12 @@ impl View<'_> {
             ago: self.words.ago(item.date, self.now),
             edited: item.edits > 0,
             title: item.title.clone(),
-            html: linked(&html, !item.labels.mentions.is_empty(), name),
+            html: linked(html, !item.labels.mentions.is_empty(), name),
             language: item.labels.language.clone(),
             warning: item.labels.warning.clone(),
             media,
             chapters: chapters(item),
+            teaser: None,
             card: card.map(|card| (card, card_picture)),
             relayed: self.relayed.contains(&account),
             origin: origin.filter(|url| url.starts_with("https://") || url.starts_with("http://")),
@@ -334,7 +386,7 @@ impl View<'_> {
         Ok(Some(Box::new(Quoted {
             author: self.person(*account)?,
             href: format!("/at/{account}/{id}"),
-            body: self.body(*account, &quoted)?,
+            body: self.brief(*account, &quoted, &quoted.text)?,
         })))
     }
 }
@@ -342,7 +394,10 @@ impl View<'_> {
 impl View<'_> {
     /// The first words of a post, with names for its mentions, or else of its alt text.
     fn excerpt(&self, item: &Item) -> String {
-        let text = markdown::plain_text(item);
+        let text = item
+            .title
+            .clone()
+            .unwrap_or_else(|| markdown::plain_text(item));
         let mut pieces = text.split('@').take(EXCERPT);
         let mut named = pieces.next().unwrap_or_default().to_owned();
         for piece in pieces {
@@ -404,7 +459,10 @@ fn html(account: Account, item: &Item) -> String {
         out.push_str("</pre>");
         return out;
     }
-    markdown::content_html(item)
-        .replace(PICTURE, &format!("<img src=\"/media/{account}/"))
+    with_app_urls(account, &markdown::content_html(item))
+}
+
+pub(super) fn with_app_urls(account: Account, html: &str) -> String {
+    html.replace(PICTURE, &format!("<img src=\"/media/{account}/"))
         .replace("href=\"ourspace:", "href=\"/at/")
 }

@@ -8,11 +8,11 @@ const MAX_BYTES: usize = 64 * 1024;
 
 /// The top-level keys in lower case, each with all the scalars below it.
 #[derive(Default)]
-pub(super) struct FrontMatter(BTreeMap<String, Vec<String>>);
+pub(crate) struct FrontMatter(BTreeMap<String, Vec<String>>);
 
 impl FrontMatter {
     /// Splits a file into its front matter and its body. `None` if the front matter is unreadable.
-    pub(super) fn split(text: &str) -> Option<(Self, &str)> {
+    pub(crate) fn split(text: &str) -> Option<(Self, &str)> {
         let text = text.trim_start();
         // JSON, which Hugo also takes, is YAML.
         let (head, body) = match text
@@ -50,7 +50,7 @@ impl FrontMatter {
                     depth -= 1;
                     None
                 }
-                Event::Scalar(text, ..) if key.is_none() => {
+                Event::Scalar(text, ..) if key.is_none() && depth > 0 => {
                     key = Some(text.to_lowercase());
                     continue;
                 }
@@ -66,8 +66,13 @@ impl FrontMatter {
         }
     }
 
+    /// False if it is bare text, such as `draft:true` without a space.
+    pub(crate) fn is_mapping(&self) -> bool {
+        self.all(&[""]).next().is_none()
+    }
+
     /// The values under any of these keys.
-    pub(super) fn all<'f>(&'f self, keys: &'f [&str]) -> impl Iterator<Item = &'f str> {
+    pub(crate) fn all<'f>(&'f self, keys: &'f [&str]) -> impl Iterator<Item = &'f str> {
         keys.iter()
             .filter_map(|key| self.0.get(*key))
             .flatten()

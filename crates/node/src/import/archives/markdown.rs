@@ -45,7 +45,8 @@ fn is_in(path: &str, folders: &[&str]) -> bool {
         .any(|part| folders.contains(&part.to_lowercase().as_str()))
 }
 
-fn is_private(fields: &FrontMatter, now: Millis) -> bool {
+/// Whether the front matter marks a draft, or a page that is not public.
+pub(crate) fn is_hidden(fields: &FrontMatter) -> bool {
     let is_any = |value: &str, words: &[&str]| words.contains(&value.to_lowercase().as_str());
     let is_false = |value: &str| is_any(value, &["false", "no", "off", "0"]);
     fields
@@ -62,6 +63,10 @@ fn is_private(fields: &FrontMatter, now: Millis) -> bool {
         || fields
             .all(&["build", "_build", "cascade"])
             .any(|value| is_any(value, &["never", "draft", "render", "private"]))
+}
+
+fn is_private(fields: &FrontMatter, now: Millis) -> bool {
+    is_hidden(fields)
         || fields
             .all(&["date", "publishdate", "pubdate", "published"])
             .filter_map(dates::parse)

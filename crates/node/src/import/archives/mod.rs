@@ -3,13 +3,13 @@
 
 mod bluesky;
 mod car;
-mod front_matter;
+pub(crate) mod front_matter;
 mod ghost;
-mod markdown;
+pub(crate) mod markdown;
 mod meta;
 mod read;
 mod substack;
-mod template;
+pub(crate) mod template;
 mod x;
 
 use std::{

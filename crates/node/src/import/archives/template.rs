@@ -5,7 +5,7 @@ const TAG_BYTES: usize = 500;
 const COMMENTS: [(&str, &str); 3] = [("<!--", "-->"), ("{/*", "*/}"), ("{::comment}", "{:/")];
 
 /// Removes comments and resolves the tags that name images, except within code.
-pub(super) fn render(mut rest: &str) -> String {
+pub(crate) fn render(mut rest: &str) -> String {
     let mut out = String::new();
     while let Some(at) = rest.find(['`', '~', '<', '{', '%', '[']) {
         out.push_str(&rest[..at]);

@@ -10,6 +10,9 @@ use crate::{
     failure::Failure,
 };
 
+const PHRASES_FIRST: &str =
+    "before you receive money, write down your recovery phrase: run `ourspace phrases`";
+
 /// The arguments.
 #[derive(Debug, Args)]
 #[command(after_help = "\
@@ -30,7 +33,11 @@ pub(crate) struct Arguments {
 /// Shows them. It fails only if no network answers.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let (node, NetworkArgs { chain, rpc }) = (context.read_only_node()?, &arguments.network);
+    let is_pending = node.has_pending_phrases()?;
     if let Some(path) = &arguments.qr {
+        if is_pending {
+            return Err(Failure::refused(PHRASES_FIRST));
+        }
         qr::show(&node.receive_uri(), Some(path))?;
     }
     let wallet = node.wallet(chain.as_deref(), rpc.as_deref())?;
@@ -51,7 +58,10 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             "no network answered:\n{text}To use another endpoint, run `ourspace chain set NAME --rpc URL`."
         )));
     }
-    push(&mut text, format_args!("Receive at {}", wallet.account));
+    match is_pending {
+        true => text.push_str(PHRASES_FIRST),
+        false => push(&mut text, format_args!("Receive at {}", wallet.account)),
+    }
     context.output.answer(&wallet, text)?;
     Ok(ExitCode::SUCCESS)
 }

@@ -11,7 +11,8 @@ use crate::cli::{context::Context, format::push, qr};
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
-To follow you, a friend runs `ourspace follow LINK`, or pastes or scans it under People.
+A friend opens the link or pastes it under People, or runs `ourspace friend add LINK` or
+`ourspace follow LINK`.
 
 Examples:
   ourspace invite
@@ -23,6 +24,9 @@ pub(crate) struct Arguments {
     /// Leave out your onion address, for a friend whose OurSpace is too old to read it
     #[arg(long)]
     no_onion: bool,
+    /// Print an invitation to send, with your name and how to get started
+    #[arg(long)]
+    text: bool,
 }
 
 /// Shows the link, and whether it works outside the local network.
@@ -51,6 +55,11 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             ),
         );
     }
-    context.output.answer(&invite, text)?;
+    let invitation = ourspace_web::Explain::english().invitation(&node, link)?;
+    let mut value = serde_json::to_value(&invite)?;
+    value["text"] = invitation.as_str().into();
+    context
+        .output
+        .answer(&value, if arguments.text { invitation } else { text })?;
     Ok(ExitCode::SUCCESS)
 }

@@ -10,6 +10,7 @@ use crate::{
     failure::Failure,
 };
 
+mod article;
 mod audience;
 mod backup;
 mod backups;
@@ -32,6 +33,7 @@ mod guardians;
 mod host;
 mod import;
 mod init;
+mod interact;
 mod invite;
 mod man;
 mod message;
@@ -48,6 +50,7 @@ mod peers;
 mod people;
 mod phone;
 mod phone_alerts;
+mod phrases;
 mod post;
 mod posted;
 mod profile;
@@ -68,6 +71,7 @@ mod tor;
 mod unfollow;
 mod vault;
 mod verify;
+mod website;
 mod whoami;
 
 /// A command's result: an exit code or an error.
@@ -114,12 +118,10 @@ pub(crate) enum Command {
     Invite(invite::Arguments),
     /// Publish a post, reply, quote, repost or like
     Post(Box<post::Arguments>),
-    /// Reply to a post
-    Reply(Box<post::respond::Reply>),
-    /// Like a post
-    Like(post::respond::Like),
-    /// Repost a post
-    Repost(post::respond::Repost),
+    #[command(flatten)]
+    Interact(interact::Command),
+    #[command(flatten)]
+    Articles(article::Command),
     /// Edit a post
     Edit(edit::Arguments),
     /// Delete posts
@@ -204,7 +206,9 @@ pub(crate) enum Command {
     Status(status::Arguments),
     /// Import posts from a feed or an archive
     Import(import::Arguments),
-    /// Export your feed as a static website
+    /// Set up and publish your blog
+    Website(website::Arguments),
+    /// Export your signed feed as static files
     Export(export::Arguments),
     /// Verify your data or an exported feed, offline
     Verify(verify::Arguments),
@@ -225,6 +229,8 @@ pub(crate) enum Command {
 /// The commands that guard against loss, theft and damage.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Recovery {
+    /// Write down the recovery phrase of an account made in the app
+    Phrases(phrases::Arguments),
     /// Show or set up automatic backups
     Backups(backups::Arguments),
     /// Check your data and repair damage
@@ -242,6 +248,7 @@ pub(crate) enum Recovery {
 impl Recovery {
     fn run(&self, context: &Context) -> Outcome {
         match self {
+            Self::Phrases(arguments) => phrases::run(arguments, context),
             Self::Backups(arguments) => backups::run(arguments, context),
             Self::Repair(arguments) => repair::run(arguments, context),
             Self::Vault(arguments) => vault::run(arguments, context),
@@ -342,9 +349,8 @@ fn dispatch(command: Command, context: &Context) -> Outcome {
         Command::Whoami(arguments) => whoami::run(&arguments, context),
         Command::Invite(arguments) => invite::run(&arguments, context),
         Command::Post(arguments) => post::run(*arguments, context),
-        Command::Reply(arguments) => post::run((*arguments).into(), context),
-        Command::Like(arguments) => post::run(arguments.into(), context),
-        Command::Repost(arguments) => post::run(arguments.into(), context),
+        Command::Interact(command) => interact::run(command, context),
+        Command::Articles(command) => article::run(command, context),
         Command::Edit(arguments) => edit::run(arguments, context),
         Command::Delete(arguments) => delete::run(&arguments, context),
         Command::Profile(arguments) => profile::run(&arguments, context),
@@ -388,6 +394,7 @@ fn dispatch(command: Command, context: &Context) -> Outcome {
         Command::Doctor(doctor::Arguments {}) => doctor::run(context),
         Command::Status(status::Arguments {}) => status::run(context),
         Command::Import(arguments) => import::run(&arguments, context),
+        Command::Website(arguments) => website::run(arguments, context),
         Command::Export(arguments) => export::run(&arguments, context),
         Command::Verify(arguments) => verify::run(&arguments, context),
         Command::Device(arguments) => device::run(&arguments, context),

@@ -16,6 +16,12 @@ Examples:
   ourspace open
   ourspace open --no-browser -- --local")]
 pub(crate) struct Arguments {
+    /// An ourspace: link to show
+    #[arg(value_name = "LINK", value_parser = link)]
+    link: Option<String>,
+    /// The same for the link handler of Windows. It takes all that follows, so a link cannot add options.
+    #[arg(long, hide = true, num_args = 1.., allow_hyphen_values = true, value_parser = link)]
+    handle: Vec<String>,
     /// Print the sign-in link instead of opening it
     #[arg(long)]
     no_browser: bool,
@@ -32,7 +38,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             .output
             .say("warning: the node is already running, so the options were ignored");
     }
-    let link = if !started {
+    let mut link = if !started {
         launch::wait_for_link(home)?
     } else if !has_options && service.status(false).installed {
         service.start()?;
@@ -40,6 +46,13 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     } else {
         launch::spawn(home, &service)?
     };
+    link.extend(
+        arguments
+            .link
+            .as_ref()
+            .or(arguments.handle.first())
+            .map(|target| format!("?link={target}")),
+    );
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
@@ -55,4 +68,19 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         text,
     )?;
     Ok(ExitCode::SUCCESS)
+}
+
+/// The link, encoded for a query string.
+fn link(text: &str) -> Result<String, &'static str> {
+    let encode = |byte: u8| {
+        if byte.is_ascii_alphanumeric() {
+            char::from(byte).to_string()
+        } else {
+            format!("%{byte:02X}")
+        }
+    };
+    match text.to_ascii_lowercase().starts_with("ourspace:") && text.len() <= 4096 {
+        true => Ok(text.bytes().map(encode).collect()),
+        false => Err("expected a link that starts with ourspace:"),
+    }
 }

@@ -51,6 +51,12 @@ pub(crate) struct Arguments {
     /// Tip this post of theirs. This publishes a like that names the transaction
     #[arg(long, value_name = "ID")]
     post: Option<String>,
+    /// A private note for the recipient, who is notified once the payment is confirmed
+    #[arg(long, value_name = "TEXT", conflicts_with = "post")]
+    note: Option<String>,
+    /// Don't look for the recipient on OurSpace to notify them
+    #[arg(long, conflicts_with_all = ["note", "post"])]
+    no_notify: bool,
     #[command(flatten)]
     sending: SendingArgs,
     /// Send nothing; show a link and QR code for another wallet
@@ -93,6 +99,13 @@ struct SendingArgs {
 }
 
 impl Arguments {
+    fn notify(&self, node: &Node, payment: &Payment) -> Result<(), Failure> {
+        if !self.no_notify {
+            node.notify_recipient(payment, self.note.as_deref().unwrap_or_default())?;
+        }
+        Ok(())
+    }
+
     fn request(&self) -> PayRequest {
         PayRequest {
             to: self.to.clone(),
@@ -135,6 +148,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             _ => "Nothing new was sent: this payment is already under way.",
         });
     } else {
+        arguments.notify(&node, &payment)?;
         payment = send(&arguments.sending, &node, &payment, context)?;
     }
     if let (Some(hash), Status::Pending, false) = (
@@ -211,6 +225,7 @@ fn link(arguments: &Arguments, node: &Node, context: &Context) -> Outcome {
     let payment = node
         .prepare_payment(&arguments.request())
         .map_err(explained)?;
+    arguments.notify(node, &payment)?;
     if payment.progress.status != Status::Prepared {
         node.acknowledge_payment(&payment)?;
         let earlier = describe(&PaymentView::sent(node.account(), &payment));

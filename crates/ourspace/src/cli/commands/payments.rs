@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use ourspace_node::{
-    api::Node,
+    api::{Node, NotedPayment},
     payments::{Asset, PaymentView, Replacement, Status, TipStatus},
 };
 use ourspace_protocol::payment::TxHash;
@@ -79,10 +79,18 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         (None, _) => {}
     }
     node.sync_payments(arguments.rpc.as_deref())?;
-    let all = node.snapshot()?.payments(arguments.limit)?;
+    let all = node.snapshot()?.noted_payments(arguments.limit)?;
+    let with_note = |one: &NotedPayment| match one.note.as_str() {
+        "" => describe(&one.payment),
+        note => format!(
+            "{}\n  note: {}",
+            describe(&one.payment),
+            crate::cli::format::harmless(note)
+        ),
+    };
     let text = match all.as_slice() {
         [] => "no payments yet; send one with `ourspace pay`".to_owned(),
-        all => all.iter().map(describe).collect::<Vec<_>>().join("\n\n"),
+        all => all.iter().map(with_note).collect::<Vec<_>>().join("\n\n"),
     };
     context.output.answer(&all, text)?;
     Ok(ExitCode::SUCCESS)
@@ -134,10 +142,15 @@ fn amount(view: &PaymentView) -> String {
 /// What the sender of a tip did, for a notification.
 pub(super) fn tipped(tip: &PaymentView) -> String {
     let amount = format!("{} on {}", amount(tip), tip.value.chain);
+    let verb = if tip.parties.post.is_some() {
+        "tipped"
+    } else {
+        "sent"
+    };
     match tip.status {
-        Status::Confirmed => format!("tipped you {amount} (confirmed)"),
+        Status::Confirmed => format!("{verb} you {amount} (confirmed)"),
         Status::Invalid => "claimed a tip that is not valid".to_owned(),
-        _ => format!("says they tipped you {amount} (unconfirmed; `ourspace payments` checks it)"),
+        _ => format!("says they {verb} you {amount} (unconfirmed; `ourspace payments` checks it)"),
     }
 }
 

@@ -12,6 +12,8 @@ use ourspace_node::{
     foreign::Network,
     friends::AudienceView,
     item_ref,
+    polls::Poll,
+    reply_policy::ReplyPolicy,
 };
 use ourspace_protocol::{
     feed::model::Labels,
@@ -42,6 +44,7 @@ Examples:
   ourspace post --reply-to k3qxw2pl \"I think so too\"
   ourspace post --repost ourspace:0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266/k3qxw2plmna4tz7c
   ourspace post --like k3qx 🎉
+  ourspace post \"Lunch?\" --poll Pizza --poll Sushi --poll-duration 2h
   ourspace post --date 2019-05-01 \"Found in an old notebook\"
 
 Posts are written in Markdown. Text comes from the arguments, standard input, or $VISUAL or
@@ -73,6 +76,8 @@ pub(crate) struct Arguments {
     relation: RelationArgs,
     #[command(flatten)]
     labels: LabelArgs,
+    #[command(flatten)]
+    thread: ThreadArgs,
     /// Backdate the post, e.g. 2026-11-24 or an RFC 3339 timestamp (UTC in Tor-only mode)
     #[arg(long, value_parser = parse::public_date, help_heading = "Metadata options")]
     date: Option<parse::PublicDate>,
@@ -95,6 +100,28 @@ struct RelationArgs {
 }
 
 #[derive(Debug, Default, Args)]
+struct ThreadArgs {
+    /// Add an option of a poll (give 2 to 8)
+    #[arg(long, value_name = "OPTION", help_heading = "Interaction options")]
+    poll: Vec<String>,
+    /// How long the poll lasts, e.g. 30m, 6h or 7d [default: 1d]
+    #[arg(long, value_name = "TIME", value_parser = parse::seconds, requires = "poll")]
+    #[arg(help_heading = "Interaction options")]
+    poll_duration: Option<u64>,
+    /// Who can reply: everyone, following, mentioned or nobody
+    #[arg(long, value_name = "WHO", help_heading = "Interaction options")]
+    replies: Option<ReplyPolicy>,
+}
+
+impl ThreadArgs {
+    fn poll(&self, now: Millis) -> Result<Option<Poll>, Failure> {
+        let poll = (!self.poll.is_empty()).then(|| Poll::new(&self.poll, self.poll_duration, now));
+        poll.transpose()
+            .map_err(|error| Failure::usage(error.to_string()))
+    }
+}
+
+#[derive(Debug, Default, Args)]
 struct LabelArgs {
     /// Add a tag, with or without # (repeatable)
     #[arg(long = "tag", value_parser = parse::tag)]
@@ -112,10 +139,23 @@ struct LabelArgs {
     mentions: Vec<Person>,
 }
 
+impl LabelArgs {
+    fn resolve(self, context: &Context) -> Result<Labels, Failure> {
+        let mentions = self.mentions.iter().map(|who| context.account_of(who));
+        Ok(Labels {
+            language: self.lang.filter(|lang| !lang.is_empty()),
+            tags: self.tags,
+            warning: self.warning,
+            mentions: mentions.collect::<Result<_, _>>()?,
+        })
+    }
+}
+
 impl Arguments {
     /// Rejects conflicting options before any other work.
     fn check(&self) -> Result<(), Failure> {
         self.media.check()?;
+        self.thread.poll(0)?;
         parse::fits("title", self.title.as_ref(), limits::LINE_BYTES)?;
         let warning = self.labels.warning.as_ref();
         parse::fits("warning", warning, limits::LINE_BYTES)?;
@@ -150,7 +190,7 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
     let now = context.now()?;
     if let Some(date) = date(arguments.date, context)?.filter(|date| *date > now) {
         return Err(Failure::usage(format!(
-            "the date {} is in the future; posts can be backdated, but not scheduled",
+            "the date {} is in the future; posts can be backdated, but not scheduled (articles can: `ourspace article --at`)",
             rfc3339(date)
         )));
     }
@@ -203,12 +243,7 @@ fn publish(
             "nothing to publish: provide text, --title or --media FILE",
         ));
     }
-    let mentions = arguments
-        .labels
-        .mentions
-        .iter()
-        .map(|who| context.account_of(who));
-    let mentions = mentions.collect::<Result<_, _>>()?;
+    let labels = arguments.labels.resolve(context)?;
     let node = context.signing_node()?;
     let (home, now) = (node.home(), node.now());
     let there = match (&relation.like, &relation.repost) {
@@ -221,16 +256,13 @@ fn publish(
     let mut composer =
         node.composer(arguments.audience.as_deref(), relation, date.unwrap_or(now))?;
     composer.also(&arguments.also)?;
+    let thread = &arguments.thread;
+    composer.configure(thread.poll(now)?, thread.replies.unwrap_or_default())?;
     let mut draft = Draft {
         date,
         title: arguments.title,
         text,
-        labels: Labels {
-            language: arguments.labels.lang.filter(|lang| !lang.is_empty()),
-            tags: arguments.labels.tags,
-            warning: arguments.labels.warning,
-            mentions,
-        },
+        labels,
         ..Draft::default()
     };
     let attach = |ready: Ready| ready.attach(composer.attacher(), arguments.original, context);

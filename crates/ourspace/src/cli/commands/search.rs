@@ -15,11 +15,12 @@ use crate::{
   ourspace search green tea
   ourspace search '\"green tea\"' --limit 5
   ourspace search '#garden'
+  ourspace search from:Ada tea
 
 Shows posts that contain all the words, newest first. The last word also matches as a prefix.
 A query like @example.org also shows the account with that name.")]
 pub(crate) struct Arguments {
-    /// Words, "quoted phrases" or #tags
+    /// Words, "quoted phrases", #tags or from:WHO
     #[arg(required = true, value_name = "QUERY")]
     words: Vec<String>,
     /// Maximum number of posts to show
@@ -35,7 +36,11 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     }
     let (node, query) = (context.read_only_node()?, arguments.words.join(" "));
     let (hits, _) = node.snapshot()?.search(&query, None, arguments.limit)?;
-    let items = node.snapshot()?.views(&hits)?;
+    let details = node.snapshot()?.page_details(&hits)?;
+    let items = format::readable(&details);
+    if let Err(error) = node.snapshot()?.parse_query(&query) {
+        context.output.say(format_args!("from: {error}"));
+    }
     let account = node.searched_account(&query, false).map(|account| {
         format!("account {account}; see their posts with `ourspace timeline --account {account}`")
     });
@@ -49,6 +54,6 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         (None, _) => posts,
         (Some(account), _) => format!("{account}\n\n{posts}").trim_end().to_owned(),
     };
-    context.output.answer(&items, text)?;
+    context.output.answer(&details, text)?;
     Ok(ExitCode::SUCCESS)
 }

@@ -23,8 +23,13 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let mut items = Vec::with_capacity(arguments.items.len());
     for name in &arguments.items {
         let (account, id) = item_ref::item(node.home(), name)?;
-        items.extend(node.snapshot()?.view(account, id)?);
+        let snapshot = node.snapshot()?;
+        if let Some(item) = snapshot.item(account, id)? {
+            items.push(snapshot.details(account, &item)?);
+        }
     }
-    context.output.answer(&items, format::items(&items))?;
+    context
+        .output
+        .answer(&items, format::items(&format::readable(&items)))?;
     Ok(ExitCode::SUCCESS)
 }

@@ -56,7 +56,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         }
         None => snapshot.home_timeline(before.as_ref().map(|place| place.cursor), limit)?,
     };
-    let items = snapshot.views(&page.hits)?;
+    let details = snapshot.page_details(&page.hits)?;
+    let items = format::readable(&details);
     let text = match items.as_slice() {
         [] if before.is_some() => "no older posts".to_owned(),
         [] if author.is_some_and(|account| account != own) => {
@@ -75,7 +76,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             .to_owned(),
         items => format::timeline(items, own, &snapshot.author_labels(items)?),
     };
-    context.output.answer(&items, text)?;
+    context.output.answer(&details, text)?;
     Ok(ExitCode::SUCCESS)
 }
 

@@ -44,7 +44,13 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         None => verify::home(&context.open_reader()?, context.now()?, &mut progress)?,
         Some(path) => {
             let record = arguments.record.as_deref();
-            verify::site(path, record, context.now()?, &mut progress)?
+            let feed = ourspace_node::website::feed_folder(path);
+            if feed != *path {
+                context.output.say(
+                    "checking the signed feed in feed/; the website's other pages are not signed",
+                );
+            }
+            verify::site(&feed, record, context.now()?, &mut progress)?
         }
     };
     bar.finish_and_clear();

@@ -1,0 +1,264 @@
+//! Articles: drafts, publishing, and the service that publishes scheduled drafts.
+
+use std::{cmp::Reverse, sync::Arc, time::Duration};
+
+use ourspace_protocol::{
+    feed::model::{Attachment, File, Item, ItemId},
+    time::{MAX_MILLIS, Millis},
+};
+
+use super::{Node, Snapshot, Wake};
+use crate::{
+    articles::{
+        ArticleDraft, ArticleError, ArticleFile, Content, Destination, Outcome, drafts,
+        publish::{self, Prepared},
+        sources,
+    },
+    attach::AttachError,
+    compose::Posted,
+    publish::PublishError,
+};
+
+type Result<T> = std::result::Result<T, ArticleError>;
+
+const MIN_INTERVAL: Duration = Duration::from_secs(2);
+/// The pause after a failure that may pass, such as a full disk or an expired device.
+const RETRY: Duration = Duration::from_secs(30);
+
+/// Methods fail with an [`ArticleError`], and lose no draft then.
+impl Node {
+    /// Saves a new draft, or changes to a draft or an article. If the draft has changed since the
+    /// `seen` revision, both are kept, and the result has a new ID.
+    pub fn save_draft(
+        &self,
+        id: Option<ItemId>,
+        seen: Option<Millis>,
+        content: Content,
+    ) -> Result<ArticleDraft> {
+        self.home()
+            .store()
+            .write(|writer| drafts::save(writer, (self.account(), self.now()), id, seen, content))
+    }
+
+    /// Adds an image to a draft, and returns the name by which the text or the cover refers to it.
+    pub fn add_draft_image(&self, id: ItemId, image: impl std::io::Read) -> Result<String> {
+        let (name, bytes) = drafts::prepare_image(crate::attach::whole(image)?)?;
+        self.home()
+            .store()
+            .write(|writer| drafts::add_image(writer.private(), id, &name, &bytes))?;
+        Ok(name)
+    }
+
+    /// Deletes a draft. A published version stays.
+    pub fn delete_draft(&self, id: ItemId) -> Result<()> {
+        self.home().store().write(|writer| {
+            drafts::delete(writer, id)?
+                .then_some(())
+                .ok_or(ArticleError::NotFound)
+        })
+    }
+
+    /// Checks a draft and schedules it, or cancels its schedule.
+    pub fn schedule_draft(&self, id: ItemId, at: Option<Millis>) -> Result<ArticleDraft> {
+        if let Some(at) = at {
+            if !(self.now() + 1..MAX_MILLIS).contains(&at) {
+                return Err(ArticleError::Past);
+            }
+            self.prepare_draft(id, at)?;
+        }
+        self.home()
+            .store()
+            .write(|writer| drafts::reschedule(writer, id, at, None))
+    }
+
+    /// Publishes a draft, and deletes it in the same transaction.
+    pub fn publish_draft(&self, id: ItemId) -> Result<Posted> {
+        self.publish_draft_at(id, None)
+    }
+
+    fn prepare_draft(&self, id: ItemId, date: Millis) -> Result<(ArticleDraft, Prepared<'_>)> {
+        let store = self.home().store();
+        let draft = drafts::get(store.read()?.private()?, id)?.ok_or(ArticleError::NotFound)?;
+        let prepared = publish::prepare(self.home(), self.account(), &draft, date, |name| {
+            Ok(store.read()?.private()?.draft_image(id, name)?)
+        });
+        if matches!(prepared, Err(ArticleError::Conflict)) {
+            // The user is told once, and can then replace that version.
+            let base = store
+                .read()?
+                .item(self.account(), id)?
+                .map(|item| item.written());
+            store.write(|writer| {
+                drafts::reschedule(writer, id, None, Some(ArticleError::Conflict.to_string()))?;
+                drafts::update(writer, id, |draft| draft.base = base)
+            })?;
+        }
+        Ok((draft, prepared?))
+    }
+
+    /// A scheduled article is dated as it was `due`, so that every device makes the same item.
+    fn publish_draft_at(&self, id: ItemId, due: Option<Millis>) -> Result<Posted> {
+        let (draft, prepared) = self.prepare_draft(id, due.unwrap_or_else(|| self.now()))?;
+        let now = if due.is_some() {
+            self.safe_time()
+        } else {
+            self.now()
+        };
+        let posted = self
+            .with_mentions(prepared)
+            .commit(self.home(), now, |writer| {
+                let is_cancelled =
+                    due.is_some() && drafts::schedule(writer.private())?.get(&id) != due.as_ref();
+                if is_cancelled || drafts::get(writer.private(), id)? != Some(draft) {
+                    return Err(ArticleError::Conflict);
+                }
+                drafts::delete(writer, id).map(drop)
+            })?;
+        self.daemon().wake(Wake::Changed);
+        Ok(posted)
+    }
+
+    fn with_mentions<'p>(&self, mut prepared: Prepared<'p>) -> Prepared<'p> {
+        self.add_mentions(&prepared.item.text, &mut prepared.item.labels.mentions);
+        prepared
+    }
+
+    /// Publishes or updates the article of a file, or saves or schedules it as the file says.
+    pub fn publish_file(&self, file: &ArticleFile, destination: Destination) -> Result<Outcome> {
+        let (home, own, now) = (self.home(), self.account(), self.now());
+        let id = sources::resolve(&home.store().read()?, own, file, destination)?;
+        let base = home
+            .store()
+            .read()?
+            .item(own, id)?
+            .map(|item| item.written());
+        let (date, is_update) = (file.date.unwrap_or(now), base.is_some());
+        if !file.is_draft {
+            let draft = ArticleDraft {
+                base,
+                ..ArticleDraft::new(id, file.content.clone())
+            };
+            let mut prepared = publish::prepare(home, own, &draft, date, |name| {
+                Ok(file.images.get(name).cloned())
+            })?;
+            if date <= now {
+                if !is_update && date < now {
+                    prepared.item.written = Some(now);
+                }
+                let posted = self
+                    .with_mentions(prepared)
+                    .commit(home, self.now(), |writer| {
+                        drafts::delete(writer, id)?;
+                        sources::remember(writer, id, file, None)
+                    })?;
+                self.daemon().wake(Wake::Changed);
+                return Ok(Outcome {
+                    posted: Some(posted),
+                    draft: None,
+                    is_update,
+                });
+            }
+        }
+        home.store().write(|writer| {
+            drafts::delete(writer, id)?;
+            let ArticleDraft { id, revision, .. } =
+                drafts::save(writer, (own, now), Some(id), None, file.content.clone())?;
+            for (name, bytes) in &file.images {
+                drafts::add_image(writer.private(), id, name, bytes)?;
+            }
+            sources::remember(writer, id, file, Some(revision))?;
+            let draft = drafts::reschedule(writer, id, (!file.is_draft).then_some(date), None)?;
+            Ok(Outcome {
+                draft: Some(draft),
+                posted: None,
+                is_update,
+            })
+        })
+    }
+
+    pub(super) async fn watch_drafts(self: &Arc<Self>) {
+        let mut watcher = self.home().changes().watch_store(MIN_INTERVAL);
+        loop {
+            let Some(next) = self.run_job(Self::publish_due_drafts).await else {
+                tokio::time::sleep(RETRY).await;
+                continue;
+            };
+            watcher.wake_at(next, self.now());
+            watcher.wait().await;
+        }
+    }
+
+    /// Returns when the next draft is due.
+    fn publish_due_drafts(&self) -> Result<Option<Millis>> {
+        let store = self.home().store();
+        let schedule = drafts::schedule(store.read()?.private()?)?;
+        for (&id, &due) in schedule.iter().filter(|(_, due)| **due <= self.safe_time()) {
+            let error = match self.publish_draft_at(id, Some(due)) {
+                Ok(_) | Err(ArticleError::Conflict | ArticleError::NotFound) => continue,
+                Err(error) => error,
+            };
+            let may_pass = match &error {
+                ArticleError::Publish(error) => !matches!(
+                    error,
+                    PublishError::AccountOptions(_) | PublishError::Item(_)
+                ),
+                error => matches!(
+                    error,
+                    ArticleError::Read(_) | ArticleError::Attach(AttachError::Store(_))
+                ),
+            };
+            let problem = Some(error.to_string());
+            if may_pass {
+                store
+                    .write(|writer| drafts::update(writer, id, |draft| draft.problem = problem))?;
+                return Err(error);
+            }
+            store.write(|writer| drafts::reschedule(writer, id, None, problem))?;
+        }
+        Ok(schedule.into_values().min())
+    }
+}
+
+impl Snapshot<'_> {
+    /// The drafts, the last one saved first.
+    pub fn drafts(&self) -> Result<Vec<ArticleDraft>> {
+        let private = self.reader.private()?;
+        let (mut all, schedule): (Vec<ArticleDraft>, _) =
+            (private.drafts()?, drafts::schedule(private)?);
+        all.iter_mut()
+            .for_each(|draft| draft.scheduled = schedule.contains_key(&draft.id));
+        all.sort_by_key(|draft| Reverse(draft.revision));
+        Ok(all)
+    }
+
+    /// A draft, or one of the user's articles in the form of one.
+    pub fn draft(&self, id: ItemId) -> Result<ArticleDraft> {
+        sources::current(&self.reader, self.own, id)?.ok_or(ArticleError::NotFound)
+    }
+
+    /// An image of a draft.
+    pub fn draft_image(&self, id: ItemId, name: &str) -> Result<Vec<u8>> {
+        self.reader
+            .private()?
+            .draft_image(id, name)?
+            .ok_or(ArticleError::NotFound)
+    }
+
+    /// The item that a draft would become. The paths of its new images are their names.
+    pub fn preview_draft(&self, content: &Content) -> Result<Item> {
+        publish::build(content, self.now, |name| {
+            match name.starts_with("image-") || name.starts_with("media/") {
+                true => Ok(Attachment::new(
+                    File {
+                        path: name.to_owned(),
+                        size: 0,
+                        mime: "image/webp".to_owned(),
+                        pixels: None,
+                    },
+                    "",
+                )),
+                false => Err(ArticleError::MissingImage(name.to_owned())),
+            }
+        })
+    }
+}

@@ -1,0 +1,30 @@
+//! The phrases that a new user has yet to write down.
+
+use ourspace_wallet::SecretKey;
+
+use super::Node;
+use crate::{
+    home::HomeError,
+    phrases::{self, Phrases},
+};
+
+/// Methods fail with a [`HomeError`].
+impl Node {
+    /// Whether the user has yet to write down their phrases. No receive code is shown until then.
+    pub fn has_pending_phrases(&self) -> Result<bool, HomeError> {
+        Ok(phrases::are_pending(
+            &self.home().store().read()?,
+            self.account(),
+        )?)
+    }
+
+    /// Those phrases.
+    pub fn pending_phrases(&self, key: &SecretKey) -> Result<Option<Phrases>, HomeError> {
+        Ok(phrases::open(&self.home().store().read()?, key)?)
+    }
+
+    /// Erases them, once the user has shown that they are written down.
+    pub fn confirm_phrases(&self) -> Result<(), HomeError> {
+        phrases::erase(self.home(), self.account())
+    }
+}

@@ -1,0 +1,295 @@
+//! The user's website: its settings, its folder, and its pages for a web server.
+
+use std::{
+    fs::File,
+    ops::ControlFlow,
+    path::Path,
+    sync::{Arc, Mutex, PoisonError},
+    time::Duration,
+};
+
+use ourspace_e2ee::post::PostId;
+use ourspace_protocol::{
+    account::Account,
+    feed::model::{Item, Target, canonical},
+    hash::sha256,
+};
+use ourspace_store::Reader;
+use percent_encoding::percent_decode_str;
+use tokio_util::sync::CancellationToken;
+
+use super::{FindError, Found, Node, Snapshot};
+use crate::{
+    addresses::Network,
+    articles::Article,
+    home::Home,
+    phrases,
+    read::ReadError,
+    site::{self, ExportError},
+    website::{
+        self, FEED, Website, WebsiteChange, WebsiteError, WebsiteReport, WebsiteSettings, write,
+    },
+};
+
+type Result<T, E = WebsiteError> = std::result::Result<T, E>;
+/// A hash of what a website is made from.
+type Version = [u8; 32];
+
+const MIN_INTERVAL: Duration = Duration::from_millis(500);
+const RETRY: Duration = Duration::from_secs(60);
+const MAX_REPLIES: usize = 1_000;
+
+fn version(
+    reader: &Reader<'_>,
+    own: Account,
+    settings: &WebsiteSettings,
+) -> Result<Version, ReadError> {
+    let signed = reader
+        .heads(own)?
+        .newest()
+        .map(|head| head.record().timestamp);
+    let replies = website::chosen_replies(reader, own, settings)?;
+    Ok(sha256(
+        canonical(&(
+            settings,
+            signed,
+            reader.root(own)?.map(|root| root.cid),
+            replies,
+            phrases::are_pending(reader, own)?,
+        ))
+        .as_bytes(),
+    ))
+}
+
+impl From<ReadError> for FindError {
+    fn from(error: ReadError) -> Self {
+        match error {
+            ReadError::Home(error) => error.into(),
+            ReadError::State(error) => error.into(),
+        }
+    }
+}
+
+/// The website as files, for a web server.
+#[derive(Debug, Default)]
+pub struct WebsiteFiles(Mutex<Option<(Version, Arc<Website>)>>);
+
+impl WebsiteFiles {
+    /// The file at the path of a URL. Until the user has set up a website, only a `preview` has files.
+    ///
+    /// # Errors
+    /// [`FindError`].
+    pub fn find(&self, home: &Home, path: &str, preview: bool) -> Result<Option<Found>, FindError> {
+        let (own, reader) = (home.account()?, home.store().read()?);
+        let Some(settings) =
+            WebsiteSettings::get(&reader)?.or_else(|| preview.then(WebsiteSettings::default))
+        else {
+            return Ok(None);
+        };
+        let current = version(&reader, own, &settings)?;
+        let site = match &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner) {
+            Some((version, site)) if *version == current => Arc::clone(site),
+            cached => Arc::clone(
+                &cached
+                    .insert((current, Arc::new(Website::load(&reader, own)?)))
+                    .1,
+            ),
+        };
+        let name = percent_decode_str(path).decode_utf8_lossy();
+        Ok(match site.render(&name) {
+            Some(text) => Some(Found::in_memory(
+                if name.contains('.') {
+                    &name
+                } else {
+                    "index.html"
+                },
+                text.into(),
+            )),
+            None => site
+                .render(&format!("{name}/"))
+                .map(|_| Found::Folder(format!("{path}/"))),
+        })
+    }
+}
+
+/// Methods fail with a [`WebsiteError`].
+impl Node {
+    /// Changes the website's settings. From then on, the node's web servers show the website.
+    pub fn change_website(&self, change: WebsiteChange) -> Result<()> {
+        WebsiteSettings::update(self.home(), |settings| settings.apply(change))
+    }
+
+    /// Shows the current version of a reply on the website, or takes it off.
+    pub fn show_on_website(&self, (author, id): PostId, on: bool) -> Result<()> {
+        let (reply, mut chosen) = (Target::Item(author, id), WebsiteSettings::default());
+        if on {
+            let snapshot = self.snapshot()?;
+            chosen.replies.extend(
+                snapshot
+                    .item(author, id)?
+                    .map(|item| (reply.clone(), item.written())),
+            );
+            if website::chosen_replies(&snapshot.reader, self.account(), &chosen)?.is_empty() {
+                return Err(WebsiteError::Invalid(
+                    "only public replies in your own threads can be shown on your website"
+                        .to_owned(),
+                ));
+            }
+        }
+        WebsiteSettings::update(self.home(), |settings| {
+            settings.replies.remove(&reply);
+            settings.replies.extend(chosen.replies);
+            (settings.replies.len() <= MAX_REPLIES)
+                .then_some(())
+                .ok_or_else(|| {
+                    WebsiteError::Invalid(format!("a website shows at most {MAX_REPLIES} replies"))
+                })
+        })
+    }
+
+    /// Writes the website to a folder, and with `keep_updated` again after each change while the node runs.
+    pub fn publish_website(&self, folder: &Path, keep_updated: bool) -> Result<WebsiteReport> {
+        if folder.is_relative() {
+            return Err(WebsiteError::Invalid(
+                "the folder must be an absolute path".to_owned(),
+            ));
+        }
+        let report = write::write(self.home(), folder, &mut |_| ControlFlow::Continue(()))?;
+        if keep_updated {
+            self.set_website_folder(Some(folder))?;
+        }
+        Ok(report)
+    }
+
+    /// Stops updating the folder, and leaves its files.
+    pub fn stop_website(&self) -> Result<()> {
+        self.set_website_folder(None)
+    }
+
+    fn set_website_folder(&self, folder: Option<&Path>) -> Result<()> {
+        WebsiteSettings::update(self.home(), |settings| {
+            (settings.folder, settings.problem) = (folder.map(Path::to_owned), None);
+            Ok(())
+        })
+    }
+
+    /// The website as an anonymous ZIP file beside the data directory.
+    pub fn website_archive(&self) -> Result<File> {
+        let scratch = self.home().path().parent().unwrap_or(Path::new("."));
+        site::zipped(scratch, |folder| {
+            write::write(self.home(), folder, &mut |_| ControlFlow::Continue(())).map(drop)
+        })
+    }
+
+    pub(super) async fn watch_website(self: &Arc<Self>, stop: &CancellationToken) {
+        let (mut watcher, mut written) = (self.home().changes().watch_store(MIN_INTERVAL), None);
+        loop {
+            let stop = stop.clone();
+            match self
+                .run_job(move |node| node.update_website(written, &stop))
+                .await
+            {
+                Some(version) => {
+                    written = version;
+                    watcher.wait().await;
+                }
+                None => tokio::time::sleep(RETRY).await,
+            }
+        }
+    }
+
+    /// Returns the version that the folder now has.
+    fn update_website(
+        &self,
+        written: Option<Version>,
+        stop: &CancellationToken,
+    ) -> Result<Option<Version>> {
+        let reader = self.home().store().read()?;
+        let settings = WebsiteSettings::get(&reader)?.unwrap_or_default();
+        let Some(folder) = &settings.folder else {
+            return Ok(None);
+        };
+        let current = Some(version(&reader, self.account(), &settings)?);
+        drop(reader);
+        if current == written {
+            return Ok(current);
+        }
+        // Its disk may be unmounted, or the data directory restored on another computer.
+        let result = match folder.join(write::MANIFEST).exists() {
+            true => write::write(self.home(), folder, &mut |_| {
+                if stop.is_cancelled() {
+                    ControlFlow::Break(())
+                } else {
+                    ControlFlow::Continue(())
+                }
+            }),
+            false => Err(WebsiteError::Invalid(format!(
+                "the website in {} is missing",
+                folder.display()
+            ))),
+        };
+        let problem = result
+            .as_ref()
+            .err()
+            .filter(|error| !matches!(error, WebsiteError::Export(ExportError::Stopped)))
+            .map(ToString::to_string);
+        if problem != settings.problem {
+            WebsiteSettings::update(self.home(), |settings| {
+                settings.problem = problem;
+                Ok(())
+            })?;
+        }
+        result.map(|_| current)
+    }
+}
+
+/// Where an account's posts are on the web.
+#[derive(Clone, Debug, Default)]
+pub struct WebLinks {
+    website: Option<String>,
+    feed: Option<String>,
+}
+
+impl WebLinks {
+    /// The URL of a public post, if there is one.
+    #[must_use]
+    pub fn post(&self, item: &Item) -> Option<String> {
+        Some(match (&self.website, Article::of(item)) {
+            (Some(url), Some(article)) => format!("{url}{}", website::article_path(&article.slug)),
+            _ => format!(
+                "{}/posts/{}/",
+                self.feed.as_ref()?.trim_end_matches('/'),
+                item.id
+            ),
+        })
+    }
+}
+
+impl Snapshot<'_> {
+    /// The website's settings; `None` until the user sets one up.
+    pub fn website(&self) -> Result<Option<WebsiteSettings>, ReadError> {
+        Ok(WebsiteSettings::get(&self.reader)?)
+    }
+
+    /// The user's website or exported feed, or else the web host that an account announces.
+    pub fn web_links(&self, account: Account) -> Result<WebLinks, ReadError> {
+        let mut links = WebLinks::default();
+        if account == self.own {
+            links.website = self
+                .website()?
+                .map(|settings| settings.url)
+                .filter(|url| !url.is_empty());
+            let exported = site::KeptExport::get(&self.reader)?.and_then(|export| export.base_url);
+            links.feed =
+                exported.or_else(|| links.website.as_ref().map(|url| format!("{url}{FEED}")));
+        }
+        if links.feed.is_none() {
+            links.feed = self
+                .addresses(account)?
+                .into_iter()
+                .find(|one| one.transport == Network::Http)
+                .map(|one| one.address);
+        }
+        Ok(links)
+    }
+}

@@ -1,0 +1,18 @@
+//! Articles: posts with a title, a slug and a cover. Drafts stay on this device.
+
+pub(crate) mod drafts;
+mod error;
+mod fields;
+mod file;
+mod highlight;
+mod html;
+pub(crate) mod publish;
+pub(crate) mod sources;
+
+pub use drafts::{ArticleDraft, Content};
+pub use error::ArticleError;
+pub use fields::Article;
+pub(crate) use fields::{ALIASES, slugify};
+pub use file::ArticleFile;
+pub use html::render;
+pub use sources::{Destination, Outcome};

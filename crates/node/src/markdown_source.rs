@@ -1,0 +1,243 @@
+//! Rewrites Markdown before it is published, because the renderer is frozen.
+
+use std::{cell::Cell, ops::Range};
+
+use comrak::{
+    Arena, Options,
+    nodes::{LineColumn, Node, NodeValue},
+    try_parse_document,
+};
+
+/// A part of the source, and its replacement.
+type Replacement = (Range<usize>, String);
+
+/// Passes each node and its place in `text` to `visit`, and applies the replacements. Text that is
+/// too expensive to parse stays as it is.
+fn rewrite(
+    text: &str,
+    mut visit: impl FnMut(Node<'_>, Range<usize>, &mut Vec<Replacement>),
+) -> String {
+    let mut options = Options::default();
+    options.extension.table = true;
+    options.extension.autolink = true;
+    options.extension.strikethrough = true;
+    options.extension.cjk_friendly_emphasis = true;
+    let (arena, budget) = (Arena::new(), Cell::new(64 + text.len() / 16));
+    let is_exhausted = || budget.replace(budget.get().saturating_sub(1)) == 0;
+    // Without its colon, a footnote is not taken for a link definition.
+    let masked: String = text
+        .split_inclusive('\n')
+        .map(|line| match is_footnote(line) {
+            true => line.replacen("]:", "];", 1),
+            false => line.to_owned(),
+        })
+        .collect();
+    let Ok(root) = try_parse_document(&arena, &masked, &options, &is_exhausted) else {
+        return text.to_owned();
+    };
+    let lines: Vec<usize> = [0]
+        .into_iter()
+        .chain(text.match_indices('\n').map(|(at, _)| at + 1))
+        .collect();
+    let offset =
+        |at: LineColumn| Some(lines.get(at.line.checked_sub(1)?)? + at.column.checked_sub(1)?);
+    let mut replacements = Vec::new();
+    for node in root.descendants() {
+        let position = node.data().sourcepos;
+        if let (Some(start), Some(last)) = (offset(position.start), offset(position.end))
+            && text.get(start..=last).is_some()
+        {
+            visit(node, start..last + 1, &mut replacements);
+        }
+    }
+    replacements.sort_by_key(|(range, _)| (range.start, range.end));
+    let (mut out, mut done) = (String::new(), 0);
+    for (range, new) in replacements {
+        if let Some(kept) = text.get(done..range.start) {
+            out.extend([kept, &new]);
+            done = range.end;
+        }
+    }
+    out + &text[done..]
+}
+
+/// Whether a line starts the definition of a footnote.
+fn is_footnote(line: &str) -> bool {
+    let label = line
+        .strip_prefix("[^")
+        .and_then(|rest| rest.split_once(']'));
+    label.is_some_and(|(label, rest)| {
+        rest.starts_with(':') && !label.is_empty() && !label.contains(char::is_whitespace)
+    })
+}
+
+/// Text with a backslash before every character that is special within a line.
+pub(crate) fn escape(text: &str) -> String {
+    text.chars()
+        .flat_map(|c| {
+            "\\`*_~[]<>&|"
+                .contains(c)
+                .then_some('\\')
+                .into_iter()
+                .chain([c])
+        })
+        .collect()
+}
+
+/// Escapes what Markdown would take for emphasis in ordinary text: `2*3*4`, `src/*.rs`, `1~2~3`, `__init__`.
+pub(crate) fn keep_literals(text: &str) -> String {
+    if !text.contains(['*', '_', '~']) {
+        return text.to_owned();
+    }
+    rewrite(text, |node, range, replacements| {
+        if !matches!(
+            node.data().value,
+            NodeValue::Emph | NodeValue::Strong | NodeValue::Strikethrough
+        ) {
+            return;
+        }
+        let (before, source, after) = (
+            &text[..range.start],
+            &text[range.clone()],
+            &text[range.end..],
+        );
+        let Some(mark) = source.chars().next().filter(|mark| "*_~".contains(*mark)) else {
+            return;
+        };
+        let is_inside_word = before.ends_with(|c: char| c.is_ascii_alphanumeric() || c == '/');
+        let has_suffix = after.starts_with("()")
+            || after
+                .strip_prefix('.')
+                .is_some_and(|rest| rest.starts_with(char::is_lowercase));
+        let is_identifier = || {
+            source
+                .bytes()
+                .all(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
+                && (has_suffix || source.starts_with("__"))
+        };
+        let is_product = || mark == '*' && before.ends_with(')');
+        if is_inside_word || is_identifier() || is_product() {
+            let inner = range.end - source.trim_start_matches(mark).len()
+                ..range.start + source.trim_end_matches(mark).len();
+            for marks in [range.start..inner.start, inner.end..range.end] {
+                replacements.push((marks.clone(), escape(&text[marks])));
+            }
+        }
+    })
+}
+
+/// Makes each footnote a paragraph that starts with `\[^`. The renderer has no footnotes, and would
+/// drop one that looks like a link definition.
+pub(crate) fn keep_footnotes(text: &str) -> String {
+    rewrite(text, |node, range, replacements| {
+        if !matches!(node.data().value, NodeValue::Paragraph) {
+            return;
+        }
+        let mut at = range.start;
+        for line in text[range.clone()].split_inclusive('\n') {
+            if is_footnote(line) {
+                replacements.push((
+                    at..at,
+                    if at == range.start { "\\" } else { "\n\\" }.to_owned(),
+                ));
+            }
+            at += line.len();
+        }
+    })
+}
+
+/// Joins the wrapped lines of paragraphs, because the renderer keeps every line break.
+pub(crate) fn unwrap_lines(text: &str) -> String {
+    rewrite(text, |node, range, replacements| {
+        if matches!(node.data().value, NodeValue::SoftBreak)
+            && let Some((rest, next)) = text[range.start..].split_once('\n')
+            && rest.trim().is_empty()
+            && !is_footnote(next.lines().next().unwrap_or_default())
+        {
+            let end = text.len() - next.trim_start_matches([' ', '\t', '>']).len();
+            replacements.push((range.start..end, " ".to_owned()));
+        }
+    })
+}
+
+/// Passes each image's destination and alt text to `relocate`, which may return a new destination.
+pub(crate) fn map_images(
+    text: &str,
+    mut relocate: impl FnMut(&str, &str) -> Option<String>,
+) -> String {
+    let mut done = 0;
+    rewrite(text, |node, range, replacements| {
+        let NodeValue::Image(image) = &node.data().value else {
+            return;
+        };
+        if range.start < done || !text[range.clone()].starts_with("![") {
+            return;
+        }
+        done = range.end;
+        let alt: String = node
+            .descendants()
+            .filter_map(|inner| match &inner.data().value {
+                NodeValue::Text(text) => Some(text.to_string()),
+                NodeValue::Code(code) => Some(code.literal.clone()),
+                _ => None,
+            })
+            .collect();
+        if let Some(url) = relocate(&image.url, &alt) {
+            replacements.push((range, format!("![{}]({url})", escape(&alt))));
+        }
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use ourspace_protocol::feed::markdown::{note_html, plain_text_of_html};
+
+    use super::*;
+
+    #[test]
+    fn ordinary_text_is_shown_as_typed() {
+        for text in [
+            "2*3*4 = 24, __init__.py",
+            "é\nü 2**8 + 2**4",
+            "(a+b)*(c)*(d)",
+            "src/*.rs lib/*.rs",
+            "1~2 or 3~4",
+            "__main__",
+        ] {
+            let kept = keep_literals(text);
+            assert_eq!(plain_text_of_html(&note_html(&kept)).trim(), text);
+            assert_eq!(keep_literals(&kept), kept);
+        }
+    }
+
+    #[test]
+    fn formatting_code_and_links_are_untouched() {
+        for text in [
+            "*a* _b_ **c**s ~~d~~ __e f__",
+            "`2*3*4`",
+            "```\n__init__\n```",
+            "https://a.example/__init__.py",
+            "这是**重点**吗",
+        ] {
+            assert_eq!(keep_literals(text), text);
+        }
+    }
+
+    #[test]
+    fn only_soft_line_breaks_are_joined() {
+        let text =
+            "a\nb  \nc\n\n> d\n> e\n\n- f\n  g\n- h\n\n```\ni\nj\n```\n\n[^1]: k\n  l\n[^2]: m";
+        let joined = "a b  \nc\n\n> d e\n\n- f g\n- h\n\n```\ni\nj\n```\n\n[^1]: k l\n[^2]: m";
+        assert_eq!(unwrap_lines(text), joined);
+    }
+
+    #[test]
+    fn images_are_found_in_every_form() {
+        let text = "é ![a](<x y.jpg> \"t\") `![b](z)`\n\n> ![c][r]\n\n|h|\n|-|\n|![d](w(1).png)|\n\n[r]: v.png";
+        let mapped = map_images(text, |url, _| Some(url.len().to_string()));
+        assert_eq!(
+            mapped,
+            "é ![a](7) `![b](z)`\n\n> ![c](5)\n\n|h|\n|-|\n|![d](8)|\n\n[r]: v.png"
+        );
+    }
+}

@@ -1,0 +1,15 @@
+//! The user's website: a themed blog, made from their public posts (decision 0053).
+//!
+//! Its pages are not signed. The signed feed is an ordinary export in [`FEED`], and holds the media.
+
+mod content;
+mod labels;
+mod pages;
+pub(crate) mod settings;
+mod view;
+pub(crate) mod write;
+
+pub use content::{FEED, Website};
+pub(crate) use content::{article_path, chosen_replies};
+pub use settings::{Theme, WebsiteChange, WebsiteError, WebsiteSettings};
+pub use write::{WebsiteReport, feed_folder};

@@ -1,0 +1,51 @@
+//! `ourspace phrases`: shows the phrases that the app's first run has put off.
+
+use std::process::ExitCode;
+
+use clap::Args;
+use ourspace_node::access::Channel;
+use serde_json::json;
+
+use super::Outcome;
+use crate::cli::{context::Context, password::PasswordArgs};
+
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:\n  ourspace phrases\n  ourspace phrases --written")]
+pub(crate) struct Arguments {
+    /// Show them one last time, and erase them from this computer
+    #[arg(long)]
+    written: bool,
+    #[command(flatten)]
+    password: PasswordArgs,
+}
+
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    let (node, mut phrases) = (context.read_only_node()?, None);
+    if node.has_pending_phrases()? {
+        let password = arguments.password.existing(context, "Account password: ")?;
+        phrases = node.pending_phrases(&node.unlock(&password, Channel::Loopback)?)?;
+    }
+    let Some([own, successor]) = phrases.map(|both| both.map(|one| one.phrase())) else {
+        context.output.answer(
+            &json!({ "pending": false }),
+            "your phrases were shown before, and are not stored on this computer",
+        )?;
+        return Ok(ExitCode::SUCCESS);
+    };
+    let next = match arguments.written {
+        true => "They will not be shown again.",
+        false => "Write both down, keep them apart, then run `ourspace phrases --written`.",
+    };
+    let value = json!({ "pending": !arguments.written, "recovery": *own, "successor": *successor });
+    context.output.answer(
+        &value,
+        format!(
+            "Recovery phrase:  {}\nSuccessor phrase: {}\n{next}",
+            *own, *successor
+        ),
+    )?;
+    if arguments.written {
+        node.confirm_phrases()?;
+    }
+    Ok(ExitCode::SUCCESS)
+}

@@ -1,0 +1,152 @@
+// The article editor: autosave, formatting buttons, and images by choosing, pasting or dropping.
+import { say, why } from "./app.js";
+import { decodable } from "./photo.js";
+
+const AUTOSAVE_MS = 800;
+const RETRY_MS = 5000;
+/** @type {Record<string, string[]>} */
+const MARKS = { heading: ["## ", ""], quote: ["> ", ""], bold: ["**", "**"], italic: ["*", "*"], link: ["[", "](https://)"], code: ["\n```\n", "\n```\n"] };
+
+const form = /** @type {HTMLFormElement} */ (document.querySelector("#editor"));
+/** @param {string} selector */
+const find = (selector) => /** @type {HTMLInputElement} */ (form.querySelector(selector));
+/** @param {string} name */
+const field = (name) => find(`[name="${name}"]`);
+const [text, status, problem, chooser] = [field("text"), find("[role=status]"), find("[role=alert]"), find(".toolbar input")];
+
+// Input stays in the browser until the node has saved it.
+const backupKey = () => `article:${field("draft").value}`;
+const values = () => /** @type {[string, string][]} */ ([...new FormData(form)].filter(([, value]) => typeof value === "string"));
+let queue = Promise.resolve();
+/** @type {number | undefined} */
+let timer;
+
+function changed() {
+  status.textContent = "";
+  clearTimeout(timer);
+  timer = setTimeout(() => submit("autosave"), AUTOSAVE_MS);
+  localStorage.setItem(backupKey(), JSON.stringify(values()));
+}
+
+/**
+ * Replaces the selection, and keeps the undo history where the browser can.
+ * @param {string} markdown
+ */
+function insert(markdown) {
+  text.focus();
+  if (!document.execCommand("insertText", false, markdown)) text.setRangeText(markdown);
+  changed();
+}
+
+/**
+ * @param {string} action
+ * @param {[string, File][]} files
+ */
+async function send(action, files) {
+  if (form.inert) return;
+  const [body, sent] = [new FormData(), values()];
+  form.inert = action === "publish";
+  for (const [name, value] of sent) body.set(name, name === "at" && value ? new Date(value).toISOString() : value);
+  for (const [name, file] of files) body.append(name, await decodable(file));
+  body.set("do", action);
+  const response = await fetch(form.action, { method: "POST", headers: { "X-Part": "1" }, body });
+  if (!response.ok) throw new Error(await response.text());
+  const saved = await response.json();
+  const isCurrent = String(sent) === String(values());
+  localStorage.removeItem(backupKey());
+  if (field("draft").value && field("draft").value !== saved.id) say(form.dataset.copied);
+  [field("draft").value, field("revision").value, field("cover").value] = [saved.id, saved.revision, saved.cover];
+  history.replaceState(null, "", `/articles/${saved.id}`);
+  find(".cover").hidden = !saved.cover;
+  if (saved.cover && !find(".cover img").src.endsWith(saved.coverUrl)) find(".cover img").src = saved.coverUrl;
+  status.textContent = form.dataset.saved ?? "";
+  if (!isCurrent) changed();
+  if (saved.images) placeImages(saved.images);
+  if (saved.error) throw new Error(saved.error);
+  problem.hidden = true;
+  if (saved.next) location.assign(saved.next);
+}
+
+/** @param {string} markdown */
+function placeImages(markdown) {
+  const at = (text.selectionStart = text.selectionEnd ?? 0) + markdown.indexOf("]");
+  insert(`${markdown}\n\n`);
+  text.setSelectionRange(at, at);
+  say(form.dataset.alt);
+}
+
+/**
+ * Requests run in order, because each needs the revision that the last one returned.
+ * @param {string} action
+ * @param {[string, File][]} files
+ */
+function submit(action, files = []) {
+  clearTimeout(timer);
+  queue = queue.then(() => send(action, files)).catch((error) => {
+    form.inert = problem.hidden = false;
+    problem.textContent = why(error);
+    if (action !== "autosave") problem.scrollIntoView({ block: "center" });
+    if (error instanceof TypeError) timer = setTimeout(() => submit("autosave"), RETRY_MS);
+  });
+}
+
+/** @param {string} kind */
+function format(kind) {
+  let start = text.selectionStart ?? 0;
+  const end = text.selectionEnd ?? 0;
+  if (kind === "footnote") {
+    let number = 1;
+    while (text.value.includes(`[^${number}]`)) number++;
+    text.selectionStart = end;
+    insert(`[^${number}]`);
+    text.selectionStart = text.value.length;
+    return insert(`\n\n[^${number}]: `);
+  }
+  const [before, after] = MARKS[kind];
+  if (!after) start = text.value.slice(0, start).lastIndexOf("\n") + 1;
+  const selected = text.value.slice(start, end).trimEnd();
+  text.setSelectionRange(start, start + selected.length);
+  insert(before + selected + after);
+  const caret = start + before.length + selected.length;
+  text.setSelectionRange(caret, caret);
+}
+
+/**
+ * @param {Event} event
+ * @param {FileList | null | undefined} files
+ */
+function addImages(event, files, name = "file") {
+  if (!files?.length) return;
+  event.preventDefault();
+  submit("save", [...files].map((file) => [name, file]));
+}
+
+find(".toolbar").hidden = false;
+find(".toolbar").addEventListener("click", ({ target }) => {
+  const button = /** @type {Element} */ (target).closest("button");
+  if (button?.dataset.format) format(button.dataset.format);
+  else if (button) chooser.click();
+});
+form.addEventListener("input", (event) => {
+  const input = /** @type {HTMLInputElement} */ (event.target);
+  if (input.type !== "file") return changed();
+  addImages(event, input.files, input.name || "file");
+  input.value = "";
+});
+// Word processors put a picture of the text on the clipboard too.
+text.addEventListener("paste", (event) => event.clipboardData?.types.includes("text/rtf") || addImages(event, event.clipboardData?.files));
+text.addEventListener("drop", (event) => addImages(event, event.dataTransfer?.files));
+field("title").addEventListener("keydown", (event) => {
+  if (event.key !== "Enter" || event.isComposing) return;
+  event.preventDefault();
+  text.focus();
+});
+form.addEventListener("submit", (event) => {
+  event.preventDefault();
+  submit(/** @type {HTMLButtonElement} */ (event.submitter).value);
+});
+addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
+
+const unsaved = JSON.parse(localStorage.getItem(backupKey()) ?? "[]");
+for (const [name, value] of unsaved) field(name).value = value;
+if (unsaved.length) changed();

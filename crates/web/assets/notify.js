@@ -1,0 +1,82 @@
+// System notifications, their switches, and the tab title's count while the tab is in the background.
+import { counted } from "./live.js";
+
+const DEFAULTS = { messages: true, requests: true, replies: true, money: true, reactions: false, text: true };
+const DEBOUNCE_MS = 300;
+const MAX_AT_ONCE = 3;
+const MAX_REMEMBERED = 200;
+// Android shows notifications only through a service worker.
+const isSupported = "Notification" in globalThis && !navigator.userAgent.includes("Android");
+
+/** @returns {Record<string, boolean>} */
+const switches = () => ({ ...DEFAULTS, ...JSON.parse(localStorage.getItem("notify") ?? "{}") });
+
+/** @param {boolean} [silently] Only remembers what is unread, because the user sees its badge. */
+async function announce(silently) {
+  if (!isSupported || Notification.permission !== "granted") return;
+  /** @type {{id: string, kind: string, title: string, body: string, url: string}[]} */
+  const unread = await fetch("/alerts/unread").then((response) => response.json()).catch(() => []);
+  const [known, on] = [JSON.parse(localStorage.getItem("notified") ?? "[]"), switches()];
+  const fresh = unread.filter(({ id }) => !known.includes(id));
+  localStorage.setItem("notified", JSON.stringify([...new Set([...unread.map(({ id }) => id), ...known])].slice(0, MAX_REMEMBERED)));
+  const wanted = fresh.filter(({ kind, url }) => !silently && on[kind] && !(document.hasFocus() && url === location.pathname));
+  for (const { id, title, body, url } of wanted.slice(0, MAX_AT_ONCE)) {
+    const notification = new Notification(title, { body: on.text ? body : "", tag: id, icon: new URL("icon-192.png", import.meta.url).href });
+    notification.onclick = () => {
+      notification.close();
+      focus();
+      // Leaving the page would end a call.
+      if (!document.querySelector("#call:not([hidden])")) location.assign(url);
+    };
+  }
+}
+
+// One background tab listens for all of them, because a browser has six connections to a host.
+const tabs = new BroadcastChannel("unread");
+tabs.onmessage = () => document.hidden && counted().catch(() => {});
+/** @type {AbortController | undefined} */
+let background;
+/** @type {number | undefined} */
+let timer;
+
+/** @param {AbortSignal} signal */
+function listen(signal) {
+  const events = new EventSource("/live?after=");
+  events.addEventListener("alerts", () => {
+    timer ??= setTimeout(() => {
+      timer = undefined;
+      tabs.postMessage("");
+      counted().catch(() => {});
+    }, DEBOUNCE_MS);
+  });
+  return new Promise((release) => signal.addEventListener("abort", () => release(events.close())));
+}
+
+function watch() {
+  background?.abort();
+  if (!document.hidden) return;
+  const { signal } = (background = new AbortController());
+  navigator.locks?.request("unread", { signal }, () => signal.aborted || listen(signal)).catch(() => {});
+}
+
+function showPermission() {
+  const state = isSupported ? Notification.permission : "unsupported";
+  for (const part of document.querySelectorAll("[data-permission]")) part.toggleAttribute("hidden", part.getAttribute("data-permission") !== state);
+}
+
+addEventListener("unread", () => announce());
+addEventListener("pageshow", () => {
+  document.addEventListener("visibilitychange", watch);
+  watch();
+});
+addEventListener("pagehide", () => {
+  document.removeEventListener("visibilitychange", watch);
+  background?.abort();
+});
+if (document.querySelector(".rail .badge")) announce(true);
+showPermission();
+document.querySelector("[data-permission=default] button")?.addEventListener("click", () => Notification.requestPermission().then(showPermission));
+for (const box of /** @type {NodeListOf<HTMLInputElement>} */ (document.querySelectorAll("[data-permission] input"))) {
+  box.checked = switches()[box.value];
+  box.addEventListener("change", () => localStorage.setItem("notify", JSON.stringify({ ...switches(), [box.value]: box.checked })));
+}

@@ -1,0 +1,149 @@
+//! Routes for the drafts of articles. They are not public, so they need the friends scope.
+
+use ourspace_node::{
+    api::Node,
+    articles::{ArticleError, Content},
+};
+use ourspace_protocol::time::{Millis, parse_rfc3339};
+use serde::Deserialize;
+use serde_json::json;
+
+use super::{
+    ApiCall, Route,
+    answer::{Answer, Problem},
+    route, taking,
+    write::File,
+};
+use crate::uploads::Upload;
+
+pub(super) const ROUTES: &[Route] = &[
+    route(
+        ("GET", "/drafts"),
+        "List the drafts of articles. Every route for drafts needs the friends scope.",
+        Some("drafts"),
+        list,
+    ),
+    taking(
+        route(
+            ("POST", "/drafts"),
+            "Start a draft.",
+            Some("article-draft"),
+            create,
+        ),
+        "article_content",
+    ),
+    route(
+        ("GET", "/drafts/{id}"),
+        "Get a draft, or one of your articles as a draft.",
+        Some("article-draft"),
+        get,
+    ),
+    taking(
+        route(
+            ("PUT", "/drafts/{id}"),
+            "Save a draft, or unpublished changes to an article.",
+            Some("article-draft"),
+            save,
+        ),
+        "article_content",
+    ),
+    route(("DELETE", "/drafts/{id}"), "Delete a draft.", None, delete),
+    taking(
+        route(
+            ("POST", "/drafts/{id}/images"),
+            "Add an image. Use its name as the `cover`, or as a destination in the text.",
+            Some("draft_image"),
+            add_image,
+        ),
+        "new_image",
+    ),
+    taking(
+        route(
+            ("PUT", "/drafts/{id}/schedule"),
+            "Schedule a draft, or cancel its schedule.",
+            Some("article-draft"),
+            schedule,
+        ),
+        "draft_schedule",
+    ),
+    route(
+        ("POST", "/drafts/{id}/publish"),
+        "Publish a draft now.",
+        Some("item"),
+        publish,
+    ),
+];
+
+#[derive(Deserialize)]
+struct Saved {
+    revision: Option<Millis>,
+    #[serde(flatten)]
+    content: Content,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Schedule {
+    publish_at: Option<String>,
+}
+
+impl From<ArticleError> for Problem {
+    fn from(error: ArticleError) -> Self {
+        match error {
+            ArticleError::NotFound => Self::absent(),
+            ArticleError::Read(error) => error.into(),
+            error => Self::refused(error),
+        }
+    }
+}
+
+fn node(call: &ApiCall) -> Result<&Node, Problem> {
+    call.needs_friends()?;
+    Ok(&call.app.node)
+}
+
+fn list(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&node(call)?.snapshot()?.drafts()?)
+}
+
+fn get(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&node(call)?.snapshot()?.draft(call.id()?)?)
+}
+
+fn create(call: &ApiCall) -> Result<Answer, Problem> {
+    Ok(Answer::of(&node(call)?.save_draft(None, None, call.sent()?)?)?.made())
+}
+
+fn save(call: &ApiCall) -> Result<Answer, Problem> {
+    let (node, Saved { revision, content }) = (node(call)?, call.object()?);
+    Answer::of(&node.save_draft(Some(call.id()?), revision, content)?)
+}
+
+fn delete(call: &ApiCall) -> Result<Answer, Problem> {
+    node(call)?.delete_draft(call.id()?)?;
+    Ok(Answer::done())
+}
+
+fn add_image(call: &ApiCall) -> Result<Answer, Problem> {
+    let (node, mut uploads) = (node(call)?, Vec::new());
+    let name = node.add_draft_image(
+        call.id()?,
+        call.object::<File>()?.open(node.home(), &mut uploads)?,
+    )?;
+    uploads.iter().for_each(Upload::forget);
+    Ok(Answer::of(&json!({ "name": name }))?.made())
+}
+
+fn schedule(call: &ApiCall) -> Result<Answer, Problem> {
+    let (node, Schedule { publish_at }) = (node(call)?, call.object()?);
+    let at = publish_at.map(|at| {
+        parse_rfc3339(&at)
+            .ok_or_else(|| Problem::unreadable("`publish_at` must be an RFC 3339 timestamp"))
+    });
+    Answer::of(&node.schedule_draft(call.id()?, at.transpose()?)?)
+}
+
+fn publish(call: &ApiCall) -> Result<Answer, Problem> {
+    let posted = node(call)?.publish_draft(call.id()?)?;
+    Ok(Answer::of(&call.view(posted.account, posted.id)?)?.made())
+}

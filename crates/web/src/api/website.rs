@@ -1,0 +1,88 @@
+//! Routes for the user's website.
+
+use std::path::PathBuf;
+
+use serde::Deserialize;
+
+use super::{
+    ApiCall, Route,
+    admin::node,
+    answer::{Answer, Problem},
+    route, taking,
+};
+
+pub(super) const ROUTES: &[Route] = &[
+    route(
+        ("GET", "/website"),
+        "Get the website's settings.",
+        Some("website"),
+        get,
+    ),
+    taking(
+        route(
+            ("PATCH", "/website"),
+            "Change the website's settings.",
+            Some("website"),
+            change,
+        ),
+        "website_change",
+    ),
+    taking(
+        route(
+            ("PUT", "/website/folder"),
+            "Write the website to a folder on the node's computer, now and after each change. Needs the admin scope.",
+            Some("website-publish"),
+            publish,
+        ),
+        "website_folder",
+    ),
+    route(
+        ("DELETE", "/website/folder"),
+        "Stop updating the folder. Its files stay. Needs the admin scope.",
+        None,
+        stop,
+    ),
+    route(
+        ("PUT", "/website/replies/{account}/{id}"),
+        "Show a public reply on the website.",
+        None,
+        reply::<true>,
+    ),
+    route(
+        ("DELETE", "/website/replies/{account}/{id}"),
+        "Remove a reply from the website.",
+        None,
+        reply::<false>,
+    ),
+];
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Folder {
+    folder: PathBuf,
+}
+
+fn get(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&call.snapshot()?.website()?.unwrap_or_default())
+}
+
+fn change(call: &ApiCall) -> Result<Answer, Problem> {
+    call.app.node.change_website(call.sent()?)?;
+    get(call)
+}
+
+fn publish(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&node(call)?.publish_website(&call.object::<Folder>()?.folder, true)?)
+}
+
+fn stop(call: &ApiCall) -> Result<Answer, Problem> {
+    node(call)?.stop_website()?;
+    Ok(Answer::done())
+}
+
+fn reply<const ON: bool>(call: &ApiCall) -> Result<Answer, Problem> {
+    call.app
+        .node
+        .show_on_website((call.account()?, call.id()?), ON)?;
+    Ok(Answer::done())
+}

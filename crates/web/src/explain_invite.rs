@@ -1,0 +1,27 @@
+//! The text of an invitation.
+
+use ourspace_node::{api::Node, read::ReadError};
+
+use crate::explain::Explain;
+
+impl Explain {
+    /// A message with the user's name, how to install OurSpace, and their invite link.
+    ///
+    /// # Errors
+    /// [`ReadError`].
+    pub fn invitation(self, node: &Node, link: &str) -> Result<String, ReadError> {
+        let name = node.snapshot()?.profile(node.account())?.display_name.value;
+        let name = if name.is_empty() {
+            node.account().short()
+        } else {
+            name
+        };
+        let lines = [
+            self.0.x("invitation", &name),
+            self.0.t("invitation-install"),
+            self.0.t("invitation-open"),
+        ];
+        // The space survives pasting into a field that drops line breaks.
+        Ok(format!("{} \n{link}", lines.join("\n")))
+    }
+}

@@ -1,0 +1,271 @@
+//! The list of drafts, the article editor and its preview.
+
+use std::sync::Arc;
+
+use askama::Template;
+use axum::{
+    Router,
+    extract::{DefaultBodyLimit, Multipart, Path},
+    http::header::CONTENT_TYPE,
+    response::{IntoResponse as _, Response},
+    routing::{get, post},
+};
+use ourspace_node::articles::{ArticleDraft, Content};
+use ourspace_protocol::{feed::model::ItemId, time::parse_rfc3339};
+use serde_json::json;
+
+use super::{
+    error::PageError,
+    request::{PageRequest, Shell, go, html},
+    upload::Form,
+};
+use crate::{state::AppState, view::Reading};
+
+pub(super) fn router() -> Router<Arc<AppState>> {
+    Router::new()
+        .route(
+            "/articles",
+            get(list).post(submit).layer(DefaultBodyLimit::disable()),
+        )
+        .route("/articles/new", get(new))
+        .route("/articles/{id}", get(edit))
+        .route("/articles/{id}/delete", post(delete))
+        .route("/articles/{id}/preview", get(preview))
+        .route("/articles/{id}/{image}", get(image))
+}
+
+#[derive(Template)]
+#[template(path = "drafts.html")]
+struct List {
+    shell: Shell,
+    drafts: Vec<ArticleDraft>,
+    now: u64,
+}
+
+#[derive(Template)]
+#[template(path = "editor.html")]
+struct Editor {
+    shell: Shell,
+    draft: Option<ArticleDraft>,
+    content: Content,
+    cover: String,
+    error: Option<String>,
+}
+
+#[derive(Template)]
+#[template(path = "draft_preview.html")]
+struct Preview {
+    shell: Shell,
+    id: ItemId,
+    article: Reading,
+}
+
+fn shell(request: &PageRequest, title: &str) -> Result<Shell, PageError> {
+    request.shell(
+        &request.view(&request.snapshot()?)?,
+        "articles",
+        request.words.t(title),
+    )
+}
+
+async fn list(request: PageRequest) -> Response {
+    request
+        .answer(|request| {
+            html(&List {
+                shell: shell(request, "articles")?,
+                drafts: request.snapshot()?.drafts()?,
+                now: request.node().now(),
+            })
+        })
+        .await
+}
+
+/// The URL of a draft's cover; empty if it has none.
+fn cover_url(request: &PageRequest, draft: &ArticleDraft) -> String {
+    let name = &draft.content.fields.cover;
+    match name.strip_prefix("media/") {
+        Some(path) => format!("/media/{}/{path}", request.own()),
+        None if name.is_empty() => String::new(),
+        None => format!("/articles/{}/{name}", draft.id),
+    }
+}
+
+fn editor(
+    request: &PageRequest,
+    draft: Option<ArticleDraft>,
+    error: Option<String>,
+) -> Result<Response, PageError> {
+    let (content, cover) = draft
+        .as_ref()
+        .map(|draft| (draft.content.clone(), cover_url(request, draft)))
+        .unwrap_or_default();
+    html(&Editor {
+        shell: shell(request, "article-new")?,
+        draft,
+        content,
+        cover,
+        error,
+    })
+}
+
+async fn new(request: PageRequest) -> Response {
+    request.answer(|request| editor(request, None, None)).await
+}
+
+async fn edit(request: PageRequest, Path(id): Path<ItemId>) -> Response {
+    request
+        .answer(move |request| {
+            let draft = request.snapshot()?.draft(id)?;
+            editor(request, Some(draft), None)
+        })
+        .await
+}
+
+async fn delete(request: PageRequest, Path(id): Path<ItemId>) -> Response {
+    request
+        .answer(move |request| Ok(request.node().delete_draft(id).map(|()| go("/articles"))?))
+        .await
+}
+
+async fn image(request: PageRequest, Path((id, name)): Path<(ItemId, String)>) -> Response {
+    request
+        .answer(move |request| {
+            let bytes = request.snapshot()?.draft_image(id, &name)?;
+            let mime = ourspace_media::sniff(&bytes)
+                .map_err(PageError::failed)?
+                .mime;
+            Ok(([(CONTENT_TYPE, mime)], bytes).into_response())
+        })
+        .await
+}
+
+/// The names of new images are relative URLs here.
+async fn preview(request: PageRequest, Path(id): Path<ItemId>) -> Response {
+    request
+        .answer(move |request| {
+            let (shell, snapshot) = (shell(request, "write-preview")?, request.snapshot()?);
+            let mut draft = snapshot.draft(id)?;
+            if draft.content.title.trim().is_empty() {
+                draft.content.title = request.words.t("article-untitled");
+            }
+            let item = snapshot.preview_draft(&draft.content)?;
+            let mut article = request
+                .view(&snapshot)?
+                .reading(request.own(), &item)?
+                .ok_or_else(PageError::absent)?;
+            article.part.media.clear();
+            if let Some(cover) = &mut article.cover {
+                cover.url = cover_url(request, &draft);
+            }
+            html(&Preview { shell, id, article })
+        })
+        .await
+}
+
+fn content(form: &Form) -> Content {
+    let (mut content, text) = (Content::default(), |name| {
+        form.text(name).replace("\r\n", "\n")
+    });
+    (content.title, content.text, content.language) =
+        (text("title"), text("text"), text("language"));
+    (content.fields.slug, content.fields.summary) = (text("slug"), text("summary"));
+    if form.text("do") != "uncover" {
+        (content.fields.cover, content.cover_alt) = (text("cover"), text("cover-alt"));
+    }
+    content.tags = form
+        .text("tags")
+        .split([',', '،', '#'])
+        .map(|tag| tag.trim().to_owned())
+        .filter(|tag| !tag.is_empty())
+        .collect();
+    content.replies = form.text("replies").parse().unwrap_or_default();
+    content
+}
+
+/// Saves the draft before anything else, so that no failure loses it.
+async fn submit(request: PageRequest, body: Multipart) -> Response {
+    let form = Form::read(body, request.home().path()).await;
+    request
+        .answer(move |request| {
+            let form = form?;
+            let mut draft = request.node().save_draft(
+                form.text("draft").parse().ok(),
+                form.text("revision").parse().ok(),
+                content(&form),
+            )?;
+            let mut images = String::new();
+            let result = add_images(request, &form, &mut draft, &mut images)
+                .and_then(|()| act(request, &form, draft.id));
+            let result = result.map_err(|error| error.said(request.words));
+            if request.swaps {
+                let state = json!({
+                "id": draft.id,
+                "revision": draft.revision,
+                "cover": draft.content.fields.cover,
+                "coverUrl": cover_url(request, &draft),
+                "images": images,
+                "next": result.as_ref().ok(),
+                "error": result.as_ref().err().map(|(_, text)| text),
+                });
+                return Ok(
+                    ([(CONTENT_TYPE, "application/json")], state.to_string()).into_response()
+                );
+            }
+            match result {
+                Ok(next) => Ok(go(
+                    &next.unwrap_or_else(|| format!("/articles/{}", draft.id))
+                )),
+                Err((status, error)) => {
+                    Ok((status, editor(request, Some(draft), Some(error))?).into_response())
+                }
+            }
+        })
+        .await
+}
+
+/// Stores the form's images, and writes their `markdown`. A script inserts that at the caret.
+fn add_images(
+    request: &PageRequest,
+    form: &Form,
+    draft: &mut ArticleDraft,
+    markdown: &mut String,
+) -> Result<(), PageError> {
+    let (node, mut content) = (request.node(), draft.content.clone());
+    if let Some(file) = &form.banner {
+        content.fields.cover = node.add_draft_image(draft.id, file)?;
+    }
+    for (file, _) in &form.files {
+        markdown.extend(["\n\n![](", &node.add_draft_image(draft.id, file)?, ")"]);
+    }
+    if !request.swaps {
+        content.text.push_str(markdown);
+    }
+    if content != draft.content {
+        *draft = node.save_draft(Some(draft.id), Some(draft.revision), content)?;
+    }
+    Ok(())
+}
+
+/// Does what the pressed button says, and returns the page to go to.
+fn act(request: &PageRequest, form: &Form, id: ItemId) -> Result<Option<String>, PageError> {
+    let at = match form.text("do") {
+        "publish" => {
+            return Ok(Some(format!(
+                "/at/{}/{}",
+                request.own(),
+                request.node().publish_draft(id)?.id
+            )));
+        }
+        "preview" => return Ok(Some(format!("/articles/{id}/preview"))),
+        "schedule" => {
+            // Without a script, the time is in UTC.
+            let at = parse_rfc3339(form.text("at"))
+                .or_else(|| parse_rfc3339(&format!("{}:00Z", form.text("at"))));
+            Some(at.ok_or_else(|| PageError::known("article-past"))?)
+        }
+        "unschedule" => None,
+        _ => return Ok(None),
+    };
+    request.node().schedule_draft(id, at)?;
+    Ok(Some("/articles".to_owned()))
+}

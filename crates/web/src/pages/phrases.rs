@@ -1,0 +1,112 @@
+//! Shows the phrases that a new user has put off, and erases them after a check.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, MutexGuard, PoisonError},
+};
+
+use askama::Template;
+use axum::{
+    Form, Router,
+    response::{IntoResponse as _, Response},
+    routing::get,
+};
+use ourspace_node::phrases::Phrases;
+use ourspace_wallet::Mnemonic;
+
+use super::{
+    beginning::refused,
+    error::PageError,
+    phrase_check::Check,
+    request::{PageRequest, Shell, go, html},
+};
+use crate::state::AppState;
+
+type Fields = BTreeMap<String, String>;
+
+pub(super) fn router() -> Router<Arc<AppState>> {
+    Router::new().route("/phrases", get(ask).post(show)).route(
+        "/phrases/check",
+        get(|request| check(request, Form(Fields::new()))).post(check),
+    )
+}
+
+#[derive(Template)]
+#[template(path = "phrases.html")]
+struct Page {
+    shell: Shell,
+    phrases: Option<[Vec<&'static str>; 2]>,
+    error: Option<String>,
+}
+
+fn page(
+    request: &PageRequest,
+    phrases: Option<&Phrases>,
+    error: Option<String>,
+) -> Result<Response, PageError> {
+    if !request.node().has_pending_phrases()? {
+        return Ok(go("/settings/recovery"));
+    }
+    let shell = request.shell(
+        &request.view(&request.snapshot()?)?,
+        "settings",
+        request.words.t("list-title"),
+    )?;
+    html(&Page {
+        shell,
+        phrases: phrases.map(|both| both.each_ref().map(Mnemonic::words)),
+        error,
+    })
+}
+
+fn shown(request: &PageRequest) -> MutexGuard<'_, Option<Phrases>> {
+    request
+        .app
+        .shown_phrases
+        .lock()
+        .unwrap_or_else(PoisonError::into_inner)
+}
+
+async fn ask(request: PageRequest) -> Response {
+    request.answer(|request| page(request, None, None)).await
+}
+
+async fn show(request: PageRequest, Form(sent): Form<Fields>) -> Response {
+    request
+        .answer(move |request| {
+            match request.unlock(sent.get("password").map_or("", String::as_str)) {
+                Ok(key) => {
+                    let mut shown = shown(request);
+                    *shown = request.node().pending_phrases(&key)?;
+                    page(request, shown.as_ref(), None)
+                }
+                Err(error) => {
+                    let (status, text) = error.said(request.words);
+                    Ok((status, page(request, None, Some(text))?).into_response())
+                }
+            }
+        })
+        .await
+}
+
+async fn check(request: PageRequest, Form(answers): Form<Fields>) -> Response {
+    request
+        .answer(move |request| {
+            let mut shown = shown(request);
+            let Some(phrases) = &*shown else {
+                return Ok(go("/phrases"));
+            };
+            let mut check = Check::new(request.own(), phrases.each_ref(), request.words, &answers);
+            check.urls = ("/phrases/check", "/phrases");
+            if answers.is_empty() {
+                return html(&check);
+            }
+            if check.has_mistake() {
+                return Ok(refused(&check));
+            }
+            request.node().confirm_phrases()?;
+            *shown = None;
+            Ok(go("/"))
+        })
+        .await
+}

@@ -1,0 +1,49 @@
+//! Who liked, reposted and quoted a post.
+
+use askama::Template;
+use axum::{extract::Path, response::Response};
+use ourspace_node::api::Reactor;
+
+use super::request::{PageRequest, Shell, html, item};
+use crate::view::{Person, Post};
+
+#[derive(Template)]
+#[template(path = "reactions.html")]
+struct Page {
+    shell: Shell,
+    post: String,
+    /// The message key of each heading, and its people.
+    groups: [(&'static str, Vec<Person>); 2],
+    quotes: Vec<Post>,
+}
+
+pub(super) async fn page(
+    request: PageRequest,
+    Path((account, id)): Path<(String, String)>,
+) -> Response {
+    request
+        .answer(move |request| {
+            let (post, snapshot) = (format!("{account}/{id}"), request.snapshot()?);
+            let (all, view, mut quotes) = (
+                snapshot.reactors(item(&post)?)?,
+                request.view(&snapshot)?,
+                Vec::new(),
+            );
+            for quote in &all.quotes {
+                if let Some(item) = snapshot.reply(quote.account, quote.id)? {
+                    quotes.push(view.post(quote.account, &item)?);
+                }
+            }
+            let people = |some: &[Reactor]| view.people(some.iter().map(|one| one.account));
+            html(&Page {
+                shell: request.shell(&view, "", request.words.t("reactions"))?,
+                post,
+                groups: [
+                    ("reactions-likes", people(&all.likes)?),
+                    ("reactions-reposts", people(&all.reposts)?),
+                ],
+                quotes,
+            })
+        })
+        .await
+}

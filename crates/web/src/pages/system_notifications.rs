@@ -1,0 +1,123 @@
+//! What an open page shows as system notifications.
+
+use axum::{
+    http::header::CONTENT_TYPE,
+    response::{IntoResponse as _, Response},
+};
+use ourspace_node::{
+    api::Notification,
+    messages::{ChatStatus, ContactState, ContactView},
+    payments::Status,
+};
+use ourspace_protocol::feed::{markdown::excerpt, model::canonical};
+use serde::Serialize;
+
+use super::{error::PageError, notifications::reason, request::PageRequest};
+use crate::view::View;
+
+const NEWEST: usize = 20;
+
+#[derive(Serialize)]
+struct Unread {
+    id: String,
+    /// The switch that covers it.
+    kind: &'static str,
+    title: String,
+    body: String,
+    url: String,
+}
+
+pub(super) async fn unread(request: PageRequest) -> Response {
+    request
+        .answer(|request| {
+            let snapshot = request.snapshot()?;
+            let (view, mut all) = (request.view(&snapshot)?, Vec::new());
+            if snapshot.unread_conversations()? > 0 {
+                all.extend(
+                    snapshot
+                        .contacts(&ChatStatus::default())?
+                        .into_iter()
+                        .filter_map(|contact| message(&view, contact))
+                        .take(NEWEST),
+                );
+            }
+            for one in snapshot.notifications(None, NEWEST)? {
+                if one.view.unread
+                    && one
+                        .tip
+                        .as_ref()
+                        .is_none_or(|tip| tip.status == Status::Confirmed)
+                {
+                    all.push(activity(&view, &one)?);
+                }
+            }
+            Ok(([(CONTENT_TYPE, "application/json")], canonical(&all)).into_response())
+        })
+        .await
+}
+
+fn message(view: &View<'_>, contact: ContactView) -> Option<Unread> {
+    let (id, body) = match contact.last {
+        _ if contact.state == ContactState::Incoming => (contact.id.to_string(), String::new()),
+        // A call has its own notification.
+        Some(last) if contact.unread > 0 && last.call.is_none() => {
+            (last.id, excerpt(&last.text, 140))
+        }
+        _ => return None,
+    };
+    let name = if contact.display_name.is_empty() {
+        excerpt(&contact.id.to_string(), 12)
+    } else {
+        contact.display_name
+    };
+    let (kind, key) = if contact.state.is_active() {
+        ("messages", "notify-message")
+    } else {
+        ("requests", "notify-message-request")
+    };
+    Some(Unread {
+        id,
+        kind,
+        title: view.words.x(key, &name),
+        body,
+        url: format!("/messages/{}", contact.id),
+    })
+}
+
+fn activity(view: &View<'_>, one: &Notification) -> Result<Unread, PageError> {
+    let kind = match one.view.reason {
+        _ if one.tip.is_some() => "money",
+        "reply" | "thread" | "quote" | "mention" => "replies",
+        "like" | "repost" | "vote" | "follow" | "contact" => "reactions",
+        _ => "requests",
+    };
+    let post = one
+        .item
+        .as_ref()
+        .filter(|_| kind == "replies")
+        .map(|item| view.snapshot.item(item.account, item.id));
+    let post = post
+        .transpose()?
+        .flatten()
+        .map(|item| view.line(one.view.account, &item));
+    let amount = one
+        .tip
+        .clone()
+        .map(|tip| view.payment(tip))
+        .transpose()?
+        .map(|tip| format!("{} {}", tip.amount, tip.note));
+    Ok(Unread {
+        id: one.view.cursor.clone(),
+        kind,
+        title: format!(
+            "{} {}",
+            view.person(one.view.account)?.name,
+            reason(view, one)
+        ),
+        url: post
+            .as_ref()
+            .map_or("/alerts", |post| &post.href)
+            .to_owned(),
+        body: post.map(|post| post.excerpt).or(amount).unwrap_or_default(),
+    })
+}

@@ -1,0 +1,132 @@
+//! The page that sets up, previews and publishes the user's website.
+
+use std::{path::Path, sync::Arc};
+
+use askama::Template;
+use axum::{
+    Form, Router,
+    extract::Request,
+    response::Response,
+    routing::{get, post},
+};
+use ourspace_node::website::{WebsiteChange, WebsiteSettings};
+use serde::Deserialize;
+
+use super::{
+    backup::saved,
+    error::PageError,
+    network::addresses,
+    request::{PageRequest, Shell, go, html},
+};
+use crate::{
+    site::{self, Found},
+    state::AppState,
+};
+
+const PREVIEW: &str = "/website/preview/";
+
+pub(super) fn router() -> Router<Arc<AppState>> {
+    Router::new()
+        .route("/website", get(page).post(save))
+        .route("/website/folder", post(folder))
+        .route("/website/zip", post(zip))
+        .route(PREVIEW, get(preview))
+        .route("/website/preview/{*path}", get(preview))
+}
+
+#[derive(Template)]
+#[template(path = "website.html")]
+struct Page {
+    shell: Shell,
+    site: WebsiteSettings,
+    /// The URLs of the public web server; `None` while it is off.
+    served: Option<Vec<String>>,
+    tor_only: bool,
+}
+
+async fn page(request: PageRequest) -> Response {
+    let network = request.node().daemon().network().await;
+    request
+        .answer(move |request| {
+            let snapshot = request.snapshot()?;
+            html(&Page {
+                shell: request.shell(
+                    &request.view(&snapshot)?,
+                    "own",
+                    request.words.t("website"),
+                )?,
+                site: snapshot.website()?.unwrap_or_default(),
+                served: request
+                    .node()
+                    .daemon()
+                    .public_port()
+                    .map(|port| addresses(network.as_ref(), port)),
+                tor_only: request.home().is_tor_only().map_err(PageError::failed)?,
+            })
+        })
+        .await
+}
+
+#[derive(Deserialize)]
+struct Saved {
+    tips: Option<String>,
+    preview: Option<String>,
+    #[serde(flatten)]
+    change: WebsiteChange,
+}
+
+async fn save(request: PageRequest, Form(mut sent): Form<Saved>) -> Response {
+    request
+        .answer(move |request| {
+            sent.change.no_tips = Some(sent.tips.is_none());
+            request.node().change_website(sent.change)?;
+            Ok(go(sent.preview.map_or("/website", |_| PREVIEW)))
+        })
+        .await
+}
+
+#[derive(Deserialize)]
+struct Folder {
+    folder: Option<String>,
+}
+
+async fn folder(request: PageRequest, Form(sent): Form<Folder>) -> Response {
+    request
+        .answer(move |request| {
+            match sent.folder {
+                Some(folder) => drop(
+                    request
+                        .node()
+                        .publish_website(Path::new(folder.trim()), true)?,
+                ),
+                None => request.node().stop_website()?,
+            }
+            Ok(go("/website"))
+        })
+        .await
+}
+
+async fn zip(request: PageRequest) -> Response {
+    request
+        .answer(|request| {
+            Ok(saved(
+                &request.node().website_archive()?.into(),
+                "website.zip",
+            )?)
+        })
+        .await
+}
+
+/// Serves the pages and the media. The signed feed's own pages never load on the app's origin.
+async fn preview(request: PageRequest, http: Request) -> Response {
+    let (parts, _) = http.into_parts();
+    request
+        .answer(move |request| {
+            let path = parts.uri.path().strip_prefix(PREVIEW).unwrap_or_default();
+            Ok(match request.app.site.preview(path)? {
+                Some(found @ Found::File(_)) => site::found(&parts, found),
+                _ => go(&format!("/at/{}", request.own())),
+            })
+        })
+        .await
+}

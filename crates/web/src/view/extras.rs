@@ -1,0 +1,128 @@
+//! The optional parts of a post: an article's card, a poll, a pin and a limit on replies.
+
+use std::collections::hash_map::Entry;
+
+use ourspace_node::{
+    api::settings::DEMO_ACCOUNTS, articles::Article, polls::PollView, read::ReadError,
+    reply_policy::ReplyPolicy,
+};
+use ourspace_protocol::{
+    account::Account,
+    feed::model::{Item, Kind, Target},
+    time::parse_rfc3339,
+};
+
+use super::{View, media::Media};
+
+/// An article in a timeline.
+#[derive(Clone, Debug)]
+pub(crate) struct Teaser {
+    pub(crate) href: String,
+    pub(crate) text: String,
+    pub(crate) cover: Option<Media>,
+    pub(crate) minutes: usize,
+}
+
+/// What the user can do with a post, besides liking and reposting.
+#[derive(Clone, Debug)]
+pub(crate) struct Controls {
+    pub(crate) poll: Option<PollView>,
+    pub(crate) time_left: String,
+    /// Whether it is the user's, and pinned.
+    pub(crate) pinned: bool,
+    /// The message key that says who may reply, unless everyone may.
+    pub(crate) limit: Option<&'static str>,
+    pub(crate) may_reply: bool,
+    /// A demo account's key is discarded, so a tip would be lost.
+    pub(crate) is_demo: bool,
+    /// For a reply in the user's thread, whether their website shows it.
+    pub(crate) on_website: Option<bool>,
+    /// Its URL on the web, or else its `ourspace:` link.
+    pub(crate) link: String,
+}
+
+impl View<'_> {
+    pub(super) fn cover(
+        &self,
+        account: Account,
+        item: &Item,
+        article: &Article,
+    ) -> Result<Option<Media>, ReadError> {
+        let cover = item
+            .attachments
+            .iter()
+            .find(|one| one.file.path == article.cover);
+        cover
+            .map(|cover| Media::new(self.snapshot, account, cover))
+            .transpose()
+    }
+
+    pub(super) fn teaser(
+        &self,
+        account: Account,
+        item: &Item,
+    ) -> Result<Option<Teaser>, ReadError> {
+        let Some(article) = Article::of(item).filter(|_| item.labels.warning.is_none()) else {
+            return Ok(None);
+        };
+        Ok(Some(Teaser {
+            href: format!("/at/{account}/{}", item.id),
+            text: article.teaser(item),
+            cover: self.cover(account, item, &article)?.filter(Media::here),
+            minutes: Article::minutes(item),
+        }))
+    }
+
+    fn on_website(&self, account: Account, item: &Item) -> Result<Option<bool>, ReadError> {
+        let root = item
+            .about
+            .as_ref()
+            .map(|about| about.thread.as_ref().unwrap_or(&about.target));
+        if item.kind != Kind::Reply
+            || !matches!(root, Some(Target::Item(author, _)) if *author == self.own)
+        {
+            return Ok(None);
+        }
+        Ok(self
+            .snapshot
+            .website()?
+            .map(|site| site.replies.get(&Target::Item(account, item.id)) == Some(&item.written())))
+    }
+
+    fn link(&self, account: Account, item: &Item) -> Result<String, ReadError> {
+        let url = match self.web_links.borrow_mut().entry(account) {
+            Entry::Occupied(known) => known.get().post(item),
+            Entry::Vacant(new) => new.insert(self.snapshot.web_links(account)?).post(item),
+        };
+        Ok(url.unwrap_or_else(|| Target::Item(account, item.id).to_string()))
+    }
+
+    pub(super) fn controls(&self, account: Account, item: &Item) -> Result<Controls, ReadError> {
+        let poll = self.snapshot.poll(account, item)?;
+        let left = poll
+            .as_ref()
+            .and_then(|poll| parse_rfc3339(&poll.ends))
+            .map(|ends| ends.saturating_sub(self.now).div_ceil(60_000));
+        let limit = match ReplyPolicy::of(item) {
+            ReplyPolicy::Following => Some("replies-following"),
+            ReplyPolicy::Mentioned => Some("replies-mentioned"),
+            ReplyPolicy::Nobody => Some("replies-nobody"),
+            _ => None,
+        };
+        Ok(Controls {
+            poll,
+            on_website: self.on_website(account, item)?,
+            link: self.link(account, item)?,
+            is_demo: self.snapshot.setting(&DEMO_ACCOUNTS)?.contains(&account),
+            time_left: match left {
+                None => String::new(),
+                Some(0) => self.words.t("poll-ended"),
+                Some(minutes) => self.words.x("poll-left", &self.words.duration(minutes)),
+            },
+            pinned: account == self.own && self.snapshot.is_pinned(account, item.id)?,
+            limit,
+            may_reply: limit.is_none() && item.kind != Kind::Reply
+                || self.snapshot.may_reply((account, item.id), self.own)?,
+        })
+    }
+}
