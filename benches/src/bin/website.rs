@@ -49,6 +49,22 @@ fn seconds(command: &mut Command) -> Result<f64> {
     Ok(start.elapsed().as_secs_f64())
 }
 
+fn write_sources(folder: &Path, posts: &mut Posts) -> Result<()> {
+    for name in ["layouts/_default", "content"] {
+        fs::create_dir_all(folder.join(name))?;
+    }
+    for (name, text) in HUGO {
+        fs::write(folder.join(name), text)?;
+    }
+    for number in 0..ARTICLES {
+        fs::write(
+            folder.join(format!("content/{number}.md")),
+            article(posts, number),
+        )?;
+    }
+    Ok(())
+}
+
 fn main() -> Result<()> {
     let (program, folder, mut posts) = (program::build()?, tempfile::tempdir()?, Posts::new()?);
     let (folder, source) = (folder.path(), Path::new(env!("CARGO_MANIFEST_DIR")));
@@ -62,18 +78,7 @@ fn main() -> Result<()> {
         )
     };
     let build = |to: &str| run(&["website", "publish", to, "--url", "https://example.org/"]);
-    for name in ["layouts/_default", "content"] {
-        fs::create_dir_all(folder.join(name))?;
-    }
-    for (name, text) in HUGO {
-        fs::write(folder.join(name), text)?;
-    }
-    for number in 0..ARTICLES {
-        fs::write(
-            folder.join(format!("content/{number}.md")),
-            article(&mut posts, number),
-        )?;
-    }
+    write_sources(folder, &mut posts)?;
     run(&["import", "content", "--yes"])?;
     let (mut ours, mut hugo, mut updates) = (Vec::new(), Vec::new(), Vec::new());
     for round in 0..ROUNDS {

@@ -99,7 +99,9 @@ pub(crate) fn allows(reader: &Reader<'_>, post: PostId, who: Account) -> Result<
     Ok(match ReplyPolicy::of(&root) {
         ReplyPolicy::Everyone => true,
         ReplyPolicy::Following => {
-            is_mentioned || reader.followers(who, usize::MAX >> 1)?.contains(&author)
+            is_mentioned
+                || reader.root(author)?.is_none()
+                || reader.followers(who, usize::MAX >> 1)?.contains(&author)
         }
         ReplyPolicy::Mentioned => is_mentioned,
         ReplyPolicy::Nobody => false,

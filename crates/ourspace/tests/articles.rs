@@ -141,6 +141,8 @@ fn a_restored_draft_keeps_its_image_and_waits_for_a_new_schedule() {
         shell.json(&["drafts", "schedule", id, "2099-01-01T09:00"])["scheduled"],
         true
     );
+    write(&shell, "a.md", "# CANARY\n![Dusk](a.jpg)");
+    assert_eq!(shell.json(&["article", "a.md"])["scheduled"], true);
     shell.run(&["website", "publish", "site"]).ok();
     assert_eq!(containing(&shell.folder().join("site"), b"CANARY"), [""; 0]);
     shell.run(&["backup", "backup"]).ok();

@@ -10,9 +10,35 @@ use crate::{
     support::{PASSWORD, Shell},
 };
 
+/// They are the account's, in no file as they are, and in a backup.
+fn check_stored(shell: &Shell, phrases: &serde_json::Value) {
+    let restored = Shell::empty();
+    schema::holds("phrases", phrases);
+    let recovery = ourspace_wallet::Mnemonic::parse(text(&phrases["recovery"])).unwrap();
+    assert_eq!(
+        shell.json(&["whoami"])["account"],
+        recovery.account_key().unwrap().address().to_string()
+    );
+    for secret in [
+        recovery.entropy(),
+        recovery.phrase().as_bytes(),
+        json!(recovery.entropy())
+            .to_string()
+            .trim_matches(['[', ']'])
+            .as_bytes(),
+    ] {
+        assert_eq!(containing(&shell.home(), secret), [""; 0]);
+    }
+    shell.run(&["backup", "backup"]).ok();
+    restored
+        .run(&["restore", shell.folder().join("backup").to_str().unwrap()])
+        .ok();
+    assert_eq!(restored.json(&["phrases"]), *phrases);
+}
+
 #[test]
 fn phrases_wait_encrypted_and_hold_back_the_receive_code() {
-    let (shell, restored) = (Shell::empty(), Shell::empty());
+    let shell = Shell::empty();
     let server = Server::start(&shell, &["--port", "0", "--feed-port", "0"]);
     let guest = Guest::enter(&server.app);
     assert_eq!(
@@ -45,28 +71,7 @@ fn phrases_wait_encrypted_and_hold_back_the_receive_code() {
     assert_eq!(guest.send("/phrases", &[("password", "wrong")]).status, 422);
 
     let phrases = shell.json(&["phrases"]);
-    schema::holds("phrases", &phrases);
-    let recovery = ourspace_wallet::Mnemonic::parse(text(&phrases["recovery"])).unwrap();
-    assert_eq!(
-        shell.json(&["whoami"])["account"],
-        recovery.account_key().unwrap().address().to_string()
-    );
-    for secret in [
-        recovery.entropy(),
-        recovery.phrase().as_bytes(),
-        json!(recovery.entropy())
-            .to_string()
-            .trim_matches(['[', ']'])
-            .as_bytes(),
-    ] {
-        assert_eq!(containing(&shell.home(), secret), [""; 0]);
-    }
-    shell.run(&["backup", "backup"]).ok();
-    restored
-        .run(&["restore", shell.folder().join("backup").to_str().unwrap()])
-        .ok();
-    assert_eq!(restored.json(&["phrases"]), phrases);
-
+    check_stored(&shell, &phrases);
     assert_eq!(
         guest.send("/phrases", &[("password", PASSWORD)]).status,
         200

@@ -132,7 +132,10 @@ impl Node {
             .read()?
             .item(own, id)?
             .map(|item| item.written());
-        let (date, is_update) = (file.date.unwrap_or(now), base.is_some());
+        // Updating a scheduled article does not publish it early.
+        let due = drafts::schedule(home.store().read()?.private()?)?.remove(&id);
+        let date = file.date.filter(|date| *date > now).or(due).or(file.date);
+        let (date, is_update) = (date.unwrap_or(now), base.is_some());
         if !file.is_draft {
             let draft = ArticleDraft {
                 base,

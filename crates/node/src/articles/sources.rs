@@ -89,6 +89,12 @@ fn is_related(old: &Content, new: &Content) -> bool {
     old.title == new.title || slug_of(old) == slug_of(new) || shares_paragraph()
 }
 
+fn refuse(id: ItemId, why: &str) -> Result<ItemId> {
+    Err(ArticleError::Invalid(format!(
+        "{why}, or pass `--update {id}` to replace it"
+    )))
+}
+
 /// The ID for a file. In doubt it fails, so that nothing is overwritten.
 pub(crate) fn resolve(
     reader: &Reader<'_>,
@@ -108,11 +114,6 @@ pub(crate) fn resolve(
     let known = sources
         .iter()
         .find(|(_, source)| source.path == file.path.to_string_lossy());
-    let refuse = |id, why: &str| {
-        Err(ArticleError::Invalid(format!(
-            "{why}, or pass `--update {id}` to replace it"
-        )))
-    };
     let id = match known
         .map(|(id, _)| current(reader, own, *id))
         .transpose()?

@@ -2,20 +2,12 @@
 
 use ourspace_e2ee::{
     chat::{Batch, DirectMessage, MessageId},
-    device::DeviceKey,
     message::Message,
 };
-use ourspace_protocol::{
-    account::Account, feed::state::FeedState as _, heads::Heads, time::Millis,
-};
-use ourspace_store::{StoreError, Writer};
+use ourspace_protocol::{account::Account, feed::state::FeedState as _, heads::Heads};
 
 use super::{FriendError, requests, session::Session};
-use crate::{
-    mailbox,
-    payments::{claim::Claim, tips},
-    successors,
-};
+use crate::{mailbox, payments::claim::Claim};
 
 pub(crate) fn can_receive(heads: &Heads) -> bool {
     requests::devices(heads).next().is_some()
@@ -58,26 +50,4 @@ pub(crate) fn send(
         mailbox::Concerned::new(),
         date,
     )?)
-}
-
-/// Stores a claim for its check on chain. False if it is dropped.
-pub(super) fn receive(
-    writer: &Writer<'_>,
-    (own, now): (Account, Millis),
-    key: &DeviceKey,
-    name: &str,
-    claim: Claim,
-) -> Result<bool, StoreError> {
-    let (private, from) = (writer.private(), key.account);
-    if writer.denies_account(from)?
-        || successors::suspension(private, from)?.is_some()
-        || key.expires < now
-        || key.epoch < private.heads(from)?.epoch()
-    {
-        return Ok(false);
-    }
-    if !name.is_empty() {
-        writer.tell_name(from, name, now)?;
-    }
-    tips::add_payment(writer, (own, from), claim, now).map(|()| true)
 }

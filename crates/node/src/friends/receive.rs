@@ -22,7 +22,7 @@ use ourspace_protocol::{
 use ourspace_store::{CarrierState, PrivateNotice, StoreError, Writer};
 
 use super::{
-    FriendError, FriendState, guarded, items, payment_notice, pending, preferences,
+    FriendError, FriendState, guarded, items, pending, preferences,
     requests::{self, Opened, Request},
     roster,
 };
@@ -87,7 +87,7 @@ pub(crate) fn requests(home: &Home, now: Millis) -> Result<bool, FriendError> {
             dropped += u64::from(!match request {
                 Ok(Opened::Request(request)) => receiver.request(&request)?,
                 Ok(Opened::Payment(key, name, claim)) => {
-                    payment_notice::receive(writer, (own, now), &key, &name, claim)?
+                    requests::store_payment(writer, (own, now), &key, &name, claim)?
                 }
                 Err(_) => false,
             });

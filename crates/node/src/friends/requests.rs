@@ -26,14 +26,16 @@ use ourspace_protocol::{
     time::{MAX_MILLIS, Millis},
     verify::{Context, KnownGrants, Verified},
 };
-use ourspace_store::KeptNotice;
+use ourspace_store::{KeptNotice, StoreError, Writer};
 use ourspace_wallet::SecretKey;
 
-use crate::payments::claim::Claim;
+use crate::{
+    payments::{claim::Claim, tips},
+    successors,
+};
 
-/// What versions without friends show instead.
+/// What versions without friends show instead. It is in the clear, so a payment claim has the same.
 const FALLBACK: &str = "Someone sent you a friend request. Update OurSpace to see it.";
-const PAYMENT_FALLBACK: &str = "Someone says they sent you money. Update OurSpace to see it.";
 
 /// A verified notice.
 #[derive(Debug)]
@@ -73,15 +75,7 @@ pub(super) fn seal(
         device,
         rng,
     )?;
-    let mut item = Item::new(
-        REQUEST,
-        now,
-        if message.statuses.is_empty() {
-            PAYMENT_FALLBACK
-        } else {
-            FALLBACK
-        },
-    );
+    let mut item = Item::new(REQUEST, now, FALLBACK);
     item.labels.mentions.push(to);
     item.more = Carrier::new(payload).to_more().ok_or(Invalid::Format)?;
     let changes = Changes {
@@ -174,4 +168,26 @@ fn check(record: &[u8], delta: &[u8]) -> Result<Notice, Invalid> {
         highest_epoch: 0,
     };
     Notice::check(record, delta, context, &mut KnownGrants::new()).map_err(|_| Invalid::Format)
+}
+
+/// Stores a claim for its check on chain. False if it is dropped.
+pub(super) fn store_payment(
+    writer: &Writer<'_>,
+    (own, now): (Account, Millis),
+    key: &DeviceKey,
+    name: &str,
+    claim: Claim,
+) -> Result<bool, StoreError> {
+    let (private, from) = (writer.private(), key.account);
+    if writer.denies_account(from)?
+        || successors::suspension(private, from)?.is_some()
+        || key.expires < now
+        || key.epoch < private.heads(from)?.epoch()
+    {
+        return Ok(false);
+    }
+    if !name.is_empty() {
+        writer.tell_name(from, name, now)?;
+    }
+    tips::add_payment(writer, (own, from), claim, now).map(|()| true)
 }

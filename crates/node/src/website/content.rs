@@ -28,7 +28,7 @@ pub(super) const PER_PAGE: usize = 12;
 const MAX_NOTES: usize = 600;
 const MAX_TEXT_BYTES: usize = 128 << 20;
 /// Names of the website, of the tree that a node serves beside it, and of Windows devices.
-const RESERVED: &str = "feed page notes archives search tags tip follow posts media archive reactions deleted assets feeds ipfs con prn aux nul com1 com2 lpt1";
+const RESERVED: &str = "feed page notes archives search tags tip follow posts media archive reactions tombstones assets feeds ipfs con prn aux nul";
 
 /// A file of the website. Indexes point into [`Website::articles`], and page numbers start at 0.
 #[derive(Clone, Debug)]

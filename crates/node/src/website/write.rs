@@ -39,11 +39,13 @@ pub struct WebsiteReport {
     pub warnings: Vec<String>,
 }
 
+/// Each file's hash and size; zeros while it may be unfinished.
+type Files = BTreeMap<String, (u64, u64)>;
+
 #[derive(Serialize, Deserialize)]
 struct Manifest {
     account: Account,
-    /// Each file's hash and size; zeros while it may be unfinished.
-    files: BTreeMap<String, (u64, u64)>,
+    files: Files,
 }
 
 /// The signed feed in a folder that holds a website, or else the folder itself.
@@ -108,24 +110,11 @@ pub(crate) fn write(
         admit(&folder, account)?.files,
         Website::load(&home.store().read()?, account)?,
     );
-    let (mut report, mut paths) = (
-        WebsiteReport {
-            articles: site.articles.len(),
-            ..WebsiteReport::default()
-        },
-        Vec::new(),
-    );
-    for (path, page) in &site.pages {
-        match old.contains_key(&file_name(path))
-            || matches!(folder.find(&file_name(path))?, Found::Nothing)
-        {
-            true => paths.push((path.as_str(), page)),
-            false => report.warnings.push(format!(
-                "{} is your own file, and was left as it is",
-                file_name(path)
-            )),
-        }
-    }
+    let mut report = WebsiteReport {
+        articles: site.articles.len(),
+        ..WebsiteReport::default()
+    };
+    let paths = writable(&site, &folder, &old, &mut report.warnings)?;
     let save = |files| folder.put(MANIFEST, canonical(&Manifest { account, files }).as_bytes());
     save(
         old.keys()
@@ -161,13 +150,29 @@ pub(crate) fn write(
     folder.put(site::NO_JEKYLL, &[])?;
     save(files)?;
     report.warnings.extend(feed.warnings);
-    report
-        .warnings
-        .extend(site.settings.url.is_empty().then(|| {
-            "the website has no URL yet, so it has no sitemap, and link previews have no image"
-                .to_owned()
-        }));
     Ok(report)
+}
+
+/// The pages whose place no file of the user's has taken.
+fn writable<'s>(
+    site: &'s Website,
+    folder: &Folder,
+    old: &Files,
+    warnings: &mut Vec<String>,
+) -> Result<Vec<(&'s str, &'s Page)>, FileError> {
+    let mut paths = Vec::new();
+    for (path, page) in &site.pages {
+        let name = file_name(path);
+        match old.contains_key(&name) || matches!(folder.find(&name)?, Found::Nothing) {
+            true => paths.push((path.as_str(), page)),
+            false => warnings.push(format!("{name} is your own file, and was left as it is")),
+        }
+    }
+    warnings.extend(site.settings.url.is_empty().then(|| {
+        "the website has no URL yet, so it has no sitemap, and link previews have no image"
+            .to_owned()
+    }));
+    Ok(paths)
 }
 
 /// Each file's name and manifest entry, and its text unless the folder has it.
@@ -175,7 +180,7 @@ fn render_changed(
     site: &Website,
     folder: &Folder,
     paths: &[(&str, &Page)],
-    old: &BTreeMap<String, (u64, u64)>,
+    old: &Files,
 ) -> Vec<(String, (u64, u64), Option<String>)> {
     let layout = site.layout_hash();
     let render = |&(path, page): &(&str, &Page)| {

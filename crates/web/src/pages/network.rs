@@ -91,7 +91,7 @@ impl Report {
 /// Maximum followers to count.
 const FOLLOWERS: usize = 2_000;
 /// Path of the page that verifies the feed in a visitor's browser.
-const READER: &str = ".well-known/ourspace/reader/";
+pub(super) const READER: &str = ".well-known/ourspace/reader/";
 
 /// The position of a switch.
 #[derive(Debug, Deserialize)]
@@ -109,7 +109,7 @@ pub(super) async fn share(request: PageRequest, Form(form): Form<Sharing>) -> Re
         .answer(move |request| {
             shared.map_err(PageError::refused)?;
             PUBLIC_SERVER.set(request.home(), &on)?;
-            if form.website.is_some() {
+            if on && form.website.is_some() {
                 request.node().change_website(WebsiteChange::default())?;
             }
             Ok(go("/website"))

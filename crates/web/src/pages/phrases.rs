@@ -22,6 +22,9 @@ use super::{
 };
 use crate::state::AppState;
 
+/// How long decrypted phrases stay in memory for their check.
+const SHOWN_FOR: std::time::Duration = std::time::Duration::from_mins(30);
+
 type Fields = BTreeMap<String, String>;
 
 pub(super) fn router() -> Router<Arc<AppState>> {
@@ -78,6 +81,12 @@ async fn show(request: PageRequest, Form(sent): Form<Fields>) -> Response {
                 Ok(key) => {
                     let mut shown = shown(request);
                     *shown = request.node().pending_phrases(&key)?;
+                    let app = Arc::downgrade(&request.app);
+                    tokio::spawn(async move {
+                        tokio::time::sleep(SHOWN_FOR).await;
+                        app.upgrade()
+                            .and_then(|app| app.shown_phrases.lock().ok()?.take());
+                    });
                     page(request, shown.as_ref(), None)
                 }
                 Err(error) => {

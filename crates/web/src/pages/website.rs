@@ -9,7 +9,10 @@ use axum::{
     response::Response,
     routing::{get, post},
 };
-use ourspace_node::website::{WebsiteChange, WebsiteSettings};
+use ourspace_node::{
+    access::Channel,
+    website::{WebsiteChange, WebsiteSettings},
+};
 use serde::Deserialize;
 
 use super::{
@@ -94,6 +97,9 @@ async fn folder(request: PageRequest, Form(sent): Form<Folder>) -> Response {
     request
         .answer(move |request| {
             match sent.folder {
+                Some(_) if request.channel != Channel::Loopback => {
+                    return Err(PageError::known("website-local"));
+                }
                 Some(folder) => drop(
                     request
                         .node()
@@ -108,12 +114,7 @@ async fn folder(request: PageRequest, Form(sent): Form<Folder>) -> Response {
 
 async fn zip(request: PageRequest) -> Response {
     request
-        .answer(|request| {
-            Ok(saved(
-                &request.node().website_archive()?.into(),
-                "website.zip",
-            )?)
-        })
+        .answer(|request| Ok(saved(&request.node().website_archive()?, "website.zip")?))
         .await
 }
 

@@ -82,11 +82,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let all = node.snapshot()?.noted_payments(arguments.limit)?;
     let with_note = |one: &NotedPayment| match one.note.as_str() {
         "" => describe(&one.payment),
-        note => format!(
-            "{}\n  note: {}",
-            describe(&one.payment),
-            crate::cli::format::harmless(note)
-        ),
+        note => format!("{}\n  note: {}", describe(&one.payment), harmless(note)),
     };
     let text = match all.as_slice() {
         [] => "no payments yet; send one with `ourspace pay`".to_owned(),
