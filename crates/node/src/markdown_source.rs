@@ -1,12 +1,14 @@
 //! Rewrites Markdown before it is published, because the renderer is frozen.
 
-use std::{cell::Cell, ops::Range};
+use std::{cell::Cell, collections::BTreeSet, ops::Range};
 
 use comrak::{
     Arena, Options,
     nodes::{LineColumn, Node, NodeValue},
     try_parse_document,
 };
+
+use ourspace_protocol::feed::markdown::is_safe_link;
 
 /// A part of the source, and its replacement.
 type Replacement = (Range<usize>, String);
@@ -84,46 +86,162 @@ pub(crate) fn escape(text: &str) -> String {
         .collect()
 }
 
-/// Escapes what Markdown would take for emphasis in ordinary text: `2*3*4`, `src/*.rs`, `1~2~3`, `__init__`.
+/// Escapes what Markdown would take for markup in ordinary text: `2*3*4`, `__init__`, `a[0](x)`, `>50%`.
 pub(crate) fn keep_literals(text: &str) -> String {
-    if !text.contains(['*', '_', '~']) {
+    // Once a pair of marks is escaped, others may pair up.
+    const PASSES: usize = 4;
+    let mut text = keep_backslashes(text);
+    for _ in 0..if text.contains(['*', '_', '~', '[', '>']) {
+        PASSES
+    } else {
+        0
+    } {
+        let escaped = rewrite(&text, |node, range, replacements| {
+            let source = &text[range.clone()];
+            let is_literal = match &node.data().value {
+                NodeValue::Emph | NodeValue::Strong | NodeValue::Strikethrough => {
+                    let marks = accidental_marks(&text, range).into_iter().flatten();
+                    return replacements
+                        .extend(marks.map(|marks| (marks.clone(), escape(&text[marks]))));
+                }
+                NodeValue::Link(link) => {
+                    source.starts_with('[')
+                        && !is_safe_link(&link.url)
+                        && text[..range.start].ends_with(|c: char| c.is_ascii_alphanumeric())
+                }
+                NodeValue::BlockQuote => matches!(
+                    source.as_bytes(),
+                    [b'>', b'0'..=b'9' | b'=' | b'.' | b'_' | b':', ..]
+                ),
+                _ => false,
+            };
+            replacements.extend(is_literal.then(|| (range.start..range.start, "\\".to_owned())));
+        });
+        if std::mem::replace(&mut text, escaped) == text {
+            break;
+        }
+    }
+    text
+}
+
+/// The opening and closing marks of an emphasis that was probably not meant as one.
+fn accidental_marks(text: &str, range: Range<usize>) -> Option<[Range<usize>; 2]> {
+    let (before, source, after) = (
+        &text[..range.start],
+        &text[range.clone()],
+        &text[range.end..],
+    );
+    let mark = source.chars().next().filter(|mark| "*_~".contains(*mark))?;
+    let (before, after) = (
+        before.trim_end_matches(mark),
+        after.trim_start_matches(mark),
+    );
+    let opens_in_word =
+        before.ends_with(|c: char| c.is_ascii_alphanumeric() || "/)^\\".contains(c));
+    let closes_in_word =
+        source.contains(' ') && after.starts_with(|c: char| c.is_ascii_alphanumeric());
+    let has_suffix = after.starts_with("()")
+        || after
+            .strip_prefix('.')
+            .is_some_and(|rest| rest.starts_with(char::is_lowercase));
+    let is_identifier = (has_suffix || source.starts_with("__"))
+        && source
+            .bytes()
+            .all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
+    let (start, end) = (
+        range.end - source.trim_start_matches(mark).len(),
+        range.start + source.trim_end_matches(mark).len(),
+    );
+    // An escaped mark before the closing ones is text.
+    let end = end + usize::from(text[..end].ends_with('\\'));
+    (opens_in_word || closes_in_word || is_identifier)
+        .then_some([range.start..start, end.min(range.end)..range.end])
+}
+
+/// Keeps the backslashes of the shrug, and of Windows paths by making those code.
+fn keep_backslashes(text: &str) -> String {
+    if !text.contains('\\') {
         return text.to_owned();
     }
-    rewrite(text, |node, range, replacements| {
-        if !matches!(
-            node.data().value,
-            NodeValue::Emph | NodeValue::Strong | NodeValue::Strikethrough
-        ) {
-            return;
+    let protect = |piece: &str| {
+        let word = piece.trim_end();
+        let is_path = matches!(word.as_bytes(), [b'A'..=b'Z', b':', b'\\', ..] | [b'\\', b'\\', b'A'..=b'Z' | b'a'..=b'z', ..]);
+        match is_path
+            && word
+                .as_bytes()
+                .windows(2)
+                .any(|pair| pair[0] == b'\\' && pair[1].is_ascii_punctuation())
+        {
+            true => format!("`{word}`{}", &piece[word.len()..]),
+            false => piece.replace(r"¯\_(ツ)_/¯", r"¯\\\_(ツ)\_/¯"),
         }
-        let (before, source, after) = (
-            &text[..range.start],
-            &text[range.clone()],
-            &text[range.end..],
-        );
-        let Some(mark) = source.chars().next().filter(|mark| "*_~".contains(*mark)) else {
-            return;
-        };
-        let is_inside_word = before.ends_with(|c: char| c.is_ascii_alphanumeric() || c == '/');
-        let has_suffix = after.starts_with("()")
-            || after
-                .strip_prefix('.')
-                .is_some_and(|rest| rest.starts_with(char::is_lowercase));
-        let is_identifier = || {
-            source
-                .bytes()
-                .all(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
-                && (has_suffix || source.starts_with("__"))
-        };
-        let is_product = || mark == '*' && before.ends_with(')');
-        if is_inside_word || is_identifier() || is_product() {
-            let inner = range.end - source.trim_start_matches(mark).len()
-                ..range.start + source.trim_end_matches(mark).len();
-            for marks in [range.start..inner.start, inner.end..range.end] {
-                replacements.push((marks.clone(), escape(&text[marks])));
-            }
+    };
+    rewrite(text, |node, range, replacements| {
+        if matches!(node.data().value, NodeValue::Paragraph) && !text[range.clone()].contains('`') {
+            replacements.push((
+                range.clone(),
+                text[range]
+                    .split_inclusive(char::is_whitespace)
+                    .map(protect)
+                    .collect(),
+            ));
         }
     })
+}
+
+/// Removes HTML comments and `[//]: #` lines, except in code.
+pub(crate) fn without_comments(text: &str) -> String {
+    let mut code = Vec::new();
+    rewrite(text, |node, range, _| {
+        code.extend(
+            matches!(
+                node.data().value,
+                NodeValue::Code(_) | NodeValue::CodeBlock(_)
+            )
+            .then_some(range),
+        )
+    });
+    let (mut out, mut done) = (String::new(), 0);
+    for (at, _) in text.match_indices(['<', '[']) {
+        let is_code = code
+            .get(code.partition_point(|range| range.end <= at))
+            .is_some_and(|range| range.contains(&at));
+        let marks = [("<!--", "-->"), ("[//]:", "\n"), ("[comment]:", "\n")]
+            .into_iter()
+            .find(|(open, _)| text[at..].starts_with(open));
+        if let Some((_, close)) = marks.filter(|_| at >= done && !is_code) {
+            let Some(length) = text[at..]
+                .find(close)
+                .map(|end| end + close.len())
+                .or((close == "\n").then(|| text.len() - at))
+            else {
+                break;
+            };
+            out.push_str(&text[done..at]);
+            done = at + length;
+        }
+    }
+    out + &text[done..]
+}
+
+/// Warnings about markup that other programs render, and this one does not.
+pub(crate) fn unsupported(text: &str) -> BTreeSet<&'static str> {
+    let mut found = BTreeSet::new();
+    rewrite(text, |node, _, _| {
+        found.extend(match &node.data().value {
+            NodeValue::HtmlBlock(_) | NodeValue::HtmlInline(_) => {
+                Some("HTML tags are shown as text; use Markdown instead")
+            }
+            NodeValue::Link(link) if !is_safe_link(&link.url) => {
+                Some("relative links are shown as text; use full URLs")
+            }
+            NodeValue::Text(text) if ["[[", "{{", "{%"].iter().any(|mark| text.contains(mark)) => {
+                Some("wiki links and shortcodes are shown as text")
+            }
+            _ => None,
+        })
+    });
+    found
 }
 
 /// Makes each footnote a paragraph that starts with `\[^`. The renderer has no footnotes, and would
@@ -132,6 +250,26 @@ pub(crate) fn keep_footnotes(text: &str) -> String {
     rewrite(text, |node, range, replacements| {
         if !matches!(node.data().value, NodeValue::Paragraph) {
             return;
+        }
+        let has_note = text[range.clone()].lines().any(is_footnote);
+        // A note's further paragraphs are indented, which would make them code.
+        if let Some(next) = node.next_sibling().filter(|_| has_note)
+            && let NodeValue::CodeBlock(block) = &next.data().value
+            && !block.fenced
+        {
+            let lines = text[range.end..].split_inclusive('\n').take_while(|line| {
+                line.trim().is_empty() || line.starts_with("    ") || line.starts_with('\t')
+            });
+            let paragraphs: Vec<_> = block
+                .literal
+                .trim()
+                .split("\n\n")
+                .map(|one| one.replace('\n', " "))
+                .collect();
+            replacements.push((
+                range.end..range.end + lines.map(str::len).sum::<usize>(),
+                format!("\n{}\n\n", paragraphs.join("\n")),
+            ));
         }
         let mut at = range.start;
         for line in text[range.clone()].split_inclusive('\n') {
@@ -203,6 +341,13 @@ mod tests {
             "src/*.rs lib/*.rs",
             "1~2 or 3~4",
             "__main__",
+            r"¯\_(ツ)_/¯",
+            r"\\server\share C:\dir\*.txt C:\a\.git",
+            "^_^ hi ^_^",
+            "f***ing s**t",
+            "arr[0](x)",
+            "~5 to ~10, 3~5 and 7~9",
+            ">50% agree",
         ] {
             let kept = keep_literals(text);
             assert_eq!(plain_text_of_html(&note_html(&kept)).trim(), text);
@@ -221,6 +366,14 @@ mod tests {
         ] {
             assert_eq!(keep_literals(text), text);
         }
+    }
+
+    #[test]
+    fn comments_are_removed_outside_code() {
+        assert_eq!(
+            without_comments("a<!-- x\n\ny -->b `<!-- c -->`\n\n[//]: # (z)"),
+            "ab `<!-- c -->`\n\n"
+        );
     }
 
     #[test]

@@ -18,3 +18,5 @@ input.addEventListener("input", async () => {
 });
 box.hidden = false;
 input.focus();
+
+export {};

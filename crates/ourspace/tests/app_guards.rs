@@ -46,7 +46,7 @@ const FEED: [&str; 9] = [
     "default-src 'none'",
     "script-src 'self'",
     "style-src 'self'",
-    "img-src 'self' blob:",
+    "img-src 'self' blob: data:",
     "media-src 'self' blob:",
     "connect-src 'self'",
     "form-action 'none'",

@@ -32,7 +32,7 @@ fn an_invite_says_how_far_it_works() {
     assert!(guest.page("/people").contains("href=\"/invite\""));
     let page = guest.page("/invite");
     assert!(page.contains("works only on this computer"), "{page}");
-    let link = after(&page, "data-copy=\"").replace("&#38;", "&");
+    let link = after(&page, "class=\"copy\" data-copy=\"").replace("&#38;", "&");
     assert_eq!(invite["link"], link);
 }
 

@@ -78,13 +78,23 @@ fn a_file_is_published_with_its_images_and_updated_in_place() {
     );
     assert_eq!(titles(&shell), ["A bench from pine & a saw"]);
     assert_eq!(shell.json(&["show", &id])[0]["article"]["slug"], "bench");
+    shell.run(&["edit", &id, "Edited elsewhere"]).ok();
+    assert!(
+        shell
+            .run(&["article", "blog/bench.md"])
+            .refused(1)
+            .contains("edited elsewhere")
+    );
+    shell
+        .run(&["article", "blog/bench.md", "--update", &id])
+        .ok();
     shell.run(&["verify"]).ok();
 }
 
 #[test]
 fn a_bad_file_is_refused_with_its_cause_and_replaces_nothing() {
     let shell = Shell::new();
-    write(&shell, "blog/a.md", "# First\nText");
+    write(&shell, "blog/a.md", "# First\nHi all,\n\nRome");
     shell.run(&["article", "blog/a.md"]).ok();
     write(&shell, "secret.jpg", include_bytes!("../demo/dusk.jpg"));
     std::os::unix::fs::symlink("../secret.jpg", shell.folder().join("blog/link.jpg")).unwrap();
@@ -109,7 +119,7 @@ fn a_bad_file_is_refused_with_its_cause_and_replaces_nothing() {
         let done = shell.run(&["article", "blog/b.md"]);
         assert!(done.refused(1).contains(cause), "{content}: {}", done.err);
     }
-    write(&shell, "blog/a.md", "# Unrelated\nNew words");
+    write(&shell, "blog/a.md", "# Unrelated\nHi all,\n\nBread");
     assert!(
         shell
             .run(&["article", "blog/a.md"])

@@ -141,6 +141,11 @@ field("title").addEventListener("keydown", (event) => {
   event.preventDefault();
   text.focus();
 });
+field("at").addEventListener("keydown", (event) => {
+  if (event.key !== "Enter") return;
+  event.preventDefault();
+  submit("schedule");
+});
 form.addEventListener("submit", (event) => {
   event.preventDefault();
   submit(/** @type {HTMLButtonElement} */ (event.submitter).value);

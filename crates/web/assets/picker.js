@@ -43,3 +43,5 @@ if (input) {
     else first.click();
   }, true);
 }
+
+export {};

@@ -134,48 +134,70 @@ impl Node {
             .map(|item| item.written());
         // Updating a scheduled article does not publish it early.
         let due = drafts::schedule(home.store().read()?.private()?)?.remove(&id);
-        let date = file.date.filter(|date| *date > now).or(due).or(file.date);
+        let date = file.publish_at.or(file.date.max(due));
         let (date, is_update) = (date.unwrap_or(now), base.is_some());
-        if !file.is_draft {
-            let draft = ArticleDraft {
-                base,
-                ..ArticleDraft::new(id, file.content.clone())
-            };
-            let mut prepared = publish::prepare(home, own, &draft, date, |name| {
-                Ok(file.images.get(name).cloned())
-            })?;
-            if date <= now {
-                if !is_update && date < now {
-                    prepared.item.written = Some(now);
-                }
-                let posted = self
-                    .with_mentions(prepared)
-                    .commit(home, self.now(), |writer| {
-                        drafts::delete(writer, id)?;
-                        sources::remember(writer, id, file, None)
-                    })?;
-                self.daemon().wake(Wake::Changed);
-                return Ok(Outcome {
-                    posted: Some(posted),
-                    draft: None,
-                    is_update,
-                });
-            }
+        let draft = ArticleDraft {
+            base,
+            ..ArticleDraft::new(id, file.content.clone())
+        };
+        let prepared = publish::prepare(home, own, &draft, date, |name| {
+            Ok(file.images.get(name).cloned())
+        });
+        let digest = prepared
+            .as_ref()
+            .ok()
+            .map(|prepared| sources::digest(&prepared.item));
+        // A draft need not be valid yet.
+        let Some(mut prepared) = (!file.is_draft)
+            .then_some(prepared)
+            .transpose()?
+            .filter(|_| date <= now)
+        else {
+            let draft = Some(self.save_file(id, file, (!file.is_draft).then_some(date), digest)?);
+            return Ok(Outcome {
+                draft,
+                posted: None,
+                is_update,
+            });
+        };
+        if !is_update && date < now {
+            prepared.item.written = Some(now);
         }
-        home.store().write(|writer| {
+        let posted = self
+            .with_mentions(prepared)
+            .commit(home, self.now(), |writer| {
+                drafts::delete(writer, id)?;
+                sources::remember(writer, id, file, None, digest)
+            })?;
+        self.daemon().wake(Wake::Changed);
+        Ok(Outcome {
+            posted: Some(posted),
+            draft: None,
+            is_update,
+        })
+    }
+
+    fn save_file(
+        &self,
+        id: ItemId,
+        file: &ArticleFile,
+        at: Option<Millis>,
+        digest: Option<String>,
+    ) -> Result<ArticleDraft> {
+        self.home().store().write(|writer| {
             drafts::delete(writer, id)?;
-            let ArticleDraft { id, revision, .. } =
-                drafts::save(writer, (own, now), Some(id), None, file.content.clone())?;
+            let ArticleDraft { id, revision, .. } = drafts::save(
+                writer,
+                (self.account(), self.now()),
+                Some(id),
+                None,
+                file.content.clone(),
+            )?;
             for (name, bytes) in &file.images {
                 drafts::add_image(writer.private(), id, name, bytes)?;
             }
-            sources::remember(writer, id, file, Some(revision))?;
-            let draft = drafts::reschedule(writer, id, (!file.is_draft).then_some(date), None)?;
-            Ok(Outcome {
-                draft: Some(draft),
-                posted: None,
-                is_update,
-            })
+            sources::remember(writer, id, file, Some(revision), digest)?;
+            drafts::reschedule(writer, id, at, None)
         })
     }
 

@@ -48,6 +48,8 @@ pub struct ArticleFile {
     pub content: Content,
     /// Its date. One in the future schedules it.
     pub date: Option<Millis>,
+    /// A time to publish it at, which overrides its date and an earlier schedule.
+    pub publish_at: Option<Millis>,
     /// Whether it is marked as a draft, or as not public.
     pub is_draft: bool,
     /// What will not look as in other programs.
@@ -114,6 +116,29 @@ fn split_title(title: String, body: &str) -> (String, &str) {
     }
 }
 
+fn date(head: &FrontMatter) -> Result<Option<Millis>> {
+    let date = head.all(&["publishdate", "publish_at", "date", "pubdate"]).next().map(|date| {
+            dates::parse(date).ok_or_else(|| invalid(format!("the date {date:?} is not valid; write it like 2026-11-24 or 2026-11-24T09:00:00+01:00")))
+        });
+    date.transpose()
+}
+
+/// The body without comments, and warnings about it.
+fn visible_text(source: &str) -> (String, Vec<String>) {
+    let body = template::render(source);
+    let mut warnings: Vec<String> = markdown_source::unsupported(&body)
+        .into_iter()
+        .map(str::to_owned)
+        .collect();
+    if ["%%", "<!--"]
+        .iter()
+        .any(|mark| source.matches(mark).count() > body.matches(mark).count())
+    {
+        warnings.push("comments between <!-- --> or %% %% were left out; put such marks in backticks to keep them".to_owned());
+    }
+    (body, warnings)
+}
+
 impl ArticleFile {
     /// Parses a file's bytes, without reading its images.
     ///
@@ -135,7 +160,7 @@ impl ArticleFile {
                 "articles are public; for friends, use `ourspace post --audience friends --title TITLE`",
             ));
         }
-        let body = template::render(body);
+        let (body, warnings) = visible_text(body);
         let (title, body) = split_title(field(&["title"]), &body);
         if title.is_empty() {
             return Err(invalid(
@@ -167,13 +192,11 @@ impl ArticleFile {
                 .map_err(|why| invalid(format!("`replies` in the front matter: {why}")))?
                 .unwrap_or_default(),
         };
-        let date = head.all(&["publishdate", "publish_at", "date", "pubdate"]).next().map(|date| {
-            dates::parse(date).ok_or_else(|| invalid(format!("the date {date:?} is not valid; write it like 2026-11-24 or 2026-11-24T09:00:00+01:00")))
-        });
         Ok(Self {
             content,
-            date: date.transpose()?,
+            date: date(&head)?,
             is_draft: is_hidden(&head),
+            warnings,
             ..Self::default()
         })
     }

@@ -137,8 +137,9 @@ mod tests {
 
     #[test]
     fn footnotes_are_numbered_by_reference_and_survive_the_frozen_renderer() {
-        let item =
-            item("a[^y] `[^x]` b[^x][^y] c[^none]\n\n[^x]: Ibid.\n[^y]: *Why*\n[^z]: Unused");
+        let item = item(
+            "a[^y] `[^x]` b[^x][^y] c[^none]\n\n[^x]: Ibid.\n[^y]: *Why*\n[^z]: Un\n\n    used",
+        );
         let html = render(&item);
         let plain = plain_text_of_html(&html);
         assert_eq!(

@@ -105,7 +105,8 @@ pub(crate) fn build(
         )));
     }
     let mut failure = Ok(());
-    let text = markdown_source::map_images(&clean::text(&content.text), |name, alt| {
+    let text = markdown_source::without_comments(&clean::text(&content.text));
+    let text = markdown_source::map_images(&text, |name, alt| {
         match failure.is_err() || is_safe_link(name) {
             true => None,
             false => path_of(name, alt)
@@ -123,10 +124,13 @@ pub(crate) fn build(
 }
 
 fn metadata(content: &Content, fields: &Article) -> Draft {
-    let tags = content
-        .tags
-        .iter()
-        .map(|tag| tag.split_whitespace().collect::<Vec<_>>().join("-"));
+    let tags = content.tags.iter().map(|tag| {
+        tag.trim_start_matches('#')
+            .replace('#', "sharp")
+            .split_whitespace()
+            .collect::<Vec<_>>()
+            .join("-")
+    });
     let replies = (content.replies != ReplyPolicy::Everyone).then(|| {
         (
             reply_policy::FIELD.to_owned(),

@@ -1,10 +1,16 @@
 //! Which article a Markdown file belongs to, so that publishing it again is an update.
 
-use std::{collections::BTreeMap, path::Path};
+use std::{
+    collections::{BTreeMap, HashSet},
+    path::Path,
+};
 
 use ourspace_protocol::{
     account::Account,
-    feed::{model::ItemId, state::FeedState as _},
+    feed::{
+        model::{Item, ItemId, canonical},
+        state::FeedState as _,
+    },
     hash::sha256,
     time::Millis,
 };
@@ -17,7 +23,7 @@ use super::{
     file::ArticleFile,
     publish::{slug_of, with_slug},
 };
-use crate::compose::Posted;
+use crate::{compose::Posted, markdown_source::map_images};
 
 const SETTING: &str = "articles.sources";
 
@@ -50,6 +56,8 @@ struct Source {
     path: String,
     /// The revision of the draft that was made from the file.
     revision: Option<Millis>,
+    /// The [`digest`] of the article that the file makes.
+    digest: Option<String>,
 }
 
 type Sources = BTreeMap<ItemId, Source>;
@@ -59,13 +67,21 @@ pub(crate) fn remember(
     id: ItemId,
     file: &ArticleFile,
     revision: Option<Millis>,
+    digest: Option<String>,
 ) -> Result<()> {
     let (mut all, path): (Sources, _) = (
         writer.setting(SETTING)?.unwrap_or_default(),
         file.path.to_string_lossy().into_owned(),
     );
     all.retain(|_, source| source.path != path);
-    all.insert(id, Source { path, revision });
+    all.insert(
+        id,
+        Source {
+            path,
+            revision,
+            digest,
+        },
+    );
     Ok(writer.put_setting(SETTING, &all)?)
 }
 
@@ -79,14 +95,79 @@ pub(crate) fn current(
     Ok(drafts::get(reader.private()?, id)?.or_else(|| ArticleDraft::of(&published?)))
 }
 
-fn is_related(old: &Content, new: &Content) -> bool {
-    let shares_paragraph = || {
-        new.text
-            .lines()
-            .find(|line| !line.is_empty() && !line.starts_with(['#', '!']))
-            .is_some_and(|first| old.text.contains(first))
+/// A hash of what the editor can change, apart from the paths of images.
+pub(crate) fn digest(item: &Item) -> String {
+    let Content {
+        title,
+        text,
+        fields,
+        tags,
+        replies,
+        ..
+    } = ArticleDraft::of(item)
+        .map(|draft| draft.content)
+        .unwrap_or_default();
+    let parts = (
+        title,
+        map_images(&text, |_, _| Some(String::new())),
+        fields.summary,
+        fields.cover.rsplit('/').next(),
+        tags,
+        replies,
+    );
+    data_encoding::HEXLOWER.encode(&sha256(canonical(&parts).as_bytes())[..8])
+}
+
+/// Whether two thirds of the old text are still there.
+fn shares_text(old: &Content, new: &Content) -> bool {
+    let words: HashSet<(&str, &str)> = new
+        .text
+        .split_whitespace()
+        .zip(new.text.split_whitespace().skip(1))
+        .collect();
+    let pairs = || {
+        old.text
+            .split_whitespace()
+            .zip(old.text.split_whitespace().skip(1))
     };
-    old.title == new.title || slug_of(old) == slug_of(new) || shares_paragraph()
+    old.text.trim() == new.text.trim()
+        || 3 * pairs().filter(|pair| words.contains(pair)).count() > 2 * pairs().count()
+}
+
+/// Whether a file is a new version of the article that it made before.
+fn is_related(old: &Content, published: Option<&Item>, file: &ArticleFile) -> bool {
+    let is_redated = file
+        .date
+        .zip(published)
+        .is_some_and(|(date, item)| date != item.date);
+    shares_text(old, &file.content)
+        || !is_redated
+            && (old.title == file.content.title || slug_of(old) == slug_of(&file.content))
+}
+
+/// Refuses to replace what was written in the app.
+fn check_unedited(
+    reader: &Reader<'_>,
+    own: Account,
+    id: ItemId,
+    source: Option<&Source>,
+) -> Result<ItemId> {
+    match (
+        drafts::get(reader.private()?, id)?,
+        reader.item(own, id)?.zip(source),
+    ) {
+        (Some(draft), _) if source.and_then(|source| source.revision) != Some(draft.revision) => {
+            refuse(
+                id,
+                "this article has a draft that was edited in the app; publish or delete that draft",
+            )
+        }
+        (None, Some((item, source))) if source.digest != Some(digest(&item)) => refuse(
+            id,
+            "this article was edited elsewhere since this file was published; edit it there",
+        ),
+        _ => Ok(id),
+    }
 }
 
 fn refuse(id: ItemId, why: &str) -> Result<ItemId> {
@@ -119,7 +200,7 @@ pub(crate) fn resolve(
         .transpose()?
         .flatten()
     {
-        Some(old) if is_related(&old.content, &file.content) => old.id,
+        Some(old) if is_related(&old.content, reader.item(own, old.id)?.as_ref(), file) => old.id,
         Some(old) => {
             return refuse(
                 old.id,
@@ -133,7 +214,7 @@ pub(crate) fn resolve(
             None => return unused_id(reader, own, &slug),
             // The file was moved, or published from another device.
             Some(old)
-                if old.content.title == file.content.title
+                if shares_text(&old.content, &file.content)
                     && sources
                         .get(&old.id)
                         .is_none_or(|source| !Path::new(&source.path).exists()) =>
@@ -151,17 +232,7 @@ pub(crate) fn resolve(
             }
         },
     };
-    match drafts::get(reader.private()?, id)? {
-        Some(draft)
-            if sources.get(&id).and_then(|source| source.revision) != Some(draft.revision) =>
-        {
-            refuse(
-                id,
-                "this article has a draft that was edited in the app; publish or delete that draft",
-            )
-        }
-        _ => Ok(id),
-    }
+    check_unedited(reader, own, id, sources.get(&id))
 }
 
 /// An ID derived from the slug, so that two devices that publish one file make one article.

@@ -110,12 +110,14 @@ pub(crate) fn readable(all: &[PostDetails]) -> Vec<PostView> {
     all.iter().map(readable).collect()
 }
 
-/// Markdown without the backslashes that keep `*`, `_` and `~` literal, except in code.
+/// Markdown without the backslashes that keep its marks literal, except in code.
 fn unescaped(text: &str) -> String {
     let prose = |part: &str| {
-        part.replace("\\*", "*")
-            .replace("\\_", "_")
-            .replace("\\~", "~")
+        ["*", "_", "~", "[", ">", "\\"]
+            .iter()
+            .fold(part.to_owned(), |text, mark| {
+                text.replace(&format!("\\{mark}"), mark)
+            })
     };
     let parts = text.split('`').enumerate().map(|(at, part)| {
         if at % 2 == 0 {

@@ -57,6 +57,9 @@ fn check(schema: &Value, value: &Value, at: &str) {
         let twice = |(at, one): (usize, &Value)| list.iter().skip(at + 1).any(|other| other == one);
         assert!(!list.iter().enumerate().any(twice), "{at}: {value}");
     }
+    if let (Some(list), Some(least)) = (value.as_array(), schema.get("minItems")) {
+        assert!(Some(list.len() as u64) >= least.as_u64(), "{at}: {value}");
+    }
     if let (Some(list), Some(items)) = (value.as_array(), schema.get("items")) {
         list.iter()
             .for_each(|value| check(items, value, &format!("{at}[]")));
@@ -65,7 +68,8 @@ fn check(schema: &Value, value: &Value, at: &str) {
 
 /// Rejects unsupported keywords, which would otherwise go unenforced.
 fn check_keywords(schema: &Map<String, Value>, at: &str) {
-    const KNOWN: [&str; 16] = [
+    const KNOWN: [&str; 17] = [
+        "minItems",
         "$schema",
         "$id",
         "$ref",

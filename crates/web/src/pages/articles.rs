@@ -174,7 +174,8 @@ fn content(form: &Form) -> Content {
     }
     content.tags = form
         .text("tags")
-        .split([',', '،', '#'])
+        .replace(" #", ",")
+        .split([',', '،'])
         .map(|tag| tag.trim().to_owned())
         .filter(|tag| !tag.is_empty())
         .collect();
@@ -249,7 +250,7 @@ fn add_images(
 /// Does what the pressed button says, and returns the page to go to.
 fn act(request: &PageRequest, form: &Form, id: ItemId) -> Result<Option<String>, PageError> {
     let at = match form.text("do") {
-        "publish" => {
+        "publish" if form.given("at").is_none() => {
             return Ok(Some(format!(
                 "/at/{}/{}",
                 request.own(),
@@ -257,7 +258,7 @@ fn act(request: &PageRequest, form: &Form, id: ItemId) -> Result<Option<String>,
             )));
         }
         "preview" => return Ok(Some(format!("/articles/{id}/preview"))),
-        "schedule" => {
+        "publish" | "schedule" => {
             // Without a script, the time is in UTC.
             let at = parse_rfc3339(form.text("at"))
                 .or_else(|| parse_rfc3339(&format!("{}:00Z", form.text("at"))));

@@ -243,7 +243,8 @@ pub(super) async fn profile(
             let tab = Tab::of(params.tab.as_deref());
             let is_preview = !matches!(tab, Tab::Follows | Tab::Followers)
                 && preview::applies(request, account)?;
-            if is_preview && request.visits {
+            // An invite's first lookup may end before its peers are connected.
+            if is_preview && (request.visits || params.invite.is_some()) {
                 preview::start(request, account, params.post);
             }
             request.fetch_foreign(account, None);

@@ -35,7 +35,7 @@ pub(crate) enum Command {
 
 Run it again to update the article. Images must be in the file's folder, or below it.
 The front matter (YAML or TOML) may have: title, slug, summary, cover, cover_alt, tags, lang,
-replies, date (a future one schedules it) and draft.")]
+replies, date (in UTC unless it has an offset; a future one schedules it) and draft.")]
 pub(crate) struct Arguments {
     /// The Markdown file
     file: PathBuf,
@@ -116,13 +116,17 @@ fn publish_file(arguments: &Arguments, context: &Context) -> Result<(), Failure>
             "the front matter marks it as a draft or as private, so it is only saved".to_owned(),
         );
     }
-    (file.is_draft, file.date) = (file.is_draft || arguments.draft, arguments.at.or(file.date));
+    (file.is_draft, file.publish_at) = (file.is_draft || arguments.draft, arguments.at);
     let destination = match arguments.update {
         Some(id) => Destination::Existing(id),
         None if arguments.new => Destination::New,
         None => Destination::Automatic,
     };
     let outcome = context.signing_node()?.publish_file(&file, destination)?;
+    if outcome.is_update && outcome.draft.is_some() {
+        file.warnings
+            .push("the published version stays public; `ourspace delete` removes it".to_owned());
+    }
     for warning in &file.warnings {
         context.output.say(format_args!("warning: {warning}"));
     }
