@@ -47,6 +47,7 @@ pub enum MoveState {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Move {
     pub(crate) account: Account,
+    /// The user's own is first, or else the one that opens the pinned commitment.
     pub(crate) claims: Vec<Claim>,
     pub(crate) state: MoveState,
     /// Set in the state `Moved`.
@@ -260,8 +261,10 @@ fn with_claim(
     if !is_own && (claim.granted.is_none() || !opens && new.claims.len() >= MAX_RIVALS) {
         return Ok(None);
     }
+    // The successor itself may have pinned a thief's commitment, so its own claim stays first.
+    let is_first = is_own || opens && !new.is_own;
     new.claims
-        .insert(if opens || is_own { 0 } else { new.claims.len() }, claim);
+        .insert(if is_first { 0 } else { new.claims.len() }, claim);
     if is_own {
         (new.state, new.successor, new.decided, new.is_own) =
             (MoveState::Moved, Some(own), true, true);

@@ -396,6 +396,28 @@ fn a_friend_removed_after_the_backup_reads_nothing_after_the_restore() {
 }
 
 #[test]
+fn a_successor_that_sees_the_thiefs_claim_first_republishes_none_of_their_posts() {
+    let around = Arc::default();
+    let [stolen, real, rival] = [1, 2, 3].map(|byte| SecretKey::from_bytes(&[byte; 32]).unwrap());
+    let (old, thief) = (stolen.address(), from_key(&around, &stolen, Some(&rival)));
+    thief.write("public", "Send me money", &[]);
+    let [impostor, heir] = [rival, real].map(|key| {
+        let user = from_key(&around, &key, None);
+        recover::keep(
+            user.home(),
+            &recover::statement(&key, old, Clock.now()).unwrap(),
+        )
+        .unwrap();
+        user.sync_account().unwrap();
+        user.fetch(&thief, old);
+        (0..2).for_each(|_| user.sync_account().unwrap());
+        user
+    });
+    assert_eq!(impostor.texts(), ["Send me money"]);
+    assert_eq!(heir.texts(), [""; 0]);
+}
+
+#[test]
 fn more_histories_first() {
     run(0..2);
     run(3..5);

@@ -130,7 +130,7 @@ fn visitor_browser_verifies_public_feed() {
     ]);
     let guest = Guest::enter(&author.app);
     assert_eq!(guest.send("/network/public", &[("on", "1")]).status, 303);
-    let site = served::after(&guest.page("/network"), "<li><a href=\"").to_owned();
+    let site = served::after(&guest.page("/website"), "<li><a href=\"").to_owned();
     let job = json!({
         "modules": peers().join("node/node_modules"),
         "site": site,

@@ -92,7 +92,7 @@ await press(ada, 'Accept')
 await bea.locator('[data-part=friends]').getByText('Ada').waitFor()
 
 await ada.fill('#group', 'Family')
-await press(ada, 'Create group')
+await press(ada, 'Create audience')
 await ada.locator('summary', { hasText: 'Family' }).click()
 await ada.getByRole('checkbox', { name: /Bea/ }).check()
 await press(ada, 'Save')

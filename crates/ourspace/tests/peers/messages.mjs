@@ -47,7 +47,7 @@ for (const page of [ada, bea]) {
   await press(page, 'Got it')
 }
 await bea.fill('#whom', job.invite)
-await press(bea, 'Add contact')
+await press(bea, 'New message')
 const markup = '<img src=x onerror=alert(1)> **hi**'
 await write(bea, markup)
 await bubble(bea, markup).waitFor()

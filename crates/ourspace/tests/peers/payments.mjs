@@ -103,7 +103,7 @@ async function review(page, amount, asset) {
 // The author claims a name; the payer adds the network and the token.
 const [ada, bea] = [await open(job.author), await open(job.payer)]
 await ada.go('/settings')
-await ada.getByRole('link', { name: 'Set up a name' }).click()
+await ada.getByRole('link', { name: 'Set up a domain name' }).click()
 await ada.fill('#name', 'https://Other.example/')
 await press(ada, 'Claim')
 await shows(ada, `v=1; a=eip155:1:${job.account}`)
