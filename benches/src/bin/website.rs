@@ -115,10 +115,10 @@ fn main() -> Result<()> {
         "s",
         Some(Goal::AtMost(1.0)),
     );
-    lighthouse(&folder.join("site0"))
+    report_scores(&folder.join("site0"))
 }
 
-fn lighthouse(site: &Path) -> Result<()> {
+fn lighthouse(site: &Path) -> Result<serde_json::Value> {
     let (host, peers) = (WebHost::start(site)?, env::var("OURSPACE_BENCH_PEERS")?);
     let sandbox = if rustix::process::getuid().is_root() {
         "--no-sandbox"
@@ -132,14 +132,22 @@ fn lighthouse(site: &Path) -> Result<()> {
         .arg(format!("--chrome-flags=--headless --disable-gpu {sandbox}"))
         .output()?;
     ensure!(output.status.success(), "{output:?}");
-    let report: serde_json::Value = serde_json::from_slice(&output.stdout)?;
+    Ok(serde_json::from_slice(&output.stdout)?)
+}
+
+fn report_scores(site: &Path) -> Result<()> {
+    let reports = (0..ROUNDS)
+        .map(|_| lighthouse(site))
+        .collect::<Result<Vec<_>>>()?;
     for category in ["performance", "accessibility", "best-practices", "seo"] {
-        let score = report["categories"][category]["score"]
-            .as_f64()
-            .unwrap_or_default();
+        let score = |report: &serde_json::Value| {
+            report["categories"][category]["score"]
+                .as_f64()
+                .unwrap_or_default()
+        };
         line(
             &format!("Lighthouse, {category}"),
-            score * 100.0,
+            median(reports.iter().map(score).collect()) * 100.0,
             "",
             Some(Goal::AtLeast(100.0)),
         );

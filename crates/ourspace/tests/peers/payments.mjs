@@ -155,7 +155,7 @@ state.rejects = false
 await press(bea, 'Test wallet')
 await shows(bea, 'A like was published')
 await ada.go('/alerts')
-await ada.locator('.tip', { hasText: 'Confirmed' }).waitFor()
+await ada.locator('.tip', { hasText: /TUSD.*Confirmed/ }).waitFor()
 await inspect(ada, 'notification')
 
 // The node is out of reach when the wallet answers. Asking again does not pay again.
