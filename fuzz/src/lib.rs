@@ -5,6 +5,7 @@
 //! allocate based on an untrusted length. This crate's tests replay each target's corpus, intact
 //! and with thousands of mutations; `cargo xtask fuzz` runs coverage-guided fuzzing.
 
+pub mod chats;
 pub mod contacts;
 pub mod dag;
 pub mod encryption;
@@ -231,6 +232,10 @@ pub const TARGETS: &[Target] = &[
     Target {
         name: "tox",
         run: encryption::tox,
+    },
+    Target {
+        name: "chats",
+        run: chats::decode,
     },
     Target {
         name: "claims",

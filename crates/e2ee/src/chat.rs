@@ -118,12 +118,19 @@ impl Packet {
 /// The outbox payload with these envelopes. The caller keeps it within [`MAX_OUTBOX`].
 #[must_use]
 pub fn pack(envelopes: &[Vec<u8>]) -> Vec<u8> {
+    let mut payload = pack_unpadded(envelopes);
+    payload.resize(payload.len().next_multiple_of(OUTBOX_STEP), 0);
+    payload
+}
+
+/// The same without trailing zeros. Each envelope is padded anyway.
+#[must_use]
+pub fn pack_unpadded(envelopes: &[Vec<u8>]) -> Vec<u8> {
     let mut payload = vec![Type::Outbox as u8];
     for envelope in envelopes {
         let length = u16::try_from(envelope.len()).unwrap_or(u16::MAX);
         payload.extend(length.to_be_bytes().iter().chain(envelope));
     }
-    payload.resize(payload.len().next_multiple_of(OUTBOX_STEP), 0);
     payload
 }
 

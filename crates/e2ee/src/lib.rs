@@ -7,6 +7,8 @@
 //! audience key  sent in an envelope; encrypts posts                    `post`
 //! file key      sent in a post; encrypts one media file                `file`
 //! outbox        envelopes with direct messages (`spec/12-messages.md`)  `chat`
+//! prekey        a rotating key for messages (`spec/16-chats.md`)       `prekey`
+//! group entry   a signed message or membership operation               `group`
 //! vault key     a pair key's recipient that the account key derives       `vault`
 //! share         a guardian's part of the successor phrase               `share`
 //! contact key   a slow hash of identifiers (`spec/14-contacts.md`)   `contact`
@@ -16,15 +18,23 @@
 
 pub mod chat;
 pub mod contact;
+#[doc(hidden)]
+pub mod details;
 pub mod device;
 mod encoding;
 pub mod envelope;
 mod error;
+#[doc(hidden)]
+pub mod extension;
 pub mod file;
+#[doc(hidden)]
+pub mod group;
 mod key;
 pub mod message;
 pub mod pair;
 pub mod post;
+#[doc(hidden)]
+pub mod prekey;
 pub mod share;
 pub mod vault;
 

@@ -10,7 +10,7 @@ use ourspace_protocol::{
 };
 use serde::{Deserialize, Serialize};
 
-use crate::{Invalid, Key, chat::Batch, encoding, share::Note};
+use crate::{Invalid, Key, chat::Batch, encoding, extension::Extension, share::Note};
 
 /// The most devices that a membership lists.
 pub const MAX_DEVICES: usize = 16;
@@ -193,6 +193,9 @@ pub struct Message {
     /// What a guardian says about a share.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub guardian: Vec<Note>,
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Extension::is_empty")]
+    pub more: Extension,
 }
 
 impl Message {
@@ -213,6 +216,7 @@ impl Message {
             && texts.all(|text| text.len() <= MAX_PREFERENCE)
             && (self.memberships.iter()).all(|one| one.devices.len() <= MAX_DEVICES)
             && (self.groups.iter()).all(|group| is_line(&group.name, MAX_GROUP_NAME))
+            && self.more.is_valid()
             && self.chat.as_ref().is_none_or(Batch::is_valid)
             && (self.name.is_empty() || is_line(&self.name, limits::LINE_BYTES));
         is_valid.then_some(()).ok_or(Invalid::Content)

@@ -66,13 +66,25 @@ pub fn open(
     reader: Account,
     secrets: &[Key],
 ) -> Result<Vec<Key>, Invalid> {
-    let (entries, rest) = Type::PairKeys.strip(payload)?.as_chunks::<ENTRY_BYTES>();
+    open_entries(
+        Type::PairKeys.strip(payload)?,
+        &info(author, reader),
+        secrets,
+    )
+}
+
+pub(crate) fn open_entries(
+    entries: &[u8],
+    info: &[u8],
+    secrets: &[Key],
+) -> Result<Vec<Key>, Invalid> {
+    let (entries, rest) = entries.as_chunks::<ENTRY_BYTES>();
     if !rest.is_empty() || !(1..=MAX_ENTRIES).contains(&entries.len()) {
         return Err(Invalid::Format);
     }
-    let (info, mut keys) = (info(author, reader), Vec::new());
+    let mut keys = Vec::new();
     for secret in secrets {
-        let opened = hpke_open(secret, &info, &[], entries)?;
+        let opened = hpke_open(secret, info, &[], entries)?;
         keys.extend(
             opened
                 .into_iter()

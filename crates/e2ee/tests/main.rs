@@ -2,10 +2,12 @@
 
 #![expect(clippy::unwrap_used, reason = "test helpers fail by panicking")]
 
+mod chat_vectors;
 mod contact_vectors;
 mod encryption_vectors;
 mod formats;
 mod judge;
 mod peers_hpke;
 mod recovery_vectors;
+mod rosters;
 mod samples;

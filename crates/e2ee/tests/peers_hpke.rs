@@ -59,3 +59,9 @@ fn the_python_reader_derives_the_same_contact_keys() {
     let report = python(&["reader/contacts.py", "vectors/contacts.json"]);
     assert_eq!(report.trim(), "7 vectors agree");
 }
+
+#[test]
+fn the_python_reader_agrees_on_prekeys_entries_and_rosters() {
+    let report = python(&["reader/chats.py", "vectors/chats.json"]);
+    assert_eq!(report.trim(), "22 vectors agree");
+}

@@ -37,10 +37,10 @@ pub use crate::{
     heif::Heif,
     limits::{PICTURE_BYTES, PICTURE_PIXELS},
     picture::{
-        avatar, banner, dimensions, picture, podcast_cover, preview, read_code, remote_picture,
-        without_metadata,
+        avatar, banner, dimensions, icon, picture, podcast_cover, preview, read_code,
+        remote_picture, without_metadata,
     },
     qr::Qr,
-    sniff::sniff,
+    sniff::{may_have_location, sniff},
     types::{Clean, Encoded, Kind, Picture, Stream, Type},
 };

@@ -165,6 +165,16 @@ pub fn avatar(bytes: &[u8]) -> Result<Picture, MediaError> {
     })
 }
 
+/// The centred square of a picture as WebP, with at most `side` pixels per side.
+///
+/// # Errors
+/// As [`picture`].
+pub fn icon(bytes: &[u8], side: u32) -> Result<Vec<u8>, MediaError> {
+    let _one_at_a_time = DECODER.lock().unwrap_or_else(PoisonError::into_inner);
+    let stripped = open(bytes)?;
+    Ok(webp(&decode::still(&stripped)?.square(side)?.finish(&stripped)?)?.bytes)
+}
+
 /// Decodes a QR code in a photo. Returns `None` if there is no readable code.
 ///
 /// # Errors

@@ -65,6 +65,49 @@ pub fn sniff(head: &[u8]) -> Result<Type, MediaError> {
     unknown(head)
 }
 
+/// Whether a file starts like a photo or a video whose format can record a location, supported or not.
+#[must_use]
+pub fn may_have_location(head: &[u8]) -> bool {
+    // TIFF and BigTIFF, on which most raw formats build; other raw formats; JPEG XL and 2000; Photoshop; ASF; Flash.
+    const SIGNATURES: [&[u8]; 18] = [
+        b"II*\0",
+        b"MM\0*",
+        b"II+\0",
+        b"MM\0+",
+        b"IIRO\x08",
+        b"IIRS\x08",
+        b"MMOR\0",
+        b"IIU\0",
+        b"II\x1A\0",
+        b"II\xBC",
+        b"\0MRM",
+        b"FOVb",
+        b"FUJIFILMCCD-RAW",
+        b"\0\0\0\x0CJXL ",
+        b"\0\0\0\x0CjP  ",
+        b"8BPS\0",
+        b"\x30\x26\xB2\x75",
+        b"FLV\x01",
+    ];
+    let has = |at: usize, bytes: &[u8]| head.get(at..).is_some_and(|rest| rest.starts_with(bytes));
+    // Text can start like an old QuickTime file ("The free") or a transport stream.
+    let is_binary = head.contains(&0);
+    let is_stream = |start: usize, packet: usize| (0..5).all(|at| has(start + at * packet, b"G"));
+    match sniff(head).map(|found| found.kind) {
+        _ if SIGNATURES.iter().any(|one| has(0, one)) || has(0, b"RIFF") && has(8, b"AVI ") => true,
+        Ok(crate::Kind::Picture) => true,
+        Ok(crate::Kind::Video) => is_binary,
+        found => {
+            is_binary
+                && (found.is_err() && has(4, b"ftyp")
+                    || has(28, b"\x80theora")
+                    || has(28, b"fishead")
+                    || is_stream(0, 188)
+                    || is_stream(4, 192))
+        }
+    }
+}
+
 fn refuse(found: &'static str, advice: &'static str) -> Result<Type, MediaError> {
     Err(MediaError::NotTaken { found, advice })
 }

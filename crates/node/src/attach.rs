@@ -223,7 +223,7 @@ impl<'h> Attacher<'h> {
         let attachment = match ourspace_media::sniff(&head(&mut input)?)?.kind {
             Kind::Picture => self.picture(&ourspace_media::remote_picture(&whole(input)?)?)?,
             Kind::Video | Kind::Audio => {
-                let (copy, stream) = self.cleaned(input)?;
+                let (copy, stream) = cleaned(self.scratch, input)?;
                 self.stream(copy, &stream)?
             }
         };
@@ -281,22 +281,12 @@ impl<'h> Attacher<'h> {
         )
     }
 
-    /// A copy without metadata, at its start.
-    fn cleaned(&self, input: impl Read + Seek) -> Result<(File, Stream), MediaError> {
-        let mut copy = tempfile::tempfile_in(self.scratch).map_err(MediaError::Write)?;
-        let mut out = io::BufWriter::with_capacity(256 * 1024, &mut copy);
-        let stream = ourspace_media::clean_stream(input, &mut out)?;
-        out.into_inner()
-            .map_err(|error| MediaError::Write(error.into_error()))?;
-        copy.rewind().map_err(MediaError::Write)?;
-        Ok((copy, stream))
-    }
-
-    /// Like [`cleaned`](Self::cleaned), but a browser's H.264 recording becomes an MP4 if it can.
+    /// Like [`cleaned`], but a browser's H.264 recording becomes an MP4 if it can.
     fn playable(&self, input: impl Read + Seek) -> Result<(File, Stream), MediaError> {
-        let (mut copy, stream) = self.cleaned(input)?;
+        let (mut copy, stream) = cleaned(self.scratch, input)?;
         if stream.unplayable == Some(H264_IN_WEBM) {
-            if let Some(Ok(mp4)) = convert::remux(&copy, self.scratch).map(|mp4| self.cleaned(mp4))
+            if let Some(Ok(mp4)) =
+                convert::remux(&copy, self.scratch).map(|mp4| cleaned(self.scratch, mp4))
             {
                 return Ok(mp4);
             }
@@ -336,6 +326,20 @@ impl<'h> Attacher<'h> {
             pixels,
         })
     }
+}
+
+/// A copy of video or audio without metadata, at its start.
+pub(crate) fn cleaned(
+    scratch: &Path,
+    input: impl Read + Seek,
+) -> Result<(File, Stream), MediaError> {
+    let mut copy = tempfile::tempfile_in(scratch).map_err(MediaError::Write)?;
+    let mut out = io::BufWriter::with_capacity(256 * 1024, &mut copy);
+    let stream = ourspace_media::clean_stream(input, &mut out)?;
+    out.into_inner()
+        .map_err(|error| MediaError::Write(error.into_error()))?;
+    copy.rewind().map_err(MediaError::Write)?;
+    Ok((copy, stream))
 }
 
 /// Stages the ciphertext of a file under a new key, and returns the size of the plaintext too.

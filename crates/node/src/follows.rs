@@ -12,7 +12,7 @@ use ourspace_protocol::{
     },
     time::{Millis, rfc3339},
 };
-use ourspace_store::{Feed, Follow, Reader, StoreError, Writer};
+use ourspace_store::{Feed, Follow, Private, Reader, StoreError, Writer};
 use serde::Serialize;
 
 use crate::{
@@ -138,6 +138,9 @@ pub fn follow(
             quota: options.quota,
             ..known.unwrap_or_else(|| Follow::new(account, now))
         };
+        if is_for_group(writer.private(), &follow)? {
+            writer.remove_setting(&format!("{AUTOMATIC}{account}"))?;
+        }
         Ok(writer.put_follow(&follow)?)
     })
 }
@@ -306,6 +309,22 @@ pub fn reconcile(home: &Home) -> Result<bool, FollowError> {
     })
 }
 
+/// The prefix of the settings that list the follows made for a friendship or a group chat.
+pub(crate) const AUTOMATIC: &str = "friends.follow/";
+
+/// Whether a follow exists only for a group chat, so that its posts stay out of the timeline.
+pub(crate) fn is_for_group(private: Private<'_>, follow: &Follow) -> Result<bool, StoreError> {
+    let account = follow.account;
+    Ok(follow.quiet
+        && private.is_chat_member(account)?
+        && private
+            .setting::<Account>(&format!("{AUTOMATIC}{account}"))?
+            .is_some()
+        && private
+            .membership(account, ourspace_e2ee::message::AudienceId::FRIENDS)?
+            .is_none_or(|one| !one.active))
+}
+
 /// The accounts whose feeds carry keys and messages for the user.
 pub(crate) fn friends_and_contacts(reader: &Reader<'_>) -> Result<Vec<Account>, StoreError> {
     let private = reader.private()?;
@@ -316,6 +335,7 @@ pub(crate) fn friends_and_contacts(reader: &Reader<'_>) -> Result<Vec<Account>, 
     Ok(active
         .filter_map(|one| one.peer.account())
         .chain(private.added_friends()?)
+        .chain(private.chat_members()?)
         .collect())
 }
 

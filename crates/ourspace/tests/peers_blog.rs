@@ -14,7 +14,7 @@ use crate::{
     support::{Done, Shell, browse, peers},
 };
 
-fn run(script: &str, mut job: Value) {
+pub(crate) fn run(script: &str, mut job: Value) {
     job["modules"] = json!(peers().join("node/node_modules"));
     job["shots"] = json!(std::env::var("OURSPACE_SHOTS").ok());
     let report = browse(script, &job);

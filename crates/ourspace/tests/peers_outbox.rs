@@ -1,26 +1,21 @@
 //! The messages that wait in a feed: when the outbox is full, and when its device is revoked.
 
-use ourspace_node::Home;
-use ourspace_protocol::{carrier::Carrier, feed::model::ItemId};
-
 use crate::{
     messages::catches_up,
     nodes::{Node, until},
     observed::befriend,
     owner::{self, Phrases, beside, set_clock},
+    peers_prekeys::record,
     tox::{Network, conversation, send, wait},
 };
 
-/// The payload of the first outbox carrier of one of the node's devices.
-fn outbox(node: &Node, device: &str) -> Vec<u8> {
-    let home = Home::open_reader(&node.shell.home()).unwrap();
-    let id = (
-        home.account().unwrap(),
-        ItemId::of_import(&format!("outbox/0/{device}")),
-    );
-    let reader = home.store().read().unwrap();
-    let item = reader.private().unwrap().carrier(id).unwrap().unwrap();
-    Carrier::read(&item).unwrap().payload
+/// The outbox carriers in a node's feed that can hold a long message.
+fn outbox(node: &Node) -> Vec<Vec<u8>> {
+    record(node)
+        .into_iter()
+        .map(|(_, payload)| payload)
+        .filter(|payload| payload[0] == 6 && payload.len() > 7_900)
+        .collect()
 }
 
 fn offline_friend(of: &Node) -> String {
@@ -38,7 +33,7 @@ fn count_sent(from: &Node, to: &str) -> usize {
         .count()
 }
 
-/// Sends messages of which four fill a carrier, and waits until they are in the feed.
+/// Sends long messages, and waits until they are in the feed.
 fn send_long(from: &Node, to: &str, count: usize) {
     let before = count_sent(from, to);
     (0..count).for_each(|_| send(from, to, &"x".repeat(7_900)));
@@ -48,17 +43,19 @@ fn send_long(from: &Node, to: &str, count: usize) {
 #[test]
 fn a_full_carrier_is_not_rewritten_and_a_displaced_message_waits_again() {
     let ada = owner::node();
-    let (bea, cy, device) = (
-        offline_friend(&ada),
-        offline_friend(&ada),
-        owner::device(&ada.shell),
-    );
-    send_long(&ada, &bea, 6);
-    let first = outbox(&ada, &device);
-    send_long(&ada, &bea, 10);
-    assert!(outbox(&ada, &device) == first);
+    let (bea, cy) = (offline_friend(&ada), offline_friend(&ada));
+    send_long(&ada, &bea, 63);
+    let before = outbox(&ada);
+    send_long(&ada, &bea, 1);
+    let mut changed = outbox(&ada);
+    changed.retain(|one| !before.contains(one));
+    assert!(changed.len() == 1 && changed[0].len() < 14_000);
+
     send_long(&ada, &cy, 4);
-    assert_eq!(conversation(&ada, &bea, "status")[12..], ["waiting"; 4]);
+    assert_eq!(
+        conversation(&ada, &bea, "status")[60..],
+        ["sent", "waiting", "waiting", "waiting"]
+    );
 }
 
 #[test]
@@ -79,7 +76,7 @@ fn a_revoked_devices_tox_id_is_replaced_and_its_outbox_is_emptied_later() {
         .run(&["device", "revoke", "--as-here", &device])
         .ok();
     until("the removal", || tox_id(&kept).is_null());
-    assert!(outbox(&kept, &device).len() > 7_900);
+    assert!(!outbox(&kept).is_empty());
 
     kept.stop();
     kept.shell.run_options.clone_from(&stolen.shell.run_options);
@@ -91,7 +88,5 @@ fn a_revoked_devices_tox_id_is_replaced_and_its_outbox_is_emptied_later() {
     kept.stop();
     set_clock(&mut kept.shell, "+91d");
     kept.start();
-    until("the empty outbox", || {
-        outbox(&kept, &device)[1..].iter().all(|byte| *byte == 0)
-    });
+    until("the empty outbox", || outbox(&kept).is_empty());
 }

@@ -53,9 +53,12 @@ pub use private::{
 };
 #[doc(hidden)]
 pub use private::{
+    chats::{EntryRow, QueuedEntry},
     foreign_accounts::{ForeignFollow, ForeignPerson},
     foreign_copies::CopyRow,
     foreign_posts::ForeignPost,
+    message_details::MessageDetails,
+    prekeys::Prekey,
 };
 pub use salvage::Salvage;
 pub use snapshot::SnapshotFile;

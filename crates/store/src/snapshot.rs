@@ -34,7 +34,8 @@ impl Store {
         self.snapshot_without(into, media, &[])
     }
 
-    /// Like [`snapshot`](Self::snapshot), and leaves out these settings.
+    /// Like [`snapshot`](Self::snapshot), and leaves out these settings. Disappearing messages are
+    /// always left out.
     ///
     /// # Errors
     /// [`StoreError`] of the database and the disk.
@@ -54,6 +55,7 @@ impl Store {
             for name in settings {
                 copy.execute("DELETE FROM setting WHERE name = ?", [name])?;
             }
+            crate::private::message_details::erase_disappearing(&copy)?;
             if media {
                 return files(&copy, &folder(self.home()));
             }

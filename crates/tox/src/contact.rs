@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use ourspace_protocol::{seams::ToxEvent, tox::ToxKey};
+use unicode_segmentation::UnicodeSegmentation as _;
 
 use crate::{
     ffi::{FriendEvent, Instance},
@@ -65,8 +66,7 @@ impl Contact {
     pub(crate) fn send_text(&mut self, number: i64, mut text: &str) {
         let Some(queue) = self.queue() else { return };
         while !text.is_empty() {
-            let end = (0..=MAX_TEXT.min(text.len())).rfind(|at| text.is_char_boundary(*at));
-            let (part, rest) = text.split_at(end.unwrap_or(text.len()));
+            let (part, rest) = text.split_at(part_length(text));
             queue.push_back(Part::Text(
                 part.to_owned(),
                 rest.is_empty().then_some(number),
@@ -170,5 +170,43 @@ mod tests {
         }
         assert!(received == packets[1..]);
         assert_eq!(receiver.assemble(&[PACKET_ID, 1, 0xff]), None);
+    }
+}
+
+/// The length of a text's first Tox message. It ends after a late line break, else after a space,
+/// else between two graphemes.
+fn part_length(text: &str) -> usize {
+    if text.len() <= MAX_TEXT {
+        return text.len();
+    }
+    let start = &text[..text.floor_char_boundary(MAX_TEXT)];
+    let line = start.rfind('\n').filter(|at| *at > MAX_TEXT / 2);
+    let space = line
+        .or_else(|| start.rfind([' ', '\n', '\t']))
+        .map(|at| at + 1);
+    let grapheme = || {
+        start
+            .grapheme_indices(true)
+            .skip(1)
+            .last()
+            .map(|(at, _)| at)
+    };
+    space.or_else(grapheme).unwrap_or(start.len())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::part_length;
+
+    #[test]
+    fn a_long_text_is_not_cut_inside_a_link_or_an_emoji() {
+        let words = "word ".repeat(273);
+        assert_eq!(
+            part_length(&format!("{words}https://example.org/page")),
+            words.len()
+        );
+        assert_eq!(part_length(&format!("{}\n{words}", &words[..1_000])), 1_001);
+        let family = "👩\u{200d}👩\u{200d}👧";
+        assert_eq!(part_length(&family.repeat(100)), 76 * family.len());
     }
 }

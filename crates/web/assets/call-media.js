@@ -112,7 +112,9 @@ export class Media {
     this.#worklet = new AudioWorkletNode(this.#context, "call", { outputChannelCount: [1] });
     this.#worklet.port.onmessage = ({ data }) => this.#timer && this.tracks.audio && this.send(data);
     this.#context.createMediaStreamSource(stream).connect(this.#worklet).connect(this.#context.destination);
-    await this.#context.resume();
+    // Without a sound device, Firefox never resumes.
+    const timeout = new Promise((_, reject) => setTimeout(() => reject(new DOMException("", "TimeoutError")), 10_000));
+    await Promise.race([this.#context.resume(), timeout]);
   }
 
   /** @param {boolean} isOn */

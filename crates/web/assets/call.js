@@ -37,7 +37,7 @@ function send(action) {
 }
 
 function render() {
-  const state = call?.state ?? (problem && !media ? "ended" : "");
+  const state = call?.state ?? (media ? "preparing" : problem && "ended");
   const isActive = state === "active";
   const shown = [state, problem, call?.outcome, media?.tracks.video && "camera"];
   if (isActive) shown.push(call?.remote.video && "remote-video", !call?.remote.audio && "remote-muted");
@@ -74,12 +74,14 @@ function closeMedia() {
 async function openMedia(video) {
   const opening = (media = new Media(panel, (frame) => socket.send(frame), () => socket.bufferedAmount));
   problem = "";
+  render();
   try {
     await opening.openMicrophone();
     if (video) await opening.setCamera(true).catch(() => (problem = "no-camera"));
-  } catch {
-    problem = "no-microphone";
-    if (media === opening) closeMedia();
+  } catch (error) {
+    if (media !== opening) return false;
+    problem = /** @type {Error} */ (error).name === "TimeoutError" ? "no-speaker" : "no-microphone";
+    closeMedia();
   }
   render();
   return media === opening;
@@ -150,6 +152,8 @@ const actions = {
     button.ariaPressed = String(button.ariaPressed !== "true");
   },
   close() {
+    if (media) send({ action: "hang_up" });
+    closeMedia();
     [call, problem] = [undefined, ""];
     render();
   },

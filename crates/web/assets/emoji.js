@@ -11,6 +11,18 @@ const all = (await (await fetch("/emoji")).text()).trim().split("\n").map((line)
  * @param {HTMLTextAreaElement} text Receives the emoji at its caret.
  */
 export function pick(opener, text) {
+  choose(opener, (emoji) => {
+    text.setRangeText(emoji, text.selectionStart, text.selectionEnd, "end");
+    text.focus();
+    text.dispatchEvent(new Event("input", { bubbles: true }));
+  });
+}
+
+/**
+ * @param {HTMLElement} opener
+ * @param {(emoji: string) => void} onChosen
+ */
+export function choose(opener, onChosen) {
   const dialog = Object.assign(document.createElement("dialog"), { className: "emoji", ariaLabel: opener.ariaLabel });
   const search = Object.assign(document.createElement("input"), { placeholder: opener.dataset.emoji, ariaLabel: opener.dataset.emoji });
   const grid = document.createElement("div");
@@ -18,16 +30,14 @@ export function pick(opener, text) {
   const recent = JSON.parse(localStorage.getItem(RECENT) ?? "[]");
   const sorted = [...new Set([...recent.flatMap((emoji) => all.filter(([one]) => one === emoji)), ...all])];
   /** @param {string} emoji */
-  const choose = (emoji) => {
+  const select = (emoji) => {
     dialog.close();
     localStorage.setItem(RECENT, JSON.stringify([...new Set([emoji, ...recent])].slice(0, MAX_RECENT)));
-    text.setRangeText(emoji, text.selectionStart, text.selectionEnd, "end");
-    text.focus();
-    text.dispatchEvent(new Event("input", { bubbles: true }));
+    onChosen(emoji);
   };
   const show = () => {
     const found = sorted.filter((terms) => terms.join().toLowerCase().includes(search.value.trim().toLowerCase()));
-    grid.replaceChildren(...found.map(([emoji, name]) => Object.assign(document.createElement("button"), { textContent: emoji, title: name, onclick: () => choose(emoji) })));
+    grid.replaceChildren(...found.map(([emoji, name]) => Object.assign(document.createElement("button"), { textContent: emoji, title: name, onclick: () => select(emoji) })));
   };
   search.addEventListener("input", show);
   dialog.addEventListener("keydown", (event) => {

@@ -1,96 +1,178 @@
-// Sends messages and files without leaving the page, and reports typing. Enter sends; Shift+Enter adds a line.
-import { say, why } from "./app.js";
+// The composer of a conversation: text, drafts, replies, edits, files and voice notes. Enter sends; Shift+Enter adds a line.
+import { say } from "./app.js";
+import { find, post } from "./message-menu.js";
 
 const TYPING_INTERVAL_MS = 2000;
-const form = /** @type {HTMLFormElement} */ (document.querySelector("#send"));
-const input = /** @type {HTMLTextAreaElement} */ (form.querySelector("textarea"));
-const headers = { "X-Part": "1" };
-let sending = Promise.resolve();
+const DRAFT_DELAY_MS = 500;
+const form = /** @type {HTMLFormElement} */ (find("#send"));
+const input = /** @type {HTMLTextAreaElement} */ (find("#message"));
+const [picker, original] = /** @type {HTMLInputElement[]} */ ([find("#files"), find("[name=original]")]);
+
+/** @typedef {{action: string, id: string, text: string}} Context */
+/** The message that is being answered or edited. @type {Context | undefined} */
+let context;
+/** The text of the new message, which an edit sets aside. */
+let draft = input.value;
+let savedDraft = input.defaultValue;
+let draftTimer = 0;
 let nextTyping = 0;
+/** One request at a time keeps the order. @type {Promise<unknown>} */
+let sending = Promise.resolve();
+/** The files to send, by the button that removes each. @type {Map<HTMLButtonElement, {file: File, isVoice: boolean}>} */
+const staged = new Map();
+/** @type {(() => Promise<File>) | undefined} */
+let stopRecording;
+
+async function saveDraft() {
+  const text = draft;
+  if (text !== savedDraft && (await post("/settings", { draft: text }))) savedDraft = text;
+}
+
+/** @param {Context} [next] */
+function setContext(next) {
+  context = next;
+  input.value = next?.action === "edit" ? next.text : draft;
+  find("#context").hidden = !next;
+  find("#context b").textContent = find("#context").dataset[next?.action ?? ""] ?? "";
+  find("#context span").textContent = next?.text ?? "";
+  input.focus();
+}
+
+/** @param {HTMLButtonElement} button */
+function unstage(button) {
+  URL.revokeObjectURL(button.querySelector("img")?.src ?? "");
+  button.parentElement?.remove();
+  staged.delete(button);
+  find("#staged").hidden = !staged.size;
+  if (!staged.size) original.checked = false;
+}
 
 /**
- * Submits a form's data, and returns whether that worked.
- * @param {string} url
- * @param {FormData | URLSearchParams} body
- * @param {string} subject starts the error message
+ * @param {File} file
+ * @param {boolean} isVoice
  */
-async function post(url, body, subject = "") {
-  try {
-    const response = await fetch(url, { method: "POST", headers, body });
-    if (!response.ok) throw new Error(await response.text());
-    return true;
-  } catch (error) {
-    say(subject + why(error));
-    return false;
+function stage(file, isVoice = false) {
+  const button = Object.assign(document.createElement("button"), { type: "button", textContent: `× ${file.name}`, title: form.dataset.remove });
+  if (file.type.startsWith("image/")) button.prepend(Object.assign(new Image(), { alt: "", src: URL.createObjectURL(file) }));
+  button.addEventListener("click", () => unstage(button));
+  find("#staged ul").appendChild(document.createElement("li")).append(button);
+  find("#staged").hidden = false;
+  staged.set(button, { file, isVoice });
+}
+
+/**
+ * Queues the staged files. One that cannot be sent stays staged.
+ * @param {string} replyTo
+ */
+function sendFiles(replyTo) {
+  for (const [button, { file, isVoice }] of [...staged].filter(([button]) => !button.disabled)) {
+    const body = new FormData();
+    for (const name of [isVoice && "voice", original.checked && "original", replyTo && `reply-${replyTo}`]) if (name) body.set(name, "1");
+    body.set("file", file);
+    button.disabled = true;
+    sending = sending.then(async () => ((await post("/files", body, `${file.name}: `)) ? unstage(button) : (button.disabled = false)));
   }
 }
 
 /**
  * Sends one text, and puts it back into the field if that fails.
  * @param {string} text
+ * @param {string} replyTo
  */
-async function send(text) {
-  if (await post(form.action, new URLSearchParams({ text }))) return;
-  input.value = [text, input.value].filter(Boolean).join("\n");
+async function sendText(text, replyTo) {
+  if (await post("", { text, reply_to: replyTo })) savedDraft = "";
+  else input.value = draft = [text, draft].filter(Boolean).join("\n");
+  await saveDraft();
 }
 
-form.addEventListener("submit", (event) => {
+function endRecording() {
+  const file = stopRecording?.();
+  [stopRecording, find("#recording").hidden] = [undefined, true];
+  return file;
+}
+
+form.addEventListener("submit", async (event) => {
   event.preventDefault();
-  const text = input.value;
-  input.value = "";
+  const [recording, replyTo] = [endRecording(), context?.action === "reply" ? context.id : ""];
+  const text = recording ? "" : input.value.trim();
+  if (recording) stage(await recording, true);
+  else if (context?.action === "edit") {
+    if (text === context.text || (await post("/change", { id: context.id, change: "edit", text }))) setContext();
+    return;
+  } else draft = "";
   nextTyping = 0;
-  // One request at a time keeps the order.
-  sending = sending.then(() => send(text));
+  setContext();
+  sendFiles(text ? "" : replyTo);
+  if (text) sending = sending.then(() => sendText(text, replyTo));
+  // The live update then shows the latest page.
+  if (location.search) history.replaceState(null, "", location.pathname);
+  find(".chat").scrollTop = 0;
 });
 
 input.addEventListener("keydown", (event) => {
+  if (event.key === "Escape" && context) setContext();
   if (event.key !== "Enter" || event.shiftKey || event.isComposing) return;
   event.preventDefault();
-  if (input.value.trim()) form.requestSubmit();
+  if (input.value.trim() || staged.size) form.requestSubmit();
 });
 
 input.addEventListener("input", () => {
+  if (context?.action !== "edit") draft = input.value;
+  clearTimeout(draftTimer);
+  draftTimer = setTimeout(() => (sending = sending.then(saveDraft)), DRAFT_DELAY_MS);
   if (Date.now() < nextTyping) return;
   nextTyping = Date.now() + TYPING_INTERVAL_MS;
-  fetch(`${form.action}/typing`, { method: "POST", headers }).catch(() => {});
+  fetch(`${form.action}/typing`, { method: "POST", headers: { "X-Part": "1" } }).catch(() => {});
+});
+document.addEventListener("visibilitychange", saveDraft);
+addEventListener("beforeunload", (event) => {
+  saveDraft();
+  if (staged.size || stopRecording) event.preventDefault();
 });
 
-const attach = /** @type {HTMLFormElement} */ (document.querySelector("#attach"));
-const picker = /** @type {HTMLInputElement} */ (attach.querySelector("[type=file]"));
-
-attach.addEventListener("submit", async (event) => {
+/**
+ * @param {Event} event
+ * @param {FileList | null} [files]
+ */
+function stageAll(event, files) {
+  if (!files?.length) return;
   event.preventDefault();
-  const [body, button] = [new FormData(attach), /** @type {HTMLButtonElement} */ (attach.querySelector("button"))];
-  button.disabled = true;
-  // The files that could not be sent stay in the field.
-  const failed = new DataTransfer();
-  for (const file of [...(picker.files ?? [])]) {
-    body.set("file", file);
-    if (!(await post(attach.action, body, `${file.name}: `))) failed.items.add(file);
+  for (const file of files) stage(file);
+  picker.value = "";
+  input.focus();
+}
+picker.addEventListener("change", (event) => stageAll(event, picker.files));
+// Office programs copy text together with an image of it.
+document.addEventListener("paste", (event) => event.clipboardData?.types.includes("text/rtf") || stageAll(event, event.clipboardData?.files));
+document.addEventListener("drop", (event) => stageAll(event, event.dataTransfer?.files));
+document.addEventListener("dragover", (event) => event.dataTransfer?.types.includes("Files") && event.preventDefault());
+
+find("#record").addEventListener("click", async ({ target }) => {
+  const button = Object.assign(/** @type {HTMLButtonElement} */ (target), { disabled: true });
+  try {
+    stopRecording = await (await import("./voice.js")).record((seconds, isAtLimit) => {
+      find("#recording span").textContent = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
+      if (isAtLimit) say(find("#recording").dataset.limit);
+    });
+    find("#recording").hidden = false;
+    find("#send .submit").focus();
+  } catch {
+    say(form.dataset.noMicrophone);
   }
-  picker.files = failed.files;
-  picker.dispatchEvent(new Event("change"));
   button.disabled = false;
 });
+find("#recording button").addEventListener("click", endRecording);
+find("#attach").addEventListener("click", () => picker.click());
+find("#emoji").addEventListener("click", async () => (await import("./emoji.js")).pick(find("#emoji"), input));
+find("#context button").addEventListener("click", () => setContext());
+find(".chat").addEventListener("compose", (event) => setContext(/** @type {CustomEvent<Context>} */ (event).detail));
 
-const chat = /** @type {HTMLElement} */ (document.querySelector(".chat"));
-chat.addEventListener("submit", (event) => {
+document.querySelector("#explained")?.addEventListener("submit", async (event) => {
   event.preventDefault();
-  const bubble = /** @type {HTMLFormElement} */ (event.target);
-  const { name, value } = /** @type {HTMLButtonElement} */ (/** @type {SubmitEvent} */ (event).submitter);
-  if (name !== "id" || confirm(chat.dataset.confirm)) post(bubble.action, new URLSearchParams({ [name]: value }));
+  if (await post("/../explained", {})) find("#explained").remove();
 });
 
-const explained = /** @type {HTMLFormElement | null} */ (document.querySelector("#explained"));
-explained?.addEventListener("submit", async (event) => {
-  event.preventDefault();
-  if (await post(explained.action, new URLSearchParams())) explained.remove();
-});
-
-document.querySelector(".calls")?.removeAttribute("hidden");
-const notify = /** @type {HTMLButtonElement} */ (document.querySelector("#notify"));
-// On Android, only service workers can show notifications.
-notify.hidden = globalThis.Notification?.permission !== "default" || navigator.userAgent.includes("Android");
-notify.addEventListener("click", async () => {
-  notify.hidden = (await Notification.requestPermission()) !== "default";
-});
+for (const button of document.querySelectorAll("[data-script]")) button.removeAttribute("hidden");
+input.setSelectionRange(input.value.length, input.value.length);
+// On a phone, the keyboard would cover the messages.
+if (matchMedia("(hover: hover)").matches) input.focus({ preventScroll: true });

@@ -802,7 +802,6 @@ file-too-many = Du kannst höchstens 100 Dateien auf einmal senden.
 file-photo = Dieses Foto ist beschädigt oder zu groß, deshalb lassen sich seine Metadaten nicht entfernen. Um es trotzdem zu senden, behalte die Metadaten.
 call-voice = Sprachanruf
 call-video = Videoanruf
-call-notify = Bei Anrufen benachrichtigen
 call-calling = Es klingelt…
 call-ringing = Eingehender Anruf
 call-answer = Annehmen

@@ -802,7 +802,6 @@ file-too-many = Puedes enviar como máximo 100 archivos a la vez.
 file-photo = Esta foto está dañada o es demasiado grande, así que no se pueden quitar sus metadatos. Para enviarla de todos modos, elige conservarlos.
 call-voice = Llamada de voz
 call-video = Videollamada
-call-notify = Avisarme de las llamadas
 call-calling = Llamando…
 call-ringing = Llamada entrante
 call-answer = Responder

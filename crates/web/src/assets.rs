@@ -47,6 +47,13 @@ static FILES: &[(&str, &str, &[u8])] = &[
     ("scan.js", JS, include_bytes!("../assets/scan.js")),
     ("wallet.js", JS, include_bytes!("../assets/wallet.js")),
     ("contacts.js", JS, include_bytes!("../assets/contacts.js")),
+    ("chat.css", CSS, include_bytes!("../assets/chat.css")),
+    (
+        "message-menu.js",
+        JS,
+        include_bytes!("../assets/message-menu.js"),
+    ),
+    ("voice.js", JS, include_bytes!("../assets/voice.js")),
     ("messages.js", JS, include_bytes!("../assets/messages.js")),
     ("ring.js", JS, include_bytes!("../assets/ring.js")),
     ("call.js", JS, include_bytes!("../assets/call.js")),

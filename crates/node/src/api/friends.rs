@@ -61,11 +61,18 @@ impl Node {
     /// daemon calls this after every change; it only reads if there is nothing to do.
     pub fn sync_friends(&self) -> Result<(), FriendError> {
         self.decrypt()?;
-        while receive::requests(self.home(), self.now())? {
+        let here = (self.account(), self.now());
+        while receive::requests(self.home(), here.1, |writer, from, request| {
+            crate::messages::requests::receive(writer, here, from, request)
+        })? {
+            if let Some(messenger) = self.daemon().messenger() {
+                messenger.notify();
+            }
             self.refresh_clients();
         }
         if share::publish_due(self.home(), self.now(), || self.safe_time())? {
             self.daemon().wake(Wake::Changed);
+            self.find_chat_members()?;
         }
         if relay::publish_due(self.home(), || self.safe_time())? {
             self.daemon().wake(Wake::Changed);

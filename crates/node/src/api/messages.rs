@@ -10,13 +10,15 @@ use ourspace_protocol::{
     time::Millis,
     tox::{Peer, ToxError, ToxId},
 };
-use ourspace_store::{Contact, ContactState, FileState, MessageBody, StoredMessage, Writer};
+use ourspace_store::{Contact, ContactState, FileState, StoreError, StoredMessage, Writer};
 
 use super::{FollowTarget, Node, Snapshot, Wake};
 use crate::{
     messages::{
-        ChatStatus, ContactView, Inputs, MessageError, MessageId, MessageView, OpenFile, contacts,
-        files, history, service, view,
+        ChatError, ChatState, ChatStatus, ContactView, Inputs, MessageError, MessageId,
+        MessageView, OpenFile, contacts,
+        conversation::{self, Conversation},
+        files, service, view,
     },
     read::ReadError,
 };
@@ -27,6 +29,18 @@ pub struct Addressee {
     /// The peer.
     pub peer: Peer,
     tox_id: Option<ToxId>,
+}
+
+/// How a file is sent.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct FileOptions {
+    /// Keeps the metadata of a photo or a video.
+    pub original: bool,
+    /// Sends audio as a voice note.
+    pub voice: bool,
+    /// The message that it answers.
+    pub reply_to: Option<MessageId>,
 }
 
 impl From<Peer> for Addressee {
@@ -109,12 +123,12 @@ impl Node {
 
     /// Stores a message, which the daemon delivers. This adds or accepts the contact if necessary.
     pub fn send_message(&self, to: Addressee, text: &str) -> Result<MessageView, MessageError> {
-        let content = (history::checked(text)?, MessageBody::Text);
-        self.with_contact(to, |writer| self.queue(writer, to.peer, content))
+        self.send_reply(to, text, None)
+            .map_err(ChatError::into_message)
     }
 
-    /// Like [`send_message`](Self::send_message), with a file. A photo loses its metadata, unless the
-    /// `original` is to be sent.
+    /// Like [`send_message`](Self::send_message), with a file. A photo or a video loses its metadata,
+    /// unless the `original` is to be sent.
     pub fn send_file(
         &self,
         to: Addressee,
@@ -122,29 +136,16 @@ impl Node {
         input: impl Read + Seek,
         original: bool,
     ) -> Result<MessageView, MessageError> {
-        let (stage, body, extension) = files::stage(self.home(), input, original)?;
-        let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
-        let name = extension.map_or_else(|| name.to_owned(), |new| format!("{stem}.{new}"));
-        self.with_contact(to, |writer| {
-            writer.keep(stage)?;
-            self.queue(writer, to.peer, (files::name(&name), body))
-        })
-    }
-
-    fn queue(
-        &self,
-        writer: &Writer<'_>,
-        peer: Peer,
-        content: (String, MessageBody),
-    ) -> Result<MessageView, MessageError> {
-        let (private, own) = (writer.private(), self.account());
-        let message = history::send(private, (own, peer), content, self.now())?;
-        Ok(MessageView::new(
-            private,
-            (own, self.now()),
-            message,
-            &ChatStatus::default(),
-        )?)
+        self.send_file_with(
+            to,
+            name,
+            input,
+            FileOptions {
+                original,
+                ..FileOptions::default()
+            },
+        )
+        .map_err(ChatError::into_message)
     }
 
     /// Starts or cancels the download of a message's file, unless it is complete.
@@ -162,6 +163,7 @@ impl Node {
                 let state = match peer {
                     _ if is_wanted => FileState::Wanted,
                     Peer::Account(_) => FileState::Offered,
+                    _ if conversation::group_id(private, peer)?.is_some() => FileState::Offered,
                     // Another Tox client cannot be asked for a file.
                     Peer::Tox(_) => FileState::Failed,
                 };
@@ -178,7 +180,7 @@ impl Node {
 
     /// Sends a contact request, or accepts one.
     pub fn add_contact(&self, to: Addressee) -> Result<(), MessageError> {
-        self.with_contact(to, |_| Ok(()))
+        self.with_contact(to, |_| Ok::<_, MessageError>(()))
     }
 
     /// Disconnects a contact or declines a request, and ignores their requests from now on.
@@ -222,7 +224,14 @@ impl Node {
                     .private()
                     .contact(peer)?
                     .ok_or(MessageError::NotFound)?;
-                Ok(writer.private().put_contact(&Contact { read, ..old })?)
+                let last = writer
+                    .private()
+                    .messages(peer, None, 1)?
+                    .pop()
+                    .map_or(0, |one| one.date);
+                conversation::change(writer, peer, self.now(), |state| state.read = last)?;
+                writer.private().put_contact(&Contact { read, ..old })?;
+                Ok::<_, MessageError>(writer.private().start_timers(self.now())?)
             })?;
         }
         Ok(())
@@ -235,11 +244,11 @@ impl Node {
         }
     }
 
-    fn with_contact<T>(
+    pub(super) fn with_contact<T, E: From<MessageError> + From<StoreError>>(
         &self,
         to: Addressee,
-        job: impl FnOnce(&Writer<'_>) -> Result<T, MessageError>,
-    ) -> Result<T, MessageError> {
+        job: impl FnOnce(&Writer<'_>) -> Result<T, E>,
+    ) -> Result<T, E> {
         let is_new = !self.home().store().read()?.private()?.is_contact(to.peer)?;
         if is_new {
             contacts::refresh(self.home(), self.account(), self.now())?;
@@ -255,10 +264,10 @@ impl Node {
         Ok(value)
     }
 
-    fn change_messages<T>(
+    pub(super) fn change_messages<T, E: From<MessageError> + From<StoreError>>(
         &self,
-        job: impl FnOnce(&Writer<'_>) -> Result<T, MessageError>,
-    ) -> Result<T, MessageError> {
+        job: impl FnOnce(&Writer<'_>) -> Result<T, E>,
+    ) -> Result<T, E> {
         let value = self.home().store().write(job)?;
         if let Some(messenger) = self.daemon().messenger() {
             messenger.wake();
@@ -275,13 +284,34 @@ impl Snapshot<'_> {
             .map_or(Ok(false), |account| self.reader.denies_account(account))?)
     }
 
+    /// Whether a conversation causes no notifications.
+    pub(super) fn is_silent(&self, peer: Peer) -> Result<bool, ReadError> {
+        Ok(self.is_hidden(peer)?
+            || Conversation::load(self.reader.private()?, peer)?
+                .shared
+                .muted
+                .1)
+    }
+
     /// Contacts, requests and earlier conversations, the latest conversation first.
     pub fn contacts(&self, status: &ChatStatus) -> Result<Vec<ContactView>, ReadError> {
+        let mut all = self.conversations(status)?;
+        all.retain(|one| one.details.chat.is_none());
+        Ok(all)
+    }
+
+    /// Like [`contacts`](Self::contacts), with the groups.
+    pub fn conversations(&self, status: &ChatStatus) -> Result<Vec<ContactView>, ReadError> {
         let mut all = Vec::new();
         for one in self.reader.private()?.contacts()? {
             let view = view::contact(&self.reader, (self.own, self.now), one, status)?;
             let is_listed = view.state.is_active()
                 || view.state == ContactState::Incoming
+                || view
+                    .details
+                    .chat
+                    .as_ref()
+                    .is_some_and(|chat| chat.state == ChatState::Joined)
                 || view.last.is_some();
             all.extend((is_listed && !self.is_hidden(view.id)?).then_some(view));
         }
@@ -331,7 +361,10 @@ impl Snapshot<'_> {
         status: &ChatStatus,
     ) -> Result<Vec<MessageView>, ReadError> {
         let private = self.reader.private()?;
+        // The daemon erases these, but it may not be running.
+        let expired = private.expired_messages(self.now)?;
         all.into_iter()
+            .filter(|one| !expired.contains(&one.number))
             .map(|one| {
                 Ok(MessageView::new(
                     private,
@@ -378,7 +411,7 @@ impl Snapshot<'_> {
     pub fn unread_conversations(&self) -> Result<usize, ReadError> {
         let mut count = 0;
         for peer in self.reader.private()?.unread_conversations()? {
-            count += usize::from(!self.is_hidden(peer)?);
+            count += usize::from(!self.is_silent(peer)?);
         }
         Ok(count)
     }

@@ -121,7 +121,7 @@ impl Node {
         );
         for peer in private.unread_conversations()? {
             if let Some(contact) = private.contact(peer)?
-                && !snapshot.is_hidden(peer)?
+                && !snapshot.is_silent(peer)?
             {
                 count += private.unread_messages(peer, contact.read)?.0.max(1);
             }

@@ -257,6 +257,7 @@ impl Node {
                 (None, Some(known)) if !quiet => writer.put_follow(&Follow { quiet, ..known })?,
                 (None, Some(_))
                     if !private.added_friends()?.contains(&account)
+                        && !private.is_chat_member(account)?
                         && !private.is_contact(Peer::Account(account))? =>
                 {
                     writer.forget(account)?

@@ -56,7 +56,9 @@ impl Snapshot<'_> {
             let (hits, next) = self.without_hidden_reposts(merge(page, private, limit))?;
             let mut once = Vec::with_capacity(hits.len());
             for hit in hits {
-                if !self.is_cross_post(hit.account, &hit.item)? {
+                if !self.is_cross_post(hit.account, &hit.item)?
+                    && !self.is_followed_for_group(hit.account)?
+                {
                     once.push(hit);
                 }
             }

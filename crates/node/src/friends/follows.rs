@@ -8,14 +8,17 @@ use ourspace_protocol::{account::Account, tox::Peer};
 use ourspace_store::{ContactState, Follow};
 
 use super::{FriendError, pending, session::Session};
+pub(crate) use crate::follows::AUTOMATIC;
 
-/// The prefix of the settings that list the follows made for a friendship.
-pub(crate) const AUTOMATIC: &str = "friends.follow/";
-
-/// Follows friends quietly, and serves their feeds. Such a follow ends with the friendship, unless
-/// it holds encrypted posts that the user already has.
+/// Follows friends and the members of groups quietly, and serves their feeds. Such a follow ends with
+/// the friendship or the group, unless it holds encrypted posts that the user already has.
 pub(super) fn sync(session: &Session<'_>, roster: &Roster) -> Result<(), FriendError> {
-    let (writer, friends) = (session.writer, session.private.added_friends()?);
+    let (writer, mut friends, mut members) =
+        (session.writer, session.private.added_friends()?, Vec::new());
+    for account in session.private.chat_members()? {
+        members.extend((!writer.denies_account(account)?).then_some(account));
+    }
+    friends.extend(&members);
     for &account in &friends {
         if writer.follow(account)?.is_none() {
             writer.put_follow(&Follow {
@@ -40,7 +43,13 @@ pub(super) fn sync(session: &Session<'_>, roster: &Roster) -> Result<(), FriendE
         }
     }
     let is_mutual = |account: &Account| roster.state(*account) == Some(FriendState::Friends);
-    Ok(writer.share_feeds(&friends.into_iter().filter(is_mutual).collect())?)
+    Ok(writer.share_feeds(
+        &friends
+            .into_iter()
+            .filter(is_mutual)
+            .chain(members)
+            .collect(),
+    )?)
 }
 
 /// Whether the user has added an account as a contact, whose messages need the follow too.

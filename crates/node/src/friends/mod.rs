@@ -12,6 +12,7 @@
 //! preferences  the versions of quiet follows, mutes and blocks that the user's devices exchange
 //! outbox    reports each decision to the friend and to the user's other devices; `pending` is its queue
 //! follows   follows friends quietly
+//! prekeys   the rotating secrets that give messages forward secrecy
 //! roster    the state of each friendship, and the members of each audience
 //! session   one transaction that publishes carriers
 //! ```
@@ -32,9 +33,10 @@ pub(crate) mod payment_notice;
 mod pending;
 pub(crate) mod posts;
 pub(crate) mod preferences;
+pub(crate) mod prekeys;
 pub(crate) mod receive;
 pub(crate) mod relay;
-mod requests;
+pub(crate) mod requests;
 pub(crate) mod roster;
 pub(crate) mod session;
 pub(crate) mod share;

@@ -1,7 +1,10 @@
 //! Reports the user's decisions. A request goes to the other account's mailbox, because that account
 //! does not read the user's feed yet. An acceptance or a removal goes into the feed.
 
-use ourspace_e2ee::message::{AudienceId, Message, Status};
+use ourspace_e2ee::{
+    extension::Extension,
+    message::{AudienceId, Message, Status},
+};
 use ourspace_protocol::{account::Account, carrier::REQUEST, limits, time::Millis};
 use ourspace_store::{Private, StoreError};
 
@@ -130,6 +133,10 @@ fn send_request(
     let message = Message {
         statuses: vec![status],
         device_key: session.device_key()?,
+        more: Extension {
+            prekey: session.prekey()?,
+            ..Extension::default()
+        },
         name: session
             .writer
             .feed(session.own)?

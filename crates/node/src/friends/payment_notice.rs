@@ -2,6 +2,7 @@
 
 use ourspace_e2ee::{
     chat::{Batch, DirectMessage, MessageId},
+    extension::Extension,
     message::Message,
 };
 use ourspace_protocol::{account::Account, feed::state::FeedState as _, heads::Heads};
@@ -35,6 +36,11 @@ pub(crate) fn send(
             ..Batch::default()
         }),
         device_key: session.device_key()?,
+        // Without it, the size would tell a claim from a friend request.
+        more: Extension {
+            prekey: session.prekey()?,
+            ..Extension::default()
+        },
         name: session.writer.feed(from)?.profile()?.display_name.value,
         ..Message::default()
     };

@@ -6,10 +6,11 @@ use std::collections::BTreeSet;
 use ourspace_e2ee::{
     Invalid, Type,
     device::DeviceKey,
-    envelope,
+    envelope, extension,
     message::{Approval, AudienceId, MAX_DEVICES, Membership, Message, Status},
     pair,
     post::PostId,
+    prekey,
     share::{self, Note},
 };
 use ourspace_protocol::{
@@ -30,7 +31,7 @@ use crate::{
     device_trust::{self, OwnDevices},
     home::Home,
     identity::device_key_of,
-    stale, successors, vault,
+    stale, vault,
 };
 
 /// The most carriers, or requests, of one transaction.
@@ -67,7 +68,12 @@ pub(crate) fn all(writer: &Writer<'_>, own: Account, now: Millis) -> Result<(), 
 }
 
 /// Processes one batch of the requests in the user's mailbox, and returns whether there were any.
-pub(crate) fn requests(home: &Home, now: Millis) -> Result<bool, FriendError> {
+/// `store_chat` stores a message request or an invitation, and returns false to drop it.
+pub(crate) fn requests(
+    home: &Home,
+    now: Millis,
+    store_chat: impl Fn(&Writer<'_>, (Account, &str), extension::Request) -> Result<bool, StoreError>,
+) -> Result<bool, FriendError> {
     let (own, reader) = (home.account()?, home.store().read()?);
     let since = reader.setting(REQUESTS_READ)?.unwrap_or(0);
     let notices = reader.private()?.requests(own, since, BATCH)?;
@@ -88,6 +94,10 @@ pub(crate) fn requests(home: &Home, now: Millis) -> Result<bool, FriendError> {
                 Ok(Opened::Request(request)) => receiver.request(&request)?,
                 Ok(Opened::Payment(key, name, claim)) => {
                     requests::store_payment(writer, (own, now), &key, &name, claim)?
+                }
+                Ok(Opened::Chat(key, name, request)) => {
+                    requests::may_send(writer, &key, now)?
+                        && store_chat(writer, (key.account, &name), request)?
                 }
                 Err(_) => false,
             });
@@ -146,7 +156,8 @@ impl<'a> Receiver<'a> {
         let private = self.writer.private();
         let is_friend =
             account == self.own || private.membership(account, AudienceId::FRIENDS)?.is_some();
-        if !is_friend && !private.is_contact(Peer::Account(account))? {
+        let is_contact = is_friend || private.is_contact(Peer::Account(account))?;
+        if !is_contact && !private.is_chat_member(account)? {
             return Ok(Ok(CarrierState::Ignored));
         }
         let Some(Carrier { payload, .. }) = Carrier::read(item) else {
@@ -161,6 +172,14 @@ impl<'a> Receiver<'a> {
                 Ok(key) => private.put_device_key(&key)?,
                 Err(error) => return Ok(Err(error)),
             },
+            None if payload.first() == Some(&prekey::PAIRS_TYPE) => {
+                return Ok(Ok(CarrierState::Chat));
+            }
+            None if payload.first() == Some(&prekey::TYPE) => match prekey::verify(&payload) {
+                Ok(key) if key.account == account => private.put_prekey(&key, self.now)?,
+                other => return Ok(other.and(Err(Invalid::Signature))),
+            },
+            _ if !is_contact => return Ok(Ok(CarrierState::Ignored)),
             Some(Type::PairKeys) => return self.pair_keys(account, &payload),
             Some(Type::Envelope) => return self.envelope((account, id), &payload),
             Some(Type::Post) => {
@@ -411,24 +430,17 @@ impl<'a> Receiver<'a> {
     }
 
     /// Applies a request. False if it is dropped.
-    fn request(&self, Request { status, key, name }: &Request) -> Result<bool, StoreError> {
+    fn request(&self, request: &Request) -> Result<bool, StoreError> {
+        let (status, key, name) = (&request.status, &request.key, &request.name);
         let (writer, private, account) = (self.writer, self.writer.private(), key.account);
         let is_known = private.status(account)?.is_some() || writer.follow(account)?.is_some();
-        let epochs = private
-            .recipients_of(account)?
-            .into_iter()
-            .map(|one| one.epoch);
-        let epoch = private
-            .heads(account)?
-            .epoch()
-            .max(epochs.max().unwrap_or(0));
-        if writer.denies_account(account)?
-            || successors::suspension(private, account)?.is_some()
-            || key.expires < self.now
-            || key.epoch < epoch
+        if !requests::may_send(writer, key, self.now)?
             || !is_known && private.count_strangers()? >= MAX_INCOMING
         {
             return Ok(false);
+        }
+        if let Some(prekey) = &request.prekey {
+            private.put_prekey(prekey, self.now)?;
         }
         private.put_device_key(key)?;
         if !self.status(status)? {

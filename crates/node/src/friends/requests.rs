@@ -7,8 +7,9 @@
 use ourspace_e2ee::{
     Invalid, Key, Rng,
     device::DeviceKey,
-    envelope,
+    envelope, extension,
     message::{Message, Status},
+    prekey,
 };
 use ourspace_protocol::{
     account::Account,
@@ -43,6 +44,8 @@ pub(super) enum Opened {
     Request(Request),
     /// The sender's key and name, and their claim of a payment.
     Payment(DeviceKey, String, Claim),
+    /// The sender's prekey and name, and their first message or invitation.
+    Chat(DeviceKey, String, extension::Request),
 }
 
 /// A request, or the cancellation of one.
@@ -50,16 +53,17 @@ pub(super) enum Opened {
 pub(super) struct Request {
     pub(super) status: Status,
     pub(super) key: DeviceKey,
+    pub(super) prekey: Option<DeviceKey>,
     pub(super) name: String,
 }
 
 /// The heads that devices have signed. A request is encrypted to each of those.
-pub(super) fn devices(heads: &Heads) -> impl Iterator<Item = &Verified<SignedRecord>> {
+pub(crate) fn devices(heads: &Heads) -> impl Iterator<Item = &Verified<SignedRecord>> {
     heads.iter().filter(|head| head.get().grant.is_some())
 }
 
 /// The notice that carries a message to an account.
-pub(super) fn seal(
+pub(crate) fn seal(
     message: &Message,
     (to, heads): (Account, &Heads),
     (device, now): (&SecretKey, Millis),
@@ -126,6 +130,16 @@ pub(super) fn open(
     else {
         return Ok(None);
     };
+    let prekey = prekey::verify(&message.more.prekey)
+        .ok()
+        .filter(|key| key.device == signer && key.account != own);
+    if let Some(request) = message.more.request {
+        return Ok(Some(Opened::Chat(
+            prekey.ok_or(Invalid::Signature)?,
+            message.name,
+            request,
+        )));
+    }
     let key = DeviceKey::verify(&message.device_key)?;
     let claim = message
         .chat
@@ -133,6 +147,7 @@ pub(super) fn open(
     match (&message.statuses[..], claim) {
         _ if signer != key.device || key.account == own => Err(Invalid::Signature),
         (&[status], _) if status.account == key.account => Ok(Some(Opened::Request(Request {
+            prekey: prekey.filter(|one| one.account == key.account),
             status,
             key,
             name: message.name,
@@ -178,16 +193,29 @@ pub(super) fn store_payment(
     name: &str,
     claim: Claim,
 ) -> Result<bool, StoreError> {
-    let (private, from) = (writer.private(), key.account);
-    if writer.denies_account(from)?
-        || successors::suspension(private, from)?.is_some()
-        || key.expires < now
-        || key.epoch < private.heads(from)?.epoch()
-    {
+    let from = key.account;
+    if !may_send(writer, key, now)? {
         return Ok(false);
     }
     if !name.is_empty() {
         writer.tell_name(from, name, now)?;
     }
     tips::add_payment(writer, (own, from), claim, now).map(|()| true)
+}
+
+/// Whether a key is current, and its account is neither blocked nor suspended.
+pub(super) fn may_send(
+    writer: &Writer<'_>,
+    key: &DeviceKey,
+    now: Millis,
+) -> Result<bool, StoreError> {
+    let (private, from) = (writer.private(), key.account);
+    Ok(!writer.denies_account(from)?
+        && successors::suspension(private, from)?.is_none()
+        && key.expires >= now
+        && key.epoch >= private.heads(from)?.epoch()
+        && private
+            .recipients_of(from)?
+            .iter()
+            .all(|one| one.epoch <= key.epoch))
 }

@@ -1,15 +1,17 @@
 //! One transaction that collects carriers and publishes them as a single change.
 
-use ourspace_e2ee::{Invalid, Key, Rng, device::DeviceKey, envelope, message::Message, pair};
+use ourspace_e2ee::{
+    Invalid, Key, Rng, device::DeviceKey, envelope, message::Message, pair, prekey,
+};
 use ourspace_protocol::{
     account::Account,
     carrier::Carrier,
     feed::{model::ItemId, set::Changes},
     time::Millis,
 };
-use ourspace_store::{CarrierState, Private, Recipient, Stage, Writer};
+use ourspace_store::{CarrierState, Private, Recipient, Stage, StoreError, Writer};
 
-use super::{FriendError, receive, roster};
+use super::{FriendError, prekeys::Prekeys, receive, roster};
 use crate::{
     alerts,
     attach::rng,
@@ -24,6 +26,7 @@ use crate::{
 const LARGE: usize = 8 * 1024;
 
 pub(crate) struct Session<'a> {
+    pub(crate) home: &'a Home,
     pub(crate) writer: &'a Writer<'a>,
     pub(crate) private: Private<'a>,
     pub(crate) identity: &'a Identity,
@@ -61,6 +64,7 @@ pub(crate) fn run<T>(
             stale::clear(writer)?;
         }
         let mut session = Session {
+            home,
             writer,
             private: writer.private(),
             identity: &identity,
@@ -92,6 +96,20 @@ pub(crate) fn fixed_id(name: &str, device: Account) -> ItemId {
     ItemId::of_import(&format!("{name}/{device}"))
 }
 
+/// The payload of the prekey that a device of the user's has in the feed.
+pub(crate) fn published_prekey(
+    private: Private<'_>,
+    own: Account,
+    device: Account,
+) -> Result<Vec<u8>, StoreError> {
+    let item = private.carrier((own, fixed_id("prekey", device)))?;
+    Ok(item
+        .as_ref()
+        .and_then(Carrier::read)
+        .map(|one| one.payload)
+        .unwrap_or_default())
+}
+
 impl Session<'_> {
     pub(crate) fn device(&self) -> Account {
         self.identity.device.address()
@@ -104,8 +122,53 @@ impl Session<'_> {
         Ok(devices)
     }
 
-    /// Publishes this device's key, unless that was done under its current grant.
+    /// Rotates this device's prekey if that is due, publishes it if it is new, and returns its payload.
+    pub(crate) fn prekey(&mut self) -> Result<Vec<u8>, FriendError> {
+        let (id, grant) = (self.fixed_id("prekey"), self.identity.grant.get());
+        if let Some(added) = self
+            .changes
+            .items
+            .iter()
+            .find(|one| one.id == id)
+            .and_then(Carrier::read)
+        {
+            return Ok(added.payload);
+        }
+        let (payload, old) = (
+            published_prekey(self.private, self.own, self.device())?,
+            Prekeys::load(self.home)?,
+        );
+        let published = prekey::verify(&payload).ok();
+        let keys = old.rotated(
+            published.as_ref(),
+            (grant.grant.epoch, self.now),
+            &mut self.rng,
+        );
+        if keys != old {
+            keys.save(self.home)?;
+        }
+        let newest = keys.newest().ok_or(Invalid::Format)?;
+        if published.is_some_and(|key| newest.is_published_as(&key)) {
+            return Ok(payload);
+        }
+        let carrier = Carrier::new(prekey::sign(
+            &newest.key,
+            newest.serial,
+            (grant, &self.identity.device),
+        )?);
+        self.private
+            .put_prekey(&prekey::verify(&carrier.payload)?, self.now)?;
+        match payload.is_empty() {
+            // It is read before the device key, so that no message is encrypted to that.
+            true => self.put(id, &carrier, (self.now.saturating_sub(2), self.now))?,
+            false => self.overwrite(id, &carrier)?,
+        }
+        Ok(carrier.payload)
+    }
+
+    /// Publishes this device's prekey, and its key unless that was done under its current grant.
     pub(crate) fn publish_device_key(&mut self) -> Result<(), FriendError> {
+        self.prekey()?;
         let (device, grant) = (self.device(), &self.identity.grant.get().grant);
         let keys = self.private.recipients_of(self.own)?;
         let old = keys.iter().find(|key| key.device == device);

@@ -211,6 +211,7 @@ fn has_undelivered(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError
         }
     }
     Ok(crate::friends::outbox::has_unsent(private)?
+        || private.has_unsent_entry()?
         || reader
             .notice_recipients()?
             .iter()

@@ -13,7 +13,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Contact, ContactState, Follow, Private, StoreError, Writer};
 
-use super::MessageError;
+use super::{MessageError, conversation};
 use crate::{
     friends::{FriendState, roster::Roster},
     home::Home,
@@ -23,7 +23,7 @@ use crate::{
 /// Starts the text of a request from an OurSpace device. Its signed Tox ID and a name follow.
 pub(super) const REQUEST_PREFIX: &str = "ourspace:1:";
 /// The most unanswered requests. Further ones are dropped.
-const MAX_REQUESTS: u64 = 100;
+pub(super) const MAX_REQUESTS: u64 = 100;
 const MAX_NAME: usize = 128;
 
 /// The accounts that connect without a request.
@@ -88,7 +88,7 @@ pub(crate) fn refresh(home: &Home, own: Account, now: Millis) -> Result<bool, St
     })
 }
 
-fn get(private: Private<'_>, peer: Peer, now: Millis) -> Result<Contact, StoreError> {
+pub(super) fn get(private: Private<'_>, peer: Peer, now: Millis) -> Result<Contact, StoreError> {
     Ok(private.contact(peer)?.unwrap_or(Contact::new(peer, now)))
 }
 
@@ -113,6 +113,9 @@ pub(crate) fn add(
                 ..Follow::new(account, now)
             })?;
         }
+        Peer::Tox(_) if conversation::group_id(private, peer)?.is_some() => {
+            return Err(MessageError::NotAPerson);
+        }
         Peer::Tox(_) if id.is_none() && private.contact(peer)?.is_none() => {
             return Err(MessageError::NotFound);
         }
@@ -127,12 +130,27 @@ pub(crate) fn add(
         state,
         confirmed,
         tox_id: id.or(old.tox_id),
+        note: if peer.account().is_some() {
+            String::new()
+        } else {
+            old.note
+        },
         ..old
     })?)
 }
 
+/// Whether the user has added a contact who has shown no sign of accepting.
+pub(super) fn is_unanswered(private: Private<'_>, contact: &Contact) -> Result<bool, StoreError> {
+    Ok(contact.state == ContactState::Added
+        && !contact.confirmed
+        && !private.has_answered(contact.peer)?)
+}
+
 /// Disconnects a contact or declines its request. The conversation stays.
 pub(crate) fn remove(private: Private<'_>, peer: Peer) -> Result<(), MessageError> {
+    if conversation::group_id(private, peer)?.is_some() {
+        return Err(MessageError::NotFound);
+    }
     let old = private.contact(peer)?.ok_or(MessageError::NotFound)?;
     for pending in private.pending_messages(peer, None)? {
         private.unqueue_message(peer, pending.message.number)?;

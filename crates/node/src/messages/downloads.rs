@@ -12,14 +12,15 @@ use std::{
 use ourspace_e2ee::chat::{MAX_FILE, MAX_WANTED, MessageId, Packet};
 use ourspace_platform::fs::{FileExt as _, private_file};
 use ourspace_protocol::{
+    account::Account,
     hash::sha256,
     seams::{FileBlock, FileCommand, FileEvent, FileOffer, ToxCommand, TransferId},
     time::Millis,
     tox::{Peer, ToxKey},
 };
-use ourspace_store::{Delivery, FileState, StoreError, StoredMessage};
+use ourspace_store::{Delivery, FileState, Private, StoreError, StoredMessage};
 
-use super::{MessageError, files, history, link::Link, outbox::Here};
+use super::{MessageError, files, groups::exchange::takes_part, history, link::Link, outbox::Here};
 use crate::home::Home;
 
 const FOLDER: &str = "downloads";
@@ -62,6 +63,13 @@ fn state(message: &StoredMessage) -> Option<FileState> {
 fn set_state(home: &Home, number: i64, state: FileState) -> Result<(), StoreError> {
     home.store()
         .write(|writer| writer.private().set_file_state(number, state))
+}
+
+/// Whether an account's devices may have a message's file.
+fn is_source(private: Private<'_>, here: Here, account: Account, message: &StoredMessage) -> bool {
+    !files::is_foreign(message)
+        && (account == here.own
+            || takes_part(private, account, (message.peer, message.date)).unwrap_or(false))
 }
 
 fn cancel(link: &Link, (key, id): Transfer) {
@@ -120,7 +128,7 @@ impl Downloads {
             // Another device may have what an OurSpace device has not begun to send.
             FileEvent::Cancelled => match self.offers.remove(&transfer) {
                 Some(Offer { message, received })
-                    if received.is_some() || message.peer.account().is_none() =>
+                    if received.is_some() || files::is_foreign(&message) =>
                 {
                     set_state(&self.home, message.number, FileState::Failed)?
                 }
@@ -142,22 +150,23 @@ impl Downloads {
         let message_id =
             |bytes: [u8; 32]| MessageId(bytes.first_chunk().copied().unwrap_or_default());
         match link
-            .peer_of(key)
+            .device_of(key)
+            .map(|(account, _)| Peer::Account(account))
+            .or(link.peer_of(key))
             .filter(|_| (1..=MAX_FILE).contains(&file.size))
         {
             None => Ok(None),
-            Some(sender @ Peer::Account(account)) => {
-                let all = self
-                    .home
-                    .store()
-                    .read()?
-                    .private()?
-                    .messages_with_id(message_id(id))?;
-                Ok(all.into_iter().find(|one| {
-                    (one.peer == sender || account == here.own)
-                        && state(one) == Some(FileState::Wanted)
-                        && size(one) == file.size
-                }))
+            Some(Peer::Account(account)) => {
+                let reader = self.home.store().read()?;
+                let private = reader.private()?;
+                Ok(private
+                    .messages_with_id(message_id(id))?
+                    .into_iter()
+                    .find(|one| {
+                        is_source(private, here, account, one)
+                            && state(one) == Some(FileState::Wanted)
+                            && size(one) == file.size
+                    }))
             }
             Some(peer) => self.home.store().write(|writer| {
                 // An offer that is repeated after a disconnection resumes its download.
@@ -224,7 +233,7 @@ impl Downloads {
             let current = private.message(message.peer, message.id).ok().flatten();
             let stays = match current.as_ref().and_then(state) {
                 Some(FileState::Wanted) => true,
-                Some(FileState::Offered) => received.is_none() && message.peer.account().is_none(),
+                Some(FileState::Offered) => received.is_none() && files::is_foreign(message),
                 _ => false,
             };
             if !stays {
@@ -253,8 +262,8 @@ impl Downloads {
                 changes.push((message.number, FileState::Failed));
             }
         }
+        self.request(link, (private, here), &missing);
         drop(reader);
-        self.request(link, here, &missing);
         changes
             .iter()
             .try_for_each(|(number, state)| set_state(&home, *number, *state))?;
@@ -346,18 +355,23 @@ impl Downloads {
     }
 
     /// Asks the connected devices of each conversation, which include the user's own.
-    fn request(&mut self, link: &Link, here: Here, missing: &[StoredMessage]) {
+    fn request(
+        &mut self,
+        link: &Link,
+        (private, here): (Private<'_>, Here),
+        missing: &[StoredMessage],
+    ) {
         if missing.is_empty() || here.now < self.next_request {
             return;
         }
         (self.next_request, self.delay) = (here.now + self.delay, LAST_DELAY.min(2 * self.delay));
         for key in link.connections.keys() {
-            let Some(source @ Peer::Account(account)) = link.peer_of(*key) else {
+            let Some((account, _)) = link.device_of(*key) else {
                 continue;
             };
-            let theirs = missing.iter().filter(|one| {
-                one.peer == source || account == here.own && one.peer.account().is_some()
-            });
+            let theirs = missing
+                .iter()
+                .filter(|one| is_source(private, here, account, one));
             let want: Vec<_> = theirs.map(|one| one.id).take(MAX_WANTED).collect();
             if !want.is_empty() {
                 link.send_packet(

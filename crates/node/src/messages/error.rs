@@ -26,7 +26,9 @@ pub enum MessageError {
     #[error("the file is too large for Tor-only mode (limit {} MiB)", SMALL_FILE >> 20)]
     FileNeedsTox,
     /// The metadata of a photo could not be removed.
-    #[error("could not remove the photo's metadata, but you can send it as the original: {0}")]
+    #[error(
+        "could not remove the file's metadata, such as its location; to send it anyway, use --original: {0}"
+    )]
     Photo(MediaError),
     /// The file has not been downloaded.
     #[error("this file is not on this device; see `ourspace message download`")]
@@ -75,5 +77,81 @@ impl From<std::io::Error> for MessageError {
 impl From<HomeError> for MessageError {
     fn from(error: HomeError) -> Self {
         Self::Read(error.into())
+    }
+}
+
+/// A change to a message, a conversation or a group was refused. Nothing was stored.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum ChatError {
+    /// No such group.
+    #[error("no such group; see `ourspace chat list`")]
+    Unknown,
+    /// The user is only invited.
+    #[error("join the group first, with `ourspace chat join`")]
+    NotJoined,
+    /// The user has left, or was removed.
+    #[error("you are no longer a member of this group")]
+    NotInGroup,
+    /// The account is not in the group.
+    #[error("{0} is not a member of this group")]
+    NotAMember(Account),
+    /// The change needs an admin.
+    #[error("only an admin of the group can do that")]
+    NotAdmin,
+    /// The change needs the owner.
+    #[error("only the group's owner can appoint, dismiss or remove other admins")]
+    NotOwner,
+    /// Too many members.
+    #[error("a group can have at most 50 members, including those who are invited")]
+    Full,
+    /// Too many groups.
+    #[error("you can be in at most 20 groups; leave one first")]
+    TooManyGroups,
+    /// Too many operations.
+    #[error("you have made the maximum of 1,000 changes to this group; create a new one")]
+    TooManyChanges,
+    /// The name is blank or too long.
+    #[error("a group's name must have 1 to 160 bytes")]
+    Name,
+    /// The picture cannot be read.
+    #[error("could not use the picture: {0}")]
+    Picture(MediaError),
+    /// The message is from someone else.
+    #[error("you can edit, or delete for everyone, only your own messages")]
+    NotAuthor,
+    /// The message is a file.
+    #[error("only text messages can be edited")]
+    NotText,
+    /// The reaction is something else.
+    #[error("a reaction must be a single emoji")]
+    NotEmoji,
+    /// The timer is too long.
+    #[error("the timer can be at most 28 days")]
+    Timer,
+    /// The recording is unusable.
+    #[error("a voice note must be an audio file of at most 16 MiB")]
+    Voice,
+    /// The other side could not apply the change.
+    #[error("this contact's app does not support that; they need OurSpace 0.3 or later")]
+    OldDevice,
+    /// See [`MessageError`].
+    #[error(transparent)]
+    Message(MessageError),
+}
+
+impl<E: Into<MessageError>> From<E> for ChatError {
+    fn from(error: E) -> Self {
+        Self::Message(error.into())
+    }
+}
+
+impl ChatError {
+    /// For the methods that return only a [`MessageError`].
+    pub(crate) fn into_message(self) -> MessageError {
+        match self {
+            Self::Message(error) => error,
+            other => MessageError::Target(other.to_string()),
+        }
     }
 }

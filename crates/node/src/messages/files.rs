@@ -17,7 +17,7 @@ use ourspace_store::{
     StoredMessage,
 };
 
-use super::MessageError;
+use super::{ChatError, MessageError};
 use crate::{attach, home::Home};
 
 const MAX_NAME: usize = 255;
@@ -71,38 +71,92 @@ pub(super) fn incoming(
     ))
 }
 
-/// Encrypts a file of the user's. A photo loses its metadata unless it is to be the `original`; for
-/// that, HEIC and AVIF are converted, and the new extension is returned.
-pub(crate) fn stage<'h>(
-    home: &'h Home,
+/// A file's ciphertext, the body of its message, and its new extension if it was converted.
+type Staged<'h> = (Stage<'h>, MessageBody, Option<&'static str>);
+
+/// Encrypts a file of the user's. Unless it is to be the `original`, a photo or a video loses its
+/// metadata, or is refused. HEIC and AVIF are converted for that.
+pub(crate) fn stage(
+    home: &Home,
     mut input: impl Read + Seek,
     original: bool,
-) -> Result<(Stage<'h>, MessageBody, Option<&'static str>), MessageError> {
+) -> Result<Staged<'_>, MessageError> {
     match input.seek(std::io::SeekFrom::End(0))? {
         0 => return Err(MessageError::EmptyFile),
         1..=MAX_FILE => input.rewind()?,
         _ => return Err(MessageError::FileTooLarge),
     }
-    let (mut input, mut start) = (input.take(MAX_FILE), Vec::new());
+    let mut start = Vec::new();
     input.by_ref().take(attach::HEAD).read_to_end(&mut start)?;
-    let (is_heif, mut extension) = (Heif::of(&start).is_some(), None);
-    let is_photo = ourspace_media::sniff(&start).is_ok_and(|found| found.kind == Kind::Picture);
-    if !original && (is_heif || is_photo) {
-        input
-            .by_ref()
-            .take(ourspace_media::PICTURE_BYTES)
-            .read_to_end(&mut start)?;
-        let photo = attach::decodable(start).map_err(MessageError::Photo)?;
-        start = ourspace_media::without_metadata(&photo).map_err(MessageError::Photo)?;
-        let converted = ourspace_media::sniff(&start).ok().filter(|_| is_heif);
-        extension = converted.map(|media| media.extension);
+    let is_heif = Heif::of(&start).is_some();
+    if original || !is_heif && !ourspace_media::may_have_location(&start) {
+        return encrypt(home, start.as_slice().chain(input).take(MAX_FILE), None);
     }
+    if !is_heif
+        && ourspace_media::sniff(&start)
+            .map_err(MessageError::Photo)?
+            .kind
+            != Kind::Picture
+    {
+        return encrypt(
+            home,
+            attach::cleaned(home.path(), input)
+                .map_err(MessageError::Photo)?
+                .0
+                .take(MAX_FILE),
+            None,
+        );
+    }
+    input
+        .take(ourspace_media::PICTURE_BYTES)
+        .read_to_end(&mut start)?;
+    let photo = attach::decodable(start)
+        .and_then(|photo| ourspace_media::without_metadata(&photo))
+        .map_err(MessageError::Photo)?;
+    let converted = ourspace_media::sniff(&photo).ok().filter(|_| is_heif);
+    encrypt(
+        home,
+        photo.as_slice(),
+        converted.map(|media| media.extension),
+    )
+}
+
+/// Encrypts a recording, without its metadata.
+pub(crate) fn stage_voice(
+    home: &Home,
+    mut input: impl Read + Seek,
+) -> Result<Staged<'_>, ChatError> {
+    if input.seek(std::io::SeekFrom::End(0))? > SMALL_FILE {
+        return Err(ChatError::Voice);
+    }
+    match attach::cleaned(home.path(), input) {
+        Ok((copy, stream)) if stream.clean.media.kind == Kind::Audio => {
+            Ok(encrypt(home, copy, Some(stream.clean.media.extension))?)
+        }
+        Err(ourspace_media::MediaError::Write(error)) => Err(error.into()),
+        _ => Err(ChatError::Voice),
+    }
+}
+
+fn encrypt<'h>(
+    home: &'h Home,
+    mut input: impl Read,
+    extension: Option<&'static str>,
+) -> Result<Staged<'h>, MessageError> {
     let mut stage = home.store().stage()?;
-    let (secret, size) = attach::encrypt(&mut stage, &mut start.as_slice().chain(input))?;
+    let (secret, size) = attach::encrypt(&mut stage, &mut input)?;
     if size > SMALL_FILE && home.is_tor_only()? {
         return Err(MessageError::FileNeedsTox);
     }
     Ok((stage, stored(size, secret), extension))
+}
+
+/// Whether a message's file is from another Tox client, which cannot be asked for it.
+pub(crate) fn is_foreign(message: &StoredMessage) -> bool {
+    message
+        .body
+        .file()
+        .is_some_and(|file| file.secret.is_none())
 }
 
 fn stored(size: u64, secret: FileKey) -> MessageBody {

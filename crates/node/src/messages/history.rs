@@ -1,6 +1,10 @@
 //! Stores new messages and acknowledgements, from the user, from Tox and from feeds.
 
-use ourspace_e2ee::chat::{Batch, DirectMessage, MAX_TEXT, MessageId, SharedFile};
+use ourspace_e2ee::{
+    chat::{Batch, DirectMessage, MAX_TEXT, MessageId, SharedFile},
+    details::{Details, Event},
+    extension::Extension,
+};
 use ourspace_protocol::{
     account::Account,
     feed::clean,
@@ -11,7 +15,11 @@ use ourspace_store::{
     ContactState, Delivery, MessageBody, Private, StoreError, StoredMessage, Writer,
 };
 
-use super::{MessageError, contacts, files};
+use super::{
+    MessageError, changes, contacts,
+    conversation::{self, Conversation},
+    files,
+};
 use crate::{
     attach::rng,
     device_trust::{DeviceApproval, OwnDevices},
@@ -22,7 +30,7 @@ use crate::{
 /// this device's clock is shown with the time of its arrival.
 const MAX_AHEAD: Millis = 5 * 60 * 1000;
 /// The last date that is accepted. It leaves room for the answers.
-const MAX_DATE: Millis = MAX_MILLIS - (1 << 32);
+pub(super) const MAX_DATE: Millis = MAX_MILLIS - (1 << 32);
 
 /// An account and one of its devices.
 pub(super) type Device = (Account, Account);
@@ -71,21 +79,73 @@ pub(crate) fn checked(text: &str) -> Result<String, MessageError> {
     }
 }
 
-/// Stores a message of the user's, and queues it for the peer and the user's other devices.
+/// Like [`store`], with its author and details, and applies the events that concern it.
+pub(super) fn insert(
+    writer: &Writer<'_>,
+    (own, now): (Account, Millis),
+    message: &StoredMessage,
+    details: Option<(Account, &Details)>,
+) -> Result<Option<i64>, StoreError> {
+    let (private, peer) = (writer.private(), message.peer);
+    let Some(number) = store(private, message, now)? else {
+        return Ok(None);
+    };
+    if let Some((author, details)) = details {
+        private.put_details(number, author, details)?;
+        if let (Some(Event::Timer { seconds }), Peer::Account(_)) = (&details.event, peer) {
+            conversation::change(writer, peer, now, |state| {
+                state.timer = state.timer.max((message.date, *seconds))
+            })?;
+        }
+    }
+    changes::apply(
+        writer,
+        own,
+        peer,
+        details
+            .and_then(|(_, one)| one.target())
+            .unwrap_or(message.id),
+    )?;
+    conversation::note_arrival(private, peer, message.date)?;
+    Ok(Some(number))
+}
+
+/// Stores a message or an event of the user's, and queues it for the peer and the user's other devices.
 pub(crate) fn send(
-    private: Private<'_>,
+    writer: &Writer<'_>,
     (own, peer): (Account, Peer),
     content: (String, MessageBody),
+    mut details: Details,
     now: Millis,
-) -> Result<StoredMessage, StoreError> {
-    let message = next(private, peer, content, now)?;
-    if let Some(number) = store(private, &message, now)? {
+) -> Result<MessageId, StoreError> {
+    let private = writer.private();
+    let (mut message, (version, seconds)) = (
+        next(private, peer, content, now)?,
+        Conversation::load(private, peer)?.shared.timer,
+    );
+    // An event comes after those that it replaces.
+    match (&details.event, details.target()) {
+        (None, _) => details.timer = (seconds > 0).then_some(seconds),
+        (_, Some(target)) => {
+            message.date = private
+                .message_events(peer, target)?
+                .iter()
+                .fold(message.date, |date, one| date.max(one.date + 1))
+        }
+        _ => message.date = message.date.max(version + 1),
+    }
+    if let Some(number) = insert(
+        writer,
+        (own, now),
+        &message,
+        (details != Details::default()).then_some((own, &details)),
+    )? {
         private.queue_message(peer, number, now)?;
         if peer.account().is_some() && private.chat_devices(own, now)?.len() > 1 {
             private.queue_message(Peer::Account(own), number, now)?;
         }
     }
-    Ok(message)
+    Ok(message.id)
 }
 
 /// Stores a message from another Tox client.
@@ -128,13 +188,104 @@ pub(super) fn direct(own: Account, message: &StoredMessage) -> Option<DirectMess
         to,
         date: message.date,
         text: message.text.clone(),
-        file: message.body.file().and_then(|file| {
-            Some(SharedFile {
-                size: file.size,
-                secret: file.secret.clone()?,
-            })
-        }),
+        file: shared_file(&message.body),
     })
+}
+
+pub(super) fn shared_file(body: &MessageBody) -> Option<SharedFile> {
+    let file = body.file()?;
+    Some(SharedFile {
+        size: file.size,
+        secret: file.secret.clone()?,
+    })
+}
+
+/// Adds a stored message or event to a batch and its extension.
+pub(super) fn pack(
+    private: Private<'_>,
+    own: Account,
+    message: &StoredMessage,
+    (batch, more): (&mut Batch, &mut Extension),
+) -> Result<(), StoreError> {
+    let list = if message.text.is_empty() {
+        &mut more.events
+    } else {
+        &mut batch.messages
+    };
+    list.extend(direct(own, message));
+    more.details.extend(
+        private
+            .details(message.number)?
+            .map(|one| (message.id, one.details)),
+    );
+    Ok(())
+}
+
+/// The text and body to store for a received message or event; `None` if it is neither.
+pub(super) fn content(
+    private: Private<'_>,
+    peer: Peer,
+    (text, file): (&str, Option<&SharedFile>),
+    is_event: bool,
+) -> Result<Option<(String, MessageBody)>, StoreError> {
+    Ok(match (checked(text), file) {
+        _ if is_event => text
+            .is_empty()
+            .then_some((String::new(), MessageBody::Text)),
+        (Err(_), _) => None,
+        (Ok(text), Some(file)) => Some(files::incoming(
+            private,
+            peer,
+            (&text, file.size),
+            Some(file.secret.clone()),
+        )?),
+        (Ok(text), None) => Some((text, MessageBody::Text)),
+    })
+}
+
+/// Stores a direct message whose sender may send it, and returns whether it is new.
+pub(super) fn accept(
+    writer: &Writer<'_>,
+    (own, now): (Account, Millis),
+    (one, details): (&DirectMessage, Option<&Details>),
+    via_tox: bool,
+) -> Result<bool, StoreError> {
+    let (outgoing, is_event) = (
+        one.from == own,
+        details.is_some_and(|one| one.event.is_some()),
+    );
+    let (peer, status) = if outgoing {
+        (Peer::Account(one.to), Delivery::Sent)
+    } else {
+        (Peer::Account(one.from), Delivery::Delivered)
+    };
+    let Some((text, body)) = content(
+        writer.private(),
+        peer,
+        (&one.text, one.file.as_ref()),
+        is_event,
+    )?
+    else {
+        return Ok(false);
+    };
+    let message = StoredMessage {
+        number: 0,
+        peer,
+        id: one.id,
+        outgoing,
+        date: one.date.min(MAX_DATE),
+        via_tox,
+        status,
+        text,
+        body,
+    };
+    Ok(insert(
+        writer,
+        (own, now),
+        &message,
+        details.map(|details| (one.from, details)),
+    )?
+    .is_some())
 }
 
 /// Applies a batch from a device of a contact or of the user. Returns the IDs to acknowledge.
@@ -142,7 +293,7 @@ pub(super) fn receive(
     writer: &Writer<'_>,
     (own, now): (Account, Millis),
     sender: Device,
-    batch: &Batch,
+    (batch, more): (&Batch, &Extension),
     via_tox: bool,
 ) -> Result<Vec<MessageId>, MessageError> {
     let private = writer.private();
@@ -150,55 +301,45 @@ pub(super) fn receive(
     let own_device = (sender.0 == own)
         .then(|| OwnDevices::load(private, own).map(|all| all.approval(sender.1)))
         .transpose()?;
-    for one in &batch.messages {
+    let is_approved = own_device == Some(DeviceApproval::Approved);
+    for one in batch.messages.iter().chain(&more.events) {
         let outgoing = one.from == own;
         let peer = if outgoing { one.to } else { one.from };
         let is_allowed = (one.to == own) != outgoing
-            && (own_device == Some(DeviceApproval::Approved)
-                || sender.0 == one.from && own_device != Some(DeviceApproval::Denied));
-        let Some(text) = checked(&one.text).ok().filter(|_| is_allowed) else {
-            continue;
-        };
+            && (is_approved || sender.0 == one.from && own_device != Some(DeviceApproval::Denied));
         let has_moved = successors::suspension(private, peer)?.is_some();
-        if writer.denies_account(peer)? || has_moved && sender.0 != own {
+        if !is_allowed || writer.denies_account(peer)? || has_moved && sender.0 != own {
             continue;
         }
-        let (peer, date) = (Peer::Account(peer), one.date.min(MAX_DATE));
-        let status = if outgoing {
-            Delivery::Sent
-        } else {
-            Delivery::Delivered
-        };
-        let (text, body) = match &one.file {
-            Some(file) => {
-                files::incoming(private, peer, (&text, file.size), Some(file.secret.clone()))?
-            }
-            None => (text, MessageBody::Text),
-        };
-        let message = StoredMessage {
-            number: 0,
-            peer,
-            id: one.id,
-            outgoing,
-            date,
-            via_tox,
-            status,
-            text,
-            body,
-        };
+        let details = more
+            .details
+            .iter()
+            .find(|(id, _)| *id == one.id)
+            .map(|(_, details)| details);
+        let (peer, is_new) = (
+            Peer::Account(peer),
+            accept(writer, (own, now), (one, details), via_tox)?,
+        );
         let is_removed = private
             .contact(peer)?
             .is_some_and(|one| one.state == ContactState::Removed);
         // Another of the user's devices has a conversation with this account.
-        if store(private, &message, now)?.is_some() && sender.0 == own && !is_removed && !has_moved
-        {
+        if is_new && sender.0 == own && !is_removed && !has_moved {
             contacts::add(writer, (peer, None), now)?;
         }
+    }
+    for (peer, state) in more.conversations.iter().filter(|_| is_approved) {
+        conversation::merge(writer, *peer, *state)?;
     }
     for id in &batch.acks {
         acknowledged(private, (own, now), sender, *id, via_tox)?;
     }
-    Ok(batch.messages.iter().map(|one| one.id).collect())
+    Ok(batch
+        .messages
+        .iter()
+        .chain(&more.events)
+        .map(|one| one.id)
+        .collect())
 }
 
 fn acknowledged(

@@ -1,17 +1,24 @@
-//! Reads the Tox IDs and the outbox carriers in the feeds of contacts and of the user.
+//! Reads the Tox IDs, chat pair keys and outboxes in the feeds of contacts, group members and the user.
 
-use ourspace_e2ee::{Invalid, Type, chat, device::ToxDevice, envelope, post::PostId};
-use ourspace_protocol::{account::Account, carrier::Carrier, time::Millis, tox::Peer};
+use ourspace_e2ee::{
+    Invalid, Type,
+    chat::{self, Batch},
+    device::ToxDevice,
+    envelope,
+    post::PostId,
+    prekey,
+};
+use ourspace_protocol::carrier::Carrier;
 use ourspace_store::{CarrierState, Writer};
 
-use super::{MessageError, history};
-use crate::home::Home;
+use super::{MessageError, groups::exchange, history, readers::Here};
+use crate::{friends::prekeys::Prekeys, home::Home};
 
 /// The most carriers of one transaction.
-const BATCH: usize = 64;
+const BATCH: usize = 256;
 
 /// Processes the carriers that have arrived, and returns whether there were any.
-pub(super) fn read(home: &Home, own: Account, now: Millis) -> Result<bool, MessageError> {
+pub(super) fn read(home: &Home, here: Here) -> Result<bool, MessageError> {
     let mut any = false;
     while !home
         .store()
@@ -22,9 +29,31 @@ pub(super) fn read(home: &Home, own: Account, now: Millis) -> Result<bool, Messa
     {
         any = true;
         home.store().write(|writer| {
-            for id in writer.private().carriers(CarrierState::Chat, BATCH)? {
-                let state = carrier(writer, (own, now), id)?.unwrap_or(CarrierState::Invalid);
-                writer.private().set_state(id, Some(state))?;
+            let (private, keys, mut all) = (writer.private(), Prekeys::load(home)?, Vec::new());
+            for id in private.carriers(CarrierState::Chat, BATCH)? {
+                let item = private.carrier(id)?;
+                let payload = item
+                    .as_ref()
+                    .and_then(Carrier::read)
+                    .map(|one| one.payload)
+                    .unwrap_or_default();
+                all.push((
+                    payload.first() != Some(&prekey::PAIRS_TYPE),
+                    item.map(|one| one.written()),
+                    id,
+                    payload,
+                ));
+            }
+            // Keys come first, and a member's last messages before their leaving.
+            all.sort_unstable();
+            for (_, _, id, payload) in all {
+                private.set_state(
+                    id,
+                    Some(
+                        carrier(writer, (here, &keys), id, &payload)?
+                            .unwrap_or(CarrierState::Invalid),
+                    ),
+                )?;
             }
             Ok::<_, MessageError>(())
         })?;
@@ -35,50 +64,76 @@ pub(super) fn read(home: &Home, own: Account, now: Millis) -> Result<bool, Messa
 /// The new state of a carrier, or the reason to drop it.
 type Outcome = Result<Result<CarrierState, Invalid>, MessageError>;
 
-fn carrier(writer: &Writer<'_>, (own, now): (Account, Millis), id: PostId) -> Outcome {
+fn carrier(
+    writer: &Writer<'_>,
+    (here, keys): (Here, &Prekeys),
+    id: PostId,
+    payload: &[u8],
+) -> Outcome {
     let (private, account) = (writer.private(), id.0);
-    let Some(Carrier { payload, .. }) = private.carrier(id)?.as_ref().and_then(Carrier::read)
-    else {
-        return Ok(Err(Invalid::Format));
-    };
-    if Type::of(&payload) == Some(Type::ToxDevice) {
-        return Ok(match ToxDevice::verify(&payload) {
+    if Type::of(payload) == Some(Type::ToxDevice) {
+        return Ok(match ToxDevice::verify(payload) {
             Ok(device) if device.account == account => private
                 .put_tox_device(&device)
                 .map(|_| Ok(CarrierState::Done))?,
             other => other.and(Err(Invalid::Signature)),
         });
     }
-    if account != own && !private.is_contact(Peer::Account(account))? {
-        return Ok(Ok(CarrierState::Ignored));
+    if payload.first() == Some(&prekey::PAIRS_TYPE) {
+        let has_new = keys.receive(writer, (account, here.own), payload)?;
+        if has_new == Ok(true) {
+            private.requeue(account, CarrierState::OtherReaders)?;
+        }
+        private.put_acks(id, &[])?;
+        return Ok(has_new.map(|_| CarrierState::Done));
     }
-    let pairs = private.pair_keys(account)?;
-    let opened = chat::unpack(&payload).and_then(|envelopes| {
-        let open = |envelope| envelope::open(envelope, &pairs, id).transpose();
-        envelopes
-            .into_iter()
-            .filter_map(open)
-            .collect::<Result<Vec<_>, _>>()
-    });
-    let (opened, mut ids) = match opened {
-        Ok(opened) => (opened, Vec::new()),
-        Err(error) => return Ok(Err(error)),
-    };
-    for (message, signer) in &opened {
-        if let Some(batch) = &message.chat {
-            ids.extend(history::receive(
+    outbox(writer, (here, keys), id, payload)
+}
+
+fn outbox(
+    writer: &Writer<'_>,
+    (here, keys): (Here, &Prekeys),
+    id: PostId,
+    payload: &[u8],
+) -> Outcome {
+    let (private, account) = (writer.private(), id.0);
+    let pairs = [
+        keys.pair_keys(private, account)?,
+        private.pair_keys(account)?,
+    ]
+    .concat();
+    let open = |envelope| envelope::open(envelope, &pairs, id).transpose();
+    let opened: Vec<_> =
+        match chat::unpack(payload).and_then(|all| all.into_iter().filter_map(open).collect()) {
+            Ok(opened) => opened,
+            Err(error) => return Ok(Err(error)),
+        };
+    let (is_locked, mut is_early, mut acks) =
+        (opened.is_empty() && payload.len() > 1, false, Vec::new());
+    for (message, signer) in opened {
+        let (sender, batch, more) = (
+            (account, signer),
+            message.chat.unwrap_or_default(),
+            message.more,
+        );
+        match here.talks_to(private, account)? {
+            true => acks.extend(history::receive(
                 writer,
-                (own, now),
-                (account, *signer),
-                batch,
+                (here.own, here.now),
+                sender,
+                (&batch, &more),
                 false,
-            )?);
+            )?),
+            false => is_early |= batch != Batch::default() || !more.events.is_empty(),
+        }
+        for update in &more.groups {
+            is_early |= exchange::receive(writer, here, sender, update, false)?.is_early;
         }
     }
-    private.put_acks(id, &ids)?;
-    Ok(Ok(if opened.is_empty() {
-        CarrierState::OtherReaders
-    } else {
-        CarrierState::Done
+    private.put_acks(id, &acks)?;
+    Ok(Ok(match is_early {
+        true => CarrierState::Ignored,
+        false if is_locked => CarrierState::OtherReaders,
+        false => CarrierState::Done,
     }))
 }

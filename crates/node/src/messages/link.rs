@@ -1,5 +1,7 @@
 //! The Tox side of the message service: the friend list, presence and the sending window.
 
+mod groups;
+
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -9,6 +11,7 @@ use data_encoding::BASE64_NOPAD;
 use ourspace_e2ee::{
     chat::{Batch, Packet},
     device::ToxDevice,
+    extension::{ExtendedPacket, Extension},
 };
 use ourspace_protocol::{
     account::Account,
@@ -46,6 +49,8 @@ pub(super) struct Connection {
     pub(super) account: Option<Account>,
     /// When the user stops counting as typing to this device.
     typing_until: Option<Millis>,
+    /// Whether it has been asked for the entries of the groups as they are now.
+    is_synced: bool,
 }
 
 #[derive(Default)]
@@ -54,6 +59,10 @@ pub(super) struct Link {
     pub(super) status: ToxStatus,
     /// A key can have several routes, because anyone can publish any Tox ID.
     routes: BTreeMap<ToxKey, Vec<Route>>,
+    /// The devices of group members. Unless they are contacts too, they cannot call or write directly.
+    members: BTreeMap<ToxKey, Vec<history::Device>>,
+    /// The number of the last group entry that was considered for sending.
+    last_entry: Option<i64>,
     pub(super) connections: BTreeMap<ToxKey, Connection>,
 }
 
@@ -75,25 +84,28 @@ impl Link {
         }
     }
 
-    pub(super) fn send_packet(&self, key: ToxKey, packet: &Packet) {
+    pub(super) fn send_packet(&self, key: ToxKey, packet: &impl serde::Serialize) {
         if let Ok(json) = serde_json::to_string(packet) {
             self.send(ToxCommand::Packet(key, json));
         }
     }
 
-    pub(super) fn send_batch(&self, key: ToxKey, own: Account, chat: Batch) {
+    pub(super) fn send_batch(&self, key: ToxKey, own: Account, (chat, more): (Batch, Extension)) {
         self.send_packet(
             key,
-            &Packet {
-                chat,
-                ..Packet::new(own)
+            &ExtendedPacket {
+                packet: Packet {
+                    chat,
+                    ..Packet::new(own)
+                },
+                more,
             },
         );
     }
 
     /// Names the user's account to an OurSpace device, which needs that for files and calls.
     pub(super) fn greet(&self, key: ToxKey, own: Account) {
-        if self.routes(key).iter().any(|(_, device)| device.is_some()) {
+        if self.devices(key).next().is_some() {
             self.send_packet(key, &Packet::new(own));
         }
     }
@@ -163,16 +175,32 @@ impl Link {
                 }
             }
         }
+        self.load_members(reader, id, here)?;
+        self.set_friends(wanted, name, here.own);
+        Ok(())
+    }
+
+    fn set_friends(
+        &mut self,
+        mut wanted: BTreeMap<ToxKey, Option<(ToxId, String)>>,
+        name: String,
+        own: Account,
+    ) {
+        for key in self.members.keys() {
+            wanted.entry(*key).or_default();
+        }
         self.connections.retain(|key, _| wanted.contains_key(key));
         self.connections
+            .values_mut()
+            .for_each(|one| one.is_synced = false);
+        self.connections
             .keys()
-            .for_each(|key| self.greet(*key, here.own));
+            .for_each(|key| self.greet(*key, own));
         self.send(ToxCommand::Name(name));
         let wanted = wanted
             .into_iter()
             .map(|(key, request)| ToxContact { key, request });
         self.send(ToxCommand::Contacts(wanted.collect()));
-        Ok(())
     }
 
     /// Sends each connected device the queued messages that it lacks. Returns the files to offer to
@@ -189,6 +217,12 @@ impl Link {
             for (peer, device) in routes.filter(|(peer, _)| waiting.contains(peer)) {
                 let mut pending = private.pending_messages(*peer, None)?;
                 pending.retain(|one| device.is_none_or(|device| !one.receipts.contains(&device)));
+                if let Some((account, device)) = peer.account().zip(*device)
+                    && private.prekey(account, device)?.is_none()
+                {
+                    let restricted = private.messages_needing_prekey(*peer)?;
+                    pending.retain(|one| !restricted.contains(&one.message.number));
+                }
                 // An offer that nobody answers must not hold up text.
                 let (offers, others): (Vec<_>, Vec<_>) = pending
                     .into_iter()
@@ -210,15 +244,12 @@ impl Link {
         }
         let mut offers = Vec::new();
         for (key, message) in batches {
-            match history::direct(here.own, &message) {
-                Some(direct) => self.send_batch(
-                    key,
-                    here.own,
-                    Batch {
-                        messages: vec![direct],
-                        acks: Vec::new(),
-                    },
-                ),
+            match message.peer.account() {
+                Some(_) => {
+                    let (mut batch, mut more) = Default::default();
+                    history::pack(private, here.own, &message, (&mut batch, &mut more))?;
+                    self.send_batch(key, here.own, (batch, more));
+                }
                 None if message.body.file().is_some() => offers.push((key, message)),
                 None => self.send(ToxCommand::Text(key, message.number, message.text)),
             }
@@ -263,8 +294,11 @@ impl Link {
     }
 
     pub(super) fn connected_devices(&self) -> BTreeSet<Account> {
-        let routes = self.connections.keys().flat_map(|key| self.routes(*key));
-        routes.filter_map(|(_, device)| *device).collect()
+        self.connections
+            .keys()
+            .flat_map(|key| self.devices(*key))
+            .map(|(_, device)| device)
+            .collect()
     }
 
     pub(super) fn chat_status(&self) -> ChatStatus {

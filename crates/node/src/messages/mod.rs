@@ -1,9 +1,13 @@
-//! Direct messages (`spec/12-messages.md`).
+//! Direct messages (`spec/12-messages.md`) and group chats (`spec/16-chats.md`).
 //!
 //! ```text
 //! contacts   the peers that messages are exchanged with, and their requests
 //! history    stores new messages and acknowledgements, from any source
-//! outbox     writes the outbox carriers, and publishes this device's Tox ID
+//! changes    applies reactions, edits, deletions and timers; `conversation` has drafts and mutes
+//! groups     membership, and the exchange of entries
+//! requests   first messages and invitations for strangers, which travel through mailboxes
+//! readers    the devices that can be encrypted to
+//! outbox     writes the outbox carriers, and publishes this device's Tox ID and prekey
 //! retired    removes the Tox IDs and outboxes that revoked and expired devices have left
 //! inbox      reads the outbox carriers and Tox IDs of others
 //! link       the Tox client's friend list, presence and sending window
@@ -20,26 +24,37 @@
 
 mod call_client;
 mod calls;
+pub(crate) mod changes;
 pub(crate) mod contacts;
+pub(crate) mod conversation;
 mod downloads;
 mod error;
 pub(crate) mod files;
+pub(crate) mod groups;
 pub(crate) mod history;
 mod inbox;
 mod link;
 mod messenger;
 mod outbox;
+pub(crate) mod readers;
+pub(crate) mod requests;
 mod retired;
 pub(crate) mod service;
 mod uploads;
 pub(crate) mod view;
+mod view_details;
 
 pub use call_client::{CallAction, CallClient, CallError, CallFrames, CallState, CallView};
-pub use error::MessageError;
+pub use error::{ChatError, MessageError};
 pub use files::OpenFile;
+pub use groups::{
+    ChatChange, ChatState,
+    view::{ChatMember, ChatView},
+};
 pub use messenger::{ChatStatus, Inputs, Messenger, ToxState, ToxStatus, tox_secret};
 pub use ourspace_e2ee::chat::{MAX_FILE, MAX_TEXT, MessageId};
 pub use ourspace_store::{CallOutcome, CallRecord, ContactState, Delivery};
 pub(crate) use outbox::DEVICES as KNOWN_DEVICES;
 pub(crate) use retired::tidy as tidy_retired_devices;
 pub use view::{AccountChanges, ContactView, Download, FileView, MessageView, parse_id};
+pub use view_details::{ConversationDetails, MessageExtras, Quote, ReactionView};

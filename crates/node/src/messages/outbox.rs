@@ -1,316 +1,114 @@
-//! Writes this device's carriers: its Tox ID, and the outbox with the messages and acknowledgements
-//! that Tox could not deliver.
+//! Writes this device's carriers: its Tox ID, its prekey, and the outbox with what Tox could not deliver.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    iter::Peekable,
-};
+mod plan;
+pub(super) mod slots;
 
-use ourspace_e2ee::{
-    chat::{self, Batch, MAX_OUTBOX, SMALL_FILE},
-    device::ToxDevice,
-    envelope,
-    file::encrypted_size,
-    message::Message,
-};
+use std::collections::BTreeSet;
+
+use ourspace_e2ee::{device::ToxDevice, prekey};
 use ourspace_protocol::{
     account::Account,
-    carrier::{Carrier, Detached, MAX_FILES},
-    feed::{
-        model::{ItemId, Stamped},
-        state::FeedState as _,
-    },
-    hash::sha256,
+    carrier::Carrier,
+    feed::{model::Stamped, state::FeedState as _},
     time::Millis,
     tox::{Peer, ToxId},
 };
-use ourspace_store::{Delivery, MessageBody, Pending, Private, Recipient, StoreError};
+use ourspace_store::{CarrierState, ContactState, MessageBody, StoreError};
 
-use super::{MessageError, history};
+pub(super) use super::readers::Here;
+use super::{
+    MessageError,
+    conversation::{self, Conversation},
+    groups::Group,
+};
 use crate::{
+    attach,
     device_trust::{self, OwnDevices},
-    friends::{
-        FriendError,
-        session::{self, Session},
-    },
+    friends::{prekeys::Prekeys, session},
     home::Home,
 };
+use plan::Plan;
 
-/// The number of outbox carriers of a device.
-pub(super) const CARRIERS: usize = 4;
-/// The most JSON of an envelope, after its first message.
-const ENVELOPE_BYTES: usize = 16 * 1024;
-const ENVELOPE_ACKS: usize = 512;
-/// How long Tox has to deliver a message to a connected device.
-const TOX_TIMEOUT: Millis = 2_000;
+const DAY: Millis = 24 * 3_600_000;
 /// How long a message that one device has waits for the others.
-const RETENTION: Millis = 30 * 24 * 3_600 * 1_000;
+const RETENTION: Millis = 30 * DAY;
+/// How long a group's entry stays in the outbox.
+const GROUP_RETENTION: Millis = 14 * DAY;
 /// The most messages that a new device of the user gets.
 const BACKFILL: usize = 1_000;
 /// The settings with the fingerprint of the published outbox, and with the user's known devices.
 const PUBLISHED: &str = "messages.outbox";
 pub(crate) const DEVICES: &str = "messages.devices";
-
 /// The setting with the time at which a revoked device's Tox ID was taken out of the profile.
 pub(super) const REPLACE_TOX_ID: &str = "messages.tox_id_removed";
+/// The setting that is present once the prekeys that release 0.2.0 skipped are queued.
+const UPGRADED: &str = "chat.upgraded";
 
-/// The content of one envelope.
-struct Planned {
-    to: Account,
-    batch: Batch,
-    /// The numbers of its messages.
-    numbers: Vec<i64>,
-}
-
-impl Planned {
-    /// The ciphertexts that mirrors should store with it. The user's own devices use Tox instead.
-    fn files(&self, private: Private<'_>, own: Account) -> Result<Vec<Detached>, StoreError> {
-        let mut listed = Vec::new();
-        for file in self
-            .batch
-            .messages
-            .iter()
-            .filter_map(|one| one.file.as_ref())
-        {
-            let (cid, size) = (file.secret.cid, encrypted_size(file.size));
-            if self.to != own && file.size <= SMALL_FILE && private.has_file(cid)? {
-                listed.push(Detached { cid, size });
-            }
-        }
-        Ok(listed)
-    }
-}
-
-/// This device, and the time.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Here {
-    pub(super) own: Account,
-    pub(super) device: Account,
-    pub(super) now: Millis,
-}
-
-impl Here {
-    /// The devices of an account that can read an envelope from this one.
-    fn readers(self, private: Private<'_>, account: Account) -> Result<Vec<Recipient>, StoreError> {
-        if account != self.own && !private.is_contact(Peer::Account(account))? {
-            return Ok(Vec::new());
-        }
-        let mut devices = private.recipients_of(account)?;
-        devices.retain(|one| one.expires >= self.now && one.device != self.device);
-        if account == self.own {
-            let own = OwnDevices::load(private, account)?;
-            devices.retain(|one| own.reads_messages(one.device));
-        }
-        Ok(devices)
-    }
-}
-
-/// The envelopes to publish, in order of priority, and their fingerprint. `connected` are the
-/// devices that Tox reaches.
-fn plan(
-    private: Private<'_>,
-    here: Here,
-    connected: &BTreeSet<Account>,
-) -> Result<(Vec<Planned>, Option<[u8; 32]>), StoreError> {
-    let mut acks: BTreeMap<Account, Vec<_>> = BTreeMap::new();
-    for (account, id) in private.acks()? {
-        acks.entry(account).or_default().push(id);
-    }
-    for account in private
-        .outbox_recipients()?
-        .into_iter()
-        .filter_map(Peer::account)
-    {
-        acks.entry(account).or_default();
-    }
-    let (mut ranked, mut state) = (Vec::new(), Vec::new());
-    for (to, acks) in acks {
-        let readers = here.readers(private, to)?;
-        let mut due = private.pending_messages(Peer::Account(to), None)?;
-        due.retain(|one| {
-            let mut lacking = readers
-                .iter()
-                .filter(|reader| !one.receipts.contains(&reader.device));
-            lacking.any(|reader| {
-                !connected.contains(&reader.device) || one.queued.abs_diff(here.now) >= TOX_TIMEOUT
-            })
-        });
-        if readers.is_empty() || due.is_empty() && acks.is_empty() {
-            continue;
-        }
-        state.extend(
-            readers
-                .iter()
-                .flat_map(|one| [&one.device.0[..], &one.created.to_be_bytes()].concat()),
-        );
-        state.extend(
-            acks.iter()
-                .chain(due.iter().map(|one| &one.message.id))
-                .flat_map(|id| id.0),
-        );
-        // A device that never returns must not hold up new messages, nor one recipient the others.
-        due.sort_by_key(|one| {
-            (
-                !one.receipts.is_empty(),
-                (!one.receipts.is_empty()).then_some(-one.message.number),
-            )
-        });
-        ranked.extend(split(here.own, to, &acks, &due).into_iter().enumerate());
-    }
-    ranked.sort_by_key(|(turn, _)| *turn);
-    let epoch = private.heads(here.own)?.epoch().to_be_bytes();
-    let fingerprint =
-        (!state.is_empty()).then(|| sha256(&[&state[..], &here.device.0, &epoch].concat()));
-    Ok((
-        ranked.into_iter().map(|(_, planned)| planned).collect(),
-        fingerprint,
-    ))
-}
-
-fn split(own: Account, to: Account, acks: &[chat::MessageId], due: &[Pending]) -> Vec<Planned> {
-    let new = |acks: &[_]| Planned {
-        to,
-        batch: Batch {
-            messages: Vec::new(),
-            acks: acks.to_vec(),
-        },
-        numbers: Vec::new(),
-    };
-    let mut all: Vec<Planned> = acks.chunks(ENVELOPE_ACKS).map(new).collect();
-    let mut size = all
-        .last()
-        .map_or(ENVELOPE_BYTES, |last| last.batch.acks.len() * 25);
-    for Pending { message, .. } in due {
-        let Some(direct) = history::direct(own, message) else {
-            continue;
-        };
-        let bytes = serde_json::to_vec(&direct).map_or(0, |json| json.len() + 1);
-        size += bytes;
-        if size > ENVELOPE_BYTES {
-            all.push(new(&[]));
-            size = bytes;
-        }
-        if let Some(last) = all.last_mut() {
-            last.batch.messages.push(direct);
-            last.numbers.extend((to != own).then_some(message.number));
-        }
-    }
-    all
-}
-
-/// Publishes the outbox if its content has changed, and returns whether it has.
+/// Publishes the outbox if its content has changed, and returns whether it has. `connected` are the
+/// devices that Tox reaches. `here` has the time to sign with, and `clock` is the uncorrected one.
 pub(super) fn publish(
     home: &Home,
-    here: Here,
+    (here, clock): (Here, Millis),
     connected: &BTreeSet<Account>,
 ) -> Result<bool, MessageError> {
     let reader = home.store().read()?;
-    if plan(reader.private()?, here, connected)?.1 == reader.setting(PUBLISHED)?.flatten() {
+    if Plan::new(reader.private()?, (here, clock), connected)?.fingerprint
+        == reader.setting(PUBLISHED)?.flatten()
+    {
         return Ok(false);
     }
     drop(reader);
     session::run(home, here.now, None, |session| {
         session.publish_device_key()?;
-        let (planned, fingerprint) = plan(session.private, here, connected)?;
-        session.writer.put_setting(PUBLISHED, &fingerprint)?;
-        let (mut planned, mut sent) = (planned.into_iter().peekable(), BTreeSet::new());
-        for number in 0..CARRIERS {
-            sent.extend(fill(session, here, number, &mut planned)?);
-        }
-        for recipient in session.private.outbox_recipients()? {
-            if recipient
-                .account()
-                .is_none_or(|account| account == here.own)
-            {
-                continue;
-            }
-            for Pending { message, .. } in session.private.pending_messages(recipient, None)? {
-                match (sent.contains(&message.number), message.status) {
-                    (true, Delivery::Waiting) => {
-                        session
-                            .private
-                            .advance_message(message.number, Delivery::Sent, false)?
-                    }
-                    (false, Delivery::Sent) => session.private.retract_message(message.number)?,
-                    _ => {}
-                }
-            }
-        }
-        Ok(())
+        let plan = Plan::new(session.private, (here, clock), connected)?;
+        session.writer.put_setting(PUBLISHED, &plan.fingerprint)?;
+        let published = slots::write(session, &plan)?;
+        Ok(plan.record_delivery(session.private, here.own, &published)?)
     })?;
     Ok(true)
 }
 
-/// Fills one carrier with the next envelopes, and returns the numbers of their messages. A carrier
-/// whose content and readers are unchanged is not published again.
-fn fill(
-    session: &mut Session<'_>,
-    here: Here,
-    number: usize,
-    planned: &mut Peekable<impl Iterator<Item = Planned>>,
-) -> Result<Vec<i64>, FriendError> {
-    let (private, id) = (
-        session.private,
-        session.fixed_id(&format!("outbox/{number}")),
-    );
-    let (mut envelopes, mut files, mut numbers, mut content) =
-        (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-    while let Some(one) = planned.peek() {
-        let listed = one.files(private, here.own)?;
-        envelopes.push(seal(session, here, one, id)?);
-        if chat::pack(&envelopes).len() > MAX_OUTBOX || files.len() + listed.len() > MAX_FILES {
-            envelopes.pop();
-            break;
-        }
-        files.extend(listed);
-        content.extend(serde_json::to_vec(&one.batch).unwrap_or_default());
-        let pairs = here
-            .readers(private, one.to)?
-            .into_iter()
-            .filter_map(|one| one.pair);
-        content.extend(pairs.flat_map(|key| key.0));
-        numbers.extend(planned.next().into_iter().flat_map(|one| one.numbers));
-    }
-    let (name, old) = (
-        format!("{PUBLISHED}/{number}"),
-        private.carrier((here.own, id))?,
-    );
-    let fingerprint = |payload: &[u8]| sha256(&[&content, payload].concat());
-    let is_current = match old.as_ref().and_then(Carrier::read) {
-        Some(old) if envelopes.is_empty() => old.payload == chat::pack(&[]),
-        Some(old) => {
-            old.files == files && private.setting(&name)? == Some(fingerprint(&old.payload))
-        }
-        None => envelopes.is_empty(),
+/// Rotates the prekey of a device that uses encryption, if that is due. True if it has published one.
+pub(super) fn rotate(home: &Home, here: Here) -> Result<bool, MessageError> {
+    let reader = home.store().read()?;
+    let private = reader.private()?;
+    let Some(this) = private
+        .recipients_of(here.own)?
+        .into_iter()
+        .find(|one| one.device == here.device)
+    else {
+        return Ok(false);
     };
-    if !is_current {
-        let payload = chat::pack(&envelopes);
-        session.writer.put_setting(&name, &fingerprint(&payload))?;
-        session.overwrite(id, &Carrier { payload, files })?;
+    let (keys, published) = (
+        Prekeys::load(home)?,
+        prekey::verify(&session::published_prekey(private, here.own, here.device)?).ok(),
+    );
+    let is_current = keys
+        .newest()
+        .zip(published.as_ref())
+        .is_some_and(|(secret, key)| secret.is_published_as(key))
+        && keys
+            == keys.rotated(
+                published.as_ref(),
+                (this.epoch, here.now),
+                &mut attach::rng()?,
+            );
+    let is_upgraded = private.setting::<bool>(UPGRADED)?.is_some();
+    drop(reader);
+    if !is_upgraded {
+        home.store().write(|writer| {
+            let private = writer.private();
+            private
+                .recipients()?
+                .iter()
+                .try_for_each(|one| private.requeue(one.account, CarrierState::Locked))?;
+            writer.put_setting(UPGRADED, &true)
+        })?;
     }
-    Ok(numbers)
-}
-
-fn seal(
-    session: &mut Session<'_>,
-    here: Here,
-    planned: &Planned,
-    id: ItemId,
-) -> Result<Vec<u8>, FriendError> {
-    let mut readers = here.readers(session.private, planned.to)?;
-    session.pair(&mut readers)?;
-    let pairs: Vec<_> = readers.into_iter().filter_map(|one| one.pair).collect();
-    let message = Message {
-        chat: Some(planned.batch.clone()),
-        ..Message::default()
-    };
-    Ok(envelope::seal(
-        &message,
-        &pairs,
-        (here.own, id),
-        &session.identity.device,
-        &mut session.rng,
-    )?)
+    Ok(!is_current
+        && session::run(home, here.now, None, |session| session.prekey())?
+            .1
+            .is_some())
 }
 
 /// Publishes this device's Tox ID under its current grant, unless that is done. The first one also
@@ -369,8 +167,38 @@ pub(super) fn backfill(home: &Home, here: Here) -> Result<(), StoreError> {
         for message in private.find_messages(BACKFILL, |one| {
             one.peer.account().is_some() && !matches!(one.body, MessageBody::Call(_))
         })? {
-            private.queue_message(Peer::Account(here.own), message.number, here.now)?;
+            // A request would be accepted there, and a timer would start again.
+            if private
+                .contact(message.peer)?
+                .is_some_and(|one| one.state == ContactState::Incoming)
+                || private
+                    .details(message.number)?
+                    .is_some_and(|one| one.details.timer.is_some())
+            {
+                continue;
+            }
+            let events = private
+                .message_events(message.peer, message.id)?
+                .into_iter()
+                .map(|one| one.number);
+            events.chain([message.number]).try_for_each(|number| {
+                private.queue_message(Peer::Account(here.own), number, here.now)
+            })?;
         }
+        for one in Conversation::all(private)? {
+            conversation::change(writer, one.peer, here.now, |_| {})?;
+        }
+        for group in Group::all(private)?
+            .iter()
+            .filter(|group| group.has(here.own))
+        {
+            private
+                .operations(group.id)?
+                .iter()
+                .try_for_each(|one| private.queue_entry(one.id, None, here.now))?;
+        }
+        // The device may have asked for the groups' messages before it was approved.
+        private.requeue(here.own, CarrierState::Ignored)?;
         writer.put_setting(DEVICES, &devices)
     })
 }
@@ -388,11 +216,15 @@ pub(super) fn expire(home: &Home, here: Here) -> Result<(), StoreError> {
             );
         }
     }
+    let has_groups = reader.private()?.last_entry()? > 0;
     drop(reader);
-    if expired.is_empty() {
+    if expired.is_empty() && !has_groups {
         return Ok(());
     }
     home.store().write(|writer| {
+        writer
+            .private()
+            .expire_entries(here.now.saturating_sub(GROUP_RETENTION))?;
         expired
             .into_iter()
             .try_for_each(|(recipient, number)| writer.private().unqueue_message(recipient, number))

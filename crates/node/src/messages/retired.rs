@@ -1,6 +1,6 @@
 //! Removes what revoked and expired devices have left in the user's feed.
 
-use ourspace_e2ee::{chat, device::ToxDevice};
+use ourspace_e2ee::device::ToxDevice;
 use ourspace_protocol::{
     account::Account,
     carrier::Carrier,
@@ -12,7 +12,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Private, StoreError};
 
-use super::outbox::{CARRIERS, REPLACE_TOX_ID};
+use super::outbox::{REPLACE_TOX_ID, slots};
 use crate::{
     device_trust,
     friends::{FriendError, session},
@@ -49,7 +49,7 @@ pub(crate) fn tidy(home: &Home, own: Account, now: Millis) -> Result<bool, Frien
         }
         outboxes
             .into_iter()
-            .try_for_each(|id| session.overwrite(id, &Carrier::new(chat::pack(&[]))))
+            .try_for_each(|id| session.overwrite(id, &slots::empty()))
     })?;
     Ok(published.is_some())
 }
@@ -87,15 +87,14 @@ fn old_outboxes(
         .map(|one| &one.get().grant)
         .filter(|one| one.epoch < epoch || one.expires_at < now)
     {
-        for number in 0..CARRIERS {
-            let id = session::fixed_id(&format!("outbox/{number}"), grant.device);
+        for id in slots::carrier_ids(private, own, grant.device)? {
             let item = private
                 .carrier((own, id))?
                 .filter(|item| item.written() + RETENTION < now);
             let is_full = item
                 .as_ref()
                 .and_then(Carrier::read)
-                .is_some_and(|one| one.payload != chat::pack(&[]));
+                .is_some_and(|one| one.payload.len() > 1);
             old.extend(is_full.then_some(id));
         }
     }

@@ -14,14 +14,15 @@ use std::{
 use ourspace_protocol::{seams::Tox, time::Millis, tox::ToxKey};
 
 use super::{
-    ChatStatus, MessageError,
+    ChatError, ChatStatus, MessageError,
     calls::Calls,
-    contacts,
+    changes, contacts,
     downloads::Downloads,
-    inbox,
+    groups, inbox,
     link::Link,
     messenger::{Input, Inputs, Messenger, ToxState},
     outbox::{self, Here},
+    requests,
     uploads::Uploads,
     view,
 };
@@ -80,6 +81,11 @@ struct Schedule {
     next_expiry: Millis,
     next_files: Millis,
     next_progress: Millis,
+    next_upkeep: Millis,
+    /// When a message disappears, or a response to a group member is due.
+    next_timer: Option<Millis>,
+    /// The store's generation when the prekey was last checked.
+    rotated: Option<u64>,
     /// The loop ticks until then, and sleeps afterwards.
     awake_until: Millis,
     /// Since when every round has had an error.
@@ -169,7 +175,12 @@ impl Service<'_> {
         } else if let Some(since) = self.due.failing_since {
             Duration::from_millis(now.saturating_sub(since)).clamp(ACTIVE_TICK, MAX_BACKOFF)
         } else {
-            Duration::from_millis(self.due.next_expiry.saturating_sub(now))
+            Duration::from_millis(
+                self.due
+                    .next_expiry
+                    .min(self.due.next_timer.unwrap_or(Millis::MAX))
+                    .saturating_sub(now),
+            )
         }
     }
 
@@ -179,6 +190,7 @@ impl Service<'_> {
             self.sync(),
             self.sync_files(),
             self.sync_call(),
+            self.upkeep(),
             self.publish(),
         ];
         let since = self.due.failing_since.unwrap_or(self.here.now);
@@ -231,6 +243,7 @@ impl Service<'_> {
         self.link.expire_typing(here.now);
         if here.now >= self.due.next_expiry {
             (self.due.next_expiry, self.due.configured) = (here.now + EXPIRY_INTERVAL, None);
+            self.due.rotated = None;
             outbox::expire(
                 home,
                 Here {
@@ -246,7 +259,7 @@ impl Service<'_> {
             }
             outbox::backfill(home, here)?;
         }
-        if inbox::read(home, here.own, here.now)? {
+        if inbox::read(home, here)? {
             (self.due.next_files, self.due.last_input.0) = (0, here.now);
             self.changed();
         }
@@ -264,6 +277,7 @@ impl Service<'_> {
             self.due.configured = generation;
             self.disconnect(|_| true);
         }
+        self.link.deliver_entries(reader.private()?, here)?;
         for (key, message) in self.link.deliver(reader.private()?, here)? {
             self.uploads.offer(&self.link, key, message);
         }
@@ -273,6 +287,46 @@ impl Service<'_> {
                 self.host.published();
             }
             self.due.announced = generation;
+        }
+        Ok(())
+    }
+
+    /// Runs the timers of messages, maintains groups, sends requests and rotates the prekey.
+    fn upkeep(&mut self) -> Result<(), MessageError> {
+        let (home, Here { own, now, .. }) = (self.home, self.here);
+        let has_fired = self.due.next_timer.take_if(|at| *at <= now).is_some();
+        if now < self.due.next_upkeep && !has_fired {
+            return Ok(());
+        }
+        self.due.next_upkeep = now + MIN_INTERVAL;
+        let has_expired = changes::run_timers(home, now)?;
+        self.due.next_timer = home.store().read()?.private()?.next_message_timer(now)?;
+        if groups::manage::maintain(home, own, now).map_err(ChatError::into_message)?
+            || has_expired
+            || has_fired
+        {
+            (self.due.last_input.0, self.due.awake_until) = (now, now + ACTIVE);
+            self.changed();
+        }
+        let (generation, signing_time) = (
+            Some(home.store().read()?.private()?.generation()?),
+            self.host.signing_time(),
+        );
+        if self.due.rotated != generation
+            && outbox::rotate(
+                home,
+                Here {
+                    now: signing_time,
+                    ..self.here
+                },
+            )?
+        {
+            self.host.published();
+        }
+        self.due.rotated = generation;
+        if requests::send(home, own, signing_time)? {
+            self.host.published();
+            self.messenger.notify();
         }
         Ok(())
     }
@@ -345,11 +399,17 @@ impl Service<'_> {
         if now < self.due.next_publish || self.due.last_input.0 + ACTIVE < now && !was_blocked {
             return Ok(());
         }
-        let here = Here {
-            now: self.host.signing_time(),
-            ..self.here
-        };
-        let result = outbox::publish(self.home, here, &self.link.connected_devices());
+        let result = outbox::publish(
+            self.home,
+            (
+                Here {
+                    now: self.host.signing_time(),
+                    ..self.here
+                },
+                now,
+            ),
+            &self.link.connected_devices(),
+        );
         if result.is_err() != was_blocked {
             if let Err(error) = &result {
                 tracing::warn!(%error, "could not publish messages");

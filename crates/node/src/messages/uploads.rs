@@ -13,7 +13,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Delivery, KeptFile, Private, StoreError, StoredMessage};
 
-use super::{MessageError, files, link::Link};
+use super::{MessageError, files, groups::exchange::takes_part, link::Link};
 use crate::home::Home;
 
 const BLOCK: u64 = 512 * 1024;
@@ -62,12 +62,12 @@ impl Uploads {
         (key, own): (ToxKey, Account),
         wanted: &[MessageId],
     ) -> Result<(), StoreError> {
-        let Some(asker @ Peer::Account(account)) = link.peer_of(key) else {
+        let Some((account, _)) = link.device_of(key) else {
             return Ok(());
         };
         for id in wanted.iter().take(MAX_WANTED) {
             for message in private.messages_with_id(*id)? {
-                if (message.peer == asker || account == own)
+                if (account == own || takes_part(private, account, (message.peer, message.date))?)
                     && self.0.keys().filter(|(other, _)| *other == key).count() < MAX_REQUESTED
                     && message
                         .body

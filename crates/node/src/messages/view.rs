@@ -13,7 +13,10 @@ use ourspace_store::{
 };
 use serde::Serialize;
 
-use super::{ChatStatus, files};
+use super::{
+    ChatStatus, changes, files,
+    view_details::{ConversationDetails, MessageExtras},
+};
 use crate::{
     friends::devices,
     read::{self, ReadError},
@@ -50,6 +53,9 @@ pub struct MessageView {
     /// (all of their devices), or `paused` (this device cannot publish).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub waiting: Option<&'static str>,
+    /// Its reply, reactions and timer.
+    #[serde(flatten)]
+    pub extras: MessageExtras,
 }
 
 /// The file of a message.
@@ -113,11 +119,8 @@ impl MessageView {
             file,
             call,
             contact: message.peer,
-            from: if message.outgoing {
-                Peer::Account(own)
-            } else {
-                message.peer
-            },
+            from: changes::author(private, own, &message)?,
+            extras: MessageExtras::new(private, (own, now), &message)?,
             date: rfc3339(private.message_time(&message)?),
             waiting: waiting(private, &message, now)?,
             via: if message.via_tox { "tox" } else { "feed" },
@@ -204,6 +207,9 @@ pub struct ContactView {
     /// Changes to their account.
     #[serde(flatten)]
     pub changes: AccountChanges,
+    /// The settings and the state of the conversation.
+    #[serde(flatten)]
+    pub details: ConversationDetails,
 }
 
 /// Changes to a contact's account.
@@ -232,11 +238,19 @@ pub(crate) fn contact(
         },
         None => AccountChanges::default(),
     };
+    let (details, expired) = (
+        ConversationDetails::new(reader, (own, now), &one)?,
+        private.expired_messages(now)?,
+    );
     Ok(ContactView {
         id,
         changes,
         account: id.account(),
-        display_name: name(reader, id)?,
+        display_name: details
+            .chat
+            .as_ref()
+            .map_or_else(|| name(reader, id), |chat| Ok(chat.name.clone()))?,
+        details,
         state: one.state,
         online: status.online.contains(&id),
         typing: status.typing.contains(&id),
@@ -245,6 +259,7 @@ pub(crate) fn contact(
         last: private
             .messages(id, None, 1)?
             .pop()
+            .filter(|last| !expired.contains(&last.number))
             .map(|last| MessageView::new(private, (own, now), last, status))
             .transpose()?,
     })

@@ -40,7 +40,10 @@ const GROUPS: [(&str, &[&str]); 13] = [
         "Bluesky, Mastodon and Nostr",
         &["connect", "connections", "disconnect"],
     ),
-    ("Friends and messages", &["friend", "audience", "message"]),
+    (
+        "Friends and messages",
+        &["friend", "audience", "message", "chat"],
+    ),
     (
         "Payments and names",
         &["pay", "balance", "payments", "chain", "name"],

@@ -71,7 +71,10 @@ isGreen(first)
 const moved = async () => (await picture(bea)).filter((value, at) => Math.abs(value - first[at]) > 40).length > 20
 for (let tries = 0; !(await moved()); tries++) assert.ok(tries < 300, 'the picture stands still')
 assert.equal((await ada.seen()).received[0], muted)
+await bea.setViewportSize({ width: 390, height: 800 })
+assert.ok((await bea.locator('#call canvas').boundingBox()).height > 450, 'the video does not fill a phone')
 if (job.shots) await bea.screenshot({ path: join(job.shots, 'calls-video.png') })
+await bea.setViewportSize({ width: 1280, height: 800 })
 
 await bea.button('Small view')
 if (job.shots) await bea.screenshot({ path: join(job.shots, 'calls-small.png') })
@@ -97,7 +100,7 @@ await ada.says('Call ended')
 for (const page of [ada, bea]) await page.button('Close')
 
 await ada.setInputFiles('#files', job.photo)
-await ada.button('Send files')
+await ada.button('Send')
 await bea.waitForFunction(() => document.querySelector('.bubble img[alt="<b>.jpg"]')?.naturalWidth === 64, null, { polling: 100 })
 await inspect(bea, 'photo')
 

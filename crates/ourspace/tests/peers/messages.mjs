@@ -35,6 +35,7 @@ async function inspect(page, name) {
 }
 
 async function write(page, text) {
+  await page.locator('#attach').waitFor()
   await page.fill('#message', text)
   await page.press('#message', 'Enter')
 }
@@ -56,10 +57,11 @@ await shows(ada, 'Message requests')
 await ada.locator('#messages .badge').waitFor()
 await inspect(ada, 'requests')
 await ada.locator('.contact', { hasText: 'Bea' }).click()
-assert.equal(await ada.locator('.bubble').count(), 0)
-await press(ada, 'Accept')
 await bubble(ada, markup).waitFor()
-await bubble(bea, 'Delivered').waitFor()
+await shows(bea, 'Waiting for them to accept')
+await inspect(ada, 'request')
+await press(ada, 'Accept')
+await bea.getByRole('img', { name: 'Delivered' }).waitFor()
 for (const page of [ada, bea]) await page.locator('.online').waitFor()
 
 await ada.fill('#message', 'W')
@@ -83,6 +85,7 @@ assert.deepEqual(await bea.locator('.bubble a').evaluateAll((all) => all.map((li
 assert.equal(await bea.locator('#messages .badge').count(), 0)
 ada.once('dialog', (dialog) => dialog.accept())
 await bubble(ada, 'Welcome').getByRole('button').click()
+await press(ada, 'Delete from this device')
 await bubble(ada, 'Welcome').waitFor({ state: 'detached' })
 
 await browser.close()

@@ -227,28 +227,13 @@ impl Private<'_> {
         peer: Peer,
         only: Option<MessageId>,
     ) -> Result<Vec<Option<Cid>>, StoreError> {
-        let (peer, id) = (peer.as_bytes(), only.map(|id| id.0));
-        self.execute(
-            "DELETE FROM message_outbox WHERE message IN
-               (SELECT number FROM message WHERE peer = ?1 AND text <> '' AND id = coalesce(?2, id))",
-            params![peer, id],
-        )?;
         let sql =
-            "SELECT file_cid FROM message WHERE peer = ?1 AND text <> '' AND id = coalesce(?2, id)";
-        let deleted = self.all(sql, params![peer, id], |row| {
-            Ok(row
-                .get_ref(0)?
-                .as_blob()
-                .ok()
-                .and_then(|cid| Cid::from_bytes(cid).ok()))
-        })?;
-        self.execute(
-            "UPDATE message SET text = '', file_size = NULL, file_state = NULL, file_cid = NULL, file_key = NULL,
-               call = NULL, call_seconds = NULL
-             WHERE peer = ?1 AND text <> '' AND id = coalesce(?2, id)",
-            params![peer, id],
-        )?;
-        Ok(deleted)
+            "SELECT number FROM message WHERE peer = ?1 AND text <> '' AND id = coalesce(?2, id)";
+        self.erase_messages(&self.all(
+            sql,
+            params![peer.as_bytes(), only.map(|id| id.0)],
+            |row| Ok(row.get(0)?),
+        )?)
     }
 
     /// Adds a message to the outbox.

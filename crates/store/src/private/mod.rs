@@ -15,6 +15,7 @@ macro_rules! redacted_debug {
 
 pub(crate) mod address_book;
 mod carriers;
+pub(crate) mod chats;
 pub(crate) mod contact_topics;
 pub(crate) mod contacts;
 mod drafts;
@@ -26,8 +27,10 @@ mod friends;
 pub(crate) mod items;
 pub(crate) mod keys;
 pub(crate) mod message_body;
+pub(crate) mod message_details;
 pub(crate) mod messages;
 pub(crate) mod notices;
+pub(crate) mod prekeys;
 mod recovery;
 
 use ourspace_protocol::{account::Account, grant::SignedGrant, heads::Heads, verify::Verified};
@@ -127,7 +130,7 @@ impl Private<'_> {
 /// A JSON column. The error leaves out its text, which may be secret.
 fn json<T: DeserializeOwned>(row: &Row<'_>, column: usize) -> Result<T, StoreError> {
     serde_json::from_str(&row.get::<_, String>(column)?)
-        .map_err(|_| StoreError::damaged("data of another network".to_owned()))
+        .map_err(|_| StoreError::damaged("private data".to_owned()))
 }
 
 /// An unsigned column.

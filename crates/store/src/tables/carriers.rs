@@ -44,6 +44,7 @@ pub(crate) fn add(conn: &Connection, account: i64, item: &Item) -> Result<(), St
             "INSERT OR REPLACE INTO carrier (address, id, date, has_files, state)
              SELECT address, ?2, ?3, ?4, iif(EXISTS (SELECT 1 FROM follow WHERE account = ?1)
                AND NOT EXISTS (SELECT 1 FROM membership WHERE address = account.address)
+               AND account.address NOT IN chat_member
                AND NOT EXISTS (SELECT 1 FROM contact WHERE peer = account.address), ?5, ?6)
              FROM account WHERE number = ?1",
         )?;

@@ -60,6 +60,8 @@ const SCHEMAS: &[(&str, &str)] = schemas![
     "item",
     "magnets",
     "addresses",
+    "chat",
+    "chat-list",
     "message",
     "message-contact",
     "message-contacts",

@@ -10,12 +10,19 @@ use axum::{
     response::{IntoResponse as _, Response},
     routing::{get, post},
 };
-use ourspace_node::messages::{MAX_FILE, parse_id};
+use ourspace_node::{
+    api::FileOptions,
+    messages::{MAX_FILE, parse_id},
+};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tokio::task::spawn_blocking;
 
-use super::{Access, answer::Problem, messages::needs_messages};
+use super::{
+    Access,
+    answer::Problem,
+    messages::{message_id, needs_messages},
+};
 use crate::{files, state::AppState, uploads::spool};
 
 const SEND: &str = "/contacts/{contact}/files";
@@ -32,6 +39,9 @@ struct Options {
     name: String,
     #[serde(default)]
     original: bool,
+    #[serde(default)]
+    voice: bool,
+    reply_to: Option<String>,
 }
 
 async fn send(
@@ -43,14 +53,16 @@ async fn send(
 ) -> Response {
     let sent = async {
         needs_messages(access)?;
+        let mut how = FileOptions::default();
+        (how.original, how.voice, how.reply_to) = (
+            options.original,
+            options.voice,
+            message_id(options.reply_to.as_ref())?,
+        );
         let file = spool(body.into_data_stream(), app.node.home().path(), MAX_FILE).await?;
         let send = move || {
-            app.node.send_file(
-                app.node.addressee(&contact)?,
-                &options.name,
-                file,
-                options.original,
-            )
+            app.node
+                .send_file_with(app.node.addressee(&contact)?, &options.name, file, how)
         };
         let message = spawn_blocking(send).await.map_err(Problem::failed)??;
         Ok((StatusCode::CREATED, Json(message)).into_response())
@@ -93,7 +105,9 @@ pub(super) fn described(problem: &Value, message: &Value) -> [(&'static str, Val
         "parameters": [
             contact,
             { "name": "name", "in": "query", "required": true, "description": "Its name.", "schema": { "type": "string" } },
-            { "name": "original", "in": "query", "description": "Keep a photo's metadata.", "schema": { "type": "boolean" } },
+            { "name": "original", "in": "query", "description": "Keep the metadata of a photo or video.", "schema": { "type": "boolean" } },
+            { "name": "voice", "in": "query", "description": "Send audio as a voice note.", "schema": { "type": "boolean" } },
+            { "name": "reply_to", "in": "query", "description": "The ID of the message that it answers.", "schema": { "type": "string" } },
         ],
         "requestBody": { "content": { "application/octet-stream": bytes } },
         "responses": { "201": message, "4XX": problem, "5XX": problem },

@@ -1,8 +1,8 @@
 //! Routes for direct messages and contacts. All of them need a token with the messages scope.
 
 use ourspace_node::{
-    api::Addressee,
-    messages::{MessageError, MessageId, parse_id},
+    api::{Addressee, MessageChange},
+    messages::{ChatError, MessageError, MessageId, parse_id},
 };
 use serde::Deserialize;
 
@@ -18,7 +18,7 @@ pub(super) const ROUTES: &[Route] = &[
     route(
         ("GET", "/contacts"),
         "List contacts, requests and conversations. This and the following routes need a token with access to messages. \
-         A contact is an address, a name, a Tox ID, or the Tox key of a known contact.",
+         A contact is an address, a name, a Tox ID, or the Tox key of a known contact. For messages and settings it can be a group's ID.",
         Some("message-contacts"),
         contacts,
     ),
@@ -44,6 +44,7 @@ pub(super) const ROUTES: &[Route] = &[
         &[
             LIMIT,
             ("before", "Only messages before the one with this ID."),
+            ("around", "The messages around the one with this ID."),
         ],
     ),
     taking(
@@ -66,6 +67,39 @@ pub(super) const ROUTES: &[Route] = &[
         "Delete a message from this device, and cancel its delivery.",
         None,
         delete,
+    ),
+    route(
+        ("GET", "/contacts/{contact}"),
+        "Get the state and the settings of a conversation.",
+        Some("message-contact"),
+        get,
+    ),
+    taking(
+        route(
+            ("PATCH", "/contacts/{contact}"),
+            "Mute a conversation, make its messages disappear, or save a draft.",
+            Some("message-contact"),
+            configure,
+        ),
+        "conversation_change",
+    ),
+    taking(
+        route(
+            ("PATCH", "/contacts/{contact}/messages/{message_id}"),
+            "Edit your message, or set or remove your reaction to any.",
+            Some("message"),
+            change,
+        ),
+        "message_change",
+    ),
+    route(
+        (
+            "DELETE",
+            "/contacts/{contact}/messages/{message_id}/everyone",
+        ),
+        "Delete your message for everyone.",
+        None,
+        |call| apply(call, MessageChange::Delete),
     ),
     route(
         ("POST", "/contacts/{contact}/read"),
@@ -133,6 +167,24 @@ pub(super) const ROUTES: &[Route] = &[
 #[serde(deny_unknown_fields)]
 struct NewMessage {
     text: String,
+    reply_to: Option<String>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Change {
+    Text(String),
+    Reaction(String),
+}
+
+impl From<ChatError> for Problem {
+    fn from(error: ChatError) -> Self {
+        match error {
+            ChatError::Message(error) => error.into(),
+            ChatError::Unknown => Self::new(axum::http::StatusCode::NOT_FOUND, error),
+            error => Self::refused(error),
+        }
+    }
 }
 
 impl From<MessageError> for Problem {
@@ -170,7 +222,7 @@ impl ApiCall {
     }
 }
 
-fn message_id(text: Option<&String>) -> Result<Option<MessageId>, Problem> {
+pub(super) fn message_id(text: Option<&String>) -> Result<Option<MessageId>, Problem> {
     text.map(|text| parse_id(text).ok_or_else(Problem::absent))
         .transpose()
 }
@@ -185,13 +237,37 @@ fn contacts(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn add(call: &ApiCall) -> Result<Answer, Problem> {
-    let (node, to) = (&call.app.node, call.addressee()?);
-    node.add_contact(to)?;
-    Answer::of(
-        &call
-            .snapshot()?
-            .contact(to.peer, &node.daemon().chat_status())?,
-    )
+    call.app.node.add_contact(call.addressee()?)?;
+    get(call)
+}
+
+fn get(call: &ApiCall) -> Result<Answer, Problem> {
+    let (peer, status) = (call.addressee()?.peer, call.app.node.daemon().chat_status());
+    Answer::of(&call.snapshot()?.contact(peer, &status)?)
+}
+
+fn configure(call: &ApiCall) -> Result<Answer, Problem> {
+    call.app
+        .node
+        .change_conversation(call.addressee()?.peer, &call.object()?)?;
+    get(call)
+}
+
+fn change(call: &ApiCall) -> Result<Answer, Problem> {
+    call.needs_messages()?;
+    match call.object()? {
+        Change::Text(text) => apply(call, MessageChange::Edit(text)),
+        Change::Reaction(emoji) => apply(call, MessageChange::React(emoji)),
+    }
+}
+
+fn apply(call: &ApiCall, change: MessageChange) -> Result<Answer, Problem> {
+    let peer = call.addressee()?.peer;
+    let id = message_id(call.path.get("message_id"))?.ok_or_else(Problem::absent)?;
+    call.app
+        .node
+        .change_message(peer, id, change)?
+        .map_or(Ok(Answer::done()), |one| Answer::of(&one))
 }
 
 fn remove(call: &ApiCall) -> Result<Answer, Problem> {
@@ -204,6 +280,12 @@ fn list(call: &ApiCall) -> Result<Answer, Problem> {
         call.addressee()?.peer,
         message_id(call.query.get("before"))?,
     );
+    let before = match message_id(call.query.get("around"))? {
+        Some(id) => call
+            .snapshot()?
+            .message_after(peer, id, call.limit()?.div_ceil(2))?,
+        None => before,
+    };
     let status = call.app.node.daemon().chat_status();
     Answer::of(
         &call
@@ -213,8 +295,14 @@ fn list(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn send(call: &ApiCall) -> Result<Answer, Problem> {
-    let (to, NewMessage { text }) = (call.addressee()?, call.object()?);
-    Ok(Answer::of(&call.app.node.send_message(to, &text)?)?.made())
+    let (to, NewMessage { text, reply_to }) = (call.addressee()?, call.object()?);
+    Ok(Answer::of(
+        &call
+            .app
+            .node
+            .send_reply(to, &text, message_id(reply_to.as_ref())?)?,
+    )?
+    .made())
 }
 
 fn delete(call: &ApiCall) -> Result<Answer, Problem> {

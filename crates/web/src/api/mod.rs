@@ -7,6 +7,7 @@
 mod admin;
 mod answer;
 mod call;
+mod chats;
 mod connections;
 mod contacts;
 mod describe;
@@ -135,6 +136,7 @@ fn routes() -> impl Iterator<Item = &'static Route> {
         .chain(names::ROUTES)
         .chain(friends::ROUTES)
         .chain(messages::ROUTES)
+        .chain(chats::ROUTES)
         .chain(tor::ROUTES)
         .chain(gittorrent::ROUTES)
         .chain(export::ROUTES)

@@ -9,7 +9,10 @@ use axum::{
     response::Response,
     routing::{get, post},
 };
-use ourspace_node::messages::{MAX_FILE, MessageId, parse_id};
+use ourspace_node::{
+    api::FileOptions,
+    messages::{MAX_FILE, MessageId, parse_id},
+};
 use ourspace_protocol::tox::Peer;
 use serde::Deserialize;
 
@@ -28,7 +31,7 @@ pub(super) fn router() -> Router<Arc<AppState>> {
 #[derive(Default)]
 struct Upload {
     files: Vec<(String, File)>,
-    original: bool,
+    options: FileOptions,
 }
 
 async fn upload(mut body: Multipart, scratch: &std::path::Path) -> Result<Upload, PageError> {
@@ -41,7 +44,12 @@ async fn upload(mut body: Multipart, scratch: &std::path::Path) -> Result<Upload
             Some(name) => upload
                 .files
                 .push((name, spool(field, scratch, MAX_FILE).await?)),
-            None => upload.original |= field.name() == Some("original"),
+            // Only the names of other fields count, so none is read into memory.
+            None => match field.name().unwrap_or_default() {
+                "original" => upload.options.original = true,
+                "voice" => upload.options.voice = true,
+                name => upload.options.reply_to = name.strip_prefix("reply-").and_then(parse_id),
+            },
         }
     }
     Ok(upload)
@@ -51,10 +59,10 @@ async fn send(request: PageRequest, Path(id): Path<String>, body: Multipart) -> 
     let upload = upload(body, request.home().path()).await;
     request
         .answer(move |request| {
-            let (to, Upload { files, original }) =
+            let (to, Upload { files, options }) =
                 (request.node().addressee(&peer(&id)?.to_string())?, upload?);
             for (name, file) in files {
-                request.node().send_file(to, &name, file, original)?;
+                request.node().send_file_with(to, &name, file, options)?;
             }
             Ok(request.lead(&format!("/messages/{}", to.peer)))
         })

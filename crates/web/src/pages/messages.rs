@@ -1,4 +1,4 @@
-//! The list of conversations, and one conversation.
+//! The list of conversations, and what the pages of messages share.
 
 use std::sync::Arc;
 
@@ -13,8 +13,8 @@ use axum::{
 use ourspace_node::{
     api::settings::TOX_EXPLAINED,
     messages::{
-        CallOutcome, ContactState, ContactView, Delivery, Download, MessageError, MessageView,
-        ToxState, ToxStatus, parse_id,
+        CallOutcome, ChatError, ContactState, ContactView, MessageError, MessageView, ToxState,
+        ToxStatus, parse_id,
     },
 };
 use ourspace_protocol::{account::Account, tox::Peer};
@@ -24,17 +24,16 @@ use super::{
     error::PageError,
     request::{PageRequest, Shell, go, html},
 };
-use crate::{files::media_path, i18n::Locale, site, state::AppState, view::View};
+use crate::{i18n::Locale, state::AppState, view::View};
 
 /// The messages of one page.
-const PAGE: usize = 100;
+pub(super) const PAGE: usize = 100;
 
 pub(super) fn router() -> Router<Arc<AppState>> {
     Router::new()
         .route("/messages", get(list).post(add))
         .route("/messages/explained", post(explained))
         .route("/messages/call", get(call_panel))
-        .route("/messages/{peer}", get(conversation).post(send))
         .route("/messages/{peer}/typing", post(typing))
         .route("/messages/{peer}/delete", post(delete))
         .route("/messages/{peer}/remove", post(remove))
@@ -60,25 +59,53 @@ impl From<MessageError> for PageError {
     }
 }
 
-struct Tox {
-    status: ToxStatus,
-    explained: bool,
-    tor_only: bool,
+impl From<ChatError> for PageError {
+    fn from(error: ChatError) -> Self {
+        Self::known(match error {
+            ChatError::Message(error) => return error.into(),
+            ChatError::Unknown | ChatError::NotAMember(_) => return Self::absent(),
+            ChatError::NotJoined | ChatError::NotInGroup => "chat-not-member",
+            ChatError::NotAdmin | ChatError::NotOwner => "chat-not-allowed",
+            ChatError::Full => "chat-full",
+            ChatError::TooManyGroups => "chat-too-many",
+            ChatError::Name => "chat-name-invalid",
+            ChatError::Picture(_) => "chat-picture-invalid",
+            ChatError::Voice => "voice-invalid",
+            ChatError::OldDevice => "message-unsupported",
+            other => return Self::refused(other),
+        })
+    }
+}
+
+pub(super) struct Tox {
+    pub(super) status: ToxStatus,
+    pub(super) explained: bool,
+    pub(super) tor_only: bool,
 }
 
 /// A contact with its name and picture.
-struct Row {
-    contact: ContactView,
-    name: String,
-    face: String,
+pub(super) struct Row {
+    pub(super) contact: ContactView,
+    pub(super) name: String,
+    pub(super) face: String,
+    /// The age of its last message, in words.
+    age: String,
 }
 
 impl Row {
-    fn new(view: &View<'_>, contact: ContactView) -> Result<Self, PageError> {
+    pub(super) fn new(view: &View<'_>, contact: ContactView) -> Result<Self, PageError> {
         let (fallback, face) = match contact.id {
             Peer::Account(account) => view
                 .person(account)
                 .map(|person| (person.name, person.face))?,
+            id if contact
+                .details
+                .chat
+                .as_ref()
+                .is_some_and(|chat| chat.picture) =>
+            {
+                (String::new(), format!("/chats/{id}/picture"))
+            }
             Peer::Tox(key) => {
                 let seed = Account(key.0.first_chunk().copied().unwrap_or_default());
                 (
@@ -90,12 +117,30 @@ impl Row {
         let name = Some(contact.display_name.clone()).filter(|name| !name.is_empty());
         Ok(Self {
             name: name.unwrap_or(fallback),
+            age: contact
+                .last
+                .as_ref()
+                .map(|last| age(view, last))
+                .unwrap_or_default(),
             face,
             contact,
         })
     }
 
     fn preview(&self, words: &Locale) -> String {
+        let (details, is_request) = (
+            &self.contact.details,
+            self.contact.state == ContactState::Incoming,
+        );
+        if details.chat.is_some() && is_request {
+            return words.t("chat-invitation");
+        }
+        if !details.draft.is_empty() {
+            return words.x(
+                "message-draft",
+                &details.draft.chars().take(200).collect::<String>(),
+            );
+        }
         let last = self.contact.last.as_ref().map(|last| text(*words, last));
         last.as_ref()
             .unwrap_or(&self.contact.note)
@@ -106,7 +151,7 @@ impl Row {
 }
 
 /// The text of a message, or the description of a call in the user's language.
-fn text(words: Locale, message: &MessageView) -> String {
+pub(super) fn text(words: Locale, message: &MessageView) -> String {
     let Some(call) = message.call else {
         return message.text.clone();
     };
@@ -122,26 +167,6 @@ fn text(words: Locale, message: &MessageView) -> String {
         0 => outcome,
         seconds => format!("{outcome} · {}:{:02}", seconds / 60, seconds % 60),
     }
-}
-
-/// Splits a text into pieces, and says of each whether it is a web address.
-fn links(text: &str) -> Vec<(String, bool)> {
-    let mut pieces = Vec::new();
-    for word in text.split_inclusive(char::is_whitespace) {
-        let is_end = |c: char| {
-            c.is_whitespace() || ".,;:!?\"'".contains(c) || c == ')' && !word.contains('(')
-        };
-        let (url, rest) = word.split_at(word.trim_end_matches(is_end).len());
-        match url::Url::parse(url).is_ok()
-            && ["https://", "http://"]
-                .iter()
-                .any(|scheme| url.starts_with(scheme))
-        {
-            true => pieces.extend([(url.to_owned(), true), (rest.to_owned(), false)]),
-            false => pieces.push((word.to_owned(), false)),
-        }
-    }
-    pieces
 }
 
 /// The unread missed calls: the link, name and age of each.
@@ -181,51 +206,12 @@ impl List {
     }
 }
 
-#[derive(Template)]
-#[template(path = "conversation.html")]
-struct Conversation {
-    shell: Shell,
-    tox: Tox,
-    row: Row,
-    /// Each with its age in words.
-    messages: Vec<(MessageView, String)>,
-}
-
-impl Conversation {
-    fn pieces(&self, message: &MessageView) -> Vec<(String, bool)> {
-        links(&text(self.shell.words, message))
-    }
-
-    fn waiting(&self, why: &str) -> String {
-        self.shell.words.t(match why {
-            "moved" => "message-waiting-moved",
-            "expired" => "message-waiting-expired",
-            _ => "message-waiting-paused",
-        })
-    }
-
-    /// Whether a file's name stands for an `image`, `audio` or `video` that browsers show.
-    fn is_media(name: &str, kind: &str) -> bool {
-        site::kind(&media_path(name)).mime.starts_with(kind)
-    }
-
-    fn older(&self) -> Option<&str> {
-        let first = self
-            .messages
-            .first()
-            .filter(|_| self.messages.len() == PAGE);
-        first.map(|(message, _)| message.id.as_str())
-    }
-}
-
 /// The fields of all queries and forms here.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 struct Fields {
     q: String,
-    before: String,
     whom: String,
-    text: String,
     id: String,
 }
 
@@ -241,10 +227,11 @@ async fn list(request: PageRequest, Query(Fields { q, .. }): Query<Fields>) -> R
                 (request.view(&snapshot)?, request.words, q.trim().to_owned());
             let mut contacts = Vec::new();
             if query.is_empty() {
-                contacts = snapshot.contacts(&status)?;
+                contacts = snapshot.conversations(&status)?;
             } else {
                 for found in snapshot.search_messages(&query, PAGE)? {
-                    let contact = snapshot.contact(found.contact, &status)?;
+                    let mut contact = snapshot.contact(found.contact, &status)?;
+                    contact.details.draft.clear();
                     contacts.push(ContactView {
                         last: Some(found),
                         unread: 0,
@@ -276,71 +263,20 @@ async fn list(request: PageRequest, Query(Fields { q, .. }): Query<Fields>) -> R
         .await
 }
 
-async fn conversation(
-    request: PageRequest,
-    Path(id): Path<String>,
-    Query(fields): Query<Fields>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let (node, peer) = (request.node(), peer(&id)?);
-            let unread = request
-                .snapshot()?
-                .contact(peer, &Default::default())?
-                .unread;
-            if unread > 0 && node.daemon().messenger().is_some() {
-                node.mark_messages_read(peer)?;
-            }
-            let (snapshot, status) = (request.snapshot()?, node.daemon().chat_status());
-            let view = request.view(&snapshot)?;
-            let row = Row::new(&view, snapshot.contact(peer, &status)?)?;
-            let with_age = |one: MessageView| {
-                let age = age(&view, &one);
-                (one, age)
-            };
-            let messages = snapshot.messages(peer, parse_id(&fields.before), PAGE, &status)?;
-            html(&Conversation {
-                shell: request.shell(&view, "messages", row.name.clone())?,
-                tox: Tox {
-                    status: status.tox,
-                    explained: snapshot.setting(&TOX_EXPLAINED)?,
-                    tor_only: snapshot.is_tor_only()?,
-                },
-                messages: messages.into_iter().map(with_age).collect(),
-                row,
-            })
-        })
-        .await
-}
-
 async fn add(request: PageRequest, Form(Fields { whom, .. }): Form<Fields>) -> Response {
     request
         .answer(move |request| {
             let to = request.node().addressee(whom.trim())?;
-            request.node().add_contact(to)?;
-            Ok(go(&format!("/messages/{}", to.peer)))
-        })
-        .await
-}
-
-async fn send(
-    request: PageRequest,
-    Path(id): Path<String>,
-    Form(fields): Form<Fields>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let to = request.node().addressee(&peer(&id)?.to_string())?;
-            if request
+            // An account gets its request with the first message.
+            let is_request = request
                 .snapshot()?
                 .contact(to.peer, &Default::default())?
-                .changes
-                .moved
-            {
-                return Err(PageError::known("move-suspended"));
+                .state
+                == ContactState::Incoming;
+            if is_request || to.peer.account().is_none() {
+                request.node().add_contact(to)?;
             }
-            request.node().send_message(to, &fields.text)?;
-            Ok(request.lead(&format!("/messages/{}", to.peer)))
+            Ok(go(&format!("/messages/{}", to.peer)))
         })
         .await
 }

@@ -10,6 +10,8 @@ pub(crate) mod beginning;
 mod bookmarks;
 mod catch_up;
 mod chains;
+mod chat;
+mod chat_settings;
 mod compose;
 mod composer_state;
 mod connections;
@@ -116,6 +118,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .merge(payments_and_names())
         .merge(friends_and_groups())
         .merge(messages::router().merge(message_files::router()))
+        .merge(chat::router().merge(chat_settings::router()))
         .merge(settings_and_access().merge(recovery::router()))
         .merge(writing())
         .route("/live", get(hear))

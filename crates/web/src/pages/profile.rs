@@ -315,7 +315,9 @@ fn about(
             },
             subscribed: snapshot.subscriptions()?.contains(&account),
         },
-        follow: snapshot.follow(account)?,
+        follow: snapshot
+            .follow(account)?
+            .filter(|_| !snapshot.is_followed_for_group(account).unwrap_or(false)),
         friend: snapshot.friend_state(account)?,
         pinned: pinned
             .map(|item| view.post(account, &item))

@@ -35,7 +35,7 @@ pub(super) async fn unread(request: PageRequest) -> Response {
             if snapshot.unread_conversations()? > 0 {
                 all.extend(
                     snapshot
-                        .contacts(&ChatStatus::default())?
+                        .conversations(&ChatStatus::default())?
                         .into_iter()
                         .filter_map(|contact| message(&view, contact))
                         .take(NEWEST),
@@ -58,10 +58,19 @@ pub(super) async fn unread(request: PageRequest) -> Response {
 
 fn message(view: &View<'_>, contact: ContactView) -> Option<Unread> {
     let (id, body) = match contact.last {
+        _ if contact.details.muted => return None,
         _ if contact.state == ContactState::Incoming => (contact.id.to_string(), String::new()),
         // A call has its own notification.
         Some(last) if contact.unread > 0 && last.call.is_none() => {
-            (last.id, excerpt(&last.text, 140))
+            // The system would keep the text of a disappearing message.
+            (
+                last.id,
+                if last.extras.timer.is_some() {
+                    String::new()
+                } else {
+                    excerpt(&last.text, 140)
+                },
+            )
         }
         _ => return None,
     };
@@ -70,7 +79,7 @@ fn message(view: &View<'_>, contact: ContactView) -> Option<Unread> {
     } else {
         contact.display_name
     };
-    let (kind, key) = if contact.state.is_active() {
+    let (kind, key) = if contact.state != ContactState::Incoming {
         ("messages", "notify-message")
     } else {
         ("requests", "notify-message-request")

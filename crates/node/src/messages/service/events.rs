@@ -1,6 +1,10 @@
 //! Handles the events of the Tox client.
 
-use ourspace_e2ee::chat::{Batch, Packet};
+use ourspace_e2ee::{
+    chat::Batch,
+    extension::{ExtendedPacket, Extension},
+    group::Update,
+};
 use ourspace_protocol::{
     account::Account,
     seams::{FileEvent, ToxEvent, TransferId},
@@ -9,7 +13,13 @@ use ourspace_protocol::{
 use ourspace_store::{Contact, ContactState, Delivery, StoreError};
 
 use super::Service;
-use crate::messages::{MessageError, ToxState, contacts, history, link::Connection, outbox::Here};
+use crate::messages::{
+    MessageError, ToxState, contacts,
+    groups::{Group, exchange},
+    history,
+    link::Connection,
+    outbox::Here,
+};
 
 impl Service<'_> {
     pub(super) fn handle(&mut self, event: ToxEvent) -> Result<(), MessageError> {
@@ -130,8 +140,8 @@ impl Service<'_> {
     }
 
     fn packet(&mut self, key: ToxKey, json: &str) -> Result<(), MessageError> {
-        let (Ok(packet), Some(connection)) = (
-            serde_json::from_str::<Packet>(json),
+        let (Ok(ExtendedPacket { packet, more }), Some(connection)) = (
+            serde_json::from_str(json),
             self.link.connections.get_mut(&key),
         ) else {
             return Ok(());
@@ -151,14 +161,48 @@ impl Service<'_> {
             )?;
         }
         self.due.next_files = 0;
-        match packet.chat == Batch::default() {
+        more.groups
+            .iter()
+            .try_for_each(|update| self.group_update(key, update))?;
+        match packet.chat == Batch::default() && more.events.is_empty() {
             true => Ok(()),
-            false => self.batch(key, packet.account, &packet.chat),
+            false => self.batch(key, packet.account, (&packet.chat, &more)),
         }
     }
 
+    fn group_update(&self, key: ToxKey, update: &Update) -> Result<(), StoreError> {
+        let Some(sender) = self.link.device_of(key) else {
+            return Ok(());
+        };
+        let has_new = !update.entries.is_empty()
+            && self
+                .home
+                .store()
+                .write(|writer| exchange::receive(writer, self.here, sender, update, true))?
+                .has_new;
+        if has_new {
+            self.changed();
+        }
+        let reader = self.home.store().read()?;
+        let Some(group) = Group::load(reader.private()?, update.group.peer())? else {
+            return Ok(());
+        };
+        if has_new && update.partial {
+            self.link.request_entries(key, self.here.own, &group);
+        }
+        update.have.iter().try_for_each(|have| {
+            self.link
+                .supply_entries(reader.private()?, self.here, key, (&group, have))
+        })
+    }
+
     /// Acknowledges messages only after they are on disk.
-    fn batch(&self, key: ToxKey, account: Account, chat: &Batch) -> Result<(), MessageError> {
+    fn batch(
+        &self,
+        key: ToxKey,
+        account: Account,
+        chat: (&Batch, &Extension),
+    ) -> Result<(), MessageError> {
         let route = self
             .link
             .routes(key)
@@ -166,7 +210,7 @@ impl Service<'_> {
             .find(|(peer, _)| *peer == Peer::Account(account));
         let Some(device) = route
             .and_then(|(_, device)| *device)
-            .filter(|_| chat.is_valid())
+            .filter(|_| chat.0.is_valid() && chat.1.is_valid())
         else {
             return Ok(());
         };
@@ -181,10 +225,13 @@ impl Service<'_> {
             self.link.send_batch(
                 key,
                 own,
-                Batch {
-                    messages: Vec::new(),
-                    acks,
-                },
+                (
+                    Batch {
+                        messages: Vec::new(),
+                        acks,
+                    },
+                    Extension::default(),
+                ),
             );
             self.changed();
         }

@@ -16,6 +16,7 @@ mod backup;
 mod backups;
 mod balance;
 mod chain;
+mod chat;
 mod completions;
 mod connect;
 mod contacts;
@@ -174,6 +175,8 @@ pub(crate) enum Command {
     Audience(audience::Arguments),
     /// Send and read direct messages
     Message(message::Arguments),
+    /// Create, join and manage group chats
+    Chat(chat::Arguments),
     /// Send money to an account, or tip a post
     Pay(pay::Arguments),
     /// Show your balances, and how to receive money
@@ -378,6 +381,7 @@ fn dispatch(command: Command, context: &Context) -> Outcome {
         Command::Friend(arguments) => friend::run(&arguments, context),
         Command::Audience(arguments) => audience::run(&arguments, context),
         Command::Message(arguments) => message::run(&arguments, context),
+        Command::Chat(arguments) => chat::run(&arguments, context),
         Command::Pay(arguments) => pay::run(&arguments, context),
         Command::Balance(arguments) => balance::run(&arguments, context),
         Command::Payments(arguments) => payments::run(&arguments, context),

@@ -6,7 +6,7 @@ use ourspace_node::messages::{
 
 use crate::cli::format::{harmless, local_date, size};
 
-pub(super) fn lines<T>(all: &[T], line: fn(&T) -> String, empty: &str) -> String {
+pub(crate) fn lines<T>(all: &[T], line: fn(&T) -> String, empty: &str) -> String {
     match all {
         [] => empty.to_owned(),
         all => all.iter().map(line).collect::<Vec<_>>().join("\n"),
@@ -15,7 +15,7 @@ pub(super) fn lines<T>(all: &[T], line: fn(&T) -> String, empty: &str) -> String
 
 pub(super) fn message(one: &MessageView) -> String {
     let status = match one.status {
-        _ if one.from == one.contact => format!("from {}", one.from),
+        _ if !one.extras.outgoing => format!("from {}", one.from),
         _ if one.call.is_some() => format!("to {}", one.contact),
         Delivery::Declined => format!("to {} (declined)", one.contact),
         Delivery::Waiting => {
@@ -36,10 +36,11 @@ pub(super) fn message(one: &MessageView) -> String {
         .map(|line| format!("\n  {}", harmless(line)))
         .collect();
     format!(
-        "{}  {}  {status}{text}{}",
+        "{}  {}  {status}{text}{}{}",
         one.id,
         local_date(&one.date),
-        details(one)
+        details(one),
+        extras(one)
     )
 }
 
@@ -80,6 +81,7 @@ pub(super) fn contact(one: &ContactView) -> String {
     let state = match one.state {
         ContactState::Incoming => "request: accept it with `ourspace message add`",
         ContactState::Inactive | ContactState::Removed => "not a contact",
+        _ if one.details.requested => "waiting for them to accept",
         _ if one.online => "online",
         _ => "offline",
     };
@@ -90,10 +92,66 @@ pub(super) fn contact(one: &ContactView) -> String {
         unread.unwrap_or_default(),
         harmless(&one.display_name)
     );
-    match one.note.as_str() {
+    match one
+        .last
+        .as_ref()
+        .filter(|_| one.note.is_empty())
+        .map_or(&one.note, |last| &last.text)
+    {
         note if note.is_empty() || one.state != ContactState::Incoming => {
             line.trim_end().to_owned()
         }
         note => format!("{}\n  {}", line.trim_end(), harmless(note)),
     }
+}
+
+fn extras(MessageView { extras, .. }: &MessageView) -> String {
+    let mut all = Vec::from_iter(
+        extras
+            .reply_to
+            .as_ref()
+            .map(|quote| format!("reply to {}", quote.id)),
+    );
+    for (is_set, word) in [
+        (extras.voice, "voice note"),
+        (extras.edited, "edited"),
+        (extras.timer.is_some(), "disappears"),
+    ] {
+        all.extend(is_set.then(|| word.to_owned()));
+    }
+    all.extend(
+        extras
+            .reactions
+            .iter()
+            .map(|one| format!("{} {}", one.emoji, one.from.len())),
+    );
+    if all.is_empty() {
+        String::new()
+    } else {
+        format!("\n  [{}]", all.join(", "))
+    }
+}
+
+/// What the user should know about a conversation, each on a new line.
+pub(super) fn notes(ContactView { details, .. }: &ContactView) -> String {
+    let mut text = String::from_iter(
+        details
+            .requested
+            .then_some("\nwaiting for them to accept your request"),
+    );
+    text.extend(
+        details.timer.map(|seconds| {
+            format!("\nnew messages disappear {seconds} seconds after they are read")
+        }),
+    );
+    text.extend(details.old_devices.iter().map(|account| {
+        format!("\nno forward secrecy: a device of {account} runs an older release")
+    }));
+    text.extend(
+        details
+            .draft
+            .lines()
+            .map(|line| format!("\ndraft: {}", harmless(line))),
+    );
+    text
 }

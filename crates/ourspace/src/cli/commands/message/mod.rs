@@ -1,18 +1,18 @@
 //! `ourspace message`: direct messages and contacts.
 
-mod format;
+mod action;
+pub(super) mod format;
 
-use std::{
-    env, io,
-    path::{Path, PathBuf},
-    process::ExitCode,
-};
+use std::{env, io, path::Path, process::ExitCode};
 
-use clap::{Args, Subcommand};
+use clap::Args;
 use ourspace_node::{
-    api::{Addressee, Among, Node, settings::TOX_EXPLAINED},
+    api::{
+        Addressee, Among, ConversationChange, FileOptions, MessageChange, Node,
+        settings::TOX_EXPLAINED,
+    },
     attach,
-    messages::{MessageError, MessageId, ToxState, ToxStatus, parse_id},
+    messages::{MessageError, MessageId, ToxState, ToxStatus},
 };
 use ourspace_protocol::tox::Peer;
 use serde_json::json;
@@ -22,11 +22,12 @@ use crate::{
     cli::{context::Context, format::harmless, person::is_display_name},
     failure::Failure,
 };
+use action::Action;
 use format::{contact, lines, message};
 
 const EXPLANATION: &str = match ourspace_platform::SYSTEM {
     ourspace_platform::System::Windows => {
-        "note: without Tox, messages reach only friends, mutual follows and people who have added you"
+        "note: without Tox, messages travel encrypted in your feed, and there are no calls"
     }
     _ => {
         "note: Tox connects you to your contacts directly, so you learn each other's \
@@ -38,8 +39,8 @@ const EXPLANATION: &str = match ourspace_platform::SYSTEM {
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Messages are end-to-end encrypted. They go over Tox when your contact is online, and otherwise
-travel in your feed. WHO is an address, a name, an invite link or a Tox ID. With no subcommand,
-lists your contacts.
+travel in your feed. WHO is an address, a name, an invite link, a Tox ID or a group's ID.
+With no subcommand, lists your contacts.
 
 Examples:
   ourspace message send example.org \"Are you coming tonight?\"
@@ -49,157 +50,34 @@ pub(crate) struct Arguments {
     action: Option<Action>,
 }
 
-#[derive(Debug, Subcommand)]
-enum Action {
-    /// Send a message; a new contact gets a request first
-    #[command(after_help = "Examples:\n  ourspace message send example.org \"Hello!\"")]
-    Send {
-        /// The recipient
-        who: String,
-        /// The text
-        text: String,
-    },
-    /// Send a photo or another file, of at most 4 GiB
-    #[command(after_help = "Examples:\n  ourspace message send-file example.org beach.jpg")]
-    SendFile {
-        /// The recipient
-        who: String,
-        /// The file
-        file: PathBuf,
-        /// Keep a photo's metadata, such as its location
-        #[arg(long)]
-        original: bool,
-    },
-    /// Download the file of a message; small ones are downloaded without this
-    #[command(
-        after_help = "Examples:\n  ourspace message download example.org 5f0c2a7be1d94c38a6b0e47d19c3f852"
-    )]
-    Download {
-        /// The contact
-        who: String,
-        /// The message
-        #[arg(value_parser = id)]
-        id: MessageId,
-        /// Cancel the download
-        #[arg(long)]
-        cancel: bool,
-    },
-    /// Save a copy of a downloaded file
-    #[command(
-        after_help = "Examples:\n  ourspace message save example.org 5f0c2a7be1d94c38a6b0e47d19c3f852"
-    )]
-    Save {
-        /// The contact
-        who: String,
-        /// The message
-        #[arg(value_parser = id)]
-        id: MessageId,
-        /// A new file, or the folder to save it in
-        #[arg(default_value = ".")]
-        path: PathBuf,
-    },
-    /// Show the current call; calls are placed and answered in the web app
-    #[command(after_help = "Examples:\n  ourspace message call --hang-up")]
-    Call {
-        /// Decline or end it
-        #[arg(long)]
-        hang_up: bool,
-    },
-    /// Show a conversation, oldest first
-    #[command(after_help = "Examples:\n  ourspace message list example.org --mark-read")]
-    List {
-        /// The contact
-        who: String,
-        /// Show at most this many of the latest messages
-        #[arg(long, value_name = "N", default_value_t = 1_000)]
-        limit: usize,
-        /// Show the messages before this one
-        #[arg(long, value_name = "ID", value_parser = id)]
-        before: Option<MessageId>,
-        /// Mark the conversation as read
-        #[arg(long)]
-        mark_read: bool,
-    },
-    /// List contacts and requests, and who is online
-    #[command(after_help = "Examples:\n  ourspace message contacts --json")]
-    Contacts,
-    /// Add a contact, or accept their request
-    #[command(
-        visible_alias = "accept",
-        after_help = "Examples:\n  ourspace message add example.org"
-    )]
-    Add {
-        /// The contact
-        who: String,
-    },
-    /// Disconnect a contact or decline their request, and ignore further requests
-    #[command(after_help = "Examples:\n  ourspace message remove example.org")]
-    Remove {
-        /// The contact
-        who: String,
-    },
-    /// Search all conversations
-    #[command(after_help = "Examples:\n  ourspace message search tonight")]
-    Search {
-        /// The words to find
-        #[arg(required = true)]
-        words: Vec<String>,
-    },
-    /// Delete a message or a conversation from this device
-    #[command(after_help = "Examples:\n  ourspace message delete example.org --all")]
-    Delete {
-        /// The contact
-        who: String,
-        /// The message
-        #[arg(value_parser = id, required_unless_present = "all")]
-        id: Option<MessageId>,
-        /// Delete the whole conversation
-        #[arg(long, conflicts_with = "id")]
-        all: bool,
-    },
-    /// Show this device's Tox ID and connection
-    #[command(after_help = "Examples:\n  ourspace message status --json")]
-    Status,
-}
-
-fn id(text: &str) -> Result<MessageId, &'static str> {
-    parse_id(text).ok_or("a message ID has 32 hexadecimal digits; see `ourspace message list WHO`")
-}
-
 /// Runs the subcommand.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let (reader, output) = (context.read_only_node()?, &context.output);
     let addressee = |who: &str| addressee(context, &reader, who);
     let peer = |who: &str| addressee(who).map(|to| to.peer);
     match &arguments.action {
-        Some(Action::Send { who, text }) => send(context, addressee(who)?, Some(text))?,
-        Some(Action::Add { who }) => send(context, addressee(who)?, None)?,
-        Some(Action::SendFile {
+        Some(Action::Send {
             who,
-            file,
-            original,
-        }) => send_file(context, addressee(who)?, file, *original)?,
+            text,
+            reply_to,
+        }) => send(context, addressee(who)?, Some((text, *reply_to)))?,
+        Some(Action::Add { who }) => send(context, addressee(who)?, None)?,
+        Some(Action::SendFile(options)) => send_file(context, addressee(&options.who)?, options)?,
+        Some(Action::React { who, id, emoji }) => {
+            let reaction = MessageChange::React(emoji.clone().unwrap_or_default());
+            change(context, peer(who)?, *id, reaction)?;
+        }
+        Some(Action::Edit { who, id, text }) => {
+            change(context, peer(who)?, *id, MessageChange::Edit(text.clone()))?
+        }
+        Some(Action::Settings(options)) => settings(context, peer(&options.who)?, options)?,
         Some(Action::Download { who, id, cancel }) => {
             let changed = context.node()?.download_file(peer(who)?, *id, !cancel)?;
             output.done(&changed, &message(&changed))?;
         }
         Some(Action::Save { who, id, path }) => save(context, (peer(who)?, *id), path)?,
         Some(Action::Call { hang_up }) => call(context, &reader, *hang_up)?,
-        Some(Action::List {
-            who,
-            limit,
-            before,
-            mark_read,
-        }) => {
-            let (peer, status) = (peer(who)?, reader.daemon().chat_status());
-            let messages = reader
-                .snapshot()?
-                .messages(peer, *before, *limit, &status)?;
-            if *mark_read && !messages.is_empty() {
-                context.node()?.mark_messages_read(peer)?;
-            }
-            output.answer(&messages, lines(&messages, message, "no messages"))?;
-        }
+        Some(Action::List(options)) => list(context, &reader, peer(&options.who)?, options)?,
         Some(Action::Search { words }) => {
             let messages = reader.snapshot()?.search_messages(&words.join(" "), 100)?;
             output.answer(&messages, lines(&messages, message, "no results"))?;
@@ -208,6 +86,12 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             context.node()?.remove_contact(peer(who)?)?;
             changed(context, peer(who)?, "removed")?;
         }
+        Some(Action::Delete {
+            who,
+            id: Some(id),
+            everyone: true,
+            ..
+        }) => change(context, peer(who)?, *id, MessageChange::Delete)?,
         Some(Action::Delete { who, id, .. }) => {
             context.node()?.delete_messages(peer(who)?, *id)?;
             changed(context, peer(who)?, "deleted from this device")?;
@@ -216,16 +100,66 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             let (status, text) = tox_status(context)?;
             output.answer(&status, text)?;
         }
-        None | Some(Action::Contacts) => {
-            let contacts = reader
-                .snapshot()?
-                .contacts(&reader.daemon().chat_status())?;
-            let empty =
-                "no contacts yet; people who follow each other become contacts by themselves";
-            output.answer(&contacts, lines(&contacts, contact, empty))?;
-        }
+        None | Some(Action::Contacts) => contacts(context, &reader)?,
     }
     Ok(ExitCode::SUCCESS)
+}
+
+fn contacts(context: &Context, node: &Node) -> Result<(), Failure> {
+    let contacts = node.snapshot()?.contacts(&node.daemon().chat_status())?;
+    let empty = "no contacts yet; people who follow each other become contacts by themselves";
+    context
+        .output
+        .answer(&contacts, lines(&contacts, contact, empty))?;
+    Ok(())
+}
+
+fn list(context: &Context, node: &Node, peer: Peer, options: &action::List) -> Result<(), Failure> {
+    let (snapshot, status) = (node.snapshot()?, node.daemon().chat_status());
+    let before = match options.around {
+        Some(id) => snapshot.message_after(peer, id, options.limit.div_ceil(2))?,
+        None => options.before,
+    };
+    let messages = snapshot.messages(peer, before, options.limit, &status)?;
+    let notes = format::notes(&snapshot.contact(peer, &status)?);
+    drop(snapshot);
+    if options.mark_read && !messages.is_empty() {
+        context.node()?.mark_messages_read(peer)?;
+    }
+    context
+        .output
+        .answer(&messages, lines(&messages, message, "no messages") + &notes)?;
+    Ok(())
+}
+
+fn change(
+    context: &Context,
+    peer: Peer,
+    id: MessageId,
+    change: MessageChange,
+) -> Result<(), Failure> {
+    let Some(one) = context.signing_node()?.change_message(peer, id, change)? else {
+        return changed(context, peer, "deleted for everyone");
+    };
+    context.output.done(&one, &message(&one))?;
+    Ok(())
+}
+
+fn settings(context: &Context, peer: Peer, options: &action::Settings) -> Result<(), Failure> {
+    let (node, mut change) = (context.node()?, ConversationChange::default());
+    change.muted = (options.mute || options.unmute).then_some(options.mute);
+    (change.timer, change.draft) = (options.timer, options.draft.clone());
+    node.change_conversation(peer, &change)?;
+    let one = node.snapshot()?.contact(peer, &Default::default())?;
+    let muted = if one.details.muted {
+        "muted"
+    } else {
+        "not muted"
+    };
+    context
+        .output
+        .answer(&one, muted.to_owned() + &format::notes(&one))?;
+    Ok(())
 }
 
 fn changed(context: &Context, peer: Peer, text: &str) -> Result<(), Failure> {
@@ -238,11 +172,15 @@ fn changed(context: &Context, peer: Peer, text: &str) -> Result<(), Failure> {
 }
 
 /// Sends a text, or only adds the contact.
-fn send(context: &Context, to: Addressee, text: Option<&str>) -> Result<(), Failure> {
+fn send(
+    context: &Context,
+    to: Addressee,
+    text: Option<(&str, Option<MessageId>)>,
+) -> Result<(), Failure> {
     let node = context.signing_node()?;
     match text {
-        Some(text) => {
-            let sent = node.send_message(to, text)?;
+        Some((text, reply_to)) => {
+            let sent = node.send_reply(to, text, reply_to)?;
             context.output.done(
                 &sent,
                 &format!("queued {}; your node delivers it while it runs", sent.id),
@@ -259,13 +197,16 @@ fn send(context: &Context, to: Addressee, text: Option<&str>) -> Result<(), Fail
     explain(context, &node)
 }
 
-fn send_file(context: &Context, to: Addressee, path: &Path, original: bool) -> Result<(), Failure> {
+fn send_file(context: &Context, to: Addressee, given: &action::SendFile) -> Result<(), Failure> {
+    let (path, mut options) = (&given.file, FileOptions::default());
+    (options.original, options.voice, options.reply_to) =
+        (given.original, given.voice, given.reply_to);
     let (file, name) = (
         attach::open(path)?,
         path.file_name().unwrap_or_default().to_string_lossy(),
     );
     let node = context.signing_node()?;
-    let sent = node.send_file(to, &name, file, original)?;
+    let sent = node.send_file_with(to, &name, file, options)?;
     context.output.done(
         &sent,
         &format!("queued {}; your node delivers it while it runs", sent.id),
@@ -309,7 +250,7 @@ fn call(context: &Context, node: &Node, hang_up: bool) -> Result<(), Failure> {
     Ok(())
 }
 
-fn explain(context: &Context, node: &Node) -> Result<(), Failure> {
+pub(super) fn explain(context: &Context, node: &Node) -> Result<(), Failure> {
     if !TOX_EXPLAINED.get(node.home())? && !node.home().is_tor_only()? {
         context.output.say(EXPLANATION);
         TOX_EXPLAINED.set(node.home(), &true)?;
@@ -353,7 +294,7 @@ pub(super) fn tox_status(context: &Context) -> Result<(ToxStatus, String), Failu
 }
 
 /// The contact that an argument names, also by display name.
-fn addressee(context: &Context, node: &Node, who: &str) -> Result<Addressee, Failure> {
+pub(super) fn addressee(context: &Context, node: &Node, who: &str) -> Result<Addressee, Failure> {
     match node.addressee(who) {
         Err(error @ MessageError::Target(_)) if is_display_name(who) => {
             let account = context.account_named(who, Among::Follows, &error)?;

@@ -1,0 +1,81 @@
+//! Replies, voice notes, timers, and the events that change earlier messages (spec 16.2).
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::chat::{MAX_TEXT, MessageId};
+
+/// The longest timer of a disappearing message, in seconds.
+pub const MAX_TIMER: u32 = 28 * 24 * 3_600;
+const MAX_EMOJI: usize = 64;
+
+/// The optional parts of a message.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Details {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reply_to: Option<MessageId>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub voice: bool,
+    /// The seconds after which it disappears, once it is read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub timer: Option<u32>,
+    /// A message with an event has no text and no file.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub event: Option<Event>,
+}
+
+/// A change to a message or to a conversation.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "lowercase")]
+pub enum Event {
+    /// An empty `emoji` removes the author's reaction.
+    React {
+        target: MessageId,
+        emoji: String,
+    },
+    Edit {
+        target: MessageId,
+        text: String,
+    },
+    Delete {
+        target: MessageId,
+    },
+    /// Sets the timer of a direct conversation; zero turns it off.
+    Timer {
+        seconds: u32,
+    },
+    /// One of a later version.
+    #[serde(other)]
+    Unknown,
+}
+
+impl fmt::Debug for Event {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Event(..)")
+    }
+}
+
+impl Details {
+    /// The message that its event changes.
+    pub fn target(&self) -> Option<MessageId> {
+        match self.event.as_ref()? {
+            Event::React { target, .. } | Event::Edit { target, .. } | Event::Delete { target } => {
+                Some(*target)
+            }
+            Event::Timer { .. } | Event::Unknown => None,
+        }
+    }
+
+    pub(crate) fn is_valid(&self) -> bool {
+        self.timer
+            .is_none_or(|timer| (1..=MAX_TIMER).contains(&timer))
+            && match &self.event {
+                Some(Event::React { emoji, .. }) => emoji.len() <= MAX_EMOJI,
+                Some(Event::Edit { text, .. }) => (1..=MAX_TEXT).contains(&text.len()),
+                Some(Event::Timer { seconds }) => *seconds <= MAX_TIMER,
+                _ => true,
+            }
+    }
+}

@@ -1,0 +1,91 @@
+//! The `more` key of envelopes and Tox packets, which release 0.2.0 ignores (spec 16.2).
+
+use ourspace_protocol::{
+    time::{MAX_MILLIS, Millis},
+    tox::Peer,
+};
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    chat::{DirectMessage, MessageId, Packet},
+    details::{Details, MAX_TIMER},
+    encoding,
+    group::{GroupId, Update},
+};
+
+/// What accompanies a batch.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Extension {
+    /// Direct messages without text, whose details have an event.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub events: Vec<DirectMessage>,
+    /// The details of those, and of the batch's messages.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub details: Vec<(MessageId, Details)>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub groups: Vec<Update>,
+    /// Only between the user's devices.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub conversations: Vec<(Peer, Shared)>,
+    /// The payload of the sender's prekey, in a notice.
+    #[serde(skip_serializing_if = "Vec::is_empty", with = "encoding::base64")]
+    pub prekey: Vec<u8>,
+    /// Only in a notice.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub request: Option<Request>,
+}
+
+/// The state of a conversation that the user's devices share. Each field's greatest value counts.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Shared {
+    /// The date of the last message that was read.
+    pub read: Millis,
+    /// A version and a value.
+    pub muted: (Millis, bool),
+    pub timer: (Millis, u32),
+}
+
+/// A first message or an invitation, for someone who does not read the sender's feed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "lowercase")]
+pub enum Request {
+    /// Unless it is `complete`, the text is only a preview.
+    Message {
+        message: DirectMessage,
+        complete: bool,
+    },
+    Invitation {
+        group: GroupId,
+        name: String,
+        round: u32,
+    },
+}
+
+/// A Tox packet with an extension.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExtendedPacket {
+    #[serde(flatten)]
+    pub packet: Packet,
+    #[serde(default, skip_serializing_if = "Extension::is_empty")]
+    pub more: Extension,
+}
+
+impl Extension {
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// Whether its times, lengths and timers are within their limits.
+    pub fn is_valid(&self) -> bool {
+        let is_in_range = |one: &Shared| {
+            one.read.max(one.muted.0).max(one.timer.0) <= MAX_MILLIS && one.timer.1 <= MAX_TIMER
+        };
+        self.events
+            .iter()
+            .all(|one| one.date <= MAX_MILLIS && one.text.is_empty() && one.file.is_none())
+            && self.details.iter().all(|(_, one)| one.is_valid())
+            && self.conversations.iter().all(|(_, one)| is_in_range(one))
+    }
+}

@@ -1,0 +1,223 @@
+//! Entries: messages and operations, each signed by a device so that any member can relay it.
+
+use std::{collections::BTreeMap, fmt};
+
+use ourspace_protocol::{
+    account::Account,
+    feed::check::forms,
+    grant::SignedGrant,
+    hash::sha256,
+    seams::Signer,
+    time::Millis,
+    tox::{Peer, ToxKey},
+};
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    Invalid,
+    chat::{MAX_FILE, MAX_TEXT, MessageId, SharedFile},
+    details::{Details, MAX_TIMER},
+    device, encoding,
+};
+
+/// The most members of a group, including those who are invited.
+pub const MAX_MEMBERS: usize = 50;
+/// The longest name of a group, in bytes.
+pub const MAX_NAME: usize = 160;
+/// The largest picture of a group, in bytes.
+pub const MAX_PICTURE: usize = 12_000;
+/// Holds the longest text even if JSON escapes all of it.
+const MAX_CONTENT: usize = 17_000;
+const KIND: (u8, &[u8]) = (11, b"ourspace/group-entry/1");
+
+/// The hash of a group's owner and a salt.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct GroupId(#[serde(with = "encoding::base64")] pub [u8; 32]);
+
+impl GroupId {
+    pub fn new(owner: Account, salt: MessageId) -> Self {
+        Self(sha256(
+            &[b"ourspace/group/1".as_slice(), &owner.0, &salt.0].concat(),
+        ))
+    }
+
+    /// The key of its conversation. It has the form of a Tox key, which cannot be paid or followed.
+    pub fn peer(self) -> Peer {
+        Peer::Tox(ToxKey(self.0))
+    }
+}
+
+/// A change to a group. Adding someone back takes the next `round`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "lowercase")]
+pub enum Operation {
+    Create {
+        salt: MessageId,
+    },
+    Add {
+        members: BTreeMap<Account, u32>,
+    },
+    Join {
+        round: u32,
+    },
+    Remove {
+        account: Account,
+        round: u32,
+    },
+    Appoint {
+        account: Account,
+    },
+    /// Ends an appointment. Of the operations under it, only those in `keep` still count.
+    Dismiss {
+        appointment: MessageId,
+        keep: Vec<MessageId>,
+    },
+    Name {
+        name: String,
+    },
+    /// An empty image removes the picture.
+    Picture {
+        #[serde(with = "encoding::base64")]
+        webp: Vec<u8>,
+    },
+    Timer {
+        seconds: u32,
+    },
+    /// One of a later version.
+    #[serde(other)]
+    Unknown,
+}
+
+/// The two kinds of entry.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Body {
+    Operation(Operation),
+    Message {
+        text: String,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        file: Option<SharedFile>,
+        #[serde(default)]
+        details: Details,
+    },
+}
+
+impl fmt::Debug for Body {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Body(..)")
+    }
+}
+
+/// What a device signs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Content {
+    pub group: GroupId,
+    /// Counts the device's entries in this group, from zero.
+    pub seq: u32,
+    /// The appointment that an admin acts under.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub under: Option<MessageId>,
+    pub body: Body,
+}
+
+/// A verified entry.
+#[derive(Clone, Debug)]
+pub struct Entry {
+    pub id: MessageId,
+    pub author: Account,
+    pub device: Account,
+    pub date: Millis,
+    pub content: Content,
+}
+
+/// The parts of a verified entry that the roster depends on.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SignedOperation {
+    pub id: MessageId,
+    pub author: Account,
+    pub date: Millis,
+    pub under: Option<MessageId>,
+    pub operation: Operation,
+}
+
+impl Content {
+    pub fn sign(
+        &self,
+        date: Millis,
+        signer: (&SignedGrant, &dyn Signer),
+    ) -> Result<Vec<u8>, Invalid> {
+        device::sign(
+            KIND,
+            &serde_json::to_vec(self).map_err(|_| Invalid::Content)?,
+            signer,
+            date,
+        )
+    }
+
+    /// Parses and checks what an account has signed.
+    pub fn parse(json: &[u8], author: Account) -> Result<Self, Invalid> {
+        let content: Self = serde_json::from_slice(json).map_err(|_| Invalid::Content)?;
+        let is_valid = match &content.body {
+            Body::Operation(Operation::Create { salt }) => {
+                GroupId::new(author, *salt) == content.group
+            }
+            Body::Operation(Operation::Add { members }) => members.len() <= MAX_MEMBERS,
+            Body::Operation(Operation::Name { name }) => {
+                forms::line("name", name, MAX_NAME).is_ok()
+            }
+            Body::Operation(Operation::Picture { webp }) => webp.len() <= MAX_PICTURE,
+            Body::Operation(Operation::Timer { seconds }) => *seconds <= MAX_TIMER,
+            Body::Operation(_) => true,
+            Body::Message {
+                text,
+                file,
+                details,
+            } => {
+                details.is_valid()
+                    && text.len() <= MAX_TEXT
+                    && text.is_empty() == details.event.is_some()
+                    && file
+                        .as_ref()
+                        .is_none_or(|file| !text.is_empty() && (1..=MAX_FILE).contains(&file.size))
+            }
+        };
+        is_valid.then_some(content).ok_or(Invalid::Content)
+    }
+}
+
+impl Entry {
+    pub fn verify(payload: &[u8]) -> Result<Self, Invalid> {
+        let signed = device::verify(KIND, payload, |json| json.len() <= MAX_CONTENT)?;
+        let (author, device, date) = (signed.account, signed.device, signed.created);
+        let hash = sha256(
+            &[
+                &author.0[..],
+                &device.0,
+                &date.to_be_bytes(),
+                &signed.public,
+            ]
+            .concat(),
+        );
+        let id = MessageId(hash.first_chunk().copied().unwrap_or_default());
+        Ok(Self {
+            id,
+            author,
+            device,
+            date,
+            content: Content::parse(&signed.public, author)?,
+        })
+    }
+
+    pub fn operation(&self) -> Option<SignedOperation> {
+        let Body::Operation(operation) = &self.content.body else {
+            return None;
+        };
+        Some(SignedOperation {
+            id: self.id,
+            author: self.author,
+            date: self.date,
+            under: self.content.under,
+            operation: operation.clone(),
+        })
+    }
+}

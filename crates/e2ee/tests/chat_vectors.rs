@@ -1,0 +1,280 @@
+//! Makes and checks `spec/vectors/chats.json`.
+
+use std::path::Path;
+
+use ourspace_e2ee::{
+    Invalid, Key,
+    chat::MessageId,
+    details::{Details, Event},
+    device,
+    extension::Extension,
+    group::{Body, Content, Entry, GroupId, Operation, Roster},
+    prekey,
+};
+use ourspace_testkit::{signing::NOW, vectors::Hex};
+use serde_json::{Value, json};
+
+use crate::{
+    judge::hex,
+    samples::{Person, person, rng},
+};
+
+const SALT: MessageId = MessageId([5; 16]);
+
+fn vector((name, verdict): (&str, &str), input: &Value, result: Result<Value, Invalid>) -> Value {
+    assert_eq!(
+        result
+            .as_ref()
+            .map_or_else(|error| error.name(), |_| "valid"),
+        verdict,
+        "{name}"
+    );
+    json!({ "name": name, "verdict": verdict, "input": input, "decoded": result.ok() })
+}
+
+/// Changes a bit of the signed content, which comes before the date and the signature.
+fn tampered(mut payload: Vec<u8>) -> Vec<u8> {
+    let at = payload.len() - 80;
+    payload[at] ^= 1;
+    payload
+}
+
+fn keys(all: &mut Vec<Value>) {
+    let [ada, bea] = ["ada", "bea"].map(person);
+    let signed = prekey::sign(&ada.secret, 3, (&ada.grant, &ada.device)).unwrap();
+    let mut relabeled = device::DeviceKey::sign(&ada.secret, &ada.grant, &ada.device, 3).unwrap();
+    relabeled[0] = prekey::TYPE;
+    for (about, payload) in [
+        (("prekey", "valid"), signed.clone()),
+        (("truncated prekey", "format"), signed[..99].to_vec()),
+        (("changed prekey", "signature"), tampered(signed)),
+        (("device key as a prekey", "signature"), relabeled),
+    ] {
+        let result = prekey::verify(&payload).map(|key| json!({ "account": key.account, "device": key.device, "serial": key.created, "public_key": Hex(key.public) }));
+        all.push(vector(
+            about,
+            &json!({ "kind": "prekey", "bytes": Hex(payload) }),
+            result,
+        ));
+    }
+    let to = [(
+        bea.account,
+        device::public_key(&bea.secret).unwrap(),
+        Key([9; 32]),
+    )];
+    let block = prekey::seal_pairs(ada.account, &to, &mut rng()).unwrap();
+    for (name, author, count) in [
+        ("chat pair keys", ada.account, 1),
+        ("chat pair keys copied to another feed", bea.account, 0),
+    ] {
+        let opened: Vec<_> = prekey::open_pairs(&block, author, bea.account, &bea.secret)
+            .unwrap()
+            .iter()
+            .map(hex)
+            .collect();
+        assert_eq!(opened.len(), count);
+        let input = json!({ "kind": "chat_pair_keys", "bytes": Hex(block.clone()), "account": author, "reader": bea.account, "secret_key": hex(&bea.secret) });
+        all.push(vector(
+            (name, "valid"),
+            &input,
+            Ok(json!({ "pair_keys": opened })),
+        ));
+    }
+}
+
+fn extensions(all: &mut Vec<Value>) {
+    for (about, details) in [
+        (
+            ("reply with a timer", "valid"),
+            json!({ "reply_to": SALT, "timer": 30 }),
+        ),
+        (
+            ("unknown event", "valid"),
+            json!({ "event": { "type": "pin" } }),
+        ),
+        (
+            ("timer of a year", "content"),
+            json!({ "timer": 31_536_000 }),
+        ),
+        (
+            ("empty edit", "content"),
+            json!({ "event": { "type": "edit", "target": SALT, "text": "" } }),
+        ),
+    ] {
+        let more = json!({ "details": [[SALT, details]] });
+        let parsed = serde_json::from_value(more.clone())
+            .ok()
+            .filter(Extension::is_valid);
+        all.push(vector(
+            about,
+            &json!({ "kind": "extension", "more": more }),
+            parsed.map(|_| json!({})).ok_or(Invalid::Content),
+        ));
+    }
+}
+
+fn sign(by: &Person, seq: u32, under: Option<MessageId>, body: Body) -> Vec<u8> {
+    let content = Content {
+        group: GroupId::new(person("ada").account, SALT),
+        seq,
+        under,
+        body,
+    };
+    content
+        .sign(NOW + u64::from(seq), (&by.grant, &by.device))
+        .unwrap()
+}
+
+fn entries(all: &mut Vec<Value>) {
+    let [ada, bea] = ["ada", "bea"].map(person);
+    let message = |text: &str, event| Body::Message {
+        text: text.to_owned(),
+        file: None,
+        details: Details {
+            event,
+            ..Details::default()
+        },
+    };
+    let (create, delete) = (
+        Body::Operation(Operation::Create { salt: SALT }),
+        Event::Delete { target: SALT },
+    );
+    let forger = Person {
+        grant: ada.grant.clone(),
+        ..person("bea")
+    };
+    for (about, by, body) in [
+        (("creation", "valid"), &ada, create.clone()),
+        (("creation of another's group", "content"), &bea, create),
+        (("message", "valid"), &bea, message("Grüße!", None)),
+        (
+            ("deletion", "valid"),
+            &bea,
+            message("", Some(delete.clone())),
+        ),
+        (
+            ("event with a text", "content"),
+            &bea,
+            message("x", Some(delete)),
+        ),
+        (("empty message", "content"), &bea, message("", None)),
+        (
+            ("message with another's grant", "signature"),
+            &forger,
+            message("x", None),
+        ),
+        (
+            ("name of two lines", "content"),
+            &ada,
+            Body::Operation(Operation::Name {
+                name: "a\nb".to_owned(),
+            }),
+        ),
+    ] {
+        let payload = sign(by, 0, None, body);
+        let result = Entry::verify(&payload).map(|one| json!({ "id": one.id, "author": one.author, "device": one.device, "date": one.date, "content": one.content }));
+        all.push(vector(
+            about,
+            &json!({ "kind": "entry", "bytes": Hex(payload) }),
+            result,
+        ));
+    }
+}
+
+/// A history, with a vector after some of its steps.
+struct History<'a>(Vec<Vec<u8>>, &'a mut Vec<Value>);
+
+impl History<'_> {
+    fn act(&mut self, by: &Person, under: Option<MessageId>, operation: Operation) -> MessageId {
+        self.0.insert(
+            0,
+            sign(by, self.0.len() as u32, under, Body::Operation(operation)),
+        );
+        Entry::verify(&self.0[0]).unwrap().id
+    }
+
+    fn gives(&mut self, name: &str, expected: &[&Person]) {
+        let roster = Roster::of(&Vec::from_iter(
+            self.0
+                .iter()
+                .filter_map(|one| Entry::verify(one).unwrap().operation()),
+        ));
+        assert!(
+            roster.members.len() == expected.len()
+                && expected
+                    .iter()
+                    .all(|one| roster.members.contains_key(&one.account)),
+            "{name}"
+        );
+        let members = roster.members.iter().map(|(account, one)| json!({ "account": account, "admin": roster.is_admin(*account), "joined": one.joined, "round": one.round, "date": one.date }));
+        let decoded = json!({ "owner": roster.owner, "members": Vec::from_iter(members), "name": roster.name.map(|one| one.1) });
+        let input =
+            json!({ "kind": "roster", "entries": Vec::from_iter(self.0.iter().cloned().map(Hex)) });
+        self.1.push(vector((name, "valid"), &input, Ok(decoded)));
+    }
+}
+
+fn rosters(mut history: History<'_>) {
+    let [ada, bea, cy, dan] = ["ada", "bea", "cy", "dan"].map(person);
+    let add = |one: &Person, round| Operation::Add {
+        members: [(one.account, round)].into(),
+    };
+    let remove = |one: &Person, round| Operation::Remove {
+        account: one.account,
+        round,
+    };
+    history.act(&ada, None, Operation::Create { salt: SALT });
+    history.act(&ada, None, add(&bea, 1));
+    history.act(&bea, None, Operation::Join { round: 1 });
+    history.act(&bea, None, add(&dan, 1));
+    history.gives("only admins add", &[&ada, &bea]);
+    let appointment = history.act(
+        &ada,
+        None,
+        Operation::Appoint {
+            account: bea.account,
+        },
+    );
+    let under = Some(appointment);
+    history.act(&ada, None, remove(&cy, 1));
+    history.act(&bea, under, add(&cy, 1));
+    history.act(&bea, under, remove(&ada, 0));
+    history.gives(
+        "a removal beats an addition, and the owner stays",
+        &[&ada, &bea],
+    );
+    let keep = vec![history.act(&bea, under, add(&cy, 2))];
+    history.act(&bea, under, add(&dan, 1));
+    history.act(
+        &bea,
+        under,
+        Operation::Name {
+            name: "Family".to_owned(),
+        },
+    );
+    history.gives("the next round adds back", &[&ada, &bea, &cy, &dan]);
+    history.act(&ada, None, Operation::Dismiss { appointment, keep });
+    history.act(&bea, None, remove(&bea, 1));
+    history.gives("a dismissal voids what it does not keep", &[&ada, &cy]);
+}
+
+#[test]
+fn the_published_vectors_are_current() {
+    let mut all = Vec::new();
+    keys(&mut all);
+    extensions(&mut all);
+    entries(&mut all);
+    rosters(History(Vec::new(), &mut all));
+    let made = format!(
+        "[\n{}\n]\n",
+        Vec::from_iter(all.iter().map(Value::to_string)).join(",\n")
+    );
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../spec/vectors/chats.json");
+    if std::env::var_os("UPDATE").is_some() {
+        std::fs::write(&path, &made).unwrap();
+    }
+    assert!(
+        std::fs::read_to_string(path).unwrap() == made,
+        "run with UPDATE=1"
+    );
+}

@@ -1,0 +1,120 @@
+//! Group chats.
+
+use ourspace_e2ee::group::{Body, Entry, Operation};
+use ourspace_protocol::{account::Account, tox::Peer};
+
+use super::{Node, Snapshot, Wake};
+use crate::{
+    follows,
+    messages::{
+        ChatChange, ChatError, ChatView, contacts,
+        groups::{Group, manage},
+    },
+    read::ReadError,
+};
+
+/// Methods fail with a [`ChatError`], and change nothing then.
+impl Node {
+    /// Creates a group that the user owns, and invites its members.
+    pub fn create_chat(&self, name: &str, members: &[Account]) -> Result<ChatView, ChatError> {
+        contacts::refresh(self.home(), self.account(), self.now())?;
+        let id = self.change_messages(|writer| {
+            manage::edit(
+                (self.home(), writer),
+                Group::default(),
+                self.now(),
+                |editor| editor.create(name, members),
+            )
+        })?;
+        self.chat_changed(id.peer())
+    }
+
+    /// Applies changes to a group, all or none of them.
+    pub fn change_chat(
+        &self,
+        id: Peer,
+        mut changes: Vec<ChatChange>,
+    ) -> Result<ChatView, ChatError> {
+        for change in &mut changes {
+            if let ChatChange::Picture(image) = change
+                && !image.is_empty()
+            {
+                *image = manage::shrink(std::mem::take(image))?;
+            }
+        }
+        self.change_messages(|writer| {
+            let group = Group::load(writer.private(), id)?.ok_or(ChatError::Unknown)?;
+            manage::edit((self.home(), writer), group, self.now(), |editor| {
+                changes.into_iter().try_for_each(|one| editor.change(one))
+            })
+        })?;
+        self.chat_changed(id)
+    }
+
+    /// Looks up the members whose feeds have not arrived.
+    pub(super) fn find_chat_members(&self) -> Result<(), ourspace_store::StoreError> {
+        let reader = self.home().store().read()?;
+        for account in reader.private()?.chat_members()? {
+            if reader.follow(account)?.is_some() && reader.root(account)?.is_none() {
+                self.daemon().find(account, Vec::new());
+            }
+        }
+        Ok(())
+    }
+
+    fn chat_changed(&self, id: Peer) -> Result<ChatView, ChatError> {
+        self.daemon().wake(Wake::Changed);
+        self.refresh_clients();
+        self.snapshot()?.chat(id)
+    }
+}
+
+impl Snapshot<'_> {
+    /// The groups that the user is in, was in or is invited to, by name.
+    pub fn chats(&self) -> Result<Vec<ChatView>, ReadError> {
+        let mut all = Group::all(self.reader.private()?)?;
+        all.retain(|one| !one.name().is_empty());
+        all.sort_by_cached_key(|one| one.name().to_lowercase());
+        all.iter()
+            .map(|one| ChatView::new(&self.reader, (self.own, self.now), one))
+            .collect()
+    }
+
+    /// One group.
+    pub fn chat(&self, id: Peer) -> Result<ChatView, ChatError> {
+        let group = Group::load(self.reader.private()?, id)?.ok_or(ChatError::Unknown)?;
+        Ok(ChatView::new(&self.reader, (self.own, self.now), &group)?)
+    }
+
+    /// A group's picture, as WebP. It is empty if there is none.
+    pub fn chat_picture(&self, id: Peer) -> Result<Vec<u8>, ChatError> {
+        let private = self.reader.private()?;
+        let picture = Group::load(private, id)?
+            .ok_or(ChatError::Unknown)?
+            .roster
+            .picture;
+        let payload = picture
+            .map(|(id, _)| private.entry_payload(id))
+            .transpose()?
+            .flatten();
+        Ok(
+            match payload
+                .and_then(|payload| Entry::verify(&payload).ok())
+                .map(|entry| entry.content.body)
+            {
+                Some(Body::Operation(Operation::Picture { webp })) => webp,
+                _ => Vec::new(),
+            },
+        )
+    }
+
+    /// Whether an account's feed is stored only because it shares a group with the user.
+    pub fn is_followed_for_group(&self, account: Account) -> Result<bool, ReadError> {
+        let private = self.reader.private()?;
+        Ok(private.is_chat_member(account)?
+            && self
+                .reader
+                .follow(account)?
+                .map_or(Ok(false), |follow| follows::is_for_group(private, &follow))?)
+    }
+}

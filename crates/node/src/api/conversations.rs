@@ -1,0 +1,299 @@
+//! Sending, reactions, edits, deletions and settings, in direct conversations and groups alike.
+
+use std::io::{Read, Seek};
+
+use ourspace_e2ee::details::{Details, Event, MAX_TIMER};
+use ourspace_protocol::tox::Peer;
+use ourspace_store::{MessageBody, Private, Stage, StoredMessage, Writer};
+use serde::Deserialize;
+
+use super::{Addressee, FileOptions, Node, Snapshot};
+use crate::messages::{
+    ChatError, ChatStatus, MAX_TEXT, MessageError, MessageId, MessageView, changes, conversation,
+    files,
+    groups::{Group, manage},
+    history, readers,
+};
+
+/// A draft may be longer than a message, so that it can still be split.
+const MAX_DRAFT: usize = 8 * MAX_TEXT;
+
+/// A change to a message that everyone in its conversation sees.
+#[derive(Clone)]
+#[non_exhaustive]
+pub enum MessageChange {
+    /// Replaces the user's reaction with an emoji, or removes it if that is empty.
+    React(String),
+    /// Replaces the text of the user's message.
+    Edit(String),
+    /// Deletes the user's message for everyone.
+    Delete,
+}
+
+/// New settings of a conversation. `None` keeps one as it is.
+#[derive(Clone, Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct ConversationChange {
+    /// Whether it causes no notifications, on all of the user's devices.
+    pub muted: Option<bool>,
+    /// The seconds after which everyone's new messages disappear; zero for never.
+    pub timer: Option<u64>,
+    /// The unsent text on this device.
+    pub draft: Option<String>,
+}
+
+ourspace_store::redacted_debug!(MessageChange, ConversationChange);
+
+/// A message that can be answered or changed.
+fn find(private: Private<'_>, peer: Peer, id: MessageId) -> Result<StoredMessage, MessageError> {
+    private
+        .message(peer, id)?
+        .filter(|one| !one.text.is_empty() && !matches!(one.body, MessageBody::Call(_)))
+        .ok_or(MessageError::NotFound)
+}
+
+/// Methods fail with a [`ChatError`], and change nothing then.
+impl Node {
+    /// Like [`send_message`](Self::send_message), optionally as the answer to another message.
+    pub fn send_reply(
+        &self,
+        to: Addressee,
+        text: &str,
+        reply_to: Option<MessageId>,
+    ) -> Result<MessageView, ChatError> {
+        self.queue(
+            to,
+            (history::checked(text)?, MessageBody::Text),
+            Details {
+                reply_to,
+                ..Details::default()
+            },
+            None,
+        )
+    }
+
+    /// Like [`send_file`](Self::send_file), with more options.
+    pub fn send_file_with(
+        &self,
+        to: Addressee,
+        name: &str,
+        input: impl Read + Seek,
+        options: FileOptions,
+    ) -> Result<MessageView, ChatError> {
+        let FileOptions {
+            original,
+            voice,
+            reply_to,
+        } = options;
+        let (stage, body, extension) = if voice {
+            files::stage_voice(self.home(), input)?
+        } else {
+            files::stage(self.home(), input, original)?
+        };
+        let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
+        let name = extension.map_or_else(|| name.to_owned(), |new| format!("{stem}.{new}"));
+        self.queue(
+            to,
+            (files::name(&name), body),
+            Details {
+                reply_to,
+                voice,
+                ..Details::default()
+            },
+            Some(stage),
+        )
+    }
+
+    fn queue(
+        &self,
+        to: Addressee,
+        content: (String, MessageBody),
+        details: Details,
+        stage: Option<Stage<'_>>,
+    ) -> Result<MessageView, ChatError> {
+        self.in_conversation(to, |writer| {
+            let private = writer.private();
+            details
+                .reply_to
+                .map(|id| find(private, to.peer, id))
+                .transpose()?;
+            match stage {
+                Some(stage) => writer.keep(stage)?,
+                None => conversation::put_draft(writer, to.peer, "")?,
+            }
+            let message = find(
+                private,
+                to.peer,
+                self.store_own(writer, to.peer, content, details)?,
+            )?;
+            Ok(MessageView::new(
+                private,
+                (self.account(), self.now()),
+                message,
+                &ChatStatus::default(),
+            )?)
+        })
+    }
+
+    /// Runs a job, after adding or accepting the contact unless it is a group.
+    fn in_conversation<T>(
+        &self,
+        to: Addressee,
+        job: impl FnOnce(&Writer<'_>) -> Result<T, ChatError>,
+    ) -> Result<T, ChatError> {
+        let group = conversation::group_id(self.home().store().read()?.private()?, to.peer)?;
+        if group.is_some() {
+            self.change_messages(job)
+        } else {
+            self.with_contact(to, job)
+        }
+    }
+
+    fn store_own(
+        &self,
+        writer: &Writer<'_>,
+        peer: Peer,
+        content: (String, MessageBody),
+        details: Details,
+    ) -> Result<MessageId, ChatError> {
+        let (private, now) = (writer.private(), self.now());
+        if let Some(group) = Group::load(private, peer)? {
+            return manage::edit((self.home(), writer), group, now, |editor| {
+                editor.send(content, details)
+            });
+        }
+        if let Some(event) = &details.event {
+            let (current, old) =
+                readers::count(private, peer.account().ok_or(ChatError::OldDevice)?, now)?;
+            if old > 0
+                && (current == 0 || matches!(event, Event::Timer { seconds: 1.. }))
+                && *event != (Event::Timer { seconds: 0 })
+            {
+                return Err(ChatError::OldDevice);
+            }
+        }
+        Ok(history::send(
+            writer,
+            (self.account(), peer),
+            content,
+            details,
+            now,
+        )?)
+    }
+
+    fn send_event(&self, writer: &Writer<'_>, peer: Peer, event: Event) -> Result<(), ChatError> {
+        self.store_own(
+            writer,
+            peer,
+            (String::new(), MessageBody::Text),
+            Details {
+                event: Some(event),
+                ..Details::default()
+            },
+        )
+        .map(drop)
+    }
+
+    /// Changes a message for everyone, and returns it unless it is deleted.
+    pub fn change_message(
+        &self,
+        peer: Peer,
+        target: MessageId,
+        change: MessageChange,
+    ) -> Result<Option<MessageView>, ChatError> {
+        self.in_conversation(peer.into(), |writer| {
+            let (private, message) = (writer.private(), find(writer.private(), peer, target)?);
+            let event = match change {
+                MessageChange::React(text) => Event::React {
+                    target,
+                    emoji: changes::emoji(text.trim())
+                        .ok_or(ChatError::NotEmoji)?
+                        .to_owned(),
+                },
+                _ if !message.outgoing => return Err(ChatError::NotAuthor),
+                MessageChange::Edit(_) if message.body != MessageBody::Text => {
+                    return Err(ChatError::NotText);
+                }
+                MessageChange::Edit(text) => Event::Edit {
+                    target,
+                    text: history::checked(&text)?,
+                },
+                MessageChange::Delete => Event::Delete { target },
+            };
+            self.send_event(writer, peer, event)?;
+            let changed = private
+                .message(peer, target)?
+                .filter(|one| !one.text.is_empty());
+            Ok(changed
+                .map(|one| {
+                    MessageView::new(
+                        private,
+                        (self.account(), self.now()),
+                        one,
+                        &ChatStatus::default(),
+                    )
+                })
+                .transpose()?)
+        })
+    }
+
+    /// Changes the settings of a conversation. In a group, only an admin can change the timer.
+    pub fn change_conversation(
+        &self,
+        peer: Peer,
+        change: &ConversationChange,
+    ) -> Result<(), ChatError> {
+        let seconds = change
+            .timer
+            .map(|timer| {
+                u32::try_from(timer)
+                    .ok()
+                    .filter(|timer| *timer <= MAX_TIMER)
+                    .ok_or(ChatError::Timer)
+            })
+            .transpose()?;
+        let job = |writer: &Writer<'_>| {
+            let now = self.now();
+            match &change.draft {
+                Some(draft) if draft.len() > MAX_DRAFT => {
+                    return Err(MessageError::TooLong(draft.len()).into());
+                }
+                Some(draft) => conversation::put_draft(writer, peer, draft)?,
+                None => {}
+            }
+            if let Some(muted) = change.muted {
+                conversation::change(writer, peer, now, |state| {
+                    state.muted = (now.max(state.muted.0 + 1), muted)
+                })?;
+            }
+            match (seconds, Group::load(writer.private(), peer)?) {
+                (Some(seconds), Some(group)) => {
+                    manage::edit((self.home(), writer), group, now, |editor| {
+                        editor.set_timer(seconds)
+                    })
+                }
+                (Some(seconds), None) => self.send_event(writer, peer, Event::Timer { seconds }),
+                (None, _) => Ok(()),
+            }
+        };
+        match (seconds, change.muted) {
+            (Some(_), _) => self.in_conversation(peer.into(), job),
+            (None, Some(_)) => self.change_messages(job),
+            (None, None) => self.home().store().write(job),
+        }
+    }
+}
+
+impl Snapshot<'_> {
+    /// The message that comes `distance` places after another. As the `before` of
+    /// [`messages`](Self::messages), it gives a page around that one.
+    pub fn message_after(
+        &self,
+        peer: Peer,
+        id: MessageId,
+        distance: usize,
+    ) -> Result<Option<MessageId>, MessageError> {
+        Ok(self.reader.private()?.message_after(peer, id, distance)?)
+    }
+}

@@ -1,0 +1,293 @@
+//! A group on this device.
+
+use std::collections::BTreeSet;
+
+use ourspace_e2ee::group::{Body, Entry, GroupId, Have, Held, Roster};
+use ourspace_protocol::{account::Account, time::Millis, tox::Peer};
+use ourspace_store::{
+    CarrierState, Contact, ContactState, Delivery, MessageBody, Private, StoreError, StoredMessage,
+    Writer,
+};
+use serde::{Deserialize, Serialize};
+
+use crate::messages::{changes, contacts, conversation::GROUP, history};
+
+/// The most unanswered invitations, in all and from one account.
+const MAX_INVITATIONS: (usize, usize) = (20, 5);
+/// The most operations of an account that has been an admin, and of any other.
+const MAX_OPERATIONS: (usize, usize) = (1_000, 100);
+/// New entries are not dated after one that is further ahead, so nobody can exhaust the dates.
+const HORIZON: Millis = 100 * 365 * 24 * 3_600_000;
+
+/// The user's place in a group.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum ChatState {
+    /// The user has not answered the invitation.
+    Invited,
+    /// The user is a member.
+    Joined,
+    /// The user has left, or declined.
+    Left,
+    /// An admin has removed the user.
+    Removed,
+}
+
+/// An invitation that the known operations do not confirm yet.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Invitation {
+    pub(crate) from: Account,
+    /// Empty if a contact has only sent entries, in which case the group is not shown.
+    pub(crate) name: String,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Group {
+    pub(crate) id: GroupId,
+    pub(crate) roster: Roster,
+    pub(crate) held: Held,
+    pub(crate) last_date: Millis,
+    pub(crate) invitation: Option<Invitation>,
+    /// The user's answer to the invitation, until it can be signed.
+    pub(crate) accepted: Option<bool>,
+    /// The request for missing entries in the outbox, and its time.
+    pub(crate) request: Option<(Have, Millis)>,
+}
+
+impl Group {
+    pub(crate) fn load(private: Private<'_>, peer: Peer) -> Result<Option<Self>, StoreError> {
+        private.setting(&format!("{GROUP}{peer}"))
+    }
+
+    pub(crate) fn all(private: Private<'_>) -> Result<Vec<Self>, StoreError> {
+        private.settings_under(GROUP)
+    }
+
+    /// Whether another invitation from an account is within the limits.
+    pub(crate) fn may_invite(
+        private: Private<'_>,
+        own: Account,
+        from: Account,
+    ) -> Result<bool, StoreError> {
+        let mut open = Self::all(private)?;
+        open.retain(|one| one.state(own) == ChatState::Invited);
+        Ok(open.len() < MAX_INVITATIONS.0
+            && open
+                .iter()
+                .filter(|one| one.inviter(own) == Some(from))
+                .count()
+                < MAX_INVITATIONS.1)
+    }
+
+    pub(crate) fn has(&self, account: Account) -> bool {
+        self.roster.members.contains_key(&account)
+    }
+
+    pub(crate) fn inviter(&self, own: Account) -> Option<Account> {
+        self.roster
+            .members
+            .get(&own)
+            .map(|one| one.by)
+            .or(self.invitation.as_ref().map(|one| one.from))
+    }
+
+    /// Empty while the group is not to be shown.
+    pub(crate) fn name(&self) -> &str {
+        let signed = self.roster.name.as_ref().map(|(_, name)| name.as_str());
+        self.invitation
+            .as_ref()
+            .map(|one| one.name.as_str())
+            .or(signed)
+            .unwrap_or_default()
+    }
+
+    pub(crate) fn timer(&self) -> u32 {
+        self.roster.timer.map_or(0, |(_, seconds)| seconds)
+    }
+
+    pub(crate) fn state(&self, own: Account) -> ChatState {
+        match self.accepted {
+            Some(false) => ChatState::Left,
+            Some(true) => ChatState::Joined,
+            None if self.roster.members.get(&own).is_some_and(|one| one.joined) => {
+                ChatState::Joined
+            }
+            None if self.inviter(own).is_some() => ChatState::Invited,
+            None if self
+                .roster
+                .former
+                .get(&own)
+                .is_some_and(|one| one.by == own) =>
+            {
+                ChatState::Left
+            }
+            None => ChatState::Removed,
+        }
+    }
+
+    /// The accounts that entries are exchanged with.
+    pub(crate) fn peers(&self) -> BTreeSet<Account> {
+        let inviter = self
+            .invitation
+            .iter()
+            .map(|one| one.from)
+            .filter(|from| !self.roster.former.contains_key(from));
+        self.roster.members.keys().copied().chain(inviter).collect()
+    }
+
+    pub(crate) fn have(&self, now: Millis) -> Have {
+        Have {
+            held: self.held.clone(),
+            until: now.max(self.last_date),
+        }
+    }
+
+    /// Asks the members, through the outbox, for the entries that this device lacks.
+    pub(crate) fn request_missing(&mut self, now: Millis) {
+        self.request = Some((self.have(now), now));
+    }
+
+    /// Stores the state, and updates the feeds that are read if the members have changed.
+    pub(crate) fn save(
+        &self,
+        writer: &Writer<'_>,
+        (own, now): (Account, Millis),
+    ) -> Result<(), StoreError> {
+        let (private, peer) = (writer.private(), self.id.peer());
+        let old = Self::load(private, peer)?.unwrap_or_default();
+        if old != *self {
+            writer.put_setting(&format!("{GROUP}{peer}"), self)?;
+        }
+        if (&old.roster, &old.invitation, old.accepted)
+            == (&self.roster, &self.invitation, self.accepted)
+        {
+            return Ok(());
+        }
+        let is_request = self.state(own) == ChatState::Invited && !self.name().is_empty();
+        let state = if is_request {
+            ContactState::Incoming
+        } else {
+            ContactState::Inactive
+        };
+        private.put_contact(&Contact {
+            state,
+            ..contacts::get(private, peer, now)?
+        })?;
+        if old.peers() != self.peers() || old.roster.known != self.roster.known {
+            // Their updates may have depended on these operations.
+            self.peers()
+                .into_iter()
+                .chain([own])
+                .try_for_each(|account| private.requeue(account, CarrierState::Ignored))?;
+        }
+        let joined = Self::all(private)?
+            .into_iter()
+            .filter(|one| one.state(own) == ChatState::Joined);
+        private.put_chat_members(
+            &joined
+                .flat_map(|one| one.peers())
+                .filter(|account| *account != own)
+                .collect(),
+        )
+    }
+
+    /// Whether an account has reached its limit of operations.
+    pub(super) fn is_exhausted(
+        &self,
+        private: Private<'_>,
+        author: Account,
+    ) -> Result<bool, StoreError> {
+        let all = private.operations(self.id)?;
+        let appointment = ourspace_e2ee::group::Operation::Appoint { account: author };
+        let was_admin = self.roster.owner == Some(author)
+            || all
+                .iter()
+                .any(|one| Some(one.author) == self.roster.owner && one.operation == appointment);
+        Ok(all.iter().filter(|one| one.author == author).count()
+            >= if was_admin {
+                MAX_OPERATIONS.0
+            } else {
+                MAX_OPERATIONS.1
+            })
+    }
+
+    /// Stores an entry and applies it. False if it is known.
+    pub(super) fn insert(
+        &mut self,
+        writer: &Writer<'_>,
+        (own, now): (Account, Millis),
+        (entry, payload): (&Entry, &[u8]),
+        source: Source,
+    ) -> Result<bool, StoreError> {
+        let (private, peer) = (writer.private(), self.id.peer());
+        if !private.put_entry(entry, payload)? {
+            return Ok(false);
+        }
+        self.held.insert(entry.device, entry.content.seq);
+        if entry.date < now + HORIZON {
+            self.last_date = self.last_date.max(entry.date);
+        }
+        let Body::Message {
+            text,
+            file,
+            details,
+        } = &entry.content.body
+        else {
+            let old =
+                std::mem::replace(&mut self.roster, Roster::of(&private.operations(self.id)?));
+            if self.has(own) {
+                self.invitation = None;
+            } else if old.members.contains_key(&own) {
+                self.accepted = None;
+            }
+            return Ok(true);
+        };
+        let (outgoing, via_tox) = (entry.author == own, source == Source::Tox);
+        let (status, content) = match source {
+            Source::User(body) => (Delivery::Waiting, Some((text.clone(), body))),
+            _ => (
+                if outgoing {
+                    Delivery::Sent
+                } else {
+                    Delivery::Delivered
+                },
+                history::content(
+                    private,
+                    peer,
+                    (text, file.as_ref()),
+                    details.event.is_some(),
+                )?,
+            ),
+        };
+        if let Some((text, body)) = content {
+            let message = StoredMessage {
+                number: 0,
+                peer,
+                id: entry.id,
+                outgoing,
+                date: entry.date.min(history::MAX_DATE),
+                via_tox,
+                status,
+                text,
+                body,
+            };
+            let number =
+                history::insert(writer, (own, now), &message, Some((entry.author, details)))?;
+            if writer.denies_account(entry.author)? {
+                changes::erase(writer, number.as_slice())?;
+            }
+        }
+        Ok(true)
+    }
+}
+
+/// Where an entry comes from.
+#[derive(PartialEq)]
+pub(super) enum Source {
+    /// This device, which has the message's file.
+    User(MessageBody),
+    Tox,
+    Feed,
+}

@@ -1,0 +1,410 @@
+//! What the outbox should hold: items, grouped by the devices that read them.
+
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+};
+
+use ourspace_e2ee::{
+    chat::{Batch, MessageId, SMALL_FILE},
+    extension::{Extension, Shared},
+    file::encrypted_size,
+    group::{GroupId, Have, Payload, Update},
+};
+use ourspace_protocol::{
+    account::Account, carrier::Detached, hash::sha256, time::Millis, tox::Peer,
+};
+use ourspace_store::{Delivery, MessageBody, Private, StoreError, StoredMessage};
+
+use super::RETENTION;
+use crate::messages::{
+    conversation::Conversation,
+    groups::{ChatState, Group, audience},
+    history,
+    readers::{Here, Reader},
+};
+
+/// How long Tox has to deliver a message to a connected device.
+const TOX_TIMEOUT: Millis = 2_000;
+/// The limits of the whole outbox. Sets of readers take turns within them.
+const MAX_BYTES: usize = 512 * 1024;
+const MAX_CHANNELS: usize = 100;
+/// The most entries of one group.
+const MAX_ENTRIES: usize = 1_000;
+
+pub(super) enum Part {
+    Ack(MessageId),
+    Direct(Box<StoredMessage>),
+    Conversation(Peer, Shared),
+    Entry(GroupId, MessageId),
+    Have(GroupId, Have),
+}
+
+pub(super) struct Item {
+    /// Identifies its content and its recipient.
+    pub(super) key: u64,
+    /// About the size of its JSON.
+    size: usize,
+    queued: Millis,
+    part: Part,
+}
+
+#[derive(Default)]
+pub(super) struct Plan {
+    /// The items for each set of readers, most urgent first.
+    pub(super) channels: BTreeMap<Vec<Reader>, Vec<Item>>,
+    /// The numbers of direct messages that are over the limits.
+    displaced: Vec<i64>,
+    /// The time on the clock that dates the queues.
+    clock: Millis,
+    /// `None` if there is nothing to send.
+    pub(super) fingerprint: Option<[u8; 32]>,
+}
+
+/// A short hash for this device's own bookkeeping.
+pub(super) fn tag(parts: &[&[u8]]) -> u64 {
+    u64::from_be_bytes(
+        sha256(&parts.concat())
+            .first_chunk()
+            .copied()
+            .unwrap_or_default(),
+    )
+}
+
+impl Item {
+    fn new(part: Part, to: Account, size: usize, queued: Millis) -> Self {
+        let key = match &part {
+            Part::Ack(id) => tag(&[b"ack", &to.0, &id.0]),
+            Part::Direct(one) => tag(&[b"direct", &to.0, &one.id.0]),
+            Part::Entry(_, id) => tag(&[b"entry", &to.0, &id.0]),
+            Part::Conversation(peer, state) => tag(&[
+                peer.as_bytes(),
+                &serde_json::to_vec(state).unwrap_or_default(),
+            ]),
+            Part::Have(group, have) => {
+                tag(&[&group.0, &serde_json::to_vec(have).unwrap_or_default()])
+            }
+        };
+        Self {
+            key,
+            size,
+            queued,
+            part,
+        }
+    }
+
+    /// Adds it to the content of an envelope.
+    pub(super) fn pack(
+        &self,
+        private: Private<'_>,
+        own: Account,
+        (batch, more): &mut (Batch, Extension),
+    ) -> Result<(), StoreError> {
+        match &self.part {
+            Part::Ack(id) => batch.acks.push(*id),
+            Part::Direct(message) => history::pack(private, own, message, (batch, more))?,
+            Part::Conversation(peer, state) => more.conversations.push((*peer, *state)),
+            Part::Entry(group, id) => match (
+                more.groups.iter_mut().find(|one| one.group == *group),
+                private.entry_payload(*id)?.map(Payload),
+            ) {
+                (Some(update), payload) => update.entries.extend(payload),
+                (None, payload) => more.groups.push(Update {
+                    group: *group,
+                    entries: Vec::from_iter(payload),
+                    ..Update::default()
+                }),
+            },
+            Part::Have(group, have) => more.groups.push(Update {
+                group: *group,
+                have: Some(have.clone()),
+                ..Update::default()
+            }),
+        }
+        Ok(())
+    }
+
+    fn message(&self, private: Private<'_>) -> Result<Option<StoredMessage>, StoreError> {
+        match &self.part {
+            Part::Direct(message) => Ok(Some((**message).clone())),
+            Part::Entry(group, id) => private.message(group.peer(), *id),
+            _ => Ok(None),
+        }
+    }
+
+    /// The ciphertext that mirrors should store with it.
+    pub(super) fn file(&self, private: Private<'_>) -> Result<Option<Detached>, StoreError> {
+        let body = self
+            .message(private)?
+            .map_or(MessageBody::Text, |one| one.body);
+        Ok(match history::shared_file(&body) {
+            Some(file) if file.size <= SMALL_FILE && private.has_file(file.secret.cid)? => {
+                Some(Detached {
+                    cid: file.secret.cid,
+                    size: encrypted_size(file.size),
+                })
+            }
+            _ => None,
+        })
+    }
+}
+
+/// Whether Tox cannot deliver something to all of these devices, or has had its time.
+fn is_due<'r>(
+    mut lacking: impl Iterator<Item = &'r Reader>,
+    connected: &BTreeSet<Account>,
+    age: Millis,
+) -> bool {
+    lacking.any(|one| age >= TOX_TIMEOUT || !connected.contains(&one.device))
+}
+
+impl Plan {
+    pub(super) fn new(
+        private: Private<'_>,
+        (here, clock): (Here, Millis),
+        connected: &BTreeSet<Account>,
+    ) -> Result<Self, StoreError> {
+        let (mut plan, mut acks) = (
+            Self {
+                clock,
+                ..Self::default()
+            },
+            BTreeMap::from([(here.own, Vec::new())]),
+        );
+        for (account, id) in private.acks()? {
+            acks.entry(account).or_default().push(id);
+        }
+        for account in private
+            .outbox_recipients()?
+            .into_iter()
+            .filter_map(Peer::account)
+        {
+            acks.entry(account).or_default();
+        }
+        for (to, acks) in acks {
+            plan.add_direct(private, here, (to, acks), connected)?;
+        }
+        for group in Group::all(private)? {
+            plan.add_group(private, here, &group, connected)?;
+        }
+        plan.truncate(here.own);
+        let mut state = Vec::new();
+        for (readers, items) in &plan.channels {
+            for one in readers {
+                state.extend(
+                    one.device.0.into_iter().chain(
+                        one.prekey
+                            .map_or(one.created, |key| key.serial)
+                            .to_be_bytes(),
+                    ),
+                );
+            }
+            state.extend(items.iter().flat_map(|one| one.key.to_be_bytes()));
+        }
+        if !state.is_empty() {
+            plan.fingerprint = Some(sha256(
+                &[
+                    &state[..],
+                    &here.device.0,
+                    &private.heads(here.own)?.epoch().to_be_bytes(),
+                ]
+                .concat(),
+            ));
+        }
+        Ok(plan)
+    }
+
+    fn add(&mut self, readers: &[Reader], item: Item) {
+        match self.channels.get_mut(readers) {
+            Some(items) => items.push(item),
+            None => self
+                .channels
+                .extend((!readers.is_empty()).then(|| (readers.to_vec(), vec![item]))),
+        }
+    }
+
+    /// What was encrypted to devices that are gone is waiting again. A stranger has no known device.
+    fn displace_all(
+        &mut self,
+        private: Private<'_>,
+        own: Account,
+        to: Account,
+    ) -> Result<(), StoreError> {
+        if to != own && !private.recipients_of(to)?.is_empty() {
+            let pending = private.pending_messages(Peer::Account(to), None)?;
+            self.displaced
+                .extend(pending.iter().map(|one| one.message.number));
+        }
+        Ok(())
+    }
+
+    fn add_direct(
+        &mut self,
+        private: Private<'_>,
+        here: Here,
+        (to, acks): (Account, Vec<MessageId>),
+        connected: &BTreeSet<Account>,
+    ) -> Result<(), StoreError> {
+        let (peer, all) = (Peer::Account(to), here.readers(private, to)?);
+        if all.is_empty() || !here.talks_to(private, to)? {
+            return self.displace_all(private, here.own, to);
+        }
+        let current: Vec<_> = all
+            .iter()
+            .copied()
+            .filter(|one| one.prekey.is_some())
+            .collect();
+        acks.into_iter()
+            .for_each(|id| self.add(&all, Item::new(Part::Ack(id), to, 25, here.now)));
+        let (mut pending, restricted) = (
+            private.pending_messages(peer, None)?,
+            private.messages_needing_prekey(peer)?,
+        );
+        // A device that never returns must not hold up new messages.
+        pending.sort_by_key(|one| (!one.receipts.is_empty()).then_some(-one.message.number));
+        for one in pending {
+            let readers = if restricted.contains(&one.message.number) {
+                &current
+            } else {
+                &all
+            };
+            if is_due(
+                readers
+                    .iter()
+                    .filter(|reader| !one.receipts.contains(&reader.device)),
+                connected,
+                one.queued.abs_diff(self.clock),
+            ) {
+                let size = one.message.text.len() + 200;
+                self.add(
+                    readers,
+                    Item::new(Part::Direct(Box::new(one.message)), to, size, one.queued),
+                );
+            }
+        }
+        if to == here.own {
+            for one in Conversation::all(private)?
+                .into_iter()
+                .filter(|one| one.changed + RETENTION > here.now)
+            {
+                self.add(
+                    &current,
+                    Item::new(
+                        Part::Conversation(one.peer, one.shared),
+                        to,
+                        150,
+                        one.changed,
+                    ),
+                );
+            }
+        }
+        Ok(())
+    }
+
+    fn add_group(
+        &mut self,
+        private: Private<'_>,
+        here: Here,
+        group: &Group,
+        connected: &BTreeSet<Account>,
+    ) -> Result<(), StoreError> {
+        let (mut queue, state) = (
+            private.queued_entries(group.id, 0, MAX_ENTRIES)?,
+            group.state(here.own),
+        );
+        let request = group.request.as_ref().filter(|_| {
+            state == ChatState::Joined || state == ChatState::Invited && group.name().is_empty()
+        });
+        if queue.is_empty() && request.is_none() {
+            return Ok(());
+        }
+        let (candidates, peers) = (audience::candidates(private, here, group)?, group.peers());
+        let those = |reads: &dyn Fn(&Reader) -> bool| {
+            candidates.iter().copied().filter(reads).collect::<Vec<_>>()
+        };
+        if let Some((have, at)) = request {
+            let readers = those(&|one| one.account == here.own || peers.contains(&one.account));
+            self.add(
+                &readers,
+                Item::new(Part::Have(group.id, have.clone()), here.own, 1_000, *at),
+            );
+        }
+        queue.sort_by_key(|one| {
+            (
+                !one.entry.is_operation,
+                one.entry.is_operation.then_some(one.entry.number),
+            )
+        });
+        queue.retain(|one| one.recipient.is_none() || one.queued <= self.clock);
+        for one in queue {
+            let readers = those(&|reader| {
+                one.recipient.is_none_or(|device| device == reader.device)
+                    && audience::may_read(group, here.own, reader, &one.entry)
+            });
+            if one.recipient.is_some()
+                || one.entry.is_operation
+                || is_due(readers.iter(), connected, one.queued.abs_diff(self.clock))
+            {
+                self.add(
+                    &readers,
+                    Item::new(
+                        Part::Entry(group.id, one.entry.id),
+                        one.recipient.unwrap_or(here.own),
+                        one.entry.size * 4 / 3,
+                        one.queued,
+                    ),
+                );
+            }
+        }
+        Ok(())
+    }
+
+    /// Keeps the most recently used channels, and an equal share of the bytes for each.
+    fn truncate(&mut self, own: Account) {
+        let mut channels: Vec<_> = self.channels.iter_mut().collect();
+        channels.sort_by_cached_key(|(_, items)| Reverse(items.iter().map(|one| one.queued).max()));
+        let (count, mut budget) = (channels.len().min(MAX_CHANNELS), MAX_BYTES);
+        channels[..count]
+            .sort_by_cached_key(|(_, items)| items.iter().map(|one| one.size).sum::<usize>());
+        for (at, (readers, items)) in channels.into_iter().enumerate() {
+            let (share, mut used) = (budget.checked_div(count.saturating_sub(at)), 0);
+            items.retain(|item| {
+                let fits = share.is_some_and(|share| used <= share);
+                match &item.part {
+                    _ if fits => used += item.size,
+                    Part::Direct(one) if readers.iter().any(|one| one.account != own) => {
+                        self.displaced.push(one.number)
+                    }
+                    _ => {}
+                }
+                fits
+            });
+            budget = budget.saturating_sub(used);
+        }
+        self.channels.retain(|_, items| !items.is_empty());
+    }
+
+    /// Marks the messages with these keys as sent, and those that were displaced as waiting.
+    pub(super) fn record_delivery(
+        &self,
+        private: Private<'_>,
+        own: Account,
+        published: &BTreeSet<u64>,
+    ) -> Result<(), StoreError> {
+        let channels = self
+            .channels
+            .iter()
+            .filter(|(readers, _)| readers.iter().any(|one| one.account != own));
+        for item in channels
+            .flat_map(|(_, items)| items)
+            .filter(|one| published.contains(&one.key))
+        {
+            if let Some(message) = item.message(private)? {
+                private.advance_message(message.number, Delivery::Sent, false)?;
+            }
+        }
+        self.displaced
+            .iter()
+            .try_for_each(|number| private.retract_message(*number))
+    }
+}

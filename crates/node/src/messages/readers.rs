@@ -1,0 +1,82 @@
+//! The devices that messages can be encrypted to.
+
+use ourspace_protocol::{account::Account, time::Millis, tox::Peer};
+use ourspace_store::{Prekey, Private, StoreError};
+
+use crate::{device_trust::OwnDevices, successors};
+
+/// This device, and the time.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Here {
+    pub(crate) own: Account,
+    pub(crate) device: Account,
+    pub(crate) now: Millis,
+}
+
+/// A device with a current grant and an encryption key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) struct Reader {
+    pub(super) account: Account,
+    pub(super) device: Account,
+    /// When its permanent key was signed.
+    pub(super) created: Millis,
+    /// `None` on release 0.2.0.
+    pub(super) prekey: Option<Prekey>,
+}
+
+fn all(private: Private<'_>, account: Account, now: Millis) -> Result<Vec<Reader>, StoreError> {
+    // The vault has the account's address, and gets no messages.
+    let devices = private
+        .recipients_of(account)?
+        .into_iter()
+        .filter(|one| one.expires >= now && one.device != account);
+    devices
+        .map(|one| {
+            Ok(Reader {
+                account,
+                device: one.device,
+                created: one.created,
+                prekey: private.prekey(account, one.device)?,
+            })
+        })
+        .collect()
+}
+
+/// How many of an account's devices have a prekey, and how many have none.
+pub(crate) fn count(
+    private: Private<'_>,
+    account: Account,
+    now: Millis,
+) -> Result<(usize, usize), StoreError> {
+    let all = all(private, account, now)?;
+    let current = all.iter().filter(|one| one.prekey.is_some()).count();
+    Ok((current, all.len() - current))
+}
+
+impl Here {
+    /// An account's devices. Of the user's own, these are the other approved ones.
+    pub(super) fn readers(
+        self,
+        private: Private<'_>,
+        account: Account,
+    ) -> Result<Vec<Reader>, StoreError> {
+        let mut devices = all(private, account, self.now)?;
+        devices.retain(|one| one.device != self.device);
+        if account != self.own && successors::suspension(private, account)?.is_some() {
+            devices.clear();
+        } else if account == self.own && !devices.is_empty() {
+            let own = OwnDevices::load(private, account)?;
+            devices.retain(|one| own.reads_messages(one.device));
+        }
+        Ok(devices)
+    }
+
+    /// Whether direct messages are exchanged with an account.
+    pub(super) fn talks_to(
+        self,
+        private: Private<'_>,
+        account: Account,
+    ) -> Result<bool, StoreError> {
+        Ok(account == self.own || private.is_contact(Peer::Account(account))?)
+    }
+}

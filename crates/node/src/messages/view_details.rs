@@ -1,0 +1,184 @@
+//! The replies, reactions and timers of a message, and the settings of a conversation.
+
+use std::collections::BTreeMap;
+
+use data_encoding::HEXLOWER;
+use ourspace_e2ee::details::Event;
+use ourspace_protocol::{
+    account::Account,
+    time::{Millis, rfc3339},
+    tox::Peer,
+};
+use ourspace_store::{Contact, Private, Reader, StoreError, StoredMessage};
+use serde::Serialize;
+
+use super::{
+    changes, contacts,
+    conversation::{self, Conversation},
+    groups::{Group, view::ChatView},
+    readers,
+};
+use crate::read::ReadError;
+
+/// The most characters of a quoted message.
+const QUOTE: usize = 200;
+
+/// The optional parts of a message.
+#[derive(Clone, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct MessageExtras {
+    /// Whether the user wrote it.
+    #[serde(skip)]
+    pub outgoing: bool,
+    /// The message that it answers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reply_to: Option<Quote>,
+    /// The reactions to it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub reactions: Vec<ReactionView>,
+    /// Whether its text was changed.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub edited: bool,
+    /// Whether its file is a voice note.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub voice: bool,
+    /// The seconds after which it disappears.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub timer: Option<u32>,
+    /// When it disappears (RFC 3339), once its timer has started.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub expires: Option<String>,
+}
+
+/// The message that another one answers.
+#[derive(Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Quote {
+    /// Its ID.
+    pub id: String,
+    /// Its author; `None` if it was deleted or never arrived.
+    pub from: Option<Peer>,
+    /// The start of its text.
+    pub text: String,
+}
+
+/// One emoji on a message.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct ReactionView {
+    /// The emoji.
+    pub emoji: &'static str,
+    /// Those who chose it.
+    pub from: Vec<Account>,
+}
+
+/// The settings and the state of a conversation.
+#[derive(Clone, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct ConversationDetails {
+    /// Whether its messages cause no notification and no badge.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub muted: bool,
+    /// The seconds after which new messages disappear.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub timer: Option<u32>,
+    /// The unsent text on this device.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub draft: String,
+    /// Whether the contact has yet to accept the user's request.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub requested: bool,
+    /// The accounts with a device whose release has no forward secrecy: the contact's, the user's or both.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub old_devices: Vec<Account>,
+    /// The group, if it is one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub chat: Option<ChatView>,
+}
+
+ourspace_store::redacted_debug!(MessageExtras, Quote, ConversationDetails);
+
+impl MessageExtras {
+    pub(super) fn new(
+        private: Private<'_>,
+        (own, now): (Account, Millis),
+        message: &StoredMessage,
+    ) -> Result<Self, StoreError> {
+        let (mut extras, mut reactions) = (
+            Self {
+                outgoing: message.outgoing,
+                ..Self::default()
+            },
+            BTreeMap::<_, Vec<_>>::new(),
+        );
+        for one in private.message_events(message.peer, message.id)? {
+            match one.details.event {
+                Some(Event::React { emoji, .. }) if !emoji.is_empty() => reactions
+                    .entry(changes::emoji(&emoji).unwrap_or_default())
+                    .or_default()
+                    .push(one.author),
+                Some(Event::Edit { .. }) => extras.edited = true,
+                _ => {}
+            }
+        }
+        extras.reactions = reactions
+            .into_iter()
+            .map(|(emoji, from)| ReactionView { emoji, from })
+            .collect();
+        let Some(stored) = private.details(message.number)? else {
+            return Ok(extras);
+        };
+        if let Some(id) = stored.details.reply_to {
+            let expired = private.expired_messages(now)?;
+            let quoted = private
+                .message(message.peer, id)?
+                .filter(|one| !one.text.is_empty() && !expired.contains(&one.number));
+            extras.reply_to = Some(Quote {
+                id: HEXLOWER.encode(&id.0),
+                from: quoted
+                    .as_ref()
+                    .map(|one| changes::author(private, own, one))
+                    .transpose()?,
+                text: quoted
+                    .iter()
+                    .flat_map(|one| one.text.chars())
+                    .take(QUOTE)
+                    .collect(),
+            });
+        }
+        Ok(Self {
+            voice: stored.details.voice && message.body.file().is_some(),
+            timer: stored.details.timer,
+            expires: stored.expires.map(rfc3339),
+            ..extras
+        })
+    }
+}
+
+impl ConversationDetails {
+    pub(super) fn new(
+        reader: &Reader<'_>,
+        (own, now): (Account, Millis),
+        contact: &Contact,
+    ) -> Result<Self, ReadError> {
+        let (private, peer, mut old_devices) = (reader.private()?, contact.peer, Vec::new());
+        let (state, group) = (
+            Conversation::load(private, peer)?.shared,
+            Group::load(private, peer)?,
+        );
+        for account in peer.account().into_iter().flat_map(|other| [other, own]) {
+            old_devices.extend((readers::count(private, account, now)?.1 > 0).then_some(account));
+        }
+        Ok(Self {
+            muted: state.muted.1,
+            timer: Some(group.as_ref().map_or(state.timer.1, Group::timer))
+                .filter(|seconds| *seconds > 0),
+            draft: conversation::draft(private, peer)?,
+            requested: contacts::is_unanswered(private, contact)?,
+            old_devices,
+            chat: group
+                .map(|group| ChatView::new(reader, (own, now), &group))
+                .transpose()?,
+        })
+    }
+}

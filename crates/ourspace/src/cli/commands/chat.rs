@@ -1,0 +1,215 @@
+//! `ourspace chat`: group chats.
+
+use std::{io::Read as _, path::PathBuf, process::ExitCode};
+
+use clap::{Args, Subcommand};
+use ourspace_node::{
+    api::Node,
+    attach,
+    messages::{ChatChange, ChatError, ChatState, ChatView},
+};
+use ourspace_protocol::{account::Account, tox::Peer};
+
+use super::{
+    Outcome,
+    message::{self, format::lines},
+};
+use crate::{
+    cli::{context::Context, format::harmless},
+    failure::Failure,
+};
+
+/// The arguments.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+A group has up to 50 members, and is end-to-end encrypted. To write and read its messages, give
+its ID to `ourspace message`. With no subcommand, lists your groups.
+
+Examples:
+  ourspace chat create Family example.org
+  ourspace chat show Family")]
+pub(crate) struct Arguments {
+    #[command(subcommand)]
+    action: Option<Action>,
+}
+
+#[derive(Debug, Subcommand)]
+enum Action {
+    /// Create a group and invite its members
+    #[command(after_help = "Examples:\n  ourspace chat create Family example.org")]
+    Create {
+        /// Its name
+        name: String,
+        /// The people to invite
+        who: Vec<String>,
+    },
+    /// List your groups and invitations
+    #[command(after_help = "Examples:\n  ourspace chat list --json")]
+    List,
+    /// Show a group's members
+    #[command(after_help = "Examples:\n  ourspace chat show Family")]
+    Show {
+        /// The group's ID or name
+        id: String,
+    },
+    /// Accept an invitation
+    #[command(after_help = "Examples:\n  ourspace chat join Family")]
+    Join {
+        /// The group's ID or name
+        id: String,
+    },
+    /// Leave a group, or decline an invitation
+    #[command(after_help = "Examples:\n  ourspace chat leave Family")]
+    Leave {
+        /// The group's ID or name
+        id: String,
+    },
+    /// Invite people (admins only)
+    #[command(after_help = "Examples:\n  ourspace chat add Family example.org")]
+    Add {
+        /// The group's ID or name
+        id: String,
+        /// The people to invite
+        #[arg(required = true)]
+        who: Vec<String>,
+    },
+    /// Remove a member (admins only)
+    #[command(after_help = "Examples:\n  ourspace chat remove Family example.org")]
+    Remove {
+        /// The group's ID or name
+        id: String,
+        /// The member
+        who: String,
+    },
+    /// Make a member an admin (the owner only)
+    #[command(after_help = "Examples:\n  ourspace chat admin Family example.org")]
+    Admin {
+        /// The group's ID or name
+        id: String,
+        /// The member
+        who: String,
+        /// Dismiss the admin instead
+        #[arg(long)]
+        undo: bool,
+    },
+    /// Rename a group (admins only)
+    #[command(after_help = "Examples:\n  ourspace chat rename Family Cousins")]
+    Rename {
+        /// The group's ID or name
+        id: String,
+        /// The new name
+        name: String,
+    },
+    /// Set or remove a group's picture (admins only)
+    #[command(after_help = "Examples:\n  ourspace chat picture Family photo.jpg")]
+    Picture {
+        /// The group's ID or name
+        id: String,
+        /// An image
+        #[arg(required_unless_present = "remove")]
+        file: Option<PathBuf>,
+        /// Remove the picture
+        #[arg(long, conflicts_with = "file")]
+        remove: bool,
+    },
+}
+
+/// Runs the subcommand.
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    let reader = context.read_only_node()?;
+    let account = |who: &String| {
+        let account = message::addressee(context, &reader, who)?.peer.account();
+        account.ok_or_else(|| Failure::refused("only OurSpace accounts can be in a group"))
+    };
+    let accounts = |who: &[String]| who.iter().map(account).collect::<Result<Vec<Account>, _>>();
+    let (id, change) = match &arguments.action {
+        None | Some(Action::List) => {
+            let all = reader.snapshot()?.chats()?;
+            context.output.answer(
+                &all,
+                lines(&all, summary, "no groups yet; see `ourspace chat create`"),
+            )?;
+            return Ok(ExitCode::SUCCESS);
+        }
+        Some(Action::Create { name, who }) => {
+            let (members, node) = (accounts(who)?, context.signing_node()?);
+            let chat = node.create_chat(name, &members)?;
+            message::explain(context, &node)?;
+            return show(context, &chat);
+        }
+        Some(Action::Show { id }) => {
+            return show(context, &reader.snapshot()?.chat(find(&reader, id)?)?);
+        }
+        Some(Action::Join { id }) => (id, ChatChange::Join),
+        Some(Action::Leave { id }) => (id, ChatChange::Leave),
+        Some(Action::Add { id, who }) => (id, ChatChange::Add(accounts(who)?)),
+        Some(Action::Remove { id, who }) => (id, ChatChange::Remove(account(who)?)),
+        Some(Action::Admin { id, who, undo }) => (id, ChatChange::Admin(account(who)?, !undo)),
+        Some(Action::Rename { id, name }) => (id, ChatChange::Rename(name.clone())),
+        Some(Action::Picture { id, file, .. }) => {
+            let mut image = Vec::new();
+            if let Some(file) = file
+                && attach::open(file)?
+                    .take(ourspace_media::PICTURE_BYTES + 1)
+                    .read_to_end(&mut image)?
+                    == 0
+            {
+                return Err(Failure::refused("the file is empty"));
+            }
+            (id, ChatChange::Picture(image))
+        }
+    };
+    let (id, node) = (find(&reader, id)?, context.signing_node()?);
+    let chat = node.change_chat(id, vec![change])?;
+    message::explain(context, &node)?;
+    show(context, &chat)
+}
+
+fn find(node: &Node, text: &str) -> Result<Peer, Failure> {
+    let mut named = node.snapshot()?.chats()?;
+    named.retain(|one| one.name.to_lowercase() == text.trim().to_lowercase());
+    match (text.parse(), &named[..]) {
+        (Ok(id), _) => Ok(id),
+        (_, [one]) => Ok(one.id),
+        (_, []) => Err(ChatError::Unknown.into()),
+        _ => Err(Failure::usage(
+            "several groups have that name; use an ID from `ourspace chat list`",
+        )),
+    }
+}
+
+fn summary(chat: &ChatView) -> String {
+    let state = match (chat.state, chat.invited_by) {
+        (ChatState::Invited, Some(by)) => {
+            &format!("invited by {by}; accept with `ourspace chat join`")
+        }
+        (ChatState::Left, _) => "you have left",
+        (ChatState::Removed, _) => "you were removed",
+        _ if chat.members.is_empty() => "waiting for the list of members",
+        _ => &format!("members: {}", chat.members.len()),
+    };
+    format!("{}  {}\n  {state}", chat.id, harmless(&chat.name))
+}
+
+fn show(context: &Context, chat: &ChatView) -> Outcome {
+    let members = chat.members.iter().map(|one| {
+        let role = match one.joined {
+            _ if one.needs_update => "invited, but has to update OurSpace",
+            false => "invited",
+            true if chat.owner == Some(one.account) => "owner",
+            true if one.admin => "admin",
+            true => "member",
+        };
+        format!(
+            "\n  {}  {role:7}  {}",
+            one.account,
+            harmless(&one.display_name)
+        )
+        .trim_end()
+        .to_owned()
+    });
+    context
+        .output
+        .answer(chat, summary(chat) + &members.collect::<String>())?;
+    Ok(ExitCode::SUCCESS)
+}

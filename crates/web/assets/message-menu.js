@@ -1,0 +1,104 @@
+// The list of messages: local times, reactions, and the menu of each message.
+import { say, why } from "./app.js";
+
+export const find = (/** @type {string} */ selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
+const chat = find(".chat");
+const menu = /** @type {HTMLDialogElement} */ (find("#actions"));
+
+/**
+ * Posts to a path below the conversation, and returns whether that worked.
+ * @param {string} path
+ * @param {FormData | Record<string, string>} fields
+ * @param {string} subject starts the error message
+ */
+export async function post(path, fields, subject = "") {
+  const body = fields instanceof FormData ? fields : new URLSearchParams(fields);
+  try {
+    const keepalive = body instanceof URLSearchParams && String(body).length < 30_000;
+    const response = await fetch(location.pathname + path, { method: "POST", headers: { "X-Part": "1" }, body, keepalive });
+    if (!response.ok) throw new Error(await response.text());
+    return true;
+  } catch (error) {
+    say(subject + why(error));
+    return false;
+  }
+}
+
+const language = navigator.languages.find((tag) => tag.startsWith(document.documentElement.lang)) ?? document.documentElement.lang;
+const [clock, calendar] = [new Intl.DateTimeFormat(language, { timeStyle: "short" }), new Intl.DateTimeFormat(language, { dateStyle: "full" })];
+
+// Shadow roots leave the markup as the node sent it, so that live updates see no difference.
+function showTimes() {
+  let previous = "";
+  for (const element of /** @type {NodeListOf<HTMLElement>} */ (chat.querySelectorAll("[data-day], [data-time]"))) {
+    const { day, time } = element.dataset;
+    const text = (day ? calendar : clock).format(new Date(day ?? time ?? 0));
+    const [root, shown] = [element.shadowRoot ?? element.attachShadow({ mode: "open" }), text === previous ? "" : text];
+    if (root.textContent !== shown) root.textContent = shown;
+    if (day) previous = text;
+  }
+}
+showTimes();
+new MutationObserver(showTimes).observe(find("[data-part=chat]"), { childList: true });
+chat.querySelector(":target")?.scrollIntoView({ block: "center" });
+
+/**
+ * Sets the user's reaction, or removes it if it is this emoji already.
+ * @param {HTMLElement} bubble
+ * @param {string} emoji
+ */
+function react(bubble, emoji) {
+  const own = bubble.querySelector("[aria-pressed=true]")?.getAttribute("value");
+  return post("/change", { id: bubble.id.slice(2), change: "react", text: emoji === own ? "" : emoji });
+}
+
+/**
+ * @param {HTMLElement} bubble
+ * @param {HTMLButtonElement} button
+ */
+async function act(bubble, button) {
+  const [id, text, action] = [bubble.id.slice(2), bubble.querySelector("p")?.textContent ?? "", button.value];
+  menu.close();
+  if (button.dataset.confirm && !confirm(button.dataset.confirm)) return;
+  if (action === "react") react(bubble, button.textContent ?? "");
+  else if (action === "pick") (await import("./emoji.js")).choose(button, (emoji) => react(bubble, emoji));
+  else if (action === "copy") navigator.clipboard.writeText(text);
+  else if (action === "delete") post("/delete", { id });
+  else if (action === "retract") post("/change", { id, change: "delete" });
+  else chat.dispatchEvent(new CustomEvent("compose", { detail: { action, id, text } }));
+}
+
+/**
+ * @param {HTMLElement} bubble
+ * @param {DOMRect} anchor
+ */
+function openMenu(bubble, anchor) {
+  for (const item of /** @type {NodeListOf<HTMLElement>} */ (menu.querySelectorAll("[data-for]")))
+    item.hidden = !item.dataset.for?.split(" ").every((kind) => bubble.dataset.is?.includes(kind));
+  menu.onsubmit = (event) => {
+    event.preventDefault();
+    act(bubble, /** @type {HTMLButtonElement} */ (event.submitter));
+  };
+  menu.showModal();
+  menu.style.left = `${Math.max(8, Math.min(anchor.left, innerWidth - menu.offsetWidth - 24))}px`;
+  menu.style.top = `${Math.max(8, Math.min(anchor.bottom, innerHeight - menu.offsetHeight - 8))}px`;
+}
+menu.addEventListener("click", ({ target }) => target === menu && menu.close());
+
+chat.addEventListener("click", (event) => {
+  const target = /** @type {HTMLElement} */ (event.target);
+  const [bubble, quote] = [/** @type {HTMLElement} */ (target.closest(".bubble")), target.closest("a")];
+  if (target.matches("[data-actions]")) openMenu(bubble, target.getBoundingClientRect());
+  else if (target.matches(".emojis button")) react(bubble, target.getAttribute("value") ?? "");
+  else if (quote?.matches(".replied") && chat.querySelector(quote.hash)) {
+    event.preventDefault();
+    location.replace(quote.hash);
+  }
+});
+
+// The buttons that start and cancel downloads.
+chat.addEventListener("submit", (event) => {
+  event.preventDefault();
+  const button = /** @type {HTMLButtonElement} */ (event.submitter);
+  post(`/files/${button.closest(".bubble")?.id.slice(2)}`, { wanted: button.value });
+});

@@ -1,0 +1,164 @@
+//! Routes for group chats. All of them need a token with the messages scope.
+
+use data_encoding::BASE64;
+use ourspace_node::messages::{ChatChange, MessageError};
+use ourspace_protocol::{account::Account, tox::Peer};
+use serde::Deserialize;
+
+use super::{
+    ApiCall, Route,
+    answer::{Answer, Problem},
+    messages::needs_messages,
+    route, taking,
+};
+
+pub(super) const ROUTES: &[Route] = &[
+    route(
+        ("GET", "/chats"),
+        "List groups and invitations. A group's messages are under `/contacts/ID`.",
+        Some("chat-list"),
+        list,
+    ),
+    taking(
+        route(
+            ("POST", "/chats"),
+            "Create a group and invite its members.",
+            Some("chat"),
+            create,
+        ),
+        "new_chat",
+    ),
+    route(
+        ("GET", "/chats/{chat_id}"),
+        "Get a group.",
+        Some("chat"),
+        |call| Answer::of(&call.snapshot()?.chat(id(call)?)?),
+    ),
+    taking(
+        route(
+            ("PATCH", "/chats/{chat_id}"),
+            "Change a group's name or picture.",
+            Some("chat"),
+            update,
+        ),
+        "chat_change",
+    ),
+    route(
+        ("GET", "/chats/{chat_id}/picture"),
+        "Get a group's picture.",
+        Some("chat_picture"),
+        picture,
+    ),
+    route(
+        ("PUT", "/chats/{chat_id}/membership"),
+        "Accept the invitation to a group.",
+        Some("chat"),
+        |call| change(call, ChatChange::Join),
+    ),
+    route(
+        ("DELETE", "/chats/{chat_id}/membership"),
+        "Leave a group, or decline its invitation.",
+        Some("chat"),
+        |call| change(call, ChatChange::Leave),
+    ),
+    route(
+        ("PUT", "/chats/{chat_id}/members/{contact}"),
+        "Invite someone to a group.",
+        Some("chat"),
+        |call| change(call, ChatChange::Add(vec![member(call)?])),
+    ),
+    route(
+        ("DELETE", "/chats/{chat_id}/members/{contact}"),
+        "Remove a member.",
+        Some("chat"),
+        |call| change(call, ChatChange::Remove(member(call)?)),
+    ),
+    route(
+        ("PUT", "/chats/{chat_id}/admins/{contact}"),
+        "Make a member an admin.",
+        Some("chat"),
+        |call| change(call, ChatChange::Admin(member(call)?, true)),
+    ),
+    route(
+        ("DELETE", "/chats/{chat_id}/admins/{contact}"),
+        "Dismiss an admin.",
+        Some("chat"),
+        |call| change(call, ChatChange::Admin(member(call)?, false)),
+    ),
+];
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NewChat {
+    name: String,
+    #[serde(default)]
+    members: Vec<String>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Update {
+    name: Option<String>,
+    picture: Option<String>,
+}
+
+fn id(call: &ApiCall) -> Result<Peer, Problem> {
+    needs_messages(call.access)?;
+    call.path
+        .get("chat_id")
+        .and_then(|id| id.parse().ok())
+        .ok_or_else(Problem::absent)
+}
+
+fn account(call: &ApiCall, who: &str) -> Result<Account, Problem> {
+    needs_messages(call.access)?;
+    Ok(call
+        .app
+        .node
+        .addressee(who)?
+        .peer
+        .account()
+        .ok_or(MessageError::NotAPerson)?)
+}
+
+fn member(call: &ApiCall) -> Result<Account, Problem> {
+    account(call, call.path.get("contact").map_or("", String::as_str))
+}
+
+fn list(call: &ApiCall) -> Result<Answer, Problem> {
+    needs_messages(call.access)?;
+    Answer::of(&call.snapshot()?.chats()?)
+}
+
+fn create(call: &ApiCall) -> Result<Answer, Problem> {
+    needs_messages(call.access)?;
+    let NewChat { name, members } = call.object()?;
+    let members: Vec<_> = members
+        .iter()
+        .map(|who| account(call, who))
+        .collect::<Result<_, _>>()?;
+    Ok(Answer::of(&call.app.node.create_chat(&name, &members)?)?.made())
+}
+
+fn change(call: &ApiCall, change: ChatChange) -> Result<Answer, Problem> {
+    Answer::of(&call.app.node.change_chat(id(call)?, vec![change])?)
+}
+
+fn update(call: &ApiCall) -> Result<Answer, Problem> {
+    let (id, Update { name, picture }) = (id(call)?, call.object()?);
+    let picture = picture
+        .map(|text| BASE64.decode(text.as_bytes()))
+        .transpose()
+        .map_err(|_| Problem::refused("the picture is not Base64"))?;
+    let changes = name
+        .map(ChatChange::Rename)
+        .into_iter()
+        .chain(picture.map(ChatChange::Picture));
+    Answer::of(&call.app.node.change_chat(id, changes.collect())?)
+}
+
+fn picture(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(
+        &serde_json::json!({ "webp": BASE64.encode(&call.snapshot()?.chat_picture(id(call)?)?) }),
+    )
+}

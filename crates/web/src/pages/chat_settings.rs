@@ -1,0 +1,261 @@
+//! The settings of a conversation, and creating and managing groups.
+
+use std::sync::Arc;
+
+use askama::Template;
+use axum::{
+    Form, Router,
+    extract::{DefaultBodyLimit, Multipart, Path},
+    http::header::{CACHE_CONTROL, CONTENT_TYPE},
+    response::{IntoResponse as _, Response},
+    routing::{get, post},
+};
+use ourspace_node::{
+    api::ConversationChange,
+    messages::{ChatChange, ChatMember, ChatState},
+};
+use ourspace_protocol::account::Account;
+use serde::Deserialize;
+
+use super::{
+    chat::timer_text,
+    error::PageError,
+    messages::{Row, peer},
+    request::{PageRequest, Shell, go, html},
+};
+use crate::{state::AppState, view::Person};
+
+const TIMERS: [u32; 8] = [
+    0,
+    30,
+    300,
+    3_600,
+    8 * 3_600,
+    86_400,
+    7 * 86_400,
+    28 * 86_400,
+];
+const MAX_PICTURE: usize = 100 << 20;
+
+pub(super) fn router() -> Router<Arc<AppState>> {
+    Router::new()
+        .route("/messages/{peer}/settings", get(settings).post(configure))
+        .route("/chats", get(new_group).post(create))
+        .route("/chats/{id}", post(change))
+        .route(
+            "/chats/{id}/picture",
+            get(picture)
+                .post(set_picture)
+                .layer(DefaultBodyLimit::max(MAX_PICTURE)),
+        )
+}
+
+#[derive(Template)]
+#[template(path = "chat_settings.html")]
+struct Settings {
+    shell: Shell,
+    row: Row,
+    members: Vec<(Person, ChatMember)>,
+}
+
+impl Settings {
+    fn is_admin(&self) -> bool {
+        self.members
+            .iter()
+            .any(|(_, one)| one.account == self.shell.own.account && one.admin && one.joined)
+    }
+
+    fn owns(&self, account: &Account) -> bool {
+        self.row
+            .contact
+            .details
+            .chat
+            .as_ref()
+            .is_some_and(|chat| chat.owner == Some(*account))
+    }
+
+    /// Each choice with its label, and whether it is the current one.
+    fn timers(&self) -> Vec<(u32, String, bool)> {
+        let current = self.row.contact.details.timer.unwrap_or(0);
+        let all = std::collections::BTreeSet::from_iter(TIMERS.into_iter().chain([current]));
+        all.into_iter()
+            .map(|one| (one, timer_text(self.shell.words, one), one == current))
+            .collect()
+    }
+}
+
+async fn settings(request: PageRequest, Path(id): Path<String>) -> Response {
+    request
+        .answer(move |request| {
+            let snapshot = request.snapshot()?;
+            let (view, mut members) = (request.view(&snapshot)?, Vec::new());
+            let row = Row::new(&view, snapshot.contact(peer(&id)?, &Default::default())?)?;
+            for one in row
+                .contact
+                .details
+                .chat
+                .iter()
+                .flat_map(|chat| &chat.members)
+            {
+                members.push((view.person(one.account)?, one.clone()));
+            }
+            members.sort_by_cached_key(|(person, one)| {
+                (!one.admin, !one.joined, person.name.to_lowercase())
+            });
+            html(&Settings {
+                shell: request.shell(&view, "messages", row.name.clone())?,
+                row,
+                members,
+            })
+        })
+        .await
+}
+
+async fn configure(
+    request: PageRequest,
+    Path(id): Path<String>,
+    Form(change): Form<ConversationChange>,
+) -> Response {
+    request
+        .answer(move |request| {
+            request.node().change_conversation(peer(&id)?, &change)?;
+            let page = format!("/messages/{}", peer(&id)?);
+            Ok(if change.draft.is_some() {
+                request.lead(&page)
+            } else {
+                go(&page)
+            })
+        })
+        .await
+}
+
+#[derive(Template)]
+#[template(path = "chat_new.html")]
+struct NewGroup {
+    shell: Shell,
+    contacts: Vec<Person>,
+}
+
+async fn new_group(request: PageRequest) -> Response {
+    request
+        .answer(|request| {
+            let snapshot = request.snapshot()?;
+            let (view, all) = (
+                request.view(&snapshot)?,
+                snapshot.contacts(&Default::default())?,
+            );
+            let accounts = all
+                .iter()
+                .filter(|one| one.state.is_active())
+                .filter_map(|one| one.account);
+            let contacts = accounts
+                .map(|account| view.person(account))
+                .collect::<Result<_, _>>()?;
+            html(&NewGroup {
+                shell: request.shell(&view, "messages", request.words.t("chat-new"))?,
+                contacts,
+            })
+        })
+        .await
+}
+
+fn account(request: &PageRequest, whom: &str) -> Result<Account, PageError> {
+    request
+        .node()
+        .addressee(whom.trim())?
+        .peer
+        .account()
+        .ok_or_else(|| PageError::known("message-unsupported"))
+}
+
+async fn create(request: PageRequest, Form(fields): Form<Vec<(String, String)>>) -> Response {
+    request
+        .answer(move |request| {
+            let values = |name| {
+                fields
+                    .iter()
+                    .filter(move |(key, value)| key == name && !value.trim().is_empty())
+                    .map(|(_, value)| value.as_str())
+            };
+            let members: Vec<_> = values("whom")
+                .map(|whom| account(request, whom))
+                .collect::<Result<_, _>>()?;
+            let chat = request
+                .node()
+                .create_chat(values("name").next().unwrap_or_default(), &members)?;
+            Ok(go(&format!("/messages/{}", chat.id)))
+        })
+        .await
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Fields {
+    change: String,
+    whom: String,
+    name: String,
+}
+
+async fn change(
+    request: PageRequest,
+    Path(id): Path<String>,
+    Form(fields): Form<Fields>,
+) -> Response {
+    request
+        .answer(move |request| {
+            let (id, whom) = (peer(&id)?, || account(request, &fields.whom));
+            let change = match fields.change.as_str() {
+                "join" => ChatChange::Join,
+                "leave" => ChatChange::Leave,
+                "add" => ChatChange::Add(vec![whom()?]),
+                "remove" => ChatChange::Remove(whom()?),
+                name @ ("appoint" | "dismiss") => ChatChange::Admin(whom()?, name == "appoint"),
+                "rename" => ChatChange::Rename(fields.name),
+                "no-picture" => ChatChange::Picture(Vec::new()),
+                _ => return Err(PageError::absent()),
+            };
+            let next = match change {
+                ChatChange::Join => format!("/messages/{id}"),
+                ChatChange::Leave => "/messages".to_owned(),
+                _ => format!("/messages/{id}/settings"),
+            };
+            request.node().change_chat(id, vec![change])?;
+            Ok(go(&next))
+        })
+        .await
+}
+
+async fn set_picture(
+    request: PageRequest,
+    Path(id): Path<String>,
+    mut body: Multipart,
+) -> Response {
+    let image = async {
+        body.next_field()
+            .await
+            .ok()??
+            .bytes()
+            .await
+            .ok()
+            .filter(|bytes| !bytes.is_empty())
+    }
+    .await;
+    request
+        .answer(move |request| {
+            let image = image.ok_or_else(|| PageError::known("chat-picture-invalid"))?;
+            let chat = request
+                .node()
+                .change_chat(peer(&id)?, vec![ChatChange::Picture(image.into())])?;
+            Ok(go(&format!("/messages/{}/settings", chat.id)))
+        })
+        .await
+}
+
+async fn picture(request: PageRequest, Path(id): Path<String>) -> Response {
+    request
+        .answer(move |request| {
+            let headers = [(CONTENT_TYPE, "image/webp"), (CACHE_CONTROL, "no-store")];
+            Ok((headers, request.snapshot()?.chat_picture(peer(&id)?)?).into_response())
+        })
+        .await
+}

@@ -1,0 +1,54 @@
+//! Prekeys, the entries and rosters of groups, and the extension of packets.
+
+use ourspace_e2ee::{
+    Key,
+    extension::ExtendedPacket,
+    group::{Content, Entry, Held, MAX_MEMBERS, Roster, SignedOperation},
+    prekey,
+};
+use ourspace_protocol::account::Account;
+
+const ACCOUNT: Account = Account([1; 20]);
+
+/// Whatever parses survives a round trip, and a roster stays within its limit.
+pub fn decode(bytes: &[u8]) {
+    assert!(Entry::verify(bytes).is_err() || prekey::verify(bytes).is_err());
+    drop(prekey::open_pairs(bytes, ACCOUNT, ACCOUNT, &Key([1; 32])));
+    assert!(!ourspace_media::may_have_location(bytes) || bytes.len() > 2);
+    if let Ok(content) = Content::parse(bytes, ACCOUNT) {
+        assert_eq!(
+            Content::parse(&serde_json::to_vec(&content).unwrap_or_default(), ACCOUNT),
+            Ok(content)
+        );
+    }
+    if let Ok(operations) = serde_json::from_slice::<Vec<SignedOperation>>(bytes) {
+        let roster = Roster::of(&operations);
+        assert!(
+            roster.members.len() <= MAX_MEMBERS
+                && roster
+                    .members
+                    .keys()
+                    .all(|one| !roster.former.contains_key(one))
+        );
+    }
+    if let Ok(packet) = serde_json::from_slice::<ExtendedPacket>(bytes) {
+        let mut held = Held::default();
+        held.insert(ACCOUNT, u32::MAX);
+        for have in packet
+            .more
+            .groups
+            .iter()
+            .filter_map(|one| one.have.as_ref())
+        {
+            assert!(
+                held.missing_in(&have.held)
+                    .iter()
+                    .all(|(_, (first, last))| first <= last)
+            );
+        }
+        assert_eq!(
+            serde_json::from_slice(&serde_json::to_vec(&packet).unwrap_or_default()).ok(),
+            Some(packet)
+        );
+    }
+}
