@@ -319,6 +319,54 @@ mod since_0_2 {
     }
 
     #[test]
+    fn a_released_contact_keeps_direct_messages_and_joins_a_group_after_its_upgrade() {
+        use crate::{
+            chats,
+            tox::{contact, follow_each_other, last},
+        };
+        let (ada, mut old) = (owner::node(), without_tox(released()));
+        follow_each_other(&ada, &old);
+        send(&old, &ada.account, "Question");
+        chats::show(&[&ada], &old.account, &["Question"]);
+        let id = conversation(&ada, &old.account, "id").remove(0);
+        assert_eq!(contact(&ada, "old_devices")[0], old.account);
+        assert!(
+            crate::served::Guest::enter(&ada.app)
+                .page(&format!("/messages/{}", old.account))
+                .contains("No forward secrecy")
+        );
+        chats::refuses(
+            &ada.shell,
+            &["message", "react", &old.account, &id, "👍"],
+            "0.3 or later",
+        );
+        chats::chat(&ada, &["create", "Family", &old.account]);
+        ada.shell
+            .run(&["message", "send", &old.account, "Answer", "--reply-to", &id])
+            .ok();
+        until("the receipts", || {
+            last(&ada, &old.account)["status"] == "delivered"
+                && conversation(&old, &ada.account, "status") == ["delivered"; 2]
+        });
+        assert_eq!(old.shell.json(&["friend", "stats"])["invalid"], 0);
+
+        old.stop();
+        let mut shell = Shell::empty();
+        shell
+            .env
+            .push(("OURSPACE_HOME", old.shell.home().display().to_string()));
+        let old = without_tox(shell);
+        old.dial(&ada);
+        chats::join(&old, "Family");
+        chats::agree(&[&ada, &old]);
+        assert!(
+            [&ada, &old]
+                .iter()
+                .all(|node| contact(node, "old_devices").is_null())
+        );
+    }
+
+    #[test]
     fn a_released_device_and_a_current_one_share_friends_and_messages() {
         let (old, bea) = (without_tox(released()), owner::node());
         observed::befriend(&old, &bea);

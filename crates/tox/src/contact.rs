@@ -143,6 +143,27 @@ impl Connection {
     }
 }
 
+/// The length of a text's first Tox message. It ends after a late line break, else after a space,
+/// else between two graphemes.
+fn part_length(text: &str) -> usize {
+    if text.len() <= MAX_TEXT {
+        return text.len();
+    }
+    let start = &text[..text.floor_char_boundary(MAX_TEXT)];
+    let line = start.rfind('\n').filter(|at| *at > MAX_TEXT / 2);
+    let space = line
+        .or_else(|| start.rfind([' ', '\n', '\t']))
+        .map(|at| at + 1);
+    let grapheme = || {
+        start
+            .grapheme_indices(true)
+            .skip(1)
+            .last()
+            .map(|(at, _)| at)
+    };
+    space.or_else(grapheme).unwrap_or(start.len())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -171,32 +192,6 @@ mod tests {
         assert!(received == packets[1..]);
         assert_eq!(receiver.assemble(&[PACKET_ID, 1, 0xff]), None);
     }
-}
-
-/// The length of a text's first Tox message. It ends after a late line break, else after a space,
-/// else between two graphemes.
-fn part_length(text: &str) -> usize {
-    if text.len() <= MAX_TEXT {
-        return text.len();
-    }
-    let start = &text[..text.floor_char_boundary(MAX_TEXT)];
-    let line = start.rfind('\n').filter(|at| *at > MAX_TEXT / 2);
-    let space = line
-        .or_else(|| start.rfind([' ', '\n', '\t']))
-        .map(|at| at + 1);
-    let grapheme = || {
-        start
-            .grapheme_indices(true)
-            .skip(1)
-            .last()
-            .map(|(at, _)| at)
-    };
-    space.or_else(grapheme).unwrap_or(start.len())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::part_length;
 
     #[test]
     fn a_long_text_is_not_cut_inside_a_link_or_an_emoji() {

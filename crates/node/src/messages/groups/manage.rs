@@ -23,6 +23,8 @@ use crate::{
 const MAX_GROUPS: usize = 20;
 /// How often a device asks for missing entries without a cause, and an admin repeats invitations.
 const REQUEST_INTERVAL: Millis = 7 * 24 * 3_600_000;
+/// For how long removals are repeated with that.
+const REMOVAL_NOTICE: Millis = 13 * REQUEST_INTERVAL;
 
 /// A change to a group.
 #[derive(Clone, Debug)]
@@ -320,6 +322,14 @@ impl Editor<'_> {
         }
         if needs_request(&self.group, own, self.now) {
             self.group.request_missing(self.now);
+            // Someone who was removed while away has no other way to learn of it.
+            for (account, one) in &self.group.roster.former {
+                if one.by != *account && one.date.abs_diff(self.now) < REMOVAL_NOTICE {
+                    self.writer
+                        .private()
+                        .queue_entry(one.operation, None, self.now)?;
+                }
+            }
             if self
                 .group
                 .roster
