@@ -54,8 +54,11 @@ impl Daemon for Surroundings {
 
     fn exchange_successions(&self, own: Vec<Vec<u8>>) -> Vec<Vec<u8>> {
         let mut all = self.claims.lock().unwrap();
-        all.extend(own);
-        all.clone()
+        all.extend(own.clone());
+        all.iter()
+            .filter(|one| !own.contains(one))
+            .cloned()
+            .collect()
     }
 }
 

@@ -119,6 +119,10 @@ fn strangers_chat_in_a_group_and_a_removed_member_reads_no_more() {
     chat(&ada, &["add", id, &cy.account]);
     join(&cy, id);
     agree(&[&ada, &bea, &cy]);
+    let earlier = conversation(&ada, id, "id").remove(1);
+    ada.shell
+        .run(&["message", "edit", id, &earlier, "zqwithoutcy!"])
+        .ok();
     send_file(&bea, id, "notes.txt", b"for everyone");
     assert_eq!(received(&cy, id, "notes.txt"), b"for everyone");
     chat(&ada, &["leave", id]);

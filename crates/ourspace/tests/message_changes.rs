@@ -110,9 +110,19 @@ fn changes_reach_a_contact() {
 
 #[test]
 fn changes_reach_a_group() {
-    let [ada, bea] = [(); 2].map(|()| owner::node());
+    let [ada, mut bea] = [(); 2].map(|()| owner::node());
     let id = create(&[&ada, &bea]);
     changes_reach_the_other_side((&ada, &id), (&bea, &id));
+
+    bea.stop();
+    send(&ada, &id, "While offline");
+    show(&[&ada], &id, &["Answer"]);
+    message(&ada, &["settings", &id, "--timer", "off"]);
+    send(&ada, &id, "Later");
+    until("the outbox", || last(&ada, &id)["status"] == "sent");
+    bea.start();
+    bea.dial(&ada);
+    show(&[&bea], &id, &["Answer", "While offline", "Later"]);
 }
 
 #[test]

@@ -183,12 +183,24 @@ impl Node {
     }
 
     fn send_event(&self, writer: &Writer<'_>, peer: Peer, event: Event) -> Result<(), ChatError> {
+        // An edit disappears too, even where its target never arrives.
+        let timer = match &event {
+            Event::Edit { target, .. } => {
+                let private = writer.private();
+                private
+                    .details(find(private, peer, *target)?.number)?
+                    .and_then(|one| one.details.timer)
+            }
+            _ => None,
+        };
+
         self.store_own(
             writer,
             peer,
             (String::new(), MessageBody::Text),
             Details {
                 event: Some(event),
+                timer,
                 ..Details::default()
             },
         )

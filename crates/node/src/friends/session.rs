@@ -148,7 +148,9 @@ impl Session<'_> {
             keys.save(self.home)?;
         }
         let newest = keys.newest().ok_or(Invalid::Format)?;
-        if published.is_some_and(|key| newest.is_published_as(&key)) {
+        if published.is_some_and(|key| {
+            key.expires == grant.grant.expires_at && newest.is_published_as(&key)
+        }) {
             return Ok(payload);
         }
         let carrier = Carrier::new(prekey::sign(

@@ -189,7 +189,7 @@ fn has_undelivered(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError
     recipients.retain(|peer| *peer != Peer::Account(own));
     let mutual = contacts::mutual(private, own)?;
     for peer in recipients {
-        // A stranger does not read the feed, and has to get a contact request over Tox first.
+        // A stranger does not read the feed before accepting the request.
         let reads_feed = peer
             .account()
             .is_some_and(|account| mutual.contains(&account))

@@ -234,12 +234,7 @@ pub(crate) fn receive(
         }
         Request::Invitation { group, name, round } => {
             let name = clean::line(&name, MAX_NAME).unwrap_or_default();
-            if !invite(
-                writer,
-                (own, now),
-                (group, round),
-                Invitation { from, name },
-            )? {
+            if !invite(writer, (own, now), group, Invitation { from, round, name })? {
                 return Ok(false);
             }
         }
@@ -254,7 +249,7 @@ pub(crate) fn receive(
 fn invite(
     writer: &Writer<'_>,
     (own, now): (Account, Millis),
-    (id, round): (GroupId, u32),
+    id: GroupId,
     invitation: Invitation,
 ) -> Result<bool, StoreError> {
     let (private, known) = (writer.private(), Group::load(writer.private(), id.peer())?);
@@ -268,15 +263,10 @@ fn invite(
         id,
         ..Group::default()
     });
-    if !group.has(own)
-        && group.accepted.is_none()
-        && group
-            .roster
-            .former
-            .get(&own)
-            .is_none_or(|old| old.round < round)
-    {
-        group.invitation = Some(invitation);
+    let answered = group.roster.former.get(&own).map(|old| old.round);
+    let last = answered.max(group.invitation.as_ref().map(|old| old.round));
+    if !group.has(own) && last < Some(invitation.round) {
+        (group.invitation, group.accepted) = (Some(invitation), None);
         group.save(writer, (own, now))?;
     }
     Ok(true)

@@ -301,10 +301,8 @@ impl Service<'_> {
         self.due.next_upkeep = now + MIN_INTERVAL;
         let has_expired = changes::run_timers(home, now)?;
         self.due.next_timer = home.store().read()?.private()?.next_message_timer(now)?;
-        if groups::manage::maintain(home, own, now).map_err(ChatError::into_message)?
-            || has_expired
-            || has_fired
-        {
+        let maintained = groups::manage::maintain(home, own, now).map_err(ChatError::into_message);
+        if matches!(maintained, Ok(true)) || has_expired || has_fired {
             (self.due.last_input.0, self.due.awake_until) = (now, now + ACTIVE);
             self.changed();
         }
@@ -328,7 +326,7 @@ impl Service<'_> {
             self.host.published();
             self.messenger.notify();
         }
-        Ok(())
+        maintained.map(drop)
     }
 
     fn sync_files(&mut self) -> Result<(), MessageError> {

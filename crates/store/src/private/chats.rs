@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use ourspace_e2ee::{
     chat::MessageId,
-    group::{Entry, GroupId, SignedOperation},
+    group::{Body, Entry, GroupId, SignedOperation},
 };
 use ourspace_protocol::{account::Account, time::Millis};
 use rusqlite::{Row, params};
@@ -18,7 +18,7 @@ use crate::{
 
 const EVERYONE: Account = Account([0; 20]);
 
-/// A stored entry that still has its payload.
+/// A stored entry.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub struct EntryRow {
@@ -51,8 +51,13 @@ fn entry_of(row: &Row<'_>) -> Result<EntryRow, StoreError> {
 
 #[doc(hidden)]
 impl Private<'_> {
-    /// Stores an entry. False if it is or was stored already.
+    /// Stores an entry. False if it is or was stored already. An event gets its target's date, so that
+    /// an edit reaches nobody who may not read the original.
     pub fn put_entry(&self, one: &Entry, payload: &[u8]) -> Result<bool, StoreError> {
+        let target = match &one.content.body {
+            Body::Message { details, .. } => details.target().map(|id| id.0),
+            Body::Operation(_) => None,
+        };
         let operation = one
             .operation()
             .and_then(|one| serde_json::to_string(&one).ok());
@@ -63,10 +68,12 @@ impl Private<'_> {
             one.content.seq,
             instant(one.date)?,
             operation,
-            payload
+            payload,
+            target
         ];
         Ok(self.execute(
-            "INSERT OR IGNORE INTO chat_entry VALUES (NULL, ?, ?, ?, ?, ?, ?, ?)",
+            "INSERT OR IGNORE INTO chat_entry VALUES (NULL, ?1, ?2, ?3, ?4,
+               coalesce((SELECT date FROM chat_entry WHERE id = ?8 AND chat = ?1), ?5), ?6, ?7)",
             values,
         )? > 0)
     }
@@ -145,26 +152,32 @@ impl Private<'_> {
         self.execute(sql, [instant(before)?]).map(drop)
     }
 
-    /// The latest queued entries of a group with a number above `after`, newest first.
+    /// The latest queued entries of a group with a number above `after`, newest first. One that has
+    /// disappeared from this device has the size 0.
     pub fn queued_entries(
         &self,
         group: GroupId,
-        after: i64,
+        (after, now): (i64, Millis),
         limit: usize,
     ) -> Result<Vec<QueuedEntry>, StoreError> {
         let sql =
-            "SELECT number, id, date, operation IS NOT NULL, length(payload), recipient, queued
+            "SELECT number, id, date, operation IS NOT NULL, coalesce(length(payload), 0), recipient, queued
                    FROM chat_queue CROSS JOIN chat_entry ON number = entry
-                   WHERE chat_queue.chat = ? AND entry > ? AND payload IS NOT NULL
+                   WHERE chat_queue.chat = ? AND entry > ? AND (payload IS NOT NULL OR EXISTS
+                     (SELECT 1 FROM message JOIN message_detail USING (number) WHERE id = chat_entry.id AND expires <= ?))
                    ORDER BY queued DESC, entry DESC LIMIT ?";
-        self.all(sql, params![group.0, after, most(limit)], |row| {
-            let recipient = Some(Account(row.get(5)?)).filter(|one| *one != EVERYONE);
-            Ok(QueuedEntry {
-                entry: entry_of(row)?,
-                recipient,
-                queued: uint(row, 6)?,
-            })
-        })
+        self.all(
+            sql,
+            params![group.0, after, instant(now)?, most(limit)],
+            |row| {
+                let recipient = Some(Account(row.get(5)?)).filter(|one| *one != EVERYONE);
+                Ok(QueuedEntry {
+                    entry: entry_of(row)?,
+                    recipient,
+                    queued: uint(row, 6)?,
+                })
+            },
+        )
     }
 
     /// Whether a group message of the user's is on this device only.

@@ -39,7 +39,7 @@ pub(in crate::messages) fn candidates(
 }
 
 /// Members read all operations, and the messages since they and their device were added. A former
-/// member reads only their removal.
+/// member reads only their removal, and the earlier operations that prove it.
 pub(in crate::messages) fn may_read(
     group: &Group,
     own: Account,
@@ -53,10 +53,11 @@ pub(in crate::messages) fn may_read(
                 || entry.date >= member.date
                     && reader.prekey.is_some_and(|key| entry.number > key.after)
         }
-        None => group
-            .roster
-            .former
-            .get(&reader.account)
-            .is_some_and(|one| one.operation == entry.id),
+        None => group.roster.former.get(&reader.account).is_some_and(|one| {
+            entry.is_operation
+                && entry.date <= one.date.min(group.last_date)
+                && one.by != reader.account
+                || one.operation == entry.id
+        }),
     }
 }

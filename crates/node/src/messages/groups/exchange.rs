@@ -60,6 +60,7 @@ fn admit(
             id: update.group,
             invitation: Some(Invitation {
                 from,
+                round: 0,
                 name: String::new(),
             }),
             ..Group::default()

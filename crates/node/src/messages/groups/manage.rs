@@ -165,7 +165,10 @@ impl Editor<'_> {
             Body::Message {
                 text,
                 file: history::shared_file(&body),
-                details: Details { timer, ..details },
+                details: Details {
+                    timer: timer.or(details.timer),
+                    ..details
+                },
             },
             body,
         )

@@ -38,6 +38,7 @@ pub enum ChatState {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Invitation {
     pub(crate) from: Account,
+    pub(crate) round: u32,
     /// Empty if a contact has only sent entries, in which case the group is not shown.
     pub(crate) name: String,
 }

@@ -120,7 +120,7 @@ impl Link {
             return Ok(());
         }
         for group in Group::all(private)? {
-            let mut queue = private.queued_entries(group.id, after, WINDOW + 1)?;
+            let mut queue = private.queued_entries(group.id, (after, 0), WINDOW + 1)?;
             queue.retain(|one| one.recipient.is_none());
             let readers = if queue.is_empty() {
                 Vec::new()

@@ -43,8 +43,9 @@ pub(super) enum Part {
 pub(super) struct Item {
     /// Identifies its content and its recipient.
     pub(super) key: u64,
-    /// About the size of its JSON.
-    size: usize,
+    /// About the size of its JSON. It is 0 for an entry that has disappeared from this device, whose
+    /// envelope stays for the members who are offline.
+    pub(super) size: usize,
     queued: Millis,
     part: Part,
 }
@@ -309,7 +310,7 @@ impl Plan {
         connected: &BTreeSet<Account>,
     ) -> Result<(), StoreError> {
         let (mut queue, state) = (
-            private.queued_entries(group.id, 0, MAX_ENTRIES)?,
+            private.queued_entries(group.id, (0, self.clock), MAX_ENTRIES)?,
             group.state(here.own),
         );
         let request = group.request.as_ref().filter(|_| {

@@ -130,7 +130,11 @@ pub(super) fn write(session: &mut Session<'_>, plan: &Plan) -> Result<BTreeSet<u
         BTreeSet::new(),
     );
     for (readers, items) in &plan.channels {
-        for (items, size) in outbox.split(items.iter().filter(|one| !placed.contains(&one.key)))? {
+        for (items, size) in outbox.split(
+            items
+                .iter()
+                .filter(|one| one.size > 0 && !placed.contains(&one.key)),
+        )? {
             // It may need carriers for pair keys too.
             if outbox.slots.len() + readers.len().div_ceil(pair::MAX_ENTRIES) < MAX_SLOTS {
                 outbox.seal(readers, &items, size < ENVELOPE_BYTES / 2)?;
