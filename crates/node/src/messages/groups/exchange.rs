@@ -148,7 +148,7 @@ fn follow_up(
             Body::Operation(Operation::Remove { .. } | Operation::Dismiss { .. })
         );
         if removes {
-            // Whoever hears from this device also learns of the removal.
+            // Any member who hears from this device also learns of the removal.
             private.queue_entry(entry.id, None, here.now)?;
         }
         needs_request |= has_gap
