@@ -120,7 +120,8 @@ fn forged_and_replayed_tips_do_not_count() {
     chain.join(&bea.shell);
     let real = pay(&bea.shell, &[&ada.account, "0.1", "--post", &post])["tx_hash"].clone();
     until("the real tip", || tips(&ada).len() == 1);
-    let small = pay(&bea.shell, &[&ada.account, "0.2"])["tx_hash"].clone();
+    // Its notification would be a second honest claim.
+    let small = pay(&bea.shell, &[&ada.account, "0.2", "--no-notify"])["tx_hash"].clone();
     let elsewhere = pay(&bea.shell, &[STRANGER, "0.3"])["tx_hash"].clone();
     let foreign = chain.call("pay", json!([ada.account, "0.4"]))["hash"].clone();
     claim(&bea, &other_post, &real, 1);
