@@ -97,9 +97,9 @@ pub fn may_have_location(head: &[u8]) -> bool {
         _ if SIGNATURES.iter().any(|one| has(0, one)) || has(0, b"RIFF") && has(8, b"AVI ") => true,
         Ok(crate::Kind::Picture) => true,
         Ok(crate::Kind::Video) => is_binary,
-        found => {
+        _ => {
             is_binary
-                && (found.is_err() && has(4, b"ftyp")
+                && (has(4, b"ftyp")
                     || has(28, b"\x80theora")
                     || has(28, b"fishead")
                     || is_stream(0, 188)

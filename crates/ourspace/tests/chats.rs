@@ -129,6 +129,11 @@ fn strangers_chat_in_a_group_and_a_removed_member_reads_no_more() {
     agree(&[&bea, &cy]);
     chat(&bea, &["rename", id, "Cousins"]);
     until("the name", || group(&cy)["name"] == "Cousins");
+    assert!(
+        Guest::enter(&cy.app)
+            .page(&format!("/messages/{id}"))
+            .contains("left the group")
+    );
     assert_eq!(conversation(&cy, id, "text"), ["one", "notes.txt"]);
     assert_eq!(containing(cy.shell.folder(), b"zqwithoutcy"), [""; 0]);
 }
@@ -154,11 +159,17 @@ fn a_new_device_and_a_restored_backup_have_the_group() {
     });
 
     bea.stop();
+    send(&ada, id, "gap");
     let restored = owner::beside(restore(&bea), &ada);
-    send(&restored, id, "three");
-    show(&[&ada], id, &["one", "two", "three"]);
+    show(&[&restored], id, &["one", "two", "gap"]);
+    send(&restored, "Family", "three");
+    show(&[&ada], id, &["one", "two", "gap", "three"]);
     send(&ada, id, "four");
-    show(&[&restored, &laptop], id, &["one", "two", "three", "four"]);
+    show(
+        &[&restored, &laptop],
+        id,
+        &["one", "two", "gap", "three", "four"],
+    );
 }
 
 /// Backs up a node, and restores that into a new data directory.

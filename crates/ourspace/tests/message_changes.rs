@@ -102,6 +102,31 @@ fn changes_reach_the_other_side((ada, hers): (&Node, &str), (bea, theirs): (&Nod
 }
 
 #[test]
+fn a_deleted_first_message_leaves_the_request_and_the_disk() {
+    let [ada, bea] = [(); 2].map(|()| owner::node());
+    ada.dial(&bea);
+    send(&ada, &bea.account, "zqwrongperson");
+    show(&[&bea], &ada.account, &["zqwrongperson"]);
+    message(
+        &ada,
+        &[
+            "delete",
+            &bea.account,
+            text(&last(&ada, &bea.account)["id"]),
+            "--everyone",
+        ],
+    );
+    show(&[&bea], &ada.account, &[]);
+    // In a process of its own, because closing a database file here would drop the nodes' locks.
+    let mut grep = std::process::Command::new("grep");
+    grep.args(["-rq", "zqwrongperson"])
+        .args([ada.shell.home(), bea.shell.home()]);
+    until("the erasure", || grep.status().unwrap().code() == Some(1));
+    send(&ada, &bea.account, "Hello");
+    show(&[&bea], &ada.account, &["Hello"]);
+}
+
+#[test]
 fn changes_reach_a_contact() {
     let [ada, bea] = [(); 2].map(|()| owner::node());
     follow_each_other(&ada, &bea);

@@ -160,11 +160,12 @@ fn a_browser_creates_a_group_and_records_a_voice_note() {
 fn videos_lose_their_location() {
     let (shell, to) = (Shell::new(), format!("0x{}", "1".repeat(40)));
     let has_location = |bytes: &[u8]| memchr::memmem::find(bytes, b"+48.8577").is_some();
-    for name in ["a.mp4", "a.mov", "a.webm"] {
-        let options = "-v error -f lavfi -i testsrc=d=0.2:s=64x48 -pix_fmt yuv420p -movflags use_metadata_tags -metadata location=+48.8577+002.2950/";
+    for name in ["a.mp4", "a.mov", "a.webm", "a.m4a"] {
+        let options = "-v error -f lavfi -i testsrc=d=0.2:s=64x48 -f lavfi -i sine=d=0.2 -pix_fmt yuv420p -movflags use_metadata_tags -metadata location=+48.8577+002.2950/";
         assert!(
             Command::new("ffmpeg")
                 .args(options.split(' '))
+                .args((name == "a.m4a").then_some("-vn"))
                 .arg(shell.folder().join(name))
                 .status()
                 .unwrap()

@@ -1,4 +1,4 @@
-// The composer of a conversation: text, drafts, replies, edits, files and voice notes. Enter sends; Shift+Enter adds a line.
+// The composer of a conversation: text, drafts, replies, edits, files and voice notes. Enter sends, except on a touch screen; Shift+Enter adds a line.
 import { say } from "./app.js";
 import { find, post } from "./message-menu.js";
 
@@ -78,9 +78,11 @@ function sendFiles(replyTo) {
  * Sends one text, and puts it back into the field if that fails.
  * @param {string} text
  * @param {string} replyTo
+ * @param {HTMLButtonElement[]} files
  */
-async function sendText(text, replyTo) {
-  if (await post("", { text, reply_to: replyTo })) savedDraft = "";
+async function sendText(text, replyTo, files) {
+  // A caption waits for its file.
+  if (!files.some((button) => staged.has(button)) && (await post("", { text, reply_to: replyTo }))) savedDraft = "";
   else input.value = draft = [text, draft].filter(Boolean).join("\n");
   await saveDraft();
 }
@@ -102,8 +104,9 @@ form.addEventListener("submit", async (event) => {
   } else draft = "";
   nextTyping = 0;
   setContext();
+  const files = [...staged.keys()];
   sendFiles(text ? "" : replyTo);
-  if (text) sending = sending.then(() => sendText(text, replyTo));
+  if (text) sending = sending.then(() => sendText(text, replyTo, files));
   // The live update then shows the latest page.
   if (location.search) history.replaceState(null, "", location.pathname);
   find(".chat").scrollTop = 0;
@@ -111,7 +114,7 @@ form.addEventListener("submit", async (event) => {
 
 input.addEventListener("keydown", (event) => {
   if (event.key === "Escape" && context) setContext();
-  if (event.key !== "Enter" || event.shiftKey || event.isComposing) return;
+  if (event.key !== "Enter" || event.shiftKey || event.isComposing || matchMedia("(pointer: coarse)").matches) return;
   event.preventDefault();
   if (input.value.trim() || staged.size) form.requestSubmit();
 });

@@ -62,6 +62,10 @@ impl service::Host for Node {
         self.daemon().wake(Wake::Changed);
     }
 
+    fn release_snapshots(&self) {
+        self.daemon().release_snapshots();
+    }
+
     fn unread_changed(&self) {
         self.refresh_clients();
     }

@@ -99,3 +99,16 @@ pub(super) fn run_timers(home: &Home, now: Millis) -> Result<bool, StoreError> {
         erase(writer, &expired).map(|()| true)
     })
 }
+
+/// Empties the database's log, which keeps erased messages until then. A long read makes that fail,
+/// and the setting then stays for the next attempt.
+pub(super) fn empty_log(home: &Home) -> Result<(), StoreError> {
+    home.store()
+        .write(|writer| writer.remove_setting(Private::ERASED))?;
+    match home.store().empty_log() {
+        Ok(true) => Ok(()),
+        _ => home
+            .store()
+            .write(|writer| writer.put_setting(Private::ERASED, &true)),
+    }
+}

@@ -21,6 +21,8 @@ use super::{ChatError, MessageError};
 use crate::{attach, home::Home};
 
 const MAX_NAME: usize = 255;
+/// The longest extension that a shortened name keeps.
+const MAX_EXTENSION: usize = 16;
 /// Downloads stop starting by themselves when a contact's unread files have this many bytes.
 const MAX_UNREAD: u64 = 256 << 20;
 
@@ -47,7 +49,13 @@ impl OpenFile {
 pub(crate) fn name(given: &str) -> String {
     let last = given.rsplit(['/', '\\']).next().unwrap_or_default();
     let line = clean::line(last, usize::MAX).unwrap_or_default();
-    clean::line(line.trim_start_matches(['.', ' ']), MAX_NAME).unwrap_or_else(|| "file".to_owned())
+    let line = line.trim_start_matches(['.', ' ']);
+    let (stem, extension) = line.split_at(
+        line.rfind('.')
+            .filter(|at| line.len() > MAX_NAME && line.len() - at <= MAX_EXTENSION)
+            .unwrap_or(line.len()),
+    );
+    clean::line(stem, MAX_NAME - extension.len()).unwrap_or_else(|| "file".to_owned()) + extension
 }
 
 /// The text and body of a new message with a file that this device lacks.
@@ -266,5 +274,13 @@ mod tests {
             assert_eq!(name(given), expected);
         }
         assert_eq!(name(&"ü".repeat(200)).len(), 254);
+    }
+
+    #[test]
+    fn a_long_name_keeps_its_extension() {
+        assert_eq!(
+            name(&("議".repeat(93) + ".docx")),
+            "議".repeat(83) + ".docx"
+        );
     }
 }

@@ -2,7 +2,8 @@
 //! They travel through the recipient's mailbox, like friend requests.
 
 use ourspace_e2ee::{
-    chat::DirectMessage,
+    chat::{DirectMessage, MessageId},
+    details::Event,
     extension::{Extension, Request},
     group::{GroupId, MAX_NAME},
     message::Message,
@@ -18,7 +19,7 @@ use ourspace_store::{Contact, ContactState, Delivery, Private, StoreError, Write
 use serde::{Deserialize, Serialize};
 
 use super::{
-    MessageError, contacts,
+    MessageError, changes, contacts,
     groups::{ChatState, Group, Invitation},
     history,
 };
@@ -39,6 +40,8 @@ const MAX_TEXT: usize = 2_000;
 struct Sent {
     at: Millis,
     devices: Vec<Account>,
+    /// The message that it has shown.
+    message: Option<MessageId>,
 }
 
 /// Whether the recipient has a known device that has not been sent this request lately.
@@ -91,6 +94,33 @@ fn first_message(
     }))
 }
 
+/// The message of a sent request without its text, if the user has since deleted it for everyone.
+fn withdrawal(
+    private: Private<'_>,
+    own: Account,
+    peer: Peer,
+    setting: &str,
+) -> Result<Option<Request>, StoreError> {
+    let Some(target) = private
+        .setting::<Sent>(setting)?
+        .and_then(|sent| sent.message)
+    else {
+        return Ok(None);
+    };
+    let is_deleted = private
+        .message_events(peer, target)?
+        .iter()
+        .any(|one| one.details.event == Some(Event::Delete { target }));
+    let message = private
+        .message(peer, target)?
+        .filter(|_| is_deleted)
+        .and_then(|one| history::direct(own, &one));
+    Ok(message.map(|message| Request::Message {
+        message,
+        complete: false,
+    }))
+}
+
 /// The requests to send, each with its recipient and its setting.
 fn due(
     private: Private<'_>,
@@ -104,9 +134,12 @@ fn due(
         .filter_map(Peer::account)
     {
         let (peer, setting) = (Peer::Account(to), format!("{SENT}{to}"));
-        if contacts::is_unanswered(private, &contacts::get(private, peer, now)?)?
-            && is_due(private, to, &setting, now)?
-        {
+        if !contacts::is_unanswered(private, &contacts::get(private, peer, now)?)? {
+            continue;
+        }
+        if let Some(request) = withdrawal(private, own, peer, &setting)? {
+            all.push((to, setting, request));
+        } else if is_due(private, to, &setting, now)? {
             all.extend(first_message(private, own, peer)?.map(|request| (to, setting, request)));
         }
     }
@@ -155,13 +188,12 @@ pub(super) fn send(home: &Home, own: Account, now: Millis) -> Result<bool, Messa
         let (writer, private) = (session.writer, session.private);
         session.publish_device_key()?;
         for (to, setting, request) in due(private, own, now)? {
-            if let Request::Message {
-                message,
-                complete: true,
-            } = &request
-                && let Some(stored) = private.message(Peer::Account(to), message.id)?
-            {
-                private.advance_message(stored.number, Delivery::Sent, false)?;
+            let mut shown = None;
+            if let Request::Message { message, complete } = &request {
+                shown = private.message(Peer::Account(to), message.id)?;
+                if let Some(stored) = shown.as_ref().filter(|_| *complete) {
+                    private.advance_message(stored.number, Delivery::Sent, false)?;
+                }
             }
             let message = Message {
                 name: writer.feed(own)?.profile()?.display_name.value,
@@ -180,9 +212,15 @@ pub(super) fn send(home: &Home, own: Account, now: Millis) -> Result<bool, Messa
                 &mut session.rng,
             )?;
             mailbox::note(writer, notice, mailbox::Concerned::new(), now)?;
+            // After a withdrawal, the next message takes its place.
+            if shown.as_ref().is_some_and(|one| one.text.is_empty()) {
+                writer.remove_setting(&setting)?;
+                continue;
+            }
             writer.put_setting(
                 &setting,
                 &Sent {
+                    message: shown.map(|one| one.id),
                     at: now,
                     devices: requests::devices(&heads)
                         .map(|head| head.signer())
@@ -215,6 +253,17 @@ pub(crate) fn receive(
             if (message.from, message.to) != (from, own) || message.file.is_some() =>
         {
             return Ok(false);
+        }
+        Request::Message {
+            message,
+            complete: false,
+        } if message.text.is_empty()
+            && contact.state == ContactState::Incoming
+            && let Some(withdrawn) = private
+                .message(contact.peer, message.id)?
+                .filter(|one| !one.outgoing) =>
+        {
+            changes::erase(writer, &[withdrawn.number])?
         }
         // A contact's messages come in their feed, and a stranger gets to show only one.
         Request::Message { .. }

@@ -12,6 +12,7 @@ use std::{
 };
 
 use ourspace_protocol::{seams::Tox, time::Millis, tox::ToxKey};
+use ourspace_store::Private;
 
 use super::{
     ChatError, ChatStatus, MessageError,
@@ -46,6 +47,8 @@ const EXPIRY_INTERVAL: Millis = 3_600_000;
 /// How long the outbox is checked after an input, and how often at most without one.
 const ACTIVE: Millis = 5_000;
 const IDLE_INTERVAL: Millis = 30_000;
+/// The shortest time between two attempts to empty the log, during which writes wait.
+const ERASURE_INTERVAL: Millis = 30_000;
 
 /// The rest of the daemon.
 pub(crate) trait Host {
@@ -56,6 +59,8 @@ pub(crate) trait Host {
     fn published(&self);
     /// Reports a change to the number of unread conversations.
     fn unread_changed(&self);
+    /// Ends long-lived reads of the store.
+    fn release_snapshots(&self);
 }
 
 struct Service<'a> {
@@ -82,6 +87,7 @@ struct Schedule {
     next_files: Millis,
     next_progress: Millis,
     next_upkeep: Millis,
+    next_erasure: Millis,
     /// When a message disappears, or a response to a group member is due.
     next_timer: Option<Millis>,
     /// The store's generation when the prekey was last checked.
@@ -301,6 +307,25 @@ impl Service<'_> {
         self.due.next_upkeep = now + MIN_INTERVAL;
         let has_expired = changes::run_timers(home, now)?;
         self.due.next_timer = home.store().read()?.private()?.next_message_timer(now)?;
+        if home
+            .store()
+            .read()?
+            .setting::<bool>(Private::ERASED)?
+            .is_some()
+        {
+            if now >= self.due.next_erasure {
+                self.due.next_erasure = now + ERASURE_INTERVAL;
+                self.host.release_snapshots();
+                changes::empty_log(home)?;
+            } else {
+                self.due.next_timer = self
+                    .due
+                    .next_timer
+                    .into_iter()
+                    .chain([self.due.next_erasure])
+                    .min();
+            }
+        }
         let maintained = groups::manage::maintain(home, own, now).map_err(ChatError::into_message);
         if matches!(maintained, Ok(true)) || has_expired || has_fired {
             (self.due.last_input.0, self.due.awake_until) = (now, now + ACTIVE);

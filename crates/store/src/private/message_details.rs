@@ -7,7 +7,11 @@ use ourspace_protocol::{account::Account, dag::Cid, time::Millis, tox::Peer};
 use rusqlite::{Connection, Row, params};
 
 use super::{Private, json, uint};
-use crate::{error::StoreError, social::notices::most, tables::columns::instant};
+use crate::{
+    error::StoreError,
+    social::notices::most,
+    tables::{columns::instant, values},
+};
 
 /// A disappearing message whose timer can start: it is read, delivered, or sent to a group.
 const UNSTARTED: &str =
@@ -72,6 +76,9 @@ pub(crate) fn erase_disappearing(copy: &Connection) -> Result<(), StoreError> {
 
 #[doc(hidden)]
 impl Private<'_> {
+    /// The setting that is present while the write-ahead log may hold erased messages.
+    pub const ERASED: &'static str = "store.erased";
+
     pub fn put_details(
         &self,
         number: i64,
@@ -137,6 +144,7 @@ impl Private<'_> {
                 .ok()
                 .and_then(|cid| Cid::from_bytes(cid).ok()))
         })?;
+        values::put(self.view.conn, Self::ERASED, &true)?;
         erase(self.view.conn, &numbers).map(|()| files)
     }
 

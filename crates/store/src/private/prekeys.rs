@@ -9,6 +9,8 @@ use crate::{error::StoreError, tables::columns::instant};
 
 /// The most prekeys of one account, including those of its revoked devices.
 const MAX_DEVICES: i64 = 64;
+/// How far back a new device gets group messages, which covers the gap since a daily backup.
+const CATCH_UP: i64 = 3 * 86_400_000;
 
 /// A device's newest prekey.
 #[doc(hidden)]
@@ -42,15 +44,15 @@ impl Private<'_> {
         let changed = self.execute(
             "INSERT INTO prekey VALUES (?1, ?2, ?3, ?4,
                iif(EXISTS (SELECT 1 FROM prekey WHERE address = ?1 AND seen <> ?4),
-                   coalesce((SELECT max(number) FROM chat_entry), 0), 0), ?5)
+                   coalesce((SELECT min(number) - 1 FROM chat_entry WHERE date BETWEEN ?4 - ?6 AND ?4 + ?6),
+                        (SELECT max(number) FROM chat_entry), 0), 0), ?5)
              ON CONFLICT DO UPDATE SET serial = ?3, public = ?5 WHERE serial < ?3",
             params![
                 key.account.0,
                 key.device.0,
                 instant(key.created)?,
                 instant(now)?,
-                key.public
-            ],
+                key.public, CATCH_UP ],
         )?;
         self.execute(
             "DELETE FROM prekey WHERE address = ?1 AND device IN

@@ -129,6 +129,26 @@ fn bubbles(
     Ok(all)
 }
 
+fn lines(
+    view: &View<'_>,
+    peer: Peer,
+    messages: &[MessageView],
+) -> Result<Vec<(usize, Account, String)>, PageError> {
+    let mut all = Vec::new();
+    for (date, account, state) in view.snapshot.membership_changes(peer)? {
+        let key = match state {
+            ChatState::Left => "chat-line-left",
+            ChatState::Removed => "chat-line-removed",
+            _ => "chat-line-added",
+        };
+        let at = messages.iter().take_while(|one| one.date < date).count();
+        if at > 0 || messages.len() < PAGE {
+            all.push((at, account, view.words.x(key, &view.person(account)?.name)));
+        }
+    }
+    Ok(all)
+}
+
 /// Who sent an invitation, or which of the user's follows follow the sender of a request.
 fn introduction(view: &View<'_>, row: &Row) -> Result<String, PageError> {
     if let Some(by) = row
@@ -171,6 +191,8 @@ struct Conversation {
     row: Row,
     introduction: String,
     bubbles: Vec<Bubble>,
+    /// The changes of membership: each with the index of the message below it.
+    lines: Vec<(usize, Account, String)>,
     has_newer: bool,
 }
 
@@ -254,6 +276,7 @@ async fn conversation(
             let view = request.view(&snapshot)?;
             let row = Row::new(&view, contact)?;
             html(&Conversation {
+                lines: lines(&view, row.contact.id, &messages)?,
                 shell: request.shell(&view, "messages", row.name.clone())?,
                 bubbles: bubbles(
                     &view,

@@ -142,7 +142,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         }
         Some(Action::Join { id }) => (id, ChatChange::Join),
         Some(Action::Leave { id }) => (id, ChatChange::Leave),
-        Some(Action::Add { id, who }) => (id, ChatChange::Add(accounts(who)?)),
+        Some(Action::Add { id, who }) => (id, add(context, find(&reader, id)?, accounts(who)?)?),
         Some(Action::Remove { id, who }) => (id, ChatChange::Remove(account(who)?)),
         Some(Action::Admin { id, who, undo }) => (id, ChatChange::Admin(account(who)?, !undo)),
         Some(Action::Rename { id, name }) => (id, ChatChange::Rename(name.clone())),
@@ -163,6 +163,18 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let chat = node.change_chat(id, vec![change])?;
     message::explain(context, &node)?;
     show(context, &chat)
+}
+
+fn add(context: &Context, id: Peer, accounts: Vec<Account>) -> Result<ChatChange, Failure> {
+    for one in context.read_only_node()?.snapshot()?.chat(id)?.members {
+        if !one.joined && accounts.contains(&one.account) {
+            context.output.say(format!(
+                "note: {} is already invited; to ask again, remove them first",
+                one.account
+            ));
+        }
+    }
+    Ok(ChatChange::Add(accounts))
 }
 
 fn find(node: &Node, text: &str) -> Result<Peer, Failure> {

@@ -6,11 +6,27 @@ use ourspace_node::messages::{
 
 use crate::cli::format::{harmless, local_date, size};
 
-pub(crate) fn lines<T>(all: &[T], line: fn(&T) -> String, empty: &str) -> String {
+pub(crate) fn lines<T>(all: &[T], line: impl Fn(&T) -> String, empty: &str) -> String {
     match all {
         [] => empty.to_owned(),
         all => all.iter().map(line).collect::<Vec<_>>().join("\n"),
     }
+}
+
+/// Messages, with the names of their authors in a group.
+pub(super) fn conversation(contact: &ContactView, all: &[MessageView]) -> String {
+    let named = |one: &MessageView| {
+        let mut members = contact.details.chat.iter().flat_map(|chat| &chat.members);
+        match members.find(|member| {
+            one.from.account() == Some(member.account) && !member.display_name.is_empty()
+        }) {
+            Some(author) if !one.extras.outgoing => {
+                message(one).replacen('\n', &format!(" ({})\n", harmless(&author.display_name)), 1)
+            }
+            _ => message(one),
+        }
+    };
+    lines(all, named, "no messages") + &notes(contact)
 }
 
 pub(super) fn message(one: &MessageView) -> String {

@@ -8,11 +8,11 @@ use std::{env, io, path::Path, process::ExitCode};
 use clap::Args;
 use ourspace_node::{
     api::{
-        Addressee, Among, ConversationChange, FileOptions, MessageChange, Node,
+        Addressee, Among, ConversationChange, DisplayNameError, FileOptions, MessageChange, Node,
         settings::TOX_EXPLAINED,
     },
     attach,
-    messages::{MessageError, MessageId, ToxState, ToxStatus},
+    messages::{ChatState, MessageError, MessageId, ToxState, ToxStatus},
 };
 use ourspace_protocol::tox::Peer;
 use serde_json::json;
@@ -121,14 +121,12 @@ fn list(context: &Context, node: &Node, peer: Peer, options: &action::List) -> R
         None => options.before,
     };
     let messages = snapshot.messages(peer, before, options.limit, &status)?;
-    let notes = format::notes(&snapshot.contact(peer, &status)?);
+    let text = format::conversation(&snapshot.contact(peer, &status)?, &messages);
     drop(snapshot);
     if options.mark_read && !messages.is_empty() {
         context.node()?.mark_messages_read(peer)?;
     }
-    context
-        .output
-        .answer(&messages, lines(&messages, message, "no messages") + &notes)?;
+    context.output.answer(&messages, text)?;
     Ok(())
 }
 
@@ -297,6 +295,18 @@ pub(super) fn tox_status(context: &Context) -> Result<(ToxStatus, String), Failu
 pub(super) fn addressee(context: &Context, node: &Node, who: &str) -> Result<Addressee, Failure> {
     match node.addressee(who) {
         Err(error @ MessageError::Target(_)) if is_display_name(who) => {
+            // An admin chooses a group's name, so it never wins over a person's.
+            let snapshot = node.snapshot()?;
+            let mut groups = snapshot.chats()?;
+            groups.retain(|one| {
+                one.state == ChatState::Joined
+                    && one.name.to_lowercase() == who.trim().to_lowercase()
+            });
+            if let ([group], Err(DisplayNameError::Unknown)) =
+                (&groups[..], snapshot.account_named(who, Among::Follows))
+            {
+                return Ok(group.id.into());
+            }
             let account = context.account_named(who, Among::Follows, &error)?;
             Ok(node.addressee(&account.to_string())?)
         }
