@@ -42,6 +42,7 @@ pub struct Handle {
     pub(crate) app_link: String,
     pub(crate) app_port: u16,
     pub(crate) feed_url: String,
+    pub(crate) mastodon_url: Option<String>,
 }
 
 impl fmt::Debug for Handle {
@@ -73,6 +74,12 @@ impl Handle {
     #[must_use]
     pub fn feed_url(&self) -> &str {
         &self.feed_url
+    }
+
+    /// The URL of the Mastodon API, if the options have a port for it.
+    #[must_use]
+    pub fn mastodon_url(&self) -> Option<&str> {
+        self.mastodon_url.as_deref()
     }
 
     /// The multiaddrs at which peers reach the node, those beyond loopback first.

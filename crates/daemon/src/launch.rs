@@ -24,7 +24,7 @@ use crate::{
     control::Control,
     error::Result,
     handle::{Executor, Handle},
-    http::{WebServer, new_key},
+    http::{WebServer, mastodon::MastodonServer, new_key},
     in_process::{InProcess, Offline},
     options::Options,
     port::Port,
@@ -183,7 +183,14 @@ impl Launch {
             usual: FEED_PORT,
         };
         let feed = runtime.block_on(WebServer::bind(port, home.path()))?;
-        let (node, control) = runtime.block_on(self.start_services(home, &feed, lock.is_some()))?;
+        let mastodon = runtime
+            .block_on(MastodonServer::bind(&self.options, home.path()))?
+            .filter(|_| lock.is_some());
+        let mastodon_url = mastodon
+            .as_ref()
+            .map(|server| format!("http://{}", server.address));
+        let (node, control) =
+            runtime.block_on(self.start_services(home, &feed, mastodon, lock.is_some()))?;
         if let Some(lock) = &lock {
             lock.announce(&self.link())?;
         }
@@ -191,6 +198,7 @@ impl Launch {
             app_link: self.link(),
             app_port: self.app.address.port(),
             feed_url: format!("http://{}/", feed.address),
+            mastodon_url,
             executor: self.executor,
             node,
             control,
@@ -202,6 +210,7 @@ impl Launch {
         &mut self,
         home: Arc<Home>,
         feed: &WebServer,
+        mastodon: Option<WebServer>,
         is_writable: bool,
     ) -> Result<(Arc<Node>, Option<Control>)> {
         let Executor {
@@ -232,6 +241,15 @@ impl Launch {
             let node = Arc::new(Node::new(home, Arc::new(daemon))?);
             for service in services::all(&node, &control, &site, loops, &self.options)? {
                 supervisor.start(service);
+            }
+            if !node.home().is_mirror_only()? {
+                supervisor.start(services::mastodon(&MastodonServer {
+                    node: Arc::clone(&node),
+                    site: Arc::clone(&site),
+                    app: format!("http://{}", self.app.address),
+                    fixed: mastodon,
+                    external_url: self.options.external_url.clone(),
+                }));
             }
             (node, Some(control))
         } else {

@@ -32,6 +32,10 @@ pub struct Options {
     pub feed_port: Option<u16>,
     /// The port for peers.
     pub node_port: Option<u16>,
+    /// Serves the Mastodon API on this port, even if the settings do not ask for it.
+    pub mastodon_port: Option<u16>,
+    /// The origin of an HTTPS proxy for that API, instead of the one in the settings.
+    pub external_url: Option<String>,
     /// Replaces the sign-in link, and signs out all browsers.
     pub new_link: bool,
     /// The service that the app offers to install.
@@ -76,6 +80,8 @@ impl Default for Options {
             app_port: None,
             feed_port: None,
             node_port: None,
+            mastodon_port: None,
+            external_url: None,
             new_link: false,
             autostart: None,
             peers: Vec::new(),
@@ -117,6 +123,10 @@ impl Options {
     /// If an external address is malformed, or a local node is given a remote Tox node.
     pub fn validate(&self) -> Result<()> {
         self.internet()?;
+        self.external_url
+            .as_deref()
+            .map(ourspace_node::apps::external_origin)
+            .transpose()?;
         ensure!(
             !self.local || self.tox_nodes.iter().all(BootstrapNode::is_loopback),
             "with --local, --tox-node must be on this computer, such as 127.0.0.1"

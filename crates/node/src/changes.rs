@@ -91,7 +91,9 @@ pub struct Watcher {
 }
 
 impl Watcher {
-    pub(crate) fn with_debounce(self, debounce: Duration) -> Self {
+    /// Sets the delay after a change.
+    #[must_use]
+    pub fn with_debounce(self, debounce: Duration) -> Self {
         Self { debounce, ..self }
     }
 

@@ -9,8 +9,7 @@ use axum::{
 
 use crate::{
     site,
-    site::{Content, Found, Resource},
-    state::AppState,
+    site::{Content, Found, Resource, Site},
 };
 
 use axum::http::{
@@ -18,7 +17,7 @@ use axum::http::{
     header::{CACHE_CONTROL, CONTENT_DISPOSITION},
 };
 use ourspace_node::{
-    api::EncryptedFile,
+    api::{EncryptedFile, Node},
     foreign::{Network, RemoteFile},
     friends::DecryptingStream,
     messages::OpenFile,
@@ -27,8 +26,8 @@ use ourspace_protocol::account::Account;
 
 /// Answers with a media file of an account, or with a range of it. Files of friends-only posts are
 /// found only if `private`.
-pub(crate) async fn give(
-    app: &Arc<AppState>,
+pub async fn give(
+    (node, site): (&Arc<Node>, &Arc<Site>),
     (account, path): (&str, String),
     request: &Parts,
     private: bool,
@@ -37,21 +36,21 @@ pub(crate) async fn give(
         return StatusCode::NOT_FOUND.into_response();
     };
     if Network::of(account).is_some()
-        && let Some(response) = remote(app, account, &path, request).await
+        && let Some(response) = remote(node, account, &path, request).await
     {
         return response;
     }
-    let reading = Arc::clone(app);
+    let (reader, site) = (Arc::clone(node), Arc::clone(site));
     let found = tokio::task::spawn_blocking(move || {
-        let found = reading.site.media(account, &path)?;
+        let found = site.media(account, &path)?;
         let encrypted = match found {
-            Found::Nothing if private => reading.node.snapshot()?.encrypted_file(account, &path)?,
+            Found::Nothing if private => reader.snapshot()?.encrypted_file(account, &path)?,
             _ => None,
         };
         Ok::<_, Box<dyn std::error::Error + Send + Sync>>((found, encrypted, path))
     });
     let found = match found.await {
-        Ok(Ok((_, Some(file), path))) => return decrypted(app, file, path, request).await,
+        Ok(Ok((_, Some(file), path))) => return decrypted(node, file, path, request).await,
         Ok(Ok((found, ..))) => found,
         Ok(Err(error)) => return failed(&*error),
         Err(error) => return failed(&error),
@@ -59,7 +58,7 @@ pub(crate) async fn give(
     let Found::Coming(path, cid, size) = found else {
         return site::found(request, found);
     };
-    let playing = app.node.daemon().stream(account, &path, (cid, size)).await;
+    let playing = node.daemon().stream(account, &path, (cid, size)).await;
     let playing = playing.map_or(Found::Nothing, |playing| {
         Found::File(Resource {
             path,
@@ -73,7 +72,12 @@ pub(crate) async fn give(
 
 /// A file of another network. A browser has six connections to the app, so a slow download
 /// redirects to itself, which frees its connection for the next page.
-async fn remote(app: &AppState, account: Account, path: &str, request: &Parts) -> Option<Response> {
+async fn remote(
+    node: &Arc<Node>,
+    account: Account,
+    path: &str,
+    request: &Parts,
+) -> Option<Response> {
     const MAX_REDIRECTS: u64 = 15;
     let attempt: u64 = request
         .uri
@@ -81,7 +85,7 @@ async fn remote(app: &AppState, account: Account, path: &str, request: &Parts) -
         .and_then(|query| query.strip_prefix("attempt=")?.parse().ok())
         .unwrap_or(0);
     let wait = Duration::from_millis(if path.ends_with(".jpg") { 1500 } else { 20_000 });
-    let (node, wanted) = (Arc::clone(&app.node), path.to_owned());
+    let (node, wanted) = (Arc::clone(node), path.to_owned());
     let found = tokio::task::spawn_blocking(move || node.remote_file(account, &wanted, wait));
     Some(match found.await.ok()?.ok()?? {
         RemoteFile::Ready(file, extension) => site::media_file(request, path, (file, extension)),
@@ -92,15 +96,10 @@ async fn remote(app: &AppState, account: Account, path: &str, request: &Parts) -
     })
 }
 
-async fn decrypted(app: &AppState, file: EncryptedFile, path: String, request: &Parts) -> Response {
+async fn decrypted(node: &Node, file: EncryptedFile, path: String, request: &Parts) -> Response {
     let content = match file.stored {
         Some(stored) => Content::Encrypted(stored, file.cipher),
-        None => match app
-            .node
-            .daemon()
-            .stream(file.feed, "", file.ciphertext)
-            .await
-        {
+        None => match node.daemon().stream(file.feed, "", file.ciphertext).await {
             Some(source) => {
                 Content::EncryptedStream(Box::new(DecryptingStream::new(source, file.cipher)))
             }
@@ -131,7 +130,7 @@ pub(crate) fn media_path(name: &str) -> String {
 }
 
 /// Answers with the file of a message, or with a range of it.
-pub(crate) fn of_message(file: OpenFile, request: &Parts) -> Response {
+pub fn of_message(file: OpenFile, request: &Parts) -> Response {
     let name: String = url::form_urlencoded::byte_serialize(file.name.as_bytes()).collect();
     let resource = Resource {
         path: media_path(&file.name),

@@ -15,6 +15,7 @@
 //! live           live updates for open pages
 //! explain        the connectivity report as text
 //! files          feed files and media streaming, for the pages and the API
+//! frontend       what the Mastodon API shares with the app
 //! uploads        resumable uploads, for the pages and the API
 //! import_export  progress of a background import or export
 //! compat         replaced public items of release 0.1.0
@@ -39,6 +40,8 @@ mod explain_hosts;
 mod explain_invite;
 mod explain_people;
 mod files;
+#[doc(hidden)]
+pub mod frontend;
 mod i18n;
 mod identicon;
 mod import_export;

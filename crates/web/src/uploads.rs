@@ -175,7 +175,7 @@ fn tidy(folder: &Path, now: Millis) -> Result<usize, UploadError> {
 }
 
 /// Writes a body into an unnamed file, and stops one piece after the limit.
-pub(crate) async fn spool<E: Into<axum::BoxError>>(
+pub async fn spool<E: Into<axum::BoxError>>(
     body: impl futures::Stream<Item = Result<Bytes, E>>,
     home: &Path,
     limit: u64,

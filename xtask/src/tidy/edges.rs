@@ -40,6 +40,15 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "ourspace-node",
         ],
     ),
+    (
+        "ourspace-mastodon",
+        &[
+            "ourspace-protocol",
+            "ourspace-media",
+            "ourspace-node",
+            "ourspace-web",
+        ],
+    ),
     ("ourspace-testkit", &["ourspace-protocol"]),
 ];
 

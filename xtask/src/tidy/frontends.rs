@@ -3,7 +3,11 @@
 
 use super::{Complaints, source::Source};
 
-const FRONTENDS: [&str; 2] = ["crates/web/src/", "crates/ourspace/src/cli/"];
+const FRONTENDS: [&str; 3] = [
+    "crates/mastodon/src/",
+    "crates/web/src/",
+    "crates/ourspace/src/cli/",
+];
 
 pub(super) fn check(source: &Source) -> Complaints {
     if source.test

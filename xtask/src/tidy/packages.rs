@@ -55,11 +55,15 @@ const OWNERS: &[(&[&str], &[&str])] = &[
             "ourspace-web",
         ],
     ),
-    (&["axum"], &["ourspace-web", "ourspace-daemon"]),
+    (
+        &["axum"],
+        &["ourspace-web", "ourspace-mastodon", "ourspace-daemon"],
+    ),
     (
         &["tokio"],
         &[
             "ourspace-platform",
+            "ourspace-mastodon",
             "ourspace-web",
             "ourspace-daemon",
             "ourspace",

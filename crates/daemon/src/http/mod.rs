@@ -1,5 +1,6 @@
-//! The HTTP servers: the app and the feed on loopback, the app for phones, and the public page.
+//! The HTTP servers: the app and the feed on loopback, the app for phones, the Mastodon API and the public page.
 
+pub(crate) mod mastodon;
 pub(crate) mod phone;
 pub(crate) mod public_server;
 

@@ -22,7 +22,7 @@ use crate::{
     control::{self, Control},
     error::Result,
     hosting,
-    http::{WebServer, phone::PhoneServer},
+    http::{WebServer, mastodon::MastodonServer, phone::PhoneServer},
     internet::presence,
     known_peers,
     options::Options,
@@ -40,7 +40,7 @@ const CHANGE_INTERVAL: Duration = Duration::from_millis(250);
 /// State that passes from one run of a service to the next. This lock is not poisoned by a panic.
 type Shared<T> = Arc<Mutex<T>>;
 
-/// Every service except the two of [`http`], which also run without a writable data directory.
+/// Every service except [`mastodon`] and the two of [`http`], which also run without a writable data directory.
 pub(crate) fn all(
     node: &Arc<Node>,
     control: &Control,
@@ -104,6 +104,10 @@ pub(crate) fn http(name: &'static str, server: &WebServer, router: Router) -> Se
     Service::new(name, Producers, server, move |server, stop| {
         server.serve(router.clone(), stop)
     })
+}
+
+pub(crate) fn mastodon(server: &MastodonServer) -> Service {
+    Service::new("mastodon", Producers, server, MastodonServer::run)
 }
 
 fn check(name: &'static str, node: &Arc<Node>, check: BackgroundCheck) -> Service {

@@ -6,6 +6,7 @@ use std::{
 };
 
 use ourspace_protocol::{
+    account::Account,
     seams::Tox,
     time::Millis,
     tox::{Peer, ToxError, ToxId},
@@ -378,6 +379,23 @@ impl Snapshot<'_> {
                 )?)
             })
             .collect()
+    }
+
+    /// One message of the conversation with an account, by the ID of its view.
+    pub fn direct_message(
+        &self,
+        with: Account,
+        id: &str,
+    ) -> Result<Option<MessageView>, ReadError> {
+        let private = self.reader.private()?;
+        let message =
+            view::parse_id(id).map_or(Ok(None), |id| private.message(Peer::Account(with), id))?;
+        Ok(self
+            .message_views(
+                message.filter(|one| !one.text.is_empty()),
+                &ChatStatus::default(),
+            )?
+            .pop())
     }
 
     /// The file of a message.

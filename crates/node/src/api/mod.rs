@@ -7,6 +7,7 @@
 //! Methods block on the store, and those for payments and names also on the network, so async callers use `spawn_blocking`.
 
 mod access;
+mod apps;
 mod articles;
 mod background;
 mod chats;
@@ -16,8 +17,11 @@ mod contacts;
 mod conversations;
 mod daemon;
 mod demo;
+mod details;
 mod display_names;
 mod export;
+mod feed_timelines;
+mod feeds;
 mod follows;
 mod foreign_fetch;
 mod foreign_people;
@@ -30,9 +34,12 @@ mod hosting;
 mod import;
 mod messages;
 mod moderation;
+mod mute_rules;
 mod names;
 mod node;
 mod notifications;
+mod numeric_ids;
+mod options;
 mod payment_notices;
 mod payments;
 mod people;
@@ -67,15 +74,22 @@ pub use background::BackgroundCheck;
 pub use composer::Composer;
 pub use conversations::{ConversationChange, MessageChange};
 pub use daemon::{Daemon, NetworkView, PeerView, Wake};
+pub use details::{
+    Author, Counts, NotificationDetails, OwnReactions, PostDetails, ReplyDetails, ThreadDetails,
+};
 pub use display_names::{Among, DisplayNameError};
 pub use export::KeepError;
 pub use follows::{FollowOptions, Followed, FollowsError};
 pub use import::{Imported, ReviewedImport};
 pub use messages::{Addressee, FileOptions};
 pub use moderation::ModerationError;
+pub use mute_rules::{MuteKind, MuteRule};
 pub use names::{ClaimError, NamedInvite, NamedProfile};
 pub use node::Node;
 pub use notifications::Notification;
+#[doc(hidden)]
+pub use numeric_ids::{Authors, Entity, IdRange, Unnumbered};
+pub use options::{Preferences, PreferencesChange};
 pub use ourspace_store::{
     Bookmark, Circle, Cursor, Follow, Hit, KeptFile, Muted, SearchCursor, StoreError, Suggestion,
     Timeline, WebFeed,
@@ -94,8 +108,8 @@ pub use suggestions::{LookError, NamedAccount, SuggestedAccount, SuggestionGroup
 pub use target::{FollowTarget, TargetError, Who};
 pub use timeline_options::TimelineOptions;
 pub use timelines::AccountQuery;
-pub use tokens::{Scope, Scopes, Token};
-pub use views::{PostDetails, PostView, Reply, Thread};
+pub use tokens::{Scope, Scopes, Token, TokenView};
+pub use views::{PostView, Reply, Thread};
 pub use website::{WebLinks, WebsiteFiles};
 
 pub use crate::moderation::{

@@ -229,6 +229,12 @@ impl Snapshot<'_> {
         self.filter.listing(subject)
     }
 
+    /// Whether exactly this mute is active.
+    #[must_use]
+    pub fn has_mute(&self, muted: &Muted) -> bool {
+        self.filter.muted.contains(muted)
+    }
+
     /// Whether an account is muted.
     #[must_use]
     pub fn is_muted(&self, account: Account) -> bool {

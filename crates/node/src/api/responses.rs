@@ -6,11 +6,13 @@ use ourspace_e2ee::post::PostId;
 use ourspace_protocol::{
     account::Account,
     feed::{
-        model::{About, Item, ItemId, Kind, Target},
+        model::{About, Item, ItemId, ItemKey, Kind, Target},
+        pages::List,
         set::Changes,
+        state::{FeedState as _, Span},
     },
     notice::Reason,
-    time::rfc3339,
+    time::{MAX_MILLIS, Millis, rfc3339},
 };
 use serde::Serialize;
 
@@ -135,7 +137,7 @@ impl Node {
 
 impl Snapshot<'_> {
     /// The items that refer to a post, oldest first.
-    fn responses(&self, post: PostId) -> Result<Vec<(PostId, Reason)>, ReadError> {
+    pub(super) fn responses(&self, post: PostId) -> Result<Vec<(PostId, Reason)>, ReadError> {
         let mut all = Vec::new();
         if self.private_item(post)?.is_none() {
             let public = self.reader.answers(post.0, post.1, MAX_RESPONSES)?;
@@ -224,6 +226,28 @@ impl Snapshot<'_> {
                     id,
                 });
             }
+        }
+        Ok(all)
+    }
+
+    /// About `limit` of the public posts that the user has liked last, each with the time of the like.
+    pub fn liked_posts(&self, limit: usize) -> Result<Vec<(Millis, PostId)>, ReadError> {
+        let (feed, mut all) = (self.reader.feed(self.own)?, Vec::new());
+        let mut until = Some(ItemKey {
+            date: MAX_MILLIS,
+            id: ItemId([0xff; 10]),
+        });
+        while let Some(end) = until.filter(|_| all.len() < limit) {
+            let after = feed.end_before(List::Reactions, end)?;
+            for like in feed.items(List::Reactions, Span { after, until })? {
+                if let (Kind::Like, Some(Target::Item(account, id))) =
+                    (like.kind, like.about.map(|about| about.target))
+                    && like.more.is_empty()
+                {
+                    all.push((like.date, (account, id)));
+                }
+            }
+            until = after;
         }
         Ok(all)
     }

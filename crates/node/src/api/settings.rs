@@ -32,6 +32,17 @@ pub const TOX_EXPLAINED: Setting<bool> = Setting("messages.explained", PhantomDa
 /// The demo accounts that are followed.
 pub const DEMO_ACCOUNTS: Setting<Vec<Account>> = Setting(crate::mailbox::DEMO_SETTING, PhantomData);
 
+/// The reading positions of Mastodon apps: an ID, a version and a time for each timeline.
+#[doc(hidden)]
+pub const MARKERS: Setting<std::collections::BTreeMap<String, (i64, u64, u64)>> =
+    Setting("apps.markers", PhantomData);
+/// The lists that Mastodon apps have made, which they see even without members.
+#[doc(hidden)]
+pub const APP_LISTS: Setting<std::collections::BTreeSet<String>> =
+    Setting("apps.lists", PhantomData);
+/// The ID up to which Mastodon apps have cleared notifications, and the later ones that they have dismissed.
+#[doc(hidden)]
+pub const DISMISSED: Setting<(i64, Vec<i64>)> = Setting("apps.dismissed", PhantomData);
 /// The secret from which the web app derives its sign-in link and cookie.
 const APP_KEY: &str = "web.key";
 

@@ -50,21 +50,34 @@ impl Snapshot<'_> {
     /// Posts by the user and by everyone they follow, newest first.
     pub fn home_timeline(&self, from: Option<Cursor>, limit: usize) -> Result<Timeline, ReadError> {
         let (hits, next) = self.fill(from, limit, |from, limit| {
-            let page = self.reader.home_timeline(self.own, from, limit)?;
-            let private =
-                self.private(|private| private.home_timeline(self.own, from, limit + 1))?;
-            let (hits, next) = self.without_hidden_reposts(merge(page, private, limit))?;
+            let (hits, next) = self.without_hidden_reposts(self.unfiltered_home(from, limit)?)?;
             let mut once = Vec::with_capacity(hits.len());
             for hit in hits {
-                if !self.is_cross_post(hit.account, &hit.item)?
-                    && !self.is_followed_for_group(hit.account)?
-                {
+                if !self.is_left_out_of_home(hit.account, &hit.item)? {
                     once.push(hit);
                 }
             }
             Ok((once, next))
         })?;
         Ok(Timeline { hits, next })
+    }
+
+    pub(super) fn unfiltered_home(
+        &self,
+        from: Option<Cursor>,
+        limit: usize,
+    ) -> Result<(Vec<Hit>, Option<Cursor>), ReadError> {
+        let page = self.reader.home_timeline(self.own, from, limit)?;
+        let private = self.private(|private| private.home_timeline(self.own, from, limit + 1))?;
+        Ok(merge(page, private, limit))
+    }
+
+    pub(super) fn is_left_out_of_home(
+        &self,
+        account: Account,
+        item: &Item,
+    ) -> Result<bool, ReadError> {
+        Ok(self.is_cross_post(account, item)? || self.is_followed_for_group(account)?)
     }
 
     /// Posts by the members of a list, newest first; `None` if there is no such list.

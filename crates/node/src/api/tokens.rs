@@ -1,10 +1,18 @@
 //! API tokens. Only their hashes are stored.
 
-use ourspace_protocol::{hash::sha256, time::Millis};
+use ourspace_protocol::{
+    hash::sha256,
+    time::{Millis, rfc3339},
+};
+use ourspace_store::{StoreError, Writer};
 use serde::{Deserialize, Serialize};
 
 use super::node::Node;
-use crate::{backup::TOKENS, home::HomeError};
+use crate::{
+    apps::{self, AppGrant},
+    backup::TOKENS,
+    home::HomeError,
+};
 
 /// What a token allows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -17,7 +25,7 @@ pub enum Scope {
 }
 
 /// The private data that a token covers.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub struct Scopes {
     /// Friends, audiences and friends-only posts.
     pub friends: bool,
@@ -30,7 +38,7 @@ pub struct Scopes {
 }
 
 /// A stored API token.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Token {
     /// The name that the user gave it.
     pub name: String,
@@ -54,6 +62,117 @@ pub struct Token {
     /// When it was created; this also identifies it.
     pub made: Millis,
     hash: [u8; 32],
+    #[serde(default)]
+    pub(super) app: Option<AppGrant>,
+}
+
+ourspace_store::redacted_debug!(Token);
+
+/// An API token or an authorized app, without its hash.
+#[derive(Serialize)]
+#[non_exhaustive]
+pub struct TokenView {
+    /// Its ID.
+    pub id: String,
+    /// Its name.
+    pub name: String,
+    /// When it was created (RFC 3339).
+    pub created: String,
+    /// `read`, and any of `write`, `friends`, `messages`, `address_book` and `admin`.
+    pub scopes: Vec<&'static str>,
+    /// Whether an app got it through OAuth.
+    pub app: bool,
+    /// Whether a restore has suspended it.
+    pub suspended: bool,
+    /// The secret, only when it is created.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub token: Option<String>,
+}
+
+ourspace_store::redacted_debug!(TokenView);
+
+impl Token {
+    pub(super) fn new(
+        name: &str,
+        (scope, scopes): (Scope, Scopes),
+        secret: &str,
+        made: Millis,
+    ) -> Self {
+        let Scopes {
+            friends,
+            messages,
+            address_book,
+            admin,
+        } = scopes;
+        Self {
+            name: name.to_owned(),
+            scope,
+            friends,
+            messages,
+            address_book,
+            admin,
+            suspended: false,
+            made,
+            hash: sha256(secret.as_bytes()),
+            app: None,
+        }
+    }
+
+    /// Stores it, with a creation time that no other token has.
+    pub(super) fn insert(mut self, writer: &Writer<'_>) -> Result<Self, StoreError> {
+        let mut tokens: Vec<Self> = writer.setting(TOKENS)?.unwrap_or_default();
+        while tokens.iter().any(|other| other.made == self.made) {
+            self.made += 1;
+        }
+        tokens.push(self.clone());
+        writer.put_setting(TOKENS, &tokens).map(|()| self)
+    }
+
+    /// The scopes that an app was granted; `None` unless the token is from OAuth.
+    #[must_use]
+    pub fn app_scopes(&self) -> Option<&str> {
+        self.app.as_ref().map(|app| app.scope.as_str())
+    }
+
+    /// Whether it covers an OAuth scope, such as `write` or `read:lists`.
+    #[must_use]
+    pub fn allows(&self, scope: &str) -> bool {
+        (self.scope == Scope::Write || scope.starts_with("read"))
+            && self
+                .app_scopes()
+                .is_none_or(|granted| apps::covers(granted, scope))
+    }
+
+    /// A MAC for a URL that is fetched without the token, and has to stop working with it.
+    #[must_use]
+    pub fn sign(&self, path: &str) -> String {
+        apps::digest(&[self.hash, sha256(path.as_bytes())].concat())
+    }
+
+    /// Its JSON form.
+    #[must_use]
+    pub fn view(&self) -> TokenView {
+        let scopes = [
+            ("read", true),
+            ("write", self.scope == Scope::Write),
+            ("friends", self.friends),
+            ("messages", self.messages),
+            ("address_book", self.address_book),
+            ("admin", self.admin),
+        ];
+        TokenView {
+            id: self.made.to_string(),
+            name: self.name.clone(),
+            created: rfc3339(self.made),
+            scopes: scopes
+                .into_iter()
+                .filter_map(|(name, on)| on.then_some(name))
+                .collect(),
+            app: self.app.is_some(),
+            suspended: self.suspended,
+            token: None,
+        }
+    }
 }
 
 impl Node {
@@ -88,18 +207,32 @@ impl Node {
         (scope, scopes): (Scope, Scopes),
         secret: &str,
     ) -> Result<(), HomeError> {
-        let token = Token {
-            name: name.to_owned(),
-            scope,
-            friends: scopes.friends,
-            messages: scopes.messages,
-            address_book: scopes.address_book,
-            admin: scopes.admin,
-            suspended: false,
-            made: self.now(),
-            hash: sha256(secret.as_bytes()),
-        };
-        self.change_tokens(|tokens| tokens.push(token))
+        let token = Token::new(name, (scope, scopes), secret, self.now());
+        Ok(self
+            .home()
+            .store()
+            .write(|writer| token.insert(writer).map(drop))?)
+    }
+
+    /// Creates a token with a random secret, which cannot be shown again.
+    ///
+    /// # Errors
+    /// [`AppError`](apps::AppError) for an empty or long name.
+    pub fn create_token(
+        &self,
+        name: &str,
+        scopes: (Scope, Scopes),
+    ) -> Result<TokenView, apps::AppError> {
+        let secret = apps::secret()?;
+        let token = Token::new(&apps::name(name)?, scopes, &secret, self.now());
+        Ok(TokenView {
+            token: Some(secret),
+            ..self
+                .home()
+                .store()
+                .write(|writer| token.insert(writer))?
+                .view()
+        })
     }
 
     /// Revokes the token that was created at this time.

@@ -4,20 +4,13 @@ use std::ops::Deref;
 
 use ourspace_protocol::{
     account::Account,
-    feed::model::{Item, ItemId, Target},
+    feed::model::{ItemId, Target},
 };
 use ourspace_store::Hit;
 use serde::Serialize;
 
 use super::Snapshot;
-use crate::{
-    articles::Article,
-    foreign::Network,
-    polls::{self, PollView},
-    read::ReadError,
-    reply_policy::ReplyPolicy,
-    view::ItemView,
-};
+use crate::{foreign::Network, read::ReadError, view::ItemView};
 
 /// An item.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -56,30 +49,6 @@ impl Deref for PostView {
     }
 }
 
-/// An item with its extensions.
-#[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
-pub struct PostDetails {
-    /// The item.
-    #[serde(flatten)]
-    pub post: PostView,
-    /// Its text, without the options of its poll.
-    #[serde(skip)]
-    pub text: String,
-    /// Its poll.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub poll: Option<PollView>,
-    /// Who may reply, unless everyone may.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub replies: Option<ReplyPolicy>,
-    /// Whether its author has pinned it.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub pinned: bool,
-    /// Its fields as an article.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub article: Option<Article>,
-}
-
 /// A thread.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Thread {
@@ -115,25 +84,6 @@ impl Snapshot<'_> {
     pub fn views(&self, hits: &[Hit]) -> Result<Vec<PostView>, ReadError> {
         let view = |hit: &Hit| self.with_audience(ItemView::new(hit.account, &hit.item));
         hits.iter().map(view).collect()
-    }
-
-    /// The JSON form of an item, with its extensions.
-    pub fn details(&self, account: Account, item: &Item) -> Result<PostDetails, ReadError> {
-        Ok(PostDetails {
-            post: self.with_audience(ItemView::new(account, item))?,
-            text: polls::question(item).to_owned(),
-            poll: self.poll(account, item)?,
-            replies: Some(ReplyPolicy::of(item)).filter(|policy| *policy != ReplyPolicy::Everyone),
-            pinned: self.is_pinned(account, item.id)?,
-            article: Article::of(item),
-        })
-    }
-
-    /// The same for the posts of a page.
-    pub fn page_details(&self, hits: &[Hit]) -> Result<Vec<PostDetails>, ReadError> {
-        hits.iter()
-            .map(|hit| self.details(hit.account, &hit.item))
-            .collect()
     }
 
     pub(super) fn with_audience(&self, item: ItemView) -> Result<PostView, ReadError> {

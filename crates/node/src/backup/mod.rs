@@ -56,7 +56,15 @@ const MANIFEST_BYTES: u64 = 128 << 20;
 /// The key files of a data directory.
 const KEYS: [&str; 3] = ["account.json", "device.json", "successor.json"];
 /// The settings that stay out of a backup: what may be revoked after it, and what is about this computer.
-const EXCLUDED_SETTINGS: [&str; 4] = [TOKENS, "web.key", automatic::SCHEDULE, SCHEDULED_DRAFTS];
+const EXCLUDED_SETTINGS: [&str; 7] = [
+    TOKENS,
+    crate::apps::STATE,
+    crate::apps::SERVER,
+    crate::apps::LISTENER,
+    "web.key",
+    automatic::SCHEDULE,
+    SCHEDULED_DRAFTS,
+];
 /// The setting with the times at which drafts are published.
 pub(crate) const SCHEDULED_DRAFTS: &str = "drafts.schedule";
 /// The setting with the API tokens.

@@ -69,7 +69,7 @@ pub use self::{
 pub(crate) use self::{
     chapters::{of_file as chapters_of, written as written_chapters},
     files::Download,
-    plain::words,
+    plain::{markdown as escape_plain_text, words},
     site::foreign as as_own,
 };
 use self::{

@@ -6,7 +6,7 @@ use quick_xml::escape::resolve_html5_entity;
 
 /// Escapes text so that Markdown renders it literally, line by line. Removes indentation, which
 /// would start a code block, and leaves URLs intact.
-pub(super) fn markdown(text: &str) -> String {
+pub(crate) fn markdown(text: &str) -> String {
     let mut out = String::with_capacity(text.len() + text.len() / 16);
     let mut blank = 0;
     for line in text.lines() {

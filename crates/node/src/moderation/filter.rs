@@ -18,7 +18,7 @@ use crate::{notices, read::ReadError, reply_policy, successors};
 #[derive(Debug)]
 pub(crate) struct Filter {
     own: Account,
-    muted: Vec<Muted>,
+    pub(crate) muted: Vec<Muted>,
     /// The accounts whose public posts their successors have republished.
     moved: Vec<Account>,
     pub(crate) block_lists: BlockLists,

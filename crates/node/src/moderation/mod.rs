@@ -4,4 +4,4 @@
 pub(crate) mod block_lists;
 pub(crate) mod filter;
 pub(crate) mod lists;
-mod words;
+pub(crate) mod words;

@@ -1,7 +1,7 @@
 //! Matches a muted word against text, in scripts with and without spaces between words.
 
 /// Whether a text contains a lowercase word, not counting parts of longer words.
-pub(super) fn has(text: &str, word: &str) -> bool {
+pub(crate) fn has(text: &str, word: &str) -> bool {
     let text = text.to_lowercase();
     let (Some(first), Some(last)) = (word.chars().next(), word.chars().next_back()) else {
         return false;

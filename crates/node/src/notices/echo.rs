@@ -14,7 +14,7 @@ use crate::{mailbox::ItemReader, read::ReadError};
 /// Maximum responses examined per item.
 const MAX_RESPONSES: usize = 500;
 
-/// An item's locally known reply and reaction counts. Never used for ranking.
+/// An item's locally known reply and reaction counts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Echo {
     /// The number of replies.

@@ -5,12 +5,15 @@ use std::ffi::OsString;
 use clap::{Command, builder::StyledStr};
 
 /// Each heading with its commands.
-const GROUPS: [(&str, &[&str]); 13] = [
+const GROUPS: [(&str, &[&str]); 15] = [
     (
         "Getting started",
         &["open", "init", "demo", "whoami", "invite"],
     ),
-    ("Running", &["run", "stop", "service", "phone", "host"]),
+    (
+        "Running",
+        &["run", "stop", "service", "phone", "host", "settings"],
+    ),
     (
         "Posting",
         &[
@@ -29,12 +32,16 @@ const GROUPS: [(&str, &[&str]); 13] = [
             "search",
             "hashtags",
             "reposts",
+            "feed",
+            "list",
+            "bookmarks",
         ],
     ),
     (
         "Following",
         &["follow", "unfollow", "follows", "mirror", "purge"],
     ),
+    ("Moderation", &["mute", "unmute", "blocklist"]),
     ("Finding people", &["contacts", "people", "preview", "pack"]),
     (
         "Bluesky, Mastodon and Nostr",
@@ -77,6 +84,7 @@ const GROUPS: [(&str, &[&str]); 13] = [
             "moves",
         ],
     ),
+    ("Other apps", &["apps", "token"]),
     ("Other", &["completions", "man", "help"]),
 ];
 

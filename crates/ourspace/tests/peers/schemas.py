@@ -10,7 +10,11 @@ from referencing import Registry, Resource
 request = json.load(sys.stdin)
 schemas = {}
 for path in sorted(pathlib.Path(request["schemas"]).glob("*.json")):
-    schema = json.loads(path.read_text(encoding="utf-8"))
+    schema = json.loads(
+        path.read_text(encoding="utf-8"),
+        # The published schemas are open. Closing them finds undocumented fields.
+        object_hook=lambda one: {"additionalProperties": False, **one} if one.get("type") == "object" and "properties" in one else one,
+    )
     # Schemas name each other by the names of their files.
     schema.setdefault("$id", f"urn:ourspace:schema:{path.stem}")
     Draft202012Validator.check_schema(schema)

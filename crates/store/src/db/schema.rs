@@ -39,10 +39,11 @@ const MIGRATIONS: &[&str] = &[
     ADDED[4],
     ADDED[5],
     ADDED[6],
+    ADDED[7],
 ];
 
 /// The migrations since release 0.1.0, which only add tables.
-const ADDED: [&str; 7] = [
+const ADDED: [&str; 8] = [
     include_str!("../../migrations/0014_friends.sql"),
     include_str!("../../migrations/0015_messages.sql"),
     include_str!("../../migrations/0016_address_book.sql"),
@@ -50,6 +51,7 @@ const ADDED: [&str; 7] = [
     include_str!("../../migrations/0018_other_networks.sql"),
     include_str!("../../migrations/0019_drafts.sql"),
     include_str!("../../migrations/0020_chats.sql"),
+    include_str!("../../migrations/0021_numeric_ids.sql"),
 ];
 /// The layouts of releases 0.1.0 and 0.2.0. They can be read without the rest of [`ADDED`].
 pub(crate) const RELEASED: [i64; 2] = [13, 16];
@@ -61,7 +63,7 @@ const APPLICATION: i64 = 0x4f75_5370;
 const MAGIC: &[u8; 16] = b"SQLite format 3\0";
 
 /// Prepared statement cache size per connection, enough for all statements.
-const STATEMENTS: usize = 360;
+const STATEMENTS: usize = 384;
 
 /// The newest supported schema version.
 pub(crate) fn known() -> i64 {

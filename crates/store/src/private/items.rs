@@ -19,7 +19,7 @@ use crate::{
     social::notices::most,
     tables::{
         columns::instant,
-        items::free_label,
+        items::{free_label, queue_for_numbering},
         search::{self, Hit, decrypted},
     },
 };
@@ -230,6 +230,7 @@ impl Private<'_> {
             "INSERT OR IGNORE INTO private_id VALUES (?, ?)",
             params![one.author.0, item.id.0],
         )?;
+        queue_for_numbering(conn, label, item)?;
         match item.kind.is_post() {
             true => search::add(conn, label, item),
             false => Ok(()),

@@ -30,6 +30,7 @@ pub(crate) mod message_body;
 pub(crate) mod message_details;
 pub(crate) mod messages;
 pub(crate) mod notices;
+mod numeric_ids;
 pub(crate) mod prekeys;
 mod recovery;
 

@@ -343,10 +343,37 @@ fn replace_newest(
             item.id.ends_page(),
             source
         ])?;
+        queue_for_numbering(view.conn, label, item)?;
         label
     };
     encoder.fresh.add(view.conn, label, indexed(item))?;
     encoder.count(view.conn, view.codec)
+}
+
+/// The setting with the label up to which older posts have numeric IDs. Without it, no post gets one.
+pub(crate) const NUMBERED: &str = "store.numbered";
+
+pub(crate) fn queue_for_numbering(
+    conn: &Connection,
+    label: i64,
+    item: &Item,
+) -> Result<(), StoreError> {
+    if conn
+        .prepare_cached("SELECT 1 FROM setting WHERE name = ?")?
+        .exists([NUMBERED])?
+    {
+        let written = if item.origin.is_some() || item.edits > 0 {
+            item.date
+        } else {
+            item.written()
+        };
+        let sql = "INSERT OR IGNORE INTO unnumbered
+            SELECT date, address, id, ?2 FROM post JOIN account ON number = account WHERE label = ?1
+            UNION ALL SELECT date, address, id, ?2 FROM private_item WHERE label = ?1 AND is_post";
+        conn.prepare_cached(sql)?
+            .execute([label, instant(written)?])?;
+    }
+    Ok(())
 }
 
 /// Removes the version that `new` replaces. Returns the post's label if it can be reused.

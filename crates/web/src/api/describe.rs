@@ -7,7 +7,7 @@ use axum::{
 };
 use serde_json::{Map, Value, json};
 
-use super::{FILE, ROOT, Route, call, message_files, routes, uploads};
+use super::{FILE, ROOT, Route, call, message_files, operations, routes, uploads};
 use crate::assets;
 
 macro_rules! schemas {
@@ -86,6 +86,14 @@ const SCHEMAS: &[(&str, &str)] = schemas![
     "moves-import",
     "repair",
     "vault",
+    "feed",
+    "feed-rule",
+    "feeds",
+    "token",
+    "tokens",
+    "apps",
+    "settings",
+    "mirror",
     "api",
 ];
 
@@ -113,10 +121,10 @@ pub(super) async fn page() -> Response {
 }
 
 fn document() -> Value {
-    let mut paths = Map::new();
+    let (mut paths, schemas) = (Map::new(), schemas());
     for route in routes() {
         let path = paths.entry(route.path).or_insert_with(|| json!({}));
-        path[route.method.to_lowercase()] = operation(route);
+        path[route.method.to_lowercase()] = operation(route, &schemas);
     }
     paths.insert("/events".to_owned(), events());
     paths.insert(FILE.to_owned(), file());
@@ -124,6 +132,17 @@ fn document() -> Value {
     let uploads = uploads::described(&problem()).into_iter();
     let uploads = uploads.chain(message_files::described(&problem(), &content("message")));
     paths.extend(uploads.map(|(path, what)| (path.to_owned(), what)));
+    for (path, methods) in &mut paths {
+        for (method, operation) in methods
+            .as_object_mut()
+            .into_iter()
+            .flatten()
+            .filter(|(_, value)| value.is_object())
+        {
+            operation["operationId"] = operations::id(method, path).into();
+            operation["tags"] = json!([operations::tag(path).0]);
+        }
+    }
     json!({
         "openapi": "3.1.0",
         "info": {
@@ -135,15 +154,16 @@ fn document() -> Value {
         },
         "servers": [{ "url": ROOT }],
         "security": [{ "token": [] }],
+        "tags": operations::TAGS.map(|(name, ..)| json!({ "name": name })),
         "paths": paths,
         "components": {
             "securitySchemes": { "token": { "type": "http", "scheme": "bearer" } },
-            "schemas": schemas(),
+            "schemas": schemas,
         },
     })
 }
 
-fn operation(route: &Route) -> Value {
+fn operation(route: &Route, schemas: &Map<String, Value>) -> Value {
     let named = route.path.split('{').skip(1);
     let named = named.filter_map(|rest| rest.split('}').next());
     let named = named.map(|name| {
@@ -183,7 +203,11 @@ fn operation(route: &Route) -> Value {
         "responses": responses,
     });
     if let Some(schema) = route.takes {
-        operation["requestBody"] = json!({ "content": content(schema)["content"] });
+        let is_required = schemas
+            .get(schema)
+            .is_some_and(|body| body["required"][0].is_string());
+        operation["requestBody"] =
+            json!({ "content": content(schema)["content"], "required": is_required });
     }
     operation
 }
@@ -227,7 +251,7 @@ fn file() -> Value {
     });
     let bytes = json!({
         "description": "The file's content, streamed even while it is still downloading.",
-        "content": { "*/*": { "schema": { "type": "string", "format": "binary" } } },
+        "content": { "application/octet-stream": { "schema": { "type": "string", "format": "binary" } }, "*/*": {} },
     });
     json!({ "get": {
         "summary": "Get an image, audio or video file. Items and profiles refer to it by the part of the path after the account.",
@@ -255,7 +279,8 @@ fn schemas() -> Map<String, Value> {
         schema.remove("$schema");
         match schema.remove("$defs") {
             Some(Value::Object(own)) if name == "api" => all.extend(own),
-            _ => drop(all.insert(name.to_owned(), Value::Object(schema))),
+            // A path parameter has the name `mirror`.
+            _ => drop(all.insert(name.replace("mirror", "storage"), Value::Object(schema))),
         }
     }
     all

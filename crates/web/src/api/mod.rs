@@ -6,6 +6,7 @@
 
 mod admin;
 mod answer;
+mod apps;
 mod call;
 mod chats;
 mod connections;
@@ -13,6 +14,7 @@ mod contacts;
 mod describe;
 mod drafts;
 mod export;
+mod feeds;
 mod follow_options;
 mod friends;
 mod gittorrent;
@@ -22,11 +24,13 @@ mod interact;
 mod message_files;
 mod messages;
 mod names;
+mod operations;
 mod payments;
 mod people;
 mod personal;
 mod read;
 mod recovery;
+mod settings;
 mod social;
 mod suggestions;
 mod tokens;
@@ -43,18 +47,17 @@ use axum::{
     extract::{DefaultBodyLimit, Path, Query, RawPathParams, Request, State},
     http::{HeaderMap, Method, StatusCode, header::AUTHORIZATION},
     middleware::{self, Next},
-    response::Response,
+    response::{IntoResponse as _, Response},
     routing::{MethodFilter, get, on},
 };
 use ourspace_node::{api::Scopes as Access, messages::Messenger};
 
 use crate::{
-    auth::{Session, safe},
+    auth::{Session, allow_any_origin, safe},
     files, live,
     state::AppState,
 };
 use answer::{Answer, Problem};
-pub(crate) use tokens::make as make_token;
 
 use axum::Extension;
 
@@ -150,6 +153,9 @@ fn routes() -> impl Iterator<Item = &'static Route> {
         .chain(drafts::ROUTES)
         .chain(website::ROUTES)
         .chain(recovery::ROUTES)
+        .chain(apps::ROUTES)
+        .chain(feeds::ROUTES)
+        .chain(settings::ROUTES)
 }
 
 pub(crate) fn router(app: Arc<AppState>) -> Router {
@@ -206,7 +212,13 @@ async fn file(
 ) -> Response {
     let (parts, _) = request.into_parts();
     let path = format!("media/{year}/{month}/{name}");
-    let given = files::give(&app, (&account, path), &parts, access.friends).await;
+    let given = files::give(
+        (&app.node, &app.site),
+        (&account, path),
+        &parts,
+        access.friends,
+    )
+    .await;
     match given.status() {
         StatusCode::NOT_FOUND => Problem::absent().response(),
         _ => given,
@@ -230,8 +242,23 @@ async fn events(
 /// Authenticates API clients by token, and the app's pages by their usual session cookie.
 async fn auth(State(app): State<Arc<AppState>>, request: Request, next: Next) -> Response {
     let (mut parts, body) = request.into_parts();
-    let token = parts.headers.get(AUTHORIZATION);
-    let let_in = match token.and_then(|value| value.to_str().ok()) {
+    let requested = parts
+        .headers
+        .get("access-control-request-headers")
+        .and_then(|value| value.to_str().ok());
+    // Pages of other origins may call with a token, but never with the cookie.
+    if parts.method == Method::OPTIONS
+        && requested.is_some_and(|names| names.contains("authorization"))
+        && app.auth.called_rightly(&parts).is_ok()
+    {
+        return allow_any_origin(safe(StatusCode::NO_CONTENT.into_response()));
+    }
+    let token = parts
+        .headers
+        .get(AUTHORIZATION)
+        .and_then(|value| value.to_str().ok());
+    let has_token = token.is_some();
+    let let_in = match token {
         Some(value) => tokens::allows(&app, &parts, value),
         None => app
             .auth
@@ -244,7 +271,7 @@ async fn auth(State(app): State<Arc<AppState>>, request: Request, next: Next) ->
             })
             .map_err(Problem::from),
     };
-    safe(match let_in {
+    let response = safe(match let_in {
         Ok(access) => {
             parts.extensions.insert(access);
             let session = app.auth.session(&parts);
@@ -252,5 +279,10 @@ async fn auth(State(app): State<Arc<AppState>>, request: Request, next: Next) ->
             answer::explained(next.run(Request::from_parts(parts, body)).await).await
         }
         Err(problem) => problem.response(),
-    })
+    });
+    if has_token {
+        allow_any_origin(response)
+    } else {
+        response
+    }
 }

@@ -4,17 +4,17 @@ use std::collections::BTreeSet;
 
 use ourspace_node::{
     Home,
-    api::{Lists, Muted},
+    api::{Lists, MuteRule, Muted},
     attach::Attacher,
     compose::ProfileEdit,
     devices, read,
 };
 use ourspace_protocol::{
     account::Account,
-    feed::model::{Attachment, Link, Payment, Target},
-    time::{Millis, rfc3339},
+    feed::model::{Attachment, Link, Payment},
+    time::Millis,
 };
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Deserializer};
 use serde_json::json;
 use tokio::runtime::Handle;
 
@@ -132,7 +132,7 @@ pub(super) fn bookmarks(call: &ApiCall) -> Result<Answer, Problem> {
     let mut items = Vec::new();
     for mark in marks {
         // Skip deleted posts.
-        items.extend(snapshot.view(mark.account, mark.id)?);
+        items.extend(snapshot.details_of(mark.account, mark.id)?);
     }
     page(&items, next)
 }
@@ -150,80 +150,28 @@ pub(super) fn unmark(call: &ApiCall) -> Result<Answer, Problem> {
     Ok(Answer::done())
 }
 
-/// A mute rule.
-#[derive(Debug, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Silence {
-    kind: Kind,
-    /// An account, a word, or an item.
-    what: String,
-    /// Expiry time. If omitted, the mute is permanent.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    until: Option<String>,
+fn target(rule: &MuteRule) -> Result<Muted, Problem> {
+    rule.muted()
+        .map_err(|expected| Problem::unreadable(format!("`what` must be {expected}")))
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-enum Kind {
-    Account,
-    Word,
-    Thread,
-    Item,
+pub(super) fn mutes(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&json!({ "muted": call.snapshot()?.mute_rules()? }))
 }
 
-impl Silence {
-    fn of(muted: &Muted, until: Option<Millis>) -> Self {
-        let (kind, what) = match muted {
-            Muted::Account(account) => (Kind::Account, account.to_string()),
-            Muted::Word(word) => (Kind::Word, word.clone()),
-            Muted::Thread(account, id) => (Kind::Thread, Target::Item(*account, *id).to_string()),
-            Muted::Item(account, id) => (Kind::Item, Target::Item(*account, *id).to_string()),
-        };
-        Self {
-            kind,
-            what,
-            until: until.map(rfc3339),
-        }
-    }
-
-    fn muted(&self) -> Result<Muted, Problem> {
-        let what = self.what.trim();
-        let wrong = |what| Problem::unreadable(format!("`what` must be {what}"));
-        Ok(match self.kind {
-            Kind::Account => Muted::Account(what.parse().map_err(|_| wrong("an account address"))?),
-            Kind::Word if what.is_empty() => return Err(wrong("a word")),
-            Kind::Word => Muted::Word(what.to_owned()),
-            Kind::Thread | Kind::Item => match (what.parse(), self.kind) {
-                (Ok(Target::Item(account, id)), Kind::Thread) => Muted::Thread(account, id),
-                (Ok(Target::Item(account, id)), _) => Muted::Item(account, id),
-                _ => return Err(wrong("an item link (`ourspace:ACCOUNT/ID`)")),
-            },
-        })
-    }
-}
-
-pub(super) fn silences(call: &ApiCall) -> Result<Answer, Problem> {
-    let snapshot = call.snapshot()?;
-    let muted = snapshot.mutes()?;
-    let muted = muted
-        .iter()
-        .map(|(muted, until)| Silence::of(muted, *until));
-    Answer::of(&json!({ "muted": muted.collect::<Vec<_>>() }))
-}
-
-pub(super) fn silence(call: &ApiCall) -> Result<Answer, Problem> {
-    let form = call.object::<Silence>()?;
+pub(super) fn mute(call: &ApiCall) -> Result<Answer, Problem> {
+    let form = call.object::<MuteRule>()?;
     let until = form.until.as_deref().map(|text| {
         let at = ourspace_node::import::parse_date(text);
         at.ok_or_else(|| Problem::unreadable("`until` must be an RFC 3339 timestamp"))
     });
-    let (muted, until) = (form.muted()?, until.transpose()?);
+    let (muted, until) = (target(&form)?, until.transpose()?);
     call.app.node.mute(&muted, until)?;
     Ok(Answer::done())
 }
 
-pub(super) fn unsilence(call: &ApiCall) -> Result<Answer, Problem> {
-    let muted = call.object::<Silence>()?.muted()?;
+pub(super) fn unmute(call: &ApiCall) -> Result<Answer, Problem> {
+    let muted = target(&call.object()?)?;
     call.app.node.unmute(&muted)?;
     Ok(Answer::done())
 }

@@ -59,7 +59,7 @@ impl ApiCall {
 
     /// The pagination cursor: a previous page's `next`, which survives deletion of that page's last
     /// item, or the position of an item.
-    fn before(&self) -> Result<Option<Cursor>, Problem> {
+    pub(super) fn before(&self) -> Result<Option<Cursor>, Problem> {
         let Some(text) = self.query.get("before") else {
             return Ok(None);
         };
@@ -92,7 +92,7 @@ pub(super) fn timeline(call: &ApiCall) -> Result<Answer, Problem> {
     posts(&snapshot, &snapshot.home_timeline(before, limit)?)
 }
 
-fn posts(snapshot: &Snapshot<'_>, found: &Timeline) -> Result<Answer, Problem> {
+pub(super) fn posts(snapshot: &Snapshot<'_>, found: &Timeline) -> Result<Answer, Problem> {
     page(
         &snapshot.page_details(&found.hits)?,
         found.next.map(|next| next.to_string()),
@@ -108,7 +108,7 @@ pub(super) fn thread(call: &ApiCall) -> Result<Answer, Problem> {
         .node
         .fetch_foreign(call.account()?, Some(call.id()?), FOREIGN_WAIT);
     let thread = call.snapshot()?.thread(call.account()?, call.id()?)?;
-    Answer::of(&thread)
+    Answer::of(&call.snapshot()?.thread_details(&thread)?)
 }
 
 pub(super) fn profile(call: &ApiCall) -> Result<Answer, Problem> {
@@ -147,7 +147,8 @@ pub(super) fn search(call: &ApiCall) -> Result<Answer, Problem> {
 
 pub(super) fn notifications(call: &ApiCall) -> Result<Answer, Problem> {
     let (before, limit) = (call.before()?, call.limit()?);
-    Answer::of(&call.snapshot()?.notifications(before, limit)?)
+    let snapshot = call.snapshot()?;
+    Answer::of(&snapshot.notification_details(snapshot.notifications(before, limit)?)?)
 }
 
 pub(super) fn follows(call: &ApiCall) -> Result<Answer, Problem> {

@@ -2,7 +2,7 @@
 
 use super::{Route, asking, heeding, people, personal, read, route, taking, write};
 
-const PAGE: &[(&str, &str)] = &[
+pub(super) const PAGE: &[(&str, &str)] = &[
     (
         "before",
         "Pagination cursor: `next` from the previous page, or an item's link.",
@@ -218,14 +218,14 @@ pub(super) const ROUTES: &[Route] = &[
         ("GET", "/muted"),
         "List muted accounts, words and threads, and hidden posts.",
         Some("muted"),
-        personal::silences,
+        personal::mutes,
     ),
     taking(
         route(
             ("POST", "/muted"),
             "Mute an account, word or thread, or hide a post, indefinitely or until a given time.",
             None,
-            personal::silence,
+            personal::mute,
         ),
         "silence",
     ),
@@ -234,7 +234,7 @@ pub(super) const ROUTES: &[Route] = &[
             ("POST", "/muted/end"),
             "Unmute an account, word or thread, or unhide a post.",
             None,
-            personal::unsilence,
+            personal::unmute,
         ),
         "silence",
     ),

@@ -14,17 +14,6 @@ use ourspace_node::{
 use super::answer::Problem;
 use crate::{auth::Session, state::AppState};
 
-/// Creates a token and returns its secret, which cannot be shown again.
-pub(crate) fn make(
-    app: &AppState,
-    name: &str,
-    scope: (Scope, super::Access),
-) -> Result<String, HomeError> {
-    let secret = app.auth.token(app.node.now(), name);
-    app.node.add_token(name, scope, &secret)?;
-    Ok(secret)
-}
-
 /// The token in an `Authorization` header.
 fn find(app: &AppState, header: &str) -> Result<Option<Token>, HomeError> {
     app.node
@@ -58,6 +47,15 @@ pub(super) fn allows(
     let reads = matches!(request.method, Method::GET | Method::HEAD)
         && !request.headers.contains_key(UPGRADE);
     match token {
+        Some(token)
+            if token.app_scopes().is_some()
+                && !(token.allows(if reads { "read" } else { "write" })
+                    && super::operations::is_open_to_apps(request.uri.path())) =>
+        {
+            Err(Problem::forbidden(
+                "this is outside of what the app was authorized for",
+            ))
+        }
         Some(token) if reads || token.scope == Scope::Write => Ok(super::Access {
             friends: token.friends,
             messages: token.messages,

@@ -24,7 +24,7 @@ const COMMON_HEADERS: [(&str, &str); 5] = [
 ];
 
 /// Adds the security headers, keeping any CSP or `Cache-Control` that the response already has.
-pub(crate) fn safe(mut response: Response) -> Response {
+pub fn safe(mut response: Response) -> Response {
     let headers = response.headers_mut();
     for (name, value) in COMMON_HEADERS {
         headers.insert(name, HeaderValue::from_static(value));
@@ -35,5 +35,38 @@ pub(crate) fn safe(mut response: Response) -> Response {
     if !headers.contains_key(CACHE_CONTROL) {
         headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
     }
+    response
+}
+
+/// Lets pages of any origin read a response. Browsers do not extend that to requests with cookies.
+pub fn allow_any_origin(mut response: Response) -> Response {
+    for (name, value) in [
+        ("access-control-allow-origin", "*"),
+        (
+            "access-control-allow-methods",
+            "GET, POST, PUT, PATCH, DELETE",
+        ),
+        (
+            "access-control-allow-headers",
+            "Authorization, Content-Type, Idempotency-Key, *",
+        ),
+        ("access-control-expose-headers", "Link, *"),
+        ("access-control-allow-private-network", "true"),
+        ("access-control-max-age", "7200"),
+        ("cross-origin-resource-policy", "cross-origin"),
+    ] {
+        response
+            .headers_mut()
+            .insert(name, HeaderValue::from_static(value));
+    }
+    response
+}
+
+/// Lets a page's form end at another site or app. Browsers apply `form-action` to redirects, too.
+pub(crate) fn allow_form_redirect(mut response: Response) -> Response {
+    let policy = HeaderValue::try_from(POLICY.replace("form-action 'self'; ", "")).ok();
+    response
+        .headers_mut()
+        .extend(policy.map(|policy| (CONTENT_SECURITY_POLICY, policy)));
     response
 }

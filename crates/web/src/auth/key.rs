@@ -7,7 +7,7 @@ use ourspace_node::{
     Home,
     api::{StoreError, settings},
 };
-use ourspace_protocol::{hash::sha256, time::Millis};
+use ourspace_protocol::hash::sha256;
 
 /// The app's secret key.
 #[derive(Clone)]
@@ -52,11 +52,6 @@ impl Key {
 
     pub(super) fn cookie(&self) -> String {
         self.derive("cookie")
-    }
-
-    /// Derives an API token.
-    pub(super) fn token(&self, made: Millis, name: &str) -> String {
-        self.derive(&format!("token {made} {name}"))
     }
 
     pub(super) fn is_code(&self, given: &str) -> bool {

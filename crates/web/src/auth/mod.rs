@@ -22,9 +22,9 @@ use ourspace_node::{
     access::{self, Browser, Channel, LOGIN_LIFETIME},
     api::Node,
 };
-use ourspace_protocol::time::Millis;
 
-pub(crate) use headers::safe;
+pub(crate) use headers::allow_form_redirect;
+pub use headers::{allow_any_origin, safe};
 pub use hosts::Hosts;
 pub use key::Key;
 
@@ -194,11 +194,6 @@ impl Auth {
             true => Ok(()),
             false => Err(Refusal::Misdirected),
         }
-    }
-
-    /// Derives the API token with this creation time and name.
-    pub(crate) fn token(&self, made: Millis, name: &str) -> String {
-        self.key.token(made, name)
     }
 
     /// Exchanges a sign-in code for a cookie that lasts a year.

@@ -16,7 +16,7 @@ use super::{
     request::{GIGABYTE, PageRequest, go, html},
 };
 use crate::{
-    api, assets,
+    assets,
     explain::{Explain, Finding},
     i18n::Locale,
 };
@@ -118,7 +118,11 @@ pub(super) async fn token(request: PageRequest, Form(form): Form<TokenForm>) -> 
                 messages: false,
                 address_book: false,
             };
-            let token = api::make_token(&request.app, form.name.trim(), (Scope::Write, scopes))?;
+            let token = request
+                .node()
+                .create_token(&form.name, (Scope::Write, scopes))?
+                .token
+                .unwrap_or_default();
             render(
                 request,
                 Some(("token-made", request.words.t("token-text"), token)),

@@ -4,7 +4,9 @@
 //! changed.
 
 mod act;
+mod apps;
 mod articles;
+pub(crate) mod authorize;
 mod backup;
 pub(crate) mod beginning;
 mod bookmarks;
@@ -21,6 +23,7 @@ mod demo;
 mod devices;
 mod edit;
 mod error;
+mod feeds;
 mod friends;
 mod handles;
 mod hosts;
@@ -126,7 +129,6 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .route("/face/{account}", get(crate::identicon::face))
         .route("/preview/{hash}", get(crate::identicon::preview))
         .route("/backup", post(backup::backup))
-        .route("/tokens", post(settings::token))
         .route("/devices", get(devices::devices).post(devices::consent))
         .merge(begun())
         .merge(open())
@@ -157,7 +159,7 @@ pub(crate) fn mirror_router(app: Arc<AppState>) -> Router {
 
 fn writing() -> Router<Arc<AppState>> {
     articles::router()
-        .merge(website::router())
+        .merge(website::router().merge(feeds::router()))
         .route(
             "/write",
             get(compose::page).post(compose::publish).layer(files()),
@@ -186,7 +188,11 @@ fn settings_and_access() -> Router<Arc<AppState>> {
         .route("/settings/mirror", get(hosts::page).post(hosts::add))
         .route("/settings/mirror/change", post(hosts::change))
         .merge(connections::router())
-        .merge(phrases::router())
+        .merge(
+            phrases::router()
+                .merge(apps::router())
+                .merge(authorize::router()),
+        )
         .route("/settings/startup", post(startup::set))
         .route("/settings/quit", post(startup::quit))
         .route("/devices/ask", post(devices::ask))
@@ -283,7 +289,13 @@ async fn media(
     request: Request,
 ) -> Response {
     let (parts, _) = request.into_parts();
-    crate::files::give(&app, (&account, format!("media/{path}")), &parts, true).await
+    crate::files::give(
+        (&app.node, &app.site),
+        (&account, format!("media/{path}")),
+        &parts,
+        true,
+    )
+    .await
 }
 
 /// A page's position in the event stream.

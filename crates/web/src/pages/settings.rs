@@ -11,7 +11,7 @@ use axum::{
 use ourspace_node::{
     account,
     api::{
-        Muted, Scope, Scopes, Token,
+        Muted,
         settings::{HIDDEN_NOTIFICATIONS, LANGUAGE, NOTIFICATION_REASONS, THEME},
     },
     attach::Attacher,
@@ -34,7 +34,6 @@ use super::{
     upload::Form,
 };
 use crate::{
-    api,
     i18n::Locale,
     view::{Person, View},
 };
@@ -74,18 +73,18 @@ enum Section {
         /// In gigabytes.
         quota: u64,
         paused: bool,
-        tokens: Vec<Token>,
         service: Option<ServiceView>,
     },
 }
 
 /// The tabs' names, which are also the keys of their titles.
-const TABS: [&str; 9] = [
+const TABS: [&str; 10] = [
     "profile",
     "connections",
     "preferences",
     "moderation",
     "phone",
+    "apps",
     "mirror",
     "account",
     "recovery",
@@ -97,7 +96,7 @@ pub(super) fn tabs(words: Locale, open: &str) -> Vec<Tab> {
         name: words.t(name),
         open: name == open,
         href: match name {
-            "connections" | "phone" | "mirror" | "recovery" => format!("/settings/{name}"),
+            "connections" | "phone" | "apps" | "mirror" | "recovery" => format!("/settings/{name}"),
             _ => format!("/settings?tab={name}"),
         },
     };
@@ -195,7 +194,6 @@ fn section(request: &PageRequest, view: &View<'_>, tab: &str) -> Result<Section,
             Section::System {
                 quota: storage.quota.div_ceil(GIGABYTE),
                 paused: storage.paused,
-                tokens: node.tokens()?,
                 service: node
                     .daemon()
                     .autostart()
@@ -361,70 +359,6 @@ pub(super) async fn storage(request: PageRequest, Fields(sent): Fields<Storage>)
                 request.node().pause_media(sent.paused.is_some())?;
             }
             Ok(request.back("/settings"))
-        })
-        .await
-}
-
-/// Creates, revokes or enables an API token.
-#[derive(Debug, Deserialize)]
-pub(super) struct TokenForm {
-    #[serde(default)]
-    name: String,
-    /// Sent if the token also has write access.
-    writes: Option<String>,
-    /// Sent if it also covers friends-only posts.
-    friends: Option<String>,
-    /// Sent if it also covers direct messages.
-    messages: Option<String>,
-    address_book: Option<String>,
-    admin: Option<String>,
-    /// The creation time of the token to revoke.
-    revoke: Option<Millis>,
-    /// The creation time of the suspended token to enable.
-    enable: Option<Millis>,
-}
-
-#[derive(Template)]
-#[template(path = "token.html")]
-struct TokenPage {
-    shell: Shell,
-    token: String,
-}
-
-pub(super) async fn token(request: PageRequest, Fields(sent): Fields<TokenForm>) -> Response {
-    request
-        .answer(move |request| {
-            if let Some(made) = sent.enable {
-                request.node().enable_token(made)?;
-                return Ok(request.back("/settings"));
-            }
-            if let Some(made) = sent.revoke {
-                request.node().revoke_token(made)?;
-                return Ok(request.back("/settings"));
-            }
-            let scope = match sent.writes {
-                Some(_) => Scope::Write,
-                None => Scope::Read,
-            };
-            let token = api::make_token(
-                &request.app,
-                sent.name.trim(),
-                (
-                    scope,
-                    Scopes {
-                        friends: sent.friends.is_some(),
-                        messages: sent.messages.is_some(),
-                        address_book: sent.address_book.is_some(),
-                        admin: sent.admin.is_some(),
-                    },
-                ),
-            )?;
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            html(&TokenPage {
-                shell: request.shell(&view, "settings", request.words.t("token-made"))?,
-                token,
-            })
         })
         .await
 }

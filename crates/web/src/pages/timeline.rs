@@ -22,7 +22,7 @@ use super::{
 };
 use crate::{
     i18n::Locale,
-    view::{Joint, Person, Post, View},
+    view::{FeedCard, Joint, Person, Post, View},
 };
 
 /// Posts per page, and the limit for a page that has grown while open.
@@ -40,6 +40,20 @@ pub(super) struct Params {
     until: Option<String>,
     /// Restricts the timeline to this list's members.
     list: Option<String>,
+    /// Shows this custom feed instead.
+    feed: Option<String>,
+}
+
+impl Params {
+    /// The URL of the timeline's first page.
+    fn address(&self) -> String {
+        let feed = self
+            .feed
+            .as_deref()
+            .map(|name| format!("/{}", FeedCard::query(name)));
+        feed.or(self.list.as_deref().map(lists::address))
+            .unwrap_or("/".to_owned())
+    }
 }
 
 /// A navigation tab.
@@ -74,7 +88,16 @@ impl Tab {
             .hashtags
             .into_iter()
             .map(|tag| (Self::hashtag_url(&tag), format!("#{tag}")));
-        let all = first.into_iter().chain(lists).chain(hashtags);
+        let feeds = snapshot.feeds()?.into_iter().filter_map(|feed| {
+            let href = format!("/{}", FeedCard::query(&feed.name));
+            (feed.pinned || href == open).then(|| (href, FeedCard::title_of(words, &feed.name)))
+        });
+        let all = first
+            .into_iter()
+            .chain(feeds)
+            .chain(lists)
+            .chain(hashtags)
+            .chain([("/feeds".to_owned(), words.t("feeds"))]);
         Ok(all
             .map(|(href, name)| Self {
                 open: href == open,
@@ -165,11 +188,8 @@ pub(super) async fn timeline(request: PageRequest, Query(params): Query<Params>)
             if request.swaps && params.before.is_some() {
                 return html(&posts);
             }
-            let at = params
-                .list
-                .as_deref()
-                .map_or("/".to_owned(), lists::address);
-            let newest = params.before.is_none() && params.from.is_none() && params.list.is_none();
+            let at = params.address();
+            let newest = params.before.is_none() && params.from.is_none() && at == "/";
             let read = snapshot.read_position()?.filter(|_| newest);
             if let Some(read) = read {
                 posts.note_read(read.newest);
@@ -188,7 +208,7 @@ pub(super) async fn timeline(request: PageRequest, Query(params): Query<Params>)
                 tabs: Tab::all(request.words, &snapshot, &at)?,
                 posts,
                 newest,
-                notes: params.before.is_none() && params.list.is_none(),
+                notes: params.before.is_none() && at == "/",
                 left: left.map(|(account, id)| format!("/?from={account}/{id}")),
                 start: match snapshot.follows()?.is_empty() && !snapshot.uses_other_networks()? {
                     false => Start::None,
@@ -197,6 +217,7 @@ pub(super) async fn timeline(request: PageRequest, Query(params): Query<Params>)
                 },
                 neighbours,
                 empty: match (neighbours, returned) {
+                    _ if params.feed.is_some() => ("timeline-empty", "feeds-empty"),
                     (true, _) => ("look-coming", "look-coming-text"),
                     (false, true) => ("timeline-returned", "timeline-returned-text"),
                     (false, false) => ("timeline-empty", "timeline-empty-text"),
@@ -257,6 +278,11 @@ fn posts(request: &PageRequest, view: &View<'_>, params: &Params) -> Result<Post
         .transpose()?;
     let most = if until.is_some() { MAX_GROWN } else { POSTS };
     let (mut found, more) = match &params.list {
+        _ if let Some(name) = &params.feed => (
+            view.snapshot
+                .feed_timeline(&view.snapshot.feed(name)?, from, most)?,
+            params.address() + "&",
+        ),
         Some(name) => {
             let found = view.snapshot.list_timeline(name, from, most)?;
             let found = found.ok_or_else(PageError::absent)?;

@@ -37,7 +37,8 @@ use ourspace_protocol::account::Account;
 use crate::{auth::Hosts, i18n::Locale};
 pub(crate) use kinds::kind;
 use reader::READER;
-pub(crate) use reply::{found, media_file};
+pub(crate) use reply::found;
+pub use reply::media_file;
 
 /// Browsers ask for it beside any page; it is not part of the feed.
 static ICON: &[u8] = include_bytes!("../../assets/favicon.ico");

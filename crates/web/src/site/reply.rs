@@ -90,7 +90,7 @@ fn file(request: &Parts, resource: Resource) -> Response {
 }
 
 /// The response for a media file on disk, whose type follows from `extension`.
-pub(crate) fn media_file(
+pub fn media_file(
     request: &Parts,
     name: &str,
     (file, extension): (std::fs::File, &str),

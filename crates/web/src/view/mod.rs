@@ -5,6 +5,7 @@
 
 mod article;
 mod extras;
+mod feed;
 mod linked;
 mod media;
 mod payment;
@@ -24,9 +25,10 @@ use ourspace_node::{
     preview::Previews,
     read::ReadError,
 };
-use ourspace_protocol::{account::Account, time::Millis};
+use ourspace_protocol::{account::Account, feed::model::Item, time::Millis};
 
 pub(crate) use article::Reading;
+pub(crate) use feed::FeedCard;
 pub(crate) use payment::{PaymentRow, amount_error, status_text, warning_text};
 pub(crate) use person::Person;
 pub(crate) use post::{Body, Joint, Named, Post};
@@ -70,4 +72,9 @@ impl<'r> View<'r> {
             reached: Cell::new(snapshot.replicated_until()?.unwrap_or(Millis::MAX)),
         })
     }
+}
+
+/// A post's text as HTML, with links for its hashtags and mentions. `name` gives an account's name.
+pub fn text_html(account: Account, item: &Item, name: impl Fn(Account) -> String) -> String {
+    linked::linked(&post::html(account, item), false, name)
 }

@@ -295,7 +295,7 @@ impl View<'_> {
                 };
                 html(account, &description) + &self.starter_pack(&pack)?
             }
-            None => html(account, item),
+            None => html(account, item) + &self.shared_feed(account, item)?,
         };
         self.body_with(account, item, &html)
     }
@@ -452,7 +452,7 @@ fn target(item: &Item) -> Option<&Target> {
 
 /// Renders the text, pointing images and links at app URLs. Text for an unknown renderer version is
 /// shown verbatim.
-fn html(account: Account, item: &Item) -> String {
+pub(super) fn html(account: Account, item: &Item) -> String {
     if item.renderer > ourspace_protocol::feed::model::RENDERER {
         let mut out = "<pre>".to_owned();
         push_escaped(&mut out, &item.text);

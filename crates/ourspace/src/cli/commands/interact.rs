@@ -124,7 +124,7 @@ pub(crate) fn run(command: Command, context: &Context) -> Outcome {
     Ok(ExitCode::SUCCESS)
 }
 
-fn list(heading: &str, lines: impl ExactSizeIterator<Item = String>) -> String {
+pub(super) fn list(heading: &str, lines: impl ExactSizeIterator<Item = String>) -> String {
     let heading = format!("{heading}: {}", lines.len());
     lines.fold(heading, |text, line| {
         text + "\n  " + &format::harmless(&line)

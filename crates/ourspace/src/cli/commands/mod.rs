@@ -10,6 +10,7 @@ use crate::{
     failure::Failure,
 };
 
+mod apps;
 mod article;
 mod audience;
 mod backup;
@@ -26,6 +27,7 @@ mod device;
 mod doctor;
 mod edit;
 mod export;
+mod feed;
 mod follow;
 mod follows;
 mod friend;
@@ -39,10 +41,12 @@ mod invite;
 mod man;
 mod message;
 mod mirror;
+mod moderation;
 mod moves;
 mod name;
 mod notifications;
 mod open;
+mod organize;
 mod pack;
 mod password;
 mod pay;
@@ -68,6 +72,7 @@ mod status;
 mod stop;
 mod thread;
 mod timeline;
+mod token;
 mod tor;
 mod unfollow;
 mod vault;
@@ -223,6 +228,8 @@ pub(crate) enum Command {
     Restore(backup::RestoreArguments),
     #[command(flatten)]
     Recovery(Recovery),
+    #[command(flatten)]
+    Personal(Personal),
     /// Generate shell completions
     Completions(completions::Arguments),
     /// Generate man pages
@@ -259,6 +266,34 @@ impl Recovery {
             Self::Recover(arguments) => recover::run(arguments, context),
             Self::Moves(arguments) => moves::run(arguments, context),
         }
+    }
+}
+
+/// The commands that choose what the user sees, and in which app.
+#[derive(Debug, Subcommand)]
+pub(crate) enum Personal {
+    /// Read, build and share custom feeds
+    Feed(feed::Arguments),
+    #[command(flatten)]
+    Organize(organize::Command),
+    #[command(flatten)]
+    Moderation(moderation::Command),
+    /// Let Mastodon apps sign in
+    Apps(apps::Arguments),
+    /// Create, list or revoke API tokens and apps
+    Token(token::Arguments),
+}
+
+impl Personal {
+    fn run(self, context: &Context) -> Outcome {
+        match self {
+            Self::Feed(arguments) => feed::run(arguments, context),
+            Self::Organize(command) => organize::run(command, context),
+            Self::Moderation(command) => moderation::run(command, context),
+            Self::Apps(arguments) => apps::run(arguments, context),
+            Self::Token(arguments) => token::run(arguments, context),
+        }
+        .map(|()| ExitCode::SUCCESS)
     }
 }
 
@@ -405,6 +440,7 @@ fn dispatch(command: Command, context: &Context) -> Outcome {
         Command::Backup(arguments) => backup::run(&arguments, context),
         Command::Restore(arguments) => backup::restore(&arguments, context),
         Command::Recovery(command) => command.run(context),
+        Command::Personal(command) => command.run(context),
         Command::Completions(arguments) => completions::run(&arguments, context),
     }
 }

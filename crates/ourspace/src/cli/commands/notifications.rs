@@ -64,7 +64,9 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             lines.join("\n\n")
         }
     };
-    context.output.answer(&all, text)?;
+    context
+        .output
+        .answer(&node.snapshot()?.notification_details(all)?, text)?;
     Ok(ExitCode::SUCCESS)
 }
 

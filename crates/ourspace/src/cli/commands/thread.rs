@@ -42,7 +42,9 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         home.account()?,
         &node.snapshot()?.author_labels(&items)?,
     );
-    context.output.answer(&thread, text)?;
+    context
+        .output
+        .answer(&node.snapshot()?.thread_details(&thread)?, text)?;
     Ok(ExitCode::SUCCESS)
 }
 

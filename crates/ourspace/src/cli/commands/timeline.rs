@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use ourspace_node::{
-    api::{AccountQuery, Cursor, Node},
+    api::{AccountQuery, Cursor, Hit, Node},
     item_ref,
     item_ref::WhichError,
 };
@@ -117,5 +117,37 @@ fn position(node: &Node, before: &str) -> Result<Before, Failure> {
             cursor: Cursor::before(key.date)?,
         }),
         (None, _) => Err(Failure::refused(format!("post {id} not found"))),
+    }
+}
+
+/// The options of a page of a feed or a list.
+#[derive(Debug, Args)]
+pub(super) struct Paging {
+    /// Maximum number of posts to show
+    #[arg(long, value_name = "N", default_value_t = 20, value_parser = parse::limit)]
+    pub(super) limit: usize,
+    /// Continue after this post
+    #[arg(long, value_name = "POST")]
+    before: Option<String>,
+}
+
+impl Paging {
+    pub(super) fn cursor(&self, node: &Node) -> Result<Option<Cursor>, Failure> {
+        self.before
+            .as_ref()
+            .map(|before| Ok(position(node, before)?.cursor))
+            .transpose()
+    }
+}
+
+pub(super) fn print(context: &Context, node: &Node, hits: &[Hit]) -> Result<(), Failure> {
+    let snapshot = node.snapshot()?;
+    let details = snapshot.page_details(hits)?;
+    match &format::readable(&details)[..] {
+        [] => context.output.answer(&details, "no posts"),
+        items => context.output.answer(
+            &details,
+            format::timeline(items, node.account(), &snapshot.author_labels(items)?),
+        ),
     }
 }

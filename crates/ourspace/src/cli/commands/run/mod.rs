@@ -41,6 +41,12 @@ pub(crate) struct Arguments {
     /// Don't open the browser on the first run
     #[arg(long, help_heading = "Web app options")]
     no_browser: bool,
+    /// Serve the API for Mastodon apps on this port
+    #[arg(long, value_name = "PORT", value_parser = parse::port, help_heading = "Mastodon app options")]
+    mastodon_port: Option<u16>,
+    /// URL of an HTTPS proxy in front of that API, which phone apps need
+    #[arg(long, value_name = "URL", help_heading = "Mastodon app options")]
+    external_url: Option<String>,
     /// Print no sign-in link, which would end up in a log, and exit quietly if a node already runs
     #[arg(long, hide = true)]
     background: bool,
@@ -67,6 +73,8 @@ impl Arguments {
         options.program = context.program.clone();
         options.app_port = restart::previous_port().or(self.port);
         options.feed_port = self.feed_port;
+        options.mastodon_port = self.mastodon_port;
+        options.external_url = self.external_url.clone();
         options.new_link = self.new_link && restart::previous_port().is_none();
         options.tox = !self.no_tox;
         options.tox_nodes = self.tox_nodes.clone();
@@ -103,6 +111,9 @@ struct Answer<'a> {
     /// The feed's URL for `git clone`, while GitTorrent is on.
     #[serde(skip_serializing_if = "Option::is_none")]
     gittorrent: Option<String>,
+    /// The URL of the Mastodon API.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    mastodon: Option<&'a str>,
     /// The app's sign-in link.
     app: &'a str,
 }
@@ -146,6 +157,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             listen: node.listen_addresses(),
             onion: node.tor().and_then(TorSwitch::address).map(Onion::url),
             gittorrent: node.gittorrent_url(),
+            mastodon: node.mastodon_url(),
         };
         print(context, &answer)?;
     }
@@ -244,6 +256,11 @@ fn print(context: &Context, answer: &Answer<'_>) -> Result<(), Failure> {
             format_args!("Your feed for `git clone`:\n{url}\n"),
         );
     }
+    text.extend(
+        answer
+            .mastodon
+            .map(|url| format!("Server for Mastodon apps:\n{url}\n")),
+    );
     if !answer.listen.is_empty() {
         let all = answer.listen.join("\n");
         push(&mut text, format_args!("Listening for peers on:\n{all}\n"));

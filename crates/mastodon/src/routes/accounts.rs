@@ -1,0 +1,171 @@
+//! Profiles and lists of accounts.
+
+use ourspace_node::{
+    attach::Attacher,
+    compose::ProfileEdit,
+    plain_text::{from_markdown, to_markdown},
+};
+use ourspace_protocol::{account::Account, feed::model::Link};
+use serde_json::{Value, json};
+
+use super::Route;
+use crate::{
+    call::Call,
+    error::Result,
+    paging::select,
+    view::{View, with},
+};
+
+pub(super) const ROUTES: &[Route] = &[
+    (
+        "GET v1/accounts/verify_credentials",
+        "read:profile",
+        credentials,
+    ),
+    (
+        "PATCH v1/accounts/update_credentials",
+        "write:accounts",
+        update,
+    ),
+    ("GET v1/accounts/#", "read:accounts", |call| {
+        call.show(|view| view.profile(call.account(&call.id)?))
+    }),
+    ("GET v1/accounts", "read:accounts", |call| {
+        call.show(|view| {
+            named(call)
+                .into_iter()
+                .map(|one| view.account(one))
+                .collect()
+        })
+    }),
+    ("GET v1/accounts/#/followers", "read:accounts", |call| {
+        page(call, |view| view.followers(call.account(&call.id)?))
+    }),
+    ("GET v1/accounts/#/following", "read:accounts", |call| {
+        page(call, |view| view.following(call.account(&call.id)?))
+    }),
+    (
+        "GET v1/accounts/familiar_followers",
+        "read:follows",
+        familiar,
+    ),
+    ("GET v1|v2/suggestions", "read:accounts", suggestions),
+];
+
+/// The accounts in `id[]` that exist.
+pub(super) fn named(call: &Call) -> Vec<Account> {
+    call.params
+        .all("id")
+        .into_iter()
+        .take(100)
+        .filter_map(|id| call.account(id).ok())
+        .collect()
+}
+
+/// A page of accounts. Their positions come from their addresses, so that a change to the list moves none.
+pub(super) fn page(call: &Call, all: impl Fn(&View<'_>) -> Result<Vec<Account>>) -> Result {
+    let position = |account: Account| {
+        (
+            account.0[13..]
+                .iter()
+                .fold(1, |sum, byte| sum << 8 | i64::from(*byte)),
+            account,
+        )
+    };
+    call.paged(call.render(|view| {
+        select(
+            all(view)?.into_iter().map(position).collect(),
+            call.range(40)?,
+            |_, account| view.account(account),
+        )
+    })?)
+}
+
+fn credentials(call: &Call) -> Result {
+    call.show(|view| {
+        let profile = view.snapshot.profile(call.node.account())?;
+        Ok(with(view.profile(call.node.account())?, json!({ "source": {
+            "privacy": "public", "sensitive": false, "language": profile.language.value, "follow_requests_count": 0,
+            "note": from_markdown(&profile.bio.value).unwrap_or(profile.bio.value),
+            "fields": Value::from_iter(profile.links.value.iter().map(|one| json!({ "name": one.label, "value": one.url, "verified_at": null }))),
+        } })))
+    })
+}
+
+fn update(call: &Call) -> Result {
+    // Ignoring these would leave the user believing that their next posts are private.
+    if call.params.flag("locked")
+        || call
+            .params
+            .get("source.privacy")
+            .is_some_and(|privacy| privacy != "public")
+    {
+        return Err(crate::error::Error::refused(
+            "OurSpace has no locked accounts or default visibility; choose it for each post",
+        ));
+    }
+    let is_plain =
+        from_markdown(&call.snapshot()?.profile(call.node.account())?.bio.value).is_some();
+    let (mut attacher, fields) = (
+        Attacher::new(call.node.home(), call.node.now())?,
+        call.params.objects("fields_attributes"),
+    );
+    let links = fields.iter().filter_map(|one| {
+        Some(Link {
+            label: (*one.get("name")?).to_owned(),
+            url: (*one.get("value").filter(|url| !url.is_empty())?).to_owned(),
+        })
+    });
+    let edit = ProfileEdit {
+        display_name: call.params.text("display_name").map(str::to_owned),
+        bio: call.params.text("note").map(|text| {
+            if is_plain {
+                to_markdown(text)
+            } else {
+                text.to_owned()
+            }
+        }),
+        avatar: call
+            .files
+            .get("avatar")
+            .map(|file| attacher.add_avatar(file).map(Some))
+            .transpose()?,
+        banner: call
+            .files
+            .get("header")
+            .map(|file| attacher.add_banner(file).map(Some))
+            .transpose()?,
+        links: (!fields.is_empty()).then(|| links.collect()),
+        language: call.params.text("source.language").map(str::to_owned),
+        ..ProfileEdit::default()
+    };
+    call.node.edit_profile(edit, Some(attacher.finish()))?;
+    credentials(call)
+}
+
+fn familiar(call: &Call) -> Result {
+    call.show(|view| {
+        let followed = view.following(call.node.account())?;
+        named(call).into_iter().map(|account| {
+            let known = view.followers(account)?.into_iter().filter(|one| followed.binary_search(one).is_ok());
+            Ok(json!({ "id": view.account(account)?["id"], "accounts": known.take(10).map(|one| view.account(one)).collect::<Result<Value>>()? }))
+        }).collect()
+    })
+}
+
+fn suggestions(call: &Call) -> Result {
+    let wrap = |account| {
+        if call.path.contains("v2") {
+            json!({ "source": "past_interactions", "sources": ["friends_of_friends"], "account": account })
+        } else {
+            account
+        }
+    };
+    call.show(|view| {
+        view.snapshot
+            .suggested_accounts(call.range(40)?.limit)?
+            .iter()
+            .map(|one| view.account(one.account).map(wrap))
+            .collect()
+    })
+}

@@ -1,0 +1,205 @@
+//! Direct statuses, which are messages and never posts.
+
+use std::collections::BTreeSet;
+
+use ourspace_node::{
+    api::{MessageChange, Who},
+    compose::opens_mark,
+    messages::{ChatStatus, MAX_TEXT, MessageError, MessageView, parse_id},
+};
+use ourspace_protocol::{account::Account, tox::Peer};
+use serde_json::{Value, json};
+
+use super::{Route, media};
+use crate::{
+    call::{Call, Status},
+    error::{Error, Result},
+    state::lock,
+};
+
+pub(super) const ROUTES: &[Route] = &[
+    ("GET v1/conversations", "read:statuses", |call| {
+        call.paged(call.render(|view| view.conversations(call.range(20)?))?)
+    }),
+    ("POST v1/conversations/#/read", "write:conversations", read),
+    // In Mastodon this only hides it, so users do not expect to lose its messages.
+    ("DELETE v1/conversations/#", "write:conversations", |_| {
+        Err(Error::refused("Delete conversations in OurSpace itself"))
+    }),
+];
+
+/// The messages on each side of one that is opened.
+const CONTEXT: usize = 40;
+const MAX_KEYS: usize = 256;
+
+fn needs_messages(call: &Call) -> Result<()> {
+    call.token()?.messages.then_some(()).ok_or_else(|| {
+        Error::forbidden("This app has no access to messages; sign in again to allow it")
+    })
+}
+
+/// The text without the mention that it starts with, and after its content warning.
+pub(super) fn text(call: &Call) -> String {
+    let text = call.status_text().unwrap_or_default();
+    let rest = text.trim().strip_prefix('@').map_or(&*text, |rest| {
+        rest.trim_start_matches(is_in_handle)
+            .trim_start_matches([',', ':'])
+    });
+    [
+        call.params.get("spoiler_text").unwrap_or_default(),
+        rest.trim(),
+    ]
+    .join("\n\n")
+    .trim()
+    .to_owned()
+}
+
+fn is_in_handle(c: char) -> bool {
+    c.is_ascii_alphanumeric() || "@.-_".contains(c)
+}
+
+/// The one account that is mentioned or replied to. Names are not looked up, which would reveal them.
+fn recipient(call: &Call) -> Result<Account> {
+    let unclear = || {
+        Error::refused(
+            "A direct message must mention exactly one OurSpace account, as @0x…; use OurSpace for groups",
+        )
+    };
+    let (text, mut all) = (call.status_text().unwrap_or_default(), BTreeSet::new());
+    for (at, _) in text
+        .match_indices('@')
+        .filter(|(at, _)| opens_mark(text[..*at].chars().next_back()))
+    {
+        let handle = text[at + 1..]
+            .split(|c| !is_in_handle(c))
+            .next()
+            .unwrap_or_default()
+            .trim_end_matches('.');
+        if handle.starts_with("0x")
+            || handle.contains('@')
+            || handle.parse::<Who>().is_ok()
+            || at == 0
+        {
+            all.insert(
+                call.node
+                    .searched_account(handle.trim_start_matches('@'), false)
+                    .ok_or_else(unclear)?,
+            );
+        }
+    }
+    if let Some(Status::Message(with, _)) = call
+        .params
+        .get("in_reply_to_id")
+        .map(|id| call.status(id))
+        .transpose()?
+    {
+        all.insert(with);
+    }
+    all.remove(&call.node.account());
+    all.pop_first()
+        .filter(|_| all.is_empty())
+        .ok_or_else(unclear)
+}
+
+pub(super) fn send(call: &Call) -> Result {
+    needs_messages(call)?;
+    let (with, key, mut sent) = (recipient(call)?, call.key()?, lock(&call.sent));
+    let id = match sent.iter().find(|(known, _)| Some(*known) == key) {
+        Some((_, id)) => id.clone(),
+        None => deliver(call, with)?.id,
+    };
+    sent.extend(key.map(|key| (key, id.clone())));
+    if sent.len() > MAX_KEYS {
+        sent.pop_front();
+    }
+    drop(sent);
+    call.show(|view| {
+        view.snapshot
+            .direct_message(with, &id)?
+            .map_or(Ok(Value::Null), |message| view.message(with, &message))
+    })
+}
+
+/// Sends each file and then the text as a message, and returns the last one.
+fn deliver(call: &Call, with: Account) -> Result<MessageView> {
+    let (to, text, uploads, mut last) = (
+        call.node.addressee(&with.to_string())?,
+        text(call),
+        media::attached(call)?,
+        None,
+    );
+    if call.params.get("poll.options").is_some() {
+        return Err(Error::refused("A direct message cannot have a poll"));
+    }
+    if text.len() > MAX_TEXT {
+        return Err(MessageError::TooLong(text.len()).into());
+    }
+    for upload in &uploads {
+        last = Some(upload.read(|file| {
+            call.node.send_file(
+                to,
+                &format!("{}.{}", upload.kind, upload.extension),
+                file,
+                false,
+            )
+        })??);
+    }
+    lock(&call.uploads).remove(&uploads);
+    Ok(last
+        .filter(|_| text.is_empty())
+        .map_or_else(|| call.node.send_message(to, &text), Ok)?)
+}
+
+pub(super) fn change(call: &Call, message: &MessageView, change: MessageChange) -> Result<()> {
+    Ok(call
+        .node
+        .change_message(
+            message.contact,
+            parse_id(&message.id).ok_or_else(Error::not_found)?,
+            change,
+        )
+        .map(drop)?)
+}
+
+/// The messages around one, as a chain of replies.
+pub(super) fn context(call: &Call, with: Account, message: &MessageView) -> Result {
+    call.show(|view| {
+        let end = view.snapshot.message_after(
+            message.contact,
+            parse_id(&message.id).ok_or_else(Error::not_found)?,
+            CONTEXT,
+        )?;
+        let (messages, mut all) = (
+            view.snapshot
+                .messages(message.contact, end, 2 * CONTEXT, &ChatStatus::default())?,
+            Vec::<Value>::new(),
+        );
+        for one in &messages {
+            let mut status = view.message(with, one)?;
+            if let Some(previous) = all.last() {
+                (status["in_reply_to_id"], status["in_reply_to_account_id"]) =
+                    (previous["id"].clone(), previous["account"]["id"].clone());
+            }
+            all.push(status);
+        }
+        let at = messages
+            .iter()
+            .position(|one| one.id == message.id)
+            .ok_or_else(Error::not_found)?;
+        Ok(json!({ "ancestors": all[..at], "descendants": all[at + 1..] }))
+    })
+}
+
+fn read(call: &Call) -> Result {
+    needs_messages(call)?;
+    let account = call.account(&call.id)?;
+    call.node.mark_messages_read(Peer::Account(account))?;
+    call.show(|view| {
+        view.conversation(
+            account,
+            &view
+                .snapshot
+                .contact(Peer::Account(account), &ChatStatus::default())?,
+        )
+    })
+}

@@ -1,0 +1,235 @@
+//! Publishing, editing and deleting statuses.
+
+use ourspace_node::{
+    api::{Composer, MessageChange, Snapshot},
+    compose::{self, Draft, Edit, Relation},
+    plain_text::{from_markdown, to_markdown},
+    polls::{self, Poll},
+    reply_policy::ReplyPolicy,
+};
+use ourspace_protocol::feed::model::{Item, Labels, Target};
+use serde_json::{Value, json};
+
+use super::{Route, direct, media, statuses};
+use crate::{
+    call::{Call, Status, ok},
+    error::{Error, Result},
+    state::lock,
+    view::with,
+};
+
+pub(super) const ROUTES: &[Route] = &[
+    ("POST v1/statuses", "write:statuses", create),
+    ("PUT v1/statuses/#", "write:statuses", edit),
+    ("DELETE v1/statuses/#", "write:statuses", delete),
+    ("GET v1/statuses/#/source", "read:statuses", |call| {
+        ok(source(call, &call.status(&call.id)?))
+    }),
+];
+
+/// Only a content warning hides media, so sensitive media gets one.
+fn warning(call: &Call, has_media: bool) -> Option<String> {
+    let sensitive = (has_media && call.params.flag("sensitive")).then_some("Sensitive media");
+    call.params
+        .get("spoiler_text")
+        .or(sensitive)
+        .or(call.params.text("spoiler_text"))
+        .map(str::to_owned)
+}
+
+fn composer<'c>(call: &'c Call, visibility: Option<&str>) -> Result<Composer<'c>> {
+    let mut audience = visibility.map(|visibility| {
+        if visibility == "public" {
+            "public"
+        } else {
+            "friends"
+        }
+    });
+    if audience == Some("friends") {
+        call.needs_friends()?;
+    }
+    let relation = if let Some(id) = call.params.get("in_reply_to_id") {
+        let (account, parent) = call.post(id)?;
+        let is_private = call.snapshot()?.audience(account, parent.id)?.is_some()
+            || Snapshot::restriction(account, &parent).is_some();
+        if !is_private && audience == Some("friends") {
+            return Err(Error::refused(
+                "A reply to a public post is public in OurSpace; make it public or direct",
+            ));
+        }
+        // A reply has the audience of its thread.
+        audience = None;
+        Relation::Reply(Target::Item(account, parent.id))
+    } else if let Some(id) = call
+        .params
+        .get("quoted_status_id")
+        .or(call.params.get("quote_id"))
+    {
+        call.post(id)
+            .map(|(account, item)| Relation::Quote(Target::Item(account, item.id)))?
+    } else {
+        Relation::Post
+    };
+    let mut composer = call.node.composer(audience, relation, call.node.now())?;
+    let options = Vec::from_iter(
+        call.params
+            .all("poll.options")
+            .into_iter()
+            .map(str::to_owned),
+    );
+    if !options.is_empty() {
+        if call.params.flag("poll.multiple") || call.params.flag("poll.hide_totals") {
+            return Err(Error::refused(
+                "A poll in OurSpace has one choice, and its votes are visible",
+            ));
+        }
+        composer.configure(
+            Some(Poll::new(
+                &options,
+                call.number("poll.expires_in")?,
+                call.node.now(),
+            )?),
+            ReplyPolicy::Everyone,
+        )?;
+    }
+    Ok(composer)
+}
+
+fn create(call: &Call) -> Result {
+    if call.params.get("scheduled_at").is_some() {
+        return Err(Error::refused(
+            "Posts cannot be scheduled from a Mastodon app; schedule an article in OurSpace",
+        ));
+    }
+    let (visibility, key) = (call.visibility()?, call.key()?);
+    if visibility == Some("direct") {
+        return direct::send(call);
+    }
+    // The uploads of a repeated request are gone, so that is checked first.
+    let id = match compose::published(call.node.home(), key)? {
+        Some(id) => id,
+        None => {
+            let (mut composer, uploads, mut attachments) = (
+                composer(call, visibility)?,
+                media::attached(call)?,
+                Vec::new(),
+            );
+            for upload in &uploads {
+                attachments
+                    .push(upload.read(|file| {
+                        composer.attacher().add(file, &upload.description, false)
+                    })??);
+            }
+            let labels = Labels {
+                language: call.params.get("language").map(str::to_owned),
+                warning: warning(call, !uploads.is_empty()),
+                ..Labels::default()
+            };
+            let posted = composer.publish(Draft {
+                text: to_markdown(&call.status_text().unwrap_or_default()),
+                labels,
+                attachments,
+                key,
+                ..Draft::default()
+            })?;
+            lock(&call.uploads).remove(&uploads);
+            posted.id
+        }
+    };
+    call.show(|view| view.stored((view.snapshot.author_of(id)?, id)))
+}
+
+/// A post with formatting is edited as Markdown, so that it keeps it.
+fn source(call: &Call, status: &Status) -> Value {
+    let (text, warning) = match status {
+        Status::Post(_, item) => (
+            from_markdown(polls::question(item))
+                .unwrap_or_else(|| polls::question(item).to_owned()),
+            item.labels.warning.clone(),
+        ),
+        Status::Message(with, message) => (format!("@{with} {}", message.text), None),
+    };
+    json!({ "id": call.id, "text": text, "spoiler_text": warning.unwrap_or_default() })
+}
+
+/// The user's own status in the path, and its entity.
+fn own(call: &Call) -> Result<(Status, Value)> {
+    let status = call.status(&call.id)?;
+    if let Status::Post(account, item) = &status
+        && call.snapshot()?.author_of(item.id)? != *account
+    {
+        return Err(Error::not_found());
+    }
+    call.render(|view| view.status(&status))
+        .map(|entity| (status, entity))
+}
+
+fn edit(call: &Call) -> Result {
+    let (status, entity) = own(call)?;
+    for (name, list, field) in [
+        ("media_ids", &entity["media_attachments"], "id"),
+        ("poll.options", &entity["poll"]["options"], "title"),
+    ] {
+        let old = list
+            .as_array()
+            .into_iter()
+            .flatten()
+            .filter_map(|one| one[field].as_str());
+        if call.params.text(name).is_some() && !old.eq(call.params.all(name)) {
+            return Err(Error::refused(
+                "An edit cannot change attachments or a poll; delete the post and write it again",
+            ));
+        }
+    }
+    if call
+        .visibility()?
+        .is_some_and(|visibility| entity["visibility"] != visibility)
+    {
+        return Err(Error::refused("An edit cannot change the visibility"));
+    }
+    match status {
+        Status::Post(_, item) => drop(call.node.edit(item.id, changes(call, &item))?),
+        Status::Message(_, message) => {
+            direct::change(call, &message, MessageChange::Edit(direct::text(call)))?
+        }
+    }
+    statuses::show(call)
+}
+
+fn changes(call: &Call, item: &Item) -> Edit {
+    let is_plain = from_markdown(polls::question(item)).is_some();
+    let alts = call
+        .params
+        .objects("media_attributes")
+        .into_iter()
+        .filter_map(|one| {
+            let index: u8 = one.get("id")?.strip_prefix(&call.id)?.parse().ok()?;
+            Some((
+                usize::from(index) + 1,
+                (*one.get("description")?).to_owned(),
+            ))
+        });
+    Edit {
+        text: call
+            .status_text()
+            .map(|text| if is_plain { to_markdown(&text) } else { text }),
+        warning: warning(call, !item.attachments.is_empty()),
+        language: call.params.get("language").map(str::to_owned),
+        alts: alts.collect(),
+        ..Edit::default()
+    }
+}
+
+fn delete(call: &Call) -> Result {
+    let (status, entity) = own(call)?;
+    let mut entity = with(entity, source(call, &status));
+    match &status {
+        Status::Post(account, item) => {
+            // "Delete and redraft" attaches the files again.
+            entity["media_attachments"] = media::keep_for_redraft(call, *account, item)?;
+            call.node.delete(&[item.id])?;
+        }
+        Status::Message(_, message) => direct::change(call, message, MessageChange::Delete)?,
+    }
+    ok(entity)
+}

@@ -1,0 +1,174 @@
+//! Lists of statuses.
+
+use ourspace_node::api::{Authors, Entity, Hit};
+use ourspace_protocol::{
+    account::Account,
+    feed::model::{Item, ItemId, Kind, Target},
+    time::Millis,
+};
+
+use super::Route;
+use crate::{
+    call::Call,
+    error::{Error, Result},
+    paging::select,
+};
+
+pub(super) const ROUTES: &[Route] = &[
+    ("GET v1/timelines/home", "read:statuses", |call| {
+        timeline(call, Authors::Home, |_| true)
+    }),
+    ("GET v1/timelines/public", "read:statuses", public),
+    ("GET v1/timelines/list/#", "read:lists", list),
+    ("GET v1/timelines/tag/*", "read:statuses", tag),
+    ("GET v1/accounts/#/statuses", "read:statuses", profile),
+    ("GET v1/bookmarks", "read:bookmarks", bookmarks),
+    ("GET v1/favourites", "read:favourites", favourites),
+];
+
+const PAGE: usize = 20;
+/// The most posts with a tag, bookmarks or likes that can be paged through.
+const MAX_DEPTH: usize = 5_000;
+
+fn has_wanted_media(call: &Call, item: &Item) -> bool {
+    !call.params.flag("only_media") || !item.attachments.is_empty()
+}
+
+fn timeline(call: &Call, authors: Authors<'_>, wanted: impl Fn(&Item) -> bool) -> Result {
+    call.paged(call.render(|view| {
+        let page = view
+            .snapshot
+            .numbered_timeline(authors, call.range(PAGE)?, |item| {
+                has_wanted_media(call, item) && wanted(item)
+            })?;
+        page.into_iter()
+            .map(|(id, hit)| Ok((id, view.post(hit.account, &hit.item)?)))
+            .collect()
+    })?)
+}
+
+/// A node knows only what its user follows, so this is the public part of the home timeline.
+fn public(call: &Call) -> Result {
+    call.paged(call.render(|view| {
+        let wanted = |item: &Item| has_wanted_media(call, item) && item.kind != Kind::Repost;
+        let page = call.snapshot()?.public_only().numbered_timeline(
+            Authors::Home,
+            call.range(PAGE)?,
+            wanted,
+        )?;
+        page.into_iter()
+            .map(|(id, hit)| Ok((id, view.post(hit.account, &hit.item)?)))
+            .collect()
+    })?)
+}
+
+fn profile(call: &Call) -> Result {
+    let (account, params) = (call.account(&call.id)?, &call.params);
+    if params.flag("pinned") {
+        return call.show(|view| {
+            view.snapshot
+                .pinned(account)?
+                .iter()
+                .map(|item| view.post(account, item))
+                .collect()
+        });
+    }
+    call.node
+        .fetch_foreign(account, None, std::time::Duration::from_secs(1));
+    let tag = params.get("tagged").map(str::to_lowercase);
+    timeline(call, Authors::Profile(account), |item| {
+        let is_excluded = match (item.kind, item.about.as_ref().map(|about| &about.target)) {
+            (Kind::Repost, _) => params.flag("exclude_reblogs"),
+            (Kind::Reply, Some(Target::Item(author, _))) => {
+                *author != account && params.flag("exclude_replies")
+            }
+            _ => false,
+        };
+        !is_excluded
+            && tag.as_ref().is_none_or(|tag| {
+                item.labels
+                    .tags
+                    .iter()
+                    .any(|one| one.to_lowercase() == *tag)
+            })
+    })
+}
+
+fn list(call: &Call) -> Result {
+    let Entity::Feed(name) = call.entity(&call.id)? else {
+        return timeline(call, Authors::List(&super::lists::members(call)?), |_| true);
+    };
+    let range = call.range(PAGE)?;
+    call.paged(call.render(|view| {
+        // A feed has its own order, so `max_id` stands for the place of that post.
+        let from = match view.snapshot.entity(range.before)? {
+            Some(Entity::Post(account, id)) => view.snapshot.cursor(account, id)?,
+            _ => None,
+        };
+        let by_date = ourspace_node::api::Cursor::before(range.before.unsigned_abs() >> 16).ok();
+        let hits = view
+            .snapshot
+            .feed_timeline(&view.snapshot.feed(&name)?, from.or(by_date), range.limit)?
+            .hits;
+        let page = hits.iter().map(|hit| {
+            Ok((
+                view.post_number(hit.account, &hit.item)?,
+                view.post(hit.account, &hit.item)?,
+            ))
+        });
+        page.take_while(|one| !matches!(one, Ok((id, _)) if *id == range.after))
+            .filter(|one| !matches!(one, Ok((id, _)) if *id < range.after))
+            .collect()
+    })?)
+}
+
+fn tag(call: &Call) -> Result {
+    let (range, tag) = (
+        call.range(PAGE)?,
+        ourspace_protocol::feed::clean::tag(&call.id).ok_or_else(Error::not_found)?,
+    );
+    call.paged(call.render(|view| {
+        let (mut all, mut from) = (Vec::<(i64, Hit)>::new(), None);
+        for _ in 0..MAX_DEPTH / 100 {
+            let hits;
+            (hits, from) = view.snapshot.search(&format!("#{tag}"), from, 100)?;
+            for hit in hits
+                .into_iter()
+                .filter(|hit| has_wanted_media(call, &hit.item))
+            {
+                all.push((view.post_number(hit.account, &hit.item)?, hit));
+            }
+            let is_full = !range.is_ascending
+                && all.iter().filter(|(id, _)| *id < range.before).count() >= range.limit;
+            if from.is_none() || is_full || all.last().is_some_and(|(id, _)| *id <= range.after) {
+                break;
+            }
+        }
+        select(all, range, |_, hit| view.post(hit.account, &hit.item))
+    })?)
+}
+
+fn bookmarks(call: &Call) -> Result {
+    let all = call.snapshot()?.bookmarks(None, MAX_DEPTH)?;
+    by_time(
+        call,
+        &Vec::from_iter(all.iter().map(|one| (one.since, (one.account, one.id)))),
+    )
+}
+
+fn favourites(call: &Call) -> Result {
+    let all = call.snapshot()?.liked_posts(MAX_DEPTH)?;
+    by_time(call, &all)
+}
+
+fn by_time(call: &Call, all: &[(Millis, (Account, ItemId))]) -> Result {
+    call.paged(call.render(|view| {
+        select(
+            all.iter()
+                .map(|(time, post)| (time.cast_signed(), *post))
+                .collect(),
+            call.range(PAGE)?,
+            |_, post| view.stored(post),
+        )
+    })?)
+}

@@ -1,0 +1,102 @@
+//! Mastodon's entities, built from one snapshot.
+
+mod account;
+mod notification;
+mod status;
+
+use std::{cell::RefCell, collections::HashMap};
+
+use ourspace_node::api::{Entity, Snapshot, Unnumbered};
+use ourspace_protocol::{account::Account, time::Millis};
+use serde_json::Value;
+
+pub(crate) use status::{STAR, attachment};
+
+use crate::{
+    call::{Call, ok},
+    error::{Error, Result},
+};
+
+/// The most times that a response is rendered.
+const MAX_PASSES: usize = 10;
+
+pub(crate) struct View<'c> {
+    pub(crate) call: &'c Call,
+    pub(crate) snapshot: Snapshot<'c>,
+    unnumbered: RefCell<Unnumbered>,
+    accounts: RefCell<HashMap<Account, Value>>,
+}
+
+impl Call {
+    /// Renders a response. If it needs new IDs, they are assigned in one transaction, and it is rendered again.
+    pub(crate) fn render<T>(&self, render: impl Fn(&View<'_>) -> Result<T>) -> Result<T> {
+        // On a full disk, the posts that have IDs can still be read.
+        while !self.stop.is_cancelled() && self.node.number_posts().unwrap_or(false) {}
+        for _ in 0..MAX_PASSES {
+            let view = View {
+                call: self,
+                snapshot: self.snapshot()?,
+                unnumbered: RefCell::default(),
+                accounts: RefCell::default(),
+            };
+            let (value, unnumbered) = (render(&view), view.unnumbered.take());
+            if unnumbered.is_empty() {
+                return value;
+            }
+            drop(view);
+            self.node.assign_ids(&unnumbered)?;
+        }
+        Err(Error::internal(
+            "the store changes faster than IDs are assigned",
+        ))
+    }
+
+    /// Responds with an entity. Null stands for a missing one.
+    pub(crate) fn show(&self, render: impl Fn(&View<'_>) -> Result<Value>) -> Result {
+        ok(Some(self.render(render)?)
+            .filter(|body| !body.is_null())
+            .ok_or_else(Error::not_found)?)
+    }
+}
+
+impl View<'_> {
+    /// An ID, or a stand-in until the next pass. A live arrival sorts above all that came before it.
+    pub(crate) fn number(&self, entity: Entity, date: Millis, is_live: bool) -> Result<i64> {
+        Ok(self.snapshot.numeric_id(&entity)?.unwrap_or_else(|| {
+            self.unnumbered
+                .borrow_mut()
+                .entry(entity)
+                .or_insert((date, is_live));
+            i64::MAX - 1
+        }))
+    }
+
+    /// The ID of something that has no date.
+    pub(crate) fn id(&self, entity: Entity) -> Result<String> {
+        Ok(self
+            .number(entity, self.call.node.now(), false)?
+            .to_string())
+    }
+}
+
+/// Adds the fields of one object to another.
+pub(crate) fn with(mut object: Value, more: Value) -> Value {
+    if let (Some(fields), Value::Object(more)) = (object.as_object_mut(), more) {
+        fields.extend(more);
+    }
+    object
+}
+
+/// Plain text as HTML.
+fn escaped(text: &str) -> String {
+    let mut html = String::new();
+    ourspace_protocol::feed::text::push_escaped(&mut html, text);
+    html
+}
+
+fn link(url: &str) -> String {
+    format!(
+        "<a href=\"{0}\" rel=\"nofollow noopener\">{0}</a>",
+        escaped(url)
+    )
+}

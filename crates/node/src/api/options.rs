@@ -1,0 +1,81 @@
+//! The app's preferences as one document, for the CLI and the HTTP API.
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    Node, Snapshot,
+    settings::{HIDDEN_NOTIFICATIONS, LANGUAGE, NOTIFICATION_REASONS, THEME},
+};
+use crate::{compose::refusal, identity::IdentityError, publish::PublishError, read::ReadError};
+
+/// The preferences of this device.
+#[derive(Debug, Serialize)]
+#[non_exhaustive]
+pub struct Preferences {
+    /// The language of the app; empty for the browser's.
+    pub language: String,
+    /// `light` or `dark`; empty for the system's.
+    pub theme: String,
+    /// The reasons for which there are no notifications.
+    pub hidden_notifications: Vec<String>,
+}
+
+/// New [`Preferences`]. Omitted ones are unchanged.
+#[derive(Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct PreferencesChange {
+    /// The language.
+    pub language: Option<String>,
+    /// The theme.
+    pub theme: Option<String>,
+    /// All hidden reasons.
+    pub hidden_notifications: Option<Vec<String>>,
+}
+
+impl Node {
+    /// Changes preferences. An unknown value is refused, and nothing is changed then.
+    pub fn change_preferences(&self, change: &PreferencesChange) -> Result<(), PublishError> {
+        let checks: [(&[String], &[&str]); 3] = [
+            (change.language.as_slice(), &["", "ar", "de", "en", "es"]),
+            (change.theme.as_slice(), &["", "light", "dark"]),
+            (
+                change.hidden_notifications.as_deref().unwrap_or_default(),
+                &NOTIFICATION_REASONS,
+            ),
+        ];
+        for (values, known) in checks {
+            if values.len() > known.len()
+                || values.iter().any(|value| !known.contains(&value.as_str()))
+            {
+                return Err(refusal(format!("unknown value; choose from {known:?}")));
+            }
+        }
+        let save = || {
+            change
+                .language
+                .iter()
+                .try_for_each(|value| LANGUAGE.set(self.home(), value))?;
+            change
+                .theme
+                .iter()
+                .try_for_each(|value| THEME.set(self.home(), value))?;
+            change
+                .hidden_notifications
+                .iter()
+                .try_for_each(|value| HIDDEN_NOTIFICATIONS.set(self.home(), value))
+        };
+        Ok(save().map_err(IdentityError::from)?)
+    }
+}
+
+impl Snapshot<'_> {
+    /// The preferences.
+    pub fn preferences(&self) -> Result<Preferences, ReadError> {
+        Ok(Preferences {
+            language: self.setting(&LANGUAGE)?,
+            theme: self.setting(&THEME)?,
+            hidden_notifications: self.setting(&HIDDEN_NOTIFICATIONS)?,
+        })
+    }
+}

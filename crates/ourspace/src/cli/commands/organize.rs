@@ -1,0 +1,173 @@
+//! Commands for lists of people, bookmarks and preferences.
+
+use clap::{Args, Subcommand};
+use ourspace_node::{
+    api::{Hit, PreferencesChange},
+    item_ref,
+};
+use serde_json::json;
+
+use super::{
+    interact::list,
+    timeline::{self, Paging},
+};
+use crate::{
+    cli::{context::Context, parse, person::Person},
+    failure::Failure,
+};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Read or edit lists of people
+    #[command(alias = "lists")]
+    #[command(
+        after_help = "Examples:\n  ourspace list\n  ourspace list Family --add Ada\n  ourspace list Family"
+    )]
+    List(ListArguments),
+    /// List, add or remove bookmarks
+    #[command(after_help = "Examples:\n  ourspace bookmarks\n  ourspace bookmarks --add k3qx")]
+    Bookmarks {
+        /// Bookmark this post
+        #[arg(long, value_name = "POST")]
+        add: Option<String>,
+        /// Remove this post's bookmark
+        #[arg(long, value_name = "POST", conflicts_with = "add")]
+        remove: Option<String>,
+        /// Maximum number of posts to show
+        #[arg(long, value_name = "N", default_value_t = 20, value_parser = parse::limit)]
+        limit: usize,
+    },
+    /// Show or change the language, theme and notifications
+    #[command(
+        after_help = "Examples:\n  ourspace settings --theme dark --hide-notifications like,repost"
+    )]
+    Settings {
+        /// ar, de, en or es; empty for the browser's
+        #[arg(long)]
+        language: Option<String>,
+        /// light or dark; empty for the system's
+        #[arg(long)]
+        theme: Option<String>,
+        /// All reasons to hide, separated by commas; empty for none
+        #[arg(long, value_name = "REASONS")]
+        hide_notifications: Option<String>,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ListArguments {
+    /// The list to read or edit [default: show all lists]
+    name: Option<String>,
+    /// Add this account, and create the list if needed (repeatable)
+    #[arg(long, value_name = "WHO", value_parser = parse::who, requires = "name")]
+    add: Vec<Person>,
+    /// Remove this account (repeatable)
+    #[arg(long, value_name = "WHO", value_parser = parse::who, requires = "name")]
+    remove: Vec<Person>,
+    /// Delete the list
+    #[arg(long, requires = "name", conflicts_with = "add")]
+    delete: bool,
+    #[command(flatten)]
+    paging: Paging,
+}
+
+pub(super) fn run(command: Command, context: &Context) -> Result<(), Failure> {
+    let node = context.read_only_node()?;
+    match command {
+        Command::List(arguments) => lists(&arguments, context),
+        Command::Bookmarks { add, remove, limit } => {
+            if let Some(post) = add.as_ref().or(remove.as_ref()) {
+                context
+                    .node()?
+                    .bookmark(item_ref::item(node.home(), post)?, add.is_some())?;
+            }
+            let (snapshot, mut hits) = (node.snapshot()?, Vec::new());
+            for mark in snapshot.bookmarks(None, limit)? {
+                hits.extend(snapshot.item(mark.account, mark.id)?.map(|item| Hit {
+                    account: mark.account,
+                    item,
+                }));
+            }
+            timeline::print(context, &node, &hits)
+        }
+        Command::Settings {
+            language,
+            theme,
+            hide_notifications,
+        } => {
+            let mut change = PreferencesChange::default();
+            (change.language, change.theme) = (language, theme);
+            change.hidden_notifications = hide_notifications.map(|all| {
+                all.split_terminator(',')
+                    .map(|one| one.trim().to_owned())
+                    .collect()
+            });
+            context.node()?.change_preferences(&change)?;
+            let all = node.snapshot()?.preferences()?;
+            context.output.answer(
+                &all,
+                format!(
+                    "language: {}\ntheme: {}\nhidden notifications: {}",
+                    all.language,
+                    all.theme,
+                    all.hidden_notifications.join(", ")
+                ),
+            )
+        }
+    }
+}
+
+fn lists(arguments: &ListArguments, context: &Context) -> Result<(), Failure> {
+    let accounts = |people: &[Person]| {
+        people
+            .iter()
+            .map(|who| context.account_of(who))
+            .collect::<Result<Vec<_>, _>>()
+    };
+    let (node, added, removed) = (
+        context.read_only_node()?,
+        accounts(&arguments.add)?,
+        accounts(&arguments.remove)?,
+    );
+    if let Some(name) = arguments.name.as_deref().map(str::trim) {
+        match node.snapshot()?.list_timeline(
+            name,
+            arguments.paging.cursor(&node)?,
+            arguments.paging.limit,
+        )? {
+            _ if !added.is_empty() => {}
+            None => {
+                return Err(Failure::refused(
+                    "you have no list with that name; create it with --add",
+                ));
+            }
+            Some(page) if removed.is_empty() && !arguments.delete => {
+                return timeline::print(context, &node, &page.hits);
+            }
+            Some(_) => {}
+        }
+        let fits = context.node()?.change_lists(|lists| {
+            let members = lists.entry(name.to_owned()).or_default();
+            members.extend(added);
+            members.retain(|one| !arguments.delete && !removed.contains(one));
+        })?;
+        if !fits {
+            return Err(Failure::refused(
+                "you can have 32 lists of up to 100 accounts, with names of 1 to 40 characters",
+            ));
+        }
+    }
+    let all = node.snapshot()?.lists()?;
+    let entries = Vec::from_iter(
+        all.iter()
+            .map(|(name, accounts)| json!({ "name": name, "accounts": accounts })),
+    );
+    context.output.answer(
+        &json!({ "lists": entries }),
+        list(
+            "lists",
+            all.iter()
+                .map(|(name, members)| format!("{name} ({})", members.len())),
+        ),
+    )
+}

@@ -1,0 +1,150 @@
+//! Routes for tokens, apps and the Mastodon API. All need the admin scope.
+
+use ourspace_node::{
+    api::{Scope, Scopes, Token},
+    apps::AppError,
+};
+use serde::Deserialize;
+
+use super::{
+    ApiCall, Route,
+    admin::node,
+    answer::{Answer, Problem},
+    route, taking,
+};
+
+pub(super) const ROUTES: &[Route] = &[
+    route(
+        ("GET", "/tokens"),
+        "List API tokens and authorized apps.",
+        Some("tokens"),
+        |call| {
+            Answer::of(&Vec::from_iter(
+                node(call)?.tokens()?.iter().map(Token::view),
+            ))
+        },
+    ),
+    taking(
+        route(
+            ("POST", "/tokens"),
+            "Create an API token.",
+            Some("token"),
+            create,
+        ),
+        "new_token",
+    ),
+    route(
+        ("DELETE", "/tokens/{token_id}"),
+        "Revoke a token or an app.",
+        None,
+        revoke,
+    ),
+    route(
+        ("GET", "/apps"),
+        "Get the state of the Mastodon API.",
+        Some("apps"),
+        |call| Answer::of(&node(call)?.mastodon_api()?),
+    ),
+    taking(
+        route(
+            ("PATCH", "/apps"),
+            "Switch the Mastodon API, or set its external URL.",
+            Some("apps"),
+            switch,
+        ),
+        "apps_change",
+    ),
+    taking(
+        route(
+            ("PUT", "/apps/requests/{user_code}"),
+            "Answer an app that waits to sign in on another device.",
+            None,
+            answer,
+        ),
+        "consent",
+    ),
+];
+
+impl From<AppError> for Problem {
+    fn from(error: AppError) -> Self {
+        match error {
+            AppError::Expired => Self::absent(),
+            AppError::Home(error) => error.into(),
+            error => Self::refused(error),
+        }
+    }
+}
+
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+struct NewToken {
+    name: String,
+    write: bool,
+    friends: bool,
+    messages: bool,
+    address_book: bool,
+    admin: bool,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct AppsChange {
+    enabled: Option<bool>,
+    external_url: Option<String>,
+}
+
+fn create(call: &ApiCall) -> Result<Answer, Problem> {
+    let (
+        node,
+        NewToken {
+            name,
+            write,
+            friends,
+            messages,
+            address_book,
+            admin,
+        },
+    ) = (node(call)?, call.sent()?);
+    Ok(Answer::of(&node.create_token(
+        &name,
+        (
+            if write { Scope::Write } else { Scope::Read },
+            Scopes {
+                friends,
+                messages,
+                address_book,
+                admin,
+            },
+        ),
+    )?)?
+    .made())
+}
+
+fn revoke(call: &ApiCall) -> Result<Answer, Problem> {
+    let token = node(call)?
+        .tokens()?
+        .into_iter()
+        .find(|one| call.path.get("token_id") == Some(&one.view().id));
+    node(call)?.revoke_token(token.ok_or_else(Problem::absent)?.made)?;
+    Ok(Answer::done())
+}
+
+fn switch(call: &ApiCall) -> Result<Answer, Problem> {
+    let (
+        node,
+        AppsChange {
+            enabled,
+            external_url,
+        },
+    ) = (node(call)?, call.sent()?);
+    node.set_mastodon_api(enabled, external_url.as_deref())?;
+    Answer::of(&node.settled_mastodon_api()?)
+}
+
+fn answer(call: &ApiCall) -> Result<Answer, Problem> {
+    node(call)?.authorize(
+        call.path.get("user_code").ok_or_else(Problem::absent)?,
+        call.object()?,
+    )?;
+    Ok(Answer::done())
+}

@@ -1,0 +1,74 @@
+//! Routes for preferences and storage.
+
+use ourspace_node::mirror::mirrors;
+use serde::Deserialize;
+
+use super::{
+    ApiCall, Route, admin,
+    answer::{Answer, Problem},
+    route, taking,
+};
+
+pub(super) const ROUTES: &[Route] = &[
+    route(
+        ("GET", "/settings"),
+        "Get the language, the theme and the hidden notifications.",
+        Some("settings"),
+        preferences,
+    ),
+    taking(
+        route(
+            ("PATCH", "/settings"),
+            "Change those. Omitted fields are unchanged.",
+            Some("settings"),
+            change,
+        ),
+        "settings_change",
+    ),
+    route(
+        ("GET", "/storage"),
+        "Get the storage that mirrored feeds use. Needs the admin scope.",
+        Some("storage"),
+        storage,
+    ),
+    taking(
+        route(
+            ("PATCH", "/storage"),
+            "Limit or pause media downloads. Needs the admin scope.",
+            Some("storage"),
+            limit,
+        ),
+        "storage_change",
+    ),
+];
+
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct StorageChange {
+    quota: Option<u64>,
+    paused: Option<bool>,
+}
+
+fn preferences(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&call.snapshot()?.preferences()?)
+}
+
+fn change(call: &ApiCall) -> Result<Answer, Problem> {
+    call.app.node.change_preferences(&call.sent()?)?;
+    preferences(call)
+}
+
+fn storage(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&mirrors(admin::node(call)?.home())?)
+}
+
+fn limit(call: &ApiCall) -> Result<Answer, Problem> {
+    let (node, StorageChange { quota, paused }) = (admin::node(call)?, call.sent()?);
+    quota
+        .map_or(Ok(()), |bytes| node.set_storage_limit(bytes))
+        .map_err(Problem::refused)?;
+    paused
+        .map_or(Ok(()), |paused| node.pause_media(paused))
+        .map_err(Problem::refused)?;
+    storage(call)
+}

@@ -1,0 +1,156 @@
+//! Settings for other apps: the Mastodon API, the apps that have access, and API tokens.
+
+use std::sync::Arc;
+
+use askama::Template;
+use axum::{
+    Form, Router,
+    response::Response,
+    routing::{get, post},
+};
+use ourspace_node::{
+    api::{Scope, Scopes, Token},
+    apps::{AppError, ServerView},
+};
+use ourspace_protocol::time::Millis;
+use serde::Deserialize;
+
+use super::{
+    error::PageError,
+    request::{PageRequest, Shell, go, html},
+    settings,
+    timeline::Tab,
+};
+use crate::state::AppState;
+
+const PATH: &str = "/settings/apps";
+
+pub(super) fn router() -> Router<Arc<AppState>> {
+    Router::new()
+        .route(PATH, get(page).post(switch))
+        .route("/tokens", post(token))
+}
+
+impl From<AppError> for PageError {
+    fn from(error: AppError) -> Self {
+        match error {
+            AppError::Expired => Self::known("authorize-expired"),
+            AppError::Home(error) => error.into(),
+            error => Self::refused(error),
+        }
+    }
+}
+
+#[derive(Template)]
+#[template(path = "apps.html")]
+struct Page {
+    shell: Shell,
+    tabs: Vec<Tab>,
+    server: ServerView,
+    tokens: Vec<Token>,
+}
+
+#[derive(Deserialize)]
+struct Switch {
+    enabled: Option<bool>,
+    external_url: Option<String>,
+}
+
+async fn page(request: PageRequest) -> Response {
+    request
+        .answer(|request| {
+            let snapshot = request.snapshot()?;
+            html(&Page {
+                shell: request.shell(
+                    &request.view(&snapshot)?,
+                    "settings",
+                    request.words.t("settings"),
+                )?,
+                tabs: settings::tabs(request.words, "apps"),
+                server: request.node().mastodon_api()?,
+                tokens: request.node().tokens()?,
+            })
+        })
+        .await
+}
+
+async fn switch(request: PageRequest, Form(form): Form<Switch>) -> Response {
+    request
+        .answer(move |request| {
+            request
+                .node()
+                .set_mastodon_api(form.enabled, form.external_url.as_deref())?;
+            if form.enabled.is_some() {
+                request.node().settled_mastodon_api()?;
+            }
+            Ok(go(PATH))
+        })
+        .await
+}
+
+/// Creates, revokes or enables an API token.
+#[derive(Debug, Deserialize)]
+struct TokenForm {
+    #[serde(default)]
+    name: String,
+    /// Sent if the token also has write access.
+    writes: Option<String>,
+    /// Sent if it also covers friends-only posts.
+    friends: Option<String>,
+    /// Sent if it also covers direct messages.
+    messages: Option<String>,
+    address_book: Option<String>,
+    admin: Option<String>,
+    /// The creation time of the token to revoke.
+    revoke: Option<Millis>,
+    /// The creation time of the suspended token to enable.
+    enable: Option<Millis>,
+}
+
+#[derive(Template)]
+#[template(path = "token.html")]
+struct TokenPage {
+    shell: Shell,
+    token: String,
+}
+
+async fn token(request: PageRequest, Form(sent): Form<TokenForm>) -> Response {
+    request
+        .answer(move |request| {
+            if let Some(made) = sent.enable {
+                request.node().enable_token(made)?;
+                return Ok(request.back(PATH));
+            }
+            if let Some(made) = sent.revoke {
+                request.node().revoke_token(made)?;
+                return Ok(request.back(PATH));
+            }
+            let scope = match sent.writes {
+                Some(_) => Scope::Write,
+                None => Scope::Read,
+            };
+            let token = request
+                .node()
+                .create_token(
+                    sent.name.trim(),
+                    (
+                        scope,
+                        Scopes {
+                            friends: sent.friends.is_some(),
+                            messages: sent.messages.is_some(),
+                            address_book: sent.address_book.is_some(),
+                            admin: sent.admin.is_some(),
+                        },
+                    ),
+                )?
+                .token
+                .unwrap_or_default();
+            let snapshot = request.snapshot()?;
+            let view = request.view(&snapshot)?;
+            html(&TokenPage {
+                shell: request.shell(&view, "settings", request.words.t("token-made"))?,
+                token,
+            })
+        })
+        .await
+}
