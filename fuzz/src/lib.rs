@@ -6,6 +6,7 @@
 //! and with thousands of mutations; `cargo xtask fuzz` runs coverage-guided fuzzing.
 
 pub mod chats;
+pub mod clients;
 pub mod contacts;
 pub mod dag;
 pub mod encryption;
@@ -236,6 +237,10 @@ pub const TARGETS: &[Target] = &[
     Target {
         name: "chats",
         run: chats::decode,
+    },
+    Target {
+        name: "clients",
+        run: clients::decode,
     },
     Target {
         name: "claims",

@@ -355,11 +355,7 @@ fn api_enforces_token_permissions() {
     live.write_all(head.as_bytes()).unwrap();
     let mut some = [0; 8];
     live.read_exact(&mut some).unwrap();
-    let made = after(
-        &guest.page("/settings?tab=system"),
-        "name=\"revoke\" value=\"",
-    )
-    .to_owned();
+    let made = after(&guest.page("/settings/apps"), "name=\"revoke\" value=\"").to_owned();
     guest.send("/tokens", &[("revoke", &made)]);
     // The open event stream ends too.
     shell.run(&["post", "nothing for others"]).ok();

@@ -133,7 +133,7 @@ fn check_backup(release: &str) {
     // The token may have been revoked since, so it works only once the user enables it.
     assert_eq!(get(&node, &expected, "/api/v1/me").status, 401);
     let app = Guest::enter(&node.app);
-    let page = app.page("/settings?tab=system");
+    let page = app.page("/settings/apps");
     let made = after(&page, "name=\"enable\" value=\"");
     app.send("/tokens", &[("revoke", made), ("enable", made)]);
     for (path, _) in entries(&expected["api"]) {

@@ -39,6 +39,7 @@ pub(super) const fn program(
 const PACKAGES: &[Package] = &[
     program("age", "1.1", "age"),
     program("aria2", "1.36", "aria2c"),
+    program("caddy", "2.6", "caddy"),
     program("chromium", "130", "chromium"),
     program("curl", "7.74", "curl"),
     program("desktop-file-utils", "0.26", "desktop-file-validate"),

@@ -26,6 +26,8 @@ use crate::{no_arguments, run};
 
 /// Environment variable through which tests find the peers.
 const VARIABLE: &str = "OURSPACE_PEERS";
+/// The same for the API clients.
+const CLIENTS: &str = "OURSPACE_CLIENTS";
 
 /// `cargo xtask peers`.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
@@ -34,6 +36,7 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
     if let Some(kubo) = &peers.kubo {
         println!("{}={}", conda::VARIABLE, kubo.display());
     }
+    println!("{CLIENTS}={}", peers.clients.display());
     println!("{VARIABLE}={}", peers.folder.display());
     Ok(ExitCode::SUCCESS)
 }
@@ -43,6 +46,7 @@ pub(crate) struct Peers {
     folder: PathBuf,
     /// A current Kubo for the lab.
     kubo: Option<PathBuf>,
+    clients: PathBuf,
 }
 
 impl Peers {
@@ -55,7 +59,14 @@ impl Peers {
         debian::install()?;
         install(&parts, &folder)?;
         let kubo = conda::kubo()?;
-        Ok(Self { folder, kubo })
+        let parts = [pypi::clients()?, npm::clients()?];
+        let clients = own_folder(&parts)?;
+        install(&parts, &clients)?;
+        Ok(Self {
+            folder,
+            kubo,
+            clients,
+        })
     }
 
     /// Sets up a command's environment for the peers, with the pinned Node.js and without Python
@@ -65,6 +76,7 @@ impl Peers {
         path.extend(env::split_paths(&env::var_os("PATH").unwrap_or_default()));
         command
             .env(VARIABLE, &self.folder)
+            .env(CLIENTS, &self.clients)
             .env("PATH", env::join_paths(path)?)
             .env("PYTHONDONTWRITEBYTECODE", "1")
             .envs(self.kubo.iter().map(|kubo| (conda::VARIABLE, kubo)));

@@ -52,6 +52,23 @@ pub(super) fn ingest() -> Result<Part> {
     )
 }
 
+pub(super) fn clients() -> Result<Part> {
+    const PINS: [&str; 3] = [
+        "peers/clients/package.json",
+        "peers/clients/package-lock.json",
+        ".npmrc",
+    ];
+    Part::new(
+        (
+            "js-clients",
+            "Mastodon clients and a generator from npm",
+            "15 MB download",
+        ),
+        &PINS,
+        |folder| modules_of(&folder.join("node"), &PINS),
+    )
+}
+
 pub(super) fn lighthouse() -> Result<Part> {
     Part::new(
         ("lighthouse", "npm", "30 MB download, 180 MB on disk"),

@@ -55,6 +55,19 @@ pub(super) fn api() -> Result<Part> {
     )
 }
 
+pub(super) fn clients() -> Result<Part> {
+    const PINS: &str = "peers/clients/requirements.txt";
+    Part::new(
+        (
+            "python-clients",
+            "Mastodon clients and a generator from PyPI",
+            "25 MB download",
+        ),
+        &[PINS],
+        |folder| environment(folder, "venv", PINS),
+    )
+}
+
 pub(super) fn relay() -> Result<Part> {
     Part::new(
         (

@@ -122,7 +122,8 @@ fn token(call: &Call) -> Result {
         )),
     }?;
     ok(
-        json!({ "access_token": secret, "token_type": "Bearer", "scope": scope, "created_at": call.node.now() / 1000 }),
+        json!({ "access_token": secret, "token_type": "Bearer", "scope": scope, "created_at": call.node.now() / 1000,
+            "ourspace_api": format!("{}/api/v1", call.origins.app) }),
     )
 }
 

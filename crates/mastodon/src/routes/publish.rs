@@ -188,7 +188,7 @@ fn edit(call: &Call) -> Result {
         return Err(Error::refused("An edit cannot change the visibility"));
     }
     match status {
-        Status::Post(_, item) => drop(call.node.edit(item.id, changes(call, &item))?),
+        Status::Post(_, item) => call.node.edit(item.id, changes(call, &item)).map(drop)?,
         Status::Message(_, message) => {
             direct::change(call, &message, MessageChange::Edit(direct::text(call)))?
         }

@@ -275,14 +275,11 @@ async fn conversation(
             let (snapshot, is_group) = (request.snapshot()?, contact.details.chat.is_some());
             let view = request.view(&snapshot)?;
             let row = Row::new(&view, contact)?;
+            let messages = snapshot.messages(peer, before, PAGE, &status)?;
             html(&Conversation {
                 lines: lines(&view, row.contact.id, &messages)?,
                 shell: request.shell(&view, "messages", row.name.clone())?,
-                bubbles: bubbles(
-                    &view,
-                    snapshot.messages(peer, before, PAGE, &status)?,
-                    is_group,
-                )?,
+                bubbles: bubbles(&view, messages, is_group)?,
                 tox: Tox {
                     status: status.tox,
                     explained: snapshot.setting(&TOX_EXPLAINED)?,

@@ -19,10 +19,7 @@ use ourspace_node::{
     compose::ProfileEdit,
     mirror, status,
 };
-use ourspace_protocol::{
-    feed::model::Profile,
-    time::{Millis, rfc3339},
-};
+use ourspace_protocol::{feed::model::Profile, time::rfc3339};
 use serde::Deserialize;
 
 use super::{

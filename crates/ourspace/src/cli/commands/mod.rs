@@ -222,8 +222,6 @@ pub(crate) enum Command {
     Verify(verify::Arguments),
     /// List, link, renew and revoke devices
     Device(device::Arguments),
-    /// Create an encrypted backup
-    Backup(backup::Arguments),
     /// Restore from a backup
     Restore(backup::RestoreArguments),
     #[command(flatten)]
@@ -239,6 +237,9 @@ pub(crate) enum Command {
 /// The commands that guard against loss, theft and damage.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Recovery {
+    /// Create an encrypted backup
+    Backup(backup::Arguments),
+
     /// Write down the recovery phrase of an account made in the app
     Phrases(phrases::Arguments),
     /// Show or set up automatic backups
@@ -259,6 +260,7 @@ impl Recovery {
     fn run(&self, context: &Context) -> Outcome {
         match self {
             Self::Phrases(arguments) => phrases::run(arguments, context),
+            Self::Backup(arguments) => backup::run(arguments, context),
             Self::Backups(arguments) => backups::run(arguments, context),
             Self::Repair(arguments) => repair::run(arguments, context),
             Self::Vault(arguments) => vault::run(arguments, context),
@@ -437,7 +439,6 @@ fn dispatch(command: Command, context: &Context) -> Outcome {
         Command::Export(arguments) => export::run(&arguments, context),
         Command::Verify(arguments) => verify::run(&arguments, context),
         Command::Device(arguments) => device::run(&arguments, context),
-        Command::Backup(arguments) => backup::run(&arguments, context),
         Command::Restore(arguments) => backup::restore(&arguments, context),
         Command::Recovery(command) => command.run(context),
         Command::Personal(command) => command.run(context),
