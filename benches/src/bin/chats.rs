@@ -1,4 +1,7 @@
 //! A group of 50 real nodes on loopback, and a conversation of 100,000 messages.
+//!
+//! All are invited and get every message, but only four join and stay online. `chats --all` keeps all
+//! of them, which needs a larger machine.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 use std::{
@@ -31,7 +34,7 @@ use ourspace_testkit::peers::ToxBootstrap;
 use serde_json::json;
 
 const MEMBERS: usize = 50;
-/// The members that stay online for the later rounds, with the sender.
+/// The members that stay online, with the sender.
 const FEW: usize = 4;
 const HISTORY: u64 = 100_000;
 const TIMEOUT: Duration = Duration::from_mins(10);
@@ -67,6 +70,14 @@ impl Member {
             )?)
     }
 
+    fn has_prekey_of(&self, account: Account) -> Result<bool> {
+        let reader = self.home.store().read()?;
+        let Some(device) = reader.heads(account)?.newest().map(|head| head.signer()) else {
+            return Ok(false);
+        };
+        Ok(reader.private()?.prekey(account, device)?.is_some())
+    }
+
     fn has(&self, group: Peer, text: &str) -> Result<bool> {
         Ok(self
             .home
@@ -98,7 +109,7 @@ fn start(program: &Path, homes: &[PathBuf], tox: &str) -> Result<Vec<Member>> {
     Ok(all)
 }
 
-fn create(members: &[Member]) -> Result<Peer> {
+fn create(members: &mut Vec<Member>, online: usize) -> Result<Peer> {
     let (start, second) = (Instant::now(), Duration::from_secs(1));
     let accounts: Vec<Account> = members[1..]
         .iter()
@@ -109,6 +120,16 @@ fn create(members: &[Member]) -> Result<Peer> {
         &json!({ "name": "Fifty", "members": accounts }),
     )?;
     let id = group["id"].as_str().context("no ID")?;
+    for account in &accounts {
+        wait(second, || members[0].has_prekey_of(*account))?;
+    }
+    line(
+        "the sender has everyone's prekey",
+        start.elapsed().as_secs_f64(),
+        "s",
+        None,
+    );
+    members.truncate(online);
     for one in &members[1..] {
         wait(second, || {
             Ok(one.client.get("/api/v1/chats")?.contains("invited"))
@@ -123,11 +144,11 @@ fn create(members: &[Member]) -> Result<Peer> {
                 .get("/api/v1/chats")?
                 .matches("\"joined\":true")
                 .count()
-                == MEMBERS)
+                == online)
         })?;
     }
     line(
-        "everyone has joined and sees that",
+        "those online have joined and see that",
         start.elapsed().as_secs_f64(),
         "s",
         None,
@@ -136,14 +157,9 @@ fn create(members: &[Member]) -> Result<Peer> {
 }
 
 /// Sends messages from the first member, and prints the medians.
-fn measure(
-    name: &str,
-    members: &[Member],
-    group: Peer,
-    (rounds, pause): (usize, u64),
-) -> Result<()> {
+fn measure(name: &str, members: &[Member], group: Peer) -> Result<()> {
     let (sender, mut figures) = (&members[0], [const { Vec::new() }; 3]);
-    for round in 0..rounds {
+    for round in 0..9 {
         let text = format!("{name} {round}: see you all on Sunday at the lake");
         let (before, cpu, start) = (sender.carriers()?, sender.node.cpu()?, Instant::now());
         sender.client.json(
@@ -154,7 +170,7 @@ fn measure(
             wait(Duration::from_millis(2), || one.has(group, &text))?;
         }
         figures[0].push(start.elapsed().as_secs_f64() * 1e3);
-        thread::sleep(Duration::from_secs(pause));
+        thread::sleep(Duration::from_secs(2));
         figures[1].push((sender.node.cpu()? - cpu) * 1e3);
         let bytes: usize = sender
             .carriers()?
@@ -232,11 +248,14 @@ fn main() -> Result<()> {
     }
     println!("{TABLE}");
     let mut members = start(&program, &homes, "--no-tox")?;
-    let group = create(&members)?;
+    let online = if std::env::args().any(|flag| flag == "--all") {
+        MEMBERS
+    } else {
+        FEW
+    };
+    let group = create(&mut members, online)?;
     thread::sleep(Duration::from_secs(20));
-    measure("feeds, 50 online", &members, group, (5, 5))?;
-    members.truncate(FEW);
-    measure("feeds, 4 online", &members, group, (9, 2))?;
+    measure("feeds", &members, group)?;
     for round in 0..200 {
         members[0].client.json(
             &format!("POST /api/v1/contacts/{group}/messages"),
@@ -246,15 +265,15 @@ fn main() -> Result<()> {
     wait(Duration::from_secs(1), || {
         members[1].has(group, "Waiting 199")
     })?;
-    measure("feeds, 200 more waiting", &members, group, (9, 2))?;
+    measure("feeds, 200 more waiting", &members, group)?;
     members.into_iter().try_for_each(|one| one.node.stop())?;
     let members = start(
         &program,
-        &homes[..FEW],
+        &homes[..online],
         &format!("--tox-node={}", tox.address()),
     )?;
     thread::sleep(Duration::from_secs(45));
-    measure("Tox, 4 online", &members, group, (9, 2))?;
+    measure("Tox", &members, group)?;
     for one in &members[1..] {
         ensure!(
             one.home

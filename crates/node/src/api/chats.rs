@@ -51,15 +51,16 @@ impl Node {
         self.chat_changed(id)
     }
 
-    /// Looks up the members whose feeds have not arrived.
-    pub(super) fn find_chat_members(&self) -> Result<(), ourspace_store::StoreError> {
-        let reader = self.home().store().read()?;
+    /// The members of groups whose feeds are not followed yet.
+    pub(super) fn new_chat_members(&self) -> Result<Vec<Account>, ourspace_store::StoreError> {
+        let (reader, mut new) = (self.home().store().read()?, Vec::new());
         for account in reader.private()?.chat_members()? {
-            if reader.follow(account)?.is_some() && reader.root(account)?.is_none() {
-                self.daemon().find(account, Vec::new());
-            }
+            new.extend(
+                (reader.follow(account)?.is_none() && !reader.denies_account(account)?)
+                    .then_some(account),
+            );
         }
-        Ok(())
+        Ok(new)
     }
 
     fn chat_changed(&self, id: Peer) -> Result<ChatView, ChatError> {

@@ -70,9 +70,12 @@ impl Node {
             }
             self.refresh_clients();
         }
+        let members = self.new_chat_members()?;
         if share::publish_due(self.home(), self.now(), || self.safe_time())? {
             self.daemon().wake(Wake::Changed);
-            self.find_chat_members()?;
+            members
+                .into_iter()
+                .for_each(|account| self.daemon().find(account, Vec::new()));
         }
         if relay::publish_due(self.home(), || self.safe_time())? {
             self.daemon().wake(Wake::Changed);

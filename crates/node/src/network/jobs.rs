@@ -93,9 +93,13 @@ pub(super) struct Queue {
 }
 
 impl Queue {
-    /// Schedules an account immediately, resetting its backoff.
+    /// Schedules an account immediately, resetting its backoff. One that is due keeps its place.
     pub(super) fn push(&mut self, account: Account, now: Millis) {
-        self.waiting.insert(account, Retry::now(now));
+        let at = self
+            .waiting
+            .get(&account)
+            .map_or(now, |retry| retry.at.min(now));
+        self.waiting.insert(account, Retry::now(at));
     }
 
     /// Schedules an account immediately, unless it is already queued.
@@ -411,5 +415,19 @@ impl Tools {
             Err(MirrorError::Paused) => Ok(false),
             media => Ok(media?.missing > 0),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn scheduling_an_account_again_does_not_starve_it() {
+        let (mut queue, first, second) = (Queue::default(), Account([9; 20]), Account([1; 20]));
+        for (account, now) in [(first, 1), (second, 2), (first, 3)] {
+            queue.push(account, now);
+        }
+        assert_eq!(queue.pop(3, |_| false).unwrap().0, first);
     }
 }
