@@ -20,7 +20,9 @@ pub fn to_markdown(text: &str) -> String {
             .chars()
             .take_while(|c| c.is_whitespace())
             .count();
-        NO_BREAK.repeat(indent) + &escape_plain_text(line).replace(r"\\", BACKSLASH)
+        NO_BREAK.repeat(indent)
+            + &escape_plain_text(&line.replace('\0', "").replace('\\', "\0"))
+                .replace('\0', BACKSLASH)
     };
     text.trim().lines().map(line).collect::<Vec<_>>().join("\n")
 }

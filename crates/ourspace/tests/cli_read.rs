@@ -35,6 +35,7 @@ fn timeline_lists_newest_posts_first() {
     insta::assert_json_snapshot!(timeline, {
         "[].account" => "[account]", "[].id" => "[id]", "[].uri" => "[uri]", "[].url" => "[url]",
         "[0].date" => "[date]", "[1].date" => "[date]", "[].about.target" => "[target]",
+        "[].author.account" => "[account]", "[].viewer.like" => "[id]",
         "[].content_html" => insta::dynamic_redaction(|html, _| {
             let html = html.as_str().unwrap().to_owned();
             html.split_inclusive("posts/").next().unwrap().to_owned()

@@ -250,7 +250,7 @@ look-there = Die Demokonten gibt es nur auf diesem Computer. Antworten an sie si
 look-leave = Demo entfernen
 
 programs = API-Tokens
-programs-text = Apps auf diesem Computer können mit einem API-Token für dich lesen und posten. Du kannst ein Token jederzeit widerrufen.
+programs-text = Apps können mit einem API-Token für dich lesen und posten. Du kannst ein Token jederzeit widerrufen.
 token-name = Name der App
 token-writes = Darf in deinem Namen posten
 token-reads = Nur Lesezugriff

@@ -250,7 +250,7 @@ look-there = The demo accounts exist only on this computer. Your replies to them
 look-leave = Remove demo
 
 programs = API tokens
-programs-text = Apps on this computer can use an API token to read and post for you. You can revoke a token at any time.
+programs-text = Apps can use an API token to read and post for you. You can revoke a token at any time.
 token-name = App name
 token-writes = Can post as you
 token-reads = Read-only

@@ -250,7 +250,7 @@ look-there = Las cuentas demo solo existen en este ordenador. Tus respuestas a e
 look-leave = Quitar la demo
 
 programs = Tokens de API
-programs-text = Las aplicaciones de este ordenador pueden usar un token de API para leer y publicar por ti. Puedes revocarlo cuando quieras.
+programs-text = Las aplicaciones pueden usar un token de API para leer y publicar por ti. Puedes revocarlo cuando quieras.
 token-name = Nombre de la aplicación
 token-writes = Puede publicar en tu nombre
 token-reads = Solo lectura

@@ -3,11 +3,12 @@
 use ourspace_node::{
     api::{Composer, MessageChange, Snapshot},
     compose::{self, Draft, Edit, Relation},
+    friends::Audience,
     plain_text::{from_markdown, to_markdown},
     polls::{self, Poll},
     reply_policy::ReplyPolicy,
 };
-use ourspace_protocol::feed::model::{Item, Labels, Target};
+use ourspace_protocol::feed::model::{Item, Kind, Labels, Target};
 use serde_json::{Value, json};
 
 use super::{Route, direct, media, statuses};
@@ -225,6 +226,16 @@ fn delete(call: &Call) -> Result {
     let mut entity = with(entity, source(call, &status));
     match &status {
         Status::Post(account, item) => {
+            if item.kind != Kind::Reply
+                && matches!(
+                    call.snapshot()?.audience(*account, item.id)?,
+                    Some(Audience::Group(_))
+                )
+            {
+                return Err(Error::refused(
+                    "This post is for some of your friends, and a redraft would go to all; delete it in OurSpace itself",
+                ));
+            }
             // "Delete and redraft" attaches the files again.
             entity["media_attachments"] = media::keep_for_redraft(call, *account, item)?;
             call.node.delete(&[item.id])?;

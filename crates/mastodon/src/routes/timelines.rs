@@ -1,6 +1,6 @@
 //! Lists of statuses.
 
-use ourspace_node::api::{Authors, Entity, Hit};
+use ourspace_node::api::{Authors, Cursor, Entity, Hit, Timeline};
 use ourspace_protocol::{
     account::Account,
     feed::model::{Item, ItemId, Kind, Target},
@@ -27,6 +27,8 @@ pub(super) const ROUTES: &[Route] = &[
 ];
 
 const PAGE: usize = 20;
+/// The most empty pages of a feed that are skipped.
+const MAX_SCANS: usize = 10;
 /// The most posts with a tag, bookmarks or likes that can be paged through.
 const MAX_DEPTH: usize = 5_000;
 
@@ -105,11 +107,14 @@ fn list(call: &Call) -> Result {
             Some(Entity::Post(account, id)) => view.snapshot.cursor(account, id)?,
             _ => None,
         };
-        let by_date = ourspace_node::api::Cursor::before(range.before.unsigned_abs() >> 16).ok();
-        let hits = view
-            .snapshot
-            .feed_timeline(&view.snapshot.feed(&name)?, from.or(by_date), range.limit)?
-            .hits;
+        let by_date = Cursor::before(range.before.unsigned_abs() >> 16).ok();
+        let (feed, mut hits, mut next) = (view.snapshot.feed(&name)?, Vec::new(), from.or(by_date));
+        // Apps take an empty page for the end.
+        for _ in 0..MAX_SCANS {
+            if hits.is_empty() && next.is_some() {
+                Timeline { hits, next } = view.snapshot.feed_timeline(&feed, next, range.limit)?;
+            }
+        }
         let page = hits.iter().map(|hit| {
             Ok((
                 view.post_number(hit.account, &hit.item)?,

@@ -317,7 +317,9 @@ impl View<'_> {
     }
 }
 
-/// Removes the newlines after tags, which some apps show.
+/// Removes the newlines after paragraphs and line breaks, which some apps show.
 fn compact(html: &str) -> String {
-    html.replace(">\n", ">")
+    html.replace("</p>\n", "</p>")
+        .replace("<br />\n", "<br />")
+        .replace("<br>\n", "<br>")
 }

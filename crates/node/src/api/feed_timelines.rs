@@ -125,7 +125,11 @@ impl Snapshot<'_> {
                     hits.extend(self.private_posts(account, None, share(all.len()))?);
                 }
             }
-            None if rule.has_terms() => {}
+            // The store also has strangers' posts from other networks.
+            None if rule.has_terms() => hits.retain(|hit| {
+                self.foreign_person(hit.account)
+                    .is_ok_and(|one| one.is_none_or(|one| one.followed))
+            }),
             None => hits = self.unfiltered_home(None, WINDOW)?.0,
         }
         Ok(hits)

@@ -43,6 +43,9 @@ def privacy():
     assert full("POST v1/statuses", status="zqcanary", in_reply_to_id=post["id"], visibility="public").json()["visibility"] == "private"
     full("POST v1/statuses", 422, status="x", in_reply_to_id=message["id"])
     full(f"POST v1/statuses/{post['id']}/reblog", 422)
+    ada("audience", "add", "Family", bob.account)
+    ada("post", "For a few", "--audience", "Family")
+    full(f"DELETE v1/statuses/{full('GET v1/timelines/home').json()[0]['id']}", 422)
 
     files = [one["media_attachments"][0]["url"] for one in (post, message)]
     until(lambda: all(requests.get(url).ok for url in files))
