@@ -2,8 +2,10 @@
 //! and receives browser-like requests. A real browser then scrolls through 10,000 posts.
 //!
 //! `pages --home FOLDER` stores the data directory there for reuse, since it takes minutes to
-//! build.
+//! build. With `--clients` after that, it measures only the Mastodon API and custom feeds.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
+
+mod clients;
 
 use std::{
     env, fs,
@@ -50,12 +52,16 @@ fn main() -> Result<()> {
     let temporary = tempfile::tempdir()?;
     let arguments: Vec<String> = env::args().collect();
     let folder = match &arguments[..] {
-        [_, flag, folder] if flag == "--home" => Path::new(folder),
+        [_, flag, folder, ..] if flag == "--home" => Path::new(folder),
         _ => temporary.path(),
     };
     let home = folder.join("home");
     let thread = thread(folder, &home)?;
     println!("{TABLE}");
+    clients::measure(&program, &home)?;
+    if arguments.iter().any(|flag| flag == "--clients") {
+        return Ok(());
+    }
     suggestions(&home)?;
     let command = Command::new(program);
     let running = Running::start(command, &home, &["--local", "--feed-port", "0"])?;
