@@ -5,7 +5,6 @@
 //! the ratio, which varies far less between machines than absolute figures do.
 
 pub mod browser;
-pub mod client;
 pub mod orders;
 pub mod place;
 pub mod program;

@@ -13,9 +13,7 @@ use std::{
 
 use anyhow::{Context as _, Result, ensure};
 use ourspace_bench::{
-    Goal, TABLE,
-    client::Client,
-    line, median, place,
+    Goal, TABLE, line, median, place,
     program::{self, ALONE, Running},
 };
 use ourspace_e2ee::chat::MessageId;
@@ -30,7 +28,7 @@ use ourspace_protocol::{
     tox::Peer,
 };
 use ourspace_store::{Delivery, MessageBody, StoredMessage};
-use ourspace_testkit::peers::ToxBootstrap;
+use ourspace_testkit::{client::Client, peers::ToxBootstrap};
 use serde_json::json;
 
 const MEMBERS: usize = 50;

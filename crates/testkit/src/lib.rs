@@ -1,6 +1,7 @@
 //! Fixtures, third-party peers and a network lab, shared by the tests of several crates.
 //! Never part of the program.
 
+pub mod client;
 pub mod internet;
 pub mod lab;
 pub mod loopback;

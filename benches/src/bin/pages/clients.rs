@@ -10,12 +10,11 @@ use std::{
 
 use anyhow::{Context as _, Result, ensure};
 use ourspace_bench::{
-    Goal,
-    client::Client,
-    line,
+    Goal, line,
     program::{self, ALONE, Running},
     share,
 };
+use ourspace_testkit::client::Client;
 use serde_json::{Value, json};
 
 const ROUNDS: usize = 200;
