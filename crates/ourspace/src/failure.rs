@@ -8,6 +8,7 @@ use std::{
 use clap::error::ErrorKind;
 use ourspace_daemon::error::Describe as _;
 use ourspace_node::{api::FollowsError, item_ref::WhichError, webfeeds::WebFeedError};
+use serde::Serialize;
 use serde_json::json;
 
 /// Exit code for a usage error.
@@ -24,6 +25,12 @@ pub(crate) enum Failure {
     Refused(anyhow::Error),
     /// The output pipe was closed, which is not an error.
     Hangup,
+}
+
+#[derive(Serialize)]
+struct ErrorOutput {
+    error: String,
+    code: u8,
 }
 
 impl Failure {
@@ -72,7 +79,7 @@ impl Failure {
             Self::Hangup => return ExitCode::SUCCESS,
         };
         let line = if as_json {
-            json!({ "error": text, "code": code }).to_string()
+            json!(ErrorOutput { error: text, code }).to_string()
         } else {
             format!("error: {text}")
         };

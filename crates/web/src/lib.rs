@@ -47,13 +47,19 @@ mod identicon;
 mod import_export;
 mod live;
 mod pages;
+#[doc(hidden)]
+pub mod responses;
 mod router;
+#[doc(hidden)]
+pub mod schema;
 mod server;
 mod site;
 mod state;
 mod uploads;
 mod view;
 
+#[doc(hidden)]
+pub use api::schemas::api_schemas;
 pub use auth::{Hosts, Key};
 #[doc(hidden)]
 pub use compat::*;

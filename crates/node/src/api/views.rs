@@ -17,6 +17,7 @@ use crate::{foreign::Network, read::ReadError, view::ItemView};
 pub struct PostView {
     /// The item. In JSON, one from another network also has that `network`.
     #[serde(flatten, serialize_with = "with_network")]
+    #[schemars(with = "Labeled<'_>")]
     pub item: ItemView,
     /// The [label](crate::friends::Audience::label) of its audience, unless it is public.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -26,14 +27,15 @@ pub struct PostView {
     pub awaits_relay: bool,
 }
 
+#[derive(Serialize)]
+struct Labeled<'i> {
+    #[serde(flatten)]
+    item: &'i ItemView,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    network: Option<Network>,
+}
+
 fn with_network<S: serde::Serializer>(item: &ItemView, serializer: S) -> Result<S::Ok, S::Error> {
-    #[derive(Serialize)]
-    struct Labeled<'i> {
-        #[serde(flatten)]
-        item: &'i ItemView,
-        #[serde(skip_serializing_if = "Option::is_none")]
-        network: Option<Network>,
-    }
     Labeled {
         item,
         network: Network::of(item.account),

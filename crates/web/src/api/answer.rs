@@ -29,6 +29,14 @@ pub(super) struct Answer {
     body: Value,
 }
 
+#[derive(Serialize)]
+struct ProblemDetails {
+    r#type: &'static str,
+    title: &'static str,
+    status: u16,
+    detail: String,
+}
+
 impl Answer {
     /// A 200 response with a JSON body.
     pub(super) fn of(body: &impl Serialize) -> Result<Self, Problem> {
@@ -36,14 +44,6 @@ impl Answer {
             status: StatusCode::OK,
             body: serde_json::to_value(body).map_err(Problem::failed)?,
         })
-    }
-
-    /// Adds a field to an object.
-    pub(super) fn with(mut self, name: &str, value: Value) -> Self {
-        if let Some(object) = self.body.as_object_mut() {
-            object.insert(name.to_owned(), value);
-        }
-        self
     }
 
     /// Sets the status to 201 Created.
@@ -121,11 +121,11 @@ impl Problem {
 
     pub(super) fn response(self) -> Response {
         let title = self.status.canonical_reason().unwrap_or_default();
-        let body = json!({
-            "type": "about:blank",
-            "title": title,
-            "status": self.status.as_u16(),
-            "detail": self.detail,
+        let body = json!(ProblemDetails {
+            r#type: "about:blank",
+            title,
+            status: self.status.as_u16(),
+            detail: self.detail
         });
         let kind = [(CONTENT_TYPE, "application/problem+json")];
         (self.status, kind, body.to_string()).into_response()

@@ -3,7 +3,7 @@
 use data_encoding::BASE64;
 use ourspace_node::messages::{ChatChange, MessageError};
 use ourspace_protocol::{account::Account, tox::Peer};
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::{
     ApiCall, Route,
@@ -102,6 +102,11 @@ struct Update {
     picture: Option<String>,
 }
 
+#[derive(Serialize)]
+struct Picture {
+    webp: String,
+}
+
 fn id(call: &ApiCall) -> Result<Peer, Problem> {
     needs_messages(call.access)?;
     call.path
@@ -158,7 +163,7 @@ fn update(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn picture(call: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(
-        &serde_json::json!({ "webp": BASE64.encode(&call.snapshot()?.chat_picture(id(call)?)?) }),
-    )
+    Answer::of(&Picture {
+        webp: BASE64.encode(&call.snapshot()?.chat_picture(id(call)?)?),
+    })
 }

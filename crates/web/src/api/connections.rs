@@ -1,7 +1,7 @@
 //! Routes for Bluesky, Mastodon and Nostr accounts. None returns a credential.
 
-use ourspace_node::foreign::{ForeignError, Network};
-use serde::Deserialize;
+use ourspace_node::foreign::{Connections, ForeignError, Network};
+use serde::{Deserialize, Serialize};
 
 use super::{
     ApiCall, Route,
@@ -61,6 +61,13 @@ struct Change {
     linked: bool,
 }
 
+#[derive(Serialize)]
+struct Authorizing {
+    #[serde(flatten)]
+    status: Connections,
+    authorize_url: String,
+}
+
 impl From<ForeignError> for Problem {
     fn from(error: ForeignError) -> Self {
         Self::refused(error)
@@ -80,7 +87,10 @@ fn status(call: &ApiCall) -> Result<Answer, Problem> {
 
 fn connect(call: &ApiCall) -> Result<Answer, Problem> {
     Ok(match node(call)?.connect(network(call)?, &call.sent()?)? {
-        Some(url) => status(call)?.with("authorize_url", url.into()),
+        Some(authorize_url) => Answer::of(&Authorizing {
+            status: call.app.node.connections()?,
+            authorize_url,
+        })?,
         None => status(call)?.made(),
     })
 }

@@ -5,8 +5,7 @@ use ourspace_node::{
     articles::{ArticleError, Content},
 };
 use ourspace_protocol::time::{Millis, parse_rfc3339};
-use serde::Deserialize;
-use serde_json::json;
+use serde::{Deserialize, Serialize};
 
 use super::{
     ApiCall, Route,
@@ -87,6 +86,11 @@ struct Schedule {
     publish_at: Option<String>,
 }
 
+#[derive(Serialize)]
+struct Image {
+    name: String,
+}
+
 impl From<ArticleError> for Problem {
     fn from(error: ArticleError) -> Self {
         match error {
@@ -131,7 +135,7 @@ fn add_image(call: &ApiCall) -> Result<Answer, Problem> {
         call.object::<File>()?.open(node.home(), &mut uploads)?,
     )?;
     uploads.iter().for_each(Upload::forget);
-    Ok(Answer::of(&json!({ "name": name }))?.made())
+    Ok(Answer::of(&Image { name })?.made())
 }
 
 fn schedule(call: &ApiCall) -> Result<Answer, Problem> {

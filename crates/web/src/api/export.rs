@@ -2,13 +2,12 @@
 
 use std::ops::ControlFlow;
 
-use serde_json::json;
-
 use super::{
     ApiCall, Route,
     answer::{Answer, Problem},
     route, taking,
 };
+use crate::responses::ExportFolder;
 
 pub(super) const ROUTES: &[Route] = &[
     route(
@@ -35,7 +34,10 @@ pub(super) const ROUTES: &[Route] = &[
 ];
 
 fn status(call: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(&json!({ "kept": call.app.node.kept_export()? }))
+    Answer::of(&ExportFolder {
+        kept: call.app.node.kept_export()?,
+        warnings: None,
+    })
 }
 
 fn keep(call: &ApiCall) -> Result<Answer, Problem> {
@@ -44,7 +46,10 @@ fn keep(call: &ApiCall) -> Result<Answer, Problem> {
         .node
         .keep_exported(call.object()?, &mut |_| ControlFlow::Continue(()));
     let warnings = kept.map_err(Problem::refused)?.warnings;
-    Ok(status(call)?.with("warnings", warnings.into()))
+    Answer::of(&ExportFolder {
+        kept: call.app.node.kept_export()?,
+        warnings: Some(warnings),
+    })
 }
 
 fn stop(call: &ApiCall) -> Result<Answer, Problem> {

@@ -11,6 +11,7 @@ use super::{
     answer::{Answer, Problem},
     asking, route, taking,
 };
+use crate::responses::CurrentCall;
 
 const LIMIT: (&str, &str) = ("limit", "The most messages, from 1 to 100 (default 20).");
 
@@ -322,7 +323,9 @@ fn download(call: &ApiCall, is_wanted: bool) -> Result<Answer, Problem> {
 
 fn call(asked: &ApiCall) -> Result<Answer, Problem> {
     asked.needs_messages()?;
-    Answer::of(&serde_json::json!({ "call": asked.app.node.daemon().chat_status().call }))
+    Answer::of(&CurrentCall {
+        call: asked.app.node.daemon().chat_status().call,
+    })
 }
 
 fn hang_up(call: &ApiCall) -> Result<Answer, Problem> {

@@ -30,6 +30,7 @@ mod people;
 mod personal;
 mod read;
 mod recovery;
+pub(crate) mod schemas;
 mod settings;
 mod social;
 mod suggestions;

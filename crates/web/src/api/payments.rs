@@ -6,10 +6,9 @@
 
 use ourspace_node::{
     chains::Chain,
-    payments::{PayError, PayRequest, Payment, PaymentView, Status},
+    payments::{PayError, PayRequest, Payment, PaymentView, RequestView, Status},
 };
-use serde::Deserialize;
-use serde_json::json;
+use serde::{Deserialize, Serialize};
 
 use super::{
     ApiCall, Route,
@@ -77,6 +76,22 @@ pub(super) const ROUTES: &[Route] = &[
     ),
 ];
 
+#[derive(Serialize)]
+struct PaymentActions {
+    #[serde(flatten)]
+    payment: PaymentView,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    resumed: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cancel_path: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    speed_up_path: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    confirm_path: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    request: Option<RequestView>,
+}
+
 impl From<PayError> for Problem {
     fn from(error: PayError) -> Self {
         match error {
@@ -139,11 +154,12 @@ fn prepare(call: &ApiCall) -> Result<Answer, Problem> {
             .node
             .notify_recipient(&payment, &note.unwrap_or_default())?;
     }
-    let answer = describe(call, &payment)?;
-    Ok(match payment.progress.status {
-        Status::Prepared => answer.made(),
-        _ => answer.with("resumed", json!(true)),
-    })
+    let resumed = payment.progress.status != Status::Prepared;
+    let answer = Answer::of(&PaymentActions {
+        resumed,
+        ..describe(call, &payment)?
+    })?;
+    Ok(if resumed { answer } else { answer.made() })
 }
 
 fn id(call: &ApiCall) -> &str {
@@ -151,7 +167,7 @@ fn id(call: &ApiCall) -> &str {
 }
 
 fn get(call: &ApiCall) -> Result<Answer, Problem> {
-    describe(call, &call.app.node.payment(id(call))?)
+    Answer::of(&describe(call, &call.app.node.payment(id(call))?)?)
 }
 
 fn discard(call: &ApiCall) -> Result<Answer, Problem> {
@@ -175,25 +191,23 @@ fn attach(call: &ApiCall) -> Result<Answer, Problem> {
     get(call)
 }
 
-fn describe(call: &ApiCall, payment: &Payment) -> Result<Answer, Problem> {
+fn describe(call: &ApiCall, payment: &Payment) -> Result<PaymentActions, Problem> {
     let node = &call.app.node;
-    let answer = Answer::of(&PaymentView::sent(node.account(), payment))?;
     // A payment that is signed here is the user's to see, in the app or in the terminal.
     if payment.progress.signed.is_none() {
         node.acknowledge_payment(payment)?;
     }
-    if payment.progress.is_replaceable() {
-        let path = |kind| json!(format!("/payments/{}/replace/{kind}", payment.id));
-        return Ok(answer
-            .with("cancel_path", path("cancel"))
-            .with("speed_up_path", path("speed-up")));
-    }
-    if payment.progress.status != Status::Prepared {
-        return Ok(answer);
-    }
-    let request = node.wallet_request(payment.chain.id(), payment.transfer())?;
-    let path = format!("/payments/{}", payment.id);
-    Ok(answer
-        .with("request", json!(request))
-        .with("confirm_path", json!(path)))
+    let is_replaceable = payment.progress.is_replaceable();
+    let is_prepared = !is_replaceable && payment.progress.status == Status::Prepared;
+    let path = |rest| format!("/payments/{}{rest}", payment.id);
+    Ok(PaymentActions {
+        payment: PaymentView::sent(node.account(), payment),
+        resumed: false,
+        cancel_path: is_replaceable.then(|| path("/replace/cancel")),
+        speed_up_path: is_replaceable.then(|| path("/replace/speed-up")),
+        confirm_path: is_prepared.then(|| path("")),
+        request: is_prepared
+            .then(|| node.wallet_request(payment.chain.id(), payment.transfer()))
+            .transpose()?,
+    })
 }

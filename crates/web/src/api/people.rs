@@ -1,8 +1,10 @@
 //! Endpoints for follow suggestions, followers and moderation.
 
+use std::collections::BTreeSet;
+
 use ourspace_node::mirror::Purge;
-use serde::Deserialize;
-use serde_json::json;
+use ourspace_protocol::account::Account;
+use serde::{Deserialize, Serialize};
 
 use super::{
     ApiCall,
@@ -13,31 +15,72 @@ use crate::i18n::Locale;
 /// Maximum accounts per list in a response.
 const MAX_ACCOUNTS: usize = 10_000;
 
+#[derive(Serialize)]
+struct Suggestions {
+    suggestions: Vec<Suggestion>,
+}
+
+#[derive(Serialize)]
+struct Suggestion {
+    account: Account,
+    friends: u64,
+    friend: Account,
+}
+
+#[derive(Serialize)]
+struct Followers {
+    followers: Vec<Account>,
+}
+
+#[derive(Serialize)]
+struct Moderation {
+    blocked: Vec<Account>,
+    subscribed: BTreeSet<Account>,
+    exempt: BTreeSet<Account>,
+    hidden: Vec<Hidden>,
+}
+
+#[derive(Serialize)]
+struct Hidden {
+    what: String,
+    by: Account,
+    reason: String,
+}
+
 pub(super) fn suggestions(call: &ApiCall) -> Result<Answer, Problem> {
     let snapshot = call.snapshot()?;
     let all = snapshot.suggestions(call.limit()?)?;
-    let all = all
-        .iter()
-        .map(|one| json!({ "account": one.account, "friends": one.friends, "friend": one.friend }));
-    Answer::of(&json!({ "suggestions": all.collect::<Vec<_>>() }))
+    let all = all.iter().map(|one| Suggestion {
+        account: one.account,
+        friends: one.friends,
+        friend: one.friend,
+    });
+    Answer::of(&Suggestions {
+        suggestions: all.collect(),
+    })
 }
 
 pub(super) fn followers(call: &ApiCall) -> Result<Answer, Problem> {
     let snapshot = call.snapshot()?;
-    Answer::of(&json!({ "followers": snapshot.followers(call.account()?, MAX_ACCOUNTS)? }))
+    Answer::of(&Followers {
+        followers: snapshot.followers(call.account()?, MAX_ACCOUNTS)?,
+    })
 }
 
 pub(super) fn moderated(call: &ApiCall) -> Result<Answer, Problem> {
     let snapshot = call.snapshot()?;
     let hidden = snapshot.listings().into_iter();
-    let hidden = hidden
-        .map(|(subject, why)| json!({ "what": subject.uri(), "by": why.by, "reason": why.reason }));
-    Answer::of(&json!({
-        "blocked": snapshot.blocked(MAX_ACCOUNTS)?,
-        "subscribed": snapshot.subscriptions()?,
-        "exempt": snapshot.exemptions()?,
-        "hidden": hidden.collect::<Vec<_>>(),
-    }))
+    let hidden = hidden.map(|(subject, why)| Hidden {
+        what: subject.uri(),
+        by: why.by,
+        reason: why.reason,
+    });
+    Answer::of(&Moderation {
+        blocked: snapshot.blocked(MAX_ACCOUNTS)?,
+        subscribed: snapshot.subscriptions()?,
+        exempt: snapshot.exemptions()?,
+        hidden: hidden.collect(),
+    })
 }
 
 /// A change to an account's moderation state. Omitted fields are unchanged.

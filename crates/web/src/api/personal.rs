@@ -1,12 +1,13 @@
 //! Endpoints for the user's profile, bookmarks, mutes, lists and devices.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use ourspace_node::{
     Home,
     api::{Lists, MuteRule, Muted},
     attach::Attacher,
     compose::ProfileEdit,
+    connectivity::Connectivity,
     devices, read,
 };
 use ourspace_protocol::{
@@ -14,8 +15,7 @@ use ourspace_protocol::{
     feed::model::{Attachment, Link, Payment},
     time::Millis,
 };
-use serde::{Deserialize, Deserializer};
-use serde_json::json;
+use serde::{Deserialize, Deserializer, Serialize};
 use tokio::runtime::Handle;
 
 use super::{
@@ -24,6 +24,7 @@ use super::{
     read::page,
     write::File,
 };
+use crate::responses::{Invitation, Mutes, PeopleList, PeopleLists};
 use crate::uploads::Upload;
 
 /// A profile update. Omitted fields are unchanged; null or empty ones are cleared.
@@ -50,6 +51,31 @@ struct Change {
     email: Option<String>,
     #[serde(deserialize_with = "emptying")]
     language: Option<String>,
+}
+
+#[derive(Serialize)]
+struct NetworkStatus {
+    listen: Vec<String>,
+    link: String,
+    peers: Vec<Peer>,
+    brought: Vec<Transfer>,
+    connectivity: Connectivity,
+}
+
+#[derive(Serialize)]
+struct Peer {
+    address: String,
+    agent: String,
+    ourspace: bool,
+    relayed: bool,
+    overlap: usize,
+}
+
+#[derive(Serialize)]
+struct Transfer {
+    account: Account,
+    bytes: BTreeMap<&'static str, u64>,
+    comes: bool,
 }
 
 /// Deserializes `null` as the empty value, which clears the field.
@@ -156,7 +182,9 @@ fn target(rule: &MuteRule) -> Result<Muted, Problem> {
 }
 
 pub(super) fn mutes(call: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(&json!({ "muted": call.snapshot()?.mute_rules()? }))
+    Answer::of(&Mutes {
+        muted: &call.snapshot()?.mute_rules()?,
+    })
 }
 
 pub(super) fn mute(call: &ApiCall) -> Result<Answer, Problem> {
@@ -177,26 +205,11 @@ pub(super) fn unmute(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 pub(super) fn all_lists(call: &ApiCall) -> Result<Answer, Problem> {
-    let lists = call.snapshot()?.lists()?;
-    let one = |(name, accounts): (&String, &BTreeSet<Account>)| {
-        json!({
-            "name": name,
-            "accounts": accounts,
-        })
-    };
-    Answer::of(&json!({ "lists": lists.iter().map(one).collect::<Vec<_>>() }))
-}
-
-/// A list's new members. An empty set deletes the list.
-#[derive(Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Members {
-    name: String,
-    accounts: BTreeSet<Account>,
+    Answer::of(&PeopleLists::from(call.snapshot()?.lists()?))
 }
 
 pub(super) fn put_list(call: &ApiCall) -> Result<Answer, Problem> {
-    let Members { name, accounts } = call.object()?;
+    let PeopleList { name, accounts } = call.object()?;
     let put = |lists: &mut Lists| {
         lists.insert(name.trim().to_owned(), accounts);
     };
@@ -220,29 +233,28 @@ pub(super) fn network(call: &ApiCall) -> Result<Answer, Problem> {
     let Some(network) = Handle::current().block_on(call.app.node.daemon().network()) else {
         return Err(Problem::refused("the node is not running"));
     };
-    let peers = network.peers.iter().map(|peer| {
-        json!({
-            "address": peer.address,
-            "agent": peer.agent,
-            "ourspace": peer.ourspace,
-            "relayed": peer.relayed,
-            "overlap": peer.overlap,
-        })
+    let peers = network.peers.into_iter().map(|peer| Peer {
+        address: peer.address,
+        agent: peer.agent,
+        ourspace: peer.ourspace,
+        relayed: peer.relayed,
+        overlap: peer.overlap,
     });
-    let brought = network.transfers.iter().map(|(account, transfer)| {
-        json!({
-            "account": account,
-            "bytes": transfer.brought,
-            "comes": transfer.open > 0,
-        })
-    });
-    Answer::of(&json!({
-        "listen": network.listen,
-        "link": network.link,
-        "peers": peers.collect::<Vec<_>>(),
-        "brought": brought.collect::<Vec<_>>(),
-        "connectivity": Handle::current().block_on(call.app.node.daemon().connectivity()),
-    }))
+    let brought = network
+        .transfers
+        .into_iter()
+        .map(|(account, transfer)| Transfer {
+            account,
+            bytes: transfer.brought,
+            comes: transfer.open > 0,
+        });
+    Answer::of(&NetworkStatus {
+        listen: network.listen,
+        link: network.link,
+        peers: peers.collect(),
+        brought: brought.collect(),
+        connectivity: Handle::current().block_on(call.app.node.daemon().connectivity()),
+    })
 }
 
 pub(super) fn health(call: &ApiCall) -> Result<Answer, Problem> {
@@ -253,5 +265,8 @@ pub(super) fn invite(call: &ApiCall) -> Result<Answer, Problem> {
     let node = &call.app.node;
     let invite = node.named_invite(Handle::current().block_on(node.invite()))?;
     let text = crate::explain::Explain::english().invitation(node, &invite.invite.link)?;
-    Ok(Answer::of(&invite)?.with("text", text.into()))
+    Answer::of(&Invitation {
+        invite: &invite,
+        text: &text,
+    })
 }

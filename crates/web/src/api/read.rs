@@ -8,15 +8,25 @@ use ourspace_protocol::{
     account::Account,
     feed::model::{ItemId, Target},
 };
-use serde_json::json;
+use serde::Serialize;
 
 use super::{
     ApiCall,
     answer::{Answer, Problem},
 };
+use crate::responses::Follows;
 
 /// How long a thread waits for another network's server.
 const FOREIGN_WAIT: std::time::Duration = std::time::Duration::from_secs(2);
+
+#[derive(Serialize)]
+struct ItemPage<'a> {
+    items: &'a [PostDetails],
+    #[serde(skip_serializing_if = "Option::is_none")]
+    next: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    account: Option<Account>,
+}
 
 impl ApiCall {
     pub(super) fn snapshot(&self) -> Result<Snapshot<'_>, Problem> {
@@ -75,15 +85,12 @@ impl ApiCall {
 }
 
 /// A page of items with the next page's cursor.
-pub(super) fn page(
-    items: &[impl serde::Serialize],
-    next: Option<String>,
-) -> Result<Answer, Problem> {
-    let mut body = json!({ "items": items });
-    if let Some(next) = next {
-        body["next"] = next.into();
-    }
-    Answer::of(&body)
+pub(super) fn page(items: &[PostDetails], next: Option<String>) -> Result<Answer, Problem> {
+    Answer::of(&ItemPage {
+        items,
+        next,
+        account: None,
+    })
 }
 
 pub(super) fn timeline(call: &ApiCall) -> Result<Answer, Problem> {
@@ -135,13 +142,11 @@ pub(super) fn search(call: &ApiCall) -> Result<Answer, Problem> {
     let (hits, next) = call
         .snapshot()?
         .search(query, from.map(SearchCursor), call.limit()?)?;
-    let page = page(
-        &call.snapshot()?.page_details(&hits)?,
-        next.map(|next| next.0.to_string()),
-    )?;
-    Ok(match call.app.node.searched_account(query, false) {
-        Some(account) => page.with("account", json!(account)),
-        None => page,
+    let items = call.snapshot()?.page_details(&hits)?;
+    Answer::of(&ItemPage {
+        items: &items,
+        next: next.map(|next| next.0.to_string()),
+        account: call.app.node.searched_account(query, false),
     })
 }
 
@@ -156,13 +161,9 @@ pub(super) fn follows(call: &ApiCall) -> Result<Answer, Problem> {
     let connectivity =
         tokio::runtime::Handle::current().block_on(call.app.node.daemon().connectivity());
     let elsewhere = call.snapshot()?.foreign_follows()?;
-    let answer = Answer::of(&json!({
-        "accounts": connectivity.annotate(following::list_all(home)?),
-        "feeds": webfeeds::list_all(home)?,
-    }))?;
-    Ok(if elsewhere.is_empty() {
-        answer
-    } else {
-        answer.with("elsewhere", json!(elsewhere))
+    Answer::of(&Follows {
+        accounts: connectivity.annotate(following::list_all(home)?),
+        feeds: webfeeds::list_all(home)?,
+        elsewhere,
     })
 }

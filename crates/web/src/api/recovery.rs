@@ -6,7 +6,6 @@ use ourspace_node::{backup::ScheduleOptions, devices, import::parse_date, repair
 use ourspace_protocol::account::Account;
 use ourspace_wallet::Mnemonic;
 use serde::Deserialize;
-use serde_json::json;
 use zeroize::Zeroizing;
 
 use super::{
@@ -15,6 +14,7 @@ use super::{
     answer::{Answer, Problem},
     route, taking,
 };
+use crate::responses::{PhraseStatus, Vault};
 
 pub(super) const ROUTES: &[Route] = &[
     route(
@@ -247,7 +247,9 @@ fn approve(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn vault(call: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(&json!({ "state": node(call)?.snapshot()?.vault()? }))
+    Answer::of(&Vault {
+        state: node(call)?.snapshot()?.vault()?,
+    })
 }
 
 fn set_vault(call: &ApiCall) -> Result<Answer, Problem> {
@@ -333,5 +335,7 @@ fn repair(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn phrases(call: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(&json!({ "pending": call.app.node.has_pending_phrases()? }))
+    Answer::of(&PhraseStatus {
+        pending: call.app.node.has_pending_phrases()?,
+    })
 }

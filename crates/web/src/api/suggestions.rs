@@ -7,13 +7,13 @@ use ourspace_node::{
 };
 use ourspace_protocol::account::Account;
 use serde::Deserialize;
-use serde_json::json;
 
 use super::{
     ApiCall, Route,
     answer::{Answer, Problem},
     asking, route, taking,
 };
+use crate::responses::PackFollowed;
 
 const LIMIT: &[(&str, &str)] = &[("limit", "The maximum number of results in each group.")];
 
@@ -135,5 +135,7 @@ fn follow(call: &ApiCall) -> Result<Answer, Problem> {
         .iter()
         .map(|member| member.account)
         .collect();
-    Answer::of(&json!({ "followed": call.app.node.follow_all(&members)? }))
+    Answer::of(&PackFollowed {
+        followed: &call.app.node.follow_all(&members)?,
+    })
 }

@@ -5,16 +5,19 @@ use std::io::{Cursor, Read, Seek};
 use data_encoding::BASE64;
 use ourspace_node::{
     Home,
-    api::{Composer, FollowTarget, FollowsError},
+    api::{Composer, FollowTarget, FollowsError, PostDetails},
     attach::Attacher,
     compose::{self, Edit, Key, Relation},
     foreign::Network,
     polls::Poll,
     reply_policy::ReplyPolicy,
+    warning::Warning,
 };
-use ourspace_protocol::feed::model::{Attachment, ItemId, Labels, Target};
-use serde::{Deserialize, Deserializer, de::DeserializeOwned};
-use serde_json::json;
+use ourspace_protocol::{
+    account::Account,
+    feed::model::{Attachment, ItemId, Labels, Target},
+};
+use serde::{Deserialize, Deserializer, Serialize, de::DeserializeOwned};
 
 use super::{
     ApiCall,
@@ -74,6 +77,21 @@ pub(super) struct File {
 /// A seekable source of file content.
 pub(super) trait ReadSeek: Read + Seek {}
 impl<T: Read + Seek> ReadSeek for T {}
+
+#[derive(Serialize)]
+struct Published {
+    #[serde(flatten)]
+    item: PostDetails,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<String>,
+}
+
+#[derive(Serialize)]
+struct Followed {
+    account: Account,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<Warning>,
+}
 
 impl File {
     /// Opens the file. An upload is added to `uploads`, for removal after publishing.
@@ -285,10 +303,8 @@ pub(super) fn publish(call: &ApiCall) -> Result<Answer, Problem> {
     };
     let posted = composer.publish(draft)?;
     uploads.iter().for_each(Upload::forget);
-    let mut item = call.shown(posted.id)?;
-    if !warnings.is_empty() {
-        item = item.with("warnings", warnings.into());
-    }
+    let item = call.view(call.snapshot()?.author_of(posted.id)?, posted.id)?;
+    let item = Answer::of(&Published { item, warnings })?;
     Ok(match posted.published.changed {
         true => item.made(),
         false => item,
@@ -328,11 +344,11 @@ pub(super) fn follow_named(call: &ApiCall) -> Result<Answer, Problem> {
         .find_foreign(&whom, &options)?
         .map(FollowTarget::Account);
     let followed = node.follow(&foreign.map_or_else(|| whom.parse(), Ok)?, &options)?;
-    let answer = Answer::of(&json!({ "account": followed.account }))?.made();
-    Ok(match followed.warnings.is_empty() {
-        true => answer,
-        false => answer.with("warnings", json!(followed.warnings)),
-    })
+    Ok(Answer::of(&Followed {
+        account: followed.account,
+        warnings: followed.warnings,
+    })?
+    .made())
 }
 
 pub(super) fn unfollow(call: &ApiCall) -> Result<Answer, Problem> {

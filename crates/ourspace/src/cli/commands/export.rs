@@ -5,6 +5,7 @@ use std::{ops::ControlFlow, path::PathBuf, process::ExitCode};
 use clap::Args;
 use ourspace_node::site::{self, Category, ExportReport, KeptExport, Show, Step};
 use ourspace_protocol::{account::Account, dag::Cid, time::Millis};
+use ourspace_web::responses::ExportFolder;
 use serde::Serialize;
 
 use super::Outcome;
@@ -153,8 +154,12 @@ fn kept_folder(stop: bool, context: &Context) -> Outcome {
             Some(why) => format!("{} is out of date: {why}", folder.display()),
         },
     };
-    context
-        .output
-        .answer(&serde_json::json!({ "kept": kept }), text)?;
+    context.output.answer(
+        &ExportFolder {
+            kept,
+            warnings: None,
+        },
+        text,
+    )?;
     Ok(ExitCode::SUCCESS)
 }

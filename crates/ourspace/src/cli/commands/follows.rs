@@ -12,7 +12,7 @@ use ourspace_node::{
 };
 use ourspace_protocol::name::Name;
 use ourspace_web::Explain;
-use serde::Serialize;
+use ourspace_web::responses::Follows;
 
 use super::Outcome;
 use crate::{
@@ -36,15 +36,6 @@ pub(crate) struct Arguments {
     retry: Option<Person>,
 }
 
-/// The JSON output.
-#[derive(Debug, Serialize)]
-struct Answer {
-    accounts: Vec<FollowStatus>,
-    feeds: Vec<WebFeedView>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    elsewhere: Vec<PersonView>,
-}
-
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let home = context.open_reader()?;
     if let Some(account) = context.optional_account(arguments.retry.as_ref())? {
@@ -60,7 +51,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         control::network(&context.home)?.connectivity,
         context.now()?,
     );
-    let answer = Answer {
+    let answer = Follows {
         accounts: connectivity.annotate(follows::list_all(&home)?),
         feeds: webfeeds::list_all(&home)?,
         elsewhere: context.read_only_node()?.snapshot()?.foreign_follows()?,

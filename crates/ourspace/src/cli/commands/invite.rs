@@ -5,6 +5,7 @@ use std::{path::PathBuf, process::ExitCode};
 use clap::Args;
 use ourspace_daemon::{control, invite_link};
 use ourspace_node::connectivity::Invite;
+use ourspace_web::responses::Invitation;
 
 use super::Outcome;
 use crate::cli::{context::Context, format::push, qr};
@@ -56,10 +57,12 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         );
     }
     let invitation = ourspace_web::Explain::english().invitation(&node, link)?;
-    let mut value = serde_json::to_value(&invite)?;
-    value["text"] = invitation.as_str().into();
+    let value = Invitation {
+        invite: &invite,
+        text: &invitation,
+    };
     context
         .output
-        .answer(&value, if arguments.text { invitation } else { text })?;
+        .answer(&value, if arguments.text { &invitation } else { &text })?;
     Ok(ExitCode::SUCCESS)
 }

@@ -4,7 +4,7 @@ use std::{fs, path::PathBuf, process::ExitCode};
 
 use anyhow::Context as _;
 use clap::{Args, CommandFactory as _};
-use serde_json::json;
+use serde::Serialize;
 
 use super::Outcome;
 use crate::cli::context::Context;
@@ -17,13 +17,20 @@ pub(crate) struct Arguments {
     folder: PathBuf,
 }
 
+#[derive(Serialize)]
+struct Answer {
+    folder: String,
+}
+
 pub(crate) fn run(Arguments { folder }: &Arguments, context: &Context) -> Outcome {
     let name = folder.display().to_string();
     fs::create_dir_all(folder)
         .and_then(|()| clap_mangen::generate_to(super::Arguments::command(), folder))
         .with_context(|| format!("could not write to {name}"))?;
     context.output.done(
-        &json!({ "folder": name }),
+        &Answer {
+            folder: name.to_string(),
+        },
         &format!("wrote the man pages to {name}"),
     )?;
     Ok(ExitCode::SUCCESS)

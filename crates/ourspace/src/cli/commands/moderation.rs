@@ -2,6 +2,7 @@
 
 use clap::{Args, Subcommand};
 use ourspace_node::{api::Muted, item_ref};
+use ourspace_web::responses::Mutes;
 use serde_json::json;
 
 use super::interact::list;
@@ -127,7 +128,7 @@ pub(super) fn run(command: Command, context: &Context) -> Result<(), Failure> {
     });
     context
         .output
-        .answer(&json!({ "muted": all }), list("mutes", lines))
+        .answer(&Mutes { muted: &all }, list("mutes", lines))
 }
 
 fn block_lists(arguments: BlockList, context: &Context) -> Result<(), Failure> {

@@ -8,7 +8,7 @@ use ourspace_protocol::{
     account::Account,
     name::{self, Name},
 };
-use serde_json::json;
+use serde::Serialize;
 
 use super::Outcome;
 use crate::cli::{
@@ -61,6 +61,11 @@ struct Lookup {
     rpc: Option<String>,
 }
 
+#[derive(Serialize)]
+struct Removed {
+    name: Name,
+}
+
 /// Runs the subcommand.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
@@ -71,7 +76,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             context.signing_time()?;
             node.claim_name(name, false)?;
             let text = format!("removed {name} from your profile");
-            context.output.done(&json!({ "name": name }), &text)?;
+            context.output.done(&Removed { name }, &text)?;
             return Ok(ExitCode::SUCCESS);
         }
     };

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use serde_json::json;
+use serde::Serialize;
 
 use super::{Outcome, run::Forwarded};
 use crate::cli::{browser, context::Context, launch};
@@ -27,6 +27,13 @@ pub(crate) struct Arguments {
     no_browser: bool,
     #[command(flatten)]
     run: Forwarded,
+}
+
+#[derive(Serialize)]
+struct Answer {
+    app: String,
+    started: bool,
+    opened: bool,
 }
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
@@ -64,7 +71,11 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         }
     };
     context.output.answer(
-        &json!({ "app": link, "started": started, "opened": opened }),
+        &Answer {
+            app: link,
+            started,
+            opened,
+        },
         text,
     )?;
     Ok(ExitCode::SUCCESS)

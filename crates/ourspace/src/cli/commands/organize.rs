@@ -5,7 +5,7 @@ use ourspace_node::{
     api::{Hit, PreferencesChange},
     item_ref,
 };
-use serde_json::json;
+use ourspace_web::responses::PeopleLists;
 
 use super::{
     interact::list,
@@ -158,12 +158,8 @@ fn lists(arguments: &ListArguments, context: &Context) -> Result<(), Failure> {
         }
     }
     let all = node.snapshot()?.lists()?;
-    let entries = Vec::from_iter(
-        all.iter()
-            .map(|(name, accounts)| json!({ "name": name, "accounts": accounts })),
-    );
     context.output.answer(
-        &json!({ "lists": entries }),
+        &PeopleLists::from(all.clone()),
         list(
             "lists",
             all.iter()

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use clap::{Args, Subcommand};
 use ourspace_node::{api::Node, item_ref, starter_pack::StarterPack};
 use ourspace_protocol::{account::Account, feed::model::Target};
-use serde_json::json;
+use ourspace_web::responses::PackFollowed;
 
 use super::Outcome;
 use crate::{
@@ -98,9 +98,12 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
                 counted(followed.len() as u64, "new account"),
                 members.len()
             );
-            context
-                .output
-                .done(&json!({ "followed": followed }), &text)?;
+            context.output.done(
+                &PackFollowed {
+                    followed: &followed,
+                },
+                &text,
+            )?;
         }
         None => {
             let packs = context

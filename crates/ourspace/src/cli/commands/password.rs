@@ -4,7 +4,7 @@ use std::{path::PathBuf, process::ExitCode};
 
 use clap::Args;
 use ourspace_node::access::{AccessError, Channel};
-use serde_json::json;
+use serde::Serialize;
 
 use super::Outcome;
 use crate::{
@@ -30,6 +30,11 @@ pub(crate) struct Arguments {
     new_password_file: Option<PathBuf>,
 }
 
+#[derive(Serialize)]
+struct Answer {
+    changed: bool,
+}
+
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
     if !node.has_password() {
@@ -47,7 +52,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     };
     node.change_password(&old, &new, Channel::Loopback)?;
     context.output.done(
-        &json!({ "changed": true }),
+        &Answer { changed: true },
         "changed the password; existing backups keep the old one",
     )?;
     Ok(ExitCode::SUCCESS)

@@ -4,7 +4,8 @@ use std::process::ExitCode;
 
 use clap::Args;
 use ourspace_node::access::Channel;
-use serde_json::json;
+use ourspace_web::responses::PhraseStatus;
+use serde::Serialize;
 
 use super::Outcome;
 use crate::cli::{context::Context, password::PasswordArgs};
@@ -19,6 +20,13 @@ pub(crate) struct Arguments {
     password: PasswordArgs,
 }
 
+#[derive(Serialize)]
+struct Answer<'a> {
+    pending: bool,
+    recovery: &'a str,
+    successor: &'a str,
+}
+
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let (node, mut phrases) = (context.read_only_node()?, None);
     if node.has_pending_phrases()? {
@@ -27,7 +35,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     }
     let Some([own, successor]) = phrases.map(|both| both.map(|one| one.phrase())) else {
         context.output.answer(
-            &json!({ "pending": false }),
+            &PhraseStatus { pending: false },
             "your phrases were shown before, and are not stored on this computer",
         )?;
         return Ok(ExitCode::SUCCESS);
@@ -36,7 +44,11 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         true => "They will not be shown again.",
         false => "Write both down, keep them apart, then run `ourspace phrases --written`.",
     };
-    let value = json!({ "pending": !arguments.written, "recovery": *own, "successor": *successor });
+    let value = Answer {
+        pending: !arguments.written,
+        recovery: &own,
+        successor: &successor,
+    };
     context.output.answer(
         &value,
         format!(

@@ -7,7 +7,7 @@ use ourspace_daemon::{
     control::{Client, Request},
     setup_lock::SetupLock,
 };
-use serde_json::json;
+use serde::Serialize;
 
 use super::Outcome;
 use crate::{
@@ -22,6 +22,11 @@ Your posts are delivered only while the node runs. An installed service starts i
 Examples:
   ourspace stop")]
 pub(crate) struct Arguments {}
+
+#[derive(Serialize)]
+struct Answer {
+    stopped: bool,
+}
 
 pub(crate) fn run(context: &Context) -> Outcome {
     let home = &context.home;
@@ -42,6 +47,6 @@ pub(crate) fn run(context: &Context) -> Outcome {
     } else {
         "the node is not running"
     };
-    context.output.done(&json!({ "stopped": stopped }), text)?;
+    context.output.done(&Answer { stopped }, text)?;
     Ok(ExitCode::SUCCESS)
 }

@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
 use ourspace_node::{access::Channel, api::VaultState};
-use serde_json::json;
+use ourspace_web::responses::Vault;
 
 use super::Outcome;
 use crate::cli::{context::Context, password::PasswordArgs};
@@ -50,6 +50,6 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         VaultState::Off => "off: only a backup or another device brings back your friends",
         _ => "not set up: run `ourspace vault on` on a device that has the account key",
     };
-    context.output.answer(&json!({ "state": state }), text)?;
+    context.output.answer(&Vault { state }, text)?;
     Ok(ExitCode::SUCCESS)
 }

@@ -15,6 +15,7 @@ use ourspace_node::{
     messages::{ChatState, MessageError, MessageId, ToxState, ToxStatus},
 };
 use ourspace_protocol::tox::Peer;
+use ourspace_web::responses::CurrentCall;
 use serde_json::json;
 
 use super::Outcome;
@@ -242,9 +243,8 @@ fn call(context: &Context, node: &Node, hang_up: bool) -> Result<(), Failure> {
         node.daemon().hang_up()?;
     }
     let call = node.daemon().chat_status().call;
-    context
-        .output
-        .answer(&json!({ "call": call }), format::call(call.as_ref()))?;
+    let text = format::call(call.as_ref());
+    context.output.answer(&CurrentCall { call }, text)?;
     Ok(())
 }
 
