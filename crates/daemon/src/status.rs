@@ -3,6 +3,7 @@
 use ourspace_node::{connectivity::Connectivity, network::ResolverKind};
 use ourspace_p2p::Status;
 use ourspace_protocol::{account::Account, time::Millis};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -39,29 +40,32 @@ pub struct NetworkView {
 }
 
 /// Encrypted bytes transferred over relayed connections since startup.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct RelayedView {
+    /// Bytes received.
     pub bytes_in: u64,
+    /// Bytes sent.
     pub bytes_out: u64,
 }
 
 /// A connected node.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct PeerView {
     /// The peer ID.
     pub peer: String,
-    /// The connection's address.
+    /// The connection's address (multiaddr).
     pub address: String,
-    /// The peer's agent string.
+    /// The software that the peer reports.
     pub agent: String,
-    /// Whether the connection is relayed.
+    /// Whether the connection goes through a relay.
     pub relayed: bool,
-    /// Whether a relayed connection was upgraded to a direct one.
+    /// Whether the connection was upgraded from relayed to direct by hole punching.
     pub punched: bool,
     /// Whether the peer speaks the OurSpace protocol.
     pub ourspace: bool,
     /// Number of public follows in common.
     pub overlap: usize,
+    /// Round-trip time in milliseconds; null until measured.
     pub round_trip_ms: Option<f64>,
 }
 
@@ -102,16 +106,17 @@ impl NetworkView {
 }
 
 /// A step of a lookup.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct LookupStepView {
     /// `found`, `refused` or `ended`.
+    #[schemars(extend("enum" = ["found", "refused", "ended"]))]
     pub step: String,
-    /// The resolver's name.
+    /// The source: `local`, `swarm`, `dht`, `http` or `gittorrent`.
     pub source: String,
     /// The responding peer or host.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<String>,
-    /// Time since the lookup started.
+    /// Time since the lookup started, in milliseconds.
     pub elapsed_ms: f64,
     /// The reason for a rejection.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -122,15 +127,18 @@ pub struct LookupStepView {
 }
 
 /// Summary of a signed record.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct RecordView {
+    /// The record's account (EIP-55).
     pub account: Account,
-    /// When it was signed.
+    /// When it was signed (Unix milliseconds).
     pub timestamp: Millis,
-    /// Root of the feed.
+    /// Root of the feed (CIDv1, base32).
+    #[schemars(with = "ourspace_protocol::dag::Cid")]
     pub root: String,
-    /// Where the feed can be downloaded.
+    /// Other locations where the feed is available.
     pub locations: Vec<String>,
+    /// The address that signed it.
     pub signer: Account,
 }
 

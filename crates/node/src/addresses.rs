@@ -1,10 +1,13 @@
 //! The addresses of a feed on each transport.
 
 use ourspace_protocol::{dag::Cid, gittorrent, onion::Onion};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// A network that carries feeds.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(rename_all = "lowercase")]
 pub enum Network {
     /// IPFS, where the address is that of one version.
@@ -31,11 +34,11 @@ impl Network {
 }
 
 /// Where a feed can be read.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct FeedAddress {
     /// The network.
     pub transport: Network,
-    /// A URL.
+    /// A URL. The IPFS one is that of the current version.
     pub address: String,
 }
 

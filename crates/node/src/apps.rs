@@ -4,6 +4,7 @@
 use data_encoding::{BASE64URL_NOPAD, HEXLOWER};
 use ourspace_protocol::{feed::clean, hash::sha256, time::Millis};
 use ourspace_store::StoreError;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use url::Url;
 
@@ -47,7 +48,7 @@ pub(crate) fn invalid(why: &'static str) -> AppError {
 }
 
 /// The settings of the Mastodon API.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
 pub struct ServerSettings {
     /// Whether it is switched on. `run --mastodon-port` starts it regardless.
@@ -58,7 +59,7 @@ pub struct ServerSettings {
 }
 
 /// What the running node has made of the settings.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Listener {
     /// Its address on this computer, while it listens.
@@ -70,7 +71,7 @@ pub struct Listener {
 }
 
 /// The state of the Mastodon API.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct ServerView {
     /// Its settings.
@@ -142,7 +143,7 @@ pub struct OAuthParams {
 }
 
 /// The user's answer to an app.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct Consent {

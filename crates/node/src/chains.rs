@@ -10,6 +10,7 @@ use ourspace_protocol::{
     seams::{ChainError, Endpoint, Token},
 };
 use ourspace_store::{Reader, StoreError};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -75,13 +76,13 @@ pub struct Chain {
 }
 
 /// A network as JSON. It leaves out the endpoint's path, which may be an API key.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct ChainView {
     /// What the user calls it.
     pub name: String,
     /// Its chain ID.
     pub chain_id: u64,
-    /// The host of its RPC endpoint.
+    /// The host of its RPC endpoint. The path is left out, because it may be an API key.
     pub rpc_host: String,
     /// The symbol of its native currency.
     pub currency: String,

@@ -6,12 +6,13 @@ use ourspace_protocol::{
     seams::is_public,
     time::Millis,
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{discovery::Search, follows::FollowedView, gittorrent::GitTorrentView, tor::TorView};
 
 /// How a running node reaches others and is reached.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Connectivity {
     /// How others reach it.
     pub reach: Reach,
@@ -30,7 +31,7 @@ pub struct Connectivity {
     /// GitTorrent.
     #[serde(default)]
     pub gittorrent: GitTorrentView,
-    /// Everybody that it contacts with its current options.
+    /// All third parties that the node contacts with its current options.
     pub third_parties: Vec<ThirdParty>,
     /// Followed accounts that are being searched for.
     pub searches: Vec<Search>,
@@ -39,7 +40,7 @@ pub struct Connectivity {
 }
 
 /// How others reach a node.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Reach {
     /// No node runs.
@@ -70,19 +71,19 @@ impl Reach {
 }
 
 /// Membership in a public DHT.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Dht {
     /// Whether the node has joined.
     pub state: DhtState,
     /// Why bootstrap peers failed.
     pub errors: Vec<String>,
-    /// When the own account was last announced there.
+    /// When your account was last announced there (Unix milliseconds).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub announced: Option<Millis>,
 }
 
 /// Whether a node has joined a DHT.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum DhtState {
     /// It is switched off.
@@ -99,7 +100,7 @@ pub enum DhtState {
 }
 
 /// A host or service that a node contacts.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ThirdParty {
     /// Their role.
     pub kind: Party,
@@ -108,7 +109,7 @@ pub struct ThirdParty {
 }
 
 /// The roles of third parties.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Party {
     /// Bootstrap peers of IPFS.
@@ -140,9 +141,10 @@ pub enum Party {
 }
 
 /// A link to give to a friend.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Invite {
-    /// The account, and the node's best addresses.
+    /// The account address, up to four network addresses of its node, and its onion address while
+    /// Tor is on.
     pub link: String,
     /// How those addresses reach the node.
     pub reach: Reach,
@@ -183,7 +185,7 @@ impl Invite {
 }
 
 /// A followed account, with what the running node knows about reaching it.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct FollowStatus {
     /// The follow.
     #[serde(flatten)]
@@ -191,7 +193,8 @@ pub struct FollowStatus {
     /// The search for it, while no mirror is connected.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub search: Option<Search>,
-    /// Whether its media waits for a connection without a relay's data limit.
+    /// True while its media is waiting for a connection without a relay's data limit; otherwise
+    /// absent.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub media_waiting: bool,
 }

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use ourspace_e2ee::message::Approval;
 use ourspace_protocol::{account::Account, grant::Grant, heads::Heads, time::Millis};
 use ourspace_store::{CarrierState, Private, StoreError, Writer};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{alerts, stale, vault};
@@ -23,7 +24,9 @@ const MAX_ENTRIES: usize = 256;
 type Times = (Millis, Option<Millis>);
 
 /// Whether a device gets the user's messages.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum DeviceApproval {

@@ -8,6 +8,7 @@ use ourspace_protocol::{
     },
 };
 use ourspace_store::StoreError;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{moderation::words, publish::PublishError, read::ReadError};
@@ -47,7 +48,7 @@ impl From<StoreError> for FeedError {
 }
 
 /// A kind of attachment.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum MediaKind {
@@ -64,7 +65,7 @@ pub enum MediaKind {
 }
 
 /// The order of a feed.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum Order {
@@ -78,19 +79,24 @@ pub enum Order {
 }
 
 /// Which posts a feed has. A post has to meet every condition that is set.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
 pub struct Rule {
     /// Any of `following`, `friends`, `list:NAME` and addresses. Empty means `following`.
+    #[schemars(length(max = 32))]
     pub sources: Vec<String>,
     /// Words or phrases. A post needs one of these or of the tags.
+    #[schemars(length(max = 32))]
     pub words: Vec<String>,
     /// Hashtags, without `#`.
+    #[schemars(length(max = 32))]
     pub tags: Vec<String>,
     /// Words or phrases that a post must not have.
+    #[schemars(length(max = 32))]
     pub without: Vec<String>,
     /// Languages, such as `de`.
+    #[schemars(length(max = 32))]
     pub languages: Vec<String>,
     /// The attachment that a post needs.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -104,7 +110,7 @@ pub struct Rule {
 }
 
 /// A custom feed.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Feed {
     /// Its name.
@@ -118,13 +124,14 @@ pub struct Feed {
 }
 
 /// A new feed, or a change to one. Omitted fields are unchanged.
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct FeedChange {
     /// Its rule.
     pub rule: Option<Rule>,
     /// Instead of a rule, the links of up to 1,000 posts, best first.
+    #[schemars(length(max = 1000))]
     pub items: Option<Vec<Target>>,
     /// Whether it is a tab of the timeline.
     pub pinned: Option<bool>,

@@ -13,6 +13,7 @@ use ourspace_protocol::{
     time::{Millis, rfc3339},
 };
 use ourspace_store::{Feed, Follow, Private, Reader, StoreError, Writer};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::{
@@ -72,9 +73,9 @@ pub struct AccountOptions<'w> {
 }
 
 /// A follow, formatted for display.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct FollowedView {
-    /// The followed account.
+    /// The followed account (EIP-55).
     pub account: Account,
     /// Its display name; may be empty.
     pub display_name: String,
@@ -83,18 +84,19 @@ pub struct FollowedView {
     pub title: Option<String>,
     /// Whether the follow is hidden from others.
     pub quiet: bool,
-    /// Whether media downloads are skipped.
+    /// Whether the follow is text only (no media is downloaded).
     pub text_only: bool,
     /// Whether its data is exempt from eviction.
     pub pinned: bool,
     /// Media quota in bytes; absent if the node's default applies.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub quota: Option<u64>,
-    /// Size of its stored media.
+    /// Bytes of media mirrored for the account.
     pub media_bytes: u64,
     /// Whether a complete version of the feed's text is stored.
     pub mirrored: bool,
     /// Start of the follow (RFC 3339).
+    #[schemars(extend("format" = "date-time"))]
     pub since: String,
 }
 

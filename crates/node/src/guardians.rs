@@ -13,6 +13,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Reader, StoreError};
 use ourspace_wallet::{Mnemonic, MnemonicError, successor::Successor};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -96,7 +97,7 @@ struct Chosen {
 }
 
 /// The user's guardians, and the friends whom they guard (`spec/schemas/guardians.json`).
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Guardians {
     /// How many codes recover the account; `None` without guardians.
@@ -108,12 +109,12 @@ pub struct Guardians {
 }
 
 /// One of the user's guardians.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Guardian {
     /// Their account.
     pub account: Account,
-    /// Their name; may be empty.
+    /// The name that they give themselves; may be empty.
     pub display_name: String,
     /// Whether they have confirmed that they have their share.
     pub stored: bool,
@@ -122,24 +123,26 @@ pub struct Guardian {
 }
 
 /// A friend whose share the user holds.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Guarding {
     /// Their account.
     pub account: Account,
-    /// Their name; may be empty.
+    /// The name that they give themselves; may be empty.
     pub display_name: String,
     /// When a release that the user has started shows the codes (RFC 3339).
+    #[schemars(extend("format" = "date-time"))]
     pub release_after: Option<String>,
 }
 
 /// The result of a release (`spec/schemas/guardians-release.json`).
-#[derive(Clone, PartialEq, Eq, Serialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Release {
     /// The friend.
     pub account: Account,
     /// When the codes are shown (RFC 3339).
+    #[schemars(extend("format" = "date-time"))]
     pub release_after: String,
     /// The recovery codes, newest first; empty until then.
     pub codes: Vec<String>,

@@ -8,6 +8,7 @@ use ourspace_protocol::{
     },
     time::{MAX_MILLIS, Millis},
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::markdown_source::escape;
@@ -53,7 +54,7 @@ pub struct Poll {
 }
 
 /// A poll with the votes that this node knows of.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct PollView {
     /// The options, in order.
@@ -70,7 +71,7 @@ pub struct PollView {
 }
 
 /// An option of a poll.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct OptionView {
     /// Its plain text.

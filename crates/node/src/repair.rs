@@ -11,6 +11,7 @@ use ourspace_platform::fs::{create_private_dir, rename, sync_dir, sync_file};
 use ourspace_protocol::{account::Account, dag::Cid, time::Millis};
 use ourspace_store::{Salvage, Store, StoreError};
 use ourspace_wallet::{KeystoreError, keystore};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::{
@@ -35,7 +36,7 @@ const REPLACED: [&str; 5] = [
 ];
 
 /// What a repair did (`spec/schemas/repair.json`).
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Repaired {
     /// What became of the database.
@@ -44,7 +45,7 @@ pub struct Repaired {
     pub damaged_tables: Vec<String>,
     /// The number of stored files that were checked.
     pub files: u64,
-    /// The damaged ones, which are fetched again.
+    /// The CIDs of the damaged files, which are fetched again.
     pub damaged_files: Vec<Cid>,
     /// Whether dates from a clock that was ahead were corrected.
     pub redated: bool,
@@ -53,7 +54,7 @@ pub struct Repaired {
 }
 
 /// What became of the database.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum Database {

@@ -8,12 +8,13 @@ use ourspace_protocol::{
     feed::model::{Item, Kind, Target},
 };
 use ourspace_store::{Reader, StoreError};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub(crate) const FIELD: &str = "replies";
 
 /// Who may reply, besides the thread's author.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum ReplyPolicy {

@@ -11,6 +11,7 @@ use ourspace_protocol::{
         model::{Item, ItemId, Labels},
     },
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::compose::Draft;
@@ -24,7 +25,7 @@ pub const MAX_MEMBERS: usize = 100;
 const NAME_BYTES: usize = 100;
 
 /// A starter pack.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct StarterPack {
     /// Its author.
     pub account: Account,
@@ -41,7 +42,7 @@ pub struct StarterPack {
 }
 
 /// An account in a starter pack.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Member {
     /// The account.
     pub account: Account,

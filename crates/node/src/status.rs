@@ -9,6 +9,7 @@ use ourspace_protocol::{
     limits,
     time::{Millis, rfc3339},
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::{
@@ -21,9 +22,9 @@ use crate::{
 };
 
 /// Status of a data directory.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Status {
-    /// The local account.
+    /// The account address (EIP-55).
     pub account: Account,
     /// The version of the program.
     pub version: &'static str,
@@ -47,15 +48,15 @@ pub struct Status {
 }
 
 /// Item counts and disk usage.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Holdings {
     /// Posts, replies, reposts, quotes.
     pub posts: u64,
     /// Likes and votes.
     pub reactions: u64,
-    /// Deletion markers.
+    /// Markers left by deleted items.
     pub tombstones: u64,
-    /// Number of stored media files.
+    /// Stored media files; each size of an image counts as one file.
     pub media_files: u64,
     /// Total size of the media files.
     pub media_bytes: u64,
@@ -64,7 +65,7 @@ pub struct Holdings {
 }
 
 /// Whether this device may sign.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum GrantState {
     /// The grant is valid.
@@ -82,7 +83,7 @@ pub enum GrantState {
 }
 
 /// This device's authorization.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct GrantStatus {
     /// Whether this device may sign.
     pub state: GrantState,
@@ -91,6 +92,7 @@ pub struct GrantStatus {
     pub device: Option<Account>,
     /// Expiry of the grant (RFC 3339), if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "date-time"))]
     pub expires: Option<String>,
 }
 

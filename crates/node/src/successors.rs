@@ -10,6 +10,7 @@ use ourspace_protocol::{account::Account, notice::FOLLOW, time::Millis, tox::Pee
 use ourspace_store::{
     Commitment, CommitmentOrigin, Contact, ContactState, Private, Reader, StoreError, Writer,
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{alerts, home::Home, read::ReadError};
@@ -29,7 +30,7 @@ const MAX_CHAIN: usize = 8;
 const SETTLED: Millis = 30 * 24 * 3_600_000;
 
 /// The state of a move.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum MoveState {

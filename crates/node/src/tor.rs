@@ -4,6 +4,7 @@
 
 use ourspace_protocol::{account::Account, onion::Onion, seams::TorStatus, time::Millis};
 use ourspace_store::{StoreError, Writer};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -37,17 +38,18 @@ pub enum TorError {
 }
 
 /// `spec/schemas/tor.json`.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TorView {
     /// The Tor client.
     #[serde(flatten)]
     pub status: TorStatus,
-    /// Whether the home sends nothing outside Tor.
+    /// Whether this data directory sends nothing outside Tor.
     pub only: bool,
-    /// Whether Tor starts with the node.
+    /// Whether Tor starts with the node. `run --tor` does not change it.
     pub enabled: bool,
     /// The URL of the feed's onion service.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "uri"))]
     pub url: Option<String>,
     /// Whether a running Tor-only node is connected to no other OurSpace node.
     pub waiting: bool,

@@ -5,6 +5,7 @@ use ourspace_e2ee::{Invalid, Key, vault};
 use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
 use ourspace_store::{CarrierState, Private, StoreError, Writer};
 use ourspace_wallet::SecretKey;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::alerts;
@@ -17,7 +18,7 @@ const SEEN: &str = "vault.seen";
 const PAYLOAD: &str = "vault.payload";
 
 /// Whether the recovery phrase brings back friends and preferences.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum VaultState {

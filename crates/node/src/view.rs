@@ -19,27 +19,32 @@ use ourspace_protocol::{
     },
     time::{Millis, rfc3339},
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 
 /// An item.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ItemView {
-    /// The author.
+    /// The account whose feed they were in (EIP-55).
     pub account: Account,
     /// The ID within the author's feed.
     pub id: ItemId,
     /// The global identifier: `ourspace:ACCOUNT/ID`.
+    #[schemars(pattern("^ourspace:0x[0-9a-fA-F]{40}/[a-z2-7]{16}$"))]
     pub uri: String,
     /// The path of its page in the feed's tree.
+    #[schemars(pattern("^posts/[a-z2-7]{16}/$"))]
     pub url: String,
     /// `post`, `reply`, `repost`, `quote`, `like`, `vote`.
+    #[schemars(extend("enum" = ["post", "reply", "repost", "quote", "like", "vote"]))]
     pub kind: &'static str,
     /// When it was published (RFC 3339).
+    #[schemars(extend("format" = "date-time"))]
     pub date: String,
     /// The item's content.
     #[serde(flatten)]
     pub content: ContentView,
-    /// The item or page that it refers to.
+    /// The target of a reply, repost, quote, like or vote.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub about: Option<AboutView>,
     /// The original URL of an imported item.
@@ -48,34 +53,39 @@ pub struct ItemView {
 }
 
 /// An item's content.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ContentView {
     /// Time of the last edit (RFC 3339), if any.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "date-time"))]
     pub edited: Option<String>,
     /// A headline.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub title: Option<String>,
-    /// The Markdown source.
+    /// The source text, in Markdown; may be empty.
     pub content_text: String,
-    /// The item as sanitized HTML.
+    /// The item as sanitized HTML, as in the feed's feed.json, including its content warning,
+    /// target and attachments. Paths are relative to the tree's root.
     pub content_html: String,
     /// Language of the text (BCP 47).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub language: Option<String>,
-    /// Tags without `#`.
+    /// Tags in the author's order.
+    #[schemars(length(max = 64))]
     pub tags: Vec<String>,
     /// Content warning.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub warning: Option<String>,
-    /// Mentioned accounts.
+    /// Accounts mentioned in the item.
+    #[schemars(length(max = 64))]
     pub mentions: Vec<Account>,
-    /// Images, audio and video.
+    /// Images, audio and video, in order.
+    #[schemars(length(max = 32))]
     pub attachments: Vec<AttachmentView>,
 }
 
 /// An item's reference to another item or a web page.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct AboutView {
     /// The item or web page.
     pub target: Target,
@@ -88,37 +98,41 @@ pub struct AboutView {
 }
 
 /// A file of a feed.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct FileView {
     /// Its path in the feed's tree.
+    #[schemars(pattern(r"^media/\d{4}/\d\d/[a-z2-7]+\.[a-z0-9]{1,5}$"))]
     pub url: String,
-    /// Media type.
+    /// Media type (RFC 6838), detected from the content.
     pub mime_type: String,
     /// File size.
     pub size_in_bytes: u64,
     /// Width in pixels.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1))]
     pub width: Option<u32>,
     /// Height in pixels.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1))]
     pub height: Option<u32>,
 }
 
 /// A media attachment.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct AttachmentView {
     /// The file that is shown or played.
     #[serde(flatten)]
     pub file: FileView,
     /// Alt text; may be empty.
     pub alt: String,
-    /// A title.
+    /// A title, such as the name of a song.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub title: Option<String>,
     /// Duration of audio or video in whole seconds, at least 1.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1))]
     pub duration_in_seconds: Option<u64>,
-    /// A tiny placeholder image, in base64.
+    /// A tiny placeholder image (ThumbHash, base64).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub thumbhash: Option<String>,
     /// Smaller sizes of an image, smallest first.
@@ -133,9 +147,9 @@ pub struct AttachmentView {
 }
 
 /// A profile.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ProfileView {
-    /// The profile's account.
+    /// The profile's account (EIP-55).
     pub account: Account,
     /// The feed's root; absent before anything was published.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -148,19 +162,21 @@ pub struct ProfileView {
     #[serde(flatten)]
     pub pictures: PicturesView,
     /// Links to the user's other sites.
+    #[schemars(length(max = 32))]
     pub links: Vec<Link>,
     /// Contact details.
     #[serde(flatten)]
     pub contact: ContactView,
-    /// The locations in the feed's records; local account only.
+    /// Other locations of the feed, according to its signed records; absent if there are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 6))]
     pub places: Vec<String>,
-    /// Public follows.
+    /// The account's public follows.
     pub follows: Vec<FollowView>,
 }
 
 /// A profile's images.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct PicturesView {
     /// A small square image.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -171,32 +187,36 @@ pub struct PicturesView {
 }
 
 /// A profile's contact details and claimed names.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ContactView {
     /// Tox ID.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(pattern("^[0-9A-F]{76}$"))]
     pub tox: Option<String>,
     /// E-mail address.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub email: Option<String>,
-    /// Additional payment addresses; unverified.
+    /// Payment addresses other than the account address; not verified.
+    #[schemars(length(max = 32))]
     pub payments: Vec<Payment>,
     /// Domain and ENS names that the feed claims.
+    #[schemars(length(max = 32))]
     pub names: Vec<String>,
-    /// The feed's primary language.
+    /// The main language of the posts (BCP 47).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub language: Option<String>,
 }
 
 /// A public follow.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct FollowView {
-    /// An account or a web feed URL.
+    /// An account address (EIP-55) or a web feed's URL.
     pub who: Followee,
     /// The follower's name for it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub title: Option<String>,
     /// Time of the follow or its last rename (RFC 3339).
+    #[schemars(extend("format" = "date-time"))]
     pub date: String,
 }
 

@@ -3,10 +3,11 @@
 use std::fmt;
 
 use ourspace_protocol::{account::Account, name::Name};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// A reason to look twice.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Warning {
     /// The account has moved, so its key is probably lost or stolen.

@@ -8,6 +8,7 @@ use std::{
 use clap::error::ErrorKind;
 use ourspace_daemon::error::Describe as _;
 use ourspace_node::{api::FollowsError, item_ref::WhichError, webfeeds::WebFeedError};
+use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::json;
 
@@ -27,9 +28,12 @@ pub(crate) enum Failure {
     Hangup,
 }
 
-#[derive(Serialize)]
-struct ErrorOutput {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct ErrorOutput {
+    /// What went wrong and what to do.
     error: String,
+    /// The exit code: 1 if refused or failed, 2 for a usage error.
+    #[schemars(extend("enum" = [1, 2]))]
     code: u8,
 }
 

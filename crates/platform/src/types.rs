@@ -2,6 +2,7 @@
 
 use std::{fs::File, io};
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The kind of entry at a path.
@@ -46,9 +47,10 @@ pub enum AutostartError {
 }
 
 /// `spec/schemas/service.json`.
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default, Serialize, JsonSchema)]
 pub struct ServiceView {
     /// `systemd`, `launchd` or `windows`; `None` if there is none.
+    #[schemars(extend("enum" = ["systemd", "launchd", "windows", null]))]
     pub manager: Option<&'static str>,
     /// Whether the node starts at login.
     pub installed: bool,

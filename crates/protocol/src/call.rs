@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 const HEADER: usize = 8;
@@ -14,7 +15,7 @@ const RATES: [u32; 5] = [8_000, 12_000, 16_000, 24_000, 48_000];
 pub const MAX_FRAME: usize = HEADER + MAX_PIXELS * 3 / 2;
 
 /// What one side of a call sends.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Tracks {
     /// Whether its microphone is on.
     pub audio: bool,
@@ -23,7 +24,7 @@ pub struct Tracks {
 }
 
 /// The most video that a client should send.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Quality {
     /// The pixels of the longer side.
     pub size: u16,

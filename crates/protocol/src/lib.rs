@@ -26,6 +26,7 @@ pub mod grant;
 pub mod hash;
 pub mod heads;
 pub mod host;
+mod json_schema;
 pub mod limits;
 pub mod link;
 pub mod machine;

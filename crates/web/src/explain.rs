@@ -12,6 +12,7 @@ use ourspace_protocol::{
     seams::{TorProblem, TorState, TorStatus},
     time::Millis,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::i18n::Locale;
@@ -20,7 +21,7 @@ use crate::i18n::Locale;
 const PENDING: usize = 10;
 
 /// One check and its result.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct Finding {
     /// What was checked.
     pub what: &'static str,

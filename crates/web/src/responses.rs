@@ -3,63 +3,73 @@
 use std::collections::BTreeSet;
 
 use ourspace_node::{
-    api::{Lists, MuteRule, NamedInvite},
+    api::{Lists, MuteRule, NamedInvite, VaultState},
     connectivity::FollowStatus,
     foreign::PersonView,
     messages::CallView,
     site::KeptExport,
-    vault::VaultState,
     webfeeds::WebFeedView,
 };
 use ourspace_protocol::account::Account;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct CurrentCall {
+    /// The current or last call since the node started.
     pub call: Option<CallView>,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct ExportFolder {
+    /// The folder and its options; null if there is none.
     pub kept: Option<KeptExport>,
+    /// After an export: what a web host or a podcast directory may refuse.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub warnings: Option<Vec<String>>,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct Follows {
+    /// Accounts, by address.
     pub accounts: Vec<FollowStatus>,
+    /// Web feeds.
     pub feeds: Vec<WebFeedView>,
+    /// The people you follow on other networks; absent if there are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub elsewhere: Vec<PersonView>,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct Invitation<'a> {
     #[serde(flatten)]
     pub invite: &'a NamedInvite,
+    /// An invitation in English, with your name and the link.
     pub text: &'a str,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct Mutes<'a> {
     pub muted: &'a [MuteRule],
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct PackFollowed<'a> {
+    /// The new follows.
     pub followed: &'a [Account],
 }
 
 /// A list and its members. Saving one with no members deletes it.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PeopleList {
+    /// 1 to 40 characters.
     pub name: String,
+    /// At most 100.
     pub accounts: BTreeSet<Account>,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct PeopleLists {
     lists: Vec<PeopleList>,
 }
@@ -75,12 +85,14 @@ impl From<Lists> for PeopleLists {
     }
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct PhraseStatus {
+    /// Whether they are yet to be written down. Show no receive code then.
     pub pending: bool,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct Vault {
+    /// `not_set_up`: the account key has to be unlocked once to turn it on.
     pub state: VaultState,
 }

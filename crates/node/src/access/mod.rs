@@ -12,6 +12,7 @@ use std::{fmt, io};
 use ourspace_protocol::{seams::TorStatus, time::Millis};
 use ourspace_store::StoreError;
 use ourspace_wallet::{KeystoreError, strength::MIN_CHARS};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use state::{Switches, folder, login_of, save, sign_out_all, switches};
@@ -22,7 +23,9 @@ pub const PAIRING_LIFETIME: Millis = 10 * 60 * 1000;
 pub const LOGIN_LIFETIME: Millis = 365 * 24 * 60 * 60 * 1000;
 
 /// How a browser reaches the app.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(rename_all = "lowercase")]
 pub enum Channel {
     /// From this computer.
@@ -95,11 +98,11 @@ pub struct Browser {
 }
 
 /// An address at which a phone reaches the app.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Endpoint {
     /// The network that it is on.
     pub channel: Channel,
-    /// The origin, or in a [`Pairing`] the whole link.
+    /// The link. It is a secret.
     pub url: String,
     /// The SHA-256 fingerprint of the TLS certificate.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -113,11 +116,11 @@ impl fmt::Debug for Endpoint {
 }
 
 /// What a running node listens on for phones.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Listeners {
     /// The addresses, the most likely one first.
     pub endpoints: Vec<Endpoint>,
-    /// The state of the private onion service, while it is on.
+    /// The private onion service: `state`, `progress`, `problem` and `detail`, as in tor.json.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tor_status: Option<TorStatus>,
     /// Why a listener could not start.
@@ -126,7 +129,7 @@ pub struct Listeners {
 }
 
 /// `spec/schemas/phone.json`.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct PhoneView {
     /// Whether access from the local network is on.
     pub lan: bool,
@@ -151,7 +154,7 @@ impl PhoneView {
 }
 
 /// A signed-in browser.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct LoginView {
     /// Names it for revocation.
     pub id: String,
@@ -162,16 +165,18 @@ pub struct LoginView {
     /// Whether it used the password, and not a pairing code.
     pub by_password: bool,
     /// When it signed in (RFC 3339).
+    #[schemars(extend("format" = "date-time"))]
     pub created: String,
     /// Whether the computer no longer has the address at which it signed in.
     pub address_changed: bool,
 }
 
 /// `spec/schemas/pairing.json`: links of which one can be used, once, to sign in a browser.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct Pairing {
     /// One for each endpoint.
     pub links: Vec<Endpoint>,
     /// When they expire (RFC 3339).
+    #[schemars(extend("format" = "date-time"))]
     pub expires: String,
 }

@@ -12,6 +12,7 @@ use ourspace_protocol::{
 };
 use ourspace_protocol::{heads::Heads, limits::CLOCK_SKEW};
 use ourspace_wallet::fingerprint::fingerprint;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::{
@@ -23,7 +24,7 @@ use crate::{
 };
 
 /// Where the account's key is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum WalletPlace {
     /// In the local password-protected keystore.
@@ -33,11 +34,13 @@ pub enum WalletPlace {
 }
 
 /// A grant, formatted for display.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct GrantView {
     /// Issue time (RFC 3339).
+    #[schemars(extend("format" = "date-time"))]
     pub issued: String,
     /// Expiry time (RFC 3339).
+    #[schemars(extend("format" = "date-time"))]
     pub expires: String,
     /// The account's epoch.
     pub epoch: u64,
@@ -59,13 +62,14 @@ impl GrantView {
 }
 
 /// A summary of the local account and device.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Whoami {
-    /// The account.
+    /// The account address (EIP-55).
     pub account: Account,
     /// The account as a DID.
+    #[schemars(pattern("^did:pkh:eip155:1:0x[0-9A-Fa-f]{40}$"))]
     pub did: String,
-    /// The address encoded as six words.
+    /// Six verification words derived from the address, for reading aloud.
     pub fingerprint: String,
     /// This machine's device key.
     pub device: Account,
@@ -73,9 +77,10 @@ pub struct Whoami {
     pub wallet: WalletPlace,
     /// This device's authorization to publish.
     pub grant: GrantView,
-    /// Root of the newest feed version, if any.
+    /// Root of the feed's newest version (CIDv1, base32); null if there is none yet.
+    #[schemars(with = "Option<ourspace_protocol::dag::Cid>")]
     pub root: Option<String>,
-    /// Timestamp of the newest record.
+    /// When that version was signed (Unix milliseconds).
     pub timestamp: Option<Millis>,
 }
 

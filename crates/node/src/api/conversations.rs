@@ -5,6 +5,7 @@ use std::io::{Read, Seek};
 use ourspace_e2ee::details::{Details, Event, MAX_TIMER};
 use ourspace_protocol::tox::Peer;
 use ourspace_store::{MessageBody, Private, Stage, StoredMessage, Writer};
+use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{Addressee, FileOptions, Node, Snapshot};
@@ -31,7 +32,7 @@ pub enum MessageChange {
 }
 
 /// New settings of a conversation. `None` keeps one as it is.
-#[derive(Clone, Default, Deserialize)]
+#[derive(Clone, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct ConversationChange {

@@ -5,6 +5,7 @@ use ourspace_protocol::{
     feed::model::{Item, ItemId, Kind, Target},
 };
 use ourspace_store::Hit;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{Notification, PostView, Snapshot, Thread};
@@ -17,7 +18,7 @@ use crate::{
 };
 
 /// An item with its extensions.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct PostDetails {
     /// The item.
@@ -26,7 +27,7 @@ pub struct PostDetails {
     /// Its text, without the options of its poll.
     #[serde(skip)]
     pub text: String,
-    /// Its poll.
+    /// Its poll, with the votes that this node knows of.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub poll: Option<PollView>,
     /// Who may reply, unless everyone may.
@@ -39,7 +40,7 @@ pub struct PostDetails {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub article: Option<Article>,
 
-    /// Its author.
+    /// Its author. This and the next three fields are absent in previews.
     pub author: Author,
     /// The responses that this node knows of.
     pub counts: Counts,
@@ -51,7 +52,7 @@ pub struct PostDetails {
 }
 
 /// The author of an item.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Author {
     /// The account.
@@ -67,7 +68,7 @@ pub struct Author {
 }
 
 /// The numbers of responses to an item.
-#[derive(Clone, Copy, Debug, Serialize)]
+#[derive(Clone, Copy, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Counts {
     /// Direct replies.
@@ -79,7 +80,7 @@ pub struct Counts {
 }
 
 /// The user's reactions to an item.
-#[derive(Clone, Copy, Debug, Serialize)]
+#[derive(Clone, Copy, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct OwnReactions {
     /// The ID of their like. Delete that item to undo it.
@@ -93,34 +94,35 @@ pub struct OwnReactions {
 }
 
 /// A [`Thread`] with the details of its items.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct ThreadDetails {
-    /// Its first post.
+    /// The thread's first item.
     root: Target,
     /// That post, if it is stored.
     #[serde(skip_serializing_if = "Option::is_none")]
     item: Option<PostDetails>,
-    /// The replies, each below its parent.
+    /// Replies, each after its parent: accounts close to the thread's author first, then by date.
     replies: Vec<ReplyDetails>,
 }
 
 /// A reply in a thread.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct ReplyDetails {
     /// Its depth: 1 for a reply to the first post.
+    #[schemars(range(min = 1))]
     depth: usize,
-    /// Whether its author is in the network of the thread's author.
+    /// Whether its author is within two hops of the public follows of the thread's author.
     near: bool,
     /// The reply.
     item: PostDetails,
 }
 
 /// A [`Notification`] with the details of its item.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct NotificationDetails {
     #[serde(flatten)]
     notification: Notification,
-    /// The sender's item.
+    /// The other account's item; a follow has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     item: Option<PostDetails>,
 }

@@ -3,6 +3,7 @@
 use std::{cell::Cell, fs::File, io::Seek as _};
 
 use ourspace_protocol::seams::WebAsk;
+use schemars::JsonSchema;
 use serde::Serialize;
 use url::Url;
 
@@ -21,18 +22,19 @@ const MAX_FAILED_DOWNLOADS: u32 = 10;
 const DOWNLOAD_BYTES: u64 = 500_000_000;
 
 /// The result of [`Node::import`].
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Imported {
     /// The counts and warnings.
     #[serde(flatten)]
     pub report: Report,
-    /// Whether the counts are of subscriptions rather than posts.
+    /// Present for an OPML file: `found`, `added` and `skipped` then count subscriptions, which are
+    /// followed quietly.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub subscriptions: bool,
 }
 
 /// The result of [`Node::import_with`].
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct ReviewedImport {
     /// The counts and warnings.

@@ -2,19 +2,21 @@
 
 use ourspace_protocol::{feed::model::Target, time::rfc3339};
 use ourspace_store::Muted;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::Snapshot;
 use crate::read::ReadError;
 
 /// A mute.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct MuteRule {
     /// What `what` is.
     pub kind: MuteKind,
-    /// An address, a word, or an item's link.
+    /// An account address, a word, or an item link (`ourspace:ACCOUNT/ID`) to the thread's first
+    /// item or to the post.
     pub what: String,
     /// When it ends (RFC 3339). Without it, the mute is permanent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -22,7 +24,7 @@ pub struct MuteRule {
 }
 
 /// What a mute hides.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum MuteKind {

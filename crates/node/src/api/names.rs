@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_protocol::{account::Account, feed::model::Profile, name::Name};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{node::Node, snapshot::Snapshot, target::Who};
@@ -22,26 +23,26 @@ use crate::{
 const MAX_MENTIONS: usize = 8;
 
 /// A profile with what this node has verified about it.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct NamedProfile {
     /// What the account says about itself.
     #[serde(flatten)]
     pub profile: ProfileView,
-    /// Its first name that points back to it.
+    /// The first claimed name that pointed back to the account when it was last checked.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub verified_name: Option<Name>,
-    /// Reasons to distrust it.
+    /// Reasons to distrust the account; absent if there are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<Warning>,
 }
 
 /// The invite link, with the name that works in its place.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct NamedInvite {
     /// The link. It has the address, which needs no DNS and cannot change hands.
     #[serde(flatten)]
     pub invite: Invite,
-    /// The user's verified name.
+    /// Your verified name, which works in place of the address.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<Name>,
 }

@@ -11,6 +11,7 @@ use ourspace_protocol::{
     time::{Millis, rfc3339},
 };
 use ourspace_store::{Cursor, PrivateNotice};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{
@@ -34,7 +35,7 @@ use crate::{
 const MAX_EXAMINED: usize = 1_000;
 
 /// A notification. That of a tip has the reason `like`, which is how older clients show it.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct Notification {
     /// The sender and the reason, which can also be `friend_request`, `friend_accept`, `contact` or
     /// that of a security alert.
@@ -42,6 +43,7 @@ pub struct Notification {
     pub view: NotificationView,
     /// The sender's item.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(skip)]
     pub item: Option<PostView>,
     /// The tip that the like claims or the `payment`, and whether it is confirmed.
     #[serde(skip_serializing_if = "Option::is_none")]

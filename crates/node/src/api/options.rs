@@ -1,5 +1,6 @@
 //! The app's preferences as one document, for the CLI and the HTTP API.
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -9,7 +10,7 @@ use super::{
 use crate::{compose::refusal, identity::IdentityError, publish::PublishError, read::ReadError};
 
 /// The preferences of this device.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Preferences {
     /// The language of the app; empty for the browser's.
@@ -21,15 +22,15 @@ pub struct Preferences {
 }
 
 /// New [`Preferences`]. Omitted ones are unchanged.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct PreferencesChange {
-    /// The language.
+    /// `ar`, `de`, `en` or `es`; empty for the browser's.
     pub language: Option<String>,
-    /// The theme.
+    /// `light` or `dark`; empty for the system's.
     pub theme: Option<String>,
-    /// All hidden reasons.
+    /// The reasons for which there are no notifications.
     pub hidden_notifications: Option<Vec<String>>,
 }
 

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use ourspace_protocol::{feed::clean, limits, payment::Tip, time::Millis};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{Node, Snapshot, Wake};
@@ -135,13 +136,13 @@ impl Node {
 }
 
 /// A payment with its sender's note.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct NotedPayment {
     /// The payment.
     #[serde(flatten)]
     pub payment: PaymentView,
-    /// The note of a received payment, once that is confirmed.
+    /// The sender's note, in the history, once a received payment is confirmed.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub note: String,
 }

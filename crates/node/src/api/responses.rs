@@ -14,6 +14,7 @@ use ourspace_protocol::{
     notice::Reason,
     time::{MAX_MILLIS, Millis, rfc3339},
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{Node, Snapshot, Subject};
@@ -47,7 +48,7 @@ pub enum VoteError {
 }
 
 /// The accounts that are known to have reacted to a post, newest first.
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Reactors {
     /// Those who liked it.
@@ -59,7 +60,7 @@ pub struct Reactors {
 }
 
 /// An account and its reaction.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Reactor {
     /// The account.

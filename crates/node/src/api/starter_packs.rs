@@ -1,6 +1,7 @@
 //! Sharing and following starter packs.
 
 use ourspace_protocol::{account::Account, feed::model::ItemId};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{daemon::Wake, follows::FollowsError, node::Node, snapshot::Snapshot};
@@ -41,7 +42,7 @@ pub enum PackError {
 }
 
 /// The result of sharing a starter pack.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct SharedPack {
     /// The pack.
     #[serde(flatten)]

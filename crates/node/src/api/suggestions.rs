@@ -1,6 +1,7 @@
 //! Suggestions of accounts to follow, and previews of them.
 
 use ourspace_protocol::{account::Account, feed::model::Followee};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{
@@ -24,7 +25,7 @@ const MAX_NAMED: usize = 3;
 const MAX_EXAMINED: usize = 500;
 
 /// The list that a suggestion is in.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum SuggestionGroup {
     /// Friends of the user's follows, and followers of the user.
@@ -34,7 +35,7 @@ pub enum SuggestionGroup {
 }
 
 /// An account to follow, with the reasons for it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct SuggestedAccount {
     /// The account.
     pub account: Account,
@@ -53,7 +54,7 @@ pub struct SuggestedAccount {
 }
 
 /// An account and its display name.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct NamedAccount {
     /// The account.
     pub account: Account,

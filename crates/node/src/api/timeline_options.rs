@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use ourspace_protocol::{account::Account, feed::clean};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{Node, Snapshot};
@@ -13,7 +14,7 @@ const MAX_HASHTAGS: usize = 100;
 const MAX_ACCOUNTS: usize = 1_000;
 
 /// The user's choices for the timeline.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
 pub struct TimelineOptions {
     /// The followed hashtags, in lower case and without `#`.

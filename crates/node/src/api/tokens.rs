@@ -5,6 +5,7 @@ use ourspace_protocol::{
     time::{Millis, rfc3339},
 };
 use ourspace_store::{StoreError, Writer};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::node::Node;
@@ -69,7 +70,7 @@ pub struct Token {
 ourspace_store::redacted_debug!(Token);
 
 /// An API token or an authorized app, without its hash.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct TokenView {
     /// Its ID.

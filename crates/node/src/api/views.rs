@@ -7,30 +7,36 @@ use ourspace_protocol::{
     feed::model::{ItemId, Target},
 };
 use ourspace_store::Hit;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::Snapshot;
 use crate::{foreign::Network, read::ReadError, view::ItemView};
 
 /// An item.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct PostView {
     /// The item. In JSON, one from another network also has that `network`.
     #[serde(flatten, serialize_with = "with_network")]
     #[schemars(with = "Labeled<'_>")]
     pub item: ItemView,
-    /// The [label](crate::friends::Audience::label) of its audience, unless it is public.
+    /// Present if the item is end-to-end encrypted: `friends`, the name of one of your groups, or
+    /// `group` for some of its author's friends. Such an item has no page at `url`. Another
+    /// network's post that is not public has `followers` or `mentioned`, and is not encrypted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub audience: Option<String>,
-    /// See [`Snapshot::awaits_relay`].
+    /// Present on your encrypted reply or like until the thread's author has passed it on to the
+    /// rest of the audience.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub awaits_relay: bool,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Labeled<'i> {
     #[serde(flatten)]
     item: &'i ItemView,
+    /// Present if the item is from another network. Its account is then a placeholder, and its
+    /// files have the size 0 and a nominal type.
     #[serde(skip_serializing_if = "Option::is_none")]
     network: Option<Network>,
 }

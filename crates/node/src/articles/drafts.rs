@@ -14,6 +14,7 @@ use ourspace_protocol::{
     time::{Millis, rfc3339},
 };
 use ourspace_store::{Private, StoreError, Writer};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -33,7 +34,7 @@ const MAX_BYTES: usize = 8 * limits::TEXT_BYTES;
 const MAX_IMAGES: usize = 2 * limits::ATTACHMENTS;
 
 /// What the author writes. Empty fields are unset.
-#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct Content {
@@ -57,10 +58,10 @@ pub struct Content {
 ourspace_store::redacted_debug!(Content);
 
 /// An unpublished article, or unpublished changes to one.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
 pub struct ArticleDraft {
-    /// Its ID.
+    /// The ID that the article has or will have.
     pub id: ItemId,
     /// When it was saved, in milliseconds. It rises with every change.
     pub revision: Millis,

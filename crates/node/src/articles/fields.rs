@@ -5,6 +5,7 @@ use ourspace_protocol::feed::{
     clean, markdown,
     model::{Item, Kind},
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use unicode_ident::is_xid_continue;
 
@@ -16,16 +17,16 @@ pub(super) const SUMMARY_BYTES: usize = 1_000;
 const EXCERPT_CHARS: usize = 200;
 
 /// What an article has besides a title and a text.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct Article {
-    /// Its name in URLs.
+    /// Empty to derive it from the title.
     pub slug: String,
     /// A summary in plain text.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub summary: String,
-    /// The path of the attachment that is its cover.
+    /// The name of an image of the draft, or the `url` of an attachment.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub cover: String,
 }

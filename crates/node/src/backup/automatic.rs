@@ -8,6 +8,7 @@ use std::{
 use ourspace_protocol::time::{Millis, rfc3339};
 use ourspace_store::{Reader, StoreError};
 use ourspace_wallet::backup::BackupKey;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{BackupError, check_password, write};
@@ -25,12 +26,12 @@ const RETRY: Millis = 600_000;
 const EXTENSION: &str = ".backup";
 
 /// Where automatic backups go, and how many stay.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
 pub struct ScheduleOptions {
     /// An existing folder outside the data directory, as an absolute path.
     pub folder: PathBuf,
-    /// How many are kept: 1 to [`MAX_KEEP`](Self::MAX_KEEP).
+    /// How many backups are kept.
     pub keep: usize,
     /// Whether they include media.
     pub media: bool,
@@ -92,12 +93,13 @@ struct Stored {
 }
 
 /// The state of backups (`spec/schemas/backups.json`).
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct BackupSchedule {
     /// The options; `None` while automatic backups are off.
     pub automatic: Option<ScheduleOptions>,
     /// When the last backup of any kind was made (RFC 3339).
+    #[schemars(extend("format" = "date-time"))]
     pub last: Option<String>,
     /// Why the last automatic one failed.
     pub problem: Option<String>,

@@ -2,6 +2,7 @@
 
 use ourspace_protocol::time::Millis;
 use ourspace_store::{BookEntry, OwnIdentifier, Private, StoreError, Writer};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{
@@ -17,7 +18,7 @@ pub const MAX_OWN_IDENTIFIERS: usize = 5;
 const LISTED: usize = 100;
 
 /// The result of an import.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ImportReport {
     /// The number of contacts that were imported.
     pub contacts: usize,
@@ -25,7 +26,7 @@ pub struct ImportReport {
     pub identifiers: usize,
     /// The number of values that were not imported.
     pub skipped: usize,
-    /// The first of those.
+    /// The first 100 skipped values.
     pub problems: Vec<Skipped>,
     /// The region in which numbers without a country code were read.
     #[serde(skip_serializing_if = "Option::is_none")]

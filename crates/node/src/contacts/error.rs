@@ -1,12 +1,13 @@
 //! The errors of contact discovery. None of them contains an identifier.
 
 use ourspace_store::StoreError;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::{home::HomeError, identity::IdentityError, read::ReadError};
 
 /// A text is not an email address or a phone number.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, thiserror::Error)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, thiserror::Error, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum IdentifierError {
     /// It looks like neither.

@@ -15,6 +15,7 @@ use ourspace_protocol::{
     time::{MAX_MILLIS, Millis},
 };
 use ourspace_store::{ContactTopic, Withdrawal};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::{
     sync::{Notify, oneshot},
@@ -44,7 +45,7 @@ const MIN_INTERVAL: Duration = Duration::from_secs(5);
 const ERROR_DELAY: Duration = Duration::from_secs(30);
 
 /// The condition of the background search.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum SearchState {
     /// The node is not running.

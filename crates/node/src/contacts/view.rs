@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_protocol::{account::Account, contact::has_expired, time::Millis};
 use ourspace_store::Reader;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{
@@ -14,7 +15,7 @@ use super::{
 use crate::read::{self, ReadError};
 
 /// An account that claims to be a contact. Nothing proves that it is.
-#[derive(Clone, PartialEq, Eq, Serialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ContactMatch {
     /// The account.
     pub account: Account,
@@ -24,7 +25,7 @@ pub struct ContactMatch {
     pub identifiers: Vec<String>,
     /// Whether the account has one of the user's identifiers in its address book.
     pub mutual: bool,
-    /// Whether another account claims one of the same identifiers.
+    /// Whether another account claims one of the same identifiers. Trust neither then.
     pub conflict: bool,
     /// Whether the user follows the account.
     pub following: bool,
@@ -33,16 +34,16 @@ pub struct ContactMatch {
 }
 
 /// A contact in the address book.
-#[derive(Clone, PartialEq, Eq, Serialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ContactView {
-    /// The name.
+    /// The contact's name, or else its first identifier.
     pub name: String,
-    /// Email addresses and phone numbers.
+    /// Email addresses in lower case, and phone numbers in E.164 form.
     pub identifiers: Vec<String>,
 }
 
 /// An identifier by which the user can be found.
-#[derive(Clone, PartialEq, Eq, Serialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct OwnIdentifierView {
     /// The email address or phone number.
     pub identifier: String,
@@ -53,7 +54,7 @@ pub struct OwnIdentifierView {
 ourspace_store::redacted_debug!(ContactMatch, ContactView, OwnIdentifierView);
 
 /// The state of contact discovery.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ContactStatus {
     /// The identifiers by which the user can be found.
     pub me: Vec<OwnIdentifierView>,

@@ -21,6 +21,7 @@ use ourspace_wallet::{
     fingerprint::fingerprint,
     join::JoinError,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::{
@@ -153,7 +154,7 @@ pub enum Consent<'a> {
 }
 
 /// A device's authorization state.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum DeviceState {
     /// It may publish.
@@ -165,19 +166,21 @@ pub enum DeviceState {
 }
 
 /// A device of the account.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct DeviceView {
-    /// Its address.
+    /// The device's address.
     pub device: Account,
-    /// The address encoded as six words.
+    /// Six verification words derived from the device's address. Compare them on both devices.
     pub fingerprint: String,
     /// Whether it is the local device.
     pub this: bool,
     /// Its authorization state.
     pub state: DeviceState,
     /// Issue time of its grant (RFC 3339).
+    #[schemars(extend("format" = "date-time"))]
     pub issued: String,
     /// Expiry time of its grant (RFC 3339).
+    #[schemars(extend("format" = "date-time"))]
     pub expires: String,
     /// The epoch of its grant.
     pub epoch: u64,
@@ -186,6 +189,7 @@ pub struct DeviceView {
     pub approval: Option<DeviceApproval>,
     /// When a pending device is approved without the user (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "date-time"))]
     pub approved_after: Option<String>,
 }
 

@@ -15,6 +15,7 @@ use ourspace_protocol::{
     time::Millis,
 };
 use ourspace_store::StoreError;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::{
     sync::{Notify, mpsc},
@@ -38,7 +39,9 @@ const FEW_MIRRORS: usize = 3;
 const FEW_PEERS: usize = 8;
 
 /// Where nodes are looked for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum Method {
     /// Connected OurSpace nodes and their DHT.
@@ -52,7 +55,7 @@ pub enum Method {
 }
 
 /// What came of a search.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Outcome {
     /// The first one is still running.
@@ -68,7 +71,7 @@ pub enum Outcome {
 }
 
 /// The latest search by one method.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Attempt {
     /// Where.
     pub method: Method,
@@ -79,13 +82,13 @@ pub struct Attempt {
 }
 
 /// The search for a followed account.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Search {
-    /// The followed account.
+    /// The account being searched for.
     pub account: Account,
     /// Whether their feed has never arrived.
     pub pending: bool,
-    /// What was tried.
+    /// The latest search by each method.
     pub attempts: Vec<Attempt>,
     /// When the next search starts; none while all are running, or no directory is online.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -5,17 +5,19 @@ use ourspace_protocol::{
     feed::model::{Kind, Target},
     foreign::Network,
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
 /// What the user gives to connect an account.
-#[derive(Default, Deserialize)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
 pub struct ConnectRequest {
     /// The Bluesky handle, or the Mastodon handle or server.
     pub handle: String,
     /// Bluesky's app password, Mastodon's authorization code, or a Nostr key to import.
+    #[schemars(with = "String")]
     pub secret: Zeroizing<String>,
     /// The Bluesky or Mastodon server, or the Nostr relays.
     pub servers: Vec<String>,
@@ -32,19 +34,20 @@ pub struct ConnectRequest {
 }
 
 /// A Nostr key that this device has used.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct NostrKey {
     /// The public key.
     pub npub: String,
     /// The secret key.
+    #[schemars(with = "String")]
     pub nsec: Zeroizing<String>,
 }
 
 ourspace_store::redacted_debug!(ConnectRequest, NostrKey);
 
 /// The state of all other networks.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Connections {
     /// The connected accounts.
@@ -60,12 +63,12 @@ pub struct Connections {
 }
 
 /// A connected account.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct ConnectionView {
     /// Its network.
     pub network: Network,
-    /// Its placeholder account.
+    /// Its placeholder account, which has no key.
     pub account: Account,
     /// Its handle or `npub`.
     pub handle: String,
@@ -86,7 +89,7 @@ pub struct ConnectionView {
 }
 
 /// How far a copy has come.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum CopyState {
@@ -99,7 +102,7 @@ pub enum CopyState {
 }
 
 /// One of the user's items on another network.
-#[derive(Clone, Debug, Hash, Serialize)]
+#[derive(Clone, Debug, Hash, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct CopyView {
     /// The network.
@@ -121,7 +124,7 @@ pub struct CopyView {
 }
 
 /// A person on another network.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct PersonView {
     /// Their network.

@@ -9,10 +9,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use ourspace_e2ee::message::{AudienceId, AudienceKey, Group, Membership, Status};
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::{Private, StoreError};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 /// The state of a friendship.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum FriendState {
     /// They have sent a request.

@@ -5,6 +5,7 @@ use ourspace_e2ee::message::AudienceId;
 use ourspace_protocol::feed::model::ItemId;
 use ourspace_protocol::{account::Account, time::rfc3339};
 use ourspace_store::{CarrierState, Private, PrivateItem, Reader, StoreError};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{
@@ -18,7 +19,7 @@ use crate::{
 };
 
 /// A friend, or a request in either direction.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct FriendView {
     /// The other account.
     pub account: Account,
@@ -28,21 +29,22 @@ pub struct FriendView {
     pub display_name: String,
     /// When the user added them (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "date-time"))]
     pub since: Option<String>,
-    /// Whether they may read posts from before that.
+    /// Whether they may read your posts for friends from before that.
     pub history: bool,
     /// Whether no other node has taken the user's request yet.
     pub waiting: bool,
     /// Whether a revoked device added them, to friends or to a group, or a restored list has them. They
     /// get no new keys for that audience until the user confirms them.
     pub unconfirmed: bool,
-    /// Whether the account has moved, and so gets no new keys.
+    /// Present and true if the account has moved, and so gets no new keys.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub moved: bool,
 }
 
 /// An audience that the user can post to.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct AudienceView {
     /// `friends`, or the name of a group.
     pub name: String,
@@ -51,9 +53,10 @@ pub struct AudienceView {
 }
 
 /// Counts of encrypted data that was not used.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct FriendStats {
-    /// Carriers that are malformed, forged or failed authentication.
+    /// Encrypted items in your and your friends' feeds that are malformed, forged or failed
+    /// authentication.
     pub invalid: u64,
     /// Carriers of friends that are for other readers, or whose key has not arrived.
     pub locked: u64,
@@ -203,12 +206,13 @@ pub(crate) fn warning(private: Private<'_>, own: Account) -> Result<Option<Strin
 }
 
 /// An encrypted post of the user's that this device cannot read.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct UnreadablePost {
     /// Its ID, by which it can be deleted.
     pub id: ItemId,
     /// When it was published (RFC 3339).
+    #[schemars(extend("format" = "date-time"))]
     pub date: String,
 }
 

@@ -5,6 +5,7 @@ use ourspace_protocol::{
     gittorrent::{self, object::Id},
     time::Millis,
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -19,7 +20,7 @@ const ENABLED: &str = "gittorrent.enabled";
 const LOCATION: &str = "gittorrent.location";
 
 /// `spec/schemas/gittorrent.json`.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct GitTorrentView {
     /// Whether the home may use GitTorrent: it is not Tor-only.
     pub available: bool,
@@ -44,9 +45,9 @@ pub struct GitTorrentView {
 }
 
 /// A kept history.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct HistoryView {
-    /// The feed's account.
+    /// The feed's account (EIP-55).
     pub account: Account,
     /// The last commit.
     pub head: Id,
@@ -61,20 +62,20 @@ pub struct HistoryView {
 }
 
 /// A failed download.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct FailureView {
-    /// The feed's account.
+    /// The feed's account (EIP-55).
     pub account: Account,
     /// The reason.
     pub problem: String,
 }
 
 /// `spec/schemas/magnets.json` is a list of these.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Magnet {
     /// The file's name.
     pub name: String,
-    /// The file's size.
+    /// The file's size in bytes.
     pub size: u64,
     /// The torrent's infohash.
     pub infohash: Id,

@@ -3,10 +3,11 @@
 use std::fmt;
 
 use ourspace_protocol::account::Account;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 /// The mirrors that this device uses or, on a mirror, its users.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct HostingView {
     /// Whether a mirror has everything, so that this computer can go offline.
@@ -18,7 +19,7 @@ pub struct HostingView {
 }
 
 /// A mirror that this device uses, as of its last response.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct HostView {
     /// Its peer ID.
@@ -42,7 +43,7 @@ pub struct HostView {
 }
 
 /// A mirror-only node.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct MirrorStatus {
     /// Whether the node is running.
@@ -62,7 +63,7 @@ pub struct MirrorStatus {
 }
 
 /// A user of this mirror.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct HostedUser {
     /// Their account.
@@ -84,7 +85,7 @@ pub struct HostedUser {
 }
 
 /// A new pairing code.
-#[derive(Clone, Serialize)]
+#[derive(Clone, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct HostPairing {
     /// The code, with the mirror's addresses. It admits one account.
@@ -96,7 +97,7 @@ pub struct HostPairing {
 }
 
 /// The state of phone alerts.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct AlertsView {
     /// Whether alerts are on.
@@ -108,7 +109,7 @@ pub struct AlertsView {
 }
 
 /// The state of a mirror, from best to worst.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum HostState {

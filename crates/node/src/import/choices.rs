@@ -4,6 +4,7 @@ use ourspace_protocol::{
     feed::{markdown, model::Item},
     time::{Millis, rfc3339},
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The posts that a preview shows of each group.
@@ -11,7 +12,7 @@ const EXCERPTS: usize = 5;
 
 /// The user's decisions about an archive of X, Bluesky, Instagram, Facebook, Substack, Ghost or
 /// Markdown files.
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct Choices {
@@ -26,7 +27,7 @@ pub struct Choices {
 }
 
 /// What such an archive holds.
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Review {
     /// The service or format.
@@ -44,7 +45,7 @@ pub struct Review {
 }
 
 /// The start of a post.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Excerpt {
     /// Its date (RFC 3339); empty if it has none.

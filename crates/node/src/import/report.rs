@@ -3,27 +3,29 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_protocol::feed::model::ItemId;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 /// Maximum warnings about individual posts or files.
 const MAX_WARNINGS: usize = 20;
 
 /// The result of an import or dry run.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Report {
     /// Posts in the source.
     pub found: u64,
     /// Posts that the feed did not have.
     pub added: u64,
-    /// Posts that changed in the source.
+    /// Posts that changed in the source; each got a new version.
     pub updated: u64,
-    /// All others: unchanged, deleted here, empty, not public, before `since`.
+    /// All other posts: unchanged, deleted locally, empty, not public, or published before --since.
     pub skipped: u64,
-    /// Files imported.
+    /// Media files imported into the feed.
     pub media: u64,
-    /// Files that were linked instead of imported.
+    /// Media files that the source only links to; the links were preserved.
     pub linked_media: u64,
-    /// Warnings for the user, one sentence each.
+    /// Warnings, one sentence each: posts whose date was changed, an exported feed that no signed
+    /// record verifies, and so on.
     pub warnings: Vec<String>,
 }
 

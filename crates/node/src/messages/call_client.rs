@@ -13,6 +13,7 @@ use ourspace_protocol::{
     tox::Peer,
 };
 use ourspace_store::CallOutcome;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
@@ -61,7 +62,7 @@ pub enum CallError {
 }
 
 /// The phase of a call.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum CallState {
     /// It waits for the contact.
@@ -75,7 +76,7 @@ pub enum CallState {
 }
 
 /// The current or last call.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct CallView {
     /// The time at which it began to ring, in milliseconds. It identifies the call.
     pub id: Millis,
@@ -87,7 +88,7 @@ pub struct CallView {
     pub state: CallState,
     /// The tracks that the contact sends.
     pub remote: Tracks,
-    /// The video that the client should send.
+    /// The most video to send: pixels of the longer side, and frames per second.
     pub quality: Quality,
     /// The reason that it ended.
     pub outcome: Option<CallOutcome>,

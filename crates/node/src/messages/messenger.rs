@@ -11,6 +11,7 @@ use ourspace_protocol::{
     seams::ToxEvent,
     tox::{Peer, ToxId},
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
@@ -26,7 +27,7 @@ const CURRENT_VERSION: [u32; 3] = [0, 2, 23];
 const INPUT_CAPACITY: usize = 256;
 
 /// The state of the Tox client.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum ToxState {
     /// The node is not running, or runs with `--no-tox`.
@@ -41,7 +42,7 @@ pub enum ToxState {
 }
 
 /// The Tox client, as the CLI and the API show it.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ToxStatus {
     /// Its state.
     pub state: ToxState,

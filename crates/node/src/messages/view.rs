@@ -11,6 +11,7 @@ use ourspace_store::{
     CallRecord, Contact, ContactState, Delivery, FileState, MessageBody, Private, Reader,
     StoreError, StoredMessage,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{
@@ -27,31 +28,35 @@ use crate::{
 pub(super) const BLOCKED: &str = "messages.blocked";
 
 /// A message.
-#[derive(Clone, PartialEq, Eq, Serialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct MessageView {
     /// Its ID, in hexadecimal.
+    #[schemars(pattern("^[0-9a-f]{32}$"))]
     pub id: String,
-    /// The other side of its conversation.
+    /// Its conversation: an account, the key of another Tox client, or a group's ID.
     pub contact: Peer,
     /// Its author.
     pub from: Peer,
     /// Its plain text, the name of its file, or a description of its call.
     pub text: String,
     /// When it was written (RFC 3339).
+    #[schemars(extend("format" = "date-time"))]
     pub date: String,
-    /// `tox` or `feed`: how it first arrived, or will.
+    /// How it first arrived. An undelivered message to an account has `feed`.
+    #[schemars(extend("enum" = ["tox", "feed"]))]
     pub via: &'static str,
     /// How far it has travelled.
     pub status: Delivery,
     /// Its file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub file: Option<FileView>,
-    /// The call that it records.
+    /// The call that it records. `from` is the caller.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub call: Option<CallRecord>,
     /// Why it is still on this device, if that is known: `moved` (the recipient's account), `expired`
     /// (all of their devices), or `paused` (this device cannot publish).
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("enum" = ["moved", "expired", "paused"]))]
     pub waiting: Option<&'static str>,
     /// Its reply, reactions and timer.
     #[serde(flatten)]
@@ -59,9 +64,10 @@ pub struct MessageView {
 }
 
 /// The file of a message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct FileView {
     /// Its size in bytes.
+    #[schemars(range(min = 1))]
     pub size: u64,
     /// Whether this device has it.
     pub state: Download,
@@ -70,7 +76,7 @@ pub struct FileView {
 }
 
 /// The state of a file on this device.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Download {
     /// The user has to start the download.
@@ -183,7 +189,7 @@ pub fn parse_id(text: &str) -> Option<MessageId> {
 }
 
 /// A contact, and the state of its conversation.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ContactView {
     /// The account, or the Tox key of another client.
     pub id: Peer,
@@ -193,7 +199,7 @@ pub struct ContactView {
     pub display_name: String,
     /// The reason that they are a contact.
     pub state: ContactState,
-    /// Whether one of their devices is connected.
+    /// Whether one of their devices is connected over Tox.
     pub online: bool,
     /// Whether they are typing.
     pub typing: bool,
@@ -213,14 +219,15 @@ pub struct ContactView {
 }
 
 /// Changes to a contact's account.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct AccountChanges {
-    /// Whether it has moved, so that nothing is sent to it.
+    /// Present and true if the account has moved, so that nothing is sent to it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub moved: bool,
     /// When it last added a device (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "date-time"))]
     pub device_added: Option<String>,
 }
 

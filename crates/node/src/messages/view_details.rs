@@ -10,6 +10,7 @@ use ourspace_protocol::{
     tox::Peer,
 };
 use ourspace_store::{Contact, Private, Reader, StoreError, StoredMessage};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{
@@ -24,7 +25,7 @@ use crate::read::ReadError;
 const QUOTE: usize = 200;
 
 /// The optional parts of a message.
-#[derive(Clone, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Default, PartialEq, Eq, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct MessageExtras {
     /// Whether the user wrote it.
@@ -47,11 +48,12 @@ pub struct MessageExtras {
     pub timer: Option<u32>,
     /// When it disappears (RFC 3339), once its timer has started.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "date-time"))]
     pub expires: Option<String>,
 }
 
 /// The message that another one answers.
-#[derive(Clone, PartialEq, Eq, Serialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Quote {
     /// Its ID.
@@ -63,7 +65,7 @@ pub struct Quote {
 }
 
 /// One emoji on a message.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct ReactionView {
     /// The emoji.
@@ -73,7 +75,7 @@ pub struct ReactionView {
 }
 
 /// The settings and the state of a conversation.
-#[derive(Clone, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Default, PartialEq, Eq, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct ConversationDetails {
     /// Whether its messages cause no notification and no badge.

@@ -2,26 +2,28 @@
 
 use ourspace_protocol::{account::Account, feed::state::FeedState as _, onion::Onion};
 use ourspace_store::{Tree, TreeState};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{pause::is_paused, quotas::Quotas, records::wanted_in};
 use crate::{home::Home, read::ReadError};
 
 /// The status of all mirrors.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct MirrorsView {
     /// Each account, by address.
     pub accounts: Vec<MirrorView>,
-    /// Bytes of all distinct stored files, including the user's and those of web feeds.
+    /// Total bytes of stored media, counting each file once and including your own and web feeds'
+    /// files.
     pub media_bytes: u64,
-    /// The total quota in bytes.
+    /// Total storage limit for media, in bytes.
     pub quota: u64,
     /// Whether media downloads are paused.
     pub paused: bool,
 }
 
 /// The status of one account's mirror.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct MirrorView {
     /// The mirrored account.
     pub account: Account,
@@ -31,13 +33,13 @@ pub struct MirrorView {
     pub mirrored: bool,
     /// The number of stored posts.
     pub posts: u64,
-    /// Whether it is served to peers: a quiet follow is not, unless it is a friend.
+    /// Whether this node serves the feed to peers; false for quiet follows other than friends.
     pub served: bool,
-    /// Whether it is exempt from eviction.
+    /// Whether the account is pinned (never evicted).
     pub pinned: bool,
-    /// Whether media downloads are disabled for it.
+    /// Whether the follow is text only (no media is downloaded).
     pub text_only: bool,
-    /// Its media quota in bytes.
+    /// Storage limit for media, in bytes.
     pub quota: u64,
     /// Its media.
     #[serde(flatten)]
@@ -48,7 +50,7 @@ pub struct MirrorView {
 }
 
 /// The sync state of a feed.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct StateView {
     /// Why fetching from its configured web hosts failed.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -62,15 +64,15 @@ pub struct StateView {
 }
 
 /// How much of a feed's media is stored.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct MediaView {
-    /// Files that the feed references.
+    /// Number of media files that the feed refers to.
     pub media_files: u64,
     /// Bytes that the feed references.
     pub media_bytes: u64,
-    /// Files stored.
+    /// Number of media files downloaded.
     pub media_files_here: u64,
-    /// Bytes stored.
+    /// Their total size in bytes.
     pub media_bytes_here: u64,
 }
 

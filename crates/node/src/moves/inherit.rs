@@ -19,6 +19,7 @@ use ourspace_protocol::{
     time::Millis,
 };
 use ourspace_store::{Follow, Reader};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::MoveError;
@@ -46,12 +47,12 @@ struct LastImport {
 }
 
 /// What an import from the old account added (`spec/schemas/moves-import.json`).
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Inherited {
-    /// The posts.
+    /// The posts that were added.
     pub posts: usize,
-    /// The follows.
+    /// The follows that were added.
     pub follows: usize,
     /// The posts that were left out, because they are later than the cutoff.
     pub skipped: usize,

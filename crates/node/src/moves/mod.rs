@@ -10,6 +10,7 @@ use ourspace_protocol::{
     tox::Peer,
 };
 use ourspace_store::{Muted, Reader, StoreError, Writer};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use crate::successors::MoveState;
@@ -77,12 +78,12 @@ impl From<HomeError> for MoveError {
 }
 
 /// An account that has moved (`spec/schemas/moves.json`).
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct MoveView {
     /// The old account.
     pub account: Account,
-    /// Its name; may be empty.
+    /// The name that they give themselves; may be empty.
     pub display_name: String,
     /// The state of the move.
     pub state: MoveState,
@@ -96,6 +97,7 @@ pub struct MoveView {
     /// recovery, until such a grant has been seen.
     pub proven: bool,
     /// When this node learned of it (RFC 3339).
+    #[schemars(extend("format" = "date-time"))]
     pub date: String,
 }
 

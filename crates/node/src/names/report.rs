@@ -2,12 +2,13 @@
 
 use ourspace_protocol::{account::Account, name::Name};
 use ourspace_store::StoreError;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{home::HomeError, read::ReadError, services::Offline, warning::Warning};
 
 /// A place that links a name and an account.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Source {
     /// The domain's TXT record.
@@ -23,7 +24,7 @@ pub enum Source {
 }
 
 /// What a source said.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Outcome {
     /// It names an account; for a profile, it claims the name.
@@ -37,7 +38,7 @@ pub enum Outcome {
 }
 
 /// One step of a check.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Step {
     /// What was asked.
     pub source: Source,
@@ -51,9 +52,9 @@ pub struct Step {
 }
 
 /// A name's account, and how it was found.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct NameCheck {
-    /// The name.
+    /// The name in lowercase; a domain is in punycode.
     pub name: Name,
     /// The account that all its sources agree on.
     pub account: Option<Account>,

@@ -6,6 +6,7 @@ use ourspace_protocol::{
     time::{Millis, rfc3339},
 };
 use ourspace_store::{Cursor, KeptNotice, Reader};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::{
@@ -21,28 +22,35 @@ use ourspace_protocol::carrier::REQUEST;
 pub(crate) const READ: &str = "notices.read";
 
 /// A notification for the user's account.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct NotificationView {
     /// `reply`, `quote`, `repost`, `like`, `vote`, `thread` (a nested reply in one of your
     /// threads), `mention` or `follow`.
+    #[schemars(extend("enum" = ["reply", "quote", "repost", "like", "vote", "thread", "mention",
+        "follow", "contact", "friend_request", "payment", "friend_accept", "moved", "move_conflict",
+        "recovered", "new_device", "friend_device", "friends_restored", "vault_on", "guardian",
+        "guardian_release"]))]
     pub reason: &'static str,
-    /// The sender.
+    /// The account that caused it.
     pub account: Account,
-    /// Their display name, if known; may be empty.
+    /// That account's display name, if its feed is available locally; may be empty.
     pub display_name: String,
-    /// Whether they are within two hops of your public follows.
+    /// Whether that account is within two hops of your public follows, based on locally available
+    /// feeds.
     pub near: bool,
     /// When it was written (RFC 3339).
+    #[schemars(extend("format" = "date-time"))]
     pub date: String,
     /// Whether it arrived after notifications were last marked as read.
     pub unread: bool,
-    /// Cursor for fetching older notifications.
+    /// Pagination cursor: send it to the API as `before` to get older notifications.
     pub cursor: String,
-    /// Your item that it is about.
+    /// Your item that the notification is about.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub about: Option<Target>,
     /// Their item; a follow has none.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(skip)]
     pub item: Option<ItemView>,
 }
 

@@ -2,13 +2,14 @@
 
 use futures::future::join_all;
 use ourspace_protocol::{account::Account, payment::Units};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{error::PayError, model::Asset};
 use crate::{chains::Chain, services::Online};
 
 /// The account's balances, and how to pay it.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct Wallet {
     /// The account.
     pub account: Account,
@@ -19,7 +20,7 @@ pub struct Wallet {
 }
 
 /// The balances on one network.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct ChainBalances {
     /// The network's name.
     pub chain: String,
@@ -27,13 +28,13 @@ pub struct ChainBalances {
     pub chain_id: u64,
     /// The native currency, then the listed tokens. Empty if the endpoint failed.
     pub balances: Vec<Balance>,
-    /// Why some or all are missing.
+    /// Why some or all balances are missing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
 }
 
 /// The balance of one asset.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct Balance {
     /// The asset's symbol.
     pub asset: String,
@@ -41,6 +42,7 @@ pub struct Balance {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub token: Option<Account>,
     /// A decimal number.
+    #[schemars(pattern(r"^[0-9]+(\.[0-9]+)?$"))]
     pub amount: String,
     /// The same in the smallest unit.
     pub units: Units,

@@ -10,6 +10,7 @@ use ourspace_protocol::{
     seams::{Estimate, Fee, SignedTx, Token},
     time::Millis,
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::error::PayError;
@@ -102,7 +103,7 @@ pub struct Quote {
 }
 
 /// The state of a payment or of a received tip.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Status {
     /// Nothing was signed.
@@ -204,7 +205,7 @@ pub struct TipPlan {
 }
 
 /// Whether a tip was announced.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum TipStatus {
     /// It will be once the payment is confirmed.

@@ -9,6 +9,7 @@ use ourspace_protocol::{
     time::rfc3339,
 };
 use ourspace_store::Reader;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{
@@ -23,15 +24,17 @@ use crate::{
 };
 
 /// A payment or a received tip.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct PaymentView {
-    /// A payment's ID, or that of a tip's like.
+    /// A payment's ID, or the ID of the like that claims a tip.
     pub id: String,
-    /// `sent` or `received`.
+    /// Whether you paid or were tipped.
+    #[schemars(extend("enum" = ["sent", "received"]))]
     pub direction: &'static str,
     /// Its state.
     pub status: Status,
     /// When it was prepared, sent or received (RFC 3339).
+    #[schemars(extend("format" = "date-time"))]
     pub date: String,
     /// The payer and the recipient.
     #[serde(flatten)]
@@ -47,9 +50,9 @@ pub struct PaymentView {
 }
 
 /// The parties of a payment.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct PartiesView {
-    /// The account that pays.
+    /// The address that paid, or the account that tipped.
     pub from: Account,
     /// The address that is paid.
     pub to: Account,
@@ -58,7 +61,7 @@ pub struct PartiesView {
     pub name: Option<Name>,
     /// The other party's display name; may be empty.
     pub display_name: String,
-    /// The post that is tipped.
+    /// The link of the post that is tipped.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub post: Option<Target>,
     /// Whether the user's tip was announced to the author.
@@ -67,15 +70,16 @@ pub struct PartiesView {
 }
 
 /// An amount of an asset on a network.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct AmountView {
-    /// A decimal number.
+    /// The amount as a decimal number.
+    #[schemars(pattern(r"^[0-9]+(\.[0-9]+)?$"))]
     pub amount: String,
-    /// The same in the smallest unit.
+    /// The amount in the asset's smallest unit.
     pub units: Units,
-    /// The asset's symbol. For a received token that is not listed, its short address.
+    /// The asset's symbol. For a received token that is not in your settings, its short address.
     pub asset: String,
-    /// The token's contract.
+    /// The token's contract; absent for the native currency.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub token: Option<Account>,
     /// The network's name.
@@ -87,7 +91,7 @@ pub struct AmountView {
 }
 
 /// The transaction of a payment.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct TransactionView {
     /// Its hash, once there is one.
     pub tx_hash: Option<TxHash>,
@@ -97,11 +101,13 @@ pub struct TransactionView {
     /// Its page in a block explorer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub explorer_url: Option<String>,
-    /// The highest fee that was quoted.
+    /// The highest fee that was quoted, in the native currency.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(pattern(r"^[0-9]+(\.[0-9]+)?$"))]
     pub max_fee: Option<String>,
     /// The fee that was paid.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(pattern(r"^[0-9]+(\.[0-9]+)?$"))]
     pub fee: Option<String>,
     /// Why it failed, or is not confirmed.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -109,11 +115,12 @@ pub struct TransactionView {
 }
 
 /// A transfer in the two forms that wallets take.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct RequestView {
     /// The EIP-681 link.
     pub uri: String,
     /// The argument of `eth_sendTransaction`, without `from`.
+    #[schemars(with = "serde_json::Map<String, serde_json::Value>")]
     pub transaction: serde_json::Value,
 }
 

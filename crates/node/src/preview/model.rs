@@ -7,6 +7,7 @@ use ourspace_protocol::{
     account::Account,
     feed::model::{Item, ItemId, Profile},
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::view::ItemView;
@@ -81,7 +82,7 @@ pub struct PreviewStatus {
 }
 
 /// The JSON form of a preview.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct PreviewView {
     /// The account.
     pub account: Account,
@@ -89,6 +90,6 @@ pub struct PreviewView {
     pub display_name: String,
     /// Its bio, in Markdown.
     pub bio: String,
-    /// Its newest posts.
+    /// Up to 20 posts, newest first.
     pub items: Vec<ItemView>,
 }

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use ourspace_store::{Reader, StoreError};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -15,11 +16,11 @@ use crate::home::{Home, HomeError};
 const SETTING: &str = "site.kept";
 
 /// An export that is repeated after each change of the feed.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct KeptExport {
     /// The absolute path of the folder.
     pub folder: PathBuf,
-    /// The site's URL, for `podcast.xml`.
+    /// The site's public URL. With it, podcast.xml is written.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub base_url: Option<String>,
     /// What `podcast.xml` tells directories.

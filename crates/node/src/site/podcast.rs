@@ -17,6 +17,7 @@ use ourspace_protocol::{
     },
 };
 use ourspace_store::Reader;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::error::BaseUrl;
@@ -49,7 +50,7 @@ const CATEGORIES: [&str; 19] = [
 ];
 
 /// A podcast's category. The default is Society & Culture.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(try_from = "String", into = "&str")]
 pub struct Category(usize);
 
@@ -97,12 +98,12 @@ impl From<Category> for &str {
 }
 
 /// What directories ask about a podcast.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Show {
-    /// Its category.
+    /// The podcast's category in Apple Podcasts. The default is Society & Culture.
     pub category: Category,
-    /// Whether it has explicit content.
+    /// Whether the podcast has explicit content.
     pub explicit: bool,
 }
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_protocol::{record::SignedRecord, verify::Verified};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{Report, State};
@@ -13,11 +14,12 @@ use crate::site::{
 };
 
 /// A verification error in one file.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Fault {
-    /// Path relative to the verified directory.
+    /// The file's path relative to the folder; "." is the folder itself. For your data directory:
+    /// the file's CID, or what is wrong.
     pub path: String,
-    /// The error message.
+    /// A human-readable description of the error.
     pub error: String,
 }
 

@@ -20,6 +20,7 @@ use ourspace_protocol::{
     time::Millis,
     verify::{Context, KnownGrants, Verified, verify},
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 
 pub use self::{
@@ -44,23 +45,24 @@ const STORE: &str = "store.db";
 const MAX_JSON_BYTES: u64 = 64 * 1024;
 
 /// The result of a verification.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Report {
-    /// The feed's account; absent without a valid record.
+    /// The feed's account (EIP-55); null if no valid signed record identifies it.
     pub account: Option<Account>,
     /// When the record was signed, Unix milliseconds.
     pub timestamp: Option<Millis>,
-    /// Root of the signed tree.
+    /// Root of the signed tree (CIDv1, base32).
     pub root: Option<Cid>,
-    /// The address that signed the record.
+    /// The address that signed the record: a device's or the account's.
     pub signer: Option<Account>,
     /// Whether everything is as it was signed.
     pub valid: bool,
     /// The overall result.
     pub state: State,
-    /// The first [`Report::MOST`] errors, sorted by path.
+    /// The errors found, sorted by path.
+    #[schemars(length(max = 1000))]
     pub errors: Vec<Fault>,
-    /// Skipped checks with their reasons, and files that are not part of the feed.
+    /// What could not be checked and why, and which of the web host's files are next to the feed.
     pub notes: Vec<String>,
 }
 
@@ -70,7 +72,7 @@ impl Report {
 }
 
 /// The overall state of a verified directory.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum State {
     /// Exactly what was signed.

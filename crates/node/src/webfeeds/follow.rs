@@ -6,6 +6,7 @@ use ourspace_protocol::{
     time::{Millis, rfc3339},
 };
 use ourspace_store::{Follow, WebFeed, Writer};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{address, error::WebFeedError};
@@ -27,22 +28,23 @@ pub struct WebFeedOptions<'w> {
 }
 
 /// A view of a followed web feed.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct WebFeedView {
     /// The feed's URL.
     pub url: String,
-    /// The derived account under which its posts are stored.
+    /// The local account address that its posts are stored under; no one has a key for it.
     pub account: Account,
     /// The feed's title; may be empty.
     pub title: String,
-    /// Whether the follow is unpublished.
+    /// Whether this is a quiet follow (not published).
     pub quiet: bool,
-    /// No episodes are fetched.
+    /// Whether the follow is text only (no episodes are downloaded).
     pub text_only: bool,
     /// Total size of the stored episodes.
     pub media_bytes: u64,
     /// Time of the next poll (RFC 3339); absent if the feed is permanently gone.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "date-time"))]
     pub next: Option<String>,
     /// The most recent error.
     #[serde(skip_serializing_if = "Option::is_none")]

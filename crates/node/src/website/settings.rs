@@ -8,6 +8,7 @@ use ourspace_protocol::{
     time::Millis,
 };
 use ourspace_store::{Reader, StoreError};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -56,7 +57,7 @@ impl From<StoreError> for WebsiteError {
 }
 
 /// A website's look. Each has a light and a dark form.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum Theme {
@@ -93,7 +94,7 @@ impl FromStr for Theme {
 }
 
 /// How the website looks, and where it is published.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct WebsiteSettings {
@@ -107,7 +108,7 @@ pub struct WebsiteSettings {
     pub css: String,
     /// Whether it has no tip button.
     pub no_tips: bool,
-    /// The replies that it shows, each with the version that the user chose.
+    /// The replies that it shows: for each `ourspace:` link, when the chosen version was written.
     pub replies: BTreeMap<Target, Millis>,
     /// The folder that the node keeps up to date.
     pub folder: Option<PathBuf>,
@@ -116,15 +117,19 @@ pub struct WebsiteSettings {
 }
 
 /// Changes to [`WebsiteSettings`]. `None` leaves a field as it is.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
-#[expect(missing_docs, reason = "the fields of `WebsiteSettings`")]
 pub struct WebsiteChange {
+    /// Empty for the display name.
     pub title: Option<String>,
+    /// Its public URL; may be empty.
     pub url: Option<String>,
+    /// Its look.
     pub theme: Option<Theme>,
+    /// Custom CSS.
     pub css: Option<String>,
+    /// Whether it has no tip button.
     pub no_tips: Option<bool>,
 }
 

@@ -8,6 +8,7 @@ use std::{
 };
 
 use ourspace_protocol::{account::Account, feed::model::canonical};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -26,7 +27,7 @@ pub(crate) const MANIFEST: &str = ".well-known/ourspace/website.json";
 const MAX_MANIFEST_BYTES: u64 = 64 << 20;
 
 /// A website that was written.
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct WebsiteReport {
     /// The number of articles.

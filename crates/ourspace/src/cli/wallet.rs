@@ -150,9 +150,12 @@ pub(crate) fn elsewhere(home: &Home, command: &str) -> Result<Option<String>, Fa
 }
 
 /// A signing request in both formats, for JSON output.
-#[derive(serde::Serialize)]
+#[derive(serde::Serialize, schemars::JsonSchema)]
 pub(crate) struct Request {
+    /// EIP-712 typed data for eth_signTypedData_v4: domain, types, primaryType, message.
+    #[schemars(with = "serde_json::Map<String, Value>")]
     typed_data: Value,
+    /// The same fields as text, for personal_sign.
     personal_text: String,
 }
 

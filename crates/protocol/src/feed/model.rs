@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use super::id::{Followee, ItemId, ItemIdError, ItemKey, ItemKeyError, Target, TargetError};
@@ -15,7 +16,9 @@ use crate::{account::Account, time::Millis};
 pub const RENDERER: u32 = 1;
 
 /// The type of an item.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(rename_all = "lowercase")]
 pub enum Kind {
     /// A standalone post.
@@ -328,17 +331,18 @@ impl Profile {
 }
 
 /// A labeled link.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Link {
     /// The link text.
     pub label: String,
     /// The target URL.
+    #[schemars(pattern("^https?://"))]
     pub url: String,
 }
 
 /// A payment address that the author claims.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Payment {
     /// The currency or network, in lower case: `bitcoin`, `monero`, `lightning`.

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{BoxFuture, Signer};
@@ -117,7 +118,7 @@ impl fmt::Debug for Endpoint {
 }
 
 /// An ERC-20 token.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Token {
     /// Its ticker symbol. Any contract can use any symbol.
     pub symbol: String,

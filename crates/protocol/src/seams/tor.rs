@@ -1,9 +1,10 @@
 //! The status that a Tor client reports. Its connections come through [`Net`](super::Net).
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// How far a Tor client has come.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum TorState {
     /// It is not running.
@@ -20,7 +21,7 @@ pub enum TorState {
 }
 
 /// Why a Tor client makes no progress.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum TorProblem {
     /// No relay can be reached.
@@ -40,7 +41,7 @@ pub enum TorProblem {
 }
 
 /// The status of a Tor client.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TorStatus {
     /// The client's current state.
     pub state: TorState,

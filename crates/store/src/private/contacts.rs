@@ -7,6 +7,7 @@ use ourspace_protocol::{
     tox::{Peer, ToxId},
 };
 use rusqlite::{Row, params};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{Private, uint};
@@ -19,7 +20,7 @@ use crate::{
 const MAX_DEVICES: i64 = 16;
 
 /// The reason that a peer is a contact, or is none.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum ContactState {
     /// A former mutual follow or friend.

@@ -3,6 +3,7 @@
 use ourspace_e2ee::{Key, file::FileKey};
 use ourspace_protocol::{dag::Cid, tox::Peer};
 use rusqlite::{Row, params};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{Private, uint};
@@ -44,7 +45,7 @@ pub enum FileState {
 }
 
 /// A call that has ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct CallRecord {
     /// The reason that it ended.
     pub outcome: CallOutcome,
@@ -53,7 +54,7 @@ pub struct CallRecord {
 }
 
 /// The reason that a call ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum CallOutcome {
     /// The user did not answer. Only this one counts as unread.

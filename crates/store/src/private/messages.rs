@@ -8,13 +8,14 @@ use ourspace_e2ee::{
 };
 use ourspace_protocol::{account::Account, dag::Cid, time::Millis, tox::Peer};
 use rusqlite::{Row, params};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{Private, contacts::peer_at, message_body::MessageBody, uint};
 use crate::{error::StoreError, social::notices::most, tables::columns::instant};
 
 /// How far a message has travelled.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Delivery {
     /// It is on this device only.

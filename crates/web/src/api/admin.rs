@@ -2,6 +2,7 @@
 
 use axum::http::StatusCode;
 use ourspace_node::{access::AccessError, api::Node, autostart::Autostart};
+use schemars::JsonSchema;
 use serde::Deserialize;
 use zeroize::Zeroizing;
 
@@ -69,17 +70,23 @@ pub(super) const ROUTES: &[Route] = &[
     route(("POST", "/stop"), "Shut down the node.", None, stop),
 ];
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Switch {
+pub(super) struct Switch {
+    /// Access from the local network.
     lan: Option<bool>,
+    /// Access through a private onion address.
     tor: Option<bool>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct PasswordChange {
+pub(super) struct PasswordChange {
+    /// The current password.
+    #[schemars(with = "String")]
     current: Zeroizing<String>,
+    /// At least 8 characters, and no common password.
+    #[schemars(with = "String")]
     new: Zeroizing<String>,
 }
 

@@ -14,6 +14,7 @@ use ourspace_node::{
     names::LookupError,
 };
 use ourspace_protocol::hash::sha256;
+use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -29,11 +30,12 @@ pub(super) struct Answer {
     body: Value,
 }
 
-#[derive(Serialize)]
-struct ProblemDetails {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct ProblemDetails {
     r#type: &'static str,
     title: &'static str,
     status: u16,
+    /// What went wrong and what to do.
     detail: String,
 }
 

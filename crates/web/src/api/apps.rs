@@ -4,6 +4,7 @@ use ourspace_node::{
     api::{Scope, Scopes, Token},
     apps::AppError,
 };
+use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{
@@ -75,9 +76,10 @@ impl From<AppError> for Problem {
     }
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
-struct NewToken {
+pub(super) struct NewToken {
+    /// 1 to 100 characters.
     name: String,
     write: bool,
     friends: bool,
@@ -86,10 +88,12 @@ struct NewToken {
     admin: bool,
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct AppsChange {
+pub(super) struct AppsChange {
+    /// The switch.
     enabled: Option<bool>,
+    /// An HTTPS origin; empty for none.
     external_url: Option<String>,
 }
 

@@ -3,6 +3,7 @@
 use data_encoding::BASE64;
 use ourspace_node::messages::{ChatChange, MessageError};
 use ourspace_protocol::{account::Account, tox::Peer};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -87,23 +88,28 @@ pub(super) const ROUTES: &[Route] = &[
     ),
 ];
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct NewChat {
+pub(super) struct NewChat {
+    /// 1 to 160 bytes.
     name: String,
+    /// At most 49 addresses or names.
     #[serde(default)]
     members: Vec<String>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Update {
+pub(super) struct Update {
+    /// 1 to 160 bytes.
     name: Option<String>,
+    /// An image in Base64; empty to remove the picture.
     picture: Option<String>,
 }
 
-#[derive(Serialize)]
-struct Picture {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Picture {
+    /// Base64; empty if there is none.
     webp: String,
 }
 

@@ -1,6 +1,7 @@
 //! Routes for Bluesky, Mastodon and Nostr accounts. None returns a credential.
 
 use ourspace_node::foreign::{Connections, ForeignError, Network};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -55,16 +56,18 @@ pub(super) const ROUTES: &[Route] = &[
     ),
 ];
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Change {
+pub(super) struct Change {
+    /// Whether the two profiles name each other.
     linked: bool,
 }
 
-#[derive(Serialize)]
-struct Authorizing {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Authorizing {
     #[serde(flatten)]
     status: Connections,
+    /// The page at which a Mastodon server shows the authorization code.
     authorize_url: String,
 }
 

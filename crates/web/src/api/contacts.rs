@@ -6,6 +6,7 @@ use ourspace_node::{
     api::Node,
     contacts::{ContactError, Identifier, Region},
 };
+use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{
@@ -86,25 +87,34 @@ pub(super) const ROUTES: &[Route] = &[
     ),
 ];
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Findable {
+pub(super) struct Findable {
+    /// Let anyone who knows the identifier find you. Guessing it is cheap, so warn the user first.
     #[serde(default)]
     anyone: bool,
+    /// The country of phone numbers without a country code, such as US; by default that of your own
+    /// number.
     region: Option<String>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct BookFile {
+pub(super) struct BookFile {
+    /// A vCard or CSV file in Base64.
     data: String,
+    /// The country of phone numbers without a country code, such as US; by default that of your own
+    /// number.
     region: Option<String>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Lookup {
+pub(super) struct Lookup {
+    /// An email address or phone number.
     identifier: String,
+    /// The country of phone numbers without a country code, such as US; by default that of your own
+    /// number.
     region: Option<String>,
 }
 

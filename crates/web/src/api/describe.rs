@@ -7,95 +7,10 @@ use axum::{
 };
 use serde_json::{Map, Value, json};
 
-use super::{FILE, ROOT, Route, call, message_files, operations, routes, uploads};
+use super::{
+    FILE, ROOT, Route, call, message_files, operations, routes, schemas::api_schemas, uploads,
+};
 use crate::assets;
-
-macro_rules! schemas {
-    ($($name:literal),* $(,)?) => {
-        &[$(($name, include_str!(concat!("../../../../spec/schemas/", $name, ".json")))),*]
-    };
-}
-
-/// Response schemas, shared with the CLI.
-const SCHEMAS: &[(&str, &str)] = schemas![
-    "attachment",
-    "article-draft",
-    "drafts",
-    "reactions",
-    "phrases",
-    "timeline-options",
-    "website",
-    "website-publish",
-    "audience",
-    "balance",
-    "call",
-    "chain",
-    "connections",
-    "copy",
-    "import",
-    "connectivity",
-    "address-book",
-    "contact-import",
-    "contact-matches",
-    "contact-status",
-    "people",
-    "preview",
-    "starter-pack",
-    "starter-pack-follow",
-    "starter-packs",
-    "device-list",
-    "export-folder",
-    "file",
-    "follow-search",
-    "follows",
-    "friend",
-    "friend-list",
-    "friend-stats",
-    "gittorrent",
-    "health",
-    "host",
-    "host-pair",
-    "phone-alerts",
-    "invite",
-    "item",
-    "magnets",
-    "addresses",
-    "chat",
-    "chat-list",
-    "message",
-    "message-contact",
-    "message-contacts",
-    "message-list",
-    "message-status",
-    "name",
-    "notifications",
-    "payment",
-    "payments",
-    "pairing",
-    "phone",
-    "service",
-    "profile",
-    "thread",
-    "tor",
-    "warning",
-    "backups",
-    "friend-unreadable",
-    "guardians",
-    "guardians-release",
-    "moves",
-    "moves-import",
-    "repair",
-    "vault",
-    "feed",
-    "feed-rule",
-    "feeds",
-    "token",
-    "tokens",
-    "apps",
-    "settings",
-    "mirror",
-    "api",
-];
 
 pub(super) async fn openapi() -> Response {
     let kind = [(CONTENT_TYPE, "application/json")];
@@ -121,7 +36,7 @@ pub(super) async fn page() -> Response {
 }
 
 fn document() -> Value {
-    let (mut paths, schemas) = (Map::new(), schemas());
+    let (mut paths, schemas) = (Map::new(), api_schemas().generate("#/components/schemas/"));
     for route in routes() {
         let path = paths.entry(route.path).or_insert_with(|| json!({}));
         path[route.method.to_lowercase()] = operation(route, &schemas);
@@ -265,25 +180,6 @@ fn file() -> Value {
             "5XX": problem(),
         },
     } })
-}
-
-/// All schemas, keyed by the names that their cross-references use.
-fn schemas() -> Map<String, Value> {
-    let mut all = Map::new();
-    for &(name, text) in SCHEMAS {
-        let text = text.replace("urn:ourspace:schema:", "#/components/schemas/");
-        let Ok(Value::Object(mut schema)) = serde_json::from_str(&text) else {
-            continue;
-        };
-        schema.remove("$id");
-        schema.remove("$schema");
-        match schema.remove("$defs") {
-            Some(Value::Object(own)) if name == "api" => all.extend(own),
-            // A path parameter has the name `mirror`.
-            _ => drop(all.insert(name.replace("mirror", "storage"), Value::Object(schema))),
-        }
-    }
-    all
 }
 
 #[cfg(test)]

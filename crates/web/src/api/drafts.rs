@@ -5,6 +5,7 @@ use ourspace_node::{
     articles::{ArticleError, Content},
 };
 use ourspace_protocol::time::{Millis, parse_rfc3339};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -73,21 +74,24 @@ pub(super) const ROUTES: &[Route] = &[
     ),
 ];
 
-#[derive(Deserialize)]
-struct Saved {
+#[derive(Deserialize, JsonSchema)]
+pub(super) struct Saved {
+    /// The revision that was edited. If the draft has changed since, this is saved under a new ID.
     revision: Option<Millis>,
     #[serde(flatten)]
     content: Content,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Schedule {
+pub(super) struct Schedule {
+    /// RFC 3339; `null` cancels it.
     publish_at: Option<String>,
 }
 
-#[derive(Serialize)]
-struct Image {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Image {
+    /// Its name.
     name: String,
 }
 

@@ -2,6 +2,7 @@
 
 use ourspace_node::feeds::FeedError;
 use ourspace_protocol::feed::model::Target;
+use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{
@@ -90,15 +91,16 @@ impl From<FeedError> for Problem {
     }
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct SharedFeed {
+pub(super) struct SharedFeed {
     post: Target,
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
-struct FeedShare {
+pub(super) struct FeedShare {
+    /// Its text.
     text: String,
 }
 

@@ -1,16 +1,22 @@
 //! The JSON form of the options of a follow.
 
 use ourspace_node::api::FollowOptions;
+use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, de::Error as _};
 
 /// Options that are left out stay as they are.
-#[derive(Clone, Copy, Debug, Default, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub(super) struct SentOptions {
+    /// Quiet follow: do not publish it.
     quiet: Option<bool>,
+    /// Text only: do not download media.
     text_only: Option<bool>,
+    /// Pinned: never evict this account's data to free up disk space.
     pinned: Option<bool>,
+    /// Storage limit for media, in bytes; null to use the default.
     #[serde(deserialize_with = "given")]
+    #[schemars(range(max = MAX_SAFE_INTEGER as u64))]
     quota: Option<Option<u64>>,
 }
 

@@ -2,6 +2,7 @@
 
 use ourspace_node::friends::GroupEdit;
 use ourspace_protocol::account::Account;
+use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{
@@ -70,25 +71,31 @@ pub(super) const ROUTES: &[Route] = &[
     ),
 ];
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Request {
+pub(super) struct Request {
+    /// An address, a name or an invite link.
     whom: String,
+    /// Let them read your earlier posts for friends.
     #[serde(default)]
     history: bool,
 }
 
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
-struct Confirmation {
+pub(super) struct Confirmation {
+    /// All of them if omitted.
     accounts: Option<Vec<Account>>,
 }
 
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
-struct GroupChange {
+pub(super) struct GroupChange {
+    /// Friends to add.
     add: Vec<Account>,
+    /// Members to remove.
     remove: Vec<Account>,
+    /// Let the added friends read the group's earlier posts.
     history: bool,
 }
 

@@ -2,6 +2,7 @@
 
 use ourspace_node::gittorrent::GitTorrentError;
 use ourspace_protocol::{account::Account, feed::model::ItemId};
+use schemars::JsonSchema;
 use serde::Deserialize;
 use tokio::runtime::Handle;
 
@@ -44,16 +45,19 @@ pub(super) const ROUTES: &[Route] = &[
     ),
 ];
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Switch {
+pub(super) struct Switch {
+    /// Whether the node publishes and seeds, now and in later runs.
     enabled: bool,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Wanted {
+pub(super) struct Wanted {
+    /// The feed's account; yours by default.
     account: Option<Account>,
+    /// The ID of a post, for its attachments instead of the feed.
     post: Option<ItemId>,
 }
 

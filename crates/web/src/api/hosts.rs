@@ -1,6 +1,7 @@
 //! Routes for always-on mirrors and phone alerts. All need the admin scope.
 
 use ourspace_node::hosting::HostError;
+use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{
@@ -83,28 +84,33 @@ pub(super) const ROUTES: &[Route] = &[
     ),
 ];
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct NewHost {
+pub(super) struct NewHost {
+    /// Its pairing code.
     code: String,
+    /// Whether the mirror is told the user's friends and contacts, and so keeps their messages.
     contacts: bool,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Change {
+pub(super) struct Change {
+    /// Whether the mirror is told the user's friends and contacts, and so keeps their messages.
     contacts: bool,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Quota {
+pub(super) struct Quota {
+    /// Bytes of media.
     quota: u64,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Topic {
+pub(super) struct Topic {
+    /// The ntfy topic's URL; absent or null to turn alerts off.
     url: Option<String>,
 }
 

@@ -1,6 +1,7 @@
 //! The route that imports a feed, an archive or a list of subscriptions.
 
 use ourspace_node::import::{Choices, Options, Source};
+use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{
@@ -22,8 +23,9 @@ pub(super) const ROUTES: &[Route] = &[taking(
     "new_import",
 )];
 
-#[derive(Deserialize)]
-struct Sent {
+#[derive(Deserialize, JsonSchema)]
+pub(super) struct Sent {
+    /// Either `data` or `upload`.
     file: File,
     #[serde(flatten)]
     choices: Choices,

@@ -1,5 +1,6 @@
 //! Routes for votes, pins, reactions, hashtags and hidden reposts.
 
+use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{
@@ -74,9 +75,10 @@ pub(super) const ROUTES: &[Route] = &[
     ),
 ];
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Vote {
+pub(super) struct Vote {
+    /// The option, from 1.
     choice: usize,
 }
 

@@ -4,6 +4,7 @@ use ourspace_node::{
     api::{Addressee, MessageChange},
     messages::{ChatError, MessageError, MessageId, parse_id},
 };
+use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{
@@ -164,16 +165,18 @@ pub(super) const ROUTES: &[Route] = &[
     ),
 ];
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct NewMessage {
+pub(super) struct NewMessage {
+    /// Plain text of at most 8,000 bytes.
     text: String,
+    /// The ID of the message that it answers.
     reply_to: Option<String>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-enum Change {
+pub(super) enum Change {
     Text(String),
     Reaction(String),
 }

@@ -8,6 +8,7 @@ use ourspace_node::{
     chains::Chain,
     payments::{PayError, PayRequest, Payment, PaymentView, RequestView, Status},
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -76,18 +77,23 @@ pub(super) const ROUTES: &[Route] = &[
     ),
 ];
 
-#[derive(Serialize)]
-struct PaymentActions {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct PaymentActions {
     #[serde(flatten)]
     payment: PaymentView,
+    /// True if the same payment was already under way, so that nothing new was sent or prepared.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     resumed: bool,
+    /// In the HTTP API: the app's page that cancels this pending payment.
     #[serde(skip_serializing_if = "Option::is_none")]
     cancel_path: Option<String>,
+    /// In the HTTP API: the app's page that sends it again with a higher fee.
     #[serde(skip_serializing_if = "Option::is_none")]
     speed_up_path: Option<String>,
+    /// In the API, while it is prepared: the page of the app on which the user confirms it.
     #[serde(skip_serializing_if = "Option::is_none")]
     confirm_path: Option<String>,
+    /// In the API, while it is prepared: what a wallet needs to pay it.
     #[serde(skip_serializing_if = "Option::is_none")]
     request: Option<RequestView>,
 }
@@ -118,15 +124,22 @@ fn list(call: &ApiCall) -> Result<Answer, Problem> {
     Answer::of(&call.snapshot()?.noted_payments(limit)?)
 }
 
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Draft {
+pub(super) struct Draft {
+    /// An address, a name or an invite link.
     to: String,
+    /// A decimal number, as a string so that it stays exact.
     amount: String,
+    /// A symbol or contract address. Defaults to the native currency.
     token: Option<String>,
+    /// A network's name or chain ID. Defaults to the first network.
     chain: Option<String>,
+    /// A post of the recipient. The payment is announced publicly as a tip for it.
     post: Option<String>,
+    /// A private note for the recipient.
     note: Option<String>,
+    /// Whether the recipient is notified; true by default.
     notify: Option<bool>,
 }
 
@@ -175,10 +188,12 @@ fn discard(call: &ApiCall) -> Result<Answer, Problem> {
     Ok(Answer::done())
 }
 
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Transaction {
+pub(super) struct Transaction {
+    #[schemars(pattern("^0x[0-9a-fA-F]{64}$"))]
     tx_hash: String,
+    /// For a tip from another address: its signature of the tip statement (spec 9.3).
     proof: Option<String>,
 }
 

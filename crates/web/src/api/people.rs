@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use ourspace_node::mirror::Purge;
 use ourspace_protocol::account::Account;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -15,33 +16,35 @@ use crate::i18n::Locale;
 /// Maximum accounts per list in a response.
 const MAX_ACCOUNTS: usize = 10_000;
 
-#[derive(Serialize)]
-struct Suggestions {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Suggestions {
     suggestions: Vec<Suggestion>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Suggestion {
     account: Account,
+    /// Number of accounts you follow that follow this account; `friend` is one of them.
     friends: u64,
     friend: Account,
 }
 
-#[derive(Serialize)]
-struct Followers {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Followers {
     followers: Vec<Account>,
 }
 
-#[derive(Serialize)]
-struct Moderation {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Moderation {
     blocked: Vec<Account>,
     subscribed: BTreeSet<Account>,
     exempt: BTreeSet<Account>,
     hidden: Vec<Hidden>,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Hidden {
+    /// `ourspace:ACCOUNT`, or `ourspace:ACCOUNT/ID` for a single post.
     what: String,
     by: Account,
     reason: String,
@@ -84,13 +87,17 @@ pub(super) fn moderated(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 /// A change to an account's moderation state. Omitted fields are unchanged.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
-struct Treatment {
+pub(super) struct Treatment {
+    /// Block the account: delete all of its data and accept nothing more from it.
     blocked: Option<bool>,
+    /// Subscribe to the account's block list. You must follow the account.
     subscribed: Option<bool>,
+    /// Show the account even if it is on a block list you subscribe to.
     exempt: Option<bool>,
-    /// The reason for the public block list entry. An empty string removes the entry.
+    /// The reason for adding the account to your public block list. Setting it publishes the reason
+    /// and mutes the account; null or an empty string undoes both.
     #[serde(deserialize_with = "super::write::removing")]
     advice: Option<String>,
 }

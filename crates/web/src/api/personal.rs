@@ -15,6 +15,7 @@ use ourspace_protocol::{
     feed::model::{Attachment, Link, Payment},
     time::Millis,
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 use tokio::runtime::Handle;
 
@@ -28,53 +29,66 @@ use crate::responses::{Invitation, Mutes, PeopleList, PeopleLists};
 use crate::uploads::Upload;
 
 /// A profile update. Omitted fields are unchanged; null or empty ones are cleared.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
-struct Change {
+pub(super) struct Change {
     #[serde(deserialize_with = "emptying")]
     display_name: Option<String>,
+    /// Markdown.
     #[serde(deserialize_with = "emptying")]
     bio: Option<String>,
+    /// Either `data` or `upload`; null removes the image.
     #[serde(deserialize_with = "given")]
     avatar: Option<Option<File>>,
+    /// Either `data` or `upload`; null removes the image.
     #[serde(deserialize_with = "given")]
     banner: Option<Option<File>>,
     #[serde(deserialize_with = "emptying")]
     links: Option<Vec<Link>>,
     #[serde(deserialize_with = "emptying")]
     payments: Option<Vec<Payment>>,
+    /// Domain and ENS names that the feed claims.
     #[serde(deserialize_with = "emptying")]
     names: Option<Vec<String>>,
     #[serde(deserialize_with = "emptying")]
     tox: Option<String>,
     #[serde(deserialize_with = "emptying")]
     email: Option<String>,
+    /// BCP 47.
     #[serde(deserialize_with = "emptying")]
     language: Option<String>,
 }
 
-#[derive(Serialize)]
-struct NetworkStatus {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct NetworkStatus {
+    /// Addresses where peers can reach this node (multiaddrs with its peer ID).
     listen: Vec<String>,
+    /// The invite link for this account and its node.
     link: String,
     peers: Vec<Peer>,
     brought: Vec<Transfer>,
     connectivity: Connectivity,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Peer {
     address: String,
+    /// The software that the peer reports.
     agent: String,
+    /// Whether the peer supports the OurSpace protocol, not just IPFS.
     ourspace: bool,
+    /// Whether the connection goes through a relay.
     relayed: bool,
+    /// Accounts that both follow publicly.
     overlap: usize,
 }
 
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Transfer {
     account: Account,
+    /// Bytes downloaded since the node started, by source.
     bytes: BTreeMap<&'static str, u64>,
+    /// Whether more is being downloaded or searched for.
     comes: bool,
 }
 

@@ -8,6 +8,7 @@ use ourspace_protocol::{
     account::Account,
     feed::model::{ItemId, Target},
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{
@@ -19,9 +20,11 @@ use crate::responses::Follows;
 /// How long a thread waits for another network's server.
 const FOREIGN_WAIT: std::time::Duration = std::time::Duration::from_secs(2);
 
-#[derive(Serialize)]
-struct ItemPage<'a> {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct ItemPage<'a> {
     items: &'a [PostDetails],
+    /// Cursor for the next page: send it as `before`, or as `from` in a search. Absent on the last
+    /// page.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use ourspace_node::{backup::ScheduleOptions, devices, import::parse_date, repair::Repaired};
 use ourspace_protocol::account::Account;
 use ourspace_wallet::Mnemonic;
+use schemars::JsonSchema;
 use serde::Deserialize;
 use zeroize::Zeroizing;
 
@@ -139,14 +140,16 @@ pub(super) const ROUTES: &[Route] = &[
     ),
 ];
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Decision {
+pub(super) struct Decision {
+    /// `trust` is `undo`, and also encrypts to the old account again.
     action: Action,
+    /// The successor to accept, if the move is undecided.
     to: Option<Account>,
 }
 
-#[derive(Clone, Copy, PartialEq, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 enum Action {
     Accept,
@@ -154,52 +157,73 @@ enum Action {
     Trust,
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
-struct Import {
+pub(super) struct Import {
+    /// Import what was written up to this time.
+    #[schemars(extend("format" = "date-time"))]
     until: Option<String>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Approval {
+pub(super) struct Approval {
+    /// False to deny the device.
     approved: bool,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct VaultSwitch {
+pub(super) struct VaultSwitch {
+    /// Whether the vault is on.
     enabled: bool,
+    /// The account password, if the vault is not set up.
+    #[schemars(with = "Option<String>")]
     password: Option<Zeroizing<String>>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Choice {
+pub(super) struct Choice {
+    /// Two to ten friends.
     guardians: Vec<Account>,
+    /// How many of them are needed.
+    #[schemars(range(min = 2, max = 10))]
     threshold: u8,
+    /// The successor phrase.
+    #[schemars(with = "String")]
     phrase: Zeroizing<String>,
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
-struct Release {
+pub(super) struct Release {
+    /// Show the codes now, because your friend is with you.
     in_person: bool,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Schedule {
+pub(super) struct Schedule {
+    /// The absolute path of an existing folder.
     folder: PathBuf,
+    /// How many backups to keep; 7 by default.
+    #[schemars(range(min = 1, max = 365))]
     keep: Option<usize>,
+    /// Whether they include media; true by default.
     media: Option<bool>,
+    /// The account password, or a new one if the account key is elsewhere.
+    #[schemars(with = "String")]
     password: Zeroizing<String>,
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
-struct RepairOptions {
+pub(super) struct RepairOptions {
+    /// Also correct what was signed while the clock was ahead.
     clock: bool,
+    /// The account password, to correct a device's authorization or a revocation.
+    #[schemars(with = "Option<String>")]
     password: Option<Zeroizing<String>>,
 }
 

@@ -1,6 +1,7 @@
 //! Routes for preferences and storage.
 
 use ourspace_node::mirror::mirrors;
+use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{
@@ -42,10 +43,12 @@ pub(super) const ROUTES: &[Route] = &[
     ),
 ];
 
-#[derive(Default, Deserialize)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct StorageChange {
+pub(super) struct StorageChange {
+    /// The limit for all media, in bytes.
     quota: Option<u64>,
+    /// Whether media downloads are paused.
     paused: Option<bool>,
 }
 

@@ -6,6 +6,7 @@ use ourspace_node::{
     starter_pack::StarterPack,
 };
 use ourspace_protocol::account::Account;
+use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{
@@ -65,12 +66,16 @@ pub(super) const ROUTES: &[Route] = &[
     ),
 ];
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct NewPack {
+pub(super) struct NewPack {
+    /// Its name.
     title: String,
+    /// A few words about it, in Markdown.
     #[serde(default)]
     description: String,
+    /// Its members; by default those of your list with that name, without quiet follows and web
+    /// feeds.
     accounts: Option<Vec<Account>>,
 }
 

@@ -1,6 +1,7 @@
 //! Routes for Tor.
 
 use ourspace_node::tor::TorError;
+use schemars::JsonSchema;
 use serde::Deserialize;
 use tokio::runtime::Handle;
 
@@ -28,9 +29,10 @@ pub(super) const ROUTES: &[Route] = &[
     ),
 ];
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Switch {
+pub(super) struct Switch {
+    /// Whether Tor runs, now and in later runs.
     enabled: bool,
 }
 

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{
@@ -56,9 +57,10 @@ pub(super) const ROUTES: &[Route] = &[
     ),
 ];
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Folder {
+pub(super) struct Folder {
+    /// An absolute path.
     folder: PathBuf,
 }
 

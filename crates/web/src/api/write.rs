@@ -17,6 +17,7 @@ use ourspace_protocol::{
     account::Account,
     feed::model::{Attachment, ItemId, Labels, Target},
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, de::DeserializeOwned};
 
 use super::{
@@ -30,32 +31,42 @@ use crate::uploads::Upload;
 const KEY: &str = "idempotency-key";
 
 /// An item to publish.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
-struct Draft {
+pub(super) struct Draft {
+    /// Markdown.
     text: String,
     title: Option<String>,
+    /// BCP 47.
     language: Option<String>,
+    /// Content warning.
     warning: Option<String>,
     tags: Vec<String>,
     #[serde(flatten)]
     targets: Targets,
     files: Vec<File>,
+    /// `public`, `friends` or the name of a group. A reply or like has the audience of its target;
+    /// anything else is public by default.
     audience: Option<String>,
+    /// Cross-post a public post to these networks.
     also: Vec<Network>,
+    /// A poll.
     poll: Option<NewPoll>,
+    /// Who may reply, besides the author.
     replies: ReplyPolicy,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewPoll {
+    /// 2 to 8 options.
     options: Vec<String>,
+    /// How long it lasts; a day by default.
     seconds: Option<u64>,
 }
 
 /// The item that a draft refers to. At most one may be given.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Default, Deserialize, JsonSchema)]
 struct Targets {
     reply_to: Option<Target>,
     quote: Option<Target>,
@@ -64,13 +75,14 @@ struct Targets {
 }
 
 /// An image, audio or video file, either inline or previously uploaded.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub(super) struct File {
-    /// The bytes in Base64.
+    /// An image, audio or video file in base64.
     data: Option<String>,
     /// The id of an upload.
     upload: Option<String>,
+    /// Alt text.
     pub(super) alt: String,
 }
 
@@ -78,16 +90,18 @@ pub(super) struct File {
 pub(super) trait ReadSeek: Read + Seek {}
 impl<T: Read + Seek> ReadSeek for T {}
 
-#[derive(Serialize)]
-struct Published {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Published {
     #[serde(flatten)]
     item: PostDetails,
+    /// Only in the answer to a new post: why readers may not see one of its files as its author
+    /// does.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<String>,
 }
 
-#[derive(Serialize)]
-struct Followed {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Followed {
     account: Account,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<Warning>,
@@ -121,9 +135,9 @@ impl File {
 }
 
 /// An edit to a post.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
-struct Change {
+pub(super) struct Change {
     text: Option<String>,
     #[serde(deserialize_with = "removing")]
     title: Option<String>,
@@ -139,9 +153,10 @@ pub(super) fn removing<'de, D: Deserializer<'de>>(sent: D) -> Result<Option<Stri
 }
 
 /// A follow request: the target as a user would type it, and the options.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(default)]
-struct Named {
+pub(super) struct Named {
+    /// An address, a name, an `ourspace:` link, or the URL of a website or web feed.
     whom: String,
     #[serde(flatten)]
     how: SentOptions,

@@ -6,6 +6,7 @@ mod text;
 mod vcard;
 
 use ourspace_protocol::feed::clean;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use self::text::{Card, Cards, Decoder};
@@ -42,7 +43,7 @@ impl std::fmt::Debug for AddressBookFile {
 }
 
 /// A value that was not imported.
-#[derive(Clone, PartialEq, Eq, Serialize)]
+#[derive(Clone, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Skipped {
     /// Its line in the file.
     pub line: u64,

@@ -8,6 +8,7 @@ use ourspace_store::{
     CarrierState, Contact, ContactState, Delivery, MessageBody, Private, StoreError, StoredMessage,
     Writer,
 };
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::messages::{changes, contacts, conversation::GROUP, history};
@@ -20,7 +21,7 @@ const MAX_OPERATIONS: (usize, usize) = (1_000, 100);
 const HORIZON: Millis = 100 * 365 * 24 * 3_600_000;
 
 /// The user's place in a group.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum ChatState {

@@ -2,6 +2,7 @@
 
 use ourspace_protocol::{account::Account, time::Millis, tox::Peer};
 use ourspace_store::Reader;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::state::{ChatState, Group};
@@ -11,7 +12,7 @@ use crate::{
 };
 
 /// A group chat.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct ChatView {
     /// Its ID, which also names its conversation.
@@ -31,7 +32,7 @@ pub struct ChatView {
 }
 
 /// A member of a group.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct ChatMember {
     /// The account.

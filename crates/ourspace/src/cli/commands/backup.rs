@@ -5,6 +5,7 @@ use std::{fs, path::PathBuf, process::ExitCode};
 use clap::Args;
 use ourspace_node::{account, backup, backup::Options, restore_guard, restore_guard::Behind};
 use ourspace_protocol::account::Account;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::Outcome;
@@ -45,20 +46,29 @@ pub(crate) struct RestoreArguments {
 }
 
 /// `spec/schemas/backup.json`.
-#[derive(Serialize)]
-struct BackupAnswer {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct BackupAnswer {
+    /// The account that was backed up.
     account: Account,
+    /// Path of the backup file.
     file: PathBuf,
+    /// Size of the backup in bytes.
     size_in_bytes: u64,
+    /// Whether the backup includes media.
     media: bool,
 }
 
 /// `spec/schemas/restore.json`.
-#[derive(Serialize)]
-struct RestoreAnswer {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct RestoreAnswer {
+    /// The restored account.
     account: Account,
+    /// Path of the data directory.
     home: PathBuf,
+    /// When the backup was created.
+    #[schemars(extend("format" = "date-time"))]
     created: String,
+    /// Whether the backup included media.
     media: bool,
 }
 

@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use clap::Args;
 use ourspace_node::item_ref;
 use ourspace_protocol::{account::Account, dag::Cid, feed::model::ItemId, time::Millis};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::Outcome;
@@ -29,14 +30,15 @@ pub(crate) struct Arguments {
     yes: bool,
 }
 
-#[derive(Debug, Serialize)]
-struct Deleted {
+#[derive(Debug, Serialize, JsonSchema)]
+pub(super) struct Deleted {
+    /// The account whose feed they were in (EIP-55).
     account: Account,
     /// The deleted items.
     ids: Vec<ItemId>,
-    /// The feed's new root.
+    /// The feed's root after the deletion.
     root: Cid,
-    /// Timestamp of the new record.
+    /// When that version of the feed was signed, in Unix milliseconds.
     timestamp: Millis,
 }
 

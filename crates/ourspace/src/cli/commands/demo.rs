@@ -10,6 +10,7 @@ use std::{io, process::ExitCode};
 use clap::Args;
 use ourspace_platform::process::StopSignals;
 use ourspace_protocol::feed::model::Target;
+use schemars::JsonSchema;
 use serde::Serialize;
 use tokio::sync::mpsc;
 
@@ -38,20 +39,32 @@ pub(crate) struct Arguments {
 }
 
 /// The JSON output, printed on one line.
-#[derive(Debug, Serialize)]
-struct Answer<'a> {
+#[derive(Debug, Serialize, JsonSchema)]
+pub(super) struct Answer<'a> {
+    /// The directory that contains their data directories; removed when the demo stops.
     folder: String,
+    /// The demo accounts.
     people: Vec<PersonAnswer<'a>>,
 }
 
 /// A demo account.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 struct PersonAnswer<'a> {
+    /// Display name.
     name: &'a str,
+    /// Account address (EIP-55).
+    #[schemars(with = "ourspace_protocol::account::Account")]
     account: String,
+    /// Data directory, for use with --home.
     home: String,
+    /// The link that opens this account's app in a browser on this computer.
+    #[schemars(extend("format" = "uri"))]
     app: &'a str,
+    /// The URL where the feed is served on this computer.
+    #[schemars(extend("format" = "uri"))]
     url: &'a str,
+    /// Addresses where other nodes on this computer can reach this node (multiaddrs with its peer
+    /// ID).
     listen: &'a [String],
 }
 

@@ -6,6 +6,7 @@ use clap::Args;
 use ourspace_node::site::{self, Category, ExportReport, KeptExport, Show, Step};
 use ourspace_protocol::{account::Account, dag::Cid, time::Millis};
 use ourspace_web::responses::ExportFolder;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::Outcome;
@@ -58,15 +59,23 @@ pub(crate) struct Arguments {
 }
 
 /// The JSON output.
-#[derive(Debug, Serialize)]
-struct Answer {
+#[derive(Debug, Serialize, JsonSchema)]
+pub(super) struct Answer {
+    /// The feed's account (EIP-55).
     account: Account,
+    /// Root of the feed's tree (CIDv1, base32).
     root: Cid,
+    /// When the record was signed (Unix milliseconds).
     timestamp: Millis,
+    /// Number of files in the feed's tree.
     files: u64,
+    /// Their total size in bytes.
     bytes: u64,
+    /// Number of files written by this export, including blocks and records.
     written: u64,
+    /// Number of files removed by this export.
     removed: u64,
+    /// What a web host or a podcast directory may refuse. Absent if there is nothing.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<String>,
 }

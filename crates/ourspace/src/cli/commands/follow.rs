@@ -15,6 +15,7 @@ use ourspace_node::{
 };
 use ourspace_protocol::{account::Account, onion::Onion};
 use ourspace_store::NetworkStore;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::Outcome;
@@ -130,14 +131,19 @@ impl Arguments {
 }
 
 /// The output with `--json`.
-#[derive(Debug, Serialize)]
-struct Answer {
+#[derive(Debug, Serialize, JsonSchema)]
+pub(super) struct Answer {
+    /// The followed account (EIP-55).
     account: Account,
+    /// For a web feed, the URL of the feed or page. The account address then identifies it only in
+    /// this data directory.
     #[serde(skip_serializing_if = "Option::is_none")]
     url: Option<String>,
+    /// Whether this is a quiet follow (not published).
     quiet: bool,
-    /// Whether a node is running to fetch the feed.
+    /// Whether a node is running and will sync the feed now.
     node: bool,
+    /// Reasons to distrust the account; absent if there are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<Warning>,
 }

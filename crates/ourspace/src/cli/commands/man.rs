@@ -4,6 +4,7 @@ use std::{fs, path::PathBuf, process::ExitCode};
 
 use anyhow::Context as _;
 use clap::{Args, CommandFactory as _};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::Outcome;
@@ -17,8 +18,9 @@ pub(crate) struct Arguments {
     folder: PathBuf,
 }
 
-#[derive(Serialize)]
-struct Answer {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Answer {
+    /// Their directory.
     folder: String,
 }
 

@@ -65,6 +65,8 @@ mod recover;
 mod repair;
 mod resolve;
 mod run;
+#[cfg(test)]
+mod schemas;
 mod search;
 mod service;
 mod show;

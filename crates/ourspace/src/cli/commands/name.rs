@@ -8,6 +8,7 @@ use ourspace_protocol::{
     account::Account,
     name::{self, Name},
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::Outcome;
@@ -61,8 +62,9 @@ struct Lookup {
     rpc: Option<String>,
 }
 
-#[derive(Serialize)]
-struct Removed {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Removed {
+    /// The name in lowercase; a domain is in punycode.
     name: Name,
 }
 
@@ -76,7 +78,9 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             context.signing_time()?;
             node.claim_name(name, false)?;
             let text = format!("removed {name} from your profile");
-            context.output.done(&Removed { name }, &text)?;
+            context
+                .output
+                .done(&Removed { name: name.clone() }, &text)?;
             return Ok(ExitCode::SUCCESS);
         }
     };

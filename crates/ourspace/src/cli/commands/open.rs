@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{Outcome, run::Forwarded};
@@ -29,10 +30,13 @@ pub(crate) struct Arguments {
     run: Forwarded,
 }
 
-#[derive(Serialize)]
-struct Answer {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Answer {
+    /// The sign-in link. It is a secret.
     app: String,
+    /// Whether this command started the node.
     started: bool,
+    /// Whether a browser has opened the link.
     opened: bool,
 }
 

@@ -4,6 +4,7 @@ use std::{path::PathBuf, process::ExitCode};
 
 use clap::Args;
 use ourspace_node::access::{AccessError, Channel};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::Outcome;
@@ -30,8 +31,9 @@ pub(crate) struct Arguments {
     new_password_file: Option<PathBuf>,
 }
 
-#[derive(Serialize)]
-struct Answer {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Answer {
+    /// Always true.
     changed: bool,
 }
 

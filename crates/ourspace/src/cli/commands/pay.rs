@@ -8,6 +8,7 @@ use ourspace_node::{
     payments::{Approval, PayError, PayRequest, Payment, PaymentView, Status},
     warning::Warning,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{Outcome, payments::describe};
@@ -119,12 +120,13 @@ impl Arguments {
 }
 
 /// The output with `--json`.
-#[derive(Debug, Serialize)]
-struct Answer {
+#[derive(Debug, Serialize, JsonSchema)]
+pub(super) struct Answer {
     #[serde(flatten)]
     payment: PaymentView,
-    /// Whether this is an earlier payment, and nothing new was sent.
+    /// True if the same payment was already under way, so that nothing new was sent or prepared.
     resumed: bool,
+    /// With `--link`: the EIP-681 request.
     #[serde(skip_serializing_if = "Option::is_none")]
     uri: Option<String>,
 }

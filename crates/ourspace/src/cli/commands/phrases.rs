@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use clap::Args;
 use ourspace_node::access::Channel;
 use ourspace_web::responses::PhraseStatus;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::Outcome;
@@ -20,10 +21,13 @@ pub(crate) struct Arguments {
     password: PasswordArgs,
 }
 
-#[derive(Serialize)]
-struct Answer<'a> {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Answer<'a> {
+    /// Whether they are yet to be written down. Show no receive code then.
     pending: bool,
+    /// The recovery phrase.
     recovery: &'a str,
+    /// The successor phrase.
     successor: &'a str,
 }
 

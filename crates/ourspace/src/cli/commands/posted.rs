@@ -7,26 +7,30 @@ use ourspace_protocol::{
     feed::model::{ItemId, Target},
     time::Millis,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 
 /// A published item.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub(crate) struct Posted {
-    /// The author.
+    /// The account whose feed they were in (EIP-55).
     pub(crate) account: Account,
     /// The ID within the author's feed.
     pub(crate) id: ItemId,
-    /// The global identifier.
+    /// The item's link, valid in any feed.
+    #[schemars(pattern("^ourspace:0x[0-9a-fA-F]{40}/[a-z2-7]{16}$"))]
     uri: String,
     /// The path of its page in the feed's tree.
+    #[schemars(pattern("^posts/[a-z2-7]{16}/$"))]
     url: String,
     /// The feed's root after publishing.
     root: Cid,
-    /// Timestamp of that root's record.
+    /// When that version of the feed was signed, in Unix milliseconds.
     timestamp: Millis,
-    /// Whether the feed changed.
+    /// Whether anything changed; true for a new item.
     pub(crate) changed: bool,
-    /// Warnings about its files.
+    /// Why readers may not see a file as its author does, such as a codec that some browsers cannot
+    /// play. Absent if there are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) warnings: Vec<String>,
     /// Its copies on other networks.

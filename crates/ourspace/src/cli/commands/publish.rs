@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use clap::Args;
 use ourspace_daemon::control::Request;
 use ourspace_node::restore_guard;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{Outcome, peers::node};
@@ -21,11 +22,11 @@ pub(crate) struct Arguments {
 }
 
 /// The JSON output.
-#[derive(Debug, Serialize, Deserialize)]
-struct Answer {
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub(super) struct Answer {
     /// Number of peers that stored the record.
     holders: usize,
-    /// Number of peers asked to store it.
+    /// Number of nodes that were asked to store it.
     asked: usize,
 }
 

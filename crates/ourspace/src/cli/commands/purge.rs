@@ -12,6 +12,7 @@ use ourspace_node::{
     mirror::Purge,
 };
 use ourspace_protocol::dag::Cid;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::Outcome;
@@ -44,9 +45,11 @@ pub(crate) struct Arguments {
 }
 
 /// The JSON output.
-#[derive(Debug, Serialize)]
-struct Answer {
+#[derive(Debug, Serialize, JsonSchema)]
+pub(super) struct Answer {
+    /// The address or CID.
     purged: String,
+    /// Whether it was removed from the denylist.
     undone: bool,
 }
 

@@ -21,6 +21,7 @@ use ourspace_protocol::{
     time::{Millis, rfc3339},
 };
 use ourspace_wallet::{fingerprint::fingerprint, mnemonic::Length, successor::Successor};
+use schemars::JsonSchema;
 use serde::Serialize;
 use zeroize::Zeroizing;
 
@@ -93,17 +94,22 @@ pub(crate) struct Arguments {
 }
 
 /// `spec/schemas/recover.json`.
-#[derive(Serialize)]
-struct Answer {
-    /// The successor account.
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Answer {
+    /// The successor account, now in this data directory.
     account: Account,
+    /// Six verification words derived from the address, for reading aloud.
     fingerprint: String,
+    /// This computer's device key.
     device: Account,
+    /// When the device authorization expires.
+    #[schemars(extend("format" = "date-time"))]
     expires: String,
     /// The lost account.
     continues: Account,
     /// Whether a record of the lost account commits to this successor.
     checked: bool,
+    /// Path of the succession statement file.
     statement: PathBuf,
     /// The next successor phrase, shown only once; null if it was confirmed interactively.
     successor_words: Option<Words>,

@@ -12,6 +12,7 @@ use ourspace_daemon::{
 use ourspace_node::addresses::{FeedAddress, addresses};
 use ourspace_protocol::account::Account;
 use ourspace_web::Explain;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::Outcome;
@@ -50,13 +51,16 @@ pub(crate) struct Arguments {
 }
 
 /// The JSON output.
-#[derive(Debug, Serialize)]
-struct Answer {
+#[derive(Debug, Serialize, JsonSchema)]
+pub(super) struct Answer {
     #[serde(flatten)]
     record: RecordView,
     addresses: Vec<FeedAddress>,
+    /// The source that returned it first.
     source: String,
+    /// Time until it was found, in milliseconds.
     elapsed_ms: f64,
+    /// Each step, with --trace.
     trace: Vec<LookupStepView>,
 }
 

@@ -9,6 +9,7 @@ use ourspace_node::{
     status::{self, GrantState, Status},
     webfeeds,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::Outcome;
@@ -22,15 +23,16 @@ use crate::cli::{
 pub(crate) struct Arguments {}
 
 /// The JSON output.
-#[derive(Debug, Serialize)]
-struct Answer<'s> {
+#[derive(Debug, Serialize, JsonSchema)]
+pub(super) struct Answer<'s> {
     #[serde(flatten)]
     status: &'s Status,
-    /// Listen addresses; empty if the node is not running.
+    /// Addresses where peers can reach this node (multiaddrs with its peer ID); empty if the node
+    /// is not running.
     listen: Vec<String>,
     /// Connected nodes.
     peers: usize,
-    /// Traffic on this node's relayed connections since startup.
+    /// Encrypted traffic on this node's own relayed connections since it started.
     relayed: RelayedView,
     /// Number of followed accounts.
     follows: usize,
@@ -38,7 +40,8 @@ struct Answer<'s> {
     mirroring: usize,
     /// Number of followed web feeds.
     web_feeds: usize,
-    /// Named counters of the node's actions and rejections since startup.
+    /// Counters of what the running node has done and refused since it started. Names may change
+    /// between versions.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     counts: BTreeMap<String, u64>,
 }

@@ -7,6 +7,7 @@ use ourspace_daemon::{
     control::{Client, Request},
     setup_lock::SetupLock,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::Outcome;
@@ -23,8 +24,9 @@ Examples:
   ourspace stop")]
 pub(crate) struct Arguments {}
 
-#[derive(Serialize)]
-struct Answer {
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Answer {
+    /// Whether it ran before.
     stopped: bool,
 }
 

@@ -4,6 +4,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use ourspace_node::api::{Among, FollowTarget};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::Outcome;
@@ -20,8 +21,9 @@ pub(crate) struct Arguments {
 }
 
 /// The JSON output.
-#[derive(Debug, Serialize)]
-struct Answer<'a> {
+#[derive(Debug, Serialize, JsonSchema)]
+pub(super) struct Answer<'a> {
+    /// The account (EIP-55) or web feed that is no longer followed.
     whom: &'a str,
 }
 

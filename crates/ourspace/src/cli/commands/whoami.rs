@@ -14,6 +14,7 @@ use ourspace_node::{
     account::{self, WalletPlace, Whoami},
     recover,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::Outcome;
@@ -46,11 +47,13 @@ pub(crate) struct Arguments {
 }
 
 /// The JSON output.
-#[derive(Debug, Serialize)]
-struct Answer {
+#[derive(Debug, Serialize, JsonSchema)]
+pub(super) struct Answer {
     #[serde(flatten)]
     whoami: Whoami,
-    /// The invite link.
+    /// The invite link: the account address and peers to connect to (spec 8.6). It lists no peers
+    /// if the node is not running.
+    #[schemars(pattern("^ourspace:0x[0-9A-Fa-f]{40}"))]
     link: String,
 }
 

@@ -11,6 +11,7 @@ use ourspace_media::Qr;
 use ourspace_node::{Home, devices, identity::Identity};
 use ourspace_protocol::{account::Account, grant::Grant, time::rfc3339};
 use ourspace_wallet::{fingerprint::fingerprint, join::Request as JoinRequest};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{super::Outcome, address};
@@ -62,16 +63,21 @@ pub(super) struct RenewArguments {
 }
 
 /// `spec/schemas/device-add.json`.
-#[derive(Serialize)]
-struct Answer {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Answer {
+    /// The device's address.
     device: Account,
+    /// Six verification words derived from the device's address. Compare them on both devices.
     fingerprint: String,
     /// Whether the wallet has signed.
     complete: bool,
+    /// When the authorization expires.
+    #[schemars(extend("format" = "date-time"))]
     expires: String,
-    /// The other device's confirmation code; null for this device and before signing.
+    /// The confirmation code to pass to `device join --answer` on the other device; null for this
+    /// device, and until the wallet has signed.
     answer: Option<String>,
-    /// The signing request; null once the wallet has signed.
+    /// The request for the external wallet to sign; null once signed.
     request: Option<Request>,
 }
 

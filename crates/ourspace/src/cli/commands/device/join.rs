@@ -15,6 +15,7 @@ use ourspace_node::{
 };
 use ourspace_protocol::{account::Account, time::rfc3339};
 use ourspace_wallet::{fingerprint::fingerprint, join::Request};
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{
@@ -51,15 +52,20 @@ pub(super) struct Arguments {
 }
 
 /// `spec/schemas/device-join.json`.
-#[derive(Serialize)]
-struct Answer {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Answer {
+    /// This computer's device key.
     device: Account,
+    /// Six verification words derived from the device's address. Compare them on both devices.
     fingerprint: String,
-    /// The link code; null once the existing device has confirmed it.
+    /// The link code to pass to `device add` on the first device; null once confirmed.
     code: Option<String>,
-    /// Whether this device is now linked.
+    /// Whether this device is now linked to the account.
     complete: bool,
+    /// The account; null until confirmed.
     account: Option<Account>,
+    /// When the device authorization expires; null until confirmed.
+    #[schemars(extend("format" = "date-time"))]
     expires: Option<String>,
 }
 

@@ -1,8 +1,8 @@
 //! `ourspace device`: manages the devices that may publish for the account.
 
-mod add;
-mod join;
-mod revoke;
+pub(super) mod add;
+pub(super) mod join;
+pub(super) mod revoke;
 
 use std::{fmt::Write as _, process::ExitCode};
 

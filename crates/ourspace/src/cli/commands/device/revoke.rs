@@ -9,6 +9,7 @@ use ourspace_node::{
 };
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_wallet::join;
+use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{super::Outcome, address};
@@ -38,24 +39,32 @@ pub(super) struct Arguments {
 }
 
 /// A remaining device and its new confirmation code.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 struct Staying {
+    /// The device's address.
     device: Account,
+    /// The confirmation code to pass to `device join --answer` on that device.
     answer: String,
 }
 
 /// `spec/schemas/device-revoke.json`.
-#[derive(Serialize)]
-struct Answer {
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Answer {
+    /// The device being revoked.
     device: Account,
     /// Whether the wallet has signed, and the device is revoked.
     complete: bool,
+    /// The account's next epoch.
     epoch: u64,
+    /// Root of the feed version that is retained.
+    #[schemars(with = "ourspace_protocol::dag::Cid")]
     root: String,
+    /// When the revocation was signed (Unix milliseconds).
     timestamp: Millis,
     /// The other remaining devices, with their codes for `device join --answer`.
     staying: Vec<Staying>,
-    /// Signing requests: the revocation, then a grant for each device.
+    /// The requests for the external wallet to sign: the revocation, then an authorization for each
+    /// remaining device, starting with this one.
     requests: Vec<Request>,
 }
 

@@ -5,6 +5,7 @@ use std::{fmt::Write as _, process::ExitCode};
 use ourspace_node::account::WalletPlace;
 use ourspace_protocol::{account::Account, eip712::TypedData as _, grant::Grant, time::rfc3339};
 use ourspace_wallet::fingerprint::fingerprint;
+use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;
 
@@ -21,19 +22,29 @@ pub(crate) enum Shown {
 }
 
 /// The JSON output of `init`: `spec/schemas/init.json`.
-#[derive(Serialize)]
+#[derive(Serialize, JsonSchema)]
 pub(crate) struct Answer {
+    /// The account address (EIP-55).
     account: Account,
+    /// Six verification words derived from the address, for reading aloud.
     fingerprint: String,
+    /// This computer's device key.
     device: Account,
+    /// Where the account's key is: in the data directory's keystore, or in an external wallet.
     wallet: WalletPlace,
-    /// False while the wallet's signature is pending.
+    /// Whether the account exists when the command exits with code 0. If false, the wallet's
+    /// signature is still needed.
     complete: bool,
+    /// When the device authorization expires.
+    #[schemars(extend("format" = "date-time"))]
     expires: String,
     /// The new recovery phrase, shown only once; null if it was supplied or there is none.
     words: Option<Vec<&'static str>>,
+    /// The new successor phrase, shown only once.
     successor_words: Option<Vec<&'static str>>,
-    /// The signing request; null if no signature is pending.
+    /// The request for the external wallet to sign: EIP-712 typed data for eth_signTypedData_v4.
+    /// Null if no signature is needed.
+    #[schemars(with = "Option<serde_json::Map<String, Value>>")]
     typed_data: Option<Value>,
     /// The request as text, for wallets without typed data support.
     personal_text: Option<String>,

@@ -1,6 +1,6 @@
 //! `ourspace init`: creates an account, or uses an existing one from a wallet.
 
-mod answer;
+pub(super) mod answer;
 mod elsewhere;
 pub(super) mod phrase;
 pub(super) mod source;

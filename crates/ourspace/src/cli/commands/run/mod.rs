@@ -14,6 +14,7 @@ use ourspace_node::HomeError;
 use ourspace_platform::process::StopSignals;
 use ourspace_protocol::{account::Account, onion::Onion};
 use ourspace_tox::BootstrapNode;
+use schemars::JsonSchema;
 use serde::Serialize;
 use tokio_util::sync::CancellationToken;
 
@@ -97,24 +98,30 @@ impl Arguments {
 }
 
 /// The JSON output, printed on one line.
-#[derive(Default, Serialize)]
-struct Answer<'a> {
-    /// URL of the user's feed; absent until there is an account.
+#[derive(Default, Serialize, JsonSchema)]
+pub(super) struct Answer<'a> {
+    /// The URL where your feed is served on this computer; absent until there is an account.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "uri"))]
     url: Option<&'a str>,
+    /// The feed's account (EIP-55); absent until there is an account.
     #[serde(skip_serializing_if = "Option::is_none")]
     account: Option<Account>,
+    /// Addresses where peers can reach this node (multiaddrs with its peer ID); empty if the data
+    /// directory is read-only.
     listen: Vec<String>,
-    /// The feed's URL in Tor.
+    /// The URL of your feed's onion service; absent while Tor is off.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("format" = "uri"))]
     onion: Option<String>,
-    /// The feed's URL for `git clone`, while GitTorrent is on.
+    /// Your feed's URL for `git clone`; absent while GitTorrent is off.
     #[serde(skip_serializing_if = "Option::is_none")]
     gittorrent: Option<String>,
-    /// The URL of the Mastodon API.
+    /// The URL of the Mastodon API, with `--mastodon-port`.
     #[serde(skip_serializing_if = "Option::is_none")]
     mastodon: Option<&'a str>,
-    /// The app's sign-in link.
+    /// The link that opens the app in a browser on this computer. Anyone with this link has access.
+    #[schemars(extend("format" = "uri"))]
     app: &'a str,
 }
 
