@@ -1,6 +1,6 @@
 """Answers "pong" to each recent mention that says "ping". docs/api.md shows how to generate its client.
 
-OURSPACE_TOKEN=$(ourspace token create bot --write) python3 reply_bot.py
+OURSPACE_TOKEN=$(ourspace token create bot --write) PYTHONPATH=. python3 examples/reply_bot.py
 """
 
 import os
@@ -17,7 +17,7 @@ def main() -> None:
     if not isinstance(notifications, list):
         raise SystemExit(notifications.detail)
     for one in notifications:
-        if one.reason == "mention" and one.item and "ping" in one.item.content_text:
+        if one.reason == "mention" and one.item and "ping" in one.item.content_text.split():
             # With the same key, a second run publishes nothing.
             reply = NewItem(text="pong", reply_to=one.item.uri)
             create_item.sync(client=client, body=reply, idempotency_key=one.item.uri)

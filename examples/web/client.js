@@ -4,6 +4,9 @@ const query = new URLSearchParams(location.search);
 const redirect_uri = location.origin + location.pathname;
 let token = "";
 
+/** @param {string} html */
+const text = (html) => new DOMParser().parseFromString(html, "text/html").body.textContent;
+
 /**
  * @param {string} url
  * @param {object} [body]
@@ -30,9 +33,9 @@ if (app && query.has("code")) {
   history.replaceState(null, "", redirect_uri);
 
   const refresh = async () => {
-    /** @type {{items: {author: {display_name: string}, content_text: string}[]}} */
+    /** @type {{items: {author: {display_name: string}, content_html: string}[]}} */
     const { items } = await call(`${grant.ourspace_api}/timeline`);
-    const rows = items.map((item) => Object.assign(document.createElement("li"), { textContent: `${item.author.display_name}: ${item.content_text}` }));
+    const rows = items.map((item) => Object.assign(document.createElement("li"), { textContent: `${item.author.display_name}: ${text(item.content_html)}` }));
     document.querySelector("ul")?.replaceChildren(...rows);
   };
   composer.addEventListener("submit", async (event) => {

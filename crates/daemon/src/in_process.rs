@@ -33,7 +33,6 @@ use ourspace_protocol::{
     time::Millis,
 };
 use ourspace_store::NetworkStore;
-use ourspace_web::Site;
 use tokio::{runtime::Handle, time::timeout};
 
 use crate::{
@@ -42,7 +41,6 @@ use crate::{
     control::Control,
     demo_process::{self, DemoAccounts},
     error::{Describe as _, Result},
-    http::public_server::PublicServer,
     invite_link::{self, worth_dialling},
     options::Options,
 };
@@ -55,7 +53,6 @@ const TOR_FETCH_TIMEOUT: Duration = Duration::from_secs(45);
 /// The `Daemon` implementation for a node that runs in this process.
 pub(crate) struct InProcess {
     control: Control,
-    public_server: PublicServer,
     player: Player,
     services: Services,
     social: Arc<dyn Social>,
@@ -67,10 +64,9 @@ pub(crate) struct InProcess {
 }
 
 impl InProcess {
-    pub(crate) fn new(control: Control, site: Arc<Site>, options: &Options) -> Result<Self> {
+    pub(crate) fn new(control: Control, options: &Options) -> Result<Self> {
         let (egress, stop) = (&control.parts.uplink.tor.egress, &control.stop);
         Ok(Self {
-            public_server: PublicServer::new(site, egress.local, stop.clone()),
             player: Player::new(&control.parts.adapters),
             services: services(egress, Handle::current(), stop.clone())?,
             social: social(egress)?,
@@ -262,11 +258,7 @@ impl Daemon for InProcess {
     }
 
     fn set_public_server(&self, on: bool) -> BoxFuture<'_, Result<Option<u16>, String>> {
-        if on && self.services.tor_only {
-            let why = "in Tor-only mode, your public page is at your onion address only";
-            return Box::pin(async { Err(why.to_owned()) });
-        }
-        Box::pin(self.public_server.set(on))
+        Box::pin(self.control.public_server.set(on))
     }
 
     fn phone_listeners(&self) -> Option<Listeners> {
@@ -342,7 +334,7 @@ impl Daemon for InProcess {
     }
 
     fn public_port(&self) -> Option<u16> {
-        self.public_server.port()
+        self.control.public_server.port()
     }
 
     fn host_call(&self, call: HostCall) -> Result<serde_json::Value, HostError> {

@@ -234,10 +234,11 @@ impl Launch {
             let control = Control::new(
                 parts,
                 router.clone(),
+                Arc::clone(&site),
                 supervisor.health.clone(),
                 stop.clone(),
             );
-            let daemon = InProcess::new(control.clone(), Arc::clone(&site), &self.options)?;
+            let daemon = InProcess::new(control.clone(), &self.options)?;
             let node = Arc::new(Node::new(home, Arc::new(daemon))?);
             for service in services::all(&node, &control, &site, loops, &self.options)? {
                 supervisor.start(service);

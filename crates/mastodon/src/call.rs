@@ -123,7 +123,7 @@ impl Call {
                 .reposted(&item)?
                 .unwrap_or((account, *item))),
             Status::Message(..) => Err(Error::refused(
-                "This is a direct message, so it can only get a direct reply",
+                "This is a direct message, so it can only be favourited or get a direct reply",
             )),
         }
     }

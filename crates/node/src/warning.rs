@@ -12,12 +12,12 @@ use serde::{Deserialize, Serialize};
 pub enum Warning {
     /// The account has moved, so its key is probably lost or stolen.
     Successor {
-        /// The account that continues it.
+        /// The account that the warning refers to.
         account: Account,
     },
     /// Its name resembles that of another account that the user follows.
     LookAlike {
-        /// The name that it resembles.
+        /// The name that the warning refers to.
         name: Name,
         /// The account that has that name.
         account: Account,

@@ -71,6 +71,21 @@ fn paging_skips_and_repeats_nothing_with_late_arrivals() {
 }
 
 #[test]
+fn deleting_takes_a_messages_files_and_spares_what_a_redraft_would_lose() {
+    scenario("changes", "deletions");
+}
+
+#[test]
+fn filters_are_edited_keyword_by_keyword() {
+    scenario("changes", "filters");
+}
+
+#[test]
+fn a_feed_keeps_its_renamed_list_and_pages_upward() {
+    scenario("changes", "feeds");
+}
+
+#[test]
 fn generated_clients_run_the_examples() {
     scenario("generated", "examples");
 }

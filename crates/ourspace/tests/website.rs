@@ -8,7 +8,7 @@ use crate::{
     nodes::until,
     observed::{befriend, containing},
     schema,
-    served::Server,
+    served::{Guest, Program, Server, send},
     support::Shell,
 };
 
@@ -113,4 +113,32 @@ fn a_kept_folder_shows_only_public_posts_and_chosen_replies() {
         containing(&ada.shell.folder().join("site"), b"CANARY"),
         [""; 0]
     );
+}
+
+#[test]
+fn the_public_server_has_a_command_and_a_route() {
+    let shell = Shell::new();
+    shell.run(&["post", "For everyone"]).ok();
+    let state = || shell.json(&["website", "server"]);
+    assert_eq!(shell.json(&["website", "server", "on"])["enabled"], true);
+    let server = Server::start(&shell, &["--port", "0", "--feed-port", "0"]);
+    until("it starts with the node", || state()["port"].is_u64());
+    schema::holds("website-server", &state());
+    assert!(shell.json(&["website", "server", "off"])["port"].is_null());
+
+    let guest = Guest::enter(&server.app);
+    let (line, fields) = (
+        "PUT /api/v1/website/server",
+        [("name", "test"), ("writes", "1"), ("admin", "1")],
+    );
+    assert_eq!(
+        Program::new(&guest, &fields[..2]).call(line, "", "").status,
+        403
+    );
+    let port = &Program::new(&guest, &fields).json(line, "", "")["port"];
+    let feed = send(
+        &format!("127.0.0.1:{port}"),
+        b"GET /feed.json HTTP/1.1\r\nHost: example.org\r\nConnection: close\r\n\r\n",
+    );
+    assert!(feed.text().contains("For everyone"));
 }

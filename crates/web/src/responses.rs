@@ -93,6 +93,6 @@ pub struct PhraseStatus {
 
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Vault {
-    /// `not_set_up`: the account key has to be unlocked once to turn it on.
+    /// Whether the recovery phrase brings back friends.
     pub state: VaultState,
 }

@@ -74,7 +74,7 @@ impl Catalog {
                     resolver.simplify(resolver.definition(&schema["$ref"]).unwrap_or(&schema));
                 schema["title"] = entry.title.into();
                 if !entry.description.is_empty() {
-                    schema["description"] = entry.description.trim().into();
+                    describe(&mut schema, entry.description.trim());
                 }
                 merge(all.entry(entry.name).or_insert(Value::Null), &schema);
             }
@@ -140,11 +140,7 @@ impl Resolver {
                 "additionalProperties" if is_response && *value == false => {}
                 "const" => out["enum"] = json!([value]),
                 "items" => out[key] = self.simplify(value),
-                "description" => {
-                    let inner = out[key].as_str().unwrap_or_default();
-                    let variants = inner.find('\n').map_or("", |at| &inner[at..]);
-                    out[key] = (summary(value) + variants).into();
-                }
+                "description" => describe(&mut out, &summary(value)),
                 "properties" => {
                     for (name, field) in value.as_object().into_iter().flatten() {
                         // A response leaves an optional field out instead of sending `null`.
@@ -196,6 +192,14 @@ fn list(value: &Value) -> &[Value] {
     }
 }
 
+/// Replaces a description, and keeps its list of variants.
+fn describe(schema: &mut Value, text: &str) {
+    let old = schema["description"].as_str().unwrap_or_default();
+    schema["description"] = [text, old.find('\n').map_or("", |at| &old[at..])]
+        .concat()
+        .into();
+}
+
 /// The first paragraph of a doc comment, without the brackets of Rustdoc's links.
 fn summary(doc: &Value) -> String {
     let first = doc.as_str().and_then(|text| text.split("\n\n").next());
@@ -204,6 +208,7 @@ fn summary(doc: &Value) -> String {
         .replace('\n', " ")
         .replace("[`", "`")
         .replace("`]", "`")
+        .replace("`None`", "null")
 }
 
 fn without_null(schema: &Value) -> Value {

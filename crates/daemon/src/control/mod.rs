@@ -52,6 +52,11 @@ pub enum Request {
         /// Whether it is to run.
         on: bool,
     },
+    /// Report the port of the public web server.
+    PublicServer {
+        /// Whether to start or stop it first.
+        on: Option<bool>,
+    },
     /// Start or stop seeding over GitTorrent.
     SetGittorrent {
         /// Whether it is to seed.

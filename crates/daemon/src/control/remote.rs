@@ -6,6 +6,7 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
 };
 
+use futures::future::BoxFuture;
 use ourspace_node::{
     access::Listeners,
     api::{Daemon, Wake},
@@ -94,6 +95,15 @@ impl Remote {
         )?))
     }
 
+    fn public_server(&self, on: Option<bool>) -> Result<Option<u16>> {
+        let Some(mut daemon) = Client::connect(&self.home)? else {
+            return Ok(None);
+        };
+        Ok(serde_json::from_value(
+            daemon.one(&Request::PublicServer { on })?,
+        )?)
+    }
+
     fn queue(&self) -> MutexGuard<'_, Queue> {
         self.queue.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -169,6 +179,17 @@ impl Daemon for Remote {
         answer
             .and_then(|json| serde_json::from_value(json).ok())
             .unwrap_or_default()
+    }
+
+    fn set_public_server(&self, on: bool) -> BoxFuture<'_, Result<Option<u16>, String>> {
+        Box::pin(async move {
+            self.public_server(Some(on))
+                .map_err(|error| error.describe())
+        })
+    }
+
+    fn public_port(&self) -> Option<u16> {
+        self.public_server(None).ok()?
     }
 
     fn set_tor(&self, on: bool) {

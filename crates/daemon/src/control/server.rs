@@ -9,7 +9,7 @@ use ourspace_node::{
 };
 use ourspace_platform::{fs::create_private_dir, ipc};
 use ourspace_protocol::account::Account;
-use ourspace_web::AppRouter;
+use ourspace_web::{AppRouter, Site};
 use serde_json::json;
 use tokio::{
     io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader},
@@ -21,7 +21,7 @@ use super::{Line, MAX_REQUEST_BYTES, PeopleQuery, Request, socket_path};
 use crate::{
     error::{Describe as _, Result},
     hosting,
-    http::phone::PhoneServer,
+    http::{phone::PhoneServer, public_server::PublicServer},
     people::People,
     resolve::Resolution,
     supervisor::Health,
@@ -34,6 +34,7 @@ pub(crate) struct Control {
     pub(crate) parts: Arc<Parts>,
     pub(crate) messenger: Arc<Messenger>,
     pub(crate) phone: Arc<PhoneServer>,
+    pub(crate) public_server: Arc<PublicServer>,
     pub(crate) health: Health,
     /// Asks for the node to be shut down.
     pub(crate) stop: CancellationToken,
@@ -77,6 +78,7 @@ impl Control {
     pub(crate) fn new(
         parts: Arc<Parts>,
         router: AppRouter,
+        site: Arc<Site>,
         health: Health,
         stop: CancellationToken,
     ) -> Self {
@@ -87,6 +89,11 @@ impl Control {
             stop.clone(),
         );
         Self {
+            public_server: Arc::new(PublicServer::new(
+                site,
+                &parts.uplink.tor.egress,
+                stop.clone(),
+            )),
             parts,
             messenger: Arc::new(Messenger::new().0),
             phone: Arc::new(phone),
@@ -150,6 +157,7 @@ impl Control {
             Request::Health => reply(&response, json!(self.health.report())).await,
             Request::Chat | Request::HangUp => reply(&response, self.chat(&request).await).await,
             Request::Phone => reply(&response, json!(self.phone.refresh().await)).await,
+            Request::PublicServer { on } => self.public_server(on, &response).await,
             Request::Stop => {
                 self.stop.cancel();
                 Ok(())
@@ -207,6 +215,17 @@ impl Control {
     async fn host(&self, call: HostCall, response: &mpsc::Sender<Line>) -> Result<(), String> {
         let result = hosting::call(&self.parts, call).await;
         reply(response, result.map_err(|error| error.describe())?).await
+    }
+
+    async fn public_server(
+        &self,
+        on: Option<bool>,
+        response: &mpsc::Sender<Line>,
+    ) -> Result<(), String> {
+        if let Some(on) = on {
+            self.public_server.set(on).await?;
+        }
+        reply(response, json!(self.public_server.port())).await
     }
 
     async fn resync(&self, purged: bool) -> Result<(), String> {

@@ -12,7 +12,7 @@ use ourspace_web::{Hosts, Site};
 use tokio::runtime::Handle;
 use tokio_util::sync::CancellationToken;
 
-use crate::{error::Describe as _, port::Port};
+use crate::{egress::Egress, error::Describe as _, port::Port};
 
 /// The port that is tried first.
 const PORT: u16 = 7880;
@@ -23,17 +23,19 @@ pub(crate) struct PublicServer {
     runtime: Handle,
     /// Listen on loopback only.
     local: bool,
+    tor_only: bool,
     stop: CancellationToken,
     open: Mutex<Option<(u16, CancellationToken)>>,
 }
 
 impl PublicServer {
     /// Creates a disabled server that shuts down with `stop`.
-    pub(crate) fn new(site: Arc<Site>, local: bool, stop: CancellationToken) -> Self {
+    pub(crate) fn new(site: Arc<Site>, egress: &Egress, stop: CancellationToken) -> Self {
         Self {
             site,
             runtime: Handle::current(),
-            local,
+            local: egress.local,
+            tor_only: egress.tor_only,
             stop,
             open: Mutex::default(),
         }
@@ -47,6 +49,11 @@ impl PublicServer {
 
     /// Enables or disables the server. Returns its port.
     pub(crate) async fn set(&self, on: bool) -> Result<Option<u16>, String> {
+        if on && self.tor_only {
+            return Err(
+                "in Tor-only mode, your public page is at your onion address only".to_owned(),
+            );
+        }
         if on == self.port().is_some() {
             return Ok(self.port());
         }

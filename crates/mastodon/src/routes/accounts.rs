@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::Route;
 use crate::{
     call::Call,
-    error::Result,
+    error::{Error, Result},
     paging::select,
     view::{View, with},
 };
@@ -100,8 +100,16 @@ fn update(call: &Call) -> Result {
             .get("source.privacy")
             .is_some_and(|privacy| privacy != "public")
     {
-        return Err(crate::error::Error::refused(
+        return Err(Error::refused(
             "OurSpace has no locked accounts or default visibility; choose it for each post",
+        ));
+    }
+    if call.params.flag("hide_collections")
+        || call.params.flag("source.sensitive")
+        || call.params.get("discoverable").is_some() && !call.params.flag("discoverable")
+    {
+        return Err(Error::refused(
+            "OurSpace cannot hide an account or its public follows, or mark all media as sensitive",
         ));
     }
     let is_plain =

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use ourspace_node::{
-    api::{MessageChange, Who},
+    api::{MessageChange, Who, settings::MESSAGE_PARTS},
     compose::opens_mark,
     messages::{ChatStatus, MAX_TEXT, MessageError, MessageView, parse_id},
 };
@@ -31,6 +31,8 @@ pub(super) const ROUTES: &[Route] = &[
 /// The messages on each side of one that is opened.
 const CONTEXT: usize = 40;
 const MAX_KEYS: usize = 256;
+/// The newest statuses whose messages stay together. Older ones show as separate statuses.
+const MAX_GROUPED: usize = 256;
 
 fn needs_messages(call: &Call) -> Result<()> {
     call.token()?.messages.then_some(()).ok_or_else(|| {
@@ -62,7 +64,7 @@ fn is_in_handle(c: char) -> bool {
 fn recipient(call: &Call) -> Result<Account> {
     let unclear = || {
         Error::refused(
-            "A direct message must mention exactly one OurSpace account, as @0x…; use OurSpace for groups",
+            "A direct message must mention exactly one OurSpace account, as @0x…, and no other @name; use OurSpace for groups",
         )
     };
     let (text, mut all) = (call.status_text().unwrap_or_default(), BTreeSet::new());
@@ -75,7 +77,9 @@ fn recipient(call: &Call) -> Result<Account> {
             .next()
             .unwrap_or_default()
             .trim_end_matches('.');
+        // Apps show a mention as `@name`, so that is meant as a recipient too.
         if handle.starts_with("0x")
+            || text[at + 1..].starts_with(char::is_alphabetic)
             || handle.contains('@')
             || handle.parse::<Who>().is_ok()
             || at == 0
@@ -106,7 +110,7 @@ pub(super) fn send(call: &Call) -> Result {
     let (with, key, mut sent) = (recipient(call)?, call.key()?, lock(&call.sent));
     let id = match sent.iter().find(|(known, _)| Some(*known) == key) {
         Some((_, id)) => id.clone(),
-        None => deliver(call, with)?.id,
+        None => deliver(call, with)?,
     };
     sent.extend(key.map(|key| (key, id.clone())));
     if sent.len() > MAX_KEYS {
@@ -120,13 +124,13 @@ pub(super) fn send(call: &Call) -> Result {
     })
 }
 
-/// Sends each file and then the text as a message, and returns the last one.
-fn deliver(call: &Call, with: Account) -> Result<MessageView> {
-    let (to, text, uploads, mut last) = (
+/// Sends each file and then the text as a message, and returns the ID of the last one.
+fn deliver(call: &Call, with: Account) -> Result<String> {
+    let (to, text, uploads, mut ids) = (
         call.node.addressee(&with.to_string())?,
         text(call),
         media::attached(call)?,
-        None,
+        Vec::new(),
     );
     if call.params.get("poll.options").is_some() {
         return Err(Error::refused("A direct message cannot have a poll"));
@@ -135,19 +139,38 @@ fn deliver(call: &Call, with: Account) -> Result<MessageView> {
         return Err(MessageError::TooLong(text.len()).into());
     }
     for upload in &uploads {
-        last = Some(upload.read(|file| {
-            call.node.send_file(
-                to,
-                &format!("{}.{}", upload.kind, upload.extension),
-                file,
-                false,
-            )
-        })??);
+        ids.push(
+            upload
+                .read(|file| {
+                    call.node.send_file(
+                        to,
+                        &format!("{}.{}", upload.kind, upload.extension),
+                        file,
+                        false,
+                    )
+                })??
+                .id,
+        );
     }
     lock(&call.uploads).remove(&uploads);
-    Ok(last
-        .filter(|_| text.is_empty())
-        .map_or_else(|| call.node.send_message(to, &text), Ok)?)
+    if ids.is_empty() || !text.is_empty() {
+        ids.push(call.node.send_message(to, &text)?.id);
+    }
+    if ids.len() > 1 {
+        let mut all = MESSAGE_PARTS.get(call.node.home())?;
+        all.insert(0, ids.clone());
+        all.truncate(MAX_GROUPED);
+        MESSAGE_PARTS.set(call.node.home(), &all)?;
+    }
+    ids.pop().ok_or_else(Error::not_found)
+}
+
+/// Deletes a status for everyone. Its files go first, so that a failure leaves it in view.
+pub(super) fn delete(call: &Call, with: Account, message: &MessageView) -> Result<()> {
+    call.render(|view| view.earlier_parts(with, message))?
+        .iter()
+        .chain([message])
+        .try_for_each(|one| change(call, one, MessageChange::Delete))
 }
 
 pub(super) fn change(call: &Call, message: &MessageView, change: MessageChange) -> Result<()> {
@@ -169,11 +192,18 @@ pub(super) fn context(call: &Call, with: Account, message: &MessageView) -> Resu
             parse_id(&message.id).ok_or_else(Error::not_found)?,
             CONTEXT,
         )?;
-        let (messages, mut all) = (
+        let (mut messages, mut all) = (
             view.snapshot
                 .messages(message.contact, end, 2 * CONTEXT, &ChatStatus::default())?,
             Vec::<Value>::new(),
         );
+        let parts = messages
+            .iter()
+            .map(|one| view.earlier_parts(with, one))
+            .collect::<Result<Vec<_>>>()?;
+        messages.retain(|one| {
+            one.id == message.id || parts.iter().flatten().all(|part| part.id != one.id)
+        });
         for one in &messages {
             let mut status = view.message(with, one)?;
             if let Some(previous) = all.last() {

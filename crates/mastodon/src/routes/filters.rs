@@ -1,10 +1,18 @@
-//! Muted words, each as a filter that hides posts everywhere.
+//! Muted words. Version 2 groups them in filters, and a word that no app has grouped is a filter of its own.
 
-use ourspace_node::api::{Entity, Muted};
-use ourspace_protocol::time::rfc3339;
+use std::collections::BTreeMap;
+
+use ourspace_node::api::{
+    Entity, Muted,
+    settings::{APP_FILTERS, AppFilter},
+};
+use ourspace_protocol::time::{Millis, rfc3339};
 use serde_json::{Value, json};
 
-use super::{Route, relationships::set_mute};
+use super::{
+    Route,
+    relationships::{expiry, set_mute},
+};
 use crate::{
     call::{Call, done},
     error::{Error, Result},
@@ -12,69 +20,199 @@ use crate::{
 };
 
 pub(super) const ROUTES: &[Route] = &[
-    ("GET v1|v2/filters", "read:filters", |call| {
-        call.show(|view| Ok(all(view)?.into()))
+    ("GET v1/filters", "read:filters", |call| {
+        call.show(|view| {
+            muted_words(call)?
+                .iter()
+                .map(|(word, until)| keyword(view, word, *until))
+                .collect()
+        })
     }),
-    ("GET v1|v2/filters/#", "read:filters", |call| {
-        show(call, &word(call)?)
+    ("GET v1/filters/#", "read:filters", |call| {
+        show_word(call, &word(call, &call.id)?)
     }),
-    ("POST v1|v2/filters", "write:filters", create),
-    ("DELETE v1|v2/filters/#", "write:filters", delete),
+    ("POST v1/filters", "write:filters", |call| {
+        let word = cleaned(call.params.get("phrase"))?;
+        set_mute(call, &Muted::Word(word.clone()))?;
+        show_word(call, &word)
+    }),
+    ("DELETE v1/filters/#", "write:filters", delete_word),
+    ("GET v2/filters", "read:filters", |call| {
+        call.show(|view| {
+            all(call)?
+                .iter()
+                .map(|(title, one)| filter(view, title, one))
+                .collect()
+        })
+    }),
+    ("GET v2/filters/#", "read:filters", |call| {
+        let (title, one) = named(call)?;
+        call.show(|view| filter(view, &title, &one))
+    }),
+    ("POST v2/filters", "write:filters", |call| {
+        update(call, Default::default())
+    }),
+    ("PUT v2/filters/#", "write:filters", |call| {
+        update(call, named(call)?)
+    }),
+    ("DELETE v2/filters/#", "write:filters", |call| {
+        replace(call, &named(call)?.0, None).and_then(|()| done())
+    }),
+    ("POST v2/filters/#/keywords", "write:filters", |call| {
+        add_word(call, named(call)?)
+    }),
+    ("PUT v2/filters/keywords/#", "write:filters", change_word),
+    ("DELETE v2/filters/keywords/#", "write:filters", delete_word),
 ];
 
-/// The filters, with the fields of both versions.
-fn all(view: &View<'_>) -> Result<Vec<Value>> {
-    let mut all = Vec::new();
-    for (muted, until) in view.snapshot.mutes()? {
-        if let Muted::Word(word) = muted {
-            let id = view.id(Entity::Word(word.clone()))?;
-            all.push(json!({
-                "id": id, "context": ["home", "notifications", "public", "thread"], "expires_at": until.map(rfc3339),
-                "phrase": word, "whole_word": true, "irreversible": true,
-                "title": word, "filter_action": "hide", "keywords": [{ "id": id, "keyword": word, "whole_word": true }], "statuses": [],
-            }));
+const CONTEXTS: [&str; 4] = ["home", "notifications", "public", "thread"];
+const MAX_ENTRIES: usize = 100;
+const MAX_BYTES: usize = 200;
+const LIMITS: &str = "You can have 100 filters of 100 keywords, with different titles; a title or a keyword has 1 to 200 bytes";
+
+type Titled = (String, AppFilter);
+
+fn cleaned(text: Option<&str>) -> Result<String> {
+    text.map(|text| text.trim().to_lowercase())
+        .filter(|text| (1..=MAX_BYTES).contains(&text.len()))
+        .ok_or_else(|| Error::refused(LIMITS))
+}
+
+fn muted_words(call: &Call) -> Result<BTreeMap<String, Option<Millis>>> {
+    Ok(call
+        .snapshot()?
+        .mutes()?
+        .into_iter()
+        .filter_map(|(muted, until)| match muted {
+            Muted::Word(word) => Some((word, until)),
+            _ => None,
+        })
+        .collect())
+}
+
+fn all(call: &Call) -> Result<BTreeMap<String, AppFilter>> {
+    let (mut all, muted) = (APP_FILTERS.get(call.node.home())?, muted_words(call)?);
+    for (_, words) in all.values_mut() {
+        words.retain(|word| muted.contains_key(word));
+    }
+    for (word, until) in muted {
+        if all.values().all(|(_, words)| !words.contains(&word)) {
+            all.entry(word.clone())
+                .or_insert((until, [].into()))
+                .1
+                .insert(word);
         }
     }
     Ok(all)
 }
 
-fn word(call: &Call) -> Result<String> {
-    match call.entity(&call.id)? {
+/// A keyword of version 2, with the fields of a filter of version 1.
+fn keyword(view: &View<'_>, word: &str, until: Option<Millis>) -> Result<Value> {
+    Ok(json!({
+        "id": view.id(Entity::Word(word.to_owned()))?, "keyword": word, "whole_word": true,
+        "phrase": word, "context": CONTEXTS, "expires_at": until.map(rfc3339), "irreversible": true,
+    }))
+}
+
+fn filter(view: &View<'_>, title: &str, (until, words): &AppFilter) -> Result<Value> {
+    let keywords: Value = words
+        .iter()
+        .map(|word| keyword(view, word, *until))
+        .collect::<Result<_>>()?;
+    Ok(json!({
+        "id": view.id(Entity::Filter(title.to_owned()))?, "title": title, "context": CONTEXTS,
+        "expires_at": until.map(rfc3339), "filter_action": "hide", "keywords": keywords, "statuses": [],
+    }))
+}
+
+fn word(call: &Call, id: &str) -> Result<String> {
+    match call.entity(id)? {
         Entity::Word(word) => Ok(word),
         _ => Err(Error::not_found()),
     }
 }
 
-fn show(call: &Call, word: &str) -> Result {
-    call.show(|view| {
-        Ok(all(view)?
-            .into_iter()
-            .find(|one| one["phrase"] == word.to_lowercase())
-            .unwrap_or_default())
-    })
+fn named(call: &Call) -> Result<Titled> {
+    let Entity::Filter(title) = call.entity(&call.id)? else {
+        return Err(Error::not_found());
+    };
+    all(call)?.remove_entry(&title).ok_or_else(Error::not_found)
 }
 
-fn create(call: &Call) -> Result {
-    let words = Vec::from_iter(
-        call.params
-            .all("keywords_attributes.keyword")
-            .into_iter()
-            .chain(call.params.get("phrase"))
-            .map(str::trim),
-    );
-    if !(1..=32).contains(&words.len()) || words.iter().any(|word| !(1..=200).contains(&word.len()))
-    {
-        return Err(Error::refused(
-            "A new filter needs 1 to 32 keywords of up to 200 bytes; you can also mute words in OurSpace",
-        ));
+fn show_word(call: &Call, word: &str) -> Result {
+    let until = muted_words(call)?
+        .remove(word)
+        .ok_or_else(Error::not_found)?;
+    call.show(|view| keyword(view, word, until))
+}
+
+/// Replaces or deletes a filter. A word is muted for as long as any filter has it.
+fn replace(call: &Call, old: &str, new: Option<Titled>) -> Result<()> {
+    let (mut stored, mut filters) = (APP_FILTERS.get(call.node.home())?, all(call)?);
+    let (_, mut changed) = filters.remove(old).unwrap_or_default();
+    stored.remove(old);
+    if let Some((title, (_, words))) = &new {
+        if filters.contains_key(title) || stored.len() >= MAX_ENTRIES || words.len() > MAX_ENTRIES {
+            return Err(Error::refused(LIMITS));
+        }
+        changed.extend(words.clone());
     }
-    words
-        .iter()
-        .try_for_each(|word| set_mute(call, &Muted::Word((*word).to_owned())))?;
-    show(call, words[0])
+    filters.extend(new.clone());
+    stored.extend(new);
+    for word in changed {
+        let ends = filters.values().filter(|(_, words)| words.contains(&word));
+        match ends.max_by_key(|(until, _)| until.unwrap_or(Millis::MAX)) {
+            Some((until, _)) => call.node.mute(&Muted::Word(word), *until)?,
+            None => call.node.unmute(&Muted::Word(word))?,
+        }
+    }
+    Ok(APP_FILTERS.set(call.node.home(), &stored)?)
 }
 
-fn delete(call: &Call) -> Result {
-    call.node.unmute(&Muted::Word(word(call)?))?;
+fn update(call: &Call, (old, (mut until, mut words)): Titled) -> Result {
+    let title = call.params.text("title").unwrap_or(&old).trim();
+    cleaned(Some(title))?;
+    if call.params.text("expires_in").is_some() {
+        until = expiry(call)?;
+    }
+    for one in call.params.objects("keywords_attributes") {
+        let known = one
+            .get("id")
+            .filter(|id| !id.is_empty())
+            .map(|id| word(call, id))
+            .transpose()?;
+        words.retain(|word| known.as_ref() != Some(word));
+        if !matches!(one.get("_destroy"), Some(&("true" | "True" | "1"))) {
+            words.insert(cleaned(one.get("keyword").copied().or(known.as_deref()))?);
+        }
+    }
+    let new = (until, words);
+    replace(call, &old, Some((title.to_owned(), new.clone())))?;
+    if let Ok(id) = call.id.parse() {
+        call.node
+            .reassign_id(id, &Entity::Filter(title.to_owned()))?;
+    }
+    call.show(|view| filter(view, title, &new))
+}
+
+fn add_word(call: &Call, (title, (until, mut words)): Titled) -> Result {
+    let word = cleaned(call.params.get("keyword"))?;
+    words.insert(word.clone());
+    replace(call, &title, Some((title.clone(), (until, words))))?;
+    show_word(call, &word)
+}
+
+fn change_word(call: &Call) -> Result {
+    let old = word(call, &call.id)?;
+    let owner = all(call)?
+        .into_iter()
+        .find_map(|(title, (until, mut words))| {
+            words.remove(&old).then_some((title, (until, words)))
+        });
+    add_word(call, owner.ok_or_else(Error::not_found)?)
+}
+
+fn delete_word(call: &Call) -> Result {
+    call.node.unmute(&Muted::Word(word(call, &call.id)?))?;
     done()
 }

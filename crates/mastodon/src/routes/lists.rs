@@ -141,10 +141,10 @@ fn rename(call: &Call, old: Option<&str>, new: Option<&str>) -> Result<()> {
     );
     names.remove(old);
     names.extend(new.clone());
-    call.node.change_lists(|lists| {
-        let members = lists.remove(old);
-        lists.extend(new.zip(members));
-    })?;
+    match new {
+        Some(new) => call.node.rename_list(old, &new)?,
+        None => drop(call.node.change_lists(|lists| drop(lists.remove(old)))?),
+    }
     Ok(APP_LISTS.set(call.node.home(), &names)?)
 }
 

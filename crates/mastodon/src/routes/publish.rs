@@ -236,11 +236,19 @@ fn delete(call: &Call) -> Result {
                     "This post is for some of your friends, and a redraft would go to all; delete it in OurSpace itself",
                 ));
             }
+            // An app that asks to delete the media too is not going to redraft.
+            if (item.title.is_some() || ReplyPolicy::of(item) != ReplyPolicy::Everyone)
+                && !call.params.flag("delete_media")
+            {
+                return Err(Error::refused(
+                    "A redraft would lose this post's title or reply limit; delete it in OurSpace itself",
+                ));
+            }
             // "Delete and redraft" attaches the files again.
             entity["media_attachments"] = media::keep_for_redraft(call, *account, item)?;
             call.node.delete(&[item.id])?;
         }
-        Status::Message(_, message) => direct::change(call, message, MessageChange::Delete)?,
+        Status::Message(with, message) => direct::delete(call, *with, message)?,
     }
     ok(entity)
 }

@@ -82,16 +82,18 @@ fn follow(call: &Call, account: Account) -> Result<()> {
     Ok(())
 }
 
-pub(super) fn set_mute(call: &Call, muted: &Muted) -> Result<()> {
+/// When a mute or a filter is to end.
+pub(super) fn expiry(call: &Call) -> Result<Option<u64>> {
     let seconds = call
         .number::<u32>("duration")?
         .or(call.number("expires_in")?)
         .filter(|seconds| *seconds > 0);
+    Ok(seconds.map(|seconds| call.node.now() + u64::from(seconds) * 1000))
+}
+
+pub(super) fn set_mute(call: &Call, muted: &Muted) -> Result<()> {
     Ok(match call.is_on() {
-        true => call.node.mute(
-            muted,
-            seconds.map(|seconds| call.node.now() + u64::from(seconds) * 1000),
-        ),
+        true => call.node.mute(muted, expiry(call)?),
         false => call.node.unmute(muted),
     }?)
 }

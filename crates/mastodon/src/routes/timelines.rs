@@ -27,7 +27,7 @@ pub(super) const ROUTES: &[Route] = &[
 ];
 
 const PAGE: usize = 20;
-/// The most empty pages of a feed that are skipped.
+/// The most pages of a feed that are read for one response.
 const MAX_SCANS: usize = 10;
 /// The most posts with a tag, bookmarks or likes that can be paged through.
 const MAX_DEPTH: usize = 5_000;
@@ -108,21 +108,30 @@ fn list(call: &Call) -> Result {
             _ => None,
         };
         let by_date = Cursor::before(range.before.unsigned_abs() >> 16).ok();
-        let (feed, mut hits, mut next) = (view.snapshot.feed(&name)?, Vec::new(), from.or(by_date));
-        // Apps take an empty page for the end.
-        for _ in 0..MAX_SCANS {
-            if hits.is_empty() && next.is_some() {
-                Timeline { hits, next } = view.snapshot.feed_timeline(&feed, next, range.limit)?;
+        let (feed, mut page, mut next) = (view.snapshot.feed(&name)?, Vec::new(), from.or(by_date));
+        // `min_id` asks for the posts just above it, so the feed is read down to there.
+        let size = if range.is_ascending {
+            MAX_DEPTH / MAX_SCANS
+        } else {
+            range.limit
+        };
+        'scan: for _ in 0..MAX_SCANS {
+            let hits;
+            Timeline { hits, next } = view.snapshot.feed_timeline(&feed, next, size)?;
+            for hit in hits {
+                match view.post_number(hit.account, &hit.item)? {
+                    id if id == range.after => break 'scan,
+                    id => page.extend((id > range.after).then_some((id, hit))),
+                }
+            }
+            // Apps take an empty page for the end.
+            if next.is_none() || !range.is_ascending && !page.is_empty() {
+                break;
             }
         }
-        let page = hits.iter().map(|hit| {
-            Ok((
-                view.post_number(hit.account, &hit.item)?,
-                view.post(hit.account, &hit.item)?,
-            ))
-        });
-        page.take_while(|one| !matches!(one, Ok((id, _)) if *id == range.after))
-            .filter(|one| !matches!(one, Ok((id, _)) if *id < range.after))
+        page[page.len().saturating_sub(range.limit)..]
+            .iter()
+            .map(|(id, hit)| Ok((*id, view.post(hit.account, &hit.item)?)))
             .collect()
     })?)
 }

@@ -1,7 +1,7 @@
 //! Posts and direct messages as statuses.
 
 use ourspace_node::{
-    api::{Entity, Muted, Snapshot},
+    api::{Entity, Muted, Snapshot, settings::MESSAGE_PARTS},
     messages::MessageView,
     plain_text, polls,
     webfeeds::{CARD, Card},
@@ -284,6 +284,23 @@ impl View<'_> {
         )
     }
 
+    /// The files that an app sent with a message, each of which is a message of its own.
+    pub(crate) fn earlier_parts(
+        &self,
+        with: Account,
+        message: &MessageView,
+    ) -> Result<Vec<MessageView>> {
+        let mut parts = Vec::new();
+        for mut ids in self.snapshot.setting(&MESSAGE_PARTS)? {
+            if ids.pop().is_some_and(|last| last == message.id) {
+                for id in ids {
+                    parts.extend(self.snapshot.direct_message(with, &id)?);
+                }
+            }
+        }
+        Ok(parts)
+    }
+
     pub(crate) fn message(&self, other: Account, message: &MessageView) -> Result<Value> {
         let (id, own) = (
             self.message_number(other, message, false)?,
@@ -295,17 +312,23 @@ impl View<'_> {
             (other, own)
         };
         let mut status = self.outline(id, from, &message.date)?;
-        if message.file.is_some() {
-            let url = self
-                .call
-                .file_url(&format!("{other}/message/{}", message.id))?;
-            status["media_attachments"] = json!([attachment(
-                &format!("{id}00"),
-                frontend::media_type(&message.text),
-                &url,
-                ""
-            )]);
-        }
+        let parts = self.earlier_parts(other, message)?;
+        let files = parts
+            .iter()
+            .chain([message])
+            .filter(|one| one.file.is_some());
+        status["media_attachments"] = files
+            .enumerate()
+            .map(|(at, one)| {
+                let url = self.call.file_url(&format!("{other}/message/{}", one.id))?;
+                Ok(attachment(
+                    &format!("{id}{at:02}"),
+                    frontend::media_type(&one.text),
+                    &url,
+                    "",
+                ))
+            })
+            .collect::<Result<_>>()?;
         let reactors = Vec::from_iter(message.extras.reactions.iter().flat_map(|one| &one.from));
         Ok(with(
             status,

@@ -7,6 +7,7 @@ use super::{Node, Snapshot};
 use crate::{
     compose::{Draft, Posted},
     feeds::{self, FIELD, Feed, FeedChange, FeedError, MAX_NAME_CHARS},
+    moderation::lists,
     read::ReadError,
 };
 
@@ -75,6 +76,28 @@ impl Node {
             all.insert(known.unwrap_or(all.len()), feed.clone());
             writer.put_setting(FEEDS, &all)?;
             Ok(feed)
+        })
+    }
+
+    /// Renames a list, also in the feeds that have it as a source.
+    #[doc(hidden)]
+    pub fn rename_list(&self, old: &str, new: &str) -> Result<(), FeedError> {
+        self.home().store().write(|writer| {
+            lists::change(writer, |all| {
+                let members = all.remove(old);
+                all.extend(members.map(|members| (new.to_owned(), members)));
+            })?;
+            let mut all = writer.setting(FEEDS)?.unwrap_or_else(Feed::built_in);
+            for source in all
+                .iter_mut()
+                .flat_map(|feed| &mut feed.rule)
+                .flat_map(|rule| &mut rule.sources)
+            {
+                if source.strip_prefix("list:") == Some(old) {
+                    *source = format!("list:{new}");
+                }
+            }
+            Ok(writer.put_setting(FEEDS, &all)?)
         })
     }
 

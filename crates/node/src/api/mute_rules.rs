@@ -57,11 +57,18 @@ impl MuteRule {
 }
 
 impl Snapshot<'_> {
-    /// The active mutes.
+    /// The active mutes, without those of posts that this snapshot does not show.
     pub fn mute_rules(&self) -> Result<Vec<MuteRule>, ReadError> {
+        let private = self.reader.private()?;
         Ok(self
             .mutes()?
             .into_iter()
+            .filter(|(muted, _)| match *muted {
+                Muted::Thread(account, id) | Muted::Item(account, id) => {
+                    self.shows_private || matches!(private.item((account, id)), Ok(None))
+                }
+                _ => true,
+            })
             .map(|(muted, until)| {
                 let (kind, what) = match muted {
                     Muted::Account(account) => (MuteKind::Account, account.to_string()),

@@ -31,6 +31,8 @@ pub enum Entity {
     Feed(String),
     /// A muted word.
     Word(String),
+    /// A group of muted words, by its title.
+    Filter(String),
 }
 
 /// Entities that need an ID, each with its date and whether it has to sort above all others.

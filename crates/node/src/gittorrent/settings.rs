@@ -70,7 +70,7 @@ pub struct FailureView {
     pub problem: String,
 }
 
-/// `spec/schemas/magnets.json` is a list of these.
+/// A torrent and its magnet link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Magnet {
     /// The file's name.

@@ -77,7 +77,7 @@ impl From<HomeError> for MoveError {
     }
 }
 
-/// An account that has moved (`spec/schemas/moves.json`).
+/// An account that has moved.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct MoveView {

@@ -113,11 +113,12 @@ pub(crate) fn readable(all: &[PostDetails]) -> Vec<PostView> {
 /// Markdown without the backslashes that keep its marks literal, except in code.
 fn unescaped(text: &str) -> String {
     let prose = |part: &str| {
-        ["*", "_", "~", "[", ">", "\\"]
+        ["*", "_", "~", "[", "<", ">", "\\"]
             .iter()
             .fold(part.to_owned(), |text, mark| {
                 text.replace(&format!("\\{mark}"), mark)
             })
+            .replace("&#92;", "\\")
     };
     let parts = text.split('`').enumerate().map(|(at, part)| {
         if at % 2 == 0 {

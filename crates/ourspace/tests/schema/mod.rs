@@ -68,7 +68,7 @@ fn check(schema: &Value, value: &Value, at: &str) {
 
 /// Rejects unsupported keywords, which would otherwise go unenforced.
 fn check_keywords(schema: &Map<String, Value>, at: &str) {
-    const KNOWN: [&str; 17] = [
+    const KNOWN: [&str; 18] = [
         "minItems",
         "$schema",
         "$id",
@@ -84,6 +84,7 @@ fn check_keywords(schema: &Map<String, Value>, at: &str) {
         "pattern",
         "format",
         "minimum",
+        "maximum",
         "maxItems",
         "uniqueItems",
     ];

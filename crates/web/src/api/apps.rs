@@ -78,13 +78,19 @@ impl From<AppError> for Problem {
 
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(extend("required" = ["name"]))]
 pub(super) struct NewToken {
     /// 1 to 100 characters.
     name: String,
+    /// Whether it can publish and change.
     write: bool,
+    /// Whether it covers friends and friends-only posts.
     friends: bool,
+    /// Whether it covers messages and contacts.
     messages: bool,
+    /// Whether it covers the address book.
     address_book: bool,
+    /// Whether it can manage sign-ins, tokens, recovery and the node.
     admin: bool,
 }
 

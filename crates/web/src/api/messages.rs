@@ -177,7 +177,9 @@ pub(super) struct NewMessage {
 #[derive(Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Change {
+    /// The new text.
     Text(String),
+    /// An emoji; empty to remove the reaction.
     Reaction(String),
 }
 

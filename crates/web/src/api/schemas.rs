@@ -190,6 +190,8 @@ const SHARED: &[Entry] = schemas! {
     "website" as Website: website::WebsiteSettings;
     /// ourspace website publish. A website that was written.
     "website-publish" as WebsitePublish: website::WebsiteReport;
+    /// Output of `ourspace website server --json`.
+    "website-server" as WebsiteServer: api::PublicServerView;
 };
 
 const RESPONSES: &[Entry] = schemas! {

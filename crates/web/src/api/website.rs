@@ -44,6 +44,24 @@ pub(super) const ROUTES: &[Route] = &[
         stop,
     ),
     route(
+        ("GET", "/website/server"),
+        "Get the state of the public web server.",
+        Some("website-server"),
+        server,
+    ),
+    route(
+        ("PUT", "/website/server"),
+        "Serve the feed and the website to anyone who reaches this computer. Needs the admin scope.",
+        Some("website-server"),
+        serve::<true>,
+    ),
+    route(
+        ("DELETE", "/website/server"),
+        "Turn the public web server off. Needs the admin scope.",
+        Some("website-server"),
+        serve::<false>,
+    ),
+    route(
         ("PUT", "/website/replies/{account}/{id}"),
         "Show a public reply on the website.",
         None,
@@ -87,4 +105,13 @@ fn reply<const ON: bool>(call: &ApiCall) -> Result<Answer, Problem> {
         .node
         .show_on_website((call.account()?, call.id()?), ON)?;
     Ok(Answer::done())
+}
+
+fn server(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&call.app.node.public_server()?)
+}
+
+fn serve<const ON: bool>(call: &ApiCall) -> Result<Answer, Problem> {
+    node(call)?.set_public_server(ON)?;
+    server(call)
 }

@@ -155,6 +155,7 @@ pub(super) fn removing<'de, D: Deserializer<'de>>(sent: D) -> Result<Option<Stri
 /// A follow request: the target as a user would type it, and the options.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(default)]
+#[schemars(extend("required" = ["whom"]))]
 pub(super) struct Named {
     /// An address, a name, an `ourspace:` link, or the URL of a website or web feed.
     whom: String,

@@ -81,7 +81,7 @@ struct Forward<'u> {
     is_manual: bool,
 }
 
-fn forward(words: Locale, url: &str, is_manual: bool) -> Response {
+pub(super) fn forward(words: Locale, url: &str, is_manual: bool) -> Response {
     let page = beginning::page(&Forward {
         words,
         assets: assets::folder(),

@@ -104,11 +104,12 @@ pub(super) struct Sharing {
 /// Turns the public web server on or off and saves the setting.
 pub(super) async fn share(request: PageRequest, Form(form): Form<Sharing>) -> Response {
     let on = form.on.is_some();
-    let shared = request.node().daemon().set_public_server(on).await;
     request
         .answer(move |request| {
-            shared.map_err(PageError::refused)?;
-            PUBLIC_SERVER.set(request.home(), &on)?;
+            request
+                .node()
+                .set_public_server(on)
+                .map_err(PageError::refused)?;
             if on && form.website.is_some() {
                 request.node().change_website(WebsiteChange::default())?;
             }

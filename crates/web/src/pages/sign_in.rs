@@ -20,6 +20,7 @@ use zeroize::Zeroizing;
 
 use super::{
     beginning::{Notice, page},
+    connections::forward,
     error::PageError,
     request::{PART_HEADER, broken, go},
 };
@@ -29,6 +30,9 @@ use crate::{
     i18n::Locale,
 };
 
+const CONSENT: &str = "/authorize";
+/// Marks a request that was repeated from our own page, so that it has the cookie.
+const FORWARDED: &str = "&forwarded";
 /// The size and time limits of the sign-in form.
 const FORM_BYTES: usize = 16 * 1024;
 const FORM_TIMEOUT: Duration = Duration::from_secs(10);
@@ -58,6 +62,16 @@ struct Pair {
 }
 
 pub(super) async fn guard(State(auth): State<Auth>, request: Request, next: Next) -> Response {
+    // A web client asks for consent in a popup, which has to keep its opener.
+    let keeps_opener = matches!(request.uri().path(), CONSENT | "/sign-in");
+    let mut response = authenticate(auth, request, next).await;
+    if keeps_opener {
+        response.headers_mut().remove("cross-origin-opener-policy");
+    }
+    response
+}
+
+async fn authenticate(auth: Auth, request: Request, next: Next) -> Response {
     let (mut parts, body) = request.into_parts();
     let (session, words) = (auth.session(&parts), Locale::wanted(&parts.headers));
     if let Err(refusal) = auth.check(&parts, true) {
@@ -89,6 +103,15 @@ pub(super) async fn guard(State(auth): State<Auth>, request: Request, next: Next
     } else if is_open || session.is_valid() {
         parts.extensions.insert(session);
         next.run(Request::from_parts(parts, body)).await
+    } else if path == CONSENT
+        && form().is_linked
+        && let Some(query) = parts
+            .uri
+            .query()
+            .filter(|query| !query.ends_with(FORWARDED))
+    {
+        // Asking for the password here would teach users to type it into windows that apps open.
+        forward(words, &format!("{CONSENT}?{query}{FORWARDED}"), false)
     } else if parts.headers.contains_key(PART_HEADER) {
         (StatusCode::UNAUTHORIZED, words.t("door-locked")).into_response()
     } else {

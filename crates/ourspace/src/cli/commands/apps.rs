@@ -67,13 +67,19 @@ pub(super) fn run(arguments: Arguments, context: &Context) -> Result<(), Failure
             return context.output.done(
                 &consent,
                 &harmless(&format!(
-                    "authorized {} to {}",
+                    "authorized {} to {}{}{}",
                     app.name,
                     if app.writes() {
                         "read and post"
                     } else {
                         "read"
-                    }
+                    },
+                    if friends {
+                        ", with friends-only posts"
+                    } else {
+                        ""
+                    },
+                    if messages { ", with messages" } else { "" }
                 )),
             );
         }

@@ -56,6 +56,13 @@ enum Action {
     /// Stop updating the folder
     #[command(after_help = "Examples:\n  ourspace website stop")]
     Stop,
+    /// Serve your feed and website to anyone who reaches this computer
+    #[command(after_help = "Examples:\n  ourspace website server on")]
+    Server {
+        /// Turn it on or off, now and for later runs
+        #[arg(value_parser = ["on", "off"])]
+        state: Option<String>,
+    },
     /// Show a reply below your post on the website
     #[command(after_help = "Examples:\n  ourspace website reply k3qx")]
     Reply {
@@ -105,6 +112,19 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
                     report.removed
                 ),
             )?;
+            return Ok(ExitCode::SUCCESS);
+        }
+        Some(Action::Server { state }) => {
+            if let Some(state) = state {
+                node.set_public_server(state == "on")?;
+            }
+            let view = node.public_server()?;
+            let text = match (view.port, view.enabled) {
+                (Some(port), _) => format!("the public web server listens on port {port}"),
+                (None, true) => "the public web server starts with your node".to_owned(),
+                (None, false) => "the public web server is off".to_owned(),
+            };
+            context.output.answer(&view, text)?;
             return Ok(ExitCode::SUCCESS);
         }
         Some(Action::Stop) => node.stop_website()?,

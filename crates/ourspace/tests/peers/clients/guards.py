@@ -50,6 +50,8 @@ def privacy():
     files = [one["media_attachments"][0]["url"] for one in (post, message)]
     until(lambda: all(requests.get(url).ok for url in files))
     assert not requests.get(re.sub(r"/files/[^/]+", "/files/x", files[0])).ok
+    full(f"POST v1/statuses/{post['id']}/mute")
+    assert full(f"GET {APP}api/v1/muted").json()["muted"] and not limited(f"GET {APP}api/v1/muted").json()["muted"]
     limited("POST v1/statuses", status="The end")
     for line in streams[0].iter_lines(decode_unicode=True):
         assert "zqcanary" not in line
@@ -101,6 +103,7 @@ def bad_input():
     for wrong in (
         *({"visibility": one} for one in ("unlisted", "Private", "direct", ["private", "public"], {"a": "private"})),
         {"visibility": "direct", "status": f"@{bob.account} @0x{'1' * 40} x"},
+        {"visibility": "direct", "status": f"Hey @cy, a party for @{bob.account}"},
         {"visibility": "private", "in_reply_to_id": public},
         {"scheduled_at": "2099-01-01T00:00:00Z"},
         {"media_ids": ["1"]},
@@ -108,6 +111,7 @@ def bad_input():
     ):
         assert full("POST v1/statuses", 422, **{"status": "x", **wrong}).json()["error"]
     full(f"POST v1/statuses/{public}/reblog", 422, visibility="private")
+    full("PATCH v1/accounts/update_credentials", 422, hide_collections=True)
     assert len(ada("timeline")) == 1 and ada("message", "list", bob.account) == []
 
 
