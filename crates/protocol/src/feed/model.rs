@@ -337,7 +337,6 @@ pub struct Link {
     /// The link text.
     pub label: String,
     /// The target URL.
-    #[schemars(pattern("^https?://"))]
     pub url: String,
 }
 
