@@ -224,16 +224,19 @@ fn a_code_admits_one_account_and_a_quota_holds_back_only_media() {
 
 #[test]
 fn a_revoked_device_is_refused_and_its_requests_are_void() {
-    let (mirror, ann, other) = (mirror(), node(), node());
+    let (mirror, mut ann, other) = (mirror(), node(), node());
     let (stolen, code) = (second_device(&ann), code(&mirror.shell));
     stolen.shell.run(&["message", "add", &other.account]).ok();
     for device in [&ann, &stolen] {
         device.shell.run(&["host", "add", &code]).ok();
     }
     until("its contact", || status(&mirror)["mirror"]["feeds"] == 2);
+    close_laptop(&mut ann);
     ann.shell
         .run(&["device", "revoke", &device(&stolen.shell)])
         .ok();
+    assert_eq!(status(&ann)["hosts"][0]["state"], "syncing");
+    ann.start();
     reaches(&ann, "synced");
     assert_eq!(status(&mirror)["mirror"]["feeds"], 1);
     let fresh = self::code(&mirror.shell);

@@ -89,20 +89,17 @@ impl Node {
             return Ok(None);
         };
         let (request, _) = host.request(&reader, own)?;
+        let fingerprint = client::fingerprint(&reader, own, &request)?;
         drop(reader);
         let node: NodeAddresses = self.host_call(HostCall::Addresses)?;
-        let inputs = (
-            client::fingerprint(&request),
-            host.code,
-            node.connected.contains(&host.peer),
-        );
+        let inputs = (fingerprint, host.code, node.connected.contains(&host.peer));
         let has_outcome = host.answered == inputs.0 || host.failure.is_some();
         let last = last.filter(|last| has_outcome && last.inputs == inputs);
         if last.is_some_and(|last| Instant::now() < last.next) {
             return Ok(last);
         }
         let repeats = last.map_or(0, |last| last.repeats.saturating_add(1));
-        let new = self.exchange(host.clone(), &request)?;
+        let new = self.exchange(host.clone(), &request, fingerprint)?;
         let has_left =
             host.leaving && (new.failure != Some(Refusal::Other) || repeats >= LEAVE_ATTEMPTS);
         let backoff = MIN_INTERVAL * (1 << repeats.min(8));
@@ -133,7 +130,12 @@ impl Node {
         }))
     }
 
-    fn exchange(&self, host: Host, request: &Request) -> Result<Host, HostError> {
+    fn exchange(
+        &self,
+        host: Host,
+        request: &Request,
+        fingerprint: [u8; 32],
+    ) -> Result<Host, HostError> {
         let failure = match self.send_to_host(&host, request) {
             Ok(mut response) => {
                 return Ok(Host {
@@ -143,7 +145,7 @@ impl Node {
                         .take()
                         .is_some_and(|time| time < self.now().saturating_sub(CLOCK_SKEW)),
                     response,
-                    answered: client::fingerprint(request),
+                    answered: fingerprint,
                     failure: None,
                     ..host
                 });

@@ -72,8 +72,16 @@ pub fn mirror_addresses(home: &Home) -> Result<Vec<String>, StoreError> {
     Ok(all.iter().map(|(_, one)| one.as_str().to_owned()).collect())
 }
 
-pub(crate) fn fingerprint(request: &Request) -> [u8; 32] {
-    sha256(&serde_json::to_vec(request).unwrap_or_default())
+/// Includes the account's epoch: a revocation keeps the feed's root, but the mirror has to learn of it.
+pub(crate) fn fingerprint(
+    reader: &Reader<'_>,
+    own: Account,
+    request: &Request,
+) -> Result<[u8; 32], StoreError> {
+    let epoch = reader.heads(own)?.epoch();
+    Ok(sha256(
+        &serde_json::to_vec(&(epoch, request)).unwrap_or_default(),
+    ))
 }
 
 impl Host {
@@ -151,7 +159,7 @@ impl Host {
             Some(Refusal::NotPaired) => HostState::Removed,
             Some(_) => HostState::Unreachable,
             None if self.is_behind && !response.has_root => HostState::WrongClock,
-            None if self.answered != fingerprint(&request) || !response.has_root => {
+            None if self.answered != fingerprint(reader, own, &request)? || !response.has_root => {
                 HostState::Syncing
             }
             None if lacks_media && media.bytes_here > response.quota => HostState::OverQuota,
