@@ -9,7 +9,7 @@ use std::{
 use clap::{Args, Subcommand};
 use ourspace_node::{
     api::Node,
-    hosting::{HostError, HostState, HostView, MirrorStatus},
+    hosting::{HostError, HostState, HostView, HostingView, MirrorStatus},
 };
 use ourspace_protocol::account::Account;
 use ourspace_web::Explain;
@@ -109,7 +109,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             let code = code.or_stdin("the pairing code")?;
             node.add_host(&code, !no_contacts && shares_contacts(*yes, context)?)?;
         }
-        Action::Wait => wait(&node, context)?,
+        Action::Wait => return show(&wait(&node, context)?, context),
         Action::Contacts { id, switch } => node.set_host_contacts(id, switch == "on")?,
         Action::Remove { id } if context.is_mirror_only() => {
             node.remove_user(parse::account(id).map_err(Failure::usage)?)?
@@ -118,7 +118,10 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         Action::Pair { quota } => return pair(&node, *quota, context),
         Action::Quota { address, size } => node.set_user_quota(*address, *size)?,
     }
-    let view = node.hosting()?;
+    show(&node.hosting()?, context)
+}
+
+fn show(view: &HostingView, context: &Context) -> Outcome {
     let mut lines = match &view.mirror {
         Some(mirror) => describe_mirror(mirror),
         None if view.hosts.is_empty() => vec![NO_MIRROR.to_owned()],
@@ -127,7 +130,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     if !view.hosts.is_empty() && launch::link(&context.home).is_none() {
         lines.push("Your node is not running, so nothing is being sent.".to_owned());
     }
-    context.output.answer(&view, lines.join("\n"))?;
+    context.output.answer(view, lines.join("\n"))?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -151,22 +154,21 @@ fn pair(node: &Node, quota: Option<u64>, context: &Context) -> Outcome {
     Ok(ExitCode::SUCCESS)
 }
 
-fn wait(node: &Node, context: &Context) -> Result<(), Failure> {
+/// Returns the status that ended the wait. A second read could differ, because the node also
+/// publishes in the background.
+fn wait(node: &Node, context: &Context) -> Result<HostingView, Failure> {
     if launch::link(&context.home).is_some() {
         node.recheck_hosts()?;
         context.notify_daemon()?;
     }
     let (mut progress, mut since) = (0, Instant::now());
     loop {
-        let best = node
-            .hosting()?
-            .hosts
-            .into_iter()
-            .min_by_key(|host| host.state);
-        let best = best.ok_or_else(|| Failure::refused(NO_MIRROR))?;
-        if best.state == HostState::Synced {
-            return Ok(());
+        let view = node.hosting()?;
+        if view.safe_to_close {
+            return Ok(view);
         }
+        let best = view.hosts.into_iter().min_by_key(|host| host.state);
+        let best = best.ok_or_else(|| Failure::refused(NO_MIRROR))?;
         launch::link(&context.home).ok_or(HostError::NotRunning)?;
         if std::mem::replace(&mut progress, best.used) != best.used {
             since = Instant::now();
