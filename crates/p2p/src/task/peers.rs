@@ -118,7 +118,12 @@ impl Peers {
     pub(super) fn connected(&mut self, peer: PeerId, endpoint: &ConnectedPoint, now: Millis) {
         let address = endpoint.get_remote_address();
         if let Some(known) = self.connected.get_mut(&peer) {
-            if known.relayed && !endpoint.is_relayed() {
+            // After a change of IP address, a peer can be back before its old connection times out.
+            let has_moved = known.punched
+                && dial_filter::ip(address).is_some_and(|ip| {
+                    !ip.is_loopback() && dial_filter::ip(&known.address) != Some(ip)
+                });
+            if (known.relayed || has_moved) && !endpoint.is_relayed() {
                 known.relayed = false;
                 known.address = address.clone();
                 known.lasting = endpoint.is_dialer();
@@ -305,6 +310,29 @@ impl Peer {
         } else if let Some(address) = there.next() {
             self.address = address;
             self.lasting = true;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use libp2p::core::{Endpoint, transport::PortUse};
+
+    use super::*;
+
+    #[test]
+    fn a_new_ip_address_replaces_one_whose_connection_is_still_open() {
+        let (mut peers, peer) = (Peers::default(), PeerId::random());
+        let relay = "/ip4/11.1.0.1/tcp/1/p2p-circuit";
+        let (old, new) = ("/ip4/11.5.0.1/tcp/1", "/ip4/11.5.0.2/tcp/1");
+        for (dialed, expected) in [(relay, relay), (old, old), (relay, old), (new, new)] {
+            let endpoint = ConnectedPoint::Dialer {
+                address: dialed.parse().unwrap(),
+                role_override: Endpoint::Dialer,
+                port_use: PortUse::Reuse,
+            };
+            peers.connected(peer, &endpoint, 0);
+            assert_eq!(peers.get(&peer).unwrap().address.to_string(), expected);
         }
     }
 }
