@@ -21,7 +21,7 @@ use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_testkit::signing::NOW;
 use ourspace_wallet::{SecretKey, backup as sealed, mnemonic::Length};
 
-const PASSWORD: &str = "correct horse";
+const PASSWORD: &str = ourspace_wallet::TEST_PASSWORD;
 
 fn post(home: &Home, now: Millis, draft: Draft) -> Result<Posted, PublishError> {
     compose::post(home, now, draft, None)

@@ -228,7 +228,7 @@ fn a_restored_backup_reads_old_posts_and_learns_of_later_removals() {
     sync(&[&ada, &bea, &cy]);
     let folder = tempfile::tempdir().unwrap();
     let (file, path) = (folder.path().join("backup"), folder.path().join("home"));
-    let (password, now) = ("correct horse", ada.now());
+    let (password, now) = (ourspace_wallet::TEST_PASSWORD, ada.now());
     let options = Options {
         password,
         media: true,

@@ -31,7 +31,7 @@ use crate::{
     user::{Clock, PostId, User, befriend, sync},
 };
 
-const PASSWORD: &str = "correct horse";
+const PASSWORD: &str = ourspace_wallet::TEST_PASSWORD;
 const STEPS: usize = 30;
 
 /// The error of the owner's clock, and the claims that every node hears.

@@ -13,7 +13,7 @@ use ourspace_testkit::signing::NOW;
 use ourspace_wallet::{SecretKey, keystore, successor::Successor};
 use tempfile::TempDir;
 
-const PASSWORD: &str = "correct horse";
+const PASSWORD: &str = ourspace_wallet::TEST_PASSWORD;
 
 /// Creates a backup. Returns its path and account.
 fn sealed(folder: &Path) -> (std::path::PathBuf, ourspace_protocol::account::Account) {

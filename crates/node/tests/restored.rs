@@ -23,7 +23,7 @@ use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
 use ourspace_testkit::signing::NOW;
 use ourspace_wallet::SecretKey;
 
-const PASSWORD: &str = "correct horse";
+const PASSWORD: &str = ourspace_wallet::TEST_PASSWORD;
 
 fn post(home: &Home, now: Millis, words: &str) -> Result<ItemId, PublishError> {
     let draft = Draft {

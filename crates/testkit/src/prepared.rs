@@ -1,5 +1,4 @@
-//! A pool of prepared directories, for fixtures that are slow to create (an account costs
-//! two scrypt runs).
+//! A pool of prepared directories, for fixtures that are slow to create, such as accounts.
 //!
 //! Each slot is created once per test run and copied for every test that leases it. A lease
 //! lasts until the test's process ends, so two tests that run at the same time never share an

@@ -109,7 +109,8 @@ pub fn seal(
     header[..16].copy_from_slice(MAGIC);
     header[16] = VERSION;
     header[17..].copy_from_slice(random::bytes::<32>()?.as_slice());
-    seal_chunks(content, sealed, &Sealer::new(header, password, Kdf::NEW)?)
+    let sealer = Sealer::new(header, password, Kdf::for_password(password))?;
+    seal_chunks(content, sealed, &sealer)
 }
 
 /// Decrypts a backup into `content` and returns the plaintext length.
@@ -142,7 +143,7 @@ pub fn open(
     }
     let sealer = match header[16] {
         STORED_KEY => BackupKey::with_salt(&header[17..], password)?.sealer(&salt),
-        _ => Sealer::new(header, password, Kdf::NEW)?,
+        _ => Sealer::new(header, password, Kdf::for_password(password))?,
     };
     if !sealer.opens(CHECK_NONCE, &mut check.to_vec()) {
         return Err(BackupError::WrongPassword);

@@ -12,6 +12,11 @@ const SCRYPT_WORK: u64 = 1 << 25;
 /// Maximum PBKDF2 rounds: about ten seconds.
 const PBKDF2_ROUNDS: u64 = 10_000_000;
 
+/// The one password whose keys are cheap to derive, for tests. It is public, so no cost would
+/// protect it, and no setting or build can weaken the key of a secret password (decision 0056).
+#[doc(hidden)]
+pub const TEST_PASSWORD: &str = "insecure test password";
+
 /// Why a file's key derivation parameters were rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum KdfError {
@@ -43,11 +48,14 @@ pub(crate) enum Kdf {
 
 impl Kdf {
     /// Parameters for new files: N 2^18, r 8, p 1, which take 256 MiB and about half a second.
-    pub(crate) const NEW: Self = Self::Scrypt {
-        log_n: 18,
-        r: 8,
-        p: 1,
-    };
+    /// Only [`TEST_PASSWORD`] gets N 2^8.
+    pub(crate) fn for_password(password: &str) -> Self {
+        Self::Scrypt {
+            log_n: if password == TEST_PASSWORD { 8 } else { 18 },
+            r: 8,
+            p: 1,
+        }
+    }
 
     pub(crate) fn scrypt(n: u64, r: u64, p: u64) -> Result<Self, KdfError> {
         if !n.is_power_of_two() || n < 2 || r == 0 || p == 0 {
@@ -106,6 +114,21 @@ impl Kdf {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_the_exact_test_password_is_cheap() {
+        let full = Kdf::scrypt(1 << 18, 8, 1).unwrap();
+        assert_eq!(Ok(Kdf::for_password(TEST_PASSWORD)), Kdf::scrypt(256, 8, 1));
+        for password in [
+            "",
+            "correct horse",
+            &TEST_PASSWORD[1..],
+            &TEST_PASSWORD.to_uppercase(),
+            &format!("{TEST_PASSWORD} and a secret"),
+        ] {
+            assert_eq!(Kdf::for_password(password), full, "{password}");
+        }
+    }
 
     #[test]
     fn matches_rfc_7914_vectors() {

@@ -41,7 +41,7 @@ pub mod strength;
 pub mod successor;
 
 pub use files::FileError;
-pub use kdf::KdfError;
+pub use kdf::{KdfError, TEST_PASSWORD};
 pub use key::{KeyError, SecretKey};
 pub use keystore::KeystoreError;
 pub use mnemonic::{Mnemonic, MnemonicError};

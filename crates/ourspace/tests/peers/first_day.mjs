@@ -12,7 +12,7 @@ const press = (page, name) => page.getByRole('button', { name, exact: true }).cl
 await inspect(ada, 'welcome')
 const fields = await ada.locator('form input:visible').all()
 assert.equal(fields.length, 3)
-for (const [at, field] of fields.entries()) await field.fill(at ? 'correct horse' : 'Ada')
+for (const [at, field] of fields.entries()) await field.fill(at ? 'insecure test password' : 'Ada')
 assert.ok((await ada.locator('form .button').boundingBox()).y < 800)
 await press(ada, 'Create account')
 await ada.getByText('Write down your recovery phrase').waitFor()

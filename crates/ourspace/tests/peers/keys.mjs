@@ -36,8 +36,8 @@ const type = async (what, text) => {
 
 const begun = Date.now()
 await type('[name=name]', 'Ada')
-await type('[name=password]', 'correct horse')
-await type('[name=again]', 'correct horse')
+await type('[name=password]', 'insecure test password')
+await type('[name=again]', 'insecure test password')
 await page.keyboard.press('Enter')
 await page.waitForSelector('#composer')
 await press('form[action="/look"] button')

@@ -15,8 +15,8 @@ use ourspace_testkit::{lab::Host, prepared};
 use serde_json::Value;
 use tempfile::TempDir;
 
-/// The password of every test data directory.
-pub(crate) const PASSWORD: &str = "correct horse";
+/// The password of every test data directory. Its keys are cheap to derive.
+pub(crate) const PASSWORD: &str = ourspace_wallet::TEST_PASSWORD;
 
 /// A command's exit code and output.
 #[derive(Debug)]

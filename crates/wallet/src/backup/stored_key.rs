@@ -39,9 +39,8 @@ impl BackupKey {
     }
 
     pub(super) fn with_salt(salt: &[u8], password: &str) -> Result<Self, BackupError> {
-        Ok(Self(Zeroizing::new(
-            [salt, &*Kdf::NEW.derive(password, salt)?].concat(),
-        )))
+        let key = Kdf::for_password(password).derive(password, salt)?;
+        Ok(Self(Zeroizing::new([salt, &*key].concat())))
     }
 
     pub(super) fn sealer(&self, file_salt: &[u8]) -> Sealer {

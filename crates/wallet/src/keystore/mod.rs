@@ -102,11 +102,12 @@ pub fn encrypt(key: &SecretKey, password: &str) -> Result<Vec<u8>, KeystoreError
         random::bytes::<16>()?,
         random::bytes::<16>()?,
     );
-    let derived = Kdf::NEW.derive(password, salt.as_slice())?;
+    let kdf = Kdf::for_password(password);
+    let derived = kdf.derive(password, salt.as_slice())?;
     let mut ciphertext = *key.expose();
     apply_cipher(&derived, &iv, &mut ciphertext);
     let contents = Contents {
-        kdf: Kdf::NEW,
+        kdf,
         salt: salt.to_vec(),
         iv: *iv,
         ciphertext,
