@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use ourspace_testkit::lab::{Lab, Nat, Weather};
+use ourspace_testkit::lab::{Host, Lab, Nat, Weather};
 
 #[test]
 fn nats_behave_as_their_configured_type() {
@@ -23,6 +23,26 @@ fn nats_behave_as_their_configured_type() {
         let host = lab.host(nat).unwrap();
         let probed = host.probe(&first, &second).unwrap();
         assert_eq!(probed, nat.expected(), "{nat:?}");
+    }
+}
+
+/// A browser aborts its requests when a link or an address changes.
+#[test]
+fn the_network_of_a_new_host_does_not_change() {
+    let mut lab = Lab::new(Weather::FINE).unwrap();
+    let watch = |host: &Host| {
+        let mut monitor = host.command("timeout");
+        monitor.args(["3", "ip", "monitor", "link", "address"]);
+        monitor.stdout(Stdio::piped()).spawn().unwrap()
+    };
+    let lan = lab.lan().unwrap();
+    let mut monitors = Vec::from(lan.each_ref().map(watch));
+    let behind_router = lab.host(Nat::Cone).unwrap();
+    monitors.push(watch(&behind_router));
+    for monitor in monitors {
+        let output = monitor.wait_with_output().unwrap();
+        assert_eq!(output.status.code(), Some(124), "it ran until its timeout");
+        assert_eq!(String::from_utf8_lossy(&output.stdout), "");
     }
 }
 

@@ -98,6 +98,7 @@ impl Lab {
         own.ip(&["link", "set", "eth0", "up"])?;
         own.ip(&["route", "add", "default", "via", "192.168.1.1"])?;
         nat.install(&router)?;
+        own.settle()?;
         Ok(Host {
             own,
             router: Some(router),
@@ -119,6 +120,7 @@ impl Lab {
             host.own.ip(&["addr", "add", address, "dev", "lan"])?;
             host.own.ip(&["link", "set", "lan", "up"])?;
         }
+        hosts.iter().try_for_each(|host| host.own.settle())?;
         Ok(hosts)
     }
 
@@ -126,7 +128,8 @@ impl Lab {
     fn connect(&self, space: &Space, address: Ipv4Addr) -> Result<()> {
         space.within(|| self.link.plug("wan", address))??;
         space.ip(&["addr", "add", &format!("{address}/32"), "dev", "wan"])?;
-        space.ip(&["route", "add", "default", "dev", "wan"])
+        space.ip(&["route", "add", "default", "dev", "wan"])?;
+        space.settle()
     }
 
     /// Gives a host, or its router, another public address, as an ISP may at night. Packets to the

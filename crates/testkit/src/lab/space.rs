@@ -3,13 +3,15 @@
 use std::{
     fs,
     fs::File,
+    io::ErrorKind,
     os::fd::AsFd as _,
     path::Path,
     process::{Command, Stdio},
     thread,
+    time::{Duration, Instant},
 };
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result, bail, ensure};
 use rustix::{
     process::{Pid, Signal, kill_process},
     thread::{LinkNameSpaceType, move_into_link_name_space},
@@ -21,6 +23,9 @@ const PREFIX: &str = "ourspace-lab";
 const FOLDER: &str = "/run/netns";
 /// Where `ip netns exec` looks for files that replace those in `/etc`.
 const ETC: &str = "/etc/netns";
+/// How new links get IPv6 link-local addresses; 1 is not at all. Absent without IPv6.
+const ADDRESS_GENERATION: &str = "/proc/sys/net/ipv6/conf/default/addr_gen_mode";
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A network namespace. Dropping it kills the processes in it.
 #[derive(Debug)]
@@ -36,8 +41,29 @@ impl Space {
         let name = format!("{PREFIX}-{own}-{began}-{label}");
         ip(&["netns", "add", &name])?;
         let space = Self { name };
+        // An IPv6 link-local address would appear a second or two after its link, when duplicate
+        // address detection ends. Chromium then aborts its requests with `ERR_NETWORK_CHANGED`.
+        space.within(|| match fs::write(ADDRESS_GENERATION, "1") {
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
+            written => written.context(ADDRESS_GENERATION),
+        })??;
         space.ip(&["link", "set", "lo", "up"])?;
         Ok(space)
+    }
+
+    /// Waits until the kernel has marked every link that is up as running, which it defers by up to
+    /// a second. Programs that start afterwards see no change of the network.
+    pub(super) fn settle(&self) -> Result<()> {
+        let deadline = Instant::now() + SETTLE_TIMEOUT;
+        loop {
+            let mut list = Command::new("ip");
+            let links = output(list.args(["-n", &self.name, "-oneline", "link", "show", "up"]))?;
+            if !links.contains("NO-CARRIER") {
+                return Ok(());
+            }
+            ensure!(Instant::now() < deadline, "a link has no carrier: {links}");
+            thread::sleep(Duration::from_millis(20));
+        }
     }
 
     pub(super) fn name(&self) -> &str {
