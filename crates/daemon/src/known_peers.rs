@@ -7,7 +7,7 @@ use std::{
 };
 
 use ourspace_p2p::Node;
-use ourspace_protocol::link::Address;
+use ourspace_protocol::{backoff::Backoff, link::Address};
 use ourspace_store::NetworkStore;
 use tokio::time::sleep;
 
@@ -19,8 +19,8 @@ use crate::{
     wiring::{Parts, STARTUP_DIALS},
 };
 
-/// The minimum interval between saves doubles from the first to the second.
-const SAVE_INTERVAL: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(10));
+/// The minimum interval between saves doubles after each one.
+const SAVE_INTERVAL: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(10));
 /// How long to wait for the node's listen addresses.
 const LISTEN_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -33,7 +33,10 @@ pub(crate) async fn run(parts: &Parts) -> Result<()> {
         network_store,
         ..
     } = parts;
-    let (mut watcher, mut pause) = (home.changes().watch_all(SAVE_INTERVAL.0), SAVE_INTERVAL.0);
+    let (mut watcher, mut pause) = (
+        home.changes().watch_all(SAVE_INTERVAL.first),
+        SAVE_INTERVAL.first,
+    );
     dial_linked(node, network_store.take_linked(STARTUP_DIALS)?).await;
     let (mut saved, mut ipfs_peers) = (BTreeSet::new(), Vec::new());
     sleep(pause).await;
@@ -45,7 +48,7 @@ pub(crate) async fn run(parts: &Parts) -> Result<()> {
         }
         remember_ipfs(node, network_store, &mut ipfs_peers).await;
         parts.served.tidy();
-        pause = (pause * 2).min(SAVE_INTERVAL.1);
+        pause = SAVE_INTERVAL.after(pause);
         sleep(pause).await;
         watcher.wait().await;
     }

@@ -7,7 +7,7 @@ use std::{
 };
 
 use ourspace_node::health::{ServiceHealth, ServiceState};
-use ourspace_protocol::seams::BoxFuture;
+use ourspace_protocol::{backoff::Backoff, seams::BoxFuture};
 use tokio::{sync::broadcast, task::JoinSet, time::sleep};
 use tokio_util::sync::CancellationToken;
 
@@ -16,9 +16,8 @@ use crate::{
     error::{Describe as _, Result},
 };
 
-/// The delay before a restart doubles from the first to the second. A run that outlasts the second
-/// resets it.
-const BACKOFF: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(60));
+/// The delay before a restart. A run that outlasts the longest one resets it.
+const BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(60));
 
 /// When a service stops. A stage ends before the next one begins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -103,9 +102,9 @@ impl Service {
                 (one.state, one.failure_timestamp) = (ServiceState::Restarting, Some(now()));
                 one.failures += 1;
             });
-            delay = match started.elapsed() > BACKOFF.1 {
-                true => BACKOFF.0,
-                false => (delay * 2).clamp(BACKOFF.0, BACKOFF.1),
+            delay = match started.elapsed() > BACKOFF.max {
+                true => BACKOFF.first,
+                false => BACKOFF.after(delay),
             };
         }
     }
@@ -225,7 +224,7 @@ mod tests {
         ));
         let (first, token) = runs.recv().await.unwrap();
         let (second, third) = (runs.recv().await.unwrap().0, runs.recv().await.unwrap().0);
-        assert!(second - first >= BACKOFF.0 && third - second >= BACKOFF.0 * 2);
+        assert!(second - first >= BACKOFF.first && third - second >= BACKOFF.first * 2);
         assert!(token.is_cancelled());
         supervisor.stop(Stage::Network).await;
         let health = supervisor.health.report().remove(0);

@@ -10,6 +10,8 @@
 
 pub mod account;
 pub mod announcement;
+#[doc(hidden)]
+pub mod backoff;
 pub mod call;
 pub mod carrier;
 pub mod cbor;

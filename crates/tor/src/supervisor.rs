@@ -3,7 +3,10 @@
 use std::{io, path::PathBuf, process::Stdio, time::Duration};
 
 use ourspace_platform::{fs::private_temp_dir, process::detach};
-use ourspace_protocol::seams::{TorProblem, TorState, TorStatus};
+use ourspace_protocol::{
+    backoff::Backoff,
+    seams::{TorProblem, TorState, TorStatus},
+};
 use tempfile::TempDir;
 use tokio::{
     io::BufReader,
@@ -19,8 +22,7 @@ use crate::{
 };
 
 /// The first and the longest pause before a restart.
-const FIRST_PAUSE: Duration = Duration::from_secs(1);
-const LONGEST_PAUSE: Duration = Duration::from_secs(30);
+const BACKOFF: Backoff = Backoff::from_millis(1_000, 30_000);
 /// A helper that reports nothing for this long has hung.
 const HANG_TIMEOUT: Duration = HEARTBEAT.saturating_mul(4);
 /// How long the helper may take to save its state and exit.
@@ -78,18 +80,18 @@ impl Tor {
             if options.on_demand {
                 stop.run_until_cancelled(tor.wanted.notified()).await;
             }
-            let mut pause = FIRST_PAUSE;
+            let mut pause = BACKOFF.first;
             while !stop.is_cancelled() {
                 let started = Instant::now();
                 let Some(failure) = tor.run_helper(&options, &stop).await else {
                     break;
                 };
                 tor.report(failure, None);
-                if started.elapsed() > LONGEST_PAUSE {
-                    pause = FIRST_PAUSE;
+                if started.elapsed() > BACKOFF.max {
+                    pause = BACKOFF.first;
                 }
                 stop.run_until_cancelled(sleep(pause)).await;
-                pause = (pause * 2).min(LONGEST_PAUSE);
+                pause = BACKOFF.after(pause);
             }
             tor.report(TorStatus::default(), None);
         }

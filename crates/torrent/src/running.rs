@@ -15,6 +15,7 @@ use std::{
 };
 
 use mainline::{Dht, async_dht::AsyncDht};
+use ourspace_protocol::backoff::Backoff;
 use tokio::{
     sync::{Mutex as AsyncMutex, Semaphore, SemaphorePermit},
     time::{self, Instant},
@@ -29,7 +30,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_millis(1000);
 /// Timeout for joining the DHT through one set of bootstrap nodes.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
 /// First and longest pause before joining is tried again.
-const RETRY: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(5 * 60));
+const RETRY: Backoff = Backoff::new(Duration::from_secs(5), Duration::from_secs(5 * 60));
 /// Number of nodes saved for the next start.
 const SAVED_NODES: usize = 64;
 
@@ -91,7 +92,7 @@ impl Client {
     /// Makes the next use join again: the network may have changed.
     pub(crate) async fn expire(&self) {
         if let Some(running) = self.running.lock().await.as_mut() {
-            running.until = running.until.min(Instant::now() + RETRY.0);
+            running.until = running.until.min(Instant::now() + RETRY.first);
         }
     }
 
@@ -119,7 +120,7 @@ impl Client {
         let mut failures = self.failures();
         let before = failures.unwrap_or(0);
         *failures = Some(if answered { 0 } else { before + 1 });
-        let retry = RETRY.1.min(RETRY.0 * (1 << before.min(8)));
+        let retry = RETRY.delay(before);
         Ok((dht, if answered { MAX_LIFETIME } else { retry }))
     }
 

@@ -15,7 +15,10 @@ use std::{
 };
 
 use ourspace_platform::process::detach;
-use ourspace_protocol::seams::{Tox, ToxCommand, ToxEvent};
+use ourspace_protocol::{
+    backoff::Backoff,
+    seams::{Tox, ToxCommand, ToxEvent},
+};
 
 use crate::{config::Config, ffi::LIBRARY_VARIABLE, helper, pipe};
 
@@ -23,8 +26,7 @@ use crate::{config::Config, ffi::LIBRARY_VARIABLE, helper, pipe};
 const WATCHDOG: Duration = Duration::from_secs(10);
 /// The delay before a restart doubles from the first to the last, which also applies while the
 /// library is missing.
-const FIRST_DELAY: Duration = Duration::from_millis(500);
-const LAST_DELAY: Duration = Duration::from_secs(60);
+const BACKOFF: Backoff = Backoff::from_millis(500, 60_000);
 /// Video, and then audio, is dropped while this many bytes wait for the helper.
 const VIDEO_BACKLOG: usize = 1 << 20;
 const AUDIO_BACKLOG: usize = 16 << 20;
@@ -112,7 +114,7 @@ impl Shared {
     }
 
     fn supervise(&self, program: &Path, config: &Config, report: &dyn Fn(ToxEvent)) {
-        let mut delay = FIRST_DELAY;
+        let mut delay = BACKOFF.first;
         while !self.state().stopping {
             let started = Instant::now();
             let is_missing = self.run(program, config, report).unwrap_or_else(|error| {
@@ -120,9 +122,9 @@ impl Shared {
                 false
             });
             if is_missing {
-                delay = LAST_DELAY;
+                delay = BACKOFF.max;
             } else if started.elapsed() > WATCHDOG {
-                delay = FIRST_DELAY;
+                delay = BACKOFF.first;
             }
             if !is_missing && !self.state().stopping {
                 tracing::warn!("the Tox helper stopped; restarting it");
@@ -132,7 +134,7 @@ impl Shared {
                 self.stopped
                     .wait_timeout_while(self.state(), delay, |state| !state.stopping),
             );
-            delay = LAST_DELAY.min(delay * 2);
+            delay = BACKOFF.after(delay);
         }
     }
 

@@ -6,9 +6,9 @@
 
 mod api;
 mod ask;
-mod backoff;
 mod body;
 mod connect;
+mod cooldown;
 mod decode;
 mod head;
 mod login;

@@ -12,7 +12,7 @@ use tokio::{
     time::{self, Instant},
 };
 
-use super::{backoff::Backoff, connect::Connection, origin::Origin};
+use super::{connect::Connection, cooldown::Cooldown, origin::Origin};
 
 /// Idle connection timeout.
 const IDLE: Duration = Duration::from_secs(30);
@@ -32,7 +32,7 @@ pub(super) enum Outcome {
 struct Host {
     seats: Arc<Semaphore>,
     idle: Vec<(Connection, Instant)>,
-    backoff: Backoff,
+    cooldown: Cooldown,
     used: Instant,
 }
 
@@ -74,12 +74,12 @@ impl Pool {
         let fresh = || Host {
             seats: Arc::new(Semaphore::new(self.seats)),
             idle: Vec::new(),
-            backoff: Backoff::default(),
+            cooldown: Cooldown::default(),
             used: now,
         };
         let host = hosts.known.entry(origin.clone()).or_insert_with(fresh);
         host.used = now;
-        match host.backoff.wait(now) {
+        match host.cooldown.wait(now) {
             Some(wait) => Err(wait),
             None => Ok(Arc::clone(&host.seats)),
         }
@@ -101,10 +101,10 @@ impl Pool {
     pub(super) fn note(&self, origin: &Origin, outcome: Outcome, now: Instant) {
         if let Some(host) = self.hosts().known.get_mut(origin) {
             match outcome {
-                Outcome::Answered => host.backoff.answered(),
+                Outcome::Answered => host.cooldown.answered(),
                 Outcome::Failed | Outcome::Refused(None) if !self.backs_off => {}
-                Outcome::Failed => host.backoff.failed(now),
-                Outcome::Refused(wait) => host.backoff.throttled(now, wait),
+                Outcome::Failed => host.cooldown.failed(now),
+                Outcome::Refused(wait) => host.cooldown.throttled(now, wait),
             }
         }
     }

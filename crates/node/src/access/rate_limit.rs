@@ -8,14 +8,13 @@ use std::{
     sync::{Mutex, PoisonError},
 };
 
-use ourspace_protocol::time::Millis;
+use ourspace_protocol::{backoff::Backoff, time::Millis};
 
 use super::{AccessError, Channel};
 
 /// The delay starts after this many failures in a row, and doubles with each further one.
 const FREE_ATTEMPTS: u32 = 5;
-const FIRST_DELAY: Millis = 60_000;
-const MAX_DELAY: Millis = 60 * 60_000;
+const LOCKOUT: Backoff = Backoff::from_millis(60_000, 60 * 60_000);
 
 /// For each channel, the failures in a row and the time of the last.
 #[derive(Debug, Default)]
@@ -33,7 +32,7 @@ impl RateLimit {
         let (failures, last) = all.entry(channel).or_default();
         let delay = failures
             .checked_sub(FREE_ATTEMPTS)
-            .map_or(0, |more| MAX_DELAY.min(FIRST_DELAY << more.min(16)));
+            .map_or(0, |more| LOCKOUT.millis(more));
         let remaining = delay.saturating_sub(now.abs_diff(*last));
         if remaining > 0 {
             return Err(AccessError::RateLimited(remaining.div_ceil(1000)));
@@ -57,7 +56,7 @@ mod tests {
             }));
             attempts
         };
-        let day = 24 * MAX_DELAY;
+        let day = 24 * LOCKOUT.millis(u32::MAX);
         assert_eq!((0..day).step_by(1000).map(&mut guess).max(), Some(33));
         assert!(limit.attempt(Channel::Lan, 2 * day, || Ok(())).is_ok());
         assert_eq!([2 * day; 9].map(guess)[8], 33 + FREE_ATTEMPTS);

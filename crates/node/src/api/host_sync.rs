@@ -8,6 +8,7 @@ use std::{
 
 use futures::{StreamExt as _, stream::FuturesUnordered};
 use ourspace_protocol::{
+    backoff::Backoff,
     host::{Refusal, Request},
     limits::CLOCK_SKEW,
 };
@@ -23,6 +24,7 @@ const MIN_INTERVAL: Duration = Duration::from_secs(1);
 /// Its maximum while a mirror downloads, while it has a problem, and otherwise.
 const SYNCING_INTERVAL: Duration = Duration::from_secs(8);
 const RETRY_INTERVAL: Duration = Duration::from_secs(30);
+const REMOVED_INTERVAL: Duration = Duration::from_secs(256);
 const IDLE_INTERVAL: Duration = Duration::from_mins(1);
 /// How often a removed mirror is tried before it is forgotten: for about an hour.
 const LEAVE_ATTEMPTS: u32 = 120;
@@ -102,12 +104,12 @@ impl Node {
         let new = self.exchange(host.clone(), &request, fingerprint)?;
         let has_left =
             host.leaving && (new.failure != Some(Refusal::Other) || repeats >= LEAVE_ATTEMPTS);
-        let backoff = MIN_INTERVAL * (1 << repeats.min(8));
+        let backoff = |max| Backoff::new(MIN_INTERVAL, max).delay(repeats);
         let pause = match new.view(&self.home().store().read()?, own)?.state {
             HostState::Synced | HostState::Undelivered => IDLE_INTERVAL,
-            HostState::Syncing => backoff.min(SYNCING_INTERVAL),
-            HostState::Removed => backoff,
-            _ => backoff.min(RETRY_INTERVAL),
+            HostState::Syncing => backoff(SYNCING_INTERVAL),
+            HostState::Removed => backoff(REMOVED_INTERVAL),
+            _ => backoff(RETRY_INTERVAL),
         };
         if has_left || new != host {
             // A change that the user made in the meantime wins.

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use ourspace_protocol::{
     account::Account,
+    backoff::Backoff,
     payment::{PaymentRequest, Transfer, TxHash, Units},
 };
 
@@ -32,8 +33,7 @@ use crate::{
 };
 
 /// The first and the longest pause between two checks of a pending payment.
-const FIRST_POLL: Duration = Duration::from_millis(2);
-const LAST_POLL: Duration = Duration::from_secs(2);
+const POLL: Backoff = Backoff::from_millis(2, 2_000);
 
 impl Node {
     /// Resolves the recipient and estimates the fee. Nothing is stored or signed.
@@ -135,9 +135,9 @@ impl Node {
     /// it stays pending.
     #[must_use]
     pub fn await_payment(&self, mut payment: Payment, timeout: Duration) -> Payment {
-        let (start, mut pause) = (Instant::now(), FIRST_POLL);
+        let (start, mut pause) = (Instant::now(), POLL.first);
         loop {
-            match self.refresh_payment(payment.clone(), pause == LAST_POLL) {
+            match self.refresh_payment(payment.clone(), pause == POLL.max) {
                 Ok(current) => payment = current,
                 Err(error) => tracing::debug!(%error, "could not check a payment"),
             }
@@ -148,7 +148,7 @@ impl Node {
             {
                 return payment;
             }
-            pause = (pause * 2).min(LAST_POLL);
+            pause = POLL.after(pause);
         }
     }
 

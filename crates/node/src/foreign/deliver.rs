@@ -7,6 +7,7 @@
 use std::io::Read as _;
 
 use ourspace_protocol::{
+    backoff::Backoff,
     feed::{
         check::forms,
         markdown,
@@ -28,8 +29,8 @@ use super::{
 };
 use crate::import::remote::Sanitizer;
 
-/// The delay after a failure doubles from two seconds up to this.
-const MAX_BACKOFF: Millis = 300_000;
+/// The delay after a failure is two seconds at first.
+const BACKOFF: Backoff = Backoff::from_millis(1_000, 300_000);
 /// Failures in a row after which a copy waits for the user: about a week of attempts.
 const MAX_FAILURES: u32 = 2_000;
 /// Failures after which a copy no longer holds back the later ones.
@@ -72,10 +73,7 @@ pub(crate) fn run(client: &mut Client<'_>, clock: impl Fn() -> Millis) -> Result
                 (state.failures, state.error) = (state.failures + 1, Some(error.cause()));
                 is_blocked = error.retry_after() > 0
                     || !is_deleted && state.failures <= MAX_BLOCKING_FAILURES;
-                let at = clock()
-                    + (1000 << state.failures.min(16))
-                        .min(MAX_BACKOFF)
-                        .max(error.retry_after());
+                let at = clock() + BACKOFF.millis(state.failures).max(error.retry_after());
                 retry_at = Some(retry_at.map_or(at, |earlier| earlier.min(at)));
                 retry_at
             }

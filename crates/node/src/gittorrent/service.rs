@@ -9,6 +9,7 @@ use std::{
 
 use ourspace_protocol::{
     account::Account,
+    backoff::Backoff,
     dag::BlockSource,
     feed::model::ItemId,
     gittorrent,
@@ -42,8 +43,8 @@ use crate::{
 
 /// How often the public follows and their connected mirrors are read: right after the user has
 /// changed something, and at most otherwise.
-const PRESENCE_INTERVAL: (Duration, Duration) =
-    (Duration::from_millis(100), Duration::from_secs(10));
+const PRESENCE_INTERVAL: Backoff =
+    Backoff::new(Duration::from_millis(100), Duration::from_secs(10));
 /// How often all histories are checked against the deadlines and limits.
 const REVIEW_INTERVAL: Duration = Duration::from_secs(5 * 60);
 /// The least pause after a review, and the factor on its duration: many histories take long.
@@ -247,12 +248,18 @@ impl GitTorrent {
 
     /// Runs a watcher for each public follow.
     async fn keep_watching(&self, connected: Connected) {
-        let (mut tasks, mut pause) = (JoinSet::new(), PRESENCE_INTERVAL.0);
-        let mut changes = self.library().home.changes().watch_all(PRESENCE_INTERVAL.1);
+        let (mut tasks, mut pause) = (JoinSet::new(), PRESENCE_INTERVAL.first);
+        let mut changes = self
+            .library()
+            .home
+            .changes()
+            .watch_all(PRESENCE_INTERVAL.max);
         loop {
             tokio::select! {
-                () = self.0.presence.notified() => pause = PRESENCE_INTERVAL.0,
-                () = sleep(pause), if pause < PRESENCE_INTERVAL.1 => pause *= 2,
+                () = self.0.presence.notified() => pause = PRESENCE_INTERVAL.first,
+                () = sleep(pause), if pause < PRESENCE_INTERVAL.max => {
+                    pause = PRESENCE_INTERVAL.after(pause);
+                }
                 () = changes.wait() => {}
             }
             let Some(mut presence) = connected().await else {

@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use ourspace_protocol::{account::Account, gittorrent::request::WAIT_SECONDS};
+use ourspace_protocol::{account::Account, backoff::Backoff, gittorrent::request::WAIT_SECONDS};
 use tokio::{
     sync::watch,
     time::{Instant, sleep, timeout},
@@ -11,7 +11,7 @@ use tokio::{
 use super::follower::Follower;
 
 /// The first and the longest pause after a sync that brought nothing.
-const BACKOFF: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(15 * 60));
+const BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(15 * 60));
 /// The least time between two syncs.
 const PAUSE: Duration = Duration::from_millis(100);
 /// How often the record of an account that is not on GitTorrent is checked again.
@@ -40,12 +40,12 @@ pub(super) async fn watch(
     account: Account,
     mut conditions: watch::Receiver<Conditions>,
 ) {
-    let (mut backoff, mut notifier) = (BACKOFF.0, None);
+    let (mut backoff, mut notifier) = (BACKOFF.first, None);
     while conditions.has_changed().is_ok() {
         let is_needed = conditions.borrow_and_update().need_gittorrent();
         if !is_needed || follower.is_listed(account) == Some(false) {
             drop(timeout(RECHECK, conditions.changed()).await);
-            backoff = BACKOFF.0;
+            backoff = BACKOFF.first;
             continue;
         }
         let from = notifier.take();
@@ -60,12 +60,12 @@ pub(super) async fn watch(
         }
         let has_waited = started.elapsed() >= Duration::from_secs(WAIT_SECONDS / 2);
         if progressed || has_waited {
-            backoff = BACKOFF.0;
+            backoff = BACKOFF.first;
         }
         if notifier.is_none() && !has_waited {
-            sleep(BACKOFF.0).await;
-            drop(timeout(backoff - BACKOFF.0, conditions.changed()).await);
-            backoff = BACKOFF.1.min(backoff * 2);
+            sleep(BACKOFF.first).await;
+            drop(timeout(backoff - BACKOFF.first, conditions.changed()).await);
+            backoff = BACKOFF.after(backoff);
         } else {
             sleep(PAUSE.saturating_sub(started.elapsed())).await;
         }

@@ -13,6 +13,7 @@ use ourspace_e2ee::chat::{MAX_FILE, MAX_WANTED, MessageId, Packet};
 use ourspace_platform::fs::{FileExt as _, private_file};
 use ourspace_protocol::{
     account::Account,
+    backoff::Backoff,
     hash::sha256,
     seams::{FileBlock, FileCommand, FileEvent, FileOffer, ToxCommand, TransferId},
     time::Millis,
@@ -30,9 +31,8 @@ const BATCH: usize = 1_000;
 const MAX_STORING: usize = 2;
 /// The disk space that a download leaves free.
 const RESERVE: u64 = 256 << 20;
-/// The delay before a request is repeated doubles from the first to the last.
-const FIRST_DELAY: Millis = 1_000;
-const LAST_DELAY: Millis = 300_000;
+/// The delay before a request is repeated.
+const BACKOFF: Backoff = Backoff::from_millis(1_000, 300_000);
 
 type Transfer = (ToxKey, TransferId);
 
@@ -43,7 +43,7 @@ pub(super) struct Downloads {
     /// The numbers of the messages that were wanted at the last check.
     wanted: Option<BTreeSet<i64>>,
     next_request: Millis,
-    delay: Millis,
+    retries: u32,
 }
 
 struct Offer {
@@ -84,7 +84,7 @@ impl Downloads {
             storing: BTreeMap::new(),
             wanted: None,
             next_request: 0,
-            delay: FIRST_DELAY,
+            retries: 0,
         }
     }
 
@@ -94,7 +94,8 @@ impl Downloads {
 
     /// Asks for missing files at the next check, because there may be a new source.
     pub(super) fn request_soon(&mut self) {
-        (self.next_request, self.delay) = (0, FIRST_DELAY);
+        self.next_request = 0;
+        self.retries = 0;
     }
 
     pub(super) fn handle(
@@ -364,7 +365,8 @@ impl Downloads {
         if missing.is_empty() || here.now < self.next_request {
             return;
         }
-        (self.next_request, self.delay) = (here.now + self.delay, LAST_DELAY.min(2 * self.delay));
+        self.next_request = here.now + BACKOFF.millis(self.retries);
+        self.retries = self.retries.saturating_add(1);
         for key in link.connections.keys() {
             let Some((account, _)) = link.device_of(*key) else {
                 continue;

@@ -12,6 +12,7 @@ use std::{
 
 use ourspace_protocol::{
     account::Account,
+    backoff::Backoff,
     record::SignedRecord,
     seams::{Resolver, Session as _, Transport},
     time::Millis,
@@ -60,8 +61,7 @@ pub(super) struct Retry {
     at: Millis,
 }
 
-const MIN_BACKOFF: Millis = 3_000;
-const MAX_BACKOFF: Millis = 15 * 60 * 1000;
+const BACKOFF: Backoff = Backoff::from_millis(3_000, 15 * 60 * 1000);
 /// After stalling for this long, a fetch is abandoned in favor of a newer tree.
 const STALL_TIMEOUT: Duration = Duration::from_secs(2);
 /// Maximum posts for rebuilding a merge locally: before fetching, and if no peer has the tree.
@@ -78,7 +78,7 @@ impl Retry {
 
     /// Backs off after a failure.
     fn later(self, now: Millis) -> Self {
-        let pause = MAX_BACKOFF.min(MIN_BACKOFF << self.tries.min(16));
+        let pause = BACKOFF.millis(self.tries);
         Self {
             tries: self.tries + 1,
             at: now.saturating_add(pause),
@@ -350,7 +350,8 @@ impl Tools {
     ) -> Result<(), MirrorError> {
         let mut media = pin!(self.media(account));
         let mut lacks_trees = !mirror::wanted(&self.home, account)?.is_empty();
-        let (mut tried, mut pause) = (Instant::now(), Duration::from_millis(MIN_BACKOFF));
+        let backoff = Backoff::new(BACKOFF.first, Duration::MAX);
+        let (mut tried, mut pause) = (Instant::now(), backoff.first);
         loop {
             tokio::select! {
                 missing = &mut media => {
@@ -365,7 +366,8 @@ impl Tools {
                     // The peer with the newest posts may have been offline only briefly.
                     if lacks_trees && tried.elapsed() >= pause {
                         lacks_trees = self.trees_again(account, done).await;
-                        (tried, pause) = (Instant::now(), pause * 2);
+                        tried = Instant::now();
+                        pause = backoff.after(pause);
                     }
                 }
             }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use ourspace_protocol::{account::Account, time::Millis};
+use ourspace_protocol::{account::Account, backoff::Backoff, time::Millis};
 
 /// Default poll interval.
 const DEFAULT_INTERVAL: Duration = Duration::from_secs(3600);
@@ -35,7 +35,7 @@ pub(super) fn after_failure(
     failures: u32,
     options: Option<Duration>,
 ) -> Millis {
-    let doubled = MIN_INTERVAL.saturating_mul(1 << failures.saturating_sub(1).min(12));
+    let doubled = Backoff::new(MIN_INTERVAL, MAX_BACKOFF).delay(failures.saturating_sub(1));
     let wait = doubled.max(options.unwrap_or_default()).min(MAX_BACKOFF);
     now.saturating_add(apart(account, wait))
 }

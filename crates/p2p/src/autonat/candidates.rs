@@ -9,7 +9,7 @@ use std::{
 };
 
 use libp2p::{Multiaddr, PeerId, swarm::ConnectionId};
-use ourspace_protocol::{machine::rng::Rng, seams::is_public};
+use ourspace_protocol::{backoff::Backoff, machine::rng::Rng, seams::is_public};
 
 use super::{ProbeResult, dial_request::DialRequest};
 use crate::{dial_filter, dial_filter::is_relayed};
@@ -24,10 +24,8 @@ const BACKOFFS: [Duration; 5] = [
     Duration::from_secs(36 * 60),
     Duration::from_secs(3 * 60 * 60),
 ];
-/// Delay before trying another server after a refusal or a closed connection. Doubles up to
-/// `MAX_DOUBLINGS` times.
-const REFUSAL_BACKOFF: Duration = Duration::from_secs(10);
-const MAX_DOUBLINGS: u32 = 6;
+/// The delay before another probe, after a server has refused one.
+const REFUSAL_BACKOFF: Backoff = Backoff::from_millis(10_000, 640_000);
 /// Recheck interval for working addresses: ISPs reassign addresses, and NAT mappings expire.
 const RECHECK_INTERVAL: Duration = Duration::from_secs(12 * 60 * 60);
 /// Timeout for a probe's response.
@@ -292,10 +290,7 @@ impl Candidate {
     }
 
     fn refused(&mut self, now: Instant) {
-        self.later(
-            now,
-            REFUSAL_BACKOFF * (1 << self.refused.min(MAX_DOUBLINGS)),
-        );
+        self.later(now, REFUSAL_BACKOFF.delay(self.refused));
         self.refused = self.refused.saturating_add(1);
     }
 
@@ -413,15 +408,15 @@ mod tests {
         let (asked, _) = one(&mut all, now);
         all.closed(asked.connection, now);
         all.serves(server(2));
-        let now = now + REFUSAL_BACKOFF;
+        let now = now + REFUSAL_BACKOFF.first;
         let (_, first) = one(&mut all, now);
         // The server reports success without a dial-back.
         assert!(all.answered(first, Some(true), now).is_none());
-        let now = now + 2 * REFUSAL_BACKOFF;
+        let now = now + 2 * REFUSAL_BACKOFF.first;
         let (_, second) = one(&mut all, now);
         assert!(all.due(now + PROBE_TIMEOUT).is_empty(), "it is put off now");
         assert!(all.answered(second, Some(false), now).is_none());
-        let (_, third) = one(&mut all, now + PROBE_TIMEOUT + 4 * REFUSAL_BACKOFF);
+        let (_, third) = one(&mut all, now + PROBE_TIMEOUT + 4 * REFUSAL_BACKOFF.first);
         let tried = all.answered(third, Some(false), now).unwrap();
         assert_eq!(tried.failed, 1);
         // The server reports failure despite a dial-back.

@@ -3,7 +3,6 @@
 //! Commands and network events go in; responses and [`Event`]s come out. The protocol's state
 //! machines make the decisions, and this loop executes them.
 
-mod backoff;
 mod conn_limit;
 mod contacts;
 mod external;
@@ -26,6 +25,7 @@ mod reconnect;
 mod regions;
 mod relays;
 mod report;
+mod retry;
 mod routes;
 mod setup;
 mod subscriptions;

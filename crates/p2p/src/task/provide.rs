@@ -10,7 +10,9 @@
 
 use std::collections::BTreeMap;
 
-use ourspace_protocol::{account::Account, dag::Cid, machine::rng::Rng, time::Millis};
+use ourspace_protocol::{
+    account::Account, backoff::Backoff, dag::Cid, machine::rng::Rng, time::Millis,
+};
 
 const SECOND: Millis = 1_000;
 const MINUTE: Millis = 60 * SECOND;
@@ -156,7 +158,7 @@ impl Offers {
         let offer = self.accounts.get_mut(&account)?;
         if !held {
             // A newer root may be stored sooner.
-            offer.at = now + MAX_BACKOFF.min(MIN_BACKOFF << offer.absent.min(16));
+            offer.at = now + Backoff::from_millis(MIN_BACKOFF, MAX_BACKOFF).millis(offer.absent);
             offer.absent += 1;
             return None;
         }

@@ -17,7 +17,7 @@ use libp2p::{
         dial_opts::{DialOpts, PeerCondition},
     },
 };
-use ourspace_protocol::time::Millis;
+use ourspace_protocol::{backoff::Backoff, time::Millis};
 
 use super::{Task, peers::Peer};
 use crate::{address::is_ipv6, dial_filter};
@@ -140,7 +140,7 @@ impl Reconnect {
             }
             lost.tries += 1;
             let wait = match lost.tries < TRIES {
-                true => MIN_BACKOFF.saturating_mul(1 << lost.tries).min(MAX_BACKOFF),
+                true => Backoff::from_millis(MIN_BACKOFF, MAX_BACKOFF).millis(lost.tries),
                 false => SLOW_RETRY,
             };
             lost.at = now.saturating_add(wait);

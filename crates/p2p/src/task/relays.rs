@@ -9,9 +9,9 @@ use std::{
 };
 
 use libp2p::{Multiaddr, PeerId, StreamProtocol, core::transport::ListenerId, multiaddr::Protocol};
-use ourspace_protocol::time::Millis;
+use ourspace_protocol::{backoff::Backoff, time::Millis};
 
-use super::{Task, backoff::Backoff, peers::Peer};
+use super::{Task, peers::Peer, retry::Retry};
 use crate::{address::without_peer, dial_filter, dial_filter::is_relayed};
 
 /// The protocol that relays speak.
@@ -19,13 +19,13 @@ pub(super) const HOP: StreamProtocol = StreamProtocol::new("/libp2p/circuit/rela
 
 const MINUTE: Millis = 60_000;
 /// How long a relay that refused is left alone.
-const REFUSAL_BACKOFF: (Millis, Millis) = (10 * MINUTE, 10 * MINUTE);
+const REFUSAL_BACKOFF: Backoff = Backoff::from_millis(10 * MINUTE, 10 * MINUTE);
 /// First and longest pause before a relay that dropped the connection is asked again.
-const DROP_BACKOFF: (Millis, Millis) = (2_000, 10 * MINUTE);
+const DROP_BACKOFF: Backoff = Backoff::from_millis(2_000, 10 * MINUTE);
 /// A relay's failures are forgotten so long after its last pause.
 const FAILURE_TTL: Millis = 30 * MINUTE;
 /// First and longest pause between walks of the IPFS DHT in search of relays.
-const EXPLORE: (Millis, Millis) = (5_000, 15 * MINUTE);
+const EXPLORE: Backoff = Backoff::from_millis(5_000, 15 * MINUTE);
 
 /// The reservations that a node should hold.
 #[derive(Clone, Copy, Debug)]
@@ -41,8 +41,8 @@ pub(super) struct Wanted {
 pub(super) struct Relays {
     reservations: HashMap<ListenerId, Reservation>,
     /// Relays that refused or dropped this node.
-    paused: BTreeMap<PeerId, Backoff>,
-    explore: Backoff,
+    paused: BTreeMap<PeerId, Retry>,
+    explore: Retry,
     /// Why the last reservation ended.
     pub(super) error: Option<String>,
 }
@@ -216,7 +216,7 @@ impl Task {
         relays.error =
             Some(error.unwrap_or_else(|| "the connection to the relay closed".to_owned()));
         if granted.is_some_and(|at| at + MINUTE < now) {
-            relays.explore = Backoff::default();
+            relays.explore = Retry::default();
         }
         self.count("relays_lost", 1);
         self.keep_reach(now);

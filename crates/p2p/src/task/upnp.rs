@@ -14,15 +14,15 @@ use libp2p::{
     swarm::{FromSwarm, NetworkBehaviour as _, NewListenAddr},
     upnp,
 };
-use ourspace_protocol::time::Millis;
+use ourspace_protocol::{backoff::Backoff, time::Millis};
 
-use super::{Task, backoff::Backoff};
+use super::{Task, retry::Retry};
 use crate::dial_filter::{ip, is_relayed};
 
 /// The delay of a search after a change: addresses and the default route come one by one.
 const DEBOUNCE: Millis = 500;
 /// The first and the longest delay between searches that map no port. One takes up to ten seconds.
-const RETRY: (Millis, Millis) = (30_000, 30 * 60_000);
+const RETRY: Backoff = Backoff::from_millis(30_000, 30 * 60_000);
 
 #[derive(Debug, Default)]
 pub(super) struct Upnp {
@@ -31,7 +31,7 @@ pub(super) struct Upnp {
     listeners: HashMap<Multiaddr, ListenerId>,
     /// The external addresses of the current mappings.
     mapped: HashSet<Multiaddr>,
-    retry: Backoff,
+    retry: Retry,
     /// The time of the next search.
     pub(super) deadline: Option<Millis>,
     /// Whether that search is for a change, which a mapping from the last one must not cancel.
@@ -61,8 +61,7 @@ impl Upnp {
     }
 
     pub(super) fn search_soon(&mut self, now: Millis) {
-        (self.retry, self.deadline, self.is_stale) =
-            (Backoff::default(), Some(now + DEBOUNCE), true);
+        (self.retry, self.deadline, self.is_stale) = (Retry::default(), Some(now + DEBOUNCE), true);
     }
 
     pub(super) fn on_event(&mut self, event: upnp::Event) {

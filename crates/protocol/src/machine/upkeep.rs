@@ -14,7 +14,7 @@
 use std::collections::{BTreeMap, btree_map::Entry};
 
 use super::rng::Rng;
-use crate::{account::Account, time::Millis};
+use crate::{account::Account, backoff::Backoff, time::Millis};
 
 /// Minimum interval between puts of one entry.
 pub const PUT_AGAIN: Millis = 10 * 60 * 1000;
@@ -299,7 +299,8 @@ impl Upkeep {
                     1
                 };
                 care.parted.0 = times.min(16);
-                let pause = POLL.min(MIN_BACKOFF << times.saturating_sub(MAX_DROPS));
+                let pause =
+                    Backoff::from_millis(MIN_BACKOFF, POLL).millis(times.saturating_sub(MAX_DROPS));
                 let soon = now + pause / 2 + self.rng.below(pause);
                 care.search_at = care.search_at.min(soon);
             }
@@ -355,7 +356,7 @@ impl Upkeep {
                 care.accompanied = members > 0;
                 let pause = match care.accompanied {
                     true => TOP_UP_INTERVAL,
-                    false => MAX_BACKOFF.min(MIN_BACKOFF << care.searches.min(16)),
+                    false => Backoff::from_millis(MIN_BACKOFF, MAX_BACKOFF).millis(care.searches),
                 };
                 let least = if first { 0 } else { pause / 2 };
                 care.search_at = now + least + self.rng.below(pause);

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_protocol::{
     account::Account,
+    backoff::Backoff,
     hash::sha256,
     message::{Answer, Mail, Short},
     notice::Notice,
@@ -25,8 +26,7 @@ const SILENT_DELAY: Millis = 2 * 60 * 1000;
 const ELSEWHERE_DELAY: Millis = 30 * 1000;
 const FULL_DELAY: Millis = 60 * 60 * 1000;
 /// Initial and maximum retry backoff.
-const MIN_BACKOFF: Millis = 2_000;
-const MAX_BACKOFF: Millis = 60 * 60 * 1000;
+const BACKOFF: Backoff = Backoff::from_millis(2_000, 60 * 60 * 1000);
 /// After this many failed deliveries, publish a provider record in the DHT.
 const MAX_FAILURES: u32 = 3;
 
@@ -123,7 +123,7 @@ impl NoticeService {
                 if owed.tries >= MAX_FAILURES && self.deliveries.words.insert(target) {
                     self.mailer.leave_word(target, true).await;
                 }
-                MAX_BACKOFF.min(MIN_BACKOFF << owed.tries.min(16))
+                BACKOFF.millis(owed.tries)
             }
         };
         self.note(move |writer| writer.owed_again(&owed, now + pause))

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use ourspace_protocol::dag::Cid;
+use ourspace_protocol::{backoff::Backoff, dag::Cid};
 
 use super::{
     Effect, MAX_REDIALS, PROVIDERS, Session, Time,
@@ -254,7 +254,7 @@ impl<P: Copy + Ord> Session<P> {
             let rest = if alone {
                 Duration::ZERO
             } else {
-                patience * 2u32.pow(provider.strikes)
+                Backoff::new(patience, Duration::MAX).delay(provider.strikes)
             };
             let open = provider.stalled(now + rest);
             let silent = provider.strikes >= MAX_TIMEOUTS;

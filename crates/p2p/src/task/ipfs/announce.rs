@@ -6,9 +6,9 @@
 use std::collections::BTreeMap;
 
 use libp2p::kad::{QueryId, RecordKey};
-use ourspace_protocol::{account::Account, time::Millis};
+use ourspace_protocol::{account::Account, backoff::Backoff, time::Millis};
 
-use super::super::backoff::Backoff;
+use super::super::retry::Retry;
 
 const MINUTE: Millis = 60_000;
 const HOUR: Millis = 60 * MINUTE;
@@ -16,10 +16,10 @@ const HOUR: Millis = 60 * MINUTE;
 /// DHT servers forget a record after 48 hours.
 const REFRESH: Millis = 22 * HOUR;
 /// First and longest pause after a failure.
-const RETRY: (Millis, Millis) = (5_000, 30 * MINUTE);
+const RETRY: Backoff = Backoff::from_millis(5_000, 30 * MINUTE);
 /// First and longest pause between announcements for new addresses, and how long addresses must
 /// stay the same for it to start at the first again.
-const MOVED: (Millis, Millis) = (1_000, 10 * MINUTE);
+const MOVED: Backoff = Backoff::from_millis(1_000, 10 * MINUTE);
 const STABLE: Millis = 30 * MINUTE;
 /// A mirror's record is renewed for a new address only if it is older than this.
 const MIRROR_AGE: Millis = 3 * HOUR;
@@ -43,7 +43,7 @@ pub(super) enum Subject {
 struct Entry {
     key: RecordKey,
     own: bool,
-    next: Backoff,
+    next: Retry,
     query: Option<QueryId>,
     /// When it last succeeded, and whether the addresses are still the same.
     done: Option<(Millis, bool)>,
@@ -54,7 +54,7 @@ struct Entry {
 pub(super) struct Announcements {
     entries: BTreeMap<Subject, Entry>,
     mirrors_at: Millis,
-    moved: Backoff,
+    moved: Retry,
 }
 
 impl Announcements {
@@ -71,7 +71,7 @@ impl Announcements {
         let entry = Entry {
             key,
             own,
-            next: Backoff::default(),
+            next: Retry::default(),
             query: None,
             done: None,
         };
@@ -129,7 +129,7 @@ impl Announcements {
         entry.query = None;
         if stored {
             entry.done = Some((now, true));
-            entry.next = Backoff::default();
+            entry.next = Retry::default();
             entry.next.at = now + REFRESH;
         }
     }
@@ -137,7 +137,7 @@ impl Announcements {
     /// The node has a new public address. Running announcements pick it up by themselves.
     pub(super) fn address_added(&mut self, now: Millis) {
         if self.moved.at + STABLE < now {
-            self.moved = Backoff::default();
+            self.moved = Retry::default();
         }
         // A relay's addresses come one after another: these count as one change.
         if self.moved.is_due(now) {

@@ -9,15 +9,15 @@ use libp2p::{
     Multiaddr, PeerId, TransportError,
     swarm::{ConnectionId, DialError, dial_opts::DialOpts},
 };
-use ourspace_protocol::time::Millis;
+use ourspace_protocol::{backoff::Backoff, time::Millis};
 
-use super::super::{Task, backoff::Backoff};
+use super::super::{Task, retry::Retry};
 use crate::{dial_filter, internet::IpfsState};
 
 /// How long named and remembered peers are tried alone, unless all of them fail sooner.
 const HEAD_START: Millis = 4_000;
 /// First and longest pause between rounds.
-const RETRY: (Millis, Millis) = (10_000, 5 * 60_000);
+const RETRY: Backoff = Backoff::from_millis(10_000, 5 * 60_000);
 /// DHT servers that are remembered, and how many of them one round dials.
 const MAX_SAVED: usize = 32;
 const DIALS_PER_ROUND: usize = 12;
@@ -34,7 +34,7 @@ pub(in crate::task) struct Bootstrap {
     pub(super) joined: bool,
     /// Whether a round has ended without success since the node was last joined.
     failed: bool,
-    round: Backoff,
+    round: Retry,
     /// When the fallback peers are dialled in this round.
     fallback_at: Option<Millis>,
     /// Dials that have not led to an identified peer yet.
@@ -161,7 +161,7 @@ impl Bootstrap {
     pub(super) fn query_ended(&mut self, answered: bool) {
         if answered {
             self.join();
-            self.round = Backoff::default();
+            self.round = Retry::default();
         } else if self.has_peers() {
             self.joined = false;
         }
@@ -170,7 +170,7 @@ impl Bootstrap {
     /// The machine has a new address, so a round is worth trying at once.
     pub(in crate::task) fn network_changed(&mut self) {
         if self.failed {
-            self.round = Backoff::default();
+            self.round = Retry::default();
         }
     }
 }
