@@ -8,7 +8,7 @@ use ourspace_node::{
     messages::MessageView,
 };
 use ourspace_protocol::{account::Account, feed::model::Item};
-use serde_json::Value;
+use serde::Serialize;
 
 use crate::{
     error::{Error, Result},
@@ -45,8 +45,8 @@ impl Deref for Call {
     }
 }
 
-pub(crate) fn ok(body: impl Into<Value>) -> Result {
-    Ok(Json(body.into()).into_response())
+pub(crate) fn ok(body: impl Serialize) -> Result {
+    Ok(Json(body).into_response())
 }
 
 pub(crate) fn done() -> Result {

@@ -8,21 +8,32 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use ourspace_node::{self as node, api, apps::AppError, feeds::FeedError};
-use serde_json::{Value, json};
+use serde::Serialize;
 
 pub(crate) type Result<T = Response> = std::result::Result<T, Error>;
 
 #[derive(Debug)]
 pub(crate) struct Error {
     pub(crate) status: StatusCode,
-    pub(crate) body: Value,
+    pub(crate) body: ErrorBody,
+}
+
+#[derive(Debug, Serialize)]
+pub(crate) struct ErrorBody {
+    /// A sentence, or the code of an OAuth error.
+    pub(crate) error: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    error_description: Option<&'static str>,
 }
 
 impl Error {
     pub(crate) fn new(status: StatusCode, why: impl Display) -> Self {
         Self {
             status,
-            body: json!({ "error": why.to_string() }),
+            body: ErrorBody {
+                error: why.to_string(),
+                error_description: None,
+            },
         }
     }
 
@@ -70,7 +81,10 @@ impl From<AppError> for Error {
                 } else {
                     StatusCode::BAD_REQUEST
                 },
-                body: json!({ "error": code, "error_description": why }),
+                body: ErrorBody {
+                    error: code.to_owned(),
+                    error_description: Some(why),
+                },
             },
             AppError::RateLimit => Self::new(StatusCode::TOO_MANY_REQUESTS, error),
             AppError::Expired => Self::new(StatusCode::NOT_FOUND, error),

@@ -2,7 +2,7 @@
 
 use axum::http::header::LINK;
 use ourspace_node::api::IdRange;
-use serde_json::Value;
+use serde::Serialize;
 use url::form_urlencoded;
 
 use crate::{
@@ -11,7 +11,7 @@ use crate::{
 };
 
 /// Entries with their positions, highest first.
-pub(crate) type Page<T = Value> = Vec<(i64, T)>;
+pub(crate) type Page<T> = Vec<(i64, T)>;
 
 impl Call {
     /// The requested page. As in Mastodon, the largest is twice the usual size.
@@ -34,7 +34,7 @@ impl Call {
         })
     }
 
-    pub(crate) fn paged(&self, page: Page) -> Result {
+    pub(crate) fn paged(&self, page: Page<impl Serialize>) -> Result {
         let link = |name, id: i64, rel| {
             let kept = form_urlencoded::parse(self.query.as_bytes()).filter(|(key, _)| {
                 !matches!(&**key, "max_id" | "min_id" | "since_id" | "access_token")
@@ -60,19 +60,21 @@ impl Call {
     }
 }
 
-/// Renders the entries in a range. Those that render as null do not count.
-pub(crate) fn select<T>(
+/// Renders the entries in a range. Those that render as `None` do not count.
+pub(crate) fn select<T, U>(
     mut all: Page<T>,
     range: IdRange,
-    render: impl Fn(i64, T) -> Result<Value>,
-) -> Result<Page> {
+    render: impl Fn(i64, T) -> Result<Option<U>>,
+) -> Result<Page<U>> {
     all.retain(|(id, _)| range.after < *id && *id < range.before);
     all.sort_by_key(|(id, _)| if range.is_ascending { *id } else { -id });
-    let rendered = all.into_iter().map(|(id, one)| Ok((id, render(id, one)?)));
+    let rendered = all
+        .into_iter()
+        .map(|(id, one)| Ok(render(id, one)?.map(|entry| (id, entry))));
     let mut page = rendered
-        .filter(|one| !matches!(one, Ok((_, Value::Null))))
+        .filter_map(Result::transpose)
         .take(range.limit)
-        .collect::<Result<Page>>()?;
+        .collect::<Result<Page<U>>>()?;
     page.sort_by_key(|(id, _)| -id);
     Ok(page)
 }

@@ -6,14 +6,14 @@ use ourspace_node::{
     plain_text::{from_markdown, to_markdown},
 };
 use ourspace_protocol::{account::Account, feed::model::Link};
-use serde_json::{Value, json};
 
 use super::Route;
 use crate::{
-    call::Call,
+    call::{Call, ok},
+    entities::{AccountSource, CredentialAccount, FamiliarFollowers, Field, Suggestion},
     error::{Error, Result},
     paging::select,
-    view::{View, with},
+    view::View,
 };
 
 pub(super) const ROUTES: &[Route] = &[
@@ -31,7 +31,7 @@ pub(super) const ROUTES: &[Route] = &[
         call.show(|view| view.profile(call.account(&call.id)?))
     }),
     ("GET v1/accounts", "read:accounts", |call| {
-        call.show(|view| {
+        call.show_all(|view| {
             named(call)
                 .into_iter()
                 .map(|one| view.account(one))
@@ -76,7 +76,7 @@ pub(super) fn page(call: &Call, all: impl Fn(&View<'_>) -> Result<Vec<Account>>)
         select(
             all(view)?.into_iter().map(position).collect(),
             call.range(40)?,
-            |_, account| view.account(account),
+            |_, account| view.account(account).map(Some),
         )
     })?)
 }
@@ -84,11 +84,22 @@ pub(super) fn page(call: &Call, all: impl Fn(&View<'_>) -> Result<Vec<Account>>)
 fn credentials(call: &Call) -> Result {
     call.show(|view| {
         let profile = view.snapshot.profile(call.node.account())?;
-        Ok(with(view.profile(call.node.account())?, json!({ "source": {
-            "privacy": "public", "sensitive": false, "language": profile.language.value, "follow_requests_count": 0,
-            "note": from_markdown(&profile.bio.value).unwrap_or(profile.bio.value),
-            "fields": Value::from_iter(profile.links.value.iter().map(|one| json!({ "name": one.label, "value": one.url, "verified_at": null }))),
-        } })))
+        let fields = profile.links.value.into_iter().map(|one| Field {
+            name: one.label,
+            value: one.url,
+            verified_at: None,
+        });
+        Ok(CredentialAccount {
+            account: view.profile(call.node.account())?,
+            source: AccountSource {
+                privacy: "public",
+                sensitive: false,
+                language: profile.language.value,
+                follow_requests_count: 0,
+                note: from_markdown(&profile.bio.value).unwrap_or(profile.bio.value),
+                fields: fields.collect(),
+            },
+        })
     })
 }
 
@@ -152,28 +163,39 @@ fn update(call: &Call) -> Result {
 }
 
 fn familiar(call: &Call) -> Result {
-    call.show(|view| {
+    call.show_all(|view| {
         let followed = view.following(call.node.account())?;
-        named(call).into_iter().map(|account| {
-            let known = view.followers(account)?.into_iter().filter(|one| followed.binary_search(one).is_ok());
-            Ok(json!({ "id": view.account(account)?["id"], "accounts": known.take(10).map(|one| view.account(one)).collect::<Result<Value>>()? }))
-        }).collect()
+        let of_account = |account| {
+            let followers = view.followers(account)?.into_iter();
+            let known = followers.filter(|one| followed.binary_search(one).is_ok());
+            Ok(FamiliarFollowers {
+                id: view.account(account)?.id,
+                accounts: known
+                    .take(10)
+                    .map(|one| view.account(one))
+                    .collect::<Result<_>>()?,
+            })
+        };
+        named(call).into_iter().map(of_account).collect()
     })
 }
 
 fn suggestions(call: &Call) -> Result {
-    let wrap = |account| {
-        if call.path.contains("v2") {
-            json!({ "source": "past_interactions", "sources": ["friends_of_friends"], "account": account })
-        } else {
-            account
-        }
-    };
-    call.show(|view| {
+    let accounts: Vec<_> = call.render(|view| {
         view.snapshot
             .suggested_accounts(call.range(40)?.limit)?
             .iter()
-            .map(|one| view.account(one.account).map(wrap))
+            .map(|one| view.account(one.account))
             .collect()
-    })
+    })?;
+    if !call.path.contains("v2") {
+        return ok(accounts);
+    }
+    ok(Vec::from_iter(accounts.into_iter().map(|account| {
+        Suggestion {
+            source: "past_interactions",
+            sources: ["friends_of_friends"],
+            account,
+        }
+    })))
 }

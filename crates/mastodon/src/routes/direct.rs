@@ -8,11 +8,11 @@ use ourspace_node::{
     messages::{ChatStatus, MAX_TEXT, MessageError, MessageView, parse_id},
 };
 use ourspace_protocol::{account::Account, tox::Peer};
-use serde_json::{Value, json};
 
 use super::{Route, media};
 use crate::{
     call::{Call, Status},
+    entities::{self, Context},
     error::{Error, Result},
     state::lock,
 };
@@ -117,10 +117,11 @@ pub(super) fn send(call: &Call) -> Result {
         sent.pop_front();
     }
     drop(sent);
-    call.show(|view| {
-        view.snapshot
-            .direct_message(with, &id)?
-            .map_or(Ok(Value::Null), |message| view.message(with, &message))
+    call.show_found(|view| {
+        let message = view.snapshot.direct_message(with, &id)?;
+        message
+            .map(|message| view.message(with, &message))
+            .transpose()
     })
 }
 
@@ -195,7 +196,7 @@ pub(super) fn context(call: &Call, with: Account, message: &MessageView) -> Resu
         let (mut messages, mut all) = (
             view.snapshot
                 .messages(message.contact, end, 2 * CONTEXT, &ChatStatus::default())?,
-            Vec::<Value>::new(),
+            Vec::<entities::Status>::new(),
         );
         let parts = messages
             .iter()
@@ -207,8 +208,8 @@ pub(super) fn context(call: &Call, with: Account, message: &MessageView) -> Resu
         for one in &messages {
             let mut status = view.message(with, one)?;
             if let Some(previous) = all.last() {
-                (status["in_reply_to_id"], status["in_reply_to_account_id"]) =
-                    (previous["id"].clone(), previous["account"]["id"].clone());
+                status.in_reply_to_id = Some(previous.id.clone());
+                status.in_reply_to_account_id = Some(previous.account.id.clone());
             }
             all.push(status);
         }
@@ -216,7 +217,12 @@ pub(super) fn context(call: &Call, with: Account, message: &MessageView) -> Resu
             .iter()
             .position(|one| one.id == message.id)
             .ok_or_else(Error::not_found)?;
-        Ok(json!({ "ancestors": all[..at], "descendants": all[at + 1..] }))
+        let descendants = all.split_off(at + 1);
+        all.truncate(at);
+        Ok(Context {
+            ancestors: all,
+            descendants,
+        })
     })
 }
 

@@ -7,7 +7,6 @@ use ourspace_node::api::{
     settings::{APP_FILTERS, AppFilter},
 };
 use ourspace_protocol::time::{Millis, rfc3339};
-use serde_json::{Value, json};
 
 use super::{
     Route,
@@ -15,13 +14,14 @@ use super::{
 };
 use crate::{
     call::{Call, done},
+    entities::{Filter, FilterKeyword},
     error::{Error, Result},
     view::View,
 };
 
 pub(super) const ROUTES: &[Route] = &[
     ("GET v1/filters", "read:filters", |call| {
-        call.show(|view| {
+        call.show_all(|view| {
             muted_words(call)?
                 .iter()
                 .map(|(word, until)| keyword(view, word, *until))
@@ -38,7 +38,7 @@ pub(super) const ROUTES: &[Route] = &[
     }),
     ("DELETE v1/filters/#", "write:filters", delete_word),
     ("GET v2/filters", "read:filters", |call| {
-        call.show(|view| {
+        call.show_all(|view| {
             all(call)?
                 .iter()
                 .map(|(title, one)| filter(view, title, one))
@@ -106,23 +106,32 @@ fn all(call: &Call) -> Result<BTreeMap<String, AppFilter>> {
     Ok(all)
 }
 
-/// A keyword of version 2, with the fields of a filter of version 1.
-fn keyword(view: &View<'_>, word: &str, until: Option<Millis>) -> Result<Value> {
-    Ok(json!({
-        "id": view.id(Entity::Word(word.to_owned()))?, "keyword": word, "whole_word": true,
-        "phrase": word, "context": CONTEXTS, "expires_at": until.map(rfc3339), "irreversible": true,
-    }))
+fn keyword(view: &View<'_>, word: &str, until: Option<Millis>) -> Result<FilterKeyword> {
+    Ok(FilterKeyword {
+        id: view.id(Entity::Word(word.to_owned()))?,
+        keyword: word.to_owned(),
+        whole_word: true,
+        phrase: word.to_owned(),
+        context: &CONTEXTS,
+        expires_at: until.map(rfc3339),
+        irreversible: true,
+    })
 }
 
-fn filter(view: &View<'_>, title: &str, (until, words): &AppFilter) -> Result<Value> {
-    let keywords: Value = words
+fn filter(view: &View<'_>, title: &str, (until, words): &AppFilter) -> Result<Filter> {
+    let keywords = words
         .iter()
         .map(|word| keyword(view, word, *until))
         .collect::<Result<_>>()?;
-    Ok(json!({
-        "id": view.id(Entity::Filter(title.to_owned()))?, "title": title, "context": CONTEXTS,
-        "expires_at": until.map(rfc3339), "filter_action": "hide", "keywords": keywords, "statuses": [],
-    }))
+    Ok(Filter {
+        id: view.id(Entity::Filter(title.to_owned()))?,
+        title: title.to_owned(),
+        context: &CONTEXTS,
+        expires_at: until.map(rfc3339),
+        filter_action: "hide",
+        keywords,
+        statuses: [],
+    })
 }
 
 fn word(call: &Call, id: &str) -> Result<String> {

@@ -5,14 +5,18 @@ use axum::{
     response::{IntoResponse as _, Redirect},
 };
 use ourspace_protocol::{account::Account, hash::sha256, limits};
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::{OPEN, Route};
 use crate::{
     call::{Call, ok},
+    entities::{
+        AccountLimits, ActiveUsers, Configuration, Contact, EmptyList, Instance, InstanceBase,
+        InstanceV1, MediaLimits, PollLimits, Preferences, Registrations, Stats, StatusLimits,
+        Thumbnail, Translation, Urls, UrlsV1, Usage,
+    },
     error::{Error, Result},
     uploads::MAX_BYTES,
-    view::with,
 };
 
 pub(super) const ROUTES: &[Route] = &[
@@ -49,7 +53,7 @@ const OWN_VERSION: &str = env!("CARGO_PKG_VERSION");
 const ABOUT: &str = "A personal OurSpace node. Enter this address as the server in a Mastodon app.";
 
 fn none(_: &Call) -> Result {
-    ok(json!([]))
+    ok(EmptyList::default())
 }
 
 fn streaming_url(call: &Call) -> String {
@@ -57,8 +61,8 @@ fn streaming_url(call: &Call) -> String {
 }
 
 /// From version 4.3, apps would ask for grouped notifications.
-fn common(call: &Call) -> Value {
-    let types = [
+fn base(call: &Call) -> InstanceBase {
+    let types = &[
         "image/jpeg",
         "image/png",
         "image/gif",
@@ -73,65 +77,113 @@ fn common(call: &Call) -> Value {
         "audio/wav",
         "audio/flac",
     ];
-    json!({
-        "title": "OurSpace", "description": ABOUT, "languages": ["en"], "rules": [],
-        "version": format!("4.2.0 (compatible; OurSpace {OWN_VERSION})"),
-        "configuration": {
-            "urls": { "streaming": streaming_url(call) }, "translation": { "enabled": false },
-            "accounts": { "max_featured_tags": 0, "max_pinned_statuses": 5 },
-            "statuses": { "max_characters": 10_000, "max_media_attachments": limits::ATTACHMENTS, "characters_reserved_per_url": 23 },
-            "polls": { "max_options": 8, "max_characters_per_option": 100, "min_expiration": 300, "max_expiration": 30 * 86_400 },
-            "media_attachments": {
-                "supported_mime_types": types, "image_size_limit": ourspace_media::PICTURE_BYTES, "image_matrix_limit": ourspace_media::PICTURE_PIXELS,
-                "video_size_limit": MAX_BYTES, "video_frame_rate_limit": 120, "video_matrix_limit": 3840 * 2160,
-            },
+    let configuration = Configuration {
+        urls: Urls {
+            streaming: streaming_url(call),
         },
-    })
+        translation: Translation { enabled: false },
+        accounts: AccountLimits {
+            max_featured_tags: 0,
+            max_pinned_statuses: 5,
+        },
+        statuses: StatusLimits {
+            max_characters: 10_000,
+            max_media_attachments: limits::ATTACHMENTS,
+            characters_reserved_per_url: 23,
+        },
+        polls: PollLimits {
+            max_options: 8,
+            max_characters_per_option: 100,
+            min_expiration: 300,
+            max_expiration: 30 * 86_400,
+        },
+        media_attachments: MediaLimits {
+            supported_mime_types: types,
+            image_size_limit: ourspace_media::PICTURE_BYTES,
+            image_matrix_limit: ourspace_media::PICTURE_PIXELS,
+            video_size_limit: MAX_BYTES,
+            video_frame_rate_limit: 120,
+            video_matrix_limit: 3840 * 2160,
+        },
+    };
+    InstanceBase {
+        title: "OurSpace",
+        description: ABOUT,
+        languages: ["en"],
+        rules: [],
+        version: format!("4.2.0 (compatible; OurSpace {OWN_VERSION})"),
+        configuration,
+    }
 }
 
 fn first_version(call: &Call) -> Result {
-    ok(with(
-        common(call),
-        json!({
-            "uri": call.base.rsplit('/').next(), "short_description": ABOUT, "email": "", "contact_account": null,
-            "urls": { "streaming_api": streaming_url(call) }, "thumbnail": format!("{}/avatars/node.png", call.base),
-            "stats": { "user_count": 1, "status_count": 0, "domain_count": 0 },
-            "registrations": false, "approval_required": false, "invites_enabled": false,
-        }),
-    ))
+    ok(InstanceV1 {
+        base: base(call),
+        uri: call.base.rsplit('/').next().unwrap_or_default(),
+        short_description: ABOUT,
+        email: "",
+        contact_account: (),
+        urls: UrlsV1 {
+            streaming_api: streaming_url(call),
+        },
+        thumbnail: format!("{}/avatars/node.png", call.base),
+        stats: Stats {
+            user_count: 1,
+            status_count: 0,
+            domain_count: 0,
+        },
+        registrations: false,
+        approval_required: false,
+        invites_enabled: false,
+    })
 }
 
 fn second_version(call: &Call) -> Result {
-    ok(with(
-        common(call),
-        json!({
-            "domain": call.base.rsplit('/').next(), "source_url": "", "usage": { "users": { "active_month": 1 } },
-            "thumbnail": { "url": format!("{}/avatars/node.png", call.base) }, "contact": { "email": "", "account": null },
-            "registrations": { "enabled": false, "approval_required": false, "message": null },
-        }),
-    ))
+    ok(Instance {
+        base: base(call),
+        domain: call.base.rsplit('/').next().unwrap_or_default(),
+        source_url: "",
+        usage: Usage {
+            users: ActiveUsers { active_month: 1 },
+        },
+        thumbnail: Thumbnail {
+            url: format!("{}/avatars/node.png", call.base),
+        },
+        contact: Contact::default(),
+        registrations: Registrations::default(),
+    })
 }
 
 fn nodeinfo_link(call: &Call) -> Result {
-    ok(
-        json!({ "links": [{ "rel": "http://nodeinfo.diaspora.software/ns/schema/2.0", "href": format!("{}/nodeinfo/2.0", call.base) }] }),
-    )
+    ok(json!({
+        "links": [{
+            "rel": "http://nodeinfo.diaspora.software/ns/schema/2.0",
+            "href": format!("{}/nodeinfo/2.0", call.base),
+        }],
+    }))
 }
 
 fn nodeinfo(_: &Call) -> Result {
     ok(json!({
-        "version": "2.0", "software": { "name": "ourspace", "version": OWN_VERSION }, "protocols": [], "openRegistrations": false,
-        "services": { "inbound": [], "outbound": [] }, "usage": { "users": { "total": 1 } },
+        "version": "2.0",
+        "software": { "name": "ourspace", "version": OWN_VERSION },
+        "protocols": [],
+        "openRegistrations": false,
+        "services": { "inbound": [], "outbound": [] },
+        "usage": { "users": { "total": 1 } },
         "metadata": { "upstream": { "name": "Mastodon", "version": "4.2.0" } },
     }))
 }
 
 fn preferences(call: &Call) -> Result {
-    ok(json!({
-        "posting:default:visibility": "public", "posting:default:sensitive": false,
-        "posting:default:language": call.snapshot()?.profile(call.node.account())?.language.value,
-        "reading:expand:media": "default", "reading:expand:spoilers": false,
-    }))
+    let profile = call.snapshot()?.profile(call.node.account())?;
+    ok(Preferences {
+        visibility: "public",
+        sensitive: false,
+        language: profile.language.value,
+        expand_media: "default",
+        expand_spoilers: false,
+    })
 }
 
 /// Colours made from the name. Phone apps cannot show the web app's SVG identicons.

@@ -2,11 +2,11 @@
 
 use ourspace_node::api::{Entity, LIST_NAME_CHARS, Lists, Snapshot, settings::APP_LISTS};
 use ourspace_protocol::account::Account;
-use serde_json::{Value, json};
 
 use super::Route;
 use crate::{
     call::{Call, done},
+    entities::List,
     error::{Error, Result},
     view::View,
 };
@@ -42,13 +42,16 @@ fn all(snapshot: &Snapshot<'_>) -> Result<Lists> {
         .collect())
 }
 
-fn entity(view: &View<'_>, list: Entity) -> Result<Value> {
+fn entity(view: &View<'_>, list: Entity) -> Result<List> {
     let (Entity::List(title) | Entity::Feed(title)) = list.clone() else {
         return Err(Error::not_found());
     };
-    Ok(
-        json!({ "id": view.id(list)?, "title": title, "replies_policy": "followed", "exclusive": false }),
-    )
+    Ok(List {
+        id: view.id(list)?,
+        title,
+        replies_policy: "followed",
+        exclusive: false,
+    })
 }
 
 fn name(call: &Call) -> Result<String> {
@@ -74,7 +77,7 @@ pub(super) fn members(call: &Call) -> Result<Vec<Account>> {
 
 fn accounts(call: &Call) -> Result {
     match call.params.get("limit") {
-        Some("0") => call.show(|view| {
+        Some("0") => call.show_all(|view| {
             members(call)?
                 .into_iter()
                 .map(|one| view.account(one))
@@ -85,7 +88,7 @@ fn accounts(call: &Call) -> Result {
 }
 
 fn index(call: &Call) -> Result {
-    call.show(|view| {
+    call.show_all(|view| {
         let feeds = view
             .snapshot
             .feeds()?
@@ -102,7 +105,7 @@ fn index(call: &Call) -> Result {
 
 fn containing(call: &Call) -> Result {
     let account = call.account(&call.id)?;
-    call.show(|view| {
+    call.show_all(|view| {
         view.snapshot
             .lists()?
             .into_iter()

@@ -5,15 +5,14 @@ use std::io::Seek as _;
 use axum::http::Request;
 use ourspace_protocol::{account::Account, feed::model::Item};
 use ourspace_web::frontend;
-use serde_json::Value;
 
 use super::Route;
 use crate::{
     call::{Call, ok},
+    entities::MediaAttachment,
     error::{Error, Result},
     state::lock,
     uploads::{MAX_BYTES, Upload},
-    view::attachment,
 };
 
 pub(super) const ROUTES: &[Route] = &[
@@ -32,16 +31,16 @@ fn create(call: &Call) -> Result {
     ok(describe(call, &id, call.params.text("description"))?)
 }
 
-fn describe(call: &Call, id: &str, description: Option<&str>) -> Result<Value> {
+fn describe(call: &Call, id: &str, description: Option<&str>) -> Result<MediaAttachment> {
     let mut uploads = lock(&call.uploads);
     let upload = uploads.get(id, call.token()?.made)?;
     if let Some(text) = description {
         text.clone_into(&mut upload.description);
     }
-    Ok(attachment(
-        id,
+    Ok(MediaAttachment::new(
+        id.to_owned(),
         upload.kind,
-        &call.file_url(&format!("uploads/{id}/file.{}", upload.extension))?,
+        call.file_url(&format!("uploads/{id}/file.{}", upload.extension))?,
         &upload.description,
     ))
 }
@@ -62,7 +61,11 @@ pub(super) fn attached(call: &Call) -> Result<Vec<Upload>> {
 }
 
 /// Copies a post's files into new uploads. One that cannot be read is left out.
-pub(super) fn keep_for_redraft(call: &Call, account: Account, item: &Item) -> Result<Value> {
+pub(super) fn keep_for_redraft(
+    call: &Call,
+    account: Account,
+    item: &Item,
+) -> Result<Vec<MediaAttachment>> {
     let (request, token, mut all) = (Request::new(()).into_parts().0, call.token()?, Vec::new());
     for one in item
         .attachments
@@ -92,5 +95,5 @@ pub(super) fn keep_for_redraft(call: &Call, account: Account, item: &Item) -> Re
             all.extend(id.and_then(|id| describe(call, &id, Some(&one.alt))));
         }
     }
-    Ok(all.into())
+    Ok(all)
 }

@@ -18,6 +18,7 @@ use ourspace_node::compose::Key;
 
 use crate::{
     call::Call,
+    entities::Visibility,
     error::{Error, Result},
 };
 
@@ -77,7 +78,7 @@ impl Call {
     }
 
     /// The requested visibility. Anything unclear is refused, because the default is the widest.
-    fn visibility(&self) -> Result<Option<&str>> {
+    fn visibility(&self) -> Result<Option<Visibility>> {
         let given = self.params.pairs().filter(|(name, value)| {
             name.to_lowercase().starts_with("visibility") && !value.is_empty()
         });
@@ -86,7 +87,9 @@ impl Call {
                 Err(Error::refused("OurSpace has no local-only posts"))
             }
             [] => Ok(None),
-            [("visibility", value @ ("public" | "private" | "direct"))] => Ok(Some(value)),
+            [("visibility", "public")] => Ok(Some(Visibility::Public)),
+            [("visibility", "private")] => Ok(Some(Visibility::Private)),
+            [("visibility", "direct")] => Ok(Some(Visibility::Direct)),
             [(_, "unlisted")] => Err(Error::refused(
                 "OurSpace has no unlisted posts; choose public, or followers-only for your friends",
             )),

@@ -1,15 +1,17 @@
 //! Notifications and markers. The web app keeps its own unread state, because it also shows security alerts.
 
+use std::collections::BTreeMap;
+
 use ourspace_node::api::{
     IdRange,
     settings::{DISMISSED, MARKERS},
 };
 use ourspace_protocol::time::rfc3339;
-use serde_json::{Value, json};
 
 use super::Route;
 use crate::{
     call::{Call, done, ok},
+    entities::{Marker, Notification, UnreadCount},
     error::{Error, Result},
     paging::Page,
 };
@@ -41,7 +43,7 @@ pub(super) const ROUTES: &[Route] = &[
 /// The newest notifications that apps can page through.
 const WINDOW: usize = 400;
 
-fn page(call: &Call, range: IdRange) -> Result<Page> {
+fn page(call: &Call, range: IdRange) -> Result<Page<Notification>> {
     let (types, excluded) = (call.params.all("types"), call.params.all("exclude_types"));
     let sender = call
         .params
@@ -57,7 +59,7 @@ fn page(call: &Call, range: IdRange) -> Result<Page> {
     })
 }
 
-fn one(call: &Call) -> Result<(i64, Value)> {
+fn one(call: &Call) -> Result<(i64, Notification)> {
     let id: i64 = call.id.parse().unwrap_or(0);
     page(
         call,
@@ -76,7 +78,13 @@ fn unread(call: &Call) -> Result {
         .get(call.node.home())?
         .get("notifications")
         .map_or(0, |marker| marker.0);
-    ok(json!({ "count": page(call, IdRange { after, ..call.range(100)? })?.len() }))
+    let range = IdRange {
+        after,
+        ..call.range(100)?
+    };
+    ok(UnreadCount {
+        count: page(call, range)?.len(),
+    })
 }
 
 fn dismiss(call: &Call) -> Result {
@@ -102,7 +110,15 @@ fn markers(call: &Call, timelines: &[&str]) -> Result {
         .get(call.node.home())?
         .into_iter()
         .filter(|(name, _)| timelines.contains(&name.as_str()));
-    ok(Value::from_iter(all.map(|(name, (id, version, time))| (name, json!({ "last_read_id": id.to_string(), "version": version, "updated_at": rfc3339(time) })))))
+    let markers = all.map(|(name, (id, version, time))| {
+        let marker = Marker {
+            last_read_id: id.to_string(),
+            version,
+            updated_at: rfc3339(time),
+        };
+        (name, marker)
+    });
+    ok(BTreeMap::from_iter(markers))
 }
 
 fn save_markers(call: &Call) -> Result {

@@ -7,11 +7,12 @@ use axum::{
 use data_encoding::BASE64;
 use ourspace_node::apps::{AppError, OAuthParams};
 use ourspace_web::frontend;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::{OPEN, Route};
 use crate::{
     call::{Call, done, ok},
+    entities::{Application, CredentialApplication, OAuthMetadata, Token},
     error::{Error, Result},
 };
 
@@ -72,11 +73,20 @@ fn register(call: &Call) -> Result {
             AppError::Refused(_, why) => Error::refused(why),
             error => error.into(),
         })?;
-    ok(json!({
-        "id": call.node.now().to_string(), "name": name, "website": call.params.get("website"), "vapid_key": "",
-        "client_id": id, "client_secret": secret, "client_secret_expires_at": 0,
-        "redirect_uri": redirects.join("\n"), "redirect_uris": redirects, "scopes": Vec::from_iter(scopes.split_whitespace()),
-    }))
+    ok(CredentialApplication {
+        id: call.node.now().to_string(),
+        application: Application {
+            name,
+            website: call.params.get("website"),
+            vapid_key: "",
+        },
+        client_id: id,
+        client_secret: secret,
+        client_secret_expires_at: 0,
+        redirect_uri: redirects.join("\n"),
+        redirect_uris: redirects,
+        scopes: scopes.split_whitespace().collect(),
+    })
 }
 
 fn verify(call: &Call) -> Result {
@@ -84,9 +94,11 @@ fn verify(call: &Call) -> Result {
         .headers
         .get(AUTHORIZATION)
         .is_some_and(|value| *value == format!("Bearer {APP_TOKEN}"));
-    ok(
-        json!({ "name": if is_app { "" } else { &call.token()?.name }, "website": null, "vapid_key": "" }),
-    )
+    ok(Application {
+        name: if is_app { "" } else { &call.token()?.name },
+        website: None,
+        vapid_key: "",
+    })
 }
 
 fn authorize(call: &Call) -> Result {
@@ -121,10 +133,13 @@ fn token(call: &Call) -> Result {
             "sign in through the browser; apps never get the password",
         )),
     }?;
-    ok(
-        json!({ "access_token": secret, "token_type": "Bearer", "scope": scope, "created_at": call.node.now() / 1000,
-            "ourspace_api": format!("{}/api/v1", call.origins.app) }),
-    )
+    ok(Token {
+        access_token: secret,
+        token_type: "Bearer",
+        scope,
+        created_at: call.node.now() / 1000,
+        ourspace_api: format!("{}/api/v1", call.origins.app),
+    })
 }
 
 /// Having a token is enough to give it up.
@@ -140,12 +155,17 @@ fn revoke(call: &Call) -> Result {
 
 fn metadata(call: &Call) -> Result {
     let url = |path| format!("{}/{path}", call.base);
-    ok(json!({
-        "issuer": url(""), "authorization_endpoint": url("oauth/authorize"), "token_endpoint": url("oauth/token"),
-        "revocation_endpoint": url("oauth/revoke"), "app_registration_endpoint": url("api/v1/apps"),
-        "scopes_supported": ["read", "write", "follow", "push", "profile"], "code_challenge_methods_supported": ["S256"],
-        "response_types_supported": ["code"], "response_modes_supported": ["query"],
-        "grant_types_supported": ["authorization_code", "client_credentials"],
-        "token_endpoint_auth_methods_supported": ["client_secret_basic", "client_secret_post"],
-    }))
+    ok(OAuthMetadata {
+        issuer: url(""),
+        authorization_endpoint: url("oauth/authorize"),
+        token_endpoint: url("oauth/token"),
+        revocation_endpoint: url("oauth/revoke"),
+        app_registration_endpoint: url("api/v1/apps"),
+        scopes_supported: &["read", "write", "follow", "push", "profile"],
+        code_challenge_methods_supported: &["S256"],
+        response_types_supported: &["code"],
+        response_modes_supported: &["query"],
+        grant_types_supported: &["authorization_code", "client_credentials"],
+        token_endpoint_auth_methods_supported: &["client_secret_basic", "client_secret_post"],
+    })
 }

@@ -9,14 +9,13 @@ use ourspace_node::{
     reply_policy::ReplyPolicy,
 };
 use ourspace_protocol::feed::model::{Item, Kind, Labels, Target};
-use serde_json::{Value, json};
 
 use super::{Route, direct, media, statuses};
 use crate::{
     call::{Call, Status, ok},
+    entities::{self, StatusSource, Visibility},
     error::{Error, Result},
     state::lock,
-    view::with,
 };
 
 pub(super) const ROUTES: &[Route] = &[
@@ -38,9 +37,9 @@ fn warning(call: &Call, has_media: bool) -> Option<String> {
         .map(str::to_owned)
 }
 
-fn composer<'c>(call: &'c Call, visibility: Option<&str>) -> Result<Composer<'c>> {
+fn composer<'c>(call: &'c Call, visibility: Option<Visibility>) -> Result<Composer<'c>> {
     let mut audience = visibility.map(|visibility| {
-        if visibility == "public" {
+        if visibility == Visibility::Public {
             "public"
         } else {
             "friends"
@@ -103,7 +102,7 @@ fn create(call: &Call) -> Result {
         ));
     }
     let (visibility, key) = (call.visibility()?, call.key()?);
-    if visibility == Some("direct") {
+    if visibility == Some(Visibility::Direct) {
         return direct::send(call);
     }
     // The uploads of a repeated request are gone, so that is checked first.
@@ -137,11 +136,11 @@ fn create(call: &Call) -> Result {
             posted.id
         }
     };
-    call.show(|view| view.stored((view.snapshot.author_of(id)?, id)))
+    call.show_found(|view| view.stored(view.snapshot.author_of(id)?, id))
 }
 
 /// A post with formatting is edited as Markdown, so that it keeps it.
-fn source(call: &Call, status: &Status) -> Value {
+fn source(call: &Call, status: &Status) -> StatusSource {
     let (text, warning) = match status {
         Status::Post(_, item) => (
             from_markdown(polls::question(item))
@@ -150,11 +149,15 @@ fn source(call: &Call, status: &Status) -> Value {
         ),
         Status::Message(with, message) => (format!("@{with} {}", message.text), None),
     };
-    json!({ "id": call.id, "text": text, "spoiler_text": warning.unwrap_or_default() })
+    StatusSource {
+        id: call.id.clone(),
+        text,
+        spoiler_text: warning.unwrap_or_default(),
+    }
 }
 
 /// The user's own status in the path, and its entity.
-fn own(call: &Call) -> Result<(Status, Value)> {
+fn own(call: &Call) -> Result<(Status, entities::Status)> {
     let status = call.status(&call.id)?;
     if let Status::Post(account, item) = &status
         && call.snapshot()?.author_of(item.id)? != *account
@@ -167,16 +170,13 @@ fn own(call: &Call) -> Result<(Status, Value)> {
 
 fn edit(call: &Call) -> Result {
     let (status, entity) = own(call)?;
-    for (name, list, field) in [
-        ("media_ids", &entity["media_attachments"], "id"),
-        ("poll.options", &entity["poll"]["options"], "title"),
+    let files = entity.media_attachments.iter().map(|one| &*one.id);
+    let options = entity.poll.iter().flat_map(|poll| &poll.options);
+    for (name, old) in [
+        ("media_ids", Vec::from_iter(files)),
+        ("poll.options", options.map(|one| &*one.title).collect()),
     ] {
-        let old = list
-            .as_array()
-            .into_iter()
-            .flatten()
-            .filter_map(|one| one[field].as_str());
-        if call.params.text(name).is_some() && !old.eq(call.params.all(name)) {
+        if call.params.text(name).is_some() && old != call.params.all(name) {
             return Err(Error::refused(
                 "An edit cannot change attachments or a poll; delete the post and write it again",
             ));
@@ -184,7 +184,7 @@ fn edit(call: &Call) -> Result {
     }
     if call
         .visibility()?
-        .is_some_and(|visibility| entity["visibility"] != visibility)
+        .is_some_and(|visibility| entity.visibility != visibility)
     {
         return Err(Error::refused("An edit cannot change the visibility"));
     }
@@ -222,8 +222,8 @@ fn changes(call: &Call, item: &Item) -> Edit {
 }
 
 fn delete(call: &Call) -> Result {
-    let (status, entity) = own(call)?;
-    let mut entity = with(entity, source(call, &status));
+    let (status, mut entity) = own(call)?;
+    entity.text = Some(source(call, &status).text);
     match &status {
         Status::Post(account, item) => {
             if item.kind != Kind::Reply
@@ -245,7 +245,7 @@ fn delete(call: &Call) -> Result {
                 ));
             }
             // "Delete and redraft" attaches the files again.
-            entity["media_attachments"] = media::keep_for_redraft(call, *account, item)?;
+            entity.media_attachments = media::keep_for_redraft(call, *account, item)?;
             call.node.delete(&[item.id])?;
         }
         Status::Message(with, message) => direct::delete(call, *with, message)?,

@@ -18,7 +18,7 @@ use crate::{
 
 pub(super) const ROUTES: &[Route] = &[
     ("GET v1/accounts/relationships", "read:follows", |call| {
-        call.show(|view| {
+        call.show_all(|view| {
             named(call)
                 .into_iter()
                 .map(|one| view.relationship(one))
@@ -66,7 +66,7 @@ fn follow(call: &Call, account: Account) -> Result<()> {
     // Apps follow again to change an option, which must not make a quiet follow public.
     match (
         call.is_on(),
-        call.render(|view| view.relationship(account))?["following"] == true,
+        call.render(|view| view.relationship(account))?.following,
     ) {
         (true, false) => drop(call.node.follow(&target, &FollowOptions::default())?),
         (false, true) => drop(call.node.unfollow(&target).map_err(|error| match error {

@@ -7,13 +7,13 @@ use ourspace_protocol::{
     account::Account,
     feed::{clean, model::Target},
 };
-use serde_json::{Value, json};
 
 use super::Route;
 use crate::{
     call::Call,
+    entities::{self, Search, Status, Tag},
     error::{Error, Result},
-    view::{View, with},
+    view::View,
 };
 
 pub(super) const ROUTES: &[Route] = &[
@@ -31,7 +31,7 @@ pub(super) const ROUTES: &[Route] = &[
         call.show(|view| tag(view, &call.id))
     }),
     ("GET v1/followed_tags", "read:follows", |call| {
-        call.show(|view| {
+        call.show_all(|view| {
             view.snapshot
                 .timeline_options()?
                 .hashtags
@@ -103,7 +103,7 @@ fn window(call: &Call) -> Result<(usize, usize)> {
     }
 }
 
-fn accounts(view: &View<'_>, exact: Option<Account>) -> Result<Value> {
+fn accounts(view: &View<'_>, exact: Option<Account>) -> Result<Vec<entities::Account>> {
     let (text, (offset, limit), mut found) = (
         query(view.call, "q").to_lowercase(),
         window(view.call)?,
@@ -129,17 +129,17 @@ fn accounts(view: &View<'_>, exact: Option<Account>) -> Result<Value> {
         .collect()
 }
 
-fn statuses(view: &View<'_>) -> Result<Value> {
+fn statuses(view: &View<'_>) -> Result<Vec<Status>> {
     let (call, text, (offset, limit)) = (view.call, query(view.call, "q"), window(view.call)?);
     let linked = match text.parse() {
-        Ok(Target::Item(account, id)) => view.stored((account, id))?,
+        Ok(Target::Item(account, id)) => view.stored(account, id)?,
         _ if let Some(Ok(status)) = text.rsplit_once('/').map(|(_, id)| call.status(id)) => {
-            view.status(&status)?
+            Some(view.status(&status)?)
         }
-        _ => Value::Null,
+        _ => None,
     };
-    if linked.is_object() && offset == 0 {
-        return Ok(json!([linked]));
+    if let Some(linked) = linked.filter(|_| offset == 0) {
+        return Ok(vec![linked]);
     }
     let author = call
         .params
@@ -160,20 +160,21 @@ fn statuses(view: &View<'_>) -> Result<Value> {
         .collect()
 }
 
-fn tag(view: &View<'_>, name: &str) -> Result<Value> {
+fn tag(view: &View<'_>, name: &str) -> Result<Tag> {
     let following = view
         .snapshot
         .timeline_options()?
         .hashtags
         .contains(&name.to_lowercase());
-    Ok(with(
-        view.tag(name),
-        json!({ "history": [], "following": following }),
-    ))
+    Ok(Tag {
+        tag: view.tag(name),
+        history: [],
+        following,
+    })
 }
 
 /// The tag itself if a post has it, and the followed ones that start with it.
-fn tags(view: &View<'_>) -> Result<Value> {
+fn tags(view: &View<'_>) -> Result<Vec<Tag>> {
     let mut all = BTreeSet::new();
     if let Some(name) = clean::tag(&query(view.call, "q").to_lowercase()) {
         all.extend(
@@ -205,10 +206,16 @@ fn search(call: &Call) -> Result {
         .then(|| resolve(call, query(call, "q")))
         .flatten();
     call.show(|view| {
-        Ok(json!({
-            "accounts": if wants("accounts") { accounts(view, exact)? } else { json!([]) },
-            "statuses": if wants("statuses") { statuses(view)? } else { json!([]) },
-            "hashtags": if wants("hashtags") { tags(view)? } else { json!([]) },
-        }))
+        let mut found = Search::default();
+        if wants("accounts") {
+            found.accounts = accounts(view, exact)?;
+        }
+        if wants("statuses") {
+            found.statuses = statuses(view)?;
+        }
+        if wants("hashtags") {
+            found.hashtags = tags(view)?;
+        }
+        Ok(found)
     })
 }

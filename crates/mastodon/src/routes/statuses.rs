@@ -8,13 +8,13 @@ use ourspace_protocol::{
     feed::model::{Item, ItemId, Kind, Target},
     time::rfc3339,
 };
-use serde_json::{Value, json};
 
 use super::{Route, accounts, direct};
 use crate::{
     call::{Call, Status},
+    entities::{self, Context, Visibility},
     error::{Error, Result},
-    view::{STAR, with},
+    view::STAR,
 };
 
 pub(super) const ROUTES: &[Route] = &[
@@ -64,7 +64,7 @@ fn several(call: &Call) -> Result {
             .into_iter()
             .filter_map(|id| call.status(id).ok()),
     );
-    call.show(|view| all.iter().map(|status| view.status(status)).collect())
+    call.show_all(|view| all.iter().map(|status| view.status(status)).collect())
 }
 
 fn parent(item: &Item) -> Option<PostId> {
@@ -103,31 +103,33 @@ fn context(call: &Call) -> Result {
         let below = thread.replies[start..]
             .iter()
             .take_while(|reply| reply.depth > depth);
-        let mut descendants = below
-            .map(|reply| view.stored((reply.item.account, reply.item.id)))
-            .collect::<Result<Vec<_>>>()?;
-        descendants.retain(Value::is_object);
-        Ok(json!({ "ancestors": ancestors, "descendants": descendants }))
+        let descendants = below
+            .filter_map(|reply| view.stored(reply.item.account, reply.item.id).transpose())
+            .collect::<Result<_>>()?;
+        Ok(Context {
+            ancestors,
+            descendants,
+        })
     })
 }
 
 fn history(call: &Call) -> Result {
     let status = call.status(&call.id)?;
-    call.show(|view| match &status {
+    call.show_all(|view| match &status {
         Status::Post(account, item)
             if let all @ [_, ..] = &view.snapshot.versions(*account, item.id)?[..] =>
         {
             all.iter()
                 .rev()
                 .map(|one| {
-                    Ok(with(
-                        view.post(*account, one)?,
-                        json!({ "created_at": rfc3339(one.written()) }),
-                    ))
+                    Ok(entities::Status {
+                        created_at: rfc3339(one.written()),
+                        ..view.post(*account, one)?
+                    })
                 })
                 .collect()
         }
-        other => Ok(json!([view.status(other)?])),
+        other => Ok(vec![view.status(other)?]),
     })
 }
 
@@ -150,7 +152,7 @@ fn reactors(call: &Call) -> Result {
 fn change(call: &Call, action: impl FnOnce(PostId) -> Result<()>) -> Result {
     let (account, item) = call.post(&call.id)?;
     action((account, item.id))?;
-    call.show(|view| view.stored((account, item.id)))
+    call.show_found(|view| view.stored(account, item.id))
 }
 
 fn react(call: &Call, reaction: Reaction, post: PostId) -> Result<()> {
@@ -176,7 +178,7 @@ fn reblog(call: &Call) -> Result {
     if call.is_on()
         && call
             .visibility()?
-            .is_some_and(|visibility| visibility != "public")
+            .is_some_and(|visibility| visibility != Visibility::Public)
     {
         return Err(Error::refused("Reposts are always public in OurSpace"));
     }
@@ -184,10 +186,7 @@ fn reblog(call: &Call) -> Result {
     react(call, Reaction::Repost, (account, item.id))?;
     call.show(
         |view| match view.snapshot.reactions((account, item.id))?.own_repost {
-            Some(id)
-                if let repost @ Value::Object(_) =
-                    view.stored((view.snapshot.author_of(id)?, id))? =>
-            {
+            Some(id) if let Some(repost) = view.stored(view.snapshot.author_of(id)?, id)? => {
                 Ok(repost)
             }
             _ => view.post(account, &item),
@@ -211,7 +210,7 @@ fn mute(call: &Call) -> Result {
 
 fn poll(call: &Call) -> Result {
     let (account, item) = call.post(&call.id)?;
-    call.show(|view| view.poll(account, &item))
+    call.show_found(|view| view.poll(account, &item))
 }
 
 fn vote(call: &Call) -> Result {

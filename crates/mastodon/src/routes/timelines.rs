@@ -67,7 +67,7 @@ fn public(call: &Call) -> Result {
 fn profile(call: &Call) -> Result {
     let (account, params) = (call.account(&call.id)?, &call.params);
     if params.flag("pinned") {
-        return call.show(|view| {
+        return call.show_all(|view| {
             view.snapshot
                 .pinned(account)?
                 .iter()
@@ -158,7 +158,9 @@ fn tag(call: &Call) -> Result {
                 break;
             }
         }
-        select(all, range, |_, hit| view.post(hit.account, &hit.item))
+        select(all, range, |_, hit| {
+            view.post(hit.account, &hit.item).map(Some)
+        })
     })?)
 }
 
@@ -182,7 +184,7 @@ fn by_time(call: &Call, all: &[(Millis, (Account, ItemId))]) -> Result {
                 .map(|(time, post)| (time.cast_signed(), *post))
                 .collect(),
             call.range(PAGE)?,
-            |_, post| view.stored(post),
+            |_, (account, id)| view.stored(account, id),
         )
     })?)
 }

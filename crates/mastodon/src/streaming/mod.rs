@@ -188,7 +188,7 @@ async fn relay(
             _ = heartbeat.tick() => Message::Ping(Vec::new().into()),
             output = events.recv() => Message::text(match output? {
                 Ok((stream, (event, payload))) => json!({ "stream": stream, "event": event, "payload": payload }),
-                Err(error) => json!({ "error": error.body["error"], "status": error.status.as_u16() }),
+                Err(error) => json!({ "error": error.body.error, "status": error.status.as_u16() }),
             }.to_string()),
             input = socket.recv() => {
                 let mut params = Params::default();

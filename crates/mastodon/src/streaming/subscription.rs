@@ -8,11 +8,13 @@ use ourspace_protocol::{
     feed::model::{Item, ItemId, Kind},
     time::Millis,
 };
-use serde_json::Value;
+use serde::Serialize;
 
 use crate::{
     call::Call,
+    entities::Visibility,
     error::{Error, Result},
+    paging::Page,
     params::Params,
     view::View,
 };
@@ -43,6 +45,10 @@ fn range(after: i64) -> IdRange {
         is_ascending: false,
         limit: WATCHED,
     }
+}
+
+fn payload(entity: &impl Serialize) -> Result<String> {
+    serde_json::to_string(entity).map_err(Error::internal)
 }
 
 impl Subscription {
@@ -138,8 +144,8 @@ impl Subscription {
             .rev()
         {
             let status = view.post(hit.account, &hit.item)?;
-            if !is_public || status["visibility"] == "public" {
-                events.push(("update", status.to_string()));
+            if !is_public || status.visibility == Visibility::Public {
+                events.push(("update", payload(&status)?));
                 self.watched
                     .insert(*id, (hit.account, hit.item.id, hit.item.written()));
             }
@@ -159,7 +165,7 @@ impl Subscription {
                 continue;
             };
             if item.written() != written {
-                events.push(("status.update", view.post(account, &item)?.to_string()));
+                events.push(("status.update", payload(&view.post(account, &item)?)?));
             }
             self.watched.insert(number, (account, id, item.written()));
         }
@@ -168,19 +174,24 @@ impl Subscription {
 
     fn notifications(&mut self, view: &View<'_>) -> Result<Vec<Event>> {
         let range = range(self.last_notification);
-        let (event, page): (_, Vec<(i64, Value)>) = match self.name[0].as_str() {
-            "direct" => ("conversation", view.conversations(range)?),
-            "user" | "user:notification" if view.call.needs("read:notifications").is_ok() => (
-                "notification",
-                view.notifications(WATCHED / 2, range, |_, _| true)?,
-            ),
-            _ => return Ok(Vec::new()),
-        };
-        self.last_notification = page.first().map_or(range.after, |(id, _)| *id);
-        Ok(page
-            .iter()
+        match self.name[0].as_str() {
+            "direct" => self.announce("conversation", &view.conversations(range)?),
+            "user" | "user:notification" if view.call.needs("read:notifications").is_ok() => {
+                let page = view.notifications(WATCHED / 2, range, |_, _| true)?;
+                self.announce("notification", &page)
+            }
+            _ => Ok(Vec::new()),
+        }
+    }
+
+    /// The events for new notifications or conversations, oldest first.
+    fn announce(&mut self, event: &'static str, page: &Page<impl Serialize>) -> Result<Vec<Event>> {
+        if let Some((newest, _)) = page.first() {
+            self.last_notification = *newest;
+        }
+        page.iter()
             .rev()
-            .map(|(_, entity)| (event, entity.to_string()))
-            .collect())
+            .map(|(_, entity)| Ok((event, payload(entity)?)))
+            .collect()
     }
 }

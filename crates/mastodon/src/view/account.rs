@@ -9,10 +9,13 @@ use ourspace_protocol::{
     },
     time::{Millis, rfc3339},
 };
-use serde_json::{Value, json};
 
 use super::{View, escaped, link};
-use crate::{error::Result, state::lock};
+use crate::{
+    entities::{self, Field, Mention, Relationship},
+    error::Result,
+    state::lock,
+};
 
 /// How long the counts of an author in a timeline are reused, and for how many authors.
 const COUNTS_AGE: Millis = 10 * 60_000;
@@ -42,14 +45,14 @@ impl View<'_> {
         )
     }
 
-    pub(crate) fn account(&self, account: Account) -> Result<Value> {
-        self.read_account(account, Value::clone)
+    pub(crate) fn account(&self, account: Account) -> Result<entities::Account> {
+        self.read_account(account, Clone::clone)
     }
 
     pub(super) fn read_account<T>(
         &self,
         account: Account,
-        read: impl FnOnce(&Value) -> T,
+        read: impl FnOnce(&entities::Account) -> T,
     ) -> Result<T> {
         if !self.accounts.borrow().contains_key(&account) {
             let entity = self.new_account(account, COUNTS_AGE)?;
@@ -59,11 +62,11 @@ impl View<'_> {
     }
 
     /// An account with exact counts.
-    pub(crate) fn profile(&self, account: Account) -> Result<Value> {
+    pub(crate) fn profile(&self, account: Account) -> Result<entities::Account> {
         self.new_account(account, 0)
     }
 
-    fn new_account(&self, account: Account, max_age: Millis) -> Result<Value> {
+    fn new_account(&self, account: Account, max_age: Millis) -> Result<entities::Account> {
         let (profile, (acct, url)) = (self.snapshot.profile(account)?, self.handle(account)?);
         let image = |image: &Option<Attachment>| match image {
             Some(image) => self
@@ -78,17 +81,44 @@ impl View<'_> {
         };
         let ([posts, followers, follows], now) =
             (self.counts(account, max_age)?, self.call.node.now());
-        let verified = self.snapshot.verified_name(account, &profile)?.map(|name| json!({ "name": "Name", "value": escaped(&name.to_string()), "verified_at": rfc3339(now) }));
-        let links = profile.links.value.iter().map(|one| json!({ "name": one.label, "value": if is_safe_link(&one.url) { link(&one.url) } else { escaped(&one.url) }, "verified_at": null }));
+        let verified = self
+            .snapshot
+            .verified_name(account, &profile)?
+            .map(|name| Field {
+                name: "Name".to_owned(),
+                value: escaped(&name.to_string()),
+                verified_at: Some(rfc3339(now)),
+            });
+        let links = profile.links.value.iter().map(|one| Field {
+            name: one.label.clone(),
+            value: if is_safe_link(&one.url) {
+                link(&one.url)
+            } else {
+                escaped(&one.url)
+            },
+            verified_at: None,
+        });
         let id = self.number(Entity::Account(account), now, false)?;
-        Ok(json!({
-            "id": id.to_string(), "username": acct.split('@').next(), "acct": acct, "url": url, "uri": url, "display_name": name,
-            "note": note_html(&profile.bio.value), "fields": Vec::from_iter(verified.into_iter().chain(links)), "emojis": [], "roles": [],
-            "avatar": avatar, "avatar_static": avatar, "header": header, "header_static": header,
-            "locked": false, "bot": false, "group": false, "discoverable": true,
-            "created_at": rfc3339(id.unsigned_abs() >> 16), "last_status_at": null,
-            "statuses_count": posts, "followers_count": followers, "following_count": follows,
-        }))
+        Ok(entities::Account {
+            id: id.to_string(),
+            username: acct.split('@').next().unwrap_or_default().to_owned(),
+            acct,
+            uri: url.clone(),
+            url,
+            display_name: name,
+            note: note_html(&profile.bio.value),
+            fields: verified.into_iter().chain(links).collect(),
+            avatar_static: avatar.clone(),
+            avatar,
+            header_static: header.clone(),
+            header,
+            discoverable: true,
+            created_at: rfc3339(id.unsigned_abs() >> 16),
+            statuses_count: posts,
+            followers_count: followers,
+            following_count: follows,
+            ..entities::Account::default()
+        })
     }
 
     fn counts(&self, account: Account, max_age: Millis) -> Result<[u64; 3]> {
@@ -141,11 +171,16 @@ impl View<'_> {
         Ok(Vec::from_iter(all))
     }
 
-    pub(super) fn mention(&self, account: Account) -> Result<Value> {
-        self.read_account(account, |one| json!({ "id": one["id"], "username": one["username"], "acct": one["acct"], "url": one["url"] }))
+    pub(super) fn mention(&self, account: Account) -> Result<Mention> {
+        self.read_account(account, |one| Mention {
+            id: one.id.clone(),
+            username: one.username.clone(),
+            acct: one.acct.clone(),
+            url: one.url.clone(),
+        })
     }
 
-    pub(crate) fn relationship(&self, account: Account) -> Result<Value> {
+    pub(crate) fn relationship(&self, account: Account) -> Result<Relationship> {
         let snapshot = &self.snapshot;
         let following = snapshot.follow(account)?.is_some()
             && !snapshot.is_followed_for_group(account)?
@@ -159,13 +194,17 @@ impl View<'_> {
                 .hidden_reposts
                 .contains(&account),
         );
-        Ok(json!({
-            "id": self.id(Entity::Account(account))?, "following": following, "showing_reblogs": following && reposts,
-            "followed_by": self.followers(self.call.node.account())?.contains(&account),
-            "requested_by": self.call.token()?.friends && snapshot.friend_state(account)? == Some(FriendState::Incoming),
-            "blocking": snapshot.is_blocked(account)?, "muting": muting, "muting_notifications": muting,
-            "blocked_by": false, "requested": false, "notifying": false, "domain_blocking": false, "endorsed": false,
-            "languages": null, "note": "",
-        }))
+        Ok(Relationship {
+            id: self.id(Entity::Account(account))?,
+            following,
+            showing_reblogs: following && reposts,
+            followed_by: self.followers(self.call.node.account())?.contains(&account),
+            requested_by: self.call.token()?.friends
+                && snapshot.friend_state(account)? == Some(FriendState::Incoming),
+            blocking: snapshot.is_blocked(account)?,
+            muting,
+            muting_notifications: muting,
+            ..Relationship::default()
+        })
     }
 }

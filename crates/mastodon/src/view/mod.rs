@@ -1,4 +1,4 @@
-//! Mastodon's entities, built from one snapshot.
+//! Builds Mastodon's entities from one snapshot.
 
 mod account;
 mod notification;
@@ -8,12 +8,13 @@ use std::{cell::RefCell, collections::HashMap};
 
 use ourspace_node::api::{Entity, Snapshot, Unnumbered};
 use ourspace_protocol::{account::Account, time::Millis};
-use serde_json::Value;
+use serde::Serialize;
 
-pub(crate) use status::{STAR, attachment};
+pub(crate) use status::STAR;
 
 use crate::{
     call::{Call, ok},
+    entities,
     error::{Error, Result},
 };
 
@@ -24,7 +25,7 @@ pub(crate) struct View<'c> {
     pub(crate) call: &'c Call,
     pub(crate) snapshot: Snapshot<'c>,
     unnumbered: RefCell<Unnumbered>,
-    accounts: RefCell<HashMap<Account, Value>>,
+    accounts: RefCell<HashMap<Account, entities::Account>>,
 }
 
 impl Call {
@@ -51,11 +52,25 @@ impl Call {
         ))
     }
 
-    /// Responds with an entity. Null stands for a missing one.
-    pub(crate) fn show(&self, render: impl Fn(&View<'_>) -> Result<Value>) -> Result {
-        ok(Some(self.render(render)?)
-            .filter(|body| !body.is_null())
-            .ok_or_else(Error::not_found)?)
+    /// Responds with an entity.
+    pub(crate) fn show<T: Serialize>(&self, render: impl Fn(&View<'_>) -> Result<T>) -> Result {
+        ok(self.render(render)?)
+    }
+
+    /// Responds with an entity, or with 404 if there is none.
+    pub(crate) fn show_found<T: Serialize>(
+        &self,
+        render: impl Fn(&View<'_>) -> Result<Option<T>>,
+    ) -> Result {
+        ok(self.render(render)?.ok_or_else(Error::not_found)?)
+    }
+
+    /// Responds with a list of entities, without paging.
+    pub(crate) fn show_all<T: Serialize>(
+        &self,
+        render: impl Fn(&View<'_>) -> Result<Vec<T>>,
+    ) -> Result {
+        self.show(render)
     }
 }
 
@@ -77,14 +92,6 @@ impl View<'_> {
             .number(entity, self.call.node.now(), false)?
             .to_string())
     }
-}
-
-/// Adds the fields of one object to another.
-pub(crate) fn with(mut object: Value, more: Value) -> Value {
-    if let (Some(fields), Value::Object(more)) = (object.as_object_mut(), more) {
-        fields.extend(more);
-    }
-    object
 }
 
 /// Plain text as HTML.

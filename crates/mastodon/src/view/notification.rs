@@ -9,10 +9,10 @@ use ourspace_protocol::{
     feed::model::{ItemId, Target},
     time::parse_rfc3339,
 };
-use serde_json::{Value, json};
 
 use super::View;
 use crate::{
+    entities::{Conversation, Notification},
     error::Result,
     paging::{Page, select},
 };
@@ -30,7 +30,7 @@ impl View<'_> {
         window: usize,
         range: IdRange,
         wanted: impl Fn(&str, Account) -> bool,
-    ) -> Result<Page> {
+    ) -> Result<Page<Notification>> {
         let mut all = Vec::new();
         for one in self.snapshot.notifications(None, window)? {
             let (kind, about) = match (one.view.reason, one.item, one.view.about) {
@@ -75,17 +75,22 @@ impl View<'_> {
             *id > cleared && !dismissed.contains(id) && wanted(kind, *account)
         });
         select(all, range, |id, (kind, account, date, about)| {
-            let mut entity = json!({ "id": id.to_string(), "type": kind, "created_at": date, "account": self.account(account)? });
-            entity["status"] = match about {
-                About::Sender => return Ok(entity),
-                About::Post(author, id) => self.stored((author, id))?,
-                About::Message(message) => self.message(account, &message)?,
+            let sender = self.account(account)?;
+            let status = match about {
+                About::Sender => None,
+                About::Post(author, id) => match self.stored(author, id)? {
+                    None => return Ok(None),
+                    post => post,
+                },
+                About::Message(message) => Some(self.message(account, &message)?),
             };
-            Ok(if entity["status"].is_null() {
-                Value::Null
-            } else {
-                entity
-            })
+            Ok(Some(Notification {
+                id: id.to_string(),
+                kind,
+                created_at: date,
+                account: sender,
+                status,
+            }))
         })
     }
 
@@ -105,16 +110,23 @@ impl View<'_> {
         Ok(all)
     }
 
-    pub(crate) fn conversations(&self, range: IdRange) -> Result<Page> {
+    pub(crate) fn conversations(&self, range: IdRange) -> Result<Page<Conversation>> {
         select(self.contacts()?, range, |_, (account, contact)| {
-            self.conversation(account, &contact)
+            self.conversation(account, &contact).map(Some)
         })
     }
 
-    pub(crate) fn conversation(&self, account: Account, contact: &ContactView) -> Result<Value> {
-        Ok(json!({
-            "id": self.id(Entity::Account(account))?, "unread": contact.unread > 0, "accounts": [self.account(account)?],
-            "last_status": contact.last.as_ref().map(|last| self.message(account, last)).transpose()?,
-        }))
+    pub(crate) fn conversation(
+        &self,
+        account: Account,
+        contact: &ContactView,
+    ) -> Result<Conversation> {
+        let last = contact.last.as_ref();
+        Ok(Conversation {
+            id: self.id(Entity::Account(account))?,
+            unread: contact.unread > 0,
+            accounts: [self.account(account)?],
+            last_status: last.map(|last| self.message(account, last)).transpose()?,
+        })
     }
 }

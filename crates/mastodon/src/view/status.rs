@@ -15,51 +15,48 @@ use ourspace_protocol::{
     time::{parse_rfc3339, rfc3339},
 };
 use ourspace_web::frontend;
-use serde_json::{Value, json};
 
-use super::{View, escaped, link, with};
-use crate::{call::Status, error::Result};
+use super::{View, escaped, link};
+use crate::{
+    call::Status,
+    entities::{
+        self, Dimensions, MediaAttachment, MediaMeta, Poll, PollOption, PreviewCard, Rendition,
+        StatusTag, Visibility,
+    },
+    error::Result,
+};
 
 /// The reaction that a favourite of a message sends.
 pub(crate) const STAR: &str = "⭐";
 const PREVIEW_WIDTH: u32 = 600;
 
-fn blank() -> Value {
-    json!({
-        "content": "", "spoiler_text": "", "sensitive": false, "visibility": "public", "language": null, "edited_at": null,
-        "in_reply_to_id": null, "in_reply_to_account_id": null, "reblog": null, "poll": null, "card": null,
-        "media_attachments": [], "mentions": [], "tags": [], "emojis": [], "filtered": [],
-        "replies_count": 0, "reblogs_count": 0, "favourites_count": 0,
-        "favourited": false, "reblogged": false, "bookmarked": false, "muted": false, "pinned": false,
-    })
-}
-
-pub(crate) fn attachment(id: &str, mime: &str, url: &str, description: &str) -> Value {
-    json!({
-        "id": id, "type": mime.split('/').next().filter(|kind| matches!(*kind, "image" | "video" | "audio")).unwrap_or("unknown"),
-        "url": url, "preview_url": url, "remote_url": null, "blurhash": null, "meta": {},
-        "description": Some(description).filter(|text| !text.is_empty()),
-    })
-}
-
-fn dimensions(file: &File) -> Value {
-    file.pixels.map_or(json!({}), |(width, height)| json!({ "width": width, "height": height, "size": format!("{width}x{height}"), "aspect": f64::from(width) / f64::from(height.max(1)) }))
+fn rendition(file: &File, millis: Option<u64>) -> Rendition {
+    Rendition {
+        dimensions: file.pixels.map(|(width, height)| Dimensions {
+            width,
+            height,
+            size: format!("{width}x{height}"),
+            aspect: f64::from(width) / f64::from(height.max(1)),
+        }),
+        duration: millis.map(|millis| millis as f64 / 1e3),
+    }
 }
 
 impl View<'_> {
-    pub(crate) fn status(&self, status: &Status) -> Result<Value> {
+    pub(crate) fn status(&self, status: &Status) -> Result<entities::Status> {
         match status {
             Status::Post(account, item) => self.post(*account, item),
             Status::Message(with, message) => self.message(*with, message),
         }
     }
 
-    /// A post by its ID; null if it is missing or private.
-    pub(crate) fn stored(&self, (account, id): (Account, ItemId)) -> Result<Value> {
+    /// A post by its ID; `None` if it is missing or private.
+    pub(crate) fn stored(&self, account: Account, id: ItemId) -> Result<Option<entities::Status>> {
         self.snapshot
             .item(account, id)?
             .filter(|item| item.kind.is_post())
-            .map_or(Ok(Value::Null), |item| self.post(account, &item))
+            .map(|item| self.post(account, &item))
+            .transpose()
     }
 
     pub(crate) fn post_number(&self, account: Account, item: &Item) -> Result<i64> {
@@ -67,45 +64,48 @@ impl View<'_> {
     }
 
     /// The fields that every status has.
-    fn outline(&self, id: i64, author: Account, date: &str) -> Result<Value> {
-        let mut status = blank();
-        status["account"] = self.account(author)?;
-        let url = format!(
-            "{}/@{}/{id}",
-            self.call.base,
-            status["account"]["username"].as_str().unwrap_or_default()
-        );
-        Ok(with(
-            status,
-            json!({ "id": id.to_string(), "created_at": date, "uri": url, "url": url }),
-        ))
+    fn outline(&self, id: i64, author: Account, date: String) -> Result<entities::Status> {
+        let account = self.account(author)?;
+        let url = format!("{}/@{}/{id}", self.call.base, account.username);
+        Ok(entities::Status {
+            id: id.to_string(),
+            uri: url.clone(),
+            url,
+            account,
+            created_at: date,
+            ..entities::Status::default()
+        })
     }
 
-    pub(crate) fn post(&self, account: Account, item: &Item) -> Result<Value> {
-        let (snapshot, id) = (&self.snapshot, self.post_number(account, item)?);
-        let mut status = self.outline(id, account, &rfc3339(item.date))?;
+    pub(crate) fn post(&self, account: Account, item: &Item) -> Result<entities::Status> {
+        let snapshot = &self.snapshot;
+        let id = self.post_number(account, item)?;
+        let mut status = self.outline(id, account, rfc3339(item.date))?;
         if let Some((author, original)) = snapshot.reposted(item)?
-            && let reblog @ Value::Object(_) = self.stored((author, original.id))?
+            && let Some(reblog) = self.stored(author, original.id)?
         {
-            for field in ["reblogged", "favourited", "bookmarked"] {
-                status[field] = reblog[field].clone();
-            }
-            status["reblog"] = reblog;
-            return Ok(status);
+            return Ok(entities::Status {
+                reblogged: reblog.reblogged,
+                favourited: reblog.favourited,
+                bookmarked: reblog.bookmarked,
+                reblog: Some(Box::new(reblog)),
+                ..status
+            });
         }
         if snapshot.audience(account, item.id)?.is_some()
             || Snapshot::restriction(account, item).is_some()
         {
-            status["visibility"] = "private".into();
+            status.visibility = Visibility::Private;
         } else if let Some(page) = snapshot
             .web_links(account)?
             .post(item)
             .or(item.origin.clone())
             .filter(|url| url.starts_with("http"))
         {
-            status["url"] = page.into();
+            status.url = page;
         }
-        let (mut mentioned, mut root) = (item.labels.mentions.clone(), (account, item.id));
+        let mut mentioned = item.labels.mentions.clone();
+        let mut root = (account, item.id);
         if let (Kind::Reply, Some(&Target::Item(author, parent))) =
             (item.kind, item.about.as_ref().map(|about| &about.target))
         {
@@ -114,41 +114,47 @@ impl View<'_> {
                 Some(author).filter(|author| *author != account && !mentioned.contains(author)),
             );
             if let Some(parent) = snapshot.item(author, parent)? {
-                status["in_reply_to_id"] = self.post_number(author, &parent)?.to_string().into();
-                status["in_reply_to_account_id"] = self.id(Entity::Account(author))?.into();
+                status.in_reply_to_id = Some(self.post_number(author, &parent)?.to_string());
+                status.in_reply_to_account_id = Some(self.id(Entity::Account(author))?);
             }
         }
-        status["mentions"] = mentioned
-            .into_iter()
-            .map(|one| self.mention(one))
-            .collect::<Result<_>>()?;
-        let (reactions, warning) = (
-            snapshot.reactions((account, item.id))?,
-            item.labels.warning.as_deref(),
-        );
-        Ok(with(
-            with(status, self.files(id, account, item)?),
-            json!({
-                "content": self.content(account, item)?, "spoiler_text": warning.unwrap_or_default(), "sensitive": warning.is_some(),
-                "language": item.labels.language, "edited_at": (item.edits > 0).then(|| rfc3339(item.written())),
-                "tags": Vec::from_iter(item.labels.tags.iter().map(|tag| self.tag(tag))), "poll": self.poll(account, item)?,
-                "replies_count": reactions.replies, "reblogs_count": reactions.passed_on, "favourites_count": reactions.likes,
-                "favourited": reactions.own_like.is_some(), "reblogged": reactions.own_repost.is_some(),
-                "bookmarked": snapshot.is_bookmarked(account, item.id)?, "muted": snapshot.has_mute(&Muted::Thread(root.0, root.1)),
-                "pinned": account == self.call.node.account() && snapshot.is_pinned(account, item.id)?,
-            }),
-        ))
+        let mentions = mentioned.into_iter().map(|one| self.mention(one));
+        let reactions = snapshot.reactions((account, item.id))?;
+        let card = item.more.get(CARD).and_then(|text| Card::read(text));
+        Ok(entities::Status {
+            mentions: mentions.collect::<Result<_>>()?,
+            media_attachments: self.attachments(id, account, item, card.as_ref())?,
+            card: card.map(|card| self.card(account, card)).transpose()?,
+            content: self.content(account, item)?,
+            spoiler_text: item.labels.warning.clone().unwrap_or_default(),
+            sensitive: item.labels.warning.is_some(),
+            language: item.labels.language.clone(),
+            edited_at: (item.edits > 0).then(|| rfc3339(item.written())),
+            tags: item.labels.tags.iter().map(|tag| self.tag(tag)).collect(),
+            poll: self.poll(account, item)?,
+            replies_count: reactions.replies,
+            reblogs_count: reactions.passed_on,
+            favourites_count: reactions.likes,
+            favourited: reactions.own_like.is_some(),
+            reblogged: reactions.own_repost.is_some(),
+            bookmarked: snapshot.is_bookmarked(account, item.id)?,
+            muted: snapshot.has_mute(&Muted::Thread(root.0, root.1)),
+            pinned: account == self.call.node.account() && snapshot.is_pinned(account, item.id)?,
+            ..status
+        })
     }
 
-    pub(crate) fn tag(&self, name: &str) -> Value {
+    pub(crate) fn tag(&self, name: &str) -> StatusTag {
         let name = name.to_lowercase();
-        json!({ "name": name, "url": format!("{}/tags/{}", self.call.base, String::from_iter(url::form_urlencoded::byte_serialize(name.as_bytes()))) })
+        let encoded = String::from_iter(url::form_urlencoded::byte_serialize(name.as_bytes()));
+        StatusTag {
+            name,
+            url: format!("{}/tags/{encoded}", self.call.base),
+        }
     }
 
     fn name(&self, account: Account) -> String {
-        let name = self.read_account(account, |one| {
-            one["display_name"].as_str().unwrap_or_default().to_owned()
-        });
+        let name = self.read_account(account, |one| one.display_name.clone());
         name.ok()
             .filter(|name| !name.is_empty())
             .unwrap_or_else(|| account.short())
@@ -219,14 +225,17 @@ impl View<'_> {
         Ok(self.text(account, item) + &about)
     }
 
-    /// The attachments and the link card. An attachment's ID is that of its status, and two digits.
-    fn files(&self, id: i64, account: Account, item: &Item) -> Result<Value> {
-        let url = |path: &str| self.call.file_url(&format!("{account}/{path}"));
-        let (card, mut all) = (
-            item.more.get(CARD).and_then(|text| Card::read(text)),
-            Vec::new(),
-        );
-        let picture = card.as_ref().and_then(|card| card.picture.as_deref());
+    /// The attachments, without the card's image. An ID is that of the status, and two digits.
+    fn attachments(
+        &self,
+        id: i64,
+        account: Account,
+        item: &Item,
+        card: Option<&Card>,
+    ) -> Result<Vec<MediaAttachment>> {
+        let url = |file: &File| self.call.file_url(&format!("{account}/{}", file.path));
+        let picture = card.and_then(|card| card.picture.as_deref());
+        let mut all = Vec::new();
         for (at, one @ Attachment { file, .. }) in item
             .attachments
             .iter()
@@ -239,35 +248,50 @@ impl View<'_> {
                 .find(|size| size.pixels.is_some_and(|(width, _)| width >= PREVIEW_WIDTH))
                 .or(one.poster.as_ref())
                 .unwrap_or(file);
-            let original = with(
-                dimensions(file),
-                json!(
-                    one.duration
-                        .map(|millis| json!({ "duration": millis as f64 / 1e3 }))
-                ),
-            );
-            all.push(with(attachment(&format!("{id}{at:02}"), &file.mime, &url(&file.path)?, &one.alt), json!({ "preview_url": url(&small.path)?, "meta": { "original": original, "small": dimensions(small) } })));
+            all.push(MediaAttachment {
+                preview_url: url(small)?,
+                meta: MediaMeta {
+                    original: Some(rendition(file, one.duration)),
+                    small: Some(rendition(small, None)),
+                },
+                ..MediaAttachment::new(format!("{id}{at:02}"), &file.mime, url(file)?, &one.alt)
+            });
         }
-        let image = picture.map(url).transpose()?;
-        Ok(
-            json!({ "media_attachments": all, "card": card.map(|card| json!({
-            "type": "link", "url": card.url, "title": card.title, "description": card.description, "image": image, "width": 0, "height": 0,
-            "author_name": "", "author_url": "", "provider_name": "", "provider_url": "", "html": "", "embed_url": "", "blurhash": null,
-        })) }),
-        )
+        Ok(all)
+    }
+
+    fn card(&self, account: Account, card: Card) -> Result<PreviewCard> {
+        let url = |path| self.call.file_url(&format!("{account}/{path}"));
+        Ok(PreviewCard {
+            kind: "link",
+            url: card.url,
+            title: card.title,
+            description: card.description,
+            image: card.picture.map(url).transpose()?,
+            ..PreviewCard::default()
+        })
     }
 
     /// A poll has the ID of its status.
-    pub(crate) fn poll(&self, account: Account, item: &Item) -> Result<Value> {
+    pub(crate) fn poll(&self, account: Account, item: &Item) -> Result<Option<Poll>> {
         let Some(poll) = self.snapshot.poll(account, item)? else {
-            return Ok(Value::Null);
+            return Ok(None);
         };
-        Ok(json!({
-            "id": self.post_number(account, item)?.to_string(), "expires_at": poll.ends, "expired": poll.ended, "multiple": false,
-            "votes_count": poll.votes, "voters_count": poll.votes, "emojis": [],
-            "voted": poll.own_vote.is_some() || account == self.call.node.account(),
-            "own_votes": Vec::from_iter(poll.own_vote.map(|choice| choice - 1)),
-            "options": Vec::from_iter(poll.options.iter().map(|one| json!({ "title": one.title, "votes_count": one.votes }))),
+        let options = poll.options.into_iter().map(|one| PollOption {
+            title: one.title,
+            votes_count: one.votes,
+        });
+        Ok(Some(Poll {
+            id: self.post_number(account, item)?.to_string(),
+            expires_at: poll.ends,
+            expired: poll.ended,
+            multiple: false,
+            votes_count: poll.votes,
+            voters_count: poll.votes,
+            voted: poll.own_vote.is_some() || account == self.call.node.account(),
+            own_votes: Vec::from_iter(poll.own_vote.map(|choice| choice - 1)),
+            options: options.collect(),
+            emojis: [],
         }))
     }
 
@@ -301,7 +325,11 @@ impl View<'_> {
         Ok(parts)
     }
 
-    pub(crate) fn message(&self, other: Account, message: &MessageView) -> Result<Value> {
+    pub(crate) fn message(
+        &self,
+        other: Account,
+        message: &MessageView,
+    ) -> Result<entities::Status> {
         let (id, own) = (
             self.message_number(other, message, false)?,
             self.call.node.account(),
@@ -311,32 +339,28 @@ impl View<'_> {
         } else {
             (other, own)
         };
-        let mut status = self.outline(id, from, &message.date)?;
+        let status = self.outline(id, from, message.date.clone())?;
         let parts = self.earlier_parts(other, message)?;
         let files = parts
             .iter()
             .chain([message])
             .filter(|one| one.file.is_some());
-        status["media_attachments"] = files
-            .enumerate()
-            .map(|(at, one)| {
-                let url = self.call.file_url(&format!("{other}/message/{}", one.id))?;
-                Ok(attachment(
-                    &format!("{id}{at:02}"),
-                    frontend::media_type(&one.text),
-                    &url,
-                    "",
-                ))
-            })
-            .collect::<Result<_>>()?;
+        let attachments = files.enumerate().map(|(at, one)| {
+            let url = self.call.file_url(&format!("{other}/message/{}", one.id))?;
+            let mime = frontend::media_type(&one.text);
+            Ok(MediaAttachment::new(format!("{id}{at:02}"), mime, url, ""))
+        });
         let reactors = Vec::from_iter(message.extras.reactions.iter().flat_map(|one| &one.from));
-        Ok(with(
-            status,
-            json!({
-                "visibility": "direct", "content": compact(&note_html(&plain_text::to_markdown(&message.text))), "mentions": [self.mention(to)?],
-                "favourites_count": reactors.len(), "favourited": reactors.contains(&&own), "edited_at": message.extras.edited.then_some(&message.date),
-            }),
-        ))
+        Ok(entities::Status {
+            media_attachments: attachments.collect::<Result<_>>()?,
+            visibility: Visibility::Direct,
+            content: compact(&note_html(&plain_text::to_markdown(&message.text))),
+            mentions: vec![self.mention(to)?],
+            favourites_count: reactors.len() as u64,
+            favourited: reactors.contains(&&own),
+            edited_at: message.extras.edited.then(|| message.date.clone()),
+            ..status
+        })
     }
 }
 
