@@ -67,7 +67,7 @@ pub fn make_as(folder: &Path, name: &str, now: Millis) -> Result<(Home, Account)
         put_account(writer, account)?;
         Ok::<_, StoreError>(())
     })?;
-    ourspace_node::publish::publish(&home, now, |_| Ok(Changes::default()))?;
+    ourspace_node::publishing::publish::publish(&home, now, |_| Ok(Changes::default()))?;
     Ok((home, account))
 }
 
@@ -132,7 +132,7 @@ impl Posts {
                 items,
                 ..Changes::default()
             };
-            ourspace_node::publish::publish(home, NOW, |_| Ok(changes))?;
+            ourspace_node::publishing::publish::publish(home, NOW, |_| Ok(changes))?;
         }
         Ok(())
     }

@@ -1,7 +1,7 @@
 //! The parameters of the Mastodon API, its plain text, and shared feeds.
 
 use ourspace_mastodon::Params;
-use ourspace_node::{feeds::Feed, plain_text};
+use ourspace_node::{foreign::plain_text, people::feeds::Feed};
 use ourspace_protocol::feed::model::{Item, ItemId};
 
 /// What parses stays within its limits.

@@ -1,7 +1,7 @@
 //! Address books, contact entries and starter packs.
 
 use ourspace_e2ee::{Key, contact::Topic};
-use ourspace_node::{
+use ourspace_node::people::{
     contacts::{AddressBookFile, Identifier, MAX_CONTACTS},
     starter_pack::{MAX_MEMBERS, StarterPack},
 };

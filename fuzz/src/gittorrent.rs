@@ -37,7 +37,7 @@ pub fn manifest(bytes: &[u8]) {
 /// An account, then the pack entries of a history.
 pub fn entries(bytes: &[u8]) {
     let (account, bytes) = account(bytes);
-    drop(ourspace_node::gittorrent::last_commit(bytes, account));
+    drop(ourspace_node::sync::gittorrent::last_commit(bytes, account));
 }
 
 /// An account, then an inflated commit, root tree or delta. A delta's base is 4 KiB of zeros.

@@ -1,10 +1,12 @@
 //! Fuzz target for imported feeds and archives.
 
 use ourspace_node::{
-    articles::{self, Article, ArticleFile},
-    compose,
-    import::{Source, preview},
-    polls,
+    blog::articles::{self, Article, ArticleFile},
+    publishing::{
+        compose,
+        import::{Source, preview},
+        polls,
+    },
 };
 use ourspace_protocol::{account::Account, feed::check};
 

@@ -73,7 +73,7 @@ pub fn name(bytes: &[u8]) {
 
 /// A domain's home page.
 pub fn homepage(bytes: &[u8]) {
-    assert!(ourspace_node::names::linked_accounts(bytes).len() <= 8);
+    assert!(ourspace_node::payments::names::linked_accounts(bytes).len() <= 8);
 }
 
 /// Answers every request with the same bytes.

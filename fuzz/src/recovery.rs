@@ -31,5 +31,5 @@ pub fn secrets(bytes: &[u8]) {
     for share in text.lines().filter_map(|line| line.parse::<Share>().ok()) {
         assert_eq!(share.code().parse(), Ok(share));
     }
-    drop(ourspace_node::guardians::combine(&text));
+    drop(ourspace_node::recovery::guardians::combine(&text));
 }

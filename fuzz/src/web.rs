@@ -9,7 +9,7 @@ use std::{
 
 use futures_io::{AsyncRead, AsyncWrite};
 use ourspace_http::client::{Ask, Client, Limits};
-use ourspace_node::webfeeds::{self, Chapter};
+use ourspace_node::sync::webfeeds::{self, Chapter};
 use ourspace_protocol::seams::{BoxFuture, Dial, Net, Stream};
 use url::Url;
 

@@ -8,7 +8,7 @@ use ourspace_bench::{
     Cost, Goal, TABLE, line, median,
     place::{NOW, Posts, make},
 };
-use ourspace_node::{publish::publish, site::export};
+use ourspace_node::publishing::{publish::publish, site::export};
 use ourspace_protocol::feed::set::Changes;
 
 const POSTS: u64 = 100_000;

@@ -10,7 +10,7 @@ use ourspace_bench::{
 };
 use ourspace_node::{
     Home,
-    import::{Options, Source, import},
+    publishing::import::{Options, Source, import},
 };
 use ourspace_store::Search;
 

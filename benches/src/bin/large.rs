@@ -16,7 +16,7 @@ use ourspace_bench::{
     place::{NOW, Posts, make},
     program::ALONE,
 };
-use ourspace_node::{Home, publish::publish};
+use ourspace_node::{Home, publishing::publish::publish};
 use ourspace_protocol::{
     account::Account,
     dag::{BlockSource, Cid, Codec, DagError, load, pb::PbNode},

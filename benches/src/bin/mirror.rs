@@ -13,7 +13,11 @@ use ourspace_bench::{
     Goal, TABLE, line,
     program::{self, ALONE, Running},
 };
-use ourspace_node::{Home, account, follows, mirror, publish::publish};
+use ourspace_node::{
+    Home, account,
+    publishing::publish::publish,
+    sync::{follows, mirror},
+};
 use ourspace_protocol::feed::{
     model::{Item, ItemId},
     set::Changes,

@@ -14,7 +14,7 @@ use ourspace_node::{
     api::{Daemon, Node, Who},
     home::put_account,
     payments::{Approval, PayRequest, Status},
-    services::Services,
+    sync::services::Services,
 };
 use ourspace_protocol::time::Millis;
 use ourspace_testkit::{

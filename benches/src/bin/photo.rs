@@ -15,7 +15,7 @@ use ourspace_bench::{
     Cost, Goal, TABLE, line, median, memory,
     place::{NOW, make},
 };
-use ourspace_node::{
+use ourspace_node::publishing::{
     attach::Attacher,
     compose::{self, Draft},
 };

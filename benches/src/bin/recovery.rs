@@ -123,7 +123,7 @@ fn fill(home: &Path) -> Result<()> {
     );
     let mut posts = Posts::new()?;
     let items = (0..POSTS).map(|_| posts.next_post()).collect();
-    ourspace_node::publish::publish(node.home(), now, |_| {
+    ourspace_node::publishing::publish::publish(node.home(), now, |_| {
         Ok(ourspace_protocol::feed::set::Changes {
             items,
             ..Default::default()

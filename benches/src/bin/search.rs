@@ -11,7 +11,7 @@ use ourspace_bench::{
     Goal, TABLE, line, median,
     place::{NOW, Posts, make},
 };
-use ourspace_node::publish::publish;
+use ourspace_node::publishing::publish::publish;
 use ourspace_protocol::feed::{model::Item, set::Changes};
 use ourspace_store::Search;
 use ourspace_testkit::random::Random;

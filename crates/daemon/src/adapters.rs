@@ -7,7 +7,7 @@ use ourspace_http::{
     client::{Client, Proxies, certificates},
     site::Sites,
 };
-use ourspace_node::services::Services;
+use ourspace_node::sync::services::Services;
 use ourspace_protocol::{
     onion::Onion,
     seams::{Dns, social::Social},

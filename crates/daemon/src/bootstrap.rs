@@ -1,6 +1,6 @@
 //! Bootstrap through BitTorrent's Mainline DHT: announces this node and searches for peers.
 //!
-//! [`ourspace_node::discovery`] decides when to search.
+//! [`ourspace_node::sync::discovery`] decides when to search.
 
 use std::{
     net::{SocketAddr, SocketAddrV4},
@@ -11,8 +11,10 @@ use std::{
 use futures::StreamExt as _;
 use ourspace_node::{
     Home,
-    connectivity::{Dht, DhtState},
-    discovery::{Directory, Method, Outcome},
+    sync::{
+        connectivity::{Dht, DhtState},
+        discovery::{Directory, Method, Outcome},
+    },
 };
 use ourspace_p2p::{IpfsState, Node, Status};
 use ourspace_protocol::{account::Account, seams::BoxFuture, time::Millis};

@@ -2,7 +2,7 @@
 
 use std::{fmt, future::pending, sync::Arc};
 
-use ourspace_node::{api::Node, running::Running as NodeLock};
+use ourspace_node::{api::Node, home::running::Running as NodeLock};
 use ourspace_web::AppRouter;
 use tokio::runtime::Runtime;
 use tokio_util::sync::CancellationToken;

@@ -9,8 +9,8 @@ use ourspace_http::{
 };
 use ourspace_node::{
     api::Node,
-    connectivity::Connectivity,
     hosting::{ALERT_TEXT, HostCall, NodeAddresses},
+    sync::connectivity::Connectivity,
 };
 use ourspace_protocol::host::{MAX_ADDRESSES, Response, addresses_of};
 use serde_json::{Value, json};

@@ -7,20 +7,23 @@ use std::{
 };
 
 use ourspace_node::{
-    access::Listeners,
+    account::access::Listeners,
     api::{Daemon, NetworkView, PeerView, Wake},
-    autostart::Autostart,
-    connectivity::Connectivity,
-    contacts::{ContactError, Identifier, SearchState, Sighting},
-    discovery::Discovery,
-    gittorrent::{GitTorrentError, Magnet},
-    health::ServiceHealth,
+    home::{autostart::Autostart, health::ServiceHealth},
     hosting::{HostCall, HostError},
     messages::Messenger,
-    network::{EventBus, Input, Player, Playing},
-    preview::{Depth, Preview, PreviewError, Previews},
-    services::Services,
-    webfeeds::{Linked, card},
+    people::{
+        contacts::{ContactError, Identifier, SearchState, Sighting},
+        preview::{Depth, Preview, PreviewError, Previews},
+    },
+    sync::{
+        connectivity::Connectivity,
+        discovery::Discovery,
+        gittorrent::{GitTorrentError, Magnet},
+        network::{EventBus, Input, Player, Playing},
+        services::Services,
+        webfeeds::{Linked, card},
+    },
 };
 use ourspace_protocol::{
     account::Account,

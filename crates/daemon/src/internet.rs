@@ -4,10 +4,12 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use ourspace_node::{
     Home,
-    connectivity::{Connectivity, Dht, DhtState, Party, Reach, ThirdParty},
-    discovery::{Connected, Directory, Discovery, Method, Outcome},
-    gittorrent::{GitTorrentError, GitTorrentView},
     hosting::mirror_addresses,
+    sync::{
+        connectivity::{Connectivity, Dht, DhtState, Party, Reach, ThirdParty},
+        discovery::{Connected, Directory, Discovery, Method, Outcome},
+        gittorrent::{GitTorrentError, GitTorrentView},
+    },
 };
 use ourspace_p2p::{Internet, Ipfs, IpfsState, Node, NodeError, Searched, Status, Switches};
 use ourspace_protocol::{

@@ -11,9 +11,11 @@ use ourspace_node::{
     Home, HomeError,
     account::{self, Place, Unfinished},
     api::Node,
-    disk::{self, Need},
-    mirror::Served,
-    running::Running as NodeLock,
+    home::{
+        disk::{self, Need},
+        running::Running as NodeLock,
+    },
+    sync::mirror::Served,
 };
 use ourspace_store::StoreError;
 use ourspace_web::{AppRouter, Hosts, Key, Site};
@@ -78,7 +80,7 @@ impl Launch {
         if let Some((home, _)) = &opened {
             if options.new_link {
                 new_key()?.replace(home)?;
-                ourspace_node::access::sign_out_all(path)?;
+                ourspace_node::account::access::sign_out_all(path)?;
             }
             key = key.of(home)?;
         }

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use anyhow::{anyhow, ensure};
-use ourspace_node::autostart::Autostart;
+use ourspace_node::home::autostart::Autostart;
 use ourspace_p2p::{
     INDEPENDENT_BOOTSTRAP, IPFS_BOOTSTRAP, Internet, Ipfs, NodeError, Switches, external_addresses,
 };
@@ -125,7 +125,7 @@ impl Options {
         self.internet()?;
         self.external_url
             .as_deref()
-            .map(ourspace_node::apps::external_origin)
+            .map(ourspace_node::account::apps::external_origin)
             .transpose()?;
         ensure!(
             !self.local || self.tox_nodes.iter().all(BootstrapNode::is_loopback),

@@ -4,9 +4,11 @@ use std::{sync::Arc, time::Duration};
 
 use ourspace_node::{
     Home,
-    contacts::ContactService,
-    network::EventBus,
-    preview::{PreviewSources, Previews},
+    people::{
+        contacts::ContactService,
+        preview::{PreviewSources, Previews},
+    },
+    sync::network::EventBus,
 };
 use ourspace_p2p::Node;
 

@@ -6,7 +6,7 @@ use std::{path::Path, sync::Arc, time::Duration};
 
 use ourspace_node::{
     Home,
-    network::{Input, ResolverKind, resolve},
+    sync::network::{Input, ResolverKind, resolve},
 };
 use ourspace_p2p::{Config, Internet, Node, Switches, Task};
 use ourspace_protocol::{

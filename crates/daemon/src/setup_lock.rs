@@ -7,7 +7,7 @@ use std::{
     path::{self, Path, PathBuf},
 };
 
-use ourspace_node::running::read_locked;
+use ourspace_node::home::running::read_locked;
 use ourspace_platform::fs::runtime_dir;
 use ourspace_protocol::hash::sha256;
 use tempfile::NamedTempFile;

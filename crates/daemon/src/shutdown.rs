@@ -5,7 +5,10 @@
 
 use std::time::Duration;
 
-use ourspace_node::{Home, HomeError, network::Input, notices};
+use ourspace_node::{
+    Home, HomeError,
+    sync::{network::Input, notices},
+};
 use ourspace_p2p::Node;
 use ourspace_protocol::time::Millis;
 use tokio::sync::mpsc;

@@ -1,6 +1,6 @@
 //! JSON representations of the network status.
 
-use ourspace_node::{connectivity::Connectivity, network::ResolverKind};
+use ourspace_node::sync::{connectivity::Connectivity, network::ResolverKind};
 use ourspace_p2p::Status;
 use ourspace_protocol::{account::Account, time::Millis};
 use schemars::JsonSchema;

@@ -6,7 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ourspace_node::health::{ServiceHealth, ServiceState};
+use ourspace_node::home::health::{ServiceHealth, ServiceState};
 use ourspace_protocol::{backoff::Backoff, seams::BoxFuture};
 use tokio::{sync::broadcast, task::JoinSet, time::sleep};
 use tokio_util::sync::CancellationToken;

@@ -5,10 +5,12 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use ourspace_node::{
     Home,
-    discovery::Discovery,
-    mirror::{PeerBlocks, Served},
-    network::{Adapters, EventBus, Input, Runtime, Transfers},
-    notices::{Letter, NoticeService},
+    sync::{
+        discovery::Discovery,
+        mirror::{PeerBlocks, Served},
+        network::{Adapters, EventBus, Input, Runtime, Transfers},
+        notices::{Letter, NoticeService},
+    },
 };
 use ourspace_p2p::{Budget, Config, Event, Ipfs, Node, Task};
 use ourspace_protocol::seams::Mailer as _;

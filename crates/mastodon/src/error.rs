@@ -7,7 +7,7 @@ use axum::{
     http::StatusCode,
     response::{IntoResponse, Response},
 };
-use ourspace_node::{self as node, api, apps::AppError, feeds::FeedError};
+use ourspace_node::{self as node, account::apps::AppError, api, people::feeds::FeedError};
 use serde::Serialize;
 
 pub(crate) type Result<T = Response> = std::result::Result<T, Error>;
@@ -112,7 +112,7 @@ macro_rules! convert {
     )*};
 }
 
-convert!(internal: node::HomeError, node::read::ReadError, std::io::Error, tokio::task::JoinError);
-convert!(refused: node::publish::PublishError, node::attach::AttachError, node::friends::FriendError,
-    node::messages::ChatError, node::messages::MessageError, node::polls::PollError,
-    node::notices::ThreadError, api::FollowsError, api::ModerationError, api::ReactionError, api::VoteError);
+convert!(internal: node::HomeError, node::reading::read::ReadError, std::io::Error, tokio::task::JoinError);
+convert!(refused: node::publishing::publish::PublishError, node::publishing::attach::AttachError, node::people::friends::FriendError,
+    node::messages::ChatError, node::messages::MessageError, node::publishing::polls::PollError,
+    node::sync::notices::ThreadError, api::FollowsError, api::ModerationError, api::ReactionError, api::VoteError);

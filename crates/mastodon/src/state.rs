@@ -5,7 +5,7 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-use ourspace_node::{api::Node, compose::Key};
+use ourspace_node::{api::Node, publishing::compose::Key};
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_web::Site;
 use tokio::sync::Semaphore;

@@ -7,7 +7,7 @@ use std::{
 };
 
 use ourspace_media::Kind;
-use ourspace_node::attach::{self, HEAD};
+use ourspace_node::publishing::attach::{self, HEAD};
 use ourspace_protocol::time::Millis;
 
 use crate::error::{Error, Result};

@@ -1,7 +1,7 @@
 //! Address books in the forms that people save, and identifiers as they write them.
 
 use encoding_rs::{Encoding, SHIFT_JIS, WINDOWS_1251, WINDOWS_1252};
-use ourspace_node::contacts::{AddressBookFile, FileError, Identifier, IdentifierError};
+use ourspace_node::people::contacts::{AddressBookFile, FileError, Identifier, IdentifierError};
 
 /// The contacts of every sample.
 const EXPECTED: [&str; 3] = [

@@ -11,9 +11,12 @@ use std::{
 use crate::setup::Setup;
 use image::{ImageFormat, Rgb, RgbImage};
 use ourspace_node::{
-    attach::{AttachError, Attacher, open},
-    compose::{Draft, ProfileEdit, delete, edit_profile, post},
-    read, status,
+    publishing::{
+        attach::{AttachError, Attacher, open},
+        compose::{Draft, ProfileEdit, delete, edit_profile, post},
+    },
+    reading::read,
+    recovery::status,
 };
 use ourspace_protocol::{
     feed::{check::forms::media_cid, model::Attachment},

@@ -9,13 +9,13 @@ use std::{
 use crate::setup::Setup;
 use ourspace_node::{
     Home,
-    backup::{BackupError, Options, backup, restore},
-    compose,
-    compose::{Draft, Posted},
-    publish::PublishError,
-    recover,
-    recover::RecoverError,
-    restore_guard,
+    identity::{recover, recover::RecoverError, restore_guard},
+    publishing::{
+        compose,
+        compose::{Draft, Posted},
+        publish::PublishError,
+    },
+    recovery::backup::{BackupError, Options, backup, restore},
 };
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_testkit::signing::NOW;

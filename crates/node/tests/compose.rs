@@ -3,15 +3,15 @@
 use crate::setup::Setup;
 use ourspace_node::{
     Home,
-    compose::{
-        Draft, Edit, Posted, ProfileEdit, Relation, delete, edit, edit_profile, follow, post,
-        unfollow,
+    publishing::{
+        compose::{
+            Draft, Edit, Posted, ProfileEdit, Relation, delete, edit, edit_profile, follow, post,
+            unfollow,
+        },
+        publish::{PublishError, Published},
     },
-    item_ref,
-    item_ref::WhichError,
-    publish::{PublishError, Published},
-    read, status,
-    view::ItemView,
+    reading::{item_ref, item_ref::WhichError, read, view::ItemView},
+    recovery::status,
 };
 use ourspace_protocol::{
     account::Account,

@@ -2,11 +2,15 @@
 
 use ourspace_node::{
     Home,
-    account::{self, GRANT_LIFE, InitError, Leftover},
-    compose::{self, Draft, Posted},
-    devices::{self, Consent, DeviceState, DevicesError, Keep},
+    account::{
+        self, GRANT_LIFE, InitError, Leftover,
+        devices::{self, Consent, DeviceState, DevicesError, Keep},
+    },
     identity::Identity,
-    publish::PublishError,
+    publishing::{
+        compose::{self, Draft, Posted},
+        publish::PublishError,
+    },
 };
 use ourspace_protocol::{
     account::Account,

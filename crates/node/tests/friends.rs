@@ -4,15 +4,16 @@ use std::ops::ControlFlow;
 
 use ourspace_node::{
     api::{FollowOptions, FollowTarget, Reaction},
-    compose::{Draft, Relation},
-    friends::{
+    people::friends::{
         FriendError,
         FriendState::{Friends, Incoming, Requested},
         GroupEdit,
     },
-    import,
-    mirror::{self, Purge},
-    site,
+    publishing::{
+        compose::{Draft, Relation},
+        import, site,
+    },
+    sync::mirror::{self, Purge},
 };
 use ourspace_protocol::feed::state::FeedState as _;
 

@@ -1,13 +1,12 @@
 //! Encrypted posts on several devices, after a revocation, and in backups.
 
 use ourspace_node::{
-    backup::{self, Options},
-    devices::{self, Consent, Keep},
-    friends::{FriendError, FriendState::Friends, GroupEdit},
+    account::devices::{self, Consent, Keep},
     home::Home,
-    identity::Identity,
-    publish::PublishError,
-    restore_guard,
+    identity::{Identity, restore_guard},
+    people::friends::{FriendError, FriendState::Friends, GroupEdit},
+    publishing::publish::PublishError,
+    recovery::backup::{self, Options},
 };
 use ourspace_protocol::{account::Account, feed::pages::List};
 use ourspace_testkit::signing::{TestKey, sign_grant, sign_record};

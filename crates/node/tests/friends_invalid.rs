@@ -1,6 +1,6 @@
 //! Damaged and forged carriers, and floods of friend requests.
 
-use ourspace_node::{friends::FriendState::Incoming, publish::publish};
+use ourspace_node::{people::friends::FriendState::Incoming, publishing::publish::publish};
 use ourspace_protocol::{
     carrier::{Carrier, MAX_PAYLOAD},
     feed::{

@@ -11,15 +11,16 @@ use std::{
 };
 
 use ourspace_node::{
-    account,
+    account::{
+        self,
+        devices::{self, Consent, DeviceState, Keep},
+    },
     api::{Daemon, Node},
-    backup::{self, Options},
-    compose::Relation,
-    devices::{self, Consent, DeviceState, Keep},
     home::Home,
-    identity::Identity,
-    mirror::take,
-    recover, restore_guard,
+    identity::{Identity, recover, restore_guard},
+    publishing::compose::Relation,
+    recovery::backup::{self, Options},
+    sync::mirror::take,
 };
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_testkit::{random::Random, signing::DAY};
@@ -120,7 +121,7 @@ impl World {
         friends
             .iter()
             .for_each(|(friend, _)| befriend(&owner, friend, false));
-        ourspace_node::follows::follow(
+        ourspace_node::sync::follows::follow(
             mirror.home(),
             mirror.now(),
             owner.account(),

@@ -6,8 +6,10 @@ use crate::filled::filled;
 use crate::setup::Setup;
 use ourspace_node::{
     Home,
-    publish::publish,
-    verify::{self, Report},
+    publishing::{
+        publish::publish,
+        verify::{self, Report},
+    },
 };
 use ourspace_protocol::{feed::set::Changes, limits, time::Millis};
 use ourspace_testkit::signing::NOW;

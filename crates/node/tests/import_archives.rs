@@ -9,7 +9,7 @@ use std::{
 };
 
 use flate2::{Compression, write::GzEncoder};
-use ourspace_node::{
+use ourspace_node::publishing::{
     import::{ImportError, Options, Report, Source, import},
     publish::publish,
 };

@@ -2,7 +2,7 @@
 
 use std::{fs, path::Path};
 
-use ourspace_node::{
+use ourspace_node::publishing::{
     import::{Options, Report, Source, import},
     publish::publish,
 };

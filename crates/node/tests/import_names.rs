@@ -2,7 +2,7 @@
 
 use std::{fs, path::Path};
 
-use ourspace_node::import::{Options, Report, Source, import};
+use ourspace_node::publishing::import::{Options, Report, Source, import};
 use ourspace_protocol::{
     feed::{
         model::Item,

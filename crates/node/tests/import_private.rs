@@ -1,6 +1,6 @@
 //! Blog exports hold much that was never public; none of it is imported.
 
-use ourspace_node::import::{Options, Report, Source, import};
+use ourspace_node::publishing::import::{Options, Report, Source, import};
 use ourspace_protocol::feed::model::Item;
 use ourspace_testkit::signing::NOW;
 

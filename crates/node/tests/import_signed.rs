@@ -3,7 +3,7 @@
 use std::{fs, io::Cursor, path::Path};
 
 use crate::filled::{exported, filled};
-use ourspace_node::{
+use ourspace_node::publishing::{
     attach::Attacher,
     compose::{ProfileEdit, edit_profile},
     import::{ImportError, Options, Report, Source, import},

@@ -6,10 +6,12 @@ use crate::{
     setup::Setup,
 };
 use ourspace_node::{
-    compose::{self, Draft},
-    follows::{AccountOptions, follow},
-    mirror::{Applied, Fetched, Quotas, fetch, index_pages, media, merge, take, wanted},
-    read,
+    publishing::compose::{self, Draft},
+    reading::read,
+    sync::{
+        follows::{AccountOptions, follow},
+        mirror::{Applied, Fetched, Quotas, fetch, index_pages, media, merge, take, wanted},
+    },
 };
 use ourspace_protocol::{
     dag::BlockSource as _,

@@ -7,9 +7,11 @@ use crate::{
 };
 use futures::executor::block_on;
 use ourspace_node::{
-    follows::{AccountOptions, follow, unfollow},
-    mirror::{Fetcher, Purge, Quotas, commit, media, purge, wanted},
-    read,
+    reading::read,
+    sync::{
+        follows::{AccountOptions, follow, unfollow},
+        mirror::{Fetcher, Purge, Quotas, commit, media, purge, wanted},
+    },
 };
 use ourspace_protocol::{
     dag::{BlockSource as _, Cid},

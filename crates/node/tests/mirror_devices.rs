@@ -10,11 +10,12 @@ use crate::{
 };
 use futures::executor::block_on;
 use ourspace_node::{
-    compose::lies_at,
-    follows::{AccountOptions, follow},
-    mirror::{Applied, Merged, merge, rebuild, take, wanted},
-    publish::publish,
-    read,
+    publishing::{compose::lies_at, publish::publish},
+    reading::read,
+    sync::{
+        follows::{AccountOptions, follow},
+        mirror::{Applied, Merged, merge, rebuild, take, wanted},
+    },
 };
 use ourspace_protocol::{
     account::Account,

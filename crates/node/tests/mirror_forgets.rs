@@ -8,9 +8,11 @@ use crate::{
     setup::Setup,
 };
 use ourspace_node::{
-    follows::{AccountOptions, FollowError, follow, unfollow},
-    mirror::{MirrorError, Purge, Quotas, Taken, index_pages, purge, unpurge, wanted},
-    read,
+    reading::read,
+    sync::{
+        follows::{AccountOptions, FollowError, follow, unfollow},
+        mirror::{MirrorError, Purge, Quotas, Taken, index_pages, purge, unpurge, wanted},
+    },
 };
 use ourspace_protocol::{account::Account, dag::BlockSource as _, feed::set::Changes};
 use ourspace_testkit::signing::NOW;

@@ -9,9 +9,11 @@ use crate::{
     setup::Setup,
 };
 use ourspace_node::{
-    follows::{AccountOptions, follow},
-    mirror::{Applied, Fetched, MirrorError, Quotas, apply, take, wanted},
-    read,
+    reading::read,
+    sync::{
+        follows::{AccountOptions, follow},
+        mirror::{Applied, Fetched, MirrorError, Quotas, apply, take, wanted},
+    },
 };
 use ourspace_protocol::{
     account::Account,

@@ -19,9 +19,11 @@ use crate::{
 use futures::executor::block_on;
 use ourspace_node::{
     Home,
-    follows::{AccountOptions, follow},
-    mirror::{Quotas, fetch, index_pages, media, wanted},
-    publish::publish,
+    publishing::publish::publish,
+    sync::{
+        follows::{AccountOptions, follow},
+        mirror::{Quotas, fetch, index_pages, media, wanted},
+    },
 };
 use ourspace_protocol::{
     account::Account,

@@ -9,9 +9,11 @@ use crate::{
     setup::Setup,
 };
 use ourspace_node::{
-    follows::{AccountOptions, follow},
-    mirror::{Fetched, MirrorError, Quotas, apply, index_pages, wanted},
-    publish::publish,
+    publishing::publish::publish,
+    sync::{
+        follows::{AccountOptions, follow},
+        mirror::{Fetched, MirrorError, Quotas, apply, index_pages, wanted},
+    },
 };
 use ourspace_protocol::{
     dag::{Codec, load},
@@ -158,7 +160,7 @@ fn hear(author: &Setup, reader: &Setup, announcements: &[Outgoing], random: &mut
                 announcements[at].delta.clone().unwrap(),
             );
             let applied = apply(&reader.home, record, &delta).unwrap();
-            let is = matches!(applied, ourspace_node::mirror::Applied::Whole { .. });
+            let is = matches!(applied, ourspace_node::sync::mirror::Applied::Whole { .. });
             if is {
                 assert_eq!(root(&reader.home, account), Some(record.record().root));
             }

@@ -8,9 +8,11 @@ use crate::{
 };
 use futures::{FutureExt as _, executor::block_on};
 use ourspace_node::{
-    follows::{AccountOptions, follow, list_all, mark_read},
-    mirror::{MirrorError, Quotas, evict, limit, media, mirrors, pause},
-    read,
+    reading::read,
+    sync::{
+        follows::{AccountOptions, follow, list_all, mark_read},
+        mirror::{MirrorError, Quotas, evict, limit, media, mirrors, pause},
+    },
 };
 use ourspace_protocol::{
     dag::{Cid, Codec},

@@ -10,12 +10,16 @@ use std::{
 use crate::setup::Setup;
 use ourspace_node::{
     Home,
-    compose::{self, Draft, ProfileEdit, Relation},
-    follows::{AccountOptions, follow},
-    network::EventBus,
-    notices::{Letter, NoticeService, notifications, thread},
-    publish::publish,
-    read::name,
+    publishing::{
+        compose::{self, Draft, ProfileEdit, Relation},
+        publish::publish,
+    },
+    reading::read::name,
+    sync::{
+        follows::{AccountOptions, follow},
+        network::EventBus,
+        notices::{Letter, NoticeService, notifications, thread},
+    },
 };
 use ourspace_protocol::{
     account::Account,

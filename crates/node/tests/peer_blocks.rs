@@ -2,7 +2,7 @@
 
 use std::{fs, os::unix::fs::FileExt as _, path::Path, sync::Arc};
 
-use ourspace_node::mirror::PeerBlocks;
+use ourspace_node::sync::mirror::PeerBlocks;
 use ourspace_protocol::{
     dag::{BlockSource as _, Cid, Codec},
     feed::set::Changes,

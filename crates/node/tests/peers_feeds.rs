@@ -10,7 +10,7 @@ use std::{
     process::Command,
 };
 
-use ourspace_node::import::{ImportError, Options, Source, import};
+use ourspace_node::publishing::import::{ImportError, Options, Source, import};
 use ourspace_protocol::feed::{
     check,
     pages::List,

@@ -1,7 +1,7 @@
 //! A record is dated after all of its parents, even across devices.
 
 use crate::setup::Setup;
-use ourspace_node::publish::{PublishError, publish};
+use ourspace_node::publishing::publish::{PublishError, publish};
 use ourspace_protocol::{
     feed::{
         model::{Item, ItemId},

@@ -4,9 +4,8 @@ use std::{fs, path::Path};
 
 use ourspace_node::{
     Home, HomeError,
-    account::{self, Place},
-    backup::{self, BackupError, Options, Restored},
-    devices,
+    account::{self, Place, devices},
+    recovery::backup::{self, BackupError, Options, Restored},
 };
 use ourspace_store::StoreError;
 use ourspace_testkit::signing::NOW;

@@ -8,16 +8,19 @@ use crate::{
 };
 use futures::executor::block_on;
 use ourspace_node::{
-    Home, account, backup,
-    backup::Options,
-    compose,
-    compose::{Draft, delete},
-    follows::{AccountOptions, follow},
-    identity::Identity,
-    mirror::{Merged, merge, wanted},
-    publish::PublishError,
-    read, restore_guard,
-    restore_guard::Behind,
+    Home, account,
+    identity::{Identity, restore_guard, restore_guard::Behind},
+    publishing::{
+        compose,
+        compose::{Draft, delete},
+        publish::PublishError,
+    },
+    reading::read,
+    recovery::{backup, backup::Options},
+    sync::{
+        follows::{AccountOptions, follow},
+        mirror::{Merged, merge, wanted},
+    },
 };
 use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
 use ourspace_testkit::signing::NOW;

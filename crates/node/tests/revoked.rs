@@ -11,17 +11,21 @@ use crate::{
 };
 use futures::executor::block_on;
 use ourspace_node::{
-    account,
-    compose::{ProfileEdit, edit_profile},
-    devices,
-    devices::{Consent, DevicesError, Keep, Revocation},
-    follows::{AccountOptions, follow},
-    identity::Identity,
-    import,
-    mirror::{Merged, MirrorError, merge, wanted},
-    orphaned_posts,
-    publish::{PublishError, Published, publish},
-    read,
+    account::{
+        self, devices,
+        devices::{Consent, DevicesError, Keep, Revocation},
+    },
+    identity::{Identity, orphaned_posts},
+    publishing::{
+        compose::{ProfileEdit, edit_profile},
+        import,
+        publish::{PublishError, Published, publish},
+    },
+    reading::read,
+    sync::{
+        follows::{AccountOptions, follow},
+        mirror::{Merged, MirrorError, merge, wanted},
+    },
 };
 use ourspace_protocol::{
     account::Account,

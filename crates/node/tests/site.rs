@@ -12,7 +12,7 @@ use std::{
 use crate::filled::{
     assert_complete, change, exported, files, filled, id, item, publish, verified,
 };
-use ourspace_node::{
+use ourspace_node::publishing::{
     site::{BLOCKS, BaseUrl, ExportError, RECORD, RECORD_JSON, Step, export},
     verify::{self, State},
 };

@@ -6,7 +6,7 @@ use std::{collections::BTreeMap, fs, ops::ControlFlow, path::Path};
 
 use crate::filled;
 use crate::filled::{assert_complete, change, exported, files, filled, publish, verified};
-use ourspace_node::{
+use ourspace_node::publishing::{
     site::{BLOCKS, ExportError, RECORD, RECORD_JSON, Step, export},
     verify::State,
 };

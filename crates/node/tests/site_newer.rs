@@ -4,7 +4,7 @@ use std::{ops::ControlFlow, path::Path};
 
 use crate::filled::{files, id, item};
 use crate::setup::Setup;
-use ourspace_node::{
+use ourspace_node::publishing::{
     import::{ImportError, Options, Source, import},
     publish::publish,
     site::{ExportError, Exported, export},

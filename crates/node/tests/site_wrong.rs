@@ -5,7 +5,7 @@ use std::{fs, ops::ControlFlow, os::unix::fs::symlink, path::Path};
 use crate::filled;
 use crate::filled::{exported, files, filled, verified};
 use crate::setup::Setup;
-use ourspace_node::{
+use ourspace_node::publishing::{
     site::{BLOCKS, ExportError, Exported, RECORD, RECORD_JSON, export},
     verify,
 };
@@ -14,7 +14,7 @@ use ourspace_testkit::signing::{NOW, TestKey, sign_record};
 use tempfile::TempDir;
 
 fn to(setup: &Setup, folder: &Path) -> Result<Exported, ExportError> {
-    let mut watch = |_: ourspace_node::site::Step<'_>| ControlFlow::Continue(());
+    let mut watch = |_: ourspace_node::publishing::site::Step<'_>| ControlFlow::Continue(());
     export(&setup.home, folder, None, &mut watch)
 }
 
@@ -199,7 +199,7 @@ fn verify_reports_items_dated_after_record() {
             &mut ourspace_protocol::verify::KnownGrants::new(),
         )
         .unwrap();
-        let json = ourspace_node::site::record::record_json(&verified);
+        let json = ourspace_node::publishing::site::record::record_json(&verified);
         fs::write(site.path().join(RECORD_JSON), json).unwrap();
         let found = errors(site.path());
         assert_eq!(found.len(), 1, "{found:?}");

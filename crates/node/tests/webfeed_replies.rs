@@ -1,6 +1,6 @@
 //! Replies to, and likes of, the posts of a web feed.
 
-use ourspace_node::compose::{self, Draft, Relation};
+use ourspace_node::publishing::compose::{self, Draft, Relation};
 use ourspace_protocol::feed::model::Target;
 use ourspace_testkit::signing::NOW;
 

@@ -8,10 +8,11 @@ use crate::{
 };
 use futures::executor::block_on;
 use ourspace_node::{
-    compose,
-    mirror::{Quotas, evict},
-    verify,
-    webfeeds::{self, CHAPTERS, Chapter, WebFeedError, WebFeedOptions},
+    publishing::{compose, verify},
+    sync::{
+        mirror::{Quotas, evict},
+        webfeeds::{self, CHAPTERS, Chapter, WebFeedError, WebFeedOptions},
+    },
 };
 use ourspace_protocol::{
     account::Account,

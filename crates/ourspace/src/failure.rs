@@ -7,7 +7,9 @@ use std::{
 
 use clap::error::ErrorKind;
 use ourspace_daemon::error::Describe as _;
-use ourspace_node::{api::FollowsError, item_ref::WhichError, webfeeds::WebFeedError};
+use ourspace_node::{
+    api::FollowsError, reading::item_ref::WhichError, sync::webfeeds::WebFeedError,
+};
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::json;

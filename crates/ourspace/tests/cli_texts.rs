@@ -9,8 +9,8 @@ use std::{
 };
 
 use crate::support::{Done, PASSWORD, Shell};
-use ourspace_node::{
-    account,
+use ourspace_node::account::{
+    self,
     devices::{self, Consent},
 };
 use ourspace_protocol::{account::Account, eip712::TypedData as _, signature::Scheme};

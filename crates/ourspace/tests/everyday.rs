@@ -1,6 +1,9 @@
 //! Polls, reply limits, pins, hidden reposts, hashtags and searching by author.
 
-use ourspace_node::{Home, compose::fresh_id, publish::publish};
+use ourspace_node::{
+    Home,
+    publishing::{compose::fresh_id, publish::publish},
+};
 use ourspace_protocol::feed::{
     model::{About, Item, Kind},
     set::Changes,

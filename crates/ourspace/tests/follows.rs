@@ -206,7 +206,7 @@ fn new_follower_gets_older_version_when_newest_is_unavailable() {
     let newcomer = Node::new();
     let home = ourspace_node::Home::open_reader(&mirror.shell.home()).unwrap();
     until("the record", || {
-        !ourspace_node::mirror::wanted(&home, whom.parse().unwrap())
+        !ourspace_node::sync::mirror::wanted(&home, whom.parse().unwrap())
             .unwrap()
             .is_empty()
     });

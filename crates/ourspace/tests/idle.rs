@@ -4,7 +4,7 @@ use std::{fs, process::Command, thread, time::Duration};
 
 use ourspace_node::{
     Home,
-    compose::{self, Draft},
+    publishing::compose::{self, Draft},
 };
 use ourspace_testkit::process::Wakeups;
 

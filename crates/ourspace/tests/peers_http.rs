@@ -14,9 +14,12 @@ use std::{
 use crate::support::Shell;
 use ourspace_http::{client::Client, site::Sites};
 use ourspace_node::{
-    Home, follows,
-    mirror::{self, MirrorError},
-    webfeeds::{self, WebFeedOptions},
+    Home,
+    sync::{
+        follows,
+        mirror::{self, MirrorError},
+        webfeeds::{self, WebFeedOptions},
+    },
 };
 use ourspace_protocol::{
     account::Account,

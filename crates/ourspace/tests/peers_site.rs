@@ -19,7 +19,7 @@ use std::{
 };
 
 use crate::support::Shell;
-use ourspace_node::site::record::record_json;
+use ourspace_node::publishing::site::record::record_json;
 use ourspace_protocol::{
     signature::Scheme,
     verify::{Context, KnownGrants, verify},

@@ -1,6 +1,6 @@
 //! Makes each service panic in turn, with a payment in flight on anvil.
 
-use ourspace_node::health::{ServiceHealth, ServiceState};
+use ourspace_node::home::health::{ServiceHealth, ServiceState};
 use serde_json::json;
 
 use crate::{

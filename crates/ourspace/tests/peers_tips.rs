@@ -4,7 +4,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use ourspace_node::{
     Home,
-    compose::{self, Draft, Relation},
+    publishing::compose::{self, Draft, Relation},
 };
 use ourspace_protocol::payment::{Tip, Units};
 use serde_json::{Value, json};

@@ -8,7 +8,7 @@ use std::{
 
 use crate::served::{Server, sound};
 use crate::support::Shell;
-use ourspace_node::{Home, recover};
+use ourspace_node::{Home, identity::recover};
 use ourspace_protocol::{account::Account, dag::Cid};
 use ourspace_testkit::signing::NOW;
 use ourspace_wallet::SecretKey;

@@ -5,10 +5,12 @@ use std::sync::Arc;
 pub use ourspace_node::api::{NetworkView, PeerView};
 use ourspace_node::{
     api::{Daemon, Node, Wake},
-    connectivity::Connectivity,
-    discovery::Discovery,
-    network::{EventBus, Playing},
-    webfeeds::Linked,
+    sync::{
+        connectivity::Connectivity,
+        discovery::Discovery,
+        network::{EventBus, Playing},
+        webfeeds::Linked,
+    },
 };
 use ourspace_protocol::{
     account::Account, dag::Cid, link::Address, seams::BoxFuture, time::Millis,

@@ -2,11 +2,13 @@
 //! they cannot disagree.
 
 use ourspace_node::{
-    connectivity::{Connectivity, Dht, DhtState, Invite, Party, Reach, ThirdParty},
-    discovery::{Method, Outcome, Search},
-    gittorrent::GitTorrentView,
-    health::{ServiceHealth, ServiceState},
-    tor::TorView,
+    home::health::{ServiceHealth, ServiceState},
+    sync::{
+        connectivity::{Connectivity, Dht, DhtState, Invite, Party, Reach, ThirdParty},
+        discovery::{Method, Outcome, Search},
+        gittorrent::GitTorrentView,
+        tor::TorView,
+    },
 };
 use ourspace_protocol::{
     seams::{TorProblem, TorState, TorStatus},

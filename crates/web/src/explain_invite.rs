@@ -1,6 +1,6 @@
 //! The text of an invitation.
 
-use ourspace_node::{api::Node, read::ReadError};
+use ourspace_node::{api::Node, reading::read::ReadError};
 
 use crate::explain::Explain;
 

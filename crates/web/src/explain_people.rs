@@ -2,7 +2,7 @@
 
 use ourspace_node::{
     api::SuggestedAccount,
-    contacts::{ContactStatus, SearchState},
+    people::contacts::{ContactStatus, SearchState},
 };
 
 use crate::explain::Explain;

@@ -19,8 +19,8 @@ use axum::http::{
 use ourspace_node::{
     api::{EncryptedFile, Node},
     foreign::{Network, RemoteFile},
-    friends::DecryptingStream,
     messages::OpenFile,
+    people::friends::DecryptingStream,
 };
 use ourspace_protocol::account::Account;
 

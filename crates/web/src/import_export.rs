@@ -7,7 +7,7 @@ use std::{
 
 use ourspace_node::{
     api::Imported,
-    import::{Report, Review},
+    publishing::import::{Report, Review},
 };
 
 /// The progress of the running import or export, or the result of the last one.

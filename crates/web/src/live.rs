@@ -10,7 +10,7 @@ use axum::{
     },
 };
 use futures::{Stream, StreamExt as _, stream};
-use ourspace_node::network::{EventBus, NodeEvent};
+use ourspace_node::sync::network::{EventBus, NodeEvent};
 use std::sync::Arc;
 use tokio::sync::{
     broadcast::{self, error::RecvError},

@@ -4,11 +4,10 @@ use std::collections::BTreeSet;
 
 use ourspace_node::{
     api::{Lists, MuteRule, NamedInvite, VaultState},
-    connectivity::FollowStatus,
     foreign::PersonView,
     messages::CallView,
-    site::KeptExport,
-    webfeeds::WebFeedView,
+    publishing::site::KeptExport,
+    sync::{connectivity::FollowStatus, webfeeds::WebFeedView},
 };
 use ourspace_protocol::account::Account;
 use schemars::JsonSchema;

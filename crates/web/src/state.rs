@@ -3,9 +3,9 @@
 use std::sync::{Arc, Mutex, atomic::AtomicBool};
 
 use ourspace_node::{
+    account::phrases::Phrases,
     api::Node,
-    contacts::{ContactMatch, Identifier},
-    phrases::Phrases,
+    people::contacts::{ContactMatch, Identifier},
 };
 
 use crate::{auth::Auth, import_export::ImportExport, site::Site};

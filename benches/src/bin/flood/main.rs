@@ -23,7 +23,7 @@ use ourspace_bench::{
     place::{Posts, make_as},
     program::{self, Running},
 };
-use ourspace_node::{Home, mirror::Served, publish::publish};
+use ourspace_node::{Home, publishing::publish::publish, sync::mirror::Served};
 use ourspace_p2p::{Budget, Config, Ipfs, Node, Switches, Task};
 use ourspace_protocol::{
     account::Account,

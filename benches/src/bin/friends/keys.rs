@@ -12,9 +12,9 @@ use ourspace_e2ee::{
     post,
 };
 use ourspace_node::{
+    account::devices::{self, Consent, Keep},
     api::{Daemon as _, Node},
-    compose::{Draft, Relation},
-    devices::{self, Consent, Keep},
+    publishing::compose::{Draft, Relation},
 };
 use ourspace_protocol::{
     account::Account,

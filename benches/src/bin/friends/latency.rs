@@ -16,7 +16,7 @@ use ourspace_bench::{
 use ourspace_node::{
     Home,
     api::{Daemon as _, Node},
-    friends::FriendState,
+    people::friends::FriendState,
 };
 use ourspace_store::Store;
 

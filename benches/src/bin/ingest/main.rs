@@ -22,9 +22,11 @@ use ourspace_bench::{
 };
 use ourspace_node::{
     Home,
-    follows::{AccountOptions, follow, unfollow},
-    mirror::{Batch, Fetcher, MirrorError, commit, take},
-    read,
+    reading::read,
+    sync::{
+        follows::{AccountOptions, follow, unfollow},
+        mirror::{Batch, Fetcher, MirrorError, commit, take},
+    },
 };
 use ourspace_protocol::{
     account::Account,

@@ -15,7 +15,7 @@ use std::{
 
 use anyhow::{Result, bail};
 use ourspace_bench::{Goal, TABLE, line, median, place, share};
-use ourspace_node::publish::publish;
+use ourspace_node::publishing::publish::publish;
 use ourspace_protocol::{announcement::Announcement, feed::set::Changes, time::Millis};
 use tokio::runtime::Runtime;
 

@@ -14,10 +14,12 @@ use anyhow::{Context as _, Result, bail};
 use ourspace_bench::{Goal, line, median, orders, place};
 use ourspace_node::{
     Home,
-    follows::{AccountOptions, follow},
-    mirror::Served,
-    network::{Input, NodeEvent, Parts, Runtime},
-    publish::publish,
+    publishing::publish::publish,
+    sync::{
+        follows::{AccountOptions, follow},
+        mirror::Served,
+        network::{Input, NodeEvent, Parts, Runtime},
+    },
 };
 use ourspace_p2p::{Config, Event, Ipfs, Node, Switches, Task};
 use ourspace_protocol::{

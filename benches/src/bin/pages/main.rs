@@ -22,7 +22,7 @@ use ourspace_bench::{
 };
 use ourspace_node::{
     Home,
-    follows::{AccountOptions, follow},
+    sync::follows::{AccountOptions, follow},
 };
 use ourspace_protocol::{
     account::Account,

@@ -20,7 +20,7 @@ use std::{
 
 use anyhow::{Context as _, Result, bail};
 use ourspace_bench::{Goal, TABLE, line, median, place, share};
-use ourspace_node::publish::publish;
+use ourspace_node::publishing::publish::publish;
 use ourspace_protocol::feed::set::Changes;
 use ourspace_testkit::{
     lab::{Host, Lab, Nat, Weather},

@@ -28,7 +28,7 @@ use ourspace_bench::{
     place::make_at,
     program::{self, Running},
 };
-use ourspace_node::{Home, follows::reconcile, publish::publish};
+use ourspace_node::{Home, publishing::publish::publish, sync::follows::reconcile};
 use ourspace_protocol::{
     feed::{
         model::{Follow, Followee, Stamped},

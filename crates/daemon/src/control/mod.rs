@@ -18,7 +18,10 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use ourspace_node::{contacts::Identifier, hosting::HostCall, preview::Depth};
+use ourspace_node::{
+    hosting::HostCall,
+    people::{contacts::Identifier, preview::Depth},
+};
 use ourspace_protocol::{account::Account, feed::model::ItemId};
 use serde::{Deserialize, Serialize};
 

@@ -8,16 +8,20 @@ use std::{
 
 use futures::future::BoxFuture;
 use ourspace_node::{
-    access::Listeners,
+    account::access::Listeners,
     api::{Daemon, Wake},
-    connectivity::Reach,
-    contacts::{ContactError, Identifier, SearchState, Sighting},
-    gittorrent::{GitTorrentError, Magnet},
-    health::ServiceHealth,
+    home::health::ServiceHealth,
     hosting::{HostCall, HostError},
     messages::{CallError, ChatStatus},
-    preview::{Depth, Preview, PreviewError},
-    services::Services,
+    people::{
+        contacts::{ContactError, Identifier, SearchState, Sighting},
+        preview::{Depth, Preview, PreviewError},
+    },
+    sync::{
+        connectivity::Reach,
+        gittorrent::{GitTorrentError, Magnet},
+        services::Services,
+    },
 };
 use ourspace_protocol::{
     account::Account, feed::model::ItemId, link::Address, seams::social::Social, time::Millis,

@@ -5,7 +5,7 @@ use std::{path::Path, sync::Arc};
 use ourspace_node::{
     hosting::HostCall,
     messages::Messenger,
-    network::{Input, Transfer},
+    sync::network::{Input, Transfer},
 };
 use ourspace_platform::{fs::create_private_dir, ipc};
 use ourspace_protocol::account::Account;

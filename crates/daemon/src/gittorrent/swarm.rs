@@ -3,7 +3,7 @@
 use std::{net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
 use futures::StreamExt as _;
-use ourspace_node::gittorrent::Client;
+use ourspace_node::sync::gittorrent::Client;
 use ourspace_p2p::Node;
 use ourspace_protocol::{
     account::Account,

@@ -9,8 +9,10 @@ use std::{
 
 use ourspace_node::{
     Home,
-    gittorrent::{self, GitTorrent, GitTorrentError, GitTorrentView, Magnet, Server},
-    mirror::Served,
+    sync::{
+        gittorrent::{self, GitTorrent, GitTorrentError, GitTorrentView, Magnet, Server},
+        mirror::Served,
+    },
 };
 use ourspace_p2p::Node;
 use ourspace_protocol::{

@@ -4,9 +4,9 @@ use std::{path::Path, sync::Arc, time::Duration};
 
 use ourspace_mastodon::Origins;
 use ourspace_node::{
+    account::apps::{Listener, ServerSettings, external_origin},
     api::Node,
-    apps::{Listener, ServerSettings, external_origin},
-    changes::Watcher,
+    home::changes::Watcher,
 };
 use ourspace_web::Site;
 use tokio::task::spawn_blocking;

@@ -8,9 +8,11 @@ use std::{sync::Arc, time::Duration};
 use axum::Router;
 use ourspace_node::{
     api::{BackgroundCheck, Node},
-    gittorrent::Outputs,
-    network::{Input, NEWS, Runtime},
-    notices::{Letter, NoticeService},
+    sync::{
+        gittorrent::Outputs,
+        network::{Input, NEWS, Runtime},
+        notices::{Letter, NoticeService},
+    },
 };
 use ourspace_p2p::{Event, Task};
 use ourspace_web::Site;

@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use ourspace_node::network::Input;
+use ourspace_node::sync::network::Input;
 use ourspace_protocol::time::Millis;
 use tokio::{runtime::Handle, task::spawn_blocking};
 use tokio_util::sync::CancellationToken;

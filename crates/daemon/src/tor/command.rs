@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use ourspace_node::{Home, tor::TorView};
+use ourspace_node::{Home, sync::tor::TorView};
 use ourspace_protocol::seams::TorState;
 use ourspace_tor::{Options, Snapshot, Tor};
 use tokio::{

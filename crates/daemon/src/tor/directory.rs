@@ -9,8 +9,10 @@ use std::{
 use futures::future::join_all;
 use ourspace_node::{
     Home,
-    discovery::{Directory, Method, Outcome},
-    tor::onions_of,
+    sync::{
+        discovery::{Directory, Method, Outcome},
+        tor::onions_of,
+    },
 };
 use ourspace_p2p::Node;
 use ourspace_protocol::{account::Account, link, onion::Onion, seams::BoxFuture};

@@ -11,7 +11,7 @@ pub use service::TorSwitch;
 
 use std::{io, path::Path, sync::Arc};
 
-use ourspace_node::{Home, tor};
+use ourspace_node::{Home, sync::tor};
 use ourspace_store::{NetworkStore, StoreError};
 use ourspace_tor::{Options, Sockets};
 

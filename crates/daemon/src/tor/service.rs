@@ -6,8 +6,10 @@ use std::{path::PathBuf, sync::Arc, time::Duration};
 use axum::serve::Listener as _;
 use ourspace_node::{
     Home,
-    network::Input,
-    tor::{self, TorView},
+    sync::{
+        network::Input,
+        tor::{self, TorView},
+    },
 };
 use ourspace_p2p::Node;
 use ourspace_protocol::{

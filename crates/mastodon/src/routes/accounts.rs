@@ -1,9 +1,8 @@
 //! Profiles and lists of accounts.
 
 use ourspace_node::{
-    attach::Attacher,
-    compose::ProfileEdit,
-    plain_text::{from_markdown, to_markdown},
+    foreign::plain_text::{from_markdown, to_markdown},
+    publishing::{attach::Attacher, compose::ProfileEdit},
 };
 use ourspace_protocol::{account::Account, feed::model::Link};
 

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use ourspace_node::{
     api::{MessageChange, Who, settings::MESSAGE_PARTS},
-    compose::opens_mark,
     messages::{ChatStatus, MAX_TEXT, MessageError, MessageView, parse_id},
+    publishing::compose::opens_mark,
 };
 use ourspace_protocol::{account::Account, tox::Peer};
 

@@ -14,7 +14,7 @@ mod search;
 mod statuses;
 mod timelines;
 
-use ourspace_node::compose::Key;
+use ourspace_node::publishing::compose::Key;
 
 use crate::{
     call::Call,

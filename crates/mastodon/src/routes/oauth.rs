@@ -5,7 +5,7 @@ use axum::{
     response::{IntoResponse as _, Redirect},
 };
 use data_encoding::BASE64;
-use ourspace_node::apps::{AppError, OAuthParams};
+use ourspace_node::account::apps::{AppError, OAuthParams};
 use ourspace_web::frontend;
 use serde_json::Value;
 

@@ -2,11 +2,13 @@
 
 use ourspace_node::{
     api::{Composer, MessageChange, Snapshot},
-    compose::{self, Draft, Edit, Relation},
-    friends::Audience,
-    plain_text::{from_markdown, to_markdown},
-    polls::{self, Poll},
-    reply_policy::ReplyPolicy,
+    foreign::plain_text::{from_markdown, to_markdown},
+    people::friends::Audience,
+    publishing::{
+        compose::{self, Draft, Edit, Relation},
+        polls::{self, Poll},
+        reply_policy::ReplyPolicy,
+    },
 };
 use ourspace_protocol::feed::model::{Item, Kind, Labels, Target};
 

@@ -2,8 +2,8 @@
 
 use ourspace_node::{
     api::{FollowOptions, FollowTarget, FollowsError, Muted},
-    friends::FriendState,
-    mirror::Purge,
+    people::friends::FriendState,
+    sync::mirror::Purge,
 };
 use ourspace_protocol::account::Account;
 

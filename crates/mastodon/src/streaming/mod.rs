@@ -12,7 +12,7 @@ use axum::{
     http::{StatusCode, header::SEC_WEBSOCKET_PROTOCOL, request::Parts},
     response::{IntoResponse as _, Sse, sse},
 };
-use ourspace_node::changes::Watcher;
+use ourspace_node::home::changes::Watcher;
 use serde_json::json;
 use tokio::{
     sync::{OwnedSemaphorePermit, mpsc},

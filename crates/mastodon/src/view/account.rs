@@ -1,6 +1,6 @@
 //! Accounts and relationships.
 
-use ourspace_node::{api::Entity, friends::FriendState};
+use ourspace_node::{api::Entity, people::friends::FriendState};
 use ourspace_protocol::{
     account::Account,
     feed::{

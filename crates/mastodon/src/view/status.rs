@@ -2,9 +2,10 @@
 
 use ourspace_node::{
     api::{Entity, Muted, Snapshot, settings::MESSAGE_PARTS},
+    foreign::plain_text,
     messages::MessageView,
-    plain_text, polls,
-    webfeeds::{CARD, Card},
+    publishing::polls,
+    sync::webfeeds::{CARD, Card},
 };
 use ourspace_protocol::{
     account::Account,

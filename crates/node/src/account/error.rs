@@ -8,7 +8,7 @@ use ourspace_wallet::{
     KeystoreError, device::DeviceError, elsewhere::ElsewhereError, successor::SuccessorError,
 };
 
-use crate::{home::HomeError, publish::PublishError};
+use crate::{home::HomeError, publishing::publish::PublishError};
 
 /// An error while creating an account.
 #[derive(Debug, thiserror::Error)]

@@ -12,7 +12,10 @@
 //! database precedes the first key, so keys without one indicate a damaged data directory, in which
 //! nothing is created.
 
-use crate::{device_trust, friends::preferences, vault};
+use crate::{
+    identity::{device_trust, vault},
+    people::friends::preferences,
+};
 use ourspace_platform::fs::{create_private_dir, make_private, rename, sync_dir};
 use ourspace_store::{StoreError, Writer};
 use std::{
@@ -40,7 +43,7 @@ use crate::{
     },
     home::{Home, HomeError, put_account},
     identity::Identity,
-    publish::{When, publish_as},
+    publishing::publish::{When, publish_as},
 };
 
 /// State left by an earlier attempt in a data directory without an account.
@@ -297,7 +300,7 @@ fn establish(
     let published = home.store().write(|writer| {
         put_account(writer, identity.account)?;
         put_origin(writer, origin)?;
-        crate::tor::ensure_secret(writer)?;
+        crate::sync::tor::ensure_secret(writer)?;
         writer.put_grant(&identity.grant)?;
         forget(writer, identity.device.address())?;
         begin_device(writer, &identity.grant.get().grant)?;
@@ -335,7 +338,7 @@ pub(crate) fn begin_device(writer: &Writer<'_>, grant: &Grant) -> Result<(), Sto
     preferences::begin(writer)?;
     // An earlier recovery with the same phrase may have committed to another successor.
     if writer
-        .setting::<String>(crate::recover::SUCCESSION)?
+        .setting::<String>(crate::identity::recover::SUCCESSION)?
         .is_some()
     {
         writer.private().set_commitment_provisional(grant.account)?;

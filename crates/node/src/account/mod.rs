@@ -3,10 +3,14 @@
 //! `ourspace-wallet` generates and stores keys; this module decides which grants exist and the
 //! order of writes. It never prompts: callers pass in recovery phrases, passwords and signatures.
 
+pub mod access;
+pub mod apps;
+pub mod devices;
 mod error;
 mod init;
 mod origin;
 mod pending;
+pub mod phrases;
 mod setup_state;
 mod view;
 

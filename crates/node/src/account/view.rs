@@ -1,6 +1,6 @@
 //! The account summary and warnings shown to the user.
 
-use crate::{
+use crate::identity::{
     device_trust::{self, DeviceApproval, OwnDevices},
     successors,
 };
@@ -18,9 +18,11 @@ use serde::Serialize;
 use crate::{
     account::way_to_renew,
     home::Home,
-    identity::{Identity, IdentityError, RENEW_AHEAD, device_key_of, grant_of},
-    orphaned_posts::left_out,
-    restore_guard::{Behind, behind},
+    identity::{
+        Identity, IdentityError, RENEW_AHEAD, device_key_of, grant_of,
+        orphaned_posts::left_out,
+        restore_guard::{Behind, behind},
+    },
 };
 
 /// Where the account's key is.
@@ -134,7 +136,7 @@ pub fn warnings(home: &Home, now: Millis) -> Result<Vec<String>, IdentityError> 
             "this device's authorization expires in {left}, on {ends}; {way}"
         ));
     }
-    warnings.extend(crate::friends::view::warning(
+    warnings.extend(crate::people::friends::view::warning(
         home.store().read()?.private()?,
         account,
     )?);

@@ -5,12 +5,12 @@ use ourspace_wallet::{SecretKey, keystore, strength::Strength};
 
 use super::node::Node;
 use crate::{
-    access::{
+    account::access::{
         AccessError, Browser, Channel, LoginView, PAIRING_LIFETIME, Pairing, PhoneView,
         state::{Credential, State},
     },
-    attach::random_seed,
-    disk::{self, Need},
+    home::disk::{self, Need},
+    publishing::attach::random_seed,
 };
 
 impl Node {
@@ -187,7 +187,7 @@ impl Node {
         // Two changes at once would share the keystore's temporary file.
         let _lock = State::lock(self.home().path())?;
         keystore::replace(&self.home().keystore_path(), &key, new)?;
-        crate::backup::automatic::change_password(self.home(), new);
+        crate::recovery::backup::automatic::change_password(self.home(), new);
         Ok(())
     }
 

@@ -8,11 +8,11 @@ use ourspace_store::Writer;
 use super::{Node, Scope, Scopes, Token, Wake};
 use crate::{
     HomeError,
-    apps::{
+    account::apps::{
         self, App, AppError, AppGrant, Authorization, Consent, LISTENER, Listener, MAX_FIELD,
         OAuthParams, Outcome, SERVER, STATE, ServerSettings, ServerView, State, digest, invalid,
     },
-    attach::random_seed,
+    publishing::attach::random_seed,
 };
 
 /// The most registrations, and the most sign-ins, in a minute.

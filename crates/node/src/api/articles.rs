@@ -9,14 +9,12 @@ use ourspace_protocol::{
 
 use super::{Node, Snapshot, Wake};
 use crate::{
-    articles::{
+    blog::articles::{
         ArticleDraft, ArticleError, ArticleFile, Content, Destination, Outcome, drafts,
         publish::{self, Prepared},
         sources,
     },
-    attach::AttachError,
-    compose::Posted,
-    publish::PublishError,
+    publishing::{attach::AttachError, compose::Posted, publish::PublishError},
 };
 
 type Result<T> = std::result::Result<T, ArticleError>;
@@ -42,7 +40,7 @@ impl Node {
 
     /// Adds an image to a draft, and returns the name by which the text or the cover refers to it.
     pub fn add_draft_image(&self, id: ItemId, image: impl std::io::Read) -> Result<String> {
-        let (name, bytes) = drafts::prepare_image(crate::attach::whole(image)?)?;
+        let (name, bytes) = drafts::prepare_image(crate::publishing::attach::whole(image)?)?;
         self.home()
             .store()
             .write(|writer| drafts::add_image(writer.private(), id, &name, &bytes))?;

@@ -13,10 +13,13 @@ use tokio_util::sync::CancellationToken;
 
 use super::node::Node;
 use crate::{
-    chains,
-    names::{LookupError, check},
-    network::NodeEvent,
-    payments::{PayError, Status, ledger, tips, track::PROPAGATION},
+    payments::{
+        PayError, Status, chains, ledger,
+        names::{LookupError, check},
+        tips,
+        track::PROPAGATION,
+    },
+    sync::network::NodeEvent,
 };
 
 /// How often recent pending payments are checked.

@@ -5,12 +5,12 @@ use ourspace_protocol::{account::Account, time::rfc3339, tox::Peer};
 
 use super::{Node, Snapshot, Wake};
 use crate::{
-    follows,
     messages::{
         ChatChange, ChatError, ChatState, ChatView, contacts,
         groups::{Group, manage},
     },
-    read::ReadError,
+    reading::read::ReadError,
+    sync::follows,
 };
 
 /// Methods fail with a [`ChatError`], and change nothing then.

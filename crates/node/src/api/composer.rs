@@ -9,17 +9,21 @@ use ourspace_protocol::{
 
 use super::{Node, Wake};
 use crate::{
-    attach::Attacher,
-    compose::{self, Draft, Posted, Relation},
     foreign::{ForeignError, Network, connection::Connection},
-    friends::{
-        FriendError,
-        posts::{self, Readers},
+    people::{
+        friends::{
+            FriendError,
+            posts::{self, Readers},
+        },
+        moderation::filter,
     },
-    moderation::filter,
-    polls::{self, Poll},
-    publish::PublishError,
-    reply_policy::{self, ReplyPolicy},
+    publishing::{
+        attach::Attacher,
+        compose::{self, Draft, Posted, Relation},
+        polls::{self, Poll},
+        publish::PublishError,
+        reply_policy::{self, ReplyPolicy},
+    },
 };
 
 /// A post that is being written, from [`Node::composer`].

@@ -9,16 +9,15 @@ use ourspace_protocol::{
 
 use super::{Node, Snapshot, Wake};
 use crate::{
-    compose::ProfileEdit,
     foreign::{
         ConnectRequest, ConnectionView, Connections, ForeignError, Network, NostrKey, cache,
         connection::{Client, Connection, random},
         files, people,
         runtime::Authorization,
     },
-    import::remote::Sanitizer,
-    read::ReadError,
-    services::Offline,
+    publishing::{compose::ProfileEdit, import::remote::Sanitizer},
+    reading::read::ReadError,
+    sync::services::Offline,
 };
 
 /// The outgoing items that [`Node::connections`] lists.

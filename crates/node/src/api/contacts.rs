@@ -5,12 +5,12 @@ use ourspace_store::Writer;
 
 use super::{daemon::Wake, node::Node, snapshot::Snapshot};
 use crate::{
-    contacts::{
+    identity::Identity,
+    people::contacts::{
         AddressBookFile, ContactError, ContactMatch, ContactStatus, ContactView, Identifier,
         ImportReport, Region, book, view,
     },
-    identity::Identity,
-    read::ReadError,
+    reading::read::ReadError,
 };
 
 impl Node {
@@ -54,7 +54,7 @@ impl Node {
         file: &[u8],
         region: Option<Region>,
     ) -> Result<ImportReport, ContactError> {
-        if crate::import::follow_list::is_meant(file) {
+        if crate::publishing::import::follow_list::is_meant(file) {
             return Err(ContactError::Other("this is Mastodon's list of follows, not an address book; follow them with `ourspace import FILE`, or under Import and export".to_owned()));
         }
         let region = self.region(region)?;

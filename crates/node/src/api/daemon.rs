@@ -12,19 +12,22 @@ use ourspace_protocol::{
 };
 
 use crate::{
-    access::Listeners,
-    autostart::Autostart,
-    connectivity::Connectivity,
-    contacts::{ContactError, Identifier, SearchState, Sighting},
-    discovery::Discovery,
-    gittorrent::{GitTorrentError, Magnet},
-    health::ServiceHealth,
+    account::access::Listeners,
+    home::{autostart::Autostart, health::ServiceHealth},
     hosting::{HostCall, HostError},
     messages::{CallError, ChatStatus, Messenger},
-    network::{EventBus, Playing, Transfer},
-    preview::{Depth, Preview, PreviewError, Previews},
-    services::Services,
-    webfeeds::Linked,
+    people::{
+        contacts::{ContactError, Identifier, SearchState, Sighting},
+        preview::{Depth, Preview, PreviewError, Previews},
+    },
+    sync::{
+        connectivity::Connectivity,
+        discovery::Discovery,
+        gittorrent::{GitTorrentError, Magnet},
+        network::{EventBus, Playing, Transfer},
+        services::Services,
+        webfeeds::Linked,
+    },
 };
 
 /// Why the daemon should look at the store again.

@@ -14,8 +14,8 @@ use tokio::time::sleep;
 
 use super::{daemon::Wake, node::Node, settings::DEMO_ACCOUNTS};
 use crate::{
-    follows::{self, AccountOptions, FollowError},
-    read::ReadError,
+    reading::read::ReadError,
+    sync::follows::{self, AccountOptions, FollowError},
 };
 
 /// How often the demo looks for the first post and its reply.

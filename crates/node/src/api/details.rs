@@ -10,11 +10,15 @@ use serde::Serialize;
 
 use super::{Notification, PostView, Snapshot, Thread};
 use crate::{
-    articles::Article,
-    polls::{self, PollView},
-    read::{self, ReadError},
-    reply_policy::ReplyPolicy,
-    view::ItemView,
+    blog::articles::Article,
+    publishing::{
+        polls::{self, PollView},
+        reply_policy::ReplyPolicy,
+    },
+    reading::{
+        read::{self, ReadError},
+        view::ItemView,
+    },
 };
 
 /// An item with its extensions.

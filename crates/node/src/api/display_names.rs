@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use ourspace_protocol::account::Account;
 
 use super::snapshot::Snapshot;
-use crate::read::{self, ReadError};
+use crate::reading::read::{self, ReadError};
 
 /// The most strangers whose names are compared.
 const MAX_STRANGERS: usize = 500;

@@ -12,7 +12,7 @@ use tokio_util::sync::CancellationToken;
 use super::Node;
 use crate::{
     home::HomeError,
-    site::{self, BaseUrlError, ExportError, ExportReport, KeptExport, RECORD, Watch},
+    publishing::site::{self, BaseUrlError, ExportError, ExportReport, KeptExport, RECORD, Watch},
 };
 
 /// The minimum interval between exports, and how often a failed export is repeated.

@@ -11,9 +11,11 @@ use ourspace_store::{Cursor, Hit, Search, Timeline};
 
 use super::{Snapshot, feeds::ranking};
 use crate::{
-    feeds::{Feed, Order, Rule},
-    friends::FriendState,
-    read::ReadError,
+    people::{
+        feeds::{Feed, Order, Rule},
+        friends::FriendState,
+    },
+    reading::read::ReadError,
 };
 
 /// The newest posts of its sources that a feed ranks.

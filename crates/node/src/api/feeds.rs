@@ -5,10 +5,12 @@ use ourspace_protocol::feed::model::{Target, canonical};
 
 use super::{Node, Snapshot};
 use crate::{
-    compose::{Draft, Posted},
-    feeds::{self, FIELD, Feed, FeedChange, FeedError, MAX_NAME_CHARS},
-    moderation::lists,
-    read::ReadError,
+    people::{
+        feeds::{self, FIELD, Feed, FeedChange, FeedError, MAX_NAME_CHARS},
+        moderation::lists,
+    },
+    publishing::compose::{Draft, Posted},
+    reading::read::ReadError,
 };
 
 const FEEDS: &str = "feeds.all";

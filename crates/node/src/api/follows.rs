@@ -15,18 +15,24 @@ use super::{
     target::{FollowTarget, Who},
 };
 use crate::{
-    disk::{self, Need},
-    follows::{self, AccountOptions, FollowError},
     foreign::{ForeignError, Network},
-    home::HomeError,
-    mirror::{self, MirrorError},
-    names::{LookupError, Source, cache, check, sources::Lookup},
-    services::Online,
-    warning::Warning,
-    webfeeds::{self, WebFeedError, WebFeedOptions, handles},
+    home::{
+        HomeError,
+        disk::{self, Need},
+    },
+    payments::{
+        names::{LookupError, Source, cache, check, sources::Lookup},
+        warning::Warning,
+    },
+    sync::{
+        follows::{self, AccountOptions, FollowError},
+        mirror::{self, MirrorError},
+        services::Online,
+        webfeeds::{self, WebFeedError, WebFeedOptions, handles},
+    },
 };
 
-use crate::friends::FriendError;
+use crate::people::friends::FriendError;
 
 /// A follow could not be started, changed or ended.
 #[derive(Debug, thiserror::Error)]

@@ -7,7 +7,7 @@ use ourspace_protocol::{account::Account, feed::model::ItemId};
 use super::Node;
 use crate::{
     foreign::{ForeignError, Network, RemoteFile, files, ingest::Purpose, outbox::Outgoing, poll},
-    read::ReadError,
+    reading::read::ReadError,
 };
 
 impl Node {

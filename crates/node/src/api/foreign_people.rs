@@ -14,10 +14,10 @@ use crate::{
         ForeignError, Network, PersonView, connection::Client, handle::Handle, ingest::Purpose,
         people, poll,
     },
-    names::{LookupError, cache},
-    preview::Depth,
-    read::{self, ReadError},
-    webfeeds::{self, handles},
+    payments::names::{LookupError, cache},
+    people::preview::Depth,
+    reading::read::{self, ReadError},
+    sync::webfeeds::{self, handles},
 };
 
 /// The setting with imported Mastodon handles that are still followed through RSS.

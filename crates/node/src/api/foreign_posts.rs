@@ -15,7 +15,6 @@ use ourspace_store::Stage;
 
 use super::{Node, Snapshot};
 use crate::{
-    compose::{Draft, Posted},
     foreign::{
         CopyState, CopyView, ForeignError, Network,
         connection::Connection,
@@ -23,9 +22,12 @@ use crate::{
         outbox::{self, Outgoing},
         people, text,
     },
-    notices::Echo,
-    publish::Published,
-    read::ReadError,
+    publishing::{
+        compose::{Draft, Posted},
+        publish::Published,
+    },
+    reading::read::ReadError,
+    sync::notices::Echo,
 };
 
 /// How long after its original a cross-post may be dated, and how long before it.

@@ -4,12 +4,12 @@ use ourspace_protocol::account::Account;
 
 use super::{FollowTarget, FollowsError, LookError, Node, Snapshot, Wake};
 use crate::{
-    friends::{
+    people::friends::{
         AudienceView, FriendError, FriendState, FriendStats, FriendView, GroupEdit, UnreadablePost,
         manage, receive, relay, roster, share, view,
     },
-    network::NodeEvent,
-    read::ReadError,
+    reading::read::ReadError,
+    sync::network::NodeEvent,
 };
 
 /// Methods fail with a [`FriendError`], and change nothing then.
@@ -143,7 +143,7 @@ impl Snapshot<'_> {
 
     /// Whether the friend list may lack removals, as after a restore.
     pub fn has_stale_friends(&self) -> Result<bool, ReadError> {
-        Ok(crate::stale::get(self.reader.private()?)?.is_some())
+        Ok(crate::identity::stale::get(self.reader.private()?)?.is_some())
     }
 
     /// The audience of all friends, then the user's groups.

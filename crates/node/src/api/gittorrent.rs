@@ -4,10 +4,12 @@ use ourspace_protocol::{account::Account, feed::model::ItemId};
 
 use super::{node::Node, snapshot::Snapshot};
 use crate::{
-    addresses::{FeedAddress, addresses},
-    connectivity::Connectivity,
-    gittorrent::{self, GitTorrentError, GitTorrentView, Magnet},
-    read::ReadError,
+    reading::read::ReadError,
+    sync::{
+        addresses::{FeedAddress, addresses},
+        connectivity::Connectivity,
+        gittorrent::{self, GitTorrentError, GitTorrentView, Magnet},
+    },
 };
 
 impl Node {

@@ -9,10 +9,14 @@ use url::Url;
 
 use super::{FollowOptions, FollowTarget, FollowsError, Node, foreign_people::IMPORTED_HANDLES};
 use crate::{
-    follows,
     foreign::Network,
-    import::{self, Choices, Contents, ImportError, Options, Progress, Report, Review, Source},
-    webfeeds::{self, handles},
+    publishing::import::{
+        self, Choices, Contents, ImportError, Options, Progress, Report, Review, Source,
+    },
+    sync::{
+        follows,
+        webfeeds::{self, handles},
+    },
 };
 
 /// The most subscriptions whose failure is named in a report.

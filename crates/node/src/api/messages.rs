@@ -21,7 +21,7 @@ use crate::{
         conversation::{self, Conversation},
         files, service, view,
     },
-    read::ReadError,
+    reading::read::ReadError,
 };
 
 /// The recipient that a user has named, from [`Node::addressee`].

@@ -70,7 +70,7 @@ mod upkeep;
 mod views;
 mod website;
 
-pub use crate::vault::VaultState;
+pub use crate::identity::vault::VaultState;
 pub use background::BackgroundCheck;
 pub use composer::Composer;
 pub use conversations::{ConversationChange, MessageChange};
@@ -114,7 +114,7 @@ pub use tokens::{Scope, Scopes, Token, TokenView};
 pub use views::{PostView, Reply, Thread};
 pub use website::{WebLinks, WebsiteFiles};
 
-pub use crate::moderation::{
+pub use crate::people::moderation::{
     block_lists::{Listing, Subject},
     lists::{LIST_MEMBERS, LIST_NAME_CHARS, Lists},
 };

@@ -7,16 +7,17 @@ use ourspace_store::{Muted, StoreError};
 
 use super::{daemon::Wake, node::Node, snapshot::Snapshot};
 use crate::{
-    compose::Draft,
-    follows::{self, FollowError},
     home::HomeError,
-    mirror::{self, MirrorError, Purge},
-    moderation::{
+    people::moderation::{
         block_lists::{self, Listing, Subject},
         lists::{self, Lists},
     },
-    publish::PublishError,
-    read::ReadError,
+    publishing::{compose::Draft, publish::PublishError},
+    reading::read::ReadError,
+    sync::{
+        follows::{self, FollowError},
+        mirror::{self, MirrorError, Purge},
+    },
 };
 
 /// A moderation change failed.

@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::Snapshot;
-use crate::read::ReadError;
+use crate::reading::read::ReadError;
 
 /// A mute.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]

@@ -8,15 +8,21 @@ use serde::Serialize;
 
 use super::{node::Node, snapshot::Snapshot, target::Who};
 use crate::{
-    chains::{self, ChainsError},
-    compose::{ProfileEdit, mentioned_names},
-    connectivity::Invite,
     home::HomeError,
-    names::{LookupError, NameCheck, cache, check, sources::Lookup},
-    publish::PublishError,
-    read::{self, ReadError},
-    view::ProfileView,
-    warning::Warning,
+    payments::{
+        chains::{self, ChainsError},
+        names::{LookupError, NameCheck, cache, check, sources::Lookup},
+        warning::Warning,
+    },
+    publishing::{
+        compose::{ProfileEdit, mentioned_names},
+        publish::PublishError,
+    },
+    reading::{
+        read::{self, ReadError},
+        view::ProfileView,
+    },
+    sync::connectivity::Invite,
 };
 
 /// The most names in one post that are looked up.

@@ -9,14 +9,16 @@ use super::{
     snapshot::Snapshot,
 };
 use crate::{
-    access::rate_limit::RateLimit,
-    connectivity::Invite,
+    account::access::rate_limit::RateLimit,
     foreign::runtime::Runtime,
     home::{Home, HomeError},
-    moderation::block_lists,
-    network::{EventBus, NodeEvent},
-    read::ReadError,
-    services::{Offline, Online},
+    people::moderation::block_lists,
+    reading::read::ReadError,
+    sync::{
+        connectivity::Invite,
+        network::{EventBus, NodeEvent},
+        services::{Offline, Online},
+    },
 };
 
 /// An account's data directory, and the daemon that syncs it.

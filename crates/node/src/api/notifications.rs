@@ -19,16 +19,18 @@ use super::{
     settings::{DEMO_ACCOUNTS, HIDDEN_NOTIFICATIONS},
 };
 use crate::{
-    alerts,
-    contacts::{NOTICE_ID, NOTICE_REASON},
     foreign::{Network, people},
-    friends::FriendState,
-    notices::{self, NotificationView},
+    identity::alerts,
     payments::{
         PaymentView,
         tips::{self, Received},
     },
-    read::{self, ReadError},
+    people::{
+        contacts::{NOTICE_ID, NOTICE_REASON},
+        friends::FriendState,
+    },
+    reading::read::{self, ReadError},
+    sync::notices::{self, NotificationView},
 };
 
 /// The most private notices that are examined for one page or count.

@@ -11,7 +11,7 @@ use ourspace_store::Hit;
 use serde::{Deserialize, Serialize};
 
 use super::{Node, Snapshot};
-use crate::read::ReadError;
+use crate::reading::read::ReadError;
 
 /// Something that has a numeric ID.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

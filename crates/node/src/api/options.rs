@@ -7,7 +7,11 @@ use super::{
     Node, Snapshot,
     settings::{HIDDEN_NOTIFICATIONS, LANGUAGE, NOTIFICATION_REASONS, THEME},
 };
-use crate::{compose::refusal, identity::IdentityError, publish::PublishError, read::ReadError};
+use crate::{
+    identity::IdentityError,
+    publishing::{compose::refusal, publish::PublishError},
+    reading::read::ReadError,
+};
 
 /// The preferences of this device.
 #[derive(Debug, Serialize, JsonSchema)]

@@ -8,9 +8,9 @@ use serde::{Deserialize, Serialize};
 
 use super::{Node, Snapshot, Wake};
 use crate::{
-    friends::{FriendError, payment_notice, session},
     payments::{PayError, Payment, PaymentView, Status, claim::Claim, ledger, tips},
-    read::ReadError,
+    people::friends::{FriendError, payment_notice, session},
+    reading::read::ReadError,
 };
 
 const PENDING: &str = "payment.notice/";

@@ -21,15 +21,16 @@ use super::{
     target::{Who, payment_link},
 };
 use crate::{
-    chains::{self, Chain, ChainEdit, ChainsError},
     payments::{
         Approval, Asset, PayError, PayRequest, Payment, PaymentView, RequestView, Status, Wallet,
-        balances, external, ledger,
+        balances,
+        chains::{self, Chain, ChainEdit, ChainsError},
+        external, ledger,
         quote::{self, Payee},
         replace::{self, Replacement},
         send, tips, track, view,
     },
-    read::ReadError,
+    reading::read::ReadError,
 };
 
 /// The first and the longest pause between two checks of a pending payment.

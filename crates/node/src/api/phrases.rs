@@ -4,8 +4,8 @@ use ourspace_wallet::SecretKey;
 
 use super::Node;
 use crate::{
+    account::phrases::{self, Phrases},
     home::HomeError,
-    phrases::{self, Phrases},
 };
 
 /// Methods fail with a [`HomeError`].

@@ -11,9 +11,11 @@ use ourspace_protocol::{
 
 use super::{Node, Snapshot};
 use crate::{
-    compose::{after, refusal},
-    publish::{PublishError, publish},
-    read::ReadError,
+    publishing::{
+        compose::{after, refusal},
+        publish::{PublishError, publish},
+    },
+    reading::read::ReadError,
 };
 
 const FIELD: &str = "pinned";

@@ -8,7 +8,7 @@ use ourspace_protocol::{account::Account, dag::Cid, feed::model::Item};
 use super::public::{FindError, Found};
 use crate::{
     home::Home,
-    site::{
+    publishing::site::{
         ABSOLUTE, BaseUrl, KeptExport,
         podcast::{self, COVERS, Channel, Cover},
     },

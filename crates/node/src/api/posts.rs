@@ -8,13 +8,15 @@ use ourspace_store::Stage;
 
 use super::{daemon::Wake, node::Node};
 use crate::{
-    compose::{self, Draft, Edit, NamedMentions, Posted, ProfileEdit, Relation},
+    blog::website::{FEED, WebsiteSettings},
     foreign::{Network, outbox},
     home::HomeError,
-    publish::{PublishError, Published},
-    read::ReadError,
-    site::KeptExport,
-    website::{FEED, WebsiteSettings},
+    publishing::{
+        compose::{self, Draft, Edit, NamedMentions, Posted, ProfileEdit, Relation},
+        publish::{PublishError, Published},
+        site::KeptExport,
+    },
+    reading::read::ReadError,
 };
 
 /// A reaction that a user toggles.
@@ -38,7 +40,7 @@ pub enum ReactionError {
 }
 
 impl Node {
-    /// Publishes a public post, with the media that an [`Attacher`](crate::attach::Attacher) staged. An
+    /// Publishes a public post, with the media that an [`Attacher`](crate::publishing::attach::Attacher) staged. An
     /// `@name` in its text mentions the name's account; one that leads nowhere stays plain text.
     ///
     /// # Errors
@@ -109,7 +111,7 @@ impl Node {
             .private()?
             .is_private((self.account(), id))?
         {
-            return self.published(Ok(crate::friends::posts::edit(
+            return self.published(Ok(crate::people::friends::posts::edit(
                 self.home(),
                 self.now(),
                 id,

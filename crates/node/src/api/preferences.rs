@@ -18,15 +18,17 @@ use serde::{Deserialize, Serialize};
 
 use super::{Node, Wake};
 use crate::{
-    device_trust::OwnDevices,
-    friends::{
+    identity::device_trust::OwnDevices,
+    people::friends::{
         FriendError,
         follows::AUTOMATIC,
         preferences::{self, Values},
     },
-    mailbox::DEMO_SETTING,
-    mirror::Purge,
-    webfeeds::{self, WebFeedOptions},
+    publishing::mailbox::DEMO_SETTING,
+    sync::{
+        mirror::Purge,
+        webfeeds::{self, WebFeedOptions},
+    },
 };
 
 /// The most blocks that are shared, and the most received versions that one round applies.

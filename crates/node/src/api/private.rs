@@ -16,9 +16,9 @@ use ourspace_store::{Cursor, Hit, KeptFile, Private, PrivateFile, PrivateItem, S
 
 use super::Snapshot;
 use crate::{
-    friends::{Audience, view},
-    notices::{self, Echo, Outline},
-    read::ReadError,
+    people::friends::{Audience, view},
+    reading::read::ReadError,
+    sync::notices::{self, Echo, Outline},
 };
 
 /// The most replies of a thread that are shown.
@@ -113,7 +113,7 @@ impl Snapshot<'_> {
     pub(super) fn is_private_vote(&self, like: PostId) -> Result<bool, StoreError> {
         Ok(self
             .private_item(like)?
-            .is_some_and(|row| row.item.more.contains_key(crate::polls::VOTE)))
+            .is_some_and(|row| row.item.more.contains_key(crate::publishing::polls::VOTE)))
     }
 
     pub(super) fn private_reactions(&self, post: PostId) -> Result<Echo, ReadError> {

@@ -4,13 +4,15 @@ use ourspace_store::Reader;
 
 use super::Node;
 use crate::{
-    backup::automatic,
-    device_trust::{self, DeviceApproval, OwnDevices},
-    health::ServiceState,
-    identity::{Identity, IdentityError},
-    phrases::are_pending,
-    recover, successors,
-    vault::{self, VaultState},
+    account::phrases::are_pending,
+    home::health::ServiceState,
+    identity::{
+        Identity, IdentityError,
+        device_trust::{self, DeviceApproval, OwnDevices},
+        recover, successors,
+        vault::{self, VaultState},
+    },
+    recovery::backup::automatic,
 };
 
 /// Something that puts the account at risk.

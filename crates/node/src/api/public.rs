@@ -26,10 +26,9 @@ use ourspace_store::{KeptFile, Place, Reader, StoreError};
 
 use crate::{
     home::{Home, HomeError},
-    mirror::Served,
-    network::Playing,
-    recover,
-    site::{BLOCKS, RECORD, RECORD_JSON, SUCCESSION, record::record_json},
+    identity::recover,
+    publishing::site::{BLOCKS, RECORD, RECORD_JSON, SUCCESSION, record::record_json},
+    sync::{mirror::Served, network::Playing},
 };
 
 /// Path prefix for a block by CID (<https://specs.ipfs.tech/http-gateways/trustless-gateway/>).
@@ -112,9 +111,9 @@ pub enum Content {
     /// Downloaded while it is read.
     Playing(Box<Playing>),
     /// Encrypted, in the store.
-    Encrypted(KeptFile, crate::friends::Cipher),
+    Encrypted(KeptFile, crate::people::friends::Cipher),
     /// Encrypted, and downloaded while it is read.
-    EncryptedStream(Box<crate::friends::DecryptingStream>),
+    EncryptedStream(Box<crate::people::friends::DecryptingStream>),
 }
 
 /// The rendered top-level files of the tree with this root.

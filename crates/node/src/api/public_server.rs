@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{Node, settings::PUBLIC_SERVER};
-use crate::website::WebsiteError;
+use crate::blog::website::WebsiteError;
 
 /// The state of the public web server.
 #[derive(Debug, Serialize, JsonSchema)]

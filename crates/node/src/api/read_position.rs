@@ -6,7 +6,10 @@ use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
 use serde::{Deserialize, Serialize};
 
 use super::{node::Node, snapshot::Snapshot};
-use crate::{follows::mark_read, notices, read::ReadError};
+use crate::{
+    reading::read::ReadError,
+    sync::{follows::mark_read, notices},
+};
 
 /// The setting with the [`ReadPosition`].
 const POSITION: &str = "web.read";

@@ -5,19 +5,21 @@ use ourspace_wallet::{Mnemonic, SecretKey};
 
 use super::{Node, Snapshot, Wake};
 use crate::{
-    backup::{BackupSchedule, ScheduleError, ScheduleOptions, automatic},
-    devices::{self, DevicesError},
-    friends::{FriendError, manage, own_state, session},
-    guardians::{self, GuardianError, Guardians, Release},
-    moves::{
-        self, MoveError, MoveView,
-        inherit::{self, Inherited},
+    account::devices::{self, DevicesError},
+    identity::vault::{self, VaultState},
+    people::friends::{FriendError, manage, own_state, session},
+    publishing::publish::PublishError,
+    reading::read::ReadError,
+    recovery::{
+        backup::{BackupSchedule, ScheduleError, ScheduleOptions, automatic},
+        guardians::{self, GuardianError, Guardians, Release},
+        moves::{
+            self, MoveError, MoveView,
+            inherit::{self, Inherited},
+        },
+        redate,
+        repair::{self, RepairError, Repaired},
     },
-    publish::PublishError,
-    read::ReadError,
-    redate,
-    repair::{self, RepairError, Repaired},
-    vault::{self, VaultState},
 };
 
 /// Each method fails with the error that it returns, and changes nothing then.

@@ -19,12 +19,14 @@ use serde::Serialize;
 
 use super::{Node, Snapshot, Subject};
 use crate::{
-    compose::{self, Draft, Relation},
-    friends::FriendError,
-    polls::{self, OptionView, Poll, PollError, PollView},
-    publish::{PublishError, publish},
-    read::{self, ReadError},
-    reply_policy,
+    people::friends::FriendError,
+    publishing::{
+        compose::{self, Draft, Relation},
+        polls::{self, OptionView, Poll, PollError, PollView},
+        publish::{PublishError, publish},
+        reply_policy,
+    },
+    reading::read::{self, ReadError},
 };
 
 /// The most responses to one post that are examined.

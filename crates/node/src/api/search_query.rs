@@ -3,7 +3,7 @@
 use ourspace_protocol::account::Account;
 
 use super::{Among, DisplayNameError, Snapshot, Who};
-use crate::{names::cache, read::ReadError};
+use crate::{payments::names::cache, reading::read::ReadError};
 
 const OPERATOR: &str = "from:";
 

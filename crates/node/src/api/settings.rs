@@ -12,7 +12,7 @@ use serde::{Serialize, de::DeserializeOwned};
 use super::snapshot::Snapshot;
 use crate::{
     home::{Home, HomeError},
-    read::ReadError,
+    reading::read::ReadError,
 };
 
 /// The key of a preference of type `T`.
@@ -33,7 +33,8 @@ pub const RESTORED: Setting<bool> = Setting("web.returned", PhantomData);
 /// Whether the user has read that Tox contacts learn each other's IP address.
 pub const TOX_EXPLAINED: Setting<bool> = Setting("messages.explained", PhantomData);
 /// The demo accounts that are followed.
-pub const DEMO_ACCOUNTS: Setting<Vec<Account>> = Setting(crate::mailbox::DEMO_SETTING, PhantomData);
+pub const DEMO_ACCOUNTS: Setting<Vec<Account>> =
+    Setting(crate::publishing::mailbox::DEMO_SETTING, PhantomData);
 
 /// The reading positions of Mastodon apps: an ID, a version and a time for each timeline.
 #[doc(hidden)]

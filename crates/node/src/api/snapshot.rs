@@ -16,11 +16,9 @@ use ourspace_store::{Bookmark, Cursor, Reader};
 
 use crate::{
     home::Home,
-    moderation::{block_lists, filter, filter::Filter},
-    notices,
-    notices::Echo,
-    read::ReadError,
-    replication_status,
+    people::moderation::{block_lists, filter, filter::Filter},
+    reading::read::ReadError,
+    sync::{notices, notices::Echo, replication_status},
 };
 
 /// One read transaction, as the user sees it. Lists leave out what is muted or on a subscribed

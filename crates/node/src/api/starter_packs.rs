@@ -6,11 +6,13 @@ use serde::Serialize;
 
 use super::{daemon::Wake, follows::FollowsError, node::Node, snapshot::Snapshot};
 use crate::{
-    follows,
-    preview::{Depth, PreviewError},
-    publish::PublishError,
-    read::{self, ReadError},
-    starter_pack::{self, MAX_MEMBERS, Member, StarterPack, TAG},
+    people::{
+        preview::{Depth, PreviewError},
+        starter_pack::{self, MAX_MEMBERS, Member, StarterPack, TAG},
+    },
+    publishing::publish::PublishError,
+    reading::read::{self, ReadError},
+    sync::follows,
 };
 
 /// A starter pack could not be shared or read.
@@ -117,7 +119,7 @@ impl Node {
         let wanted = self
             .snapshot()
             .and_then(|snapshot| snapshot.followable(accounts));
-        let wanted = wanted.map_err(crate::names::LookupError::from)?;
+        let wanted = wanted.map_err(crate::payments::names::LookupError::from)?;
         self.writable(|node| {
             Ok::<_, FollowsError>(follows::follow_all(node.home(), node.now(), &wanted)?)
         })?;

@@ -11,10 +11,12 @@ use super::{
     target::{FollowTarget, Who},
 };
 use crate::{
-    names::LookupError,
-    preview::{Depth, PreviewError, PreviewView},
-    read::{self, ReadError},
-    view::ItemView,
+    payments::names::LookupError,
+    people::preview::{Depth, PreviewError, PreviewView},
+    reading::{
+        read::{self, ReadError},
+        view::ItemView,
+    },
 };
 
 /// An account is popular if this many of the user's follows follow it.

@@ -11,7 +11,7 @@ use ourspace_protocol::{
     payment::{PaymentRequest, RequestError},
 };
 
-use crate::{contacts::Identifier, webfeeds::handles};
+use crate::{people::contacts::Identifier, sync::webfeeds::handles};
 
 /// The EIP-3770 prefixes of the built-in networks.
 const SHORT_NAMES: [(&str, u64); 4] = [("eth", 1), ("base", 8453), ("oeth", 10), ("arb1", 42161)];

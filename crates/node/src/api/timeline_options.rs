@@ -7,7 +7,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{Node, Snapshot};
-use crate::{compose::refusal, publish::PublishError, read::ReadError};
+use crate::{
+    publishing::{compose::refusal, publish::PublishError},
+    reading::read::ReadError,
+};
 
 const SETTING: &str = "timeline.options";
 const MAX_HASHTAGS: usize = 100;

@@ -8,9 +8,8 @@ use ourspace_store::{Cursor, Hit, Search, SearchCursor, Timeline};
 
 use super::{DisplayNameError, Reply, Snapshot, Subject, Thread};
 use crate::{
-    notices::{self, Branch, Outline, ThreadError},
-    read::ReadError,
-    view::ItemView,
+    reading::{read::ReadError, view::ItemView},
+    sync::notices::{self, Branch, Outline, ThreadError},
 };
 
 /// The most hidden posts that one page skips. A page that reaches it is short, but has a cursor.

@@ -10,9 +10,9 @@ use serde::{Deserialize, Serialize};
 
 use super::node::Node;
 use crate::{
-    apps::{self, AppGrant},
-    backup::TOKENS,
+    account::apps::{self, AppGrant},
     home::HomeError,
+    recovery::backup::TOKENS,
 };
 
 /// What a token allows.

@@ -4,10 +4,12 @@ use ourspace_protocol::seams::TorState;
 
 use super::{node::Node, snapshot::Snapshot};
 use crate::{
-    connectivity::Connectivity,
     home::TOR_ONLY,
-    read::ReadError,
-    tor::{self, TorError, TorView},
+    reading::read::ReadError,
+    sync::{
+        connectivity::Connectivity,
+        tor::{self, TorError, TorView},
+    },
 };
 
 impl Node {

@@ -12,13 +12,16 @@ use ourspace_store::CarrierState;
 use super::{Node, Wake};
 use crate::{
     account::signed_ahead,
-    backup::automatic,
-    device_trust,
-    friends::{FriendError, devices},
-    identity::{Identity, device_key_of},
+    identity::{
+        Identity, device_key_of, device_trust,
+        successors::{self, Claim},
+    },
     messages,
-    moves::{self, MoveError, inherit},
-    successors::{self, Claim},
+    people::friends::{FriendError, devices},
+    recovery::{
+        backup::automatic,
+        moves::{self, MoveError, inherit},
+    },
 };
 
 /// The minimum intervals between rounds.
@@ -187,7 +190,7 @@ impl Node {
     fn follow_moves(&self) -> Result<(), MoveError> {
         let (home, reader) = (self.home(), self.home().store().read()?);
         if successors::all(reader.private()?)?.is_empty()
-            && crate::recover::kept_in(&reader)?.is_none()
+            && crate::identity::recover::kept_in(&reader)?.is_none()
         {
             return Ok(());
         }

@@ -11,7 +11,10 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::Snapshot;
-use crate::{foreign::Network, read::ReadError, view::ItemView};
+use crate::{
+    foreign::Network,
+    reading::{read::ReadError, view::ItemView},
+};
 
 /// An item.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]

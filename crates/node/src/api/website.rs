@@ -20,15 +20,17 @@ use tokio_util::sync::CancellationToken;
 
 use super::{FindError, Found, Node, Snapshot};
 use crate::{
-    addresses::Network,
-    articles::Article,
-    home::Home,
-    phrases,
-    read::ReadError,
-    site::{self, ExportError},
-    website::{
-        self, FEED, Website, WebsiteChange, WebsiteError, WebsiteReport, WebsiteSettings, write,
+    account::phrases,
+    blog::{
+        articles::Article,
+        website::{
+            self, FEED, Website, WebsiteChange, WebsiteError, WebsiteReport, WebsiteSettings, write,
+        },
     },
+    home::Home,
+    publishing::site::{self, ExportError},
+    reading::read::ReadError,
+    sync::addresses::Network,
 };
 
 type Result<T, E = WebsiteError> = std::result::Result<T, E>;

@@ -12,7 +12,7 @@ use ourspace_store::{Private, StoreError};
 use serde::{Deserialize, Serialize};
 
 use super::error::{ForeignError, Result};
-use crate::services::{Offline, Online};
+use crate::sync::services::{Offline, Online};
 
 /// An account on another network. After a disconnect, only a Nostr key is kept of its secrets,
 /// because it may be the only copy.

@@ -13,8 +13,8 @@ use ourspace_protocol::{
 };
 
 use crate::{
-    import::remote::Sanitizer,
-    webfeeds::{CARD, Card},
+    publishing::import::remote::Sanitizer,
+    sync::webfeeds::{CARD, Card},
 };
 
 /// The folder of files that are downloaded on demand. Their names are hashes of their URLs.

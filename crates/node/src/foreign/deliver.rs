@@ -27,7 +27,7 @@ use super::{
     plan::{Destination, Part},
     text,
 };
-use crate::import::remote::Sanitizer;
+use crate::publishing::import::remote::Sanitizer;
 
 /// The delay after a failure is two seconds at first.
 const BACKOFF: Backoff = Backoff::from_millis(1_000, 300_000);

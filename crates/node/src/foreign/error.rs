@@ -4,8 +4,8 @@ use ourspace_protocol::{feed::state::StateError, foreign::Network, seams::social
 use ourspace_store::StoreError;
 
 use crate::{
-    home::HomeError, identity::IdentityError, publish::PublishError, read::ReadError,
-    services::Offline,
+    home::HomeError, identity::IdentityError, publishing::publish::PublishError,
+    reading::read::ReadError, sync::services::Offline,
 };
 
 pub(crate) type Result<T, E = ForeignError> = std::result::Result<T, E>;

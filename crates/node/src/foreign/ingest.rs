@@ -23,7 +23,7 @@ use super::{
     error::Result,
     people,
 };
-use crate::import::remote::Sanitizer;
+use crate::publishing::import::remote::Sanitizer;
 
 /// The most posts of a page, and the largest remote reference in bytes.
 const MAX_POSTS: usize = 600;

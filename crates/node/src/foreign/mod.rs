@@ -14,6 +14,8 @@ pub(crate) mod handle;
 pub(crate) mod ingest;
 pub(crate) mod outbox;
 pub(crate) mod people;
+#[doc(hidden)]
+pub mod plain_text;
 pub(crate) mod plan;
 pub(crate) mod poll;
 pub(crate) mod runtime;

@@ -22,7 +22,7 @@ use super::{
     ingest,
     plan::{Destination, Part},
 };
-use crate::{
+use crate::publishing::{
     compose::{self, Draft},
     publish::PublishError,
 };

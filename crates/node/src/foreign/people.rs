@@ -16,7 +16,7 @@ use super::{
     convert::{self, Files},
     error::Result,
 };
-use crate::{import::remote::Sanitizer, read::ReadError};
+use crate::{publishing::import::remote::Sanitizer, reading::read::ReadError};
 
 /// The item ID under which a person's avatar and follow notification are stored.
 pub(crate) const PROFILE: ItemId = ItemId(*b"\0\0\0profile");

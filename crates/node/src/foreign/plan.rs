@@ -11,7 +11,7 @@ use super::{
     error::{ForeignError, Result},
     text,
 };
-use crate::webfeeds::{CARD, Card};
+use crate::sync::webfeeds::{CARD, Card};
 
 /// The longest thread, and the longest one if the post has a public page to link to instead.
 const MAX_PARTS: usize = 25;

@@ -18,7 +18,7 @@ use super::{
     ingest::{self, Purpose},
     people,
 };
-use crate::import::remote::Sanitizer;
+use crate::publishing::import::remote::Sanitizer;
 
 /// The most pages that one poll reads back.
 const MAX_PAGES: usize = 5;

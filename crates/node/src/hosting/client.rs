@@ -14,7 +14,10 @@ use ourspace_store::{Delivery, MessageBody, Pending, Reader, StoreError, Writer}
 use serde::{Deserialize, Serialize};
 
 use super::{HostState, HostView, alerts};
-use crate::{follows::friends_and_contacts, home::Home, mailbox::DEMO_SETTING, messages::contacts};
+use crate::{
+    home::Home, messages::contacts, publishing::mailbox::DEMO_SETTING,
+    sync::follows::friends_and_contacts,
+};
 
 pub(crate) const MAX_HOSTS: usize = 4;
 const HOSTS: &str = "host.mirror/";
@@ -218,7 +221,7 @@ fn has_undelivered(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError
             }
         }
     }
-    Ok(crate::friends::outbox::has_unsent(private)?
+    Ok(crate::people::friends::outbox::has_unsent(private)?
         || private.has_unsent_entry()?
         || reader
             .notice_recipients()?

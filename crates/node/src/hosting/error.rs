@@ -3,7 +3,7 @@
 use ourspace_protocol::host::{InvalidCode, Refusal};
 use ourspace_store::StoreError;
 
-use crate::{HomeError, account::InitError, identity::IdentityError, read::ReadError};
+use crate::{HomeError, account::InitError, identity::IdentityError, reading::read::ReadError};
 
 /// An operation on a mirror or on phone alerts failed.
 #[derive(Debug, thiserror::Error)]

@@ -20,9 +20,11 @@ use super::{HostError, HostedUser, MirrorStatus, NodeAddresses, alerts::parse_to
 use crate::{
     account,
     home::{Home, MIRROR_ONLY, put_account},
-    mirror::{self, DiskProblem, Quotas},
-    read::ReadError,
-    tor,
+    reading::read::ReadError,
+    sync::{
+        mirror::{self, DiskProblem, Quotas},
+        tor,
+    },
 };
 
 /// A user's quota for their own media, in bytes.

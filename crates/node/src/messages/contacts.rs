@@ -15,9 +15,9 @@ use ourspace_store::{Contact, ContactState, Follow, Private, StoreError, Writer}
 
 use super::{MessageError, conversation};
 use crate::{
-    friends::{FriendState, roster::Roster},
     home::Home,
-    successors,
+    identity::successors,
+    people::friends::{FriendState, roster::Roster},
 };
 
 /// Starts the text of a request from an OurSpace device. Its signed Tox ID and a name follow.

@@ -5,7 +5,7 @@ use ourspace_media::MediaError;
 use ourspace_protocol::{account::Account, tox::ToxError};
 use ourspace_store::StoreError;
 
-use crate::{friends::FriendError, home::HomeError, read::ReadError};
+use crate::{home::HomeError, people::friends::FriendError, reading::read::ReadError};
 
 /// A message or a change to the contacts was refused. Nothing was stored.
 #[derive(Debug, thiserror::Error)]

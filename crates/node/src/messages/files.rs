@@ -18,7 +18,7 @@ use ourspace_store::{
 };
 
 use super::{ChatError, MessageError};
-use crate::{attach, home::Home};
+use crate::{home::Home, publishing::attach};
 
 const MAX_NAME: usize = 255;
 /// The longest extension that a shortened name keeps.

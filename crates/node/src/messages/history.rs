@@ -21,9 +21,11 @@ use super::{
     files,
 };
 use crate::{
-    attach::rng,
-    device_trust::{DeviceApproval, OwnDevices},
-    successors,
+    identity::{
+        device_trust::{DeviceApproval, OwnDevices},
+        successors,
+    },
+    publishing::attach::rng,
 };
 
 /// A date is only a place in the conversation, and is never changed. One that is further ahead of

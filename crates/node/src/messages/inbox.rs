@@ -12,7 +12,7 @@ use ourspace_protocol::carrier::Carrier;
 use ourspace_store::{CarrierState, Writer};
 
 use super::{MessageError, groups::exchange, history, readers::Here};
-use crate::{friends::prekeys::Prekeys, home::Home};
+use crate::{home::Home, people::friends::prekeys::Prekeys};
 
 /// The most carriers of one transaction.
 const BATCH: usize = 256;

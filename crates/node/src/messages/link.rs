@@ -28,7 +28,11 @@ use super::{
     messenger::{ChatStatus, ToxState, ToxStatus},
     outbox::Here,
 };
-use crate::{device_trust::OwnDevices, friends::FriendError, identity::Identity, read};
+use crate::{
+    identity::{Identity, device_trust::OwnDevices},
+    people::friends::FriendError,
+    reading::read,
+};
 
 /// The most unacknowledged messages on one connection. Relays drop larger bursts.
 const WINDOW: usize = 16;

@@ -17,8 +17,7 @@ use tokio::sync::watch;
 
 use super::call_client::{CallAction, CallClient, CallError, CallView, MediaRoute};
 use crate::{
-    changes::Watcher,
-    home::Home,
+    home::{Home, changes::Watcher},
     identity::{IdentityError, device_key_of},
 };
 
@@ -146,7 +145,7 @@ impl Messenger {
     }
 
     /// Wakes the service after commits, for ever. It needs this in a
-    /// [monitored](crate::changes::Changes::set_monitored) data directory.
+    /// [monitored](crate::home::changes::Changes::set_monitored) data directory.
     pub async fn forward_changes(&self, mut watcher: Watcher) {
         loop {
             watcher.wait().await;

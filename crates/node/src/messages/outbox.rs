@@ -22,10 +22,10 @@ use super::{
     groups::Group,
 };
 use crate::{
-    attach,
-    device_trust::{self, OwnDevices},
-    friends::{prekeys::Prekeys, session},
     home::Home,
+    identity::device_trust::{self, OwnDevices},
+    people::friends::{prekeys::Prekeys, session},
+    publishing::attach,
 };
 use plan::Plan;
 

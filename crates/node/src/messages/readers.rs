@@ -3,7 +3,7 @@
 use ourspace_protocol::{account::Account, time::Millis, tox::Peer};
 use ourspace_store::{Prekey, Private, StoreError};
 
-use crate::{device_trust::OwnDevices, successors};
+use crate::identity::{device_trust::OwnDevices, successors};
 
 /// This device, and the time.
 #[derive(Clone, Copy, Debug)]

@@ -24,9 +24,9 @@ use super::{
     history,
 };
 use crate::{
-    friends::{requests, session},
     home::Home,
-    mailbox,
+    people::friends::{requests, session},
+    publishing::mailbox,
 };
 
 /// The prefix of the settings that record each request.

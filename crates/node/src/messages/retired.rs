@@ -14,9 +14,9 @@ use ourspace_store::{Private, StoreError};
 
 use super::outbox::{REPLACE_TOX_ID, slots};
 use crate::{
-    device_trust,
-    friends::{FriendError, session},
     home::Home,
+    identity::device_trust,
+    people::friends::{FriendError, session},
 };
 
 /// How long recipients have to fetch the outbox of such a device.

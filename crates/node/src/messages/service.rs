@@ -27,7 +27,7 @@ use super::{
     uploads::Uploads,
     view,
 };
-use crate::{friends::FriendError, home::Home, identity::Identity};
+use crate::{home::Home, identity::Identity, people::friends::FriendError};
 
 /// The tick for a while after an input, and while a timer runs.
 const ACTIVE_TICK: Duration = Duration::from_secs(2);

@@ -19,9 +19,9 @@ use super::{
     view_details::{ConversationDetails, MessageExtras},
 };
 use crate::{
-    friends::devices,
-    read::{self, ReadError},
-    successors,
+    identity::successors,
+    people::friends::devices,
+    reading::read::{self, ReadError},
 };
 
 /// The setting that is true while the outbox cannot be published.

@@ -19,7 +19,7 @@ use super::{
     groups::{Group, view::ChatView},
     readers,
 };
-use crate::read::ReadError;
+use crate::reading::read::ReadError;
 
 /// The most characters of a quoted message.
 const QUOTE: usize = 200;

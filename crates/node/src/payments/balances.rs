@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{error::PayError, model::Asset};
-use crate::{chains::Chain, services::Online};
+use crate::{payments::chains::Chain, sync::services::Online};
 
 /// The account's balances, and how to pay it.
 #[derive(Clone, Debug, Serialize, JsonSchema)]

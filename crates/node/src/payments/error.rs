@@ -9,8 +9,10 @@ use ourspace_store::StoreError;
 use ourspace_wallet::elsewhere::ElsewhereError;
 
 use crate::{
-    chains::ChainsError, home::HomeError, item_ref::WhichError, names::LookupError,
-    read::ReadError, services::Offline, warning::Warning,
+    home::HomeError,
+    payments::{chains::ChainsError, names::LookupError, warning::Warning},
+    reading::{item_ref::WhichError, read::ReadError},
+    sync::services::Offline,
 };
 
 /// A payment cannot be prepared, sent or changed. No money has moved because of the failed call.

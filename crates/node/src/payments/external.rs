@@ -10,7 +10,7 @@ use super::{
     model::{Asset, Payment, Status, TipStatus},
     networks, track,
 };
-use crate::{chains::Chain, home::Home, services::Online};
+use crate::{home::Home, payments::chains::Chain, sync::services::Online};
 
 /// Notes that a browser wallet is about to be asked, or that it has declined. A wallet is asked
 /// only once at a time, so that two windows cannot both pay.

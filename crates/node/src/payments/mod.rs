@@ -8,11 +8,13 @@
 //! Money goes to the account's own address. No part of a feed can name another recipient.
 
 pub(crate) mod balances;
+pub mod chains;
 pub(crate) mod claim;
 mod error;
 pub(crate) mod external;
 pub(crate) mod ledger;
 mod model;
+pub mod names;
 mod networks;
 pub(crate) mod quote;
 pub(crate) mod replace;
@@ -20,6 +22,7 @@ pub(crate) mod send;
 pub(crate) mod tips;
 pub(crate) mod track;
 pub(crate) mod view;
+pub mod warning;
 
 pub use balances::{Balance, ChainBalances, Wallet};
 pub use error::PayError;

@@ -14,7 +14,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::error::PayError;
-use crate::{
+use crate::payments::{
     chains::{Chain, NATIVE_DECIMALS},
     warning::Warning,
 };

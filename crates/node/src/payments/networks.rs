@@ -13,13 +13,15 @@ use super::{
     model::{Asset, Payment},
 };
 use crate::{
-    chains::{self, Chain, ETHEREUM},
-    names::{
-        LookupError, Source, cache, check,
-        sources::{self, Lookup},
+    payments::{
+        chains::{self, Chain, ETHEREUM},
+        names::{
+            LookupError, Source, cache, check,
+            sources::{self, Lookup},
+        },
+        warning::Warning,
     },
-    services::Online,
-    warning::Warning,
+    sync::services::Online,
 };
 
 /// The address that a name has on a network, with a warning if ENS has none for that network.

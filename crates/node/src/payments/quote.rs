@@ -16,13 +16,17 @@ use super::{
     networks, track,
 };
 use crate::{
-    chains::{self, Chain, ChainsError, NATIVE_DECIMALS},
-    item_ref,
-    names::cache,
-    read::{self, ReadError},
-    services::Online,
-    successors,
-    warning::Warning,
+    identity::successors,
+    payments::{
+        chains::{self, Chain, ChainsError, NATIVE_DECIMALS},
+        names::cache,
+        warning::Warning,
+    },
+    reading::{
+        item_ref,
+        read::{self, ReadError},
+    },
+    sync::services::Online,
 };
 
 /// Fees above 0.01 of the native currency need explicit acceptance.

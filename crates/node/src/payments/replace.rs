@@ -12,7 +12,7 @@ use super::{
     model::{Attempts, Payment},
     quote, track,
 };
-use crate::services::Online;
+use crate::sync::services::Online;
 
 /// The most transactions of one payment.
 const MAX_ATTEMPTS: usize = 16;

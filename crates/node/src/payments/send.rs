@@ -9,7 +9,7 @@ use super::{
     model::{Payment, Progress, Status},
     quote, track,
 };
-use crate::{names::cache, services::Online};
+use crate::{payments::names::cache, sync::services::Online};
 
 /// How long a fee can be confirmed after it was quoted: ten minutes.
 const QUOTE_LIFETIME: Millis = 600_000;

@@ -20,7 +20,9 @@ use super::{
     error::PayError,
     model::{Asset, DAY, Status},
 };
-use crate::{chains::Chain, home::Home, mailbox::ItemReader, services::Online};
+use crate::{
+    home::Home, payments::chains::Chain, publishing::mailbox::ItemReader, sync::services::Online,
+};
 
 const TIPS: &str = "tip/";
 /// The arrival time of the last notice that was searched.
@@ -185,7 +187,7 @@ pub(crate) fn add_payment(
         next_check: 0,
     };
     if writer.setting::<Received>(&payment.key())?.is_none()
-        && writer.setting(crate::chains::USED)? != Some(true)
+        && writer.setting(crate::payments::chains::USED)? != Some(true)
     {
         notify(writer, own, &payment, date)?;
     }

@@ -1,6 +1,6 @@
 //! Follows a sent payment until it is in a block, and then announces its tip.
 
-use crate::successors;
+use crate::identity::successors;
 use ourspace_protocol::{
     feed::model::Target,
     payment::{Tip, TxHash},
@@ -14,9 +14,9 @@ use super::{
     model::{DAY, Payment, Status, TipStatus},
 };
 use crate::{
-    chains::{self, Chain},
-    compose::{self, Draft, Relation},
-    services::Online,
+    payments::chains::{self, Chain},
+    publishing::compose::{self, Draft, Relation},
+    sync::services::Online,
 };
 
 /// For so long after a broadcast, an endpoint that denies the transaction may just be lagging.

@@ -18,9 +18,11 @@ use super::{
     tips::{self, Received},
 };
 use crate::{
-    chains::{self, Chain, NATIVE_DECIMALS},
-    read::{self, ReadError},
-    warning::Warning,
+    payments::{
+        chains::{self, Chain, NATIVE_DECIMALS},
+        warning::Warning,
+    },
+    reading::read::{self, ReadError},
 };
 
 /// A payment or a received tip.

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, fs, ops::ControlFlow, path::Path, time::SystemTime};
 
-use ourspace_node::{
+use ourspace_node::publishing::{
     publish::publish_with,
     site::{Exported, export},
     verify::{self, Report, State},

@@ -1,6 +1,6 @@
 //! Fixture: a follower of the `filled` feed, and its stored files.
 
-use ourspace_node::follows::{AccountOptions, follow};
+use ourspace_node::sync::follows::{AccountOptions, follow};
 use ourspace_protocol::dag::Cid;
 use ourspace_testkit::signing::NOW;
 

@@ -11,7 +11,7 @@ use std::{
 use futures::executor::block_on;
 use ourspace_node::{
     Home,
-    mirror::{
+    sync::mirror::{
         Applied, Fetched, MediaDone, MirrorError, Quotas, Served, Taken, apply, fetch, media, take,
         wanted,
     },

@@ -11,10 +11,10 @@ use std::{
 use futures::executor::block_on;
 use ourspace_node::{
     api::{Daemon, Node},
-    compose::{Draft, Edit, ProfileEdit, Relation},
-    friends::{Decryptor, FriendError, FriendState},
     home::Home,
-    mirror::{Quotas, merge, wanted},
+    people::friends::{Decryptor, FriendError, FriendState},
+    publishing::compose::{Draft, Edit, ProfileEdit, Relation},
+    sync::mirror::{Quotas, merge, wanted},
 };
 use ourspace_protocol::{
     account::Account,

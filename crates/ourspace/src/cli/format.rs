@@ -9,7 +9,7 @@ use jiff::{Timestamp, tz::TimeZone};
 use ourspace_node::{
     Home,
     api::{PostDetails, PostView},
-    view::AttachmentView,
+    reading::view::AttachmentView,
 };
 use ourspace_protocol::{account::Account, feed::clean::push_size};
 

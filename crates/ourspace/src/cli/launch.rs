@@ -12,7 +12,7 @@ use ourspace_daemon::{
     net::is_local_mode,
     setup_lock::{SetupLock, home_id},
 };
-use ourspace_node::{autostart::Autostart, running};
+use ourspace_node::home::{autostart::Autostart, running};
 use ourspace_platform::{fs::runtime_dir, process::detach};
 
 use crate::{cli::context::default_home, failure::Failure};

@@ -5,7 +5,7 @@
 use std::{fs::File, path::PathBuf};
 
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches, value_parser};
-use ourspace_node::attach::{self, Attacher};
+use ourspace_node::publishing::attach::{self, Attacher};
 use ourspace_protocol::feed::model::Attachment;
 
 use crate::{

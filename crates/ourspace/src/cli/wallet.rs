@@ -6,8 +6,7 @@
 use clap::Args;
 use ourspace_node::{
     Home,
-    account::{self, Origin},
-    devices::Consent,
+    account::{self, Origin, devices::Consent},
 };
 use ourspace_protocol::eip712::TypedData;
 use ourspace_wallet::{KeystoreError, SecretKey, keystore};

@@ -1,7 +1,7 @@
 //! Routes for phone access, logins, the password and the service. All need the admin scope.
 
 use axum::http::StatusCode;
-use ourspace_node::{access::AccessError, api::Node, autostart::Autostart};
+use ourspace_node::{account::access::AccessError, api::Node, home::autostart::Autostart};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use zeroize::Zeroizing;

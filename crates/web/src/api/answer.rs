@@ -11,7 +11,7 @@ use axum::{
 };
 use ourspace_node::{
     api::{FollowsError, ModerationError, TargetError},
-    names::LookupError,
+    payments::names::LookupError,
 };
 use ourspace_protocol::hash::sha256;
 use schemars::JsonSchema;
@@ -259,11 +259,11 @@ macro_rules! problems {
     )*};
 }
 
-problems!(failed: ourspace_node::HomeError, ourspace_node::read::ReadError,
-    ourspace_node::webfeeds::WebFeedError, std::io::Error);
-problems!(refused: ourspace_node::publish::PublishError, ourspace_node::attach::AttachError,
-    ourspace_node::follows::FollowError, ourspace_node::friends::FriendError,
-    ourspace_node::website::WebsiteError);
+problems!(failed: ourspace_node::HomeError, ourspace_node::reading::read::ReadError,
+    ourspace_node::sync::webfeeds::WebFeedError, std::io::Error);
+problems!(refused: ourspace_node::publishing::publish::PublishError, ourspace_node::publishing::attach::AttachError,
+    ourspace_node::sync::follows::FollowError, ourspace_node::people::friends::FriendError,
+    ourspace_node::blog::website::WebsiteError);
 
 impl From<ModerationError> for Problem {
     fn from(error: ModerationError) -> Self {
@@ -300,11 +300,11 @@ impl From<FollowsError> for Problem {
     }
 }
 
-impl From<ourspace_node::notices::ThreadError> for Problem {
-    fn from(error: ourspace_node::notices::ThreadError) -> Self {
+impl From<ourspace_node::sync::notices::ThreadError> for Problem {
+    fn from(error: ourspace_node::sync::notices::ThreadError) -> Self {
         match error {
-            ourspace_node::notices::ThreadError::Unknown(..) => Self::absent(),
-            ourspace_node::notices::ThreadError::Read(error) => Self::failed(error),
+            ourspace_node::sync::notices::ThreadError::Unknown(..) => Self::absent(),
+            ourspace_node::sync::notices::ThreadError::Read(error) => Self::failed(error),
         }
     }
 }

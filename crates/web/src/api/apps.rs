@@ -1,8 +1,8 @@
 //! Routes for tokens, apps and the Mastodon API. All need the admin scope.
 
 use ourspace_node::{
+    account::apps::AppError,
     api::{Scope, Scopes, Token},
-    apps::AppError,
 };
 use schemars::JsonSchema;
 use serde::Deserialize;

@@ -4,7 +4,7 @@ use axum::http::StatusCode;
 use data_encoding::BASE64;
 use ourspace_node::{
     api::Node,
-    contacts::{ContactError, Identifier, Region},
+    people::contacts::{ContactError, Identifier, Region},
 };
 use schemars::JsonSchema;
 use serde::Deserialize;

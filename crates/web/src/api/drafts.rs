@@ -2,7 +2,7 @@
 
 use ourspace_node::{
     api::Node,
-    articles::{ArticleError, Content},
+    blog::articles::{ArticleError, Content},
 };
 use ourspace_protocol::time::{Millis, parse_rfc3339};
 use schemars::JsonSchema;

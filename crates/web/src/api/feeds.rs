@@ -1,6 +1,6 @@
 //! Routes for custom feeds and the timelines of lists.
 
-use ourspace_node::feeds::FeedError;
+use ourspace_node::people::feeds::FeedError;
 use ourspace_protocol::feed::model::Target;
 use schemars::JsonSchema;
 use serde::Deserialize;

@@ -1,6 +1,6 @@
 //! Routes for friends and audiences. All of them need a token with the friends scope.
 
-use ourspace_node::friends::GroupEdit;
+use ourspace_node::people::friends::GroupEdit;
 use ourspace_protocol::account::Account;
 use schemars::JsonSchema;
 use serde::Deserialize;

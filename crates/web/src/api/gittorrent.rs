@@ -1,6 +1,6 @@
 //! Routes for GitTorrent, and for a feed's addresses.
 
-use ourspace_node::gittorrent::GitTorrentError;
+use ourspace_node::sync::gittorrent::GitTorrentError;
 use ourspace_protocol::{account::Account, feed::model::ItemId};
 use schemars::JsonSchema;
 use serde::Deserialize;

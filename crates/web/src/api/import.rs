@@ -1,6 +1,6 @@
 //! The route that imports a feed, an archive or a list of subscriptions.
 
-use ourspace_node::import::{Choices, Options, Source};
+use ourspace_node::publishing::import::{Choices, Options, Source};
 use schemars::JsonSchema;
 use serde::Deserialize;
 

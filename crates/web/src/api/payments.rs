@@ -4,9 +4,8 @@
 //! confirms it in the app or in a wallet. A program that could edit tokens or endpoints could make
 //! that confirmation misleading.
 
-use ourspace_node::{
-    chains::Chain,
-    payments::{PayError, PayRequest, Payment, PaymentView, RequestView, Status},
+use ourspace_node::payments::{
+    PayError, PayRequest, Payment, PaymentView, RequestView, Status, chains::Chain,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use ourspace_node::mirror::Purge;
+use ourspace_node::sync::mirror::Purge;
 use ourspace_protocol::account::Account;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

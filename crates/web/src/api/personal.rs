@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use ourspace_node::{
     Home,
+    account::devices,
     api::{Lists, MuteRule, Muted},
-    attach::Attacher,
-    compose::ProfileEdit,
-    connectivity::Connectivity,
-    devices, read,
+    publishing::{attach::Attacher, compose::ProfileEdit},
+    reading::read,
+    sync::connectivity::Connectivity,
 };
 use ourspace_protocol::{
     account::Account,
@@ -204,7 +204,7 @@ pub(super) fn mutes(call: &ApiCall) -> Result<Answer, Problem> {
 pub(super) fn mute(call: &ApiCall) -> Result<Answer, Problem> {
     let form = call.object::<MuteRule>()?;
     let until = form.until.as_deref().map(|text| {
-        let at = ourspace_node::import::parse_date(text);
+        let at = ourspace_node::publishing::import::parse_date(text);
         at.ok_or_else(|| Problem::unreadable("`until` must be an RFC 3339 timestamp"))
     });
     let (muted, until) = (target(&form)?, until.transpose()?);

@@ -2,7 +2,8 @@
 
 use ourspace_node::{
     api::{AccountQuery, Cursor, PostDetails, SearchCursor, Snapshot, Timeline},
-    follows as following, read, webfeeds,
+    reading::read,
+    sync::{follows as following, webfeeds},
 };
 use ourspace_protocol::{
     account::Account,

@@ -2,7 +2,11 @@
 
 use std::path::PathBuf;
 
-use ourspace_node::{backup::ScheduleOptions, devices, import::parse_date, repair::Repaired};
+use ourspace_node::{
+    account::devices,
+    publishing::import::parse_date,
+    recovery::{backup::ScheduleOptions, repair::Repaired},
+};
 use ourspace_protocol::account::Account;
 use ourspace_wallet::Mnemonic;
 use schemars::JsonSchema;
@@ -328,7 +332,7 @@ fn schedule(call: &ApiCall) -> Result<Answer, Problem> {
     ) = (node(call)?, call.object()?);
     let mut options = ScheduleOptions::new(folder);
     (options.keep, options.media) = (keep.unwrap_or(options.keep), media.unwrap_or(options.media));
-    if call.session.browser.channel != ourspace_node::access::Channel::Loopback {
+    if call.session.browser.channel != ourspace_node::account::access::Channel::Loopback {
         return Err(Problem::forbidden(
             "choose the backup folder on the computer that runs OurSpace",
         ));

@@ -1,10 +1,18 @@
 //! The names of the API's schemas, and the types that they are generated from.
 
 use ourspace_node::{
-    access, addresses, api, apps, articles, autostart, backup, chains, connectivity, contacts,
-    devices, discovery, feeds, foreign, friends, gittorrent, guardians, health, hosting, messages,
-    mirror, moves, names, payments, preview, repair, site, starter_pack, tor, view, warning,
-    website,
+    account::{access, apps, devices},
+    api,
+    blog::{articles, website},
+    foreign,
+    home::{autostart, health},
+    hosting, messages,
+    payments::{self, chains, names, warning},
+    people::{contacts, feeds, friends, preview, starter_pack},
+    publishing::site,
+    reading::view,
+    recovery::{backup, guardians, moves, repair},
+    sync::{addresses, connectivity, discovery, gittorrent, mirror, tor},
 };
 use ourspace_protocol::{
     account::Account,

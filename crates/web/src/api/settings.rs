@@ -1,6 +1,6 @@
 //! Routes for preferences and storage.
 
-use ourspace_node::mirror::mirrors;
+use ourspace_node::sync::mirror::mirrors;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -3,7 +3,7 @@
 use axum::http::StatusCode;
 use ourspace_node::{
     api::{LookError, PackError},
-    starter_pack::StarterPack,
+    people::starter_pack::StarterPack,
 };
 use ourspace_protocol::account::Account;
 use schemars::JsonSchema;

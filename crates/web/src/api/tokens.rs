@@ -7,7 +7,7 @@ use axum::http::{
 };
 use ourspace_node::{
     HomeError,
-    access::Channel,
+    account::access::Channel,
     api::{Scope, Token},
 };
 

@@ -1,6 +1,6 @@
 //! Routes for Tor.
 
-use ourspace_node::tor::TorError;
+use ourspace_node::sync::tor::TorError;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use tokio::runtime::Handle;

@@ -16,7 +16,7 @@ use axum::{
     response::{IntoResponse as _, Response},
     routing::{head, post},
 };
-use ourspace_node::attach::{self, HEAD};
+use ourspace_node::publishing::attach::{self, HEAD};
 use serde_json::{Value, json};
 
 use super::{ROOT, answer::Problem};

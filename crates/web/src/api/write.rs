@@ -6,12 +6,14 @@ use data_encoding::BASE64;
 use ourspace_node::{
     Home,
     api::{Composer, FollowTarget, FollowsError, PostDetails},
-    attach::Attacher,
-    compose::{self, Edit, Key, Relation},
     foreign::Network,
-    polls::Poll,
-    reply_policy::ReplyPolicy,
-    warning::Warning,
+    payments::warning::Warning,
+    publishing::{
+        attach::Attacher,
+        compose::{self, Edit, Key, Relation},
+        polls::Poll,
+        reply_policy::ReplyPolicy,
+    },
 };
 use ourspace_protocol::{
     account::Account,

@@ -6,7 +6,7 @@
 use std::net::SocketAddr;
 
 use axum::http::{header::HOST, request::Parts};
-use ourspace_node::access::Channel;
+use ourspace_node::account::access::Channel;
 use ourspace_protocol::onion::Onion;
 
 /// The default HTTP port.

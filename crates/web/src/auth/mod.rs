@@ -19,7 +19,7 @@ use axum::http::{
 };
 
 use ourspace_node::{
-    access::{self, Browser, Channel, LOGIN_LIFETIME},
+    account::access::{self, Browser, Channel, LOGIN_LIFETIME},
     api::Node,
 };
 

@@ -8,7 +8,7 @@ use axum::{
 };
 use ourspace_node::{
     api::{FollowOptions, FollowTarget, Muted, Node, Reaction},
-    mirror::Purge,
+    sync::mirror::Purge,
 };
 use ourspace_protocol::{
     account::Account,

@@ -9,8 +9,8 @@ use axum::{
     routing::{get, post},
 };
 use ourspace_node::{
+    account::apps::{AppError, ServerView},
     api::{Scope, Scopes, Token},
-    apps::{AppError, ServerView},
 };
 use ourspace_protocol::time::Millis;
 use serde::Deserialize;

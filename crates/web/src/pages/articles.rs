@@ -10,7 +10,7 @@ use axum::{
     response::{IntoResponse as _, Response},
     routing::{get, post},
 };
-use ourspace_node::articles::{ArticleDraft, Content};
+use ourspace_node::blog::articles::{ArticleDraft, Content};
 use ourspace_protocol::{feed::model::ItemId, time::parse_rfc3339};
 use serde_json::json;
 

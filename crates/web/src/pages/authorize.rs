@@ -11,8 +11,8 @@ use axum::{
     routing::get,
 };
 use ourspace_node::{
+    account::apps::{Authorization, Consent, Outcome},
     api::Node,
-    apps::{Authorization, Consent, Outcome},
 };
 use serde::Deserialize;
 

@@ -10,8 +10,8 @@ use axum::{
 };
 use futures::stream;
 use ourspace_node::{
-    access::Channel,
-    backup::{self, Options},
+    account::access::Channel,
+    recovery::backup::{self, Options},
 };
 use ourspace_platform::fs::FileExt as _;
 use serde::Deserialize;

@@ -17,11 +17,14 @@ use axum::{
 use ourspace_media::PICTURE_BYTES;
 use ourspace_node::{
     Home, HomeError,
-    account::{self, InitError, Unfinished},
+    account::{self, InitError, Unfinished, phrases},
     api::settings::RESTORED,
-    attach::{AttachError, Attacher, decodable},
-    compose::{ProfileEdit, edit_profile},
-    phrases, recover, tor,
+    identity::recover,
+    publishing::{
+        attach::{AttachError, Attacher, decodable},
+        compose::{ProfileEdit, edit_profile},
+    },
+    sync::tor,
 };
 use ourspace_protocol::{
     account::Account, grant::Grant, succession::SignedSuccession, time::Millis,

@@ -2,7 +2,7 @@
 
 use askama::Template;
 use axum::{Form, response::Response};
-use ourspace_node::chains::{Chain, ChainEdit, ChainsError};
+use ourspace_node::payments::chains::{Chain, ChainEdit, ChainsError};
 use serde::Deserialize;
 
 use super::request::{PageRequest, Shell, go, html};

@@ -11,11 +11,13 @@ use axum::{
 };
 use ourspace_node::{
     Home,
-    attach::Attacher,
-    compose::{self, Draft, Key, Relation},
     foreign::Network,
-    polls::Poll,
-    webfeeds::{CARD, Card, Linked},
+    publishing::{
+        attach::Attacher,
+        compose::{self, Draft, Key, Relation},
+        polls::Poll,
+    },
+    sync::webfeeds::{CARD, Card, Linked},
 };
 use ourspace_protocol::{
     feed::model::{Attachment, Labels, Target},
@@ -31,7 +33,7 @@ use super::{
 };
 use crate::{i18n::Locale, uploads::Upload, view::Post};
 
-use ourspace_node::friends::FriendError;
+use ourspace_node::people::friends::FriendError;
 
 /// The post to reply to or quote, as `ACCOUNT/ID`.
 #[derive(Debug, Deserialize)]

@@ -9,7 +9,7 @@ use axum::{
     response::Response,
     routing::{get, post},
 };
-use ourspace_node::contacts::{
+use ourspace_node::people::contacts::{
     ContactError, ContactMatch, ContactStatus, ContactView, FileError, IdentifierError,
     ImportReport, MAX_FILE_BYTES, Region,
 };

@@ -6,7 +6,7 @@ use axum::{Form, extract::Query, response::Response};
 use ourspace_media::Qr;
 use ourspace_node::{
     Home,
-    devices::{self, Consent, DeviceApproval, DeviceState, DeviceView, Keep},
+    account::devices::{self, Consent, DeviceApproval, DeviceState, DeviceView, Keep},
 };
 use ourspace_protocol::{
     account::Account, eip712::TypedData, grant::SignedGrant, time::Millis, verify::Verified,

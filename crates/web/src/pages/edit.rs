@@ -8,7 +8,10 @@ use axum::{
     extract::Path,
     response::{IntoResponse as _, Response},
 };
-use ourspace_node::{articles::Article, compose::Edit, polls};
+use ourspace_node::{
+    blog::articles::Article,
+    publishing::{compose::Edit, polls},
+};
 use ourspace_protocol::{
     feed::model::{Item, ItemId},
     time::{Millis, rfc3339},

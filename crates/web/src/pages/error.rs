@@ -7,28 +7,25 @@ use axum::http::StatusCode;
 use ourspace_media::MediaError;
 use ourspace_node::{
     HomeError,
-    access::AccessError,
+    account::{access::AccessError, devices::DevicesError},
     api::{FollowsError, ModerationError, ReactionError, TargetError, VoteError},
-    articles::ArticleError,
-    attach::AttachError,
-    backup::BackupError,
-    devices::DevicesError,
-    follows::FollowError,
+    blog::articles::ArticleError,
     hosting::HostError,
-    import::ImportError,
-    mirror::MirrorError,
-    notices::ThreadError,
-    polls::PollError,
-    publish::PublishError,
-    read::ReadError,
-    webfeeds::WebFeedError,
+    publishing::{
+        attach::AttachError, import::ImportError, polls::PollError, publish::PublishError,
+    },
+    reading::read::ReadError,
+    recovery::backup::BackupError,
+    sync::{
+        follows::FollowError, mirror::MirrorError, notices::ThreadError, webfeeds::WebFeedError,
+    },
 };
 use ourspace_protocol::{account::AccountError, host, verify::Refusal};
 use ourspace_wallet::{KeystoreError, backup::BackupError as SealError, join::JoinError};
 
 use crate::{i18n::Locale, site::FindError, uploads::UploadError};
 
-use ourspace_node::friends::FriendError;
+use ourspace_node::people::friends::FriendError;
 
 /// An error from rendering a page or handling a form, with its HTTP status and message.
 #[derive(Debug)]
@@ -143,7 +140,7 @@ macro_rules! refusals {
 
 failures!(HomeError, ReadError, FindError, std::io::Error);
 refusals!(
-    ourspace_node::website::WebsiteError,
+    ourspace_node::blog::website::WebsiteError,
     FollowError,
     MirrorError
 );

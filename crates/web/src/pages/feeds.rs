@@ -9,7 +9,7 @@ use axum::{
     response::Response,
     routing::{get, post},
 };
-use ourspace_node::feeds::{FeedChange, FeedError, Rule};
+use ourspace_node::people::feeds::{FeedChange, FeedError, Rule};
 use serde::Deserialize;
 
 use super::{

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use askama::Template;
 use axum::{Form, response::Response};
-use ourspace_node::friends::{
+use ourspace_node::people::friends::{
     AudienceView, FriendState, FriendStats, FriendView, GroupEdit, UnreadablePost,
 };
 use ourspace_protocol::account::Account;

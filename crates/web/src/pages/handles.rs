@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use axum::{Form, response::Response};
-use ourspace_node::{compose::ProfileEdit, warning::Warning};
+use ourspace_node::{payments::warning::Warning, publishing::compose::ProfileEdit};
 use ourspace_protocol::{
     feed::model::{Payment, Profile},
     payment::handle::{SERVICES, Service},

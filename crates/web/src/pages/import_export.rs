@@ -10,7 +10,7 @@ use axum::{
     http::header::REFRESH,
     response::{IntoResponse as _, Response},
 };
-use ourspace_node::{
+use ourspace_node::publishing::{
     import::{Choices, Options, Progress, Source},
     site::{self, Category, KeptExport, Show, Step},
 };

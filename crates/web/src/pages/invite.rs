@@ -3,7 +3,7 @@
 use askama::Template;
 use axum::{extract::Query, response::Response};
 use ourspace_media::Qr;
-use ourspace_node::connectivity::Invite;
+use ourspace_node::sync::connectivity::Invite;
 use ourspace_protocol::feed::model::Target;
 
 use super::{

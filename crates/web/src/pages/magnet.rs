@@ -2,7 +2,7 @@
 
 use askama::Template;
 use axum::{Form, response::Response};
-use ourspace_node::gittorrent::{GitTorrentError, Magnet};
+use ourspace_node::sync::gittorrent::{GitTorrentError, Magnet};
 use ourspace_protocol::{account::Account, feed::model::ItemId};
 use serde::Deserialize;
 

@@ -187,7 +187,7 @@ pub(super) fn missed_calls(view: &View<'_>) -> Result<Vec<[String; 3]>, PageErro
 }
 
 fn age(view: &View<'_>, message: &MessageView) -> String {
-    let date = ourspace_node::import::parse_date(&message.date).unwrap_or(view.now);
+    let date = ourspace_node::publishing::import::parse_date(&message.date).unwrap_or(view.now);
     view.words.ago(date, view.now)
 }
 

@@ -2,7 +2,7 @@
 
 use askama::Template;
 use axum::{Form, response::Response};
-use ourspace_node::moves::{MoveError, MoveState, MoveView};
+use ourspace_node::recovery::moves::{MoveError, MoveState, MoveView};
 use ourspace_protocol::account::Account;
 use serde::Deserialize;
 
@@ -72,7 +72,7 @@ pub(super) async fn decide(request: PageRequest, Form(sent): Form<Decision>) -> 
                 "undo" | "trust" => node.undo_move(sent.account, sent.action == "trust")?,
                 "import" => {
                     let until = sent.until.and_then(|day| {
-                        ourspace_node::import::parse_date(&format!("{day}T23:59:59Z"))
+                        ourspace_node::publishing::import::parse_date(&format!("{day}T23:59:59Z"))
                     });
                     node.import_old_account(until)?;
                 }

@@ -2,7 +2,7 @@
 
 use askama::Template;
 use axum::{Form, extract::Query, response::Response};
-use ourspace_node::names::{NameCheck, Outcome, Source, Step};
+use ourspace_node::payments::names::{NameCheck, Outcome, Source, Step};
 use ourspace_protocol::name::{self, Name};
 use serde::Deserialize;
 

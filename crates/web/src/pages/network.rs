@@ -9,13 +9,15 @@ use askama::Template;
 use axum::{Form, response::Response};
 use ourspace_node::{
     api::{NetworkView, settings::PUBLIC_SERVER},
-    connectivity::Connectivity,
-    gittorrent::{self, GitTorrentView},
-    mirror,
-    network::{NEWS, TOR, Transfer},
-    notices,
-    tor::TorView,
-    website::WebsiteChange,
+    blog::website::WebsiteChange,
+    sync::{
+        connectivity::Connectivity,
+        gittorrent::{self, GitTorrentView},
+        mirror,
+        network::{NEWS, TOR, Transfer},
+        notices,
+        tor::TorView,
+    },
 };
 use ourspace_protocol::account::Account;
 use serde::Deserialize;

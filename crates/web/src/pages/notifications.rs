@@ -2,7 +2,7 @@
 
 use askama::Template;
 use axum::response::{IntoResponse as _, Response};
-use ourspace_node::{api::Notification, friends::FriendState, payments::Status};
+use ourspace_node::{api::Notification, payments::Status, people::friends::FriendState};
 use ourspace_protocol::{account::Account, feed::model::Target, time::parse_rfc3339};
 
 use super::{

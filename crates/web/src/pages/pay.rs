@@ -2,10 +2,7 @@
 
 use askama::Template;
 use axum::{Form, extract::Query, response::Response};
-use ourspace_node::{
-    chains::Chain,
-    payments::{PayError, PayRequest, Status},
-};
+use ourspace_node::payments::{PayError, PayRequest, Status, chains::Chain};
 use ourspace_protocol::{feed::model::ItemId, payment::Units};
 use serde::Deserialize;
 

@@ -9,9 +9,8 @@ use axum::{
     response::Response,
 };
 use ourspace_media::Qr;
-use ourspace_node::{
-    chains,
-    payments::{Approval, Asset, PayError, Payment, PaymentView, Replacement, Status, TipStatus},
+use ourspace_node::payments::{
+    Approval, Asset, PayError, Payment, PaymentView, Replacement, Status, TipStatus, chains,
 };
 use ourspace_protocol::{
     payment::{Tip, TxHash, Units},

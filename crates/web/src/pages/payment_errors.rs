@@ -1,6 +1,9 @@
 //! Translates the errors of payments and names. Details that come from an endpoint stay in English.
 
-use ourspace_node::{api::ClaimError, chains::ChainsError, names::LookupError, payments::PayError};
+use ourspace_node::{
+    api::ClaimError,
+    payments::{PayError, chains::ChainsError, names::LookupError},
+};
 use ourspace_protocol::{name::NameError, seams::ChainError};
 
 use super::error::PageError;

@@ -9,7 +9,7 @@ use axum::{
 use ourspace_media::Qr;
 use ourspace_node::{
     api::{FollowOptions, FollowTarget, LookError, SuggestionGroup, TargetError},
-    starter_pack::StarterPack,
+    people::starter_pack::StarterPack,
 };
 use ourspace_protocol::{account::Account, feed::model::Target};
 use serde::Deserialize;

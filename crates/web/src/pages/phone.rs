@@ -4,7 +4,7 @@ use askama::Template;
 use axum::{Extension, Form, response::Response};
 use ourspace_media::Qr;
 use ourspace_node::{
-    access::{AccessError, Channel, Endpoint, PhoneView},
+    account::access::{AccessError, Channel, Endpoint, PhoneView},
     hosting::{AlertsView, HostError},
 };
 use ourspace_protocol::time::{Millis, parse_rfc3339};

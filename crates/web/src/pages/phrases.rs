@@ -11,7 +11,7 @@ use axum::{
     response::{IntoResponse as _, Response},
     routing::get,
 };
-use ourspace_node::phrases::Phrases;
+use ourspace_node::account::phrases::Phrases;
 use ourspace_wallet::Mnemonic;
 
 use super::{

@@ -9,7 +9,7 @@ use axum::{
     http::header::{CACHE_CONTROL, CONTENT_TYPE},
     response::{IntoResponse as _, Response},
 };
-use ourspace_node::preview::{Depth, PreviewError};
+use ourspace_node::people::preview::{Depth, PreviewError};
 use ourspace_protocol::{
     account::Account,
     feed::model::{Item, ItemId},

@@ -6,8 +6,8 @@ use axum::{
     response::Response,
 };
 use ourspace_node::{
-    addresses::{FeedAddress, Network},
     api::{AccountQuery, Follow, Subject, Who},
+    sync::addresses::{FeedAddress, Network},
 };
 use ourspace_protocol::{
     account::Account,
@@ -31,7 +31,7 @@ use crate::{
     view::{Person, Post, View, warning_text},
 };
 
-use ourspace_node::friends::FriendState;
+use ourspace_node::people::friends::FriendState;
 
 /// Posts per page.
 const POSTS: usize = 20;

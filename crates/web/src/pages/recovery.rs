@@ -9,12 +9,14 @@ use axum::{
     routing::{get, post},
 };
 use ourspace_node::{
-    access::Channel,
+    account::access::Channel,
     api::VaultState,
-    backup::{BackupSchedule, ScheduleError, ScheduleOptions},
-    friends::FriendState,
-    guardians::{GuardianError, Guardians, Release},
-    repair::Repaired,
+    people::friends::FriendState,
+    recovery::{
+        backup::{BackupSchedule, ScheduleError, ScheduleOptions},
+        guardians::{GuardianError, Guardians, Release},
+        repair::Repaired,
+    },
 };
 use ourspace_protocol::account::Account;
 use ourspace_wallet::Mnemonic;

@@ -19,15 +19,14 @@ use axum::{
 };
 use ourspace_node::{
     Home,
-    access::Channel,
+    account::access::Channel,
     api::{
         Node, Snapshot,
         settings::{LANGUAGE, THEME},
     },
-    attach::MediaWarning,
-    discovery::Discovery,
     foreign::Network,
-    mirror::DiskProblem,
+    publishing::attach::MediaWarning,
+    sync::{discovery::Discovery, mirror::DiskProblem},
 };
 use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
 use ourspace_wallet::SecretKey;

@@ -15,11 +15,13 @@ use axum::{
 };
 use ourspace_media::Qr;
 use ourspace_node::{
-    account, backup,
-    devices::{self, DevicesError},
-    guardians,
-    import::parse_date,
-    recover,
+    account::{
+        self,
+        devices::{self, DevicesError},
+    },
+    identity::recover,
+    publishing::import::parse_date,
+    recovery::{backup, guardians},
 };
 use ourspace_protocol::time::Millis;
 use ourspace_wallet::{Mnemonic, fingerprint::fingerprint, keystore, mnemonic::Length};

@@ -8,7 +8,7 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use ourspace_media::{PICTURE_BYTES, read_code};
-use ourspace_node::{api::FollowOptions, attach::decodable};
+use ourspace_node::{api::FollowOptions, publishing::attach::decodable};
 
 use super::{devices, error::PageError, request::PageRequest, upload::Form};
 

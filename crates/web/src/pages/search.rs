@@ -6,7 +6,7 @@ use askama::Template;
 use axum::{Form, extract::Query, response::Response};
 use ourspace_node::{
     api::{DisplayNameError, SearchCursor},
-    compose::leading_tag,
+    publishing::compose::leading_tag,
 };
 use ourspace_protocol::{account::Account, feed::model::Target};
 use serde::Deserialize;

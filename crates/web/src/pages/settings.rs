@@ -14,10 +14,10 @@ use ourspace_node::{
         Muted,
         settings::{HIDDEN_NOTIFICATIONS, LANGUAGE, NOTIFICATION_REASONS, THEME},
     },
-    attach::Attacher,
-    autostart::ServiceView,
-    compose::ProfileEdit,
-    mirror, status,
+    home::autostart::ServiceView,
+    publishing::{attach::Attacher, compose::ProfileEdit},
+    recovery::status,
+    sync::mirror,
 };
 use ourspace_protocol::{feed::model::Profile, time::rfc3339};
 use serde::Deserialize;

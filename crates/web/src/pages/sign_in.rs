@@ -12,7 +12,7 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use ourspace_node::{
-    access::{AccessError, Channel},
+    account::access::{AccessError, Channel},
     api::Node,
 };
 use tokio::{sync::Semaphore, task::spawn_blocking, time::timeout};

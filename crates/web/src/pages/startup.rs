@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use axum::{Form, response::Response};
-use ourspace_node::autostart::AutostartError;
+use ourspace_node::home::autostart::AutostartError;
 use serde::Deserialize;
 
 use super::{

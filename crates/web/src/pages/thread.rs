@@ -9,8 +9,8 @@ use axum::{
 };
 use ourspace_node::{
     api::{Circle, Listing, Subject},
-    notices::{Branch, Outline, ThreadError},
-    read::ReadError,
+    reading::read::ReadError,
+    sync::notices::{Branch, Outline, ThreadError},
 };
 use ourspace_protocol::{
     account::Account,

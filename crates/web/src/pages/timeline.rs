@@ -7,7 +7,7 @@ use ourspace_node::{
         AccountProblem, Cursor, Hit, Snapshot,
         settings::{DEMO_ACCOUNTS, RESTORED},
     },
-    read::ReadError,
+    reading::read::ReadError,
 };
 use ourspace_protocol::{
     feed::model::{Kind, Target},

@@ -11,7 +11,7 @@ use axum::{
     response::Response,
 };
 use ourspace_node::account::{self, InitError};
-use ourspace_node::tor;
+use ourspace_node::sync::tor;
 use ourspace_protocol::{account::Account, eip712::TypedData as _};
 use ourspace_wallet::{
     Mnemonic, elsewhere::ElsewhereError, mnemonic::Length, successor::Successor,

@@ -10,8 +10,8 @@ use axum::{
     routing::{get, post},
 };
 use ourspace_node::{
-    access::Channel,
-    website::{WebsiteChange, WebsiteSettings},
+    account::access::Channel,
+    blog::website::{WebsiteChange, WebsiteSettings},
 };
 use serde::Deserialize;
 

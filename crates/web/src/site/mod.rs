@@ -28,9 +28,9 @@ pub(crate) use ourspace_node::api::{Content, FindError, Found, Resource};
 use ourspace_node::{
     Home, HomeError,
     api::{PodcastFiles, PublicFiles, WebsiteFiles},
-    mirror::Served,
-    site::BaseUrl,
-    website::FEED,
+    blog::website::FEED,
+    publishing::site::BaseUrl,
+    sync::mirror::Served,
 };
 use ourspace_protocol::account::Account;
 

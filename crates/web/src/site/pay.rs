@@ -8,8 +8,10 @@ use axum::body::Bytes;
 use ourspace_media::Qr;
 use ourspace_node::{
     api::PublicFiles,
-    chains::{self, Chain, ChainsError},
-    payments::{PayError, PayRequest},
+    payments::{
+        PayError, PayRequest,
+        chains::{self, Chain, ChainsError},
+    },
 };
 use serde_json::{Value, json};
 

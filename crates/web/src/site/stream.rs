@@ -11,10 +11,10 @@ use std::{
 use axum::body::{Body, Bytes};
 use futures::stream;
 use http_body::Frame;
-use ourspace_node::{api::KeptFile, network::Playing};
+use ourspace_node::{api::KeptFile, sync::network::Playing};
 use tokio::sync::mpsc;
 
-use ourspace_node::friends::{Cipher, DecryptingStream, Decryptor};
+use ourspace_node::people::friends::{Cipher, DecryptingStream, Decryptor};
 
 /// Chunk size in bytes.
 const CHUNK_BYTES: usize = 256 * 1024;

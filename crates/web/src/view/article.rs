@@ -2,8 +2,8 @@
 
 use askama::Template;
 use ourspace_node::{
-    articles::{self, Article},
-    read::ReadError,
+    blog::articles::{self, Article},
+    reading::read::ReadError,
 };
 use ourspace_protocol::{account::Account, feed::model::Item};
 

@@ -3,8 +3,10 @@
 use std::collections::hash_map::Entry;
 
 use ourspace_node::{
-    api::settings::DEMO_ACCOUNTS, articles::Article, polls::PollView, read::ReadError,
-    reply_policy::ReplyPolicy,
+    api::settings::DEMO_ACCOUNTS,
+    blog::articles::Article,
+    publishing::{polls::PollView, reply_policy::ReplyPolicy},
+    reading::read::ReadError,
 };
 use ourspace_protocol::{
     account::Account,

@@ -2,8 +2,8 @@
 
 use askama::Template;
 use ourspace_node::{
-    feeds::{BUILT_IN, Feed, MediaKind, Order, Rule},
-    read::ReadError,
+    people::feeds::{BUILT_IN, Feed, MediaKind, Order, Rule},
+    reading::read::ReadError,
 };
 use ourspace_protocol::{account::Account, feed::model::Item};
 

@@ -2,7 +2,7 @@
 //!
 //! A feed's signed pages show them as plain text; only the app links them.
 
-use ourspace_node::compose::{HASH_SIGNS, leading_name, leading_tag, opens_mark};
+use ourspace_node::publishing::compose::{HASH_SIGNS, leading_name, leading_tag, opens_mark};
 use ourspace_protocol::{account::Account, feed::text::push_escaped};
 
 /// Elements whose text is not linkified.

@@ -1,6 +1,6 @@
 //! View models for a post's images, audio and video, including whether they are downloaded yet.
 
-use ourspace_node::{api::Snapshot, read::ReadError};
+use ourspace_node::{api::Snapshot, reading::read::ReadError};
 use ourspace_protocol::{
     account::Account,
     feed::model::{Attachment, File},

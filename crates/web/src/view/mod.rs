@@ -22,8 +22,8 @@ use std::{
 
 use ourspace_node::{
     api::{Snapshot, WebLinks},
-    preview::Previews,
-    read::ReadError,
+    people::preview::Previews,
+    reading::read::ReadError,
 };
 use ourspace_protocol::{account::Account, feed::model::Item, time::Millis};
 

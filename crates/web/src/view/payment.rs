@@ -1,9 +1,8 @@
 //! View models for payments, tips and warnings.
 
 use ourspace_node::{
-    payments::{PaymentView, Status},
-    read::ReadError,
-    warning::Warning,
+    payments::{PaymentView, Status, warning::Warning},
+    reading::read::ReadError,
 };
 use ourspace_protocol::{feed::model::Target, payment::AmountError, time::parse_rfc3339};
 

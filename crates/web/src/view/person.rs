@@ -2,7 +2,7 @@
 
 use ourspace_node::{
     foreign::{Network, PersonView},
-    read::ReadError,
+    reading::read::ReadError,
 };
 use ourspace_protocol::{account::Account, feed::model::Profile};
 

@@ -6,12 +6,14 @@ use askama::Template;
 use ourspace_node::{
     api::Snapshot,
     foreign::{CopyState, CopyView},
-    notices::Echo,
-    polls,
-    read::ReadError,
-    replication_status::UNDER_WAY,
-    starter_pack::StarterPack,
-    webfeeds::{CARD, CHAPTERS, Card, Chapter},
+    people::starter_pack::StarterPack,
+    publishing::polls,
+    reading::read::ReadError,
+    sync::{
+        notices::Echo,
+        replication_status::UNDER_WAY,
+        webfeeds::{CARD, CHAPTERS, Card, Chapter},
+    },
 };
 use ourspace_protocol::{
     account::Account,
@@ -31,7 +33,7 @@ use super::{
 };
 use crate::{assets, i18n::Locale};
 
-use ourspace_node::friends::Audience;
+use ourspace_node::people::friends::Audience;
 
 /// The start of an inline image in rendered Markdown.
 const PICTURE: &str = "<img src=\"media/";

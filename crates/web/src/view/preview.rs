@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use ourspace_node::{preview::Preview, read::ReadError};
+use ourspace_node::{people::preview::Preview, reading::read::ReadError};
 use ourspace_protocol::{
     account::Account,
     feed::model::{Attachment, Item},

@@ -1,7 +1,7 @@
 //! The members of a starter pack, and the button that follows them.
 
 use askama::Template;
-use ourspace_node::{read::ReadError, starter_pack::StarterPack};
+use ourspace_node::{people::starter_pack::StarterPack, reading::read::ReadError};
 use ourspace_protocol::account::Account;
 
 use super::{Person, View};

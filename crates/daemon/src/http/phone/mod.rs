@@ -6,7 +6,7 @@ use std::{net::Ipv4Addr, path::PathBuf, sync::Arc, time::Duration};
 
 use ourspace_node::{
     Home,
-    access::{self, Channel, Endpoint, Listeners},
+    account::access::{self, Channel, Endpoint, Listeners},
 };
 use ourspace_protocol::onion::SITE_PORT;
 use ourspace_tor::{OnionKey, Options, Tor};

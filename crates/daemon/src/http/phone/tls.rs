@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use ourspace_node::access;
+use ourspace_node::account::access;
 use ourspace_protocol::{hash::sha256, seams::is_public, time::Millis};
 use rcgen::{CertificateParams, DnType, ExtendedKeyUsagePurpose, KeyPair};
 use tokio::{

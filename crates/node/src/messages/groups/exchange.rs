@@ -12,9 +12,11 @@ use super::{
     state::{ChatState, Group, Invitation, Source},
 };
 use crate::{
-    device_trust::{DeviceApproval, OwnDevices},
+    identity::{
+        device_trust::{DeviceApproval, OwnDevices},
+        successors,
+    },
     messages::{history::Device, readers::Here},
-    successors,
 };
 
 /// The most entries of one response.

@@ -12,12 +12,11 @@ use ourspace_store::{MessageBody, Writer};
 
 use super::state::{ChatState, Group, Source};
 use crate::{
-    attach,
-    friends::FriendError,
     home::Home,
-    identity::Identity,
+    identity::{Identity, successors},
     messages::{ChatError, MessageError, history},
-    successors,
+    people::friends::FriendError,
+    publishing::attach,
 };
 
 const MAX_GROUPS: usize = 20;

@@ -8,7 +8,7 @@ use serde::Serialize;
 use super::state::{ChatState, Group};
 use crate::{
     messages::readers,
-    read::{self, ReadError},
+    reading::read::{self, ReadError},
 };
 
 /// A group chat.

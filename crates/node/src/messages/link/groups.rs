@@ -14,12 +14,12 @@ use ourspace_store::{Private, Reader, StoreError};
 
 use super::{Link, WINDOW};
 use crate::{
+    identity::successors,
     messages::{
         groups::{ChatState, Group, audience, exchange},
         history::Device,
         readers::Here,
     },
-    successors,
 };
 
 /// The most bytes of entries in one packet, before Base64.

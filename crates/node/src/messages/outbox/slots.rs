@@ -12,12 +12,12 @@ use serde::{Deserialize, Serialize};
 
 use super::plan::{Item, Plan, tag};
 use crate::{
-    friends::{
+    messages::readers::Reader,
+    people::friends::{
         FriendError,
         prekeys::Prekeys,
         session::{self, Session},
     },
-    messages::readers::Reader,
 };
 
 const MAX_SLOTS: usize = 256;

@@ -1,7 +1,7 @@
 //! `ourspace apps`: the Mastodon API.
 
 use clap::{Args, Subcommand};
-use ourspace_node::apps::Consent;
+use ourspace_node::account::apps::Consent;
 
 use crate::{
     cli::{context::Context, format::harmless},

@@ -3,7 +3,7 @@
 use std::{path::PathBuf, process::ExitCode};
 
 use clap::{Args, Subcommand};
-use ourspace_node::articles::{ArticleDraft, ArticleError, ArticleFile, Destination};
+use ourspace_node::blog::articles::{ArticleDraft, ArticleError, ArticleFile, Destination};
 use ourspace_protocol::{feed::model::ItemId, time::Millis};
 
 use super::{Outcome, posted::Posted};

@@ -4,7 +4,7 @@ use crate::cli::person::Person;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use ourspace_node::friends::GroupEdit;
+use ourspace_node::people::friends::GroupEdit;
 
 use super::{Outcome, friend::accounts};
 use crate::cli::{

@@ -3,14 +3,18 @@
 use std::{fs, path::PathBuf, process::ExitCode};
 
 use clap::Args;
-use ourspace_node::{account, backup, backup::Options, restore_guard, restore_guard::Behind};
+use ourspace_node::{
+    account,
+    identity::{restore_guard, restore_guard::Behind},
+    recovery::{backup, backup::Options},
+};
 use ourspace_protocol::account::Account;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::Outcome;
 use crate::cli::{context::Context, password::PasswordArgs};
-use ourspace_node::disk::{self, Need};
+use ourspace_node::home::disk::{self, Need};
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:

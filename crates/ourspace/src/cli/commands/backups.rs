@@ -6,7 +6,7 @@ use std::{
 };
 
 use clap::{Args, Subcommand};
-use ourspace_node::backup::{BackupSchedule, ScheduleOptions};
+use ourspace_node::recovery::backup::{BackupSchedule, ScheduleOptions};
 
 use super::Outcome;
 use crate::cli::{context::Context, format::local_date, password::PasswordArgs};

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use ourspace_node::chains::{Chain, ChainEdit, ChainView};
+use ourspace_node::payments::chains::{Chain, ChainEdit, ChainView};
 use ourspace_protocol::account::Account;
 
 use super::Outcome;

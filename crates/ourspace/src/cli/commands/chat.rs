@@ -5,8 +5,8 @@ use std::{io::Read as _, path::PathBuf, process::ExitCode};
 use clap::{Args, Subcommand};
 use ourspace_node::{
     api::Node,
-    attach,
     messages::{ChatChange, ChatError, ChatState, ChatView},
+    publishing::attach,
 };
 use ourspace_protocol::{account::Account, tox::Peer};
 

@@ -12,7 +12,7 @@ use std::{
 use clap::{Args, Subcommand};
 use ourspace_node::{
     api::Node,
-    contacts::{
+    people::contacts::{
         ContactError, ContactMatch, ContactStatus, FileError, Identifier, IdentifierError,
         ImportReport, MAX_FILE_BYTES, Region, SearchState,
     },

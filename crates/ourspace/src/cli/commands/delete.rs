@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use ourspace_node::item_ref;
+use ourspace_node::reading::item_ref;
 use ourspace_protocol::{account::Account, dag::Cid, feed::model::ItemId, time::Millis};
 use schemars::JsonSchema;
 use serde::Serialize;

@@ -12,7 +12,12 @@ use ourspace_daemon::{
     invite_link::relayed,
     status::NetworkView,
 };
-use ourspace_node::{account, connectivity::DhtState, status, tor::TorView, verify};
+use ourspace_node::{
+    account,
+    publishing::verify,
+    recovery::status,
+    sync::{connectivity::DhtState, tor::TorView},
+};
 use ourspace_web::{Explain, Finding};
 
 use super::Outcome;

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use ourspace_node::{compose, item_ref};
+use ourspace_node::{publishing::compose, reading::item_ref};
 
 use super::{Outcome, posted::Posted};
 use crate::{

@@ -3,7 +3,7 @@
 use std::{ops::ControlFlow, path::PathBuf, process::ExitCode};
 
 use clap::Args;
-use ourspace_node::site::{self, Category, ExportReport, KeptExport, Show, Step};
+use ourspace_node::publishing::site::{self, Category, ExportReport, KeptExport, Show, Step};
 use ourspace_protocol::{account::Account, dag::Cid, time::Millis};
 use ourspace_web::responses::ExportFolder;
 use schemars::JsonSchema;

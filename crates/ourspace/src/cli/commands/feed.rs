@@ -2,8 +2,8 @@
 
 use clap::{Args, Subcommand};
 use ourspace_node::{
-    feeds::{FeedChange, Rule},
-    item_ref,
+    people::feeds::{FeedChange, Rule},
+    reading::item_ref,
 };
 
 use super::{

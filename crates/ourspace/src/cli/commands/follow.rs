@@ -9,9 +9,11 @@ use ourspace_daemon::{
 };
 use ourspace_node::{
     api::{Among, FollowOptions, FollowTarget, Followed, FollowsError},
-    connectivity::{Dht, DhtState},
-    tor::TorView,
-    warning::Warning,
+    payments::warning::Warning,
+    sync::{
+        connectivity::{Dht, DhtState},
+        tor::TorView,
+    },
 };
 use ourspace_protocol::{account::Account, onion::Onion};
 use ourspace_store::NetworkStore;

@@ -5,10 +5,12 @@ use std::process::ExitCode;
 use clap::Args;
 use ourspace_daemon::control::{self, Request};
 use ourspace_node::{
-    connectivity::FollowStatus,
-    follows,
     foreign::PersonView,
-    webfeeds::{self, WebFeedView},
+    sync::{
+        connectivity::FollowStatus,
+        follows,
+        webfeeds::{self, WebFeedView},
+    },
 };
 use ourspace_protocol::name::Name;
 use ourspace_web::Explain;

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use clap::{Args, Subcommand};
 use ourspace_node::{
     api::Among,
-    friends::{FriendState, FriendView},
+    people::friends::{FriendState, FriendView},
 };
 use ourspace_protocol::account::Account;
 

@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use ourspace_daemon::control;
-use ourspace_node::{Home, gittorrent::GitTorrentView, item_ref};
+use ourspace_node::{Home, reading::item_ref, sync::gittorrent::GitTorrentView};
 use ourspace_web::Explain;
 
 use super::Outcome;

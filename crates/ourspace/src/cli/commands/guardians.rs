@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use ourspace_node::guardians::Guardians;
+use ourspace_node::recovery::guardians::Guardians;
 use ourspace_protocol::account::Account;
 
 use super::{Outcome, friend::accounts, init::phrase};

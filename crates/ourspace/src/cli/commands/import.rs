@@ -5,7 +5,7 @@ use std::{fs, io, path::PathBuf, process::ExitCode};
 use clap::Args;
 use ourspace_node::{
     api::{Imported, ReviewedImport},
-    import::{self, Choices, Excerpt, Options, Progress, Source},
+    publishing::import::{self, Choices, Excerpt, Options, Progress, Source},
 };
 
 use super::Outcome;

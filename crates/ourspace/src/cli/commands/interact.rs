@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use clap::Subcommand;
 use ourspace_node::{
     api::{Node, Reactor},
-    item_ref,
+    reading::item_ref,
 };
 use ourspace_protocol::{account::Account, feed::model::ItemId};
 

@@ -4,7 +4,7 @@ use std::{path::PathBuf, process::ExitCode};
 
 use clap::Args;
 use ourspace_daemon::{control, invite_link};
-use ourspace_node::connectivity::Invite;
+use ourspace_node::sync::connectivity::Invite;
 use ourspace_web::responses::Invitation;
 
 use super::Outcome;

@@ -12,8 +12,10 @@ use ourspace_daemon::control::{Client, Request};
 use ourspace_node::{
     Home,
     api::{FollowOptions, FollowTarget},
-    follows,
-    mirror::{self, MirrorView, MirrorsView},
+    sync::{
+        follows,
+        mirror::{self, MirrorView, MirrorsView},
+    },
 };
 use ourspace_protocol::account::Account;
 
@@ -28,8 +30,8 @@ use crate::{
     failure::Failure,
 };
 use ourspace_node::{
-    disk::{self, Need},
-    mirror::DiskProblem,
+    home::disk::{self, Need},
+    sync::mirror::DiskProblem,
 };
 
 /// Interval between progress checks.

@@ -1,7 +1,7 @@
 //! Commands for mutes and block lists.
 
 use clap::{Args, Subcommand};
-use ourspace_node::{api::Muted, item_ref};
+use ourspace_node::{api::Muted, reading::item_ref};
 use ourspace_web::responses::Mutes;
 use serde_json::json;
 

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use ourspace_node::moves::{MoveState, MoveView};
+use ourspace_node::recovery::moves::{MoveState, MoveView};
 use ourspace_protocol::{account::Account, time::Millis};
 
 use super::Outcome;

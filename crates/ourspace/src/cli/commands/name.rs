@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use ourspace_node::names::{NameCheck, Outcome as StepOutcome, Source};
+use ourspace_node::payments::names::{NameCheck, Outcome as StepOutcome, Source};
 use ourspace_protocol::{
     account::Account,
     name::{self, Name},

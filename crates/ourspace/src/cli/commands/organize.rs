@@ -3,7 +3,7 @@
 use clap::{Args, Subcommand};
 use ourspace_node::{
     api::{Hit, PreferencesChange},
-    item_ref,
+    reading::item_ref,
 };
 use ourspace_web::responses::PeopleLists;
 

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use ourspace_node::{api::Node, item_ref, starter_pack::StarterPack};
+use ourspace_node::{api::Node, people::starter_pack::StarterPack, reading::item_ref};
 use ourspace_protocol::{account::Account, feed::model::Target};
 use ourspace_web::responses::PackFollowed;
 

@@ -3,7 +3,7 @@
 use std::{path::PathBuf, process::ExitCode};
 
 use clap::Args;
-use ourspace_node::access::{AccessError, Channel};
+use ourspace_node::account::access::{AccessError, Channel};
 use schemars::JsonSchema;
 use serde::Serialize;
 

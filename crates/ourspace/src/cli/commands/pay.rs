@@ -5,8 +5,7 @@ use std::{path::PathBuf, process::ExitCode, time::Duration};
 use clap::Args;
 use ourspace_node::{
     api::Node,
-    payments::{Approval, PayError, PayRequest, Payment, PaymentView, Status},
-    warning::Warning,
+    payments::{Approval, PayError, PayRequest, Payment, PaymentView, Status, warning::Warning},
 };
 use schemars::JsonSchema;
 use serde::Serialize;

@@ -7,7 +7,7 @@ use std::{
 
 use clap::{Args, Subcommand};
 use ourspace_node::{
-    access::{AccessError, Channel, PhoneView},
+    account::access::{AccessError, Channel, PhoneView},
     api::Node,
 };
 use ourspace_web::Explain;

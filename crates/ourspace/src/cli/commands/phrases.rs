@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use ourspace_node::access::Channel;
+use ourspace_node::account::access::Channel;
 use ourspace_web::responses::PhraseStatus;
 use schemars::JsonSchema;
 use serde::Serialize;

@@ -8,12 +8,14 @@ use clap::{ArgGroup, Args};
 use ourspace_node::{
     Home,
     api::Node,
-    compose::{Draft, Relation},
     foreign::Network,
-    friends::AudienceView,
-    item_ref,
-    polls::Poll,
-    reply_policy::ReplyPolicy,
+    people::friends::AudienceView,
+    publishing::{
+        compose::{Draft, Relation},
+        polls::Poll,
+        reply_policy::ReplyPolicy,
+    },
+    reading::item_ref,
 };
 use ourspace_protocol::{
     feed::model::Labels,

@@ -1,6 +1,6 @@
 //! Output shared by `ourspace post` and `ourspace edit`.
 
-use ourspace_node::{compose, foreign::CopyView, view::item_url};
+use ourspace_node::{foreign::CopyView, publishing::compose, reading::view::item_url};
 use ourspace_protocol::{
     account::Account,
     dag::Cid,

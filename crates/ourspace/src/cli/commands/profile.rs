@@ -9,9 +9,11 @@ use std::{
 use clap::Args;
 use ourspace_node::{
     api::{Among, NamedProfile, Node},
-    attach::{self, AttachError, Attacher},
-    compose::{self, ProfileEdit},
-    read,
+    publishing::{
+        attach::{self, AttachError, Attacher},
+        compose::{self, ProfileEdit},
+    },
+    reading::read,
 };
 use ourspace_protocol::{
     feed::model::{Attachment, Link, Payment},

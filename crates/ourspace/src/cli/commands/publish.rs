@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use ourspace_daemon::control::Request;
-use ourspace_node::restore_guard;
+use ourspace_node::identity::restore_guard;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -9,7 +9,7 @@ use std::{
 use clap::Args;
 use ourspace_node::{
     api::{Among, Node, Snapshot},
-    mirror::Purge,
+    sync::mirror::Purge,
 };
 use ourspace_protocol::dag::Cid;
 use schemars::JsonSchema;

@@ -11,8 +11,8 @@ use clap::Args;
 use ourspace_node::{
     Home,
     account::{self, Leftover, Place},
-    guardians::{self, GuardianError},
-    recover,
+    identity::recover,
+    recovery::guardians::{self, GuardianError},
 };
 use ourspace_protocol::{
     account::Account,

@@ -4,8 +4,8 @@ use std::process::ExitCode;
 
 use clap::Args;
 use ourspace_node::{
-    access::Channel,
-    repair::{self, Database, Repaired},
+    account::access::Channel,
+    recovery::repair::{self, Database, Repaired},
 };
 
 use super::Outcome;

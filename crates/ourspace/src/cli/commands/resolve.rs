@@ -9,7 +9,7 @@ use ourspace_daemon::{
     status::{LookupStepView, RecordView},
     tor::CommandEgress,
 };
-use ourspace_node::addresses::{FeedAddress, addresses};
+use ourspace_node::sync::addresses::{FeedAddress, addresses};
 use ourspace_protocol::account::Account;
 use ourspace_web::Explain;
 use schemars::JsonSchema;

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, env, fs, path::Path};
 
-use ourspace_node::{api, foreign, verify};
+use ourspace_node::{api, foreign, publishing::verify};
 use ourspace_web::{api_schemas, schema::Entry, schemas};
 
 /// Output that the API does not have, or has with fewer fields.

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use ourspace_node::autostart::AutostartError;
+use ourspace_node::home::autostart::AutostartError;
 
 use super::{Outcome, run::Forwarded};
 use crate::cli::{context::Context, launch};

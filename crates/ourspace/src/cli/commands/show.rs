@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use ourspace_node::item_ref;
+use ourspace_node::reading::item_ref;
 
 use super::Outcome;
 use crate::cli::{context::Context, format};

@@ -5,9 +5,8 @@ use std::{collections::BTreeMap, process::ExitCode};
 use clap::Args;
 use ourspace_daemon::{control, status::RelayedView};
 use ourspace_node::{
-    follows,
-    status::{self, GrantState, Status},
-    webfeeds,
+    recovery::status::{self, GrantState, Status},
+    sync::{follows, webfeeds},
 };
 use schemars::JsonSchema;
 use serde::Serialize;

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, process::ExitCode, sync::Arc, time::Duration};
 use clap::Args;
 use ourspace_node::{
     api::{PostView, Thread},
-    item_ref,
+    reading::item_ref,
 };
 use ourspace_protocol::{account::Account, feed::model::Target};
 

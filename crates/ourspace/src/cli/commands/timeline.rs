@@ -5,8 +5,7 @@ use std::process::ExitCode;
 use clap::Args;
 use ourspace_node::{
     api::{AccountQuery, Cursor, Hit, Node},
-    item_ref,
-    item_ref::WhichError,
+    reading::{item_ref, item_ref::WhichError},
 };
 use ourspace_protocol::feed::model::{ItemId, ItemKey};
 

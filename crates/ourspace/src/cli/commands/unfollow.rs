@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use super::Outcome;
 use crate::cli::context::Context;
-use ourspace_node::disk::{self, Need};
+use ourspace_node::home::disk::{self, Need};
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
-use ourspace_node::{access::Channel, api::VaultState};
+use ourspace_node::{account::access::Channel, api::VaultState};
 use ourspace_web::responses::Vault;
 
 use super::Outcome;

@@ -3,7 +3,7 @@
 use std::{fmt::Write as _, path::PathBuf, process::ExitCode};
 
 use clap::Args;
-use ourspace_node::verify::{self, Report, State};
+use ourspace_node::publishing::verify::{self, Report, State};
 use ourspace_protocol::time::rfc3339;
 
 use super::Outcome;
@@ -44,7 +44,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         None => verify::home(&context.open_reader()?, context.now()?, &mut progress)?,
         Some(path) => {
             let record = arguments.record.as_deref();
-            let feed = ourspace_node::website::feed_folder(path);
+            let feed = ourspace_node::blog::website::feed_folder(path);
             if feed != *path {
                 context.output.say(
                     "checking the signed feed in feed/; the website's other pages are not signed",

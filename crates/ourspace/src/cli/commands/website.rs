@@ -4,8 +4,9 @@ use std::{io::Read as _, path::PathBuf, process::ExitCode};
 
 use clap::{Args, Subcommand};
 use ourspace_node::{
-    attach, item_ref,
-    website::{Theme, WebsiteChange, WebsiteSettings},
+    blog::website::{Theme, WebsiteChange, WebsiteSettings},
+    publishing::attach,
+    reading::item_ref,
 };
 
 use super::Outcome;

@@ -12,7 +12,7 @@ use ourspace_daemon::{control, invite_link};
 use ourspace_media::Qr;
 use ourspace_node::{
     account::{self, WalletPlace, Whoami},
-    recover,
+    identity::recover,
 };
 use schemars::JsonSchema;
 use serde::Serialize;

@@ -11,7 +11,7 @@ use std::{
     process::{Command, Stdio},
 };
 
-use ourspace_node::gittorrent::{ClonedHistory, Offer};
+use ourspace_node::sync::gittorrent::{ClonedHistory, Offer};
 use ourspace_protocol::gittorrent::object::{BRANCH, Id};
 use tokio::runtime::{Builder, Runtime};
 

@@ -16,8 +16,10 @@ use ourspace_daemon::{
 };
 use ourspace_node::{
     Home, HomeError,
-    connectivity::Reach,
-    gittorrent::{Client, GitTorrentError, Offer},
+    sync::{
+        connectivity::Reach,
+        gittorrent::{Client, GitTorrentError, Offer},
+    },
 };
 use ourspace_protocol::{account::Account, gittorrent::SCHEME};
 use ourspace_store::{NetworkStore, StoreError};

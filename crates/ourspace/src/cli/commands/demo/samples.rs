@@ -9,9 +9,11 @@ use std::{
 use ourspace_daemon::clock::now;
 use ourspace_node::{
     Home, account,
-    attach::Attacher,
-    compose::{self, Draft, ProfileEdit, Relation},
-    follows::{self, AccountOptions},
+    publishing::{
+        attach::Attacher,
+        compose::{self, Draft, ProfileEdit, Relation},
+    },
+    sync::follows::{self, AccountOptions},
 };
 use ourspace_protocol::{
     account::Account,

@@ -8,7 +8,7 @@ use std::{
 
 use clap::Args;
 use ourspace_media::Qr;
-use ourspace_node::{Home, devices, identity::Identity};
+use ourspace_node::{Home, account::devices, identity::Identity};
 use ourspace_protocol::{account::Account, grant::Grant, time::rfc3339};
 use ourspace_wallet::{fingerprint::fingerprint, join::Request as JoinRequest};
 use schemars::JsonSchema;

@@ -10,8 +10,7 @@ use clap::Args;
 use ourspace_media::Qr;
 use ourspace_node::{
     Home,
-    account::{self, InitError, Place},
-    devices,
+    account::{self, InitError, Place, devices},
 };
 use ourspace_protocol::{account::Account, time::rfc3339};
 use ourspace_wallet::{fingerprint::fingerprint, join::Request};

@@ -7,7 +7,7 @@ pub(super) mod revoke;
 use std::{fmt::Write as _, process::ExitCode};
 
 use clap::{Args, Subcommand};
-use ourspace_node::devices::{self, DeviceApproval, DeviceState, DeviceView};
+use ourspace_node::account::devices::{self, DeviceApproval, DeviceState, DeviceView};
 use ourspace_protocol::account::Account;
 
 use super::Outcome;

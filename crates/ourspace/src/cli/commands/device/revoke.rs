@@ -5,7 +5,7 @@ use std::{fmt::Write as _, process::ExitCode};
 use clap::Args;
 use ourspace_node::{
     Home,
-    devices::{self, Keep, Revocation},
+    account::devices::{self, Keep, Revocation},
 };
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_wallet::join;

@@ -11,7 +11,7 @@ use clap::Args;
 use ourspace_node::{
     Home,
     account::{self, InitError, Leftover, Place},
-    tor,
+    sync::tor,
 };
 use ourspace_protocol::account::Account;
 use ourspace_wallet::{KeystoreError, SecretKey, successor::Successor};
@@ -98,7 +98,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     };
     let is_returning = lists.wallet.is_some() && !made.home.is_tor_only()?;
     let done = made.run(lists, password)?;
-    if let Err(error) = ourspace_node::disk::keep_emergency_space(&context.home) {
+    if let Err(error) = ourspace_node::home::disk::keep_emergency_space(&context.home) {
         tracing::debug!(%error, "could not reserve disk space");
     }
     if is_returning && !context.json {

@@ -11,8 +11,8 @@ use ourspace_node::{
         Addressee, Among, ConversationChange, DisplayNameError, FileOptions, MessageChange, Node,
         settings::TOX_EXPLAINED,
     },
-    attach,
     messages::{ChatState, MessageError, MessageId, ToxState, ToxStatus},
+    publishing::attach,
 };
 use ourspace_protocol::tox::Peer;
 use ourspace_web::responses::CurrentCall;

@@ -1,7 +1,7 @@
 //! Options that `open` and `service install` pass on to `run`.
 
 use clap::{Args, Command, FromArgMatches as _};
-use ourspace_node::autostart::Autostart;
+use ourspace_node::home::autostart::Autostart;
 
 use super::Arguments;
 use crate::{

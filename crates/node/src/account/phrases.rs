@@ -1,0 +1,90 @@
+//! A new account's recovery phrase and successor phrase, until the user has written them down.
+//!
+//! They are encrypted under the account key, so they need the password, and survive a change of it.
+
+use std::io::Read as _;
+
+use ourspace_e2ee::{
+    Key,
+    file::{Cipher, Encryptor},
+};
+use ourspace_protocol::account::Account;
+use ourspace_store::{Reader, StoreError};
+use ourspace_wallet::{Mnemonic, SecretKey};
+use serde::{Deserialize, Serialize};
+use zeroize::Zeroizing;
+
+use crate::{
+    home::{Home, HomeError},
+    publishing::attach::random_seed,
+};
+
+/// The recovery phrase, then the successor phrase.
+pub type Phrases = [Mnemonic; 2];
+
+#[derive(Serialize, Deserialize)]
+struct Sealed {
+    salt: [u8; 32],
+    /// The bytes of entropy in each phrase.
+    sizes: [usize; 2],
+    ciphertext: Vec<u8>,
+}
+
+fn setting(account: Account) -> String {
+    format!("account.phrases/{account}")
+}
+
+fn file_key(key: &SecretKey, salt: &[u8]) -> Key {
+    Key(Key(*key.derive("ourspace/phrases")).derive(&[salt]))
+}
+
+/// Stores the phrases of an account that is about to be created.
+///
+/// # Errors
+/// [`StoreError`].
+pub fn keep(home: &Home, key: &SecretKey, phrases: [&Mnemonic; 2]) -> Result<(), StoreError> {
+    let (salt, entropy, mut ciphertext) =
+        (random_seed()?, phrases.map(Mnemonic::entropy), Vec::new());
+    Encryptor::new(entropy[0].chain(entropy[1]), file_key(key, &salt))
+        .read_to_end(&mut ciphertext)
+        .map_err(StoreError::Input)?;
+    let sealed = Sealed {
+        salt,
+        sizes: entropy.map(<[u8]>::len),
+        ciphertext,
+    };
+    home.store()
+        .write(|writer| writer.put_setting(&setting(key.address()), &sealed))
+}
+
+pub(crate) fn are_pending(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError> {
+    Ok(reader.setting::<Sealed>(&setting(own))?.is_some())
+}
+
+pub(crate) fn open(reader: &Reader<'_>, key: &SecretKey) -> Result<Option<Phrases>, StoreError> {
+    Ok(reader.setting(&setting(key.address()))?.and_then(
+        |Sealed {
+             salt,
+             sizes,
+             ciphertext,
+         }| {
+            let cipher = Cipher {
+                key: file_key(key, &salt),
+                size: (sizes[0] + sizes[1]) as u64,
+            };
+            let entropy = Zeroizing::new(cipher.decrypt(0, ciphertext).ok()?);
+            let (own, successor) = entropy.split_at_checked(sizes[0])?;
+            let phrase = |bytes: &[u8]| Mnemonic::from_entropy(bytes.to_vec().into());
+            Some([phrase(own)?, phrase(successor)?])
+        },
+    ))
+}
+
+pub(crate) fn erase(home: &Home, own: Account) -> Result<(), HomeError> {
+    home.writable(|home| {
+        home.store()
+            .write(|writer| writer.remove_setting(&setting(own)))?;
+        home.store().empty_log()?;
+        Ok(())
+    })
+}

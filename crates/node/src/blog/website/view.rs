@@ -1,0 +1,197 @@
+//! What the website's templates call. Links are relative, so that it works from any folder.
+
+use ourspace_protocol::{
+    feed::{
+        check::forms::is_picture,
+        markdown,
+        model::{Attachment, Item, Link},
+        text::push_escaped,
+    },
+    time::rfc3339,
+};
+use percent_encoding::{CONTROLS, utf8_percent_encode};
+
+use super::content::{FEED, Story, Website, tag_path};
+use crate::blog::articles;
+
+/// A path as part of a URL. Paths hold no reserved ASCII characters.
+pub(super) fn encoded(path: &str) -> String {
+    utf8_percent_encode(path, CONTROLS).to_string()
+}
+
+impl Story {
+    pub(super) fn title(&self) -> &str {
+        self.item.title.as_deref().unwrap_or_default()
+    }
+
+    pub(super) fn cover(&self) -> Option<&Attachment> {
+        self.image()
+            .filter(|image| image.file.path == self.fields.cover)
+    }
+
+    /// The image for lists and link previews. A cover is the first attachment.
+    pub(super) fn image(&self) -> Option<&Attachment> {
+        self.item
+            .attachments
+            .iter()
+            .find(|one| is_picture(&one.file.mime) && self.item.labels.warning.is_none())
+    }
+}
+
+/// One page of a website.
+pub(super) struct View<'s> {
+    pub(super) site: &'s Website,
+    pub(super) path: &'s str,
+    /// Empty on the home page.
+    pub(super) title: &'s str,
+    pub(super) story: Option<&'s Story>,
+}
+
+impl View<'_> {
+    pub(super) fn link(&self, path: &str) -> String {
+        let up = "../".repeat(self.path.matches('/').count());
+        if up.is_empty() && path.is_empty() {
+            "./".to_owned()
+        } else {
+            up + &encoded(path)
+        }
+    }
+
+    pub(super) fn tag_link(&self, tag: &str) -> String {
+        self.link(&tag_path(tag))
+    }
+
+    /// A link into the signed feed.
+    pub(super) fn feed(&self, path: &str) -> String {
+        self.link(&format!("{FEED}{path}"))
+    }
+
+    pub(super) fn url(&self) -> String {
+        format!("{}{}", self.site.settings.url, encoded(self.path))
+    }
+
+    pub(super) fn author(&self) -> &str {
+        self.site
+            .names
+            .get(&self.site.account)
+            .map_or("", String::as_str)
+    }
+
+    pub(super) fn site_title(&self) -> &str {
+        match self.site.settings.title.as_str() {
+            "" => self.author(),
+            title => title,
+        }
+    }
+
+    pub(super) fn bio(&self) -> String {
+        markdown::note_html(&self.site.profile.bio.value)
+    }
+
+    pub(super) fn links(&self) -> Vec<&Link> {
+        self.site
+            .profile
+            .links
+            .value
+            .iter()
+            .filter(|link| markdown::is_safe_link(&link.url))
+            .collect()
+    }
+
+    pub(super) fn description(&self) -> String {
+        let text = self.story.map_or_else(
+            || markdown::excerpt(&markdown::plain_text_of_html(&self.bio()), 200),
+            |story| story.teaser.clone(),
+        );
+        if text.is_empty() {
+            self.site_title().to_owned()
+        } else {
+            text
+        }
+    }
+
+    /// The image of a link preview.
+    pub(super) fn card_image(&self) -> Option<&Attachment> {
+        let profile = &self.site.profile;
+        self.story
+            .and_then(Story::image)
+            .or(profile.banner.value.as_ref())
+            .or(profile.avatar.value.as_ref())
+    }
+
+    /// The `time` element of an item.
+    pub(super) fn time(&self, item: &Item) -> String {
+        format!(
+            "<time datetime=\"{}\">{}</time>",
+            rfc3339(item.date),
+            self.site.labels.day(item.date)
+        )
+    }
+
+    /// The `src` and `srcset` attributes of an image. Media paths need no escaping.
+    pub(super) fn sources(&self, image: &Attachment) -> String {
+        let files = image.variants.iter().chain([&image.file]);
+        let set: Vec<_> = files
+            .filter_map(|file| Some(format!("{} {}w", self.feed(&file.path), file.pixels?.0)))
+            .collect();
+        format!(
+            "src=\"{}\" srcset=\"{}\"",
+            self.feed(&image.file.path),
+            set.join(", ")
+        )
+    }
+
+    /// The HTML of the author's post.
+    pub(super) fn text(&self, item: &Item) -> String {
+        let mut html = if item.title.is_some() {
+            articles::render(item)
+        } else {
+            markdown::content_html(item)
+        };
+        for image in &item.attachments {
+            let responsive = format!(
+                "<img {} sizes=\"(max-width: 45rem) 88vw, 42rem\"",
+                self.sources(image)
+            );
+            html = html.replace(&format!("<img src=\"{}\"", image.file.path), &responsive);
+        }
+        self.with_names(html, item)
+            .replace(" rel=\"nofollow ugc noopener\"", "")
+    }
+
+    /// The HTML of a reply, without its media.
+    pub(super) fn reply(&self, item: &Item) -> String {
+        self.with_names(markdown::note_html(&item.text), item)
+    }
+
+    fn with_names(&self, mut html: String, item: &Item) -> String {
+        for (account, name) in item
+            .labels
+            .mentions
+            .iter()
+            .filter_map(|account| self.site.names.get_key_value(account))
+        {
+            let (mention, mut named) = (format!("@{account}"), "@".to_owned());
+            push_escaped(&mut named, name);
+            html = html
+                .replace(&mention, &named)
+                .replace(&mention.to_lowercase(), &named);
+        }
+        html
+    }
+
+    /// The attachments that are neither in the text nor the cover.
+    pub(super) fn files<'i>(&self, item: &'i Item) -> Vec<&'i Attachment> {
+        let cover = self.story.and_then(Story::cover);
+        item.attachments
+            .iter()
+            .filter(|one| {
+                Some(*one) != cover && !item.text.contains(&format!("]({}", one.file.path))
+            })
+            .collect()
+    }
+
+    pub(super) fn replies(&self, item: &Item) -> &[(String, Item)] {
+        self.site.replies.get(&item.id).map_or(&[], Vec::as_slice)
+    }
+}

@@ -1,0 +1,418 @@
+//! Which of the user's devices get their history (spec 11.11).
+//!
+//! Anyone with the recovery phrase can authorize a device. Each other device reports it, and sends
+//! it no messages until the user approves it or [`DELAY`] passes without an objection.
+
+use std::collections::BTreeMap;
+
+use ourspace_e2ee::message::Approval;
+use ourspace_protocol::{account::Account, grant::Grant, heads::Heads, time::Millis};
+use ourspace_store::{CarrierState, Private, StoreError, Writer};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::identity::{alerts, stale, vault};
+
+const SETTING: &str = "devices.trust";
+/// How long a new device waits.
+pub(crate) const DELAY: Millis = 72 * 3_600_000;
+/// How long a new data directory accepts the account's older devices, from the first that it sees.
+const ADOPTION: Millis = 3_600_000;
+const MAX_ENTRIES: usize = 256;
+
+/// This device's time, and that of its peers.
+type Times = (Millis, Option<Millis>);
+
+/// Whether a device gets the user's messages.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum DeviceApproval {
+    /// Not until the user approves it, or the delay is over.
+    Pending,
+    /// It does.
+    Approved,
+    /// The user has objected.
+    Denied,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Entry {
+    device: Account,
+    epoch: u64,
+    pub(crate) state: DeviceApproval,
+    /// When it was first seen.
+    pub(crate) seen: Millis,
+    /// Set for a decision of the user's: whether the other devices have been told.
+    sent: Option<bool>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Trust {
+    this: Account,
+    entries: Vec<Entry>,
+    /// When this device joined an account that may have had others.
+    joined: Option<Millis>,
+    /// When it first saw one of those.
+    met: Option<Millis>,
+}
+
+impl Trust {
+    fn new(this: Account) -> Self {
+        Self {
+            this,
+            entries: Vec::new(),
+            joined: None,
+            met: None,
+        }
+    }
+
+    fn entry(&self, device: Account, epoch: u64) -> Option<&Entry> {
+        self.entries
+            .iter()
+            .find(|one| (one.device, one.epoch) == (device, epoch))
+    }
+
+    fn put(&mut self, new: Entry) {
+        let is_kept = |one: &Entry| {
+            (one.device, one.epoch) != (new.device, new.epoch) && one.epoch + 1 >= new.epoch
+        };
+        self.entries.retain(is_kept);
+        self.entries.insert(0, new);
+        self.entries
+            .sort_by_key(|one| one.state == DeviceApproval::Pending);
+        self.entries.truncate(MAX_ENTRIES);
+    }
+
+    fn store(&self, writer: &Writer<'_>) -> Result<(), StoreError> {
+        writer.put_setting(SETTING, self)?;
+        writer.private().recipients_changed()
+    }
+}
+
+/// The account's highest epoch, by its records, grants and keys.
+pub(crate) fn epoch(private: Private<'_>, own: Account) -> Result<u64, StoreError> {
+    let (grants, keys) = (private.grants(own)?, private.recipients_of(own)?);
+    let epochs = grants
+        .iter()
+        .map(|one| one.get().grant.epoch)
+        .chain(keys.iter().map(|one| one.epoch));
+    Ok(epochs.fold(private.heads(own)?.epoch(), u64::max))
+}
+
+/// The devices of an epoch, each with its grant if that is stored.
+pub(crate) fn devices(
+    private: Private<'_>,
+    own: Account,
+    epoch: u64,
+) -> Result<BTreeMap<Account, Option<Grant>>, StoreError> {
+    let keys = private
+        .recipients_of(own)?
+        .into_iter()
+        .map(|one| (one.epoch, one.device, None));
+    let ids = private
+        .tox_devices_of(own)?
+        .into_iter()
+        .map(|one| (one.epoch, one.device, None));
+    let grants = private
+        .grants(own)?
+        .into_iter()
+        .map(|one| one.get().grant.clone());
+    let all = keys
+        .chain(ids)
+        .chain(grants.map(|one| (one.epoch, one.device, Some(one))));
+    Ok(all
+        .filter(|(of, device, _)| *of == epoch && *device != own)
+        .map(|(_, device, grant)| (device, grant))
+        .collect())
+}
+
+/// Whether the revocation that began a grant's epoch kept its device.
+pub(crate) fn stayed(heads: &Heads, grant: &Grant) -> bool {
+    heads
+        .iter()
+        .any(|head| head.get().grant.is_none() && head.record().timestamp == grant.issued_at)
+}
+
+/// Starts the list of a new data directory, or of a restored one with a new device key.
+pub(crate) fn begin(writer: &Writer<'_>, own: Account, this: Account) -> Result<(), StoreError> {
+    let private = writer.private();
+    let mut trust = private.setting(SETTING)?.unwrap_or(Trust::new(this));
+    let (before, epoch) = (
+        std::mem::replace(&mut trust.this, this),
+        epoch(private, own)?,
+    );
+    // Earlier releases shared everything with every device.
+    let is_upgrade = private.setting::<Trust>(SETTING)?.is_none();
+    for device in devices(private, own, epoch)?.into_keys() {
+        if device != this && (is_upgrade || device == before) {
+            trust.put(Entry {
+                device,
+                epoch,
+                state: DeviceApproval::Approved,
+                seen: 0,
+                sent: None,
+            });
+        }
+    }
+    // They also left vault keys and guardians' shares unread.
+    for account in private
+        .added_friends()?
+        .into_iter()
+        .chain([own])
+        .filter(|_| is_upgrade)
+    {
+        private.requeue(account, CarrierState::Locked)?;
+    }
+    trust.store(writer)
+}
+
+/// Records that the account is older than this device, so its first sync brings no new devices.
+pub(crate) fn note_joined(writer: &Writer<'_>, now: Millis) -> Result<(), StoreError> {
+    let trust: Option<Trust> = writer.setting(SETTING)?;
+    trust.map_or(Ok(()), |trust| {
+        Trust {
+            joined: Some(now),
+            ..trust
+        }
+        .store(writer)
+    })
+}
+
+/// The list with the new devices and the ended delays, if there are any. A delay is over only if both
+/// this device's clock and that of its `peers` say so.
+fn reviewed(
+    private: Private<'_>,
+    own: Account,
+    (now, peers): Times,
+) -> Result<Option<Trust>, StoreError> {
+    let Some(old) = private.setting::<Trust>(SETTING)? else {
+        return Ok(None);
+    };
+    let (mut new, epoch) = (old.clone(), epoch(private, own)?);
+    let (seen, agreed) = (now.max(peers.unwrap_or(0)), now.min(peers.unwrap_or(0)));
+    for (device, grant) in devices(private, own, epoch)? {
+        if device == old.this || old.entry(device, epoch).is_some() {
+            continue;
+        }
+        let before = epoch
+            .checked_sub(1)
+            .and_then(|epoch| old.entry(device, epoch));
+        let is_older = grant
+            .as_ref()
+            .is_some_and(|grant| Some(grant.issued_at) < old.joined);
+        let (state, seen) = match (before, &grant) {
+            (Some(one), Some(grant)) if stayed(&private.heads(own)?, grant) => {
+                (one.state, one.seen)
+            }
+            _ if is_older
+                && now.abs_diff(*new.met.get_or_insert(now)) < ADOPTION
+                && private.find_messages(1, |_| true)?.is_empty() =>
+            {
+                (DeviceApproval::Approved, seen)
+            }
+            _ => (DeviceApproval::Pending, seen),
+        };
+        new.put(Entry {
+            device,
+            epoch,
+            state,
+            seen,
+            sent: None,
+        });
+    }
+    for one in &mut new.entries {
+        if one.state == DeviceApproval::Pending && one.seen + DELAY <= agreed {
+            one.state = DeviceApproval::Approved;
+        }
+    }
+    Ok((new != old).then_some(new))
+}
+
+/// Whether [`review`] would change anything.
+pub(crate) fn is_due(private: Private<'_>, own: Account, times: Times) -> Result<bool, StoreError> {
+    Ok(!has_begun(private)? || reviewed(private, own, times)?.is_some())
+}
+
+pub(crate) fn has_begun(private: Private<'_>) -> Result<bool, StoreError> {
+    Ok(private.setting::<Trust>(SETTING)?.is_some())
+}
+
+/// Reports new devices, and approves those whose delay is over.
+pub(crate) fn review(
+    writer: &Writer<'_>,
+    own: Account,
+    (now, peers): Times,
+) -> Result<(), StoreError> {
+    let Some(new) = reviewed(writer.private(), own, (now, peers))? else {
+        return Ok(());
+    };
+    let old: Option<Trust> = writer.setting(SETTING)?;
+    let was_known = |one: &Entry| {
+        old.iter()
+            .flat_map(|old| &old.entries)
+            .any(|old| (old.device, old.seen) == (one.device, one.seen))
+    };
+    if new
+        .entries
+        .iter()
+        .any(|one| one.state == DeviceApproval::Pending && !was_known(one))
+    {
+        alerts::raise(writer, own, (alerts::NEW_DEVICE, own), now)?;
+    }
+    new.store(writer)
+}
+
+/// Records the user's decision.
+pub(crate) fn decide(
+    writer: &Writer<'_>,
+    Approval {
+        device,
+        epoch,
+        approved,
+    }: Approval,
+) -> Result<(), StoreError> {
+    let trust = writer.setting::<Trust>(SETTING)?;
+    let Some(mut trust) = trust.filter(|trust| trust.this != device) else {
+        return Ok(());
+    };
+    let seen = trust.entry(device, epoch).map_or(0, |one| one.seen);
+    trust.put(Entry {
+        device,
+        epoch,
+        state: state_of(approved),
+        seen,
+        sent: Some(false),
+    });
+    trust.store(writer)
+}
+
+fn state_of(approved: bool) -> DeviceApproval {
+    if approved {
+        DeviceApproval::Approved
+    } else {
+        DeviceApproval::Denied
+    }
+}
+
+/// Applies the decisions that an approved device reports. An objection beats an approval.
+pub(crate) fn merge(
+    writer: &Writer<'_>,
+    (own, now): (Account, Millis),
+    approvals: &[Approval],
+) -> Result<(), StoreError> {
+    let Some(mut trust) = writer.setting::<Trust>(SETTING)? else {
+        return Ok(());
+    };
+    let (current, this) = (epoch(writer.private(), own)?, trust.this);
+    for one in approvals
+        .iter()
+        .filter(|one| one.epoch == current && one.device != this)
+    {
+        let (old, state) = (trust.entry(one.device, current), state_of(one.approved));
+        if old.is_none() && one.approved {
+            alerts::raise(writer, own, (alerts::NEW_DEVICE, own), now)?;
+        }
+        if old.is_none_or(|old| old.state < state) {
+            trust.put(Entry {
+                device: one.device,
+                epoch: current,
+                state,
+                seen: now,
+                sent: Some(true),
+            });
+        }
+    }
+    trust.store(writer)
+}
+
+/// The user's decisions: all of them, or those that the other devices have not been told.
+pub(crate) fn decisions(
+    private: Private<'_>,
+    only_unsent: bool,
+) -> Result<Vec<Approval>, StoreError> {
+    let entries = private
+        .setting::<Trust>(SETTING)?
+        .into_iter()
+        .flat_map(|trust| trust.entries);
+    let entries = entries.filter(|one| one.sent.is_some_and(|sent| !sent || !only_unsent));
+    Ok(entries
+        .map(|one| Approval {
+            device: one.device,
+            epoch: one.epoch,
+            approved: one.state == DeviceApproval::Approved,
+        })
+        .collect())
+}
+
+/// Records that the other devices have been told.
+pub(crate) fn note_sent(writer: &Writer<'_>) -> Result<(), StoreError> {
+    let Some(mut trust) = writer.setting::<Trust>(SETTING)? else {
+        return Ok(());
+    };
+    trust
+        .entries
+        .iter_mut()
+        .for_each(|one| one.sent = one.sent.and(Some(true)));
+    writer.put_setting(SETTING, &trust)
+}
+
+/// What each of the user's devices may read. The vault's address is the account's.
+#[derive(Debug)]
+pub(crate) struct OwnDevices {
+    own: Account,
+    pub(crate) epoch: u64,
+    trust: Option<Trust>,
+    /// Whether the recovery phrase opens the friend list anyway.
+    pub(crate) has_vault: bool,
+    /// The devices that a restored backup lists, which may have been revoked since.
+    unsynced: Vec<Account>,
+}
+
+impl OwnDevices {
+    pub(crate) fn load(private: Private<'_>, own: Account) -> Result<Self, StoreError> {
+        Ok(Self {
+            own,
+            epoch: epoch(private, own)?,
+            trust: private.setting(SETTING)?,
+            has_vault: !vault::is_off(private)? && vault::is_published(private, own)?,
+            unsynced: stale::unsynced(private)?.unwrap_or_default(),
+        })
+    }
+
+    pub(crate) fn entry(&self, device: Account) -> Option<&Entry> {
+        self.trust.as_ref()?.entry(device, self.epoch)
+    }
+
+    pub(crate) fn approval(&self, device: Account) -> DeviceApproval {
+        match &self.trust {
+            Some(trust) if trust.this != device => self
+                .entry(device)
+                .map_or(DeviceApproval::Pending, |one| one.state),
+            _ => DeviceApproval::Approved,
+        }
+    }
+
+    pub(crate) fn is_approved(&self, device: Account) -> bool {
+        device != self.own && self.approval(device) == DeviceApproval::Approved
+    }
+
+    /// Whether a device is waiting for approval, or was denied.
+    pub(crate) fn has_unapproved(&self) -> bool {
+        let mut entries = self.trust.iter().flat_map(|trust| &trust.entries);
+        entries.any(|one| one.epoch == self.epoch && one.state != DeviceApproval::Approved)
+    }
+
+    /// Whether it gets messages, and the shares that the user guards.
+    pub(crate) fn reads_messages(&self, device: Account) -> bool {
+        self.is_approved(device) && !self.unsynced.contains(&device)
+    }
+
+    /// Whether it gets friends, keys and preferences.
+    pub(crate) fn reads_friends(&self, device: Account) -> bool {
+        let is_open = self.has_vault && self.approval(device) != DeviceApproval::Denied;
+        (is_open || self.is_approved(device)) && !self.unsynced.contains(&device)
+    }
+}

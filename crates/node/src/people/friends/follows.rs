@@ -1,0 +1,72 @@
+//! The follows that friendships need. A friend's posts arrive with their feed.
+
+use std::collections::BTreeSet;
+
+use super::roster::{FriendState, Roster};
+use ourspace_e2ee::message::AudienceId;
+use ourspace_protocol::{account::Account, tox::Peer};
+use ourspace_store::{ContactState, Follow};
+
+use super::{FriendError, pending, session::Session};
+pub(crate) use crate::sync::follows::AUTOMATIC;
+
+/// Follows friends and the members of groups quietly, and serves their feeds. Such a follow ends with
+/// the friendship or the group, unless it holds encrypted posts that the user already has.
+pub(super) fn sync(session: &Session<'_>, roster: &Roster) -> Result<(), FriendError> {
+    let (writer, mut friends, mut members) =
+        (session.writer, session.private.added_friends()?, Vec::new());
+    for account in session.private.chat_members()? {
+        members.extend((!writer.denies_account(account)?).then_some(account));
+    }
+    friends.extend(&members);
+    for &account in &friends {
+        if writer.follow(account)?.is_none() {
+            writer.put_follow(&Follow {
+                quiet: true,
+                ..Follow::new(account, session.now)
+            })?;
+            writer.put_setting(&format!("{AUTOMATIC}{account}"), &account)?;
+        }
+    }
+    let friends: BTreeSet<Account> = friends.into_iter().collect();
+    for account in writer.settings_under::<Account>(AUTOMATIC)? {
+        if friends.contains(&account) {
+            continue;
+        }
+        writer.remove_setting(&format!("{AUTOMATIC}{account}"))?;
+        let has_posts = session.private.count_posts(account)? > 0;
+        if !has_posts
+            && !is_added(session, account)?
+            && writer.follow(account)?.is_some_and(|follow| follow.quiet)
+        {
+            writer.forget(account)?;
+        }
+    }
+    let is_mutual = |account: &Account| roster.state(*account) == Some(FriendState::Friends);
+    Ok(writer.share_feeds(
+        &friends
+            .into_iter()
+            .filter(is_mutual)
+            .chain(members)
+            .collect(),
+    )?)
+}
+
+/// Whether the user has added an account as a contact, whose messages need the follow too.
+fn is_added(session: &Session<'_>, account: Account) -> Result<bool, FriendError> {
+    let contact = session.private.contact(Peer::Account(account))?;
+    Ok(contact.is_some_and(|one| one.state == ContactState::Added))
+}
+
+/// Removes friends who have been blocked.
+pub(super) fn end_blocked(session: &Session<'_>) -> Result<(), FriendError> {
+    for account in session.private.added_friends()? {
+        let mine = || session.private.membership(account, AudienceId::FRIENDS);
+        if session.writer.denies_account(account)?
+            && let Some(mine) = mine()?
+        {
+            pending::end(session.writer, &mine, (session.device(), session.now))?;
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,224 @@
+//! Publishes and edits encrypted posts, replies and likes.
+
+use ourspace_e2ee::{
+    Invalid,
+    file::FileKey,
+    message::AudienceId,
+    post::{self, FileKeys, MAX_PLAINTEXT, Post, PostId, Proof},
+};
+use ourspace_protocol::{
+    account::Account,
+    feed::{
+        check,
+        model::{Item, ItemId, Kind, Target},
+        set::Changes,
+        state::FeedState,
+    },
+    time::Millis,
+};
+use ourspace_store::{Private, Stage};
+
+use super::{
+    FriendError, roster,
+    roster::Roster,
+    session::{self, Session},
+    share::{self, To},
+    view,
+};
+use crate::{
+    home::Home,
+    publishing::{
+        compose::{self, Draft, Edit, NamedMentions, Posted, Relation},
+        publish::{PublishError, Published, publish},
+    },
+};
+
+/// The readers of a new encrypted item.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Readers {
+    Audience(AudienceId),
+    /// Those of the thread that starts with this post.
+    Thread(PostId),
+}
+
+/// The readers of a draft; `None` if it is public. An item about an encrypted one is never public.
+pub(crate) fn readers(
+    private: Private<'_>,
+    own: Account,
+    audience: Option<&str>,
+    relation: &Relation,
+) -> Result<Option<Readers>, FriendError> {
+    let name = audience.map(|name| name.trim().to_lowercase());
+    if let Some(&Target::Item(account, id)) = relation.target()
+        && private.is_private((account, id))?
+    {
+        if matches!(relation, Relation::Quote(_) | Relation::Repost(_)) {
+            return Err(FriendError::NotShareable);
+        }
+        let parent = private
+            .item((account, id))?
+            .ok_or(FriendError::Unavailable)?;
+        let label = view::audience_of(private, own, &parent)?
+            .label()
+            .to_lowercase();
+        return match name.is_none_or(|name| name == label) {
+            true => Ok(Some(Readers::Thread(parent.root))),
+            false => Err(FriendError::AudienceOfThread),
+        };
+    }
+    let id = match (audience, name.as_deref()) {
+        (None, _) | (_, Some("public")) => return Ok(None),
+        (_, Some("friends")) => AudienceId::FRIENDS,
+        (Some(name), _) => {
+            let group = roster::group(private, name)?;
+            group
+                .ok_or_else(|| FriendError::UnknownAudience(name.to_owned()))?
+                .id
+        }
+    };
+    match relation {
+        Relation::Post | Relation::Quote(_) => Ok(Some(Readers::Audience(id))),
+        _ => Err(FriendError::AudienceOfThread),
+    }
+}
+
+/// Publishes a new item with its encrypted files. Like a public one, it is published once for each
+/// idempotency key, and a like once for each emoji.
+pub(crate) fn post(
+    home: &Home,
+    now: Millis,
+    (draft, readers): (Draft, Readers),
+    (stage, files): (Option<Stage<'_>>, FileKeys),
+) -> Result<Posted, FriendError> {
+    let (key, thread) = match readers {
+        Readers::Audience(_) => (draft.key, None),
+        Readers::Thread((account, id)) => (draft.key, Some(Target::Item(account, id))),
+    };
+    let mut item = compose::new_item(now, draft, thread)?;
+    let posted = session::run(home, now, stage, |session| {
+        let known = compose::published_in(session.writer, key)?;
+        if let Some(id) = known.map_or_else(|| same_like(session, &item), |id| Ok(Some(id)))? {
+            return Ok(id);
+        }
+        let id = session.new_id(false);
+        item.id = id;
+        if item.kind.is_post() && item.labels.language.is_none() {
+            item.labels.language = session.writer.feed(session.own)?.profile()?.language.value;
+        }
+        seal(session, item, files, readers)?;
+        compose::remember(session.writer, key, id)?;
+        Ok(id)
+    })?;
+    finish(home, now, posted)
+}
+
+fn same_like(session: &Session<'_>, like: &Item) -> Result<Option<ItemId>, FriendError> {
+    let (Kind::Like, Some(&Target::Item(account, id))) =
+        (like.kind, like.about.as_ref().map(|about| &about.target))
+    else {
+        return Ok(None);
+    };
+    for (id, is_reply) in session.private.reactions((account, id))? {
+        if id.0 == session.own
+            && !is_reply
+            && session
+                .private
+                .item(id)?
+                .is_some_and(|old| old.item.about == like.about && old.item.more == like.more)
+        {
+            return Ok(Some(id.1));
+        }
+    }
+    Ok(None)
+}
+
+/// Publishes a new version. It needs the current key as well, so removed members cannot read it.
+pub(crate) fn edit(
+    home: &Home,
+    now: Millis,
+    id: ItemId,
+    edit: Edit,
+) -> Result<Posted, FriendError> {
+    let posted = session::run(home, now, None, |session| {
+        let (private, own) = (session.private, session.own);
+        let old = private.item((own, id))?.ok_or(FriendError::Unavailable)?;
+        if let Some(new) = compose::edited(&old.item, edit, &NamedMentions::default(), now)? {
+            let files = private
+                .files((own, id))?
+                .into_iter()
+                .filter(|file| file.feed == own);
+            let files = files.map(|file| {
+                (
+                    file.path,
+                    FileKey {
+                        cid: file.cid,
+                        key: file.cipher.key,
+                    },
+                )
+            });
+            seal(session, new, files.collect(), Readers::Thread(old.root))?;
+        }
+        Ok(id)
+    })?;
+    finish(home, now, posted)
+}
+
+fn finish(
+    home: &Home,
+    now: Millis,
+    (id, published): (ItemId, Option<Published>),
+) -> Result<Posted, FriendError> {
+    let unchanged = || {
+        home.writable(|home| Ok::<_, FriendError>(publish(home, now, |_| Ok(Changes::default()))?))
+    };
+    Ok(Posted {
+        account: home.account()?,
+        id,
+        published: published.map_or_else(unchanged, Ok)?,
+    })
+}
+
+/// Encrypts an item of the user's, and adds it to the change.
+fn seal(
+    session: &mut Session<'_>,
+    item: Item,
+    files: FileKeys,
+    readers: Readers,
+) -> Result<(), FriendError> {
+    let (private, own) = (session.private, session.own);
+    check::item(&item).map_err(PublishError::from)?;
+    if post::root(own, &item).is_none() || item.files().any(|file| !files.contains_key(&file.path))
+    {
+        return Err(Invalid::Content.into());
+    }
+    let mut post = Post {
+        item,
+        files,
+        proof: None,
+    };
+    let (to, thread) = match readers {
+        Readers::Audience(audience) => (To::Audience(audience), None),
+        Readers::Thread(root) if root.0 == own => {
+            let root = private.item(root)?.ok_or(FriendError::Unavailable)?;
+            (To::Audience(root.audience), Some(root.key))
+        }
+        Readers::Thread((friend, _)) => {
+            if !Roster::load(private, own)?.reads(friend, AudienceId::direct(friend)) {
+                return Err(FriendError::NotAFriend(friend));
+            }
+            let name = session.writer.feed(own)?.profile()?.display_name.value;
+            let (grant, device) = (session.identity.grant.get(), &session.identity.device);
+            post.proof = Some(Proof::sign(&post.item, name, grant, device)?);
+            (To::Friend(friend), None)
+        }
+    };
+    if post.size() > MAX_PLAINTEXT {
+        return Err(FriendError::TooLong(post.size()));
+    }
+    let current = share::current_key(session, to)?;
+    let keys = [&current, thread.as_ref().unwrap_or(&current)];
+    let times = (post.item.date, post.item.written());
+    let carrier = post.seal((own, post.item.id), times, keys, &mut session.rng)?;
+    session.changes.items.push(carrier);
+    Ok(())
+}

@@ -1,0 +1,466 @@
+//! Processes new carriers and friend requests. This publishes nothing, so it also works on a device
+//! whose grant has ended.
+
+use std::collections::BTreeSet;
+
+use ourspace_e2ee::{
+    Invalid, Type,
+    device::DeviceKey,
+    envelope, extension,
+    message::{Approval, AudienceId, MAX_DEVICES, Membership, Message, Status},
+    pair,
+    post::PostId,
+    prekey,
+    share::{self, Note},
+};
+use ourspace_protocol::{
+    account::Account,
+    carrier::{Carrier, REQUEST},
+    feed::model::Item,
+    time::Millis,
+    tox::Peer,
+};
+use ourspace_store::{CarrierState, PrivateNotice, StoreError, Writer};
+
+use super::{
+    FriendError, FriendState, guarded, items, pending, preferences,
+    requests::{self, Opened, Request},
+    roster,
+};
+use crate::{
+    home::Home,
+    identity::{
+        device_key_of,
+        device_trust::{self, OwnDevices},
+        stale, vault,
+    },
+};
+
+/// The most carriers, or requests, of one transaction.
+const BATCH: usize = 64;
+/// The most unanswered requests from accounts that the user does not follow.
+const MAX_INCOMING: u64 = 100;
+/// The setting with the arrival time of the last request that was processed.
+const REQUESTS_READ: &str = "friends.requests_read";
+/// The setting that counts dropped requests.
+pub(super) const REQUESTS_DROPPED: &str = "friends.requests_dropped";
+
+/// The address under which the vault's pair keys are stored, apart from this device's.
+const VAULT: Account = Account([0; 20]);
+
+/// Processes one batch of carriers, and returns the feeds that they were in.
+pub(crate) fn carriers(home: &Home, now: Millis) -> Result<BTreeSet<Account>, FriendError> {
+    if home
+        .store()
+        .read()?
+        .private()?
+        .carriers(CarrierState::Due, 1)?
+        .is_empty()
+    {
+        return Ok(BTreeSet::new());
+    }
+    let own = home.account()?;
+    home.write(|writer| Ok(Receiver::new(writer, own, now).batch()?))
+}
+
+/// Processes all carriers as part of a transaction.
+pub(crate) fn all(writer: &Writer<'_>, own: Account, now: Millis) -> Result<(), StoreError> {
+    while !Receiver::new(writer, own, now).batch()?.is_empty() {}
+    Ok(())
+}
+
+/// Processes one batch of the requests in the user's mailbox, and returns whether there were any.
+/// `store_chat` stores a message request or an invitation, and returns false to drop it.
+pub(crate) fn requests(
+    home: &Home,
+    now: Millis,
+    store_chat: impl Fn(&Writer<'_>, (Account, &str), extension::Request) -> Result<bool, StoreError>,
+) -> Result<bool, FriendError> {
+    let (own, reader) = (home.account()?, home.store().read()?);
+    let since = reader.setting(REQUESTS_READ)?.unwrap_or(0);
+    let notices = reader.private()?.requests(own, since, BATCH)?;
+    drop(reader);
+    let Some(last) = notices.last() else {
+        return Ok(false);
+    };
+    let device = device_key_of(home)?;
+    let opened: Vec<_> = notices
+        .iter()
+        .map(|notice| requests::open(notice, own, &device))
+        .collect();
+    home.write(|writer| {
+        let mut dropped: u64 = writer.setting(REQUESTS_DROPPED)?.unwrap_or(0);
+        for request in opened.into_iter().filter_map(Result::transpose) {
+            let receiver = Receiver::new(writer, own, now);
+            dropped += u64::from(!match request {
+                Ok(Opened::Request(request)) => receiver.request(&request)?,
+                Ok(Opened::Payment(key, name, claim)) => {
+                    requests::store_payment(writer, (own, now), &key, &name, claim)?
+                }
+                Ok(Opened::Chat(key, name, request)) => {
+                    requests::may_send(writer, &key, now)?
+                        && store_chat(writer, (key.account, &name), request)?
+                }
+                Err(_) => false,
+            });
+        }
+        writer.put_setting(REQUESTS_DROPPED, &dropped)?;
+        writer.put_setting(REQUESTS_READ, &last.came)?;
+        Ok(true)
+    })
+}
+
+struct Receiver<'a> {
+    writer: &'a Writer<'a>,
+    own: Account,
+    now: Millis,
+    /// The accounts that have sent new keys, whose locked carriers may open now.
+    unlocked: BTreeSet<Account>,
+}
+
+/// The new state of a carrier, or the reason to drop it.
+type Outcome = Result<Result<CarrierState, Invalid>, StoreError>;
+
+impl<'a> Receiver<'a> {
+    fn new(writer: &'a Writer<'a>, own: Account, now: Millis) -> Self {
+        let unlocked = BTreeSet::new();
+        Self {
+            writer,
+            own,
+            now,
+            unlocked,
+        }
+    }
+
+    fn batch(mut self) -> Result<BTreeSet<Account>, StoreError> {
+        let private = self.writer.private();
+        let due = private.carriers(CarrierState::Due, BATCH)?;
+        for &id in &due {
+            let Some(item) = private.carrier(id)? else {
+                items::delete(private, self.own, id)?;
+                private.set_state(id, None)?;
+                continue;
+            };
+            let state = self.carrier(id, &item)?.unwrap_or_else(|error| {
+                tracing::debug!(account = %id.0, id = %id.1, %error, "dropped a carrier");
+                CarrierState::Invalid
+            });
+            private.set_state(id, Some(state))?;
+        }
+        for account in self.unlocked {
+            private.requeue(account, CarrierState::Locked)?;
+            private.requeue(account, CarrierState::OtherReaders)?;
+        }
+        Ok(due.iter().map(|(account, _)| *account).collect())
+    }
+
+    fn carrier(&mut self, (account, id): PostId, item: &Item) -> Outcome {
+        let private = self.writer.private();
+        let is_friend =
+            account == self.own || private.membership(account, AudienceId::FRIENDS)?.is_some();
+        let is_contact = is_friend || private.is_contact(Peer::Account(account))?;
+        if !is_contact && !private.is_chat_member(account)? {
+            return Ok(Ok(CarrierState::Ignored));
+        }
+        let Some(Carrier { payload, .. }) = Carrier::read(item) else {
+            return Ok(Err(Invalid::Format));
+        };
+        match Type::of(&payload) {
+            Some(Type::Envelope | Type::Post) if !is_friend => {
+                return Ok(Ok(CarrierState::Ignored));
+            }
+            Some(Type::ToxDevice | Type::Outbox) => return Ok(Ok(CarrierState::Chat)),
+            Some(Type::DeviceKey) => match DeviceKey::verify_for(account, &payload) {
+                Ok(key) => private.put_device_key(&key)?,
+                Err(error) => return Ok(Err(error)),
+            },
+            None if payload.first() == Some(&prekey::PAIRS_TYPE) => {
+                return Ok(Ok(CarrierState::Chat));
+            }
+            None if payload.first() == Some(&prekey::TYPE) => match prekey::verify(&payload) {
+                Ok(key) if key.account == account => private.put_prekey(&key, self.now)?,
+                other => return Ok(other.and(Err(Invalid::Signature))),
+            },
+            _ if !is_contact => return Ok(Ok(CarrierState::Ignored)),
+            Some(Type::PairKeys) => return self.pair_keys(account, &payload),
+            Some(Type::Envelope) => return self.envelope((account, id), &payload),
+            Some(Type::Post) => {
+                return items::receive(self.writer, (self.own, self.now), account, item);
+            }
+            None if payload.first() == Some(&share::TYPE) => return self.shares(account, &payload),
+            None if id == vault::carrier_id() && account == self.own => {
+                return self.vault(&payload);
+            }
+            None if id == vault::carrier_id() => {}
+            None => return Ok(Ok(CarrierState::Locked)),
+        }
+        Ok(Ok(CarrierState::Done))
+    }
+
+    /// An account that has had no vault does not get one from a device that is not approved.
+    fn vault(&self, payload: &[u8]) -> Outcome {
+        let (writer, private) = (self.writer, self.writer.private());
+        device_trust::review(writer, self.own, (self.now, None))?;
+        if vault::is_unknown(private)? && OwnDevices::load(private, self.own)?.has_unapproved() {
+            vault::set(writer, false)?;
+        }
+        Ok(vault::receive(writer, (self.own, self.now), payload)?.map(|()| CarrierState::Done))
+    }
+
+    fn pair_keys(&mut self, account: Account, payload: &[u8]) -> Outcome {
+        let private = self.writer.private();
+        let vault = private.vault_secret()?.filter(|_| account == self.own);
+        for (address, secrets) in [
+            (account, private.secret_keys()?),
+            (VAULT, Vec::from_iter(vault.map(|(_, key)| key))),
+        ] {
+            let keys = match pair::open(payload, account, self.own, &secrets) {
+                Ok(keys) => keys,
+                Err(error) => return Ok(Err(error)),
+            };
+            for key in keys {
+                self.unlocked
+                    .extend(private.put_pair_key(address, &key)?.then_some(account));
+            }
+        }
+        Ok(Ok(CarrierState::Done))
+    }
+
+    fn envelope(&mut self, id: PostId, payload: &[u8]) -> Outcome {
+        let (private, account) = (self.writer.private(), id.0);
+        let mut opened = envelope::open(payload, &private.pair_keys(account)?, id);
+        let from_vault = account == self.own && matches!(opened, Ok(None));
+        if from_vault {
+            opened = envelope::open(payload, &private.pair_keys(VAULT)?, id);
+        }
+        let Ok(Some((message, signer))) = opened else {
+            return Ok(opened.map(|_| CarrierState::Locked));
+        };
+        if account == self.own {
+            self.own_state(&message, signer, from_vault)?;
+        } else {
+            for note in &message.guardian {
+                guarded::receive(self.writer, (self.own, self.now), account, note)?;
+            }
+        }
+        self.message(account, message, signer)?;
+        Ok(Ok(CarrierState::Done))
+    }
+
+    /// Applies the parts of a message that only the user's approved devices may send.
+    fn own_state(
+        &self,
+        message: &Message,
+        signer: Account,
+        from_vault: bool,
+    ) -> Result<(), StoreError> {
+        let (writer, here) = (self.writer, (self.own, self.now));
+        for one in &message.preferences {
+            preferences::receive(writer, signer, one)?;
+        }
+        let has_members = from_vault && !message.memberships.is_empty();
+        if !has_members && message.approvals.is_empty() && message.guardian.is_empty() {
+            return Ok(());
+        }
+        device_trust::review(writer, self.own, (self.now, None))?;
+        let devices = OwnDevices::load(writer.private(), self.own)?;
+        let secret = writer.private().vault_secret()?;
+        let is_current = !from_vault
+            || devices.has_vault && secret.is_some_and(|(epoch, _)| epoch == devices.epoch);
+        if has_members && !is_current {
+            stale::mark(writer, devices.epoch)?;
+        }
+        if !devices.is_approved(signer) {
+            return Ok(());
+        }
+        let (own, others): (Vec<_>, Vec<_>) = message
+            .approvals
+            .iter()
+            .partition(|one: &&Approval| one.device == signer);
+        if is_current && own.iter().any(|one: &Approval| one.epoch == devices.epoch) {
+            stale::note_complete(writer, devices.epoch)?;
+        }
+        device_trust::merge(writer, here, &others)?;
+        for note in &message.guardian {
+            if let Note::Copy { share } = note {
+                guarded::store(writer, here, share.clone())?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Stores the shares that a friend has sealed to this device, if they are of their pinned successor.
+    fn shares(&self, account: Account, payload: &[u8]) -> Outcome {
+        let private = self.writer.private();
+        if account == self.own {
+            return Ok(Ok(CarrierState::Done));
+        }
+        if roster::state_of(private, account)?.is_none() {
+            return Ok(Ok(CarrierState::Ignored));
+        }
+        let shares = match share::open(payload, (account, self.own), &private.secret_keys()?) {
+            Ok(shares) => shares,
+            Err(error) => return Ok(Err(error)),
+        };
+        let pinned = private.commitment(account)?;
+        for share in shares {
+            if pinned
+                .as_ref()
+                .is_some_and(|pinned| share.set.is_for(&pinned.hash))
+            {
+                guarded::store(self.writer, (self.own, self.now), share)?;
+            }
+        }
+        Ok(Ok(CarrierState::Done))
+    }
+
+    fn message(
+        &mut self,
+        from: Account,
+        message: Message,
+        signer: Account,
+    ) -> Result<(), StoreError> {
+        let (private, is_own) = (self.writer.private(), from == self.own);
+        for key in message
+            .keys
+            .iter()
+            .filter(|key| is_own || key.owner == from)
+        {
+            self.unlocked
+                .extend(private.put_audience_key(key)?.then_some(key.owner));
+        }
+        if is_own {
+            for membership in message.memberships {
+                self.membership(membership, signer)?;
+            }
+            let known = private.groups()?;
+            for group in message.groups {
+                if known
+                    .iter()
+                    .all(|old| old.id != group.id || group.supersedes(old))
+                {
+                    private.put_group(&group)?;
+                }
+            }
+        }
+        for status in message
+            .statuses
+            .iter()
+            .filter(|status| is_own || status.account == from)
+        {
+            if !self.status(status)? {
+                continue;
+            }
+            if !is_own {
+                pending::push(self.writer, from, false)?;
+            } else if roster::state_of(private, status.account)? == Some(FriendState::Friends) {
+                // The device that received the acceptance has notified the user.
+                private.delete_notice((status.account, REQUEST))?;
+            }
+        }
+        Ok(())
+    }
+
+    fn membership(&self, mut new: Membership, signer: Account) -> Result<(), StoreError> {
+        let private = self.writer.private();
+        if !new.devices.contains(&signer) {
+            new.devices.truncate(MAX_DEVICES - 1);
+            new.devices.push(signer);
+        }
+        let old = private.membership(new.account, new.audience)?;
+        if new.account != self.own && old.is_none_or(|old| new.supersedes(&old)) {
+            private.put_membership(&new)?;
+            if roster::state_of(private, new.account)? != Some(FriendState::Incoming) {
+                private.delete_notice((new.account, REQUEST))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Applies a status, and returns whether it is new.
+    fn status(&self, status: &Status) -> Result<bool, StoreError> {
+        let (private, account) = (self.writer.private(), status.account);
+        if account == self.own
+            || private
+                .status(account)?
+                .is_some_and(|old| !status.supersedes(&old))
+        {
+            return Ok(false);
+        }
+        let before = roster::state_of(private, account)?;
+        private.put_status(status)?;
+        if let Some(mine) = private.membership(account, AudienceId::FRIENDS)?
+            && mine.active
+            && !status.active
+            && (before == Some(FriendState::Friends) || status.ack == mine.since)
+        {
+            // Every device computes the same version, which a later request still replaces.
+            let (changed, ended) = (mine.changed + 1, status.since);
+            private.put_membership(&Membership {
+                active: false,
+                changed,
+                ended,
+                ..mine
+            })?;
+        }
+        let after = roster::state_of(private, account)?;
+        if after != before {
+            self.notify(account, after)?;
+        }
+        Ok(true)
+    }
+
+    fn notify(&self, account: Account, state: Option<FriendState>) -> Result<(), StoreError> {
+        let (private, key) = (self.writer.private(), (account, REQUEST));
+        private.delete_notice(key)?;
+        let reason = match state {
+            Some(FriendState::Incoming) => "friend_request",
+            Some(FriendState::Friends) => "friend_accept",
+            Some(FriendState::Requested) | None => return Ok(()),
+        };
+        let (reason, date) = (reason.to_owned(), self.now);
+        private.put_notice(
+            self.own,
+            &PrivateNotice {
+                key,
+                reason,
+                about: None,
+                date,
+                came: date,
+            },
+        )
+    }
+
+    /// Applies a request. False if it is dropped.
+    fn request(&self, request: &Request) -> Result<bool, StoreError> {
+        let (status, key, name) = (&request.status, &request.key, &request.name);
+        let (writer, private, account) = (self.writer, self.writer.private(), key.account);
+        let is_known = private.status(account)?.is_some() || writer.follow(account)?.is_some();
+        if !requests::may_send(writer, key, self.now)?
+            || !is_known && private.count_strangers()? >= MAX_INCOMING
+        {
+            return Ok(false);
+        }
+        if let Some(prekey) = &request.prekey {
+            private.put_prekey(prekey, self.now)?;
+        }
+        private.put_device_key(key)?;
+        if !self.status(status)? {
+            return Ok(true);
+        }
+        if !name.is_empty() {
+            writer.tell_name(account, name, self.now)?;
+        }
+        if roster::state_of(private, account)? == Some(FriendState::Friends) {
+            // The sender has lost the friendship's state, or both asked at once.
+            for device in private.recipients_of(account)? {
+                private.update_recipient(&ourspace_store::Recipient {
+                    shared: None,
+                    ..device
+                })?;
+            }
+            pending::push(writer, account, true)?;
+        }
+        Ok(true)
+    }
+}

@@ -1,0 +1,8 @@
+//! Other people: friends, finding accounts, and choosing whose posts to see.
+
+pub mod contacts;
+pub mod feeds;
+pub mod friends;
+pub(crate) mod moderation;
+pub mod preview;
+pub mod starter_pack;

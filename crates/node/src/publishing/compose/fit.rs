@@ -1,0 +1,141 @@
+//! Normalizes and validates user input for a feed.
+
+use ourspace_protocol::{
+    feed::{
+        clean,
+        model::{Item, Kind},
+    },
+    limits,
+    time::{MAX_MILLIS, Millis, rfc3339},
+};
+
+use crate::publishing::{autolink, markdown_source, publish::PublishError};
+
+pub(crate) fn options(text: impl Into<String>) -> PublishError {
+    PublishError::AccountOptions(text.into())
+}
+
+/// Normalizes text and trims leading and trailing blank lines.
+pub(super) fn text(text: &str) -> Result<String, PublishError> {
+    let text = clean::text(text);
+    let text = text.trim_end();
+    // The first line's indentation is significant in Markdown; blank lines are not.
+    let from = text
+        .find(|c: char| !c.is_whitespace())
+        .map_or(text.len(), |at| text[..at].rfind('\n').map_or(0, |n| n + 1));
+    let mut text = autolink::end_at_punctuation(&text[from..]).into_owned();
+    if text.len() <= limits::TEXT_BYTES {
+        text = markdown_source::keep_literals(&text);
+    }
+    if text.len() > limits::TEXT_BYTES {
+        return Err(options(format!(
+            "the text is too long ({} bytes, limit {}); split it into several posts",
+            text.len(),
+            limits::TEXT_BYTES
+        )));
+    }
+    Ok(text)
+}
+
+/// Normalizes a single-line value. Returns `None` if it is empty.
+pub(super) fn line(what: &str, value: &str) -> Result<Option<String>, PublishError> {
+    let line = clean::line(value, usize::MAX);
+    match line {
+        Some(line) if line.len() > limits::LINE_BYTES => Err(options(format!(
+            "the {what} is too long ({} bytes, limit {}); shorten it",
+            line.len(),
+            limits::LINE_BYTES
+        ))),
+        line => Ok(line),
+    }
+}
+
+/// Strips `#` from tags and removes case-insensitive duplicates.
+pub(super) fn tags(tags: impl IntoIterator<Item = String>) -> Result<Vec<String>, PublishError> {
+    let mut out: Vec<String> = Vec::new();
+    for tag in tags {
+        let clean = clean::tag(&tag).ok_or_else(|| {
+            options(format!(
+                "\"{}\" is not a valid tag; use one word of at most {} bytes",
+                tag.escape_debug(),
+                limits::TAG_BYTES
+            ))
+        })?;
+        let folded = clean.to_lowercase();
+        if out.iter().all(|other| other.to_lowercase() != folded) {
+            out.push(clean);
+        }
+    }
+    if out.len() > limits::TAGS {
+        return Err(options(format!(
+            "the post has {} tags, but the limit is {}",
+            out.len(),
+            limits::TAGS
+        )));
+    }
+    Ok(out)
+}
+
+/// Rejects a user-supplied date in the future.
+pub(super) fn date(date: Millis, now: Millis) -> Result<Millis, PublishError> {
+    if date > now {
+        return Err(options(format!(
+            "the date {} is in the future; posts can only be backdated",
+            rfc3339(date)
+        )));
+    }
+    Ok(date)
+}
+
+/// The earliest time after `last` and not before `now`, so that the change wins a merge.
+pub(crate) fn after(last: Millis, now: Millis) -> Millis {
+    now.max(last.saturating_add(1)).min(MAX_MILLIS)
+}
+
+/// Checks that a post, reply or quote is not empty.
+pub(super) fn content(item: &Item) -> Result<(), PublishError> {
+    let empty = item.text.is_empty() && item.title.is_none() && item.attachments.is_empty();
+    match item.kind {
+        Kind::Post | Kind::Reply if empty => {
+            Err(options("the post is empty; add text, a title or a file"))
+        }
+        Kind::Quote if empty => Err(options(
+            "a quote needs text; to share a post without comment, repost it",
+        )),
+        _ if item.attachments.len() > limits::ATTACHMENTS => Err(options(format!(
+            "the post has {} files, but the limit is {}",
+            item.attachments.len(),
+            limits::ATTACHMENTS
+        ))),
+        _ => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn text_is_trimmed_but_keeps_indentation() {
+        assert_eq!(text("\r\n \n    code\r\nx \n\n").unwrap(), "    code\nx");
+        assert_eq!(text(" \n ").unwrap(), "");
+        assert_eq!(text("a\u{1b}[31mb").unwrap(), "a[31mb");
+        assert!(text(&"x".repeat(limits::TEXT_BYTES)).is_ok());
+        assert!(text(&"x".repeat(limits::TEXT_BYTES + 1)).is_err());
+    }
+
+    #[test]
+    fn tags_are_normalized_and_deduplicated() {
+        let some = ["#Rust", "rust", "two words"].map(str::to_owned);
+        assert_eq!(tags(some).unwrap(), ["Rust", "two-words"]);
+        assert!(tags(["##".to_owned()]).is_err());
+        assert!(tags((0..65).map(|n| n.to_string())).is_err());
+    }
+
+    #[test]
+    fn new_timestamp_is_later_than_previous() {
+        assert_eq!(after(5, 9), 9);
+        assert_eq!(after(9, 5), 10);
+        assert_eq!(after(MAX_MILLIS, 5), MAX_MILLIS);
+    }
+}

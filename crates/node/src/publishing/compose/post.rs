@@ -1,0 +1,302 @@
+//! New items.
+
+use ourspace_protocol::{
+    account::Account,
+    feed::{
+        model::{About, Item, ItemId, ItemKey, Kind, Labels, Target},
+        pages::List,
+        set::Changes,
+        state::{FeedState, Span, StateError},
+    },
+    foreign::restriction,
+    time::{MAX_MILLIS, Millis},
+};
+use ourspace_store::{Feed, Stage};
+
+use super::{
+    draft::{Draft, Key, Posted, Relation},
+    fit::{self, options},
+    ids::fresh_id,
+    inline,
+};
+use crate::{
+    home::Home,
+    identity::{Identity, IdentityError},
+    publishing::{
+        mailbox::ItemReader,
+        publish::{PublishError, When, publish_as},
+    },
+    reading::read::ReadError,
+};
+
+/// The setting that stores recent idempotency keys, newest last.
+const KEYS_SETTING: &str = "compose.keys";
+/// Number of idempotency keys retained.
+const MAX_KEYS: usize = 256;
+
+/// Idempotency keys and their items.
+type Published = Vec<(Key, ItemId)>;
+
+/// A key that sorts after every item.
+const LAST: ItemKey = ItemKey {
+    date: MAX_MILLIS,
+    id: ItemId([0xff; 10]),
+};
+
+/// Publishes a new item and stores the files of `stage` that it references. Returns the existing ID
+/// instead for a duplicate repost, a like with the same emoji and `more`, or a recently used
+/// idempotency key.
+///
+/// # Errors
+/// [`PublishError`]; nothing is changed.
+pub fn post(
+    home: &Home,
+    now: Millis,
+    draft: Draft,
+    stage: Option<Stage<'_>>,
+) -> Result<Posted, PublishError> {
+    post_then(home, now, draft, stage, |_, _| Ok(()))
+}
+
+/// Like [`post`], and passes a new item to `then` in the same transaction.
+pub(crate) fn post_then(
+    home: &Home,
+    now: Millis,
+    mut draft: Draft,
+    stage: Option<Stage<'_>>,
+    then: impl FnOnce(&ourspace_store::Writer<'_>, &Item) -> Result<(), PublishError>,
+) -> Result<Posted, PublishError> {
+    hide_placeholders(home, &mut draft)?;
+    let identity = Identity::load(home)?;
+    let account = identity.account;
+    let key = draft.key;
+    let thread = thread(home, account, &draft.relation)?;
+    let mut item = new_item(now, draft, thread)?;
+    home.store().write(|writer| {
+        let known = published_in(writer, key)?;
+        let mut id = item.id;
+        let change = |feed: &Feed<'_>| {
+            if let Some(there) = known.map_or_else(|| already(feed, &item), |id| Ok(Some(id)))? {
+                id = there;
+                return Ok(Changes::default());
+            }
+            item.id = fresh_id(feed)?;
+            id = item.id;
+            if matches!(item.kind, Kind::Post | Kind::Reply | Kind::Quote)
+                && item.labels.language.is_none()
+            {
+                item.labels.language = feed.profile()?.language.value;
+            }
+            then(writer, &item)?;
+            Ok(Changes {
+                items: vec![item],
+                ..Changes::default()
+            })
+        };
+        let stage = stage.filter(|_| known.is_none());
+        let published = publish_as(writer, &identity, When::at(now), stage, change)?;
+        remember(writer, key.filter(|_| known.is_none()), id)?;
+        Ok(Posted {
+            account,
+            id,
+            published,
+        })
+    })
+}
+
+/// Makes a draft about a post of a web feed or another network refer to that post's page. Its
+/// placeholder account means nothing to others, and would reveal what the user follows.
+pub(crate) fn hide_placeholders(home: &Home, draft: &mut Draft) -> Result<(), PublishError> {
+    let reader = home.store().read()?;
+    let mut mentions = Vec::new();
+    for account in draft.labels.mentions.drain(..) {
+        mentions.extend((!reader.is_placeholder(account)?).then_some(account));
+    }
+    draft.labels.mentions = mentions;
+    let Some(target) = draft.relation.target_mut() else {
+        return Ok(());
+    };
+    if let Target::Item(account, id) = *target
+        && reader.is_placeholder(account)?
+    {
+        let item = reader.item(account, id)?;
+        if item
+            .as_ref()
+            .is_some_and(|item| restriction(account, item).is_some())
+        {
+            return Err(options("this post is not public, so it cannot be quoted"));
+        }
+        let page = item.and_then(|item| item.origin);
+        *target = Target::Url(page.ok_or_else(|| options("this post has no web page to link to, and naming its feed would reveal that you follow it"))?);
+    }
+    Ok(())
+}
+
+/// The item recently published under an idempotency key, if any.
+///
+/// # Errors
+/// [`PublishError`] if the store fails or the key was used for different content.
+pub fn published(home: &Home, key: Option<Key>) -> Result<Option<ItemId>, PublishError> {
+    let all: Option<Published> = home.store().read()?.setting(KEYS_SETTING)?;
+    under(&all.unwrap_or_default(), key)
+}
+
+/// The same within a transaction.
+pub(crate) fn published_in(
+    writer: &ourspace_store::Writer<'_>,
+    key: Option<Key>,
+) -> Result<Option<ItemId>, PublishError> {
+    under(&writer.setting(KEYS_SETTING)?.unwrap_or_default(), key)
+}
+
+/// Records the item that was published under a key.
+pub(crate) fn remember(
+    writer: &ourspace_store::Writer<'_>,
+    key: Option<Key>,
+    id: ItemId,
+) -> Result<(), PublishError> {
+    let Some(key) = key else { return Ok(()) };
+    let mut all: Published = writer.setting(KEYS_SETTING)?.unwrap_or_default();
+    all.push((key, id));
+    all.drain(..all.len().saturating_sub(MAX_KEYS));
+    Ok(writer.put_setting(KEYS_SETTING, &all)?)
+}
+
+fn under(all: &Published, key: Option<Key>) -> Result<Option<ItemId>, PublishError> {
+    let found = key.and_then(|key| all.iter().find(|(known, _)| known.has_name_of(&key)));
+    match found {
+        Some((known, _)) if Some(*known) != key => Err(options(
+            "this key was already used to publish something else; use a new key for each item",
+        )),
+        found => Ok(found.map(|(_, id)| *id)),
+    }
+}
+
+/// Finds an existing repost or like of the same item or web page.
+fn already(feed: &impl FeedState, item: &Item) -> Result<Option<ItemId>, StateError> {
+    let list = match item.kind {
+        Kind::Repost => List::Posts,
+        Kind::Like => List::Reactions,
+        _ => return Ok(None),
+    };
+    let same = |old: &Item| {
+        let about = |item: &Item| {
+            let about = item.about.as_ref();
+            about.map(|about| (about.target.clone(), about.value.clone()))
+        };
+        old.kind == item.kind && about(old) == about(item) && old.more == item.more
+    };
+    // Scan newest first, loading one page at a time.
+    let mut span = Span {
+        after: feed.end_before(list, LAST)?,
+        until: None,
+    };
+    loop {
+        if let Some(old) = feed.items(list, span)?.iter().rev().find(|old| same(old)) {
+            return Ok(Some(old.id));
+        }
+        let Some(end) = span.after else {
+            return Ok(None);
+        };
+        span = Span {
+            after: feed.end_before(list, end)?,
+            until: Some(end),
+        };
+    }
+}
+
+/// The item that a text would be published as, without an ID.
+///
+/// # Errors
+/// [`PublishError`] if the text would be refused.
+pub fn preview(text: String, now: Millis) -> Result<Item, PublishError> {
+    new_item(
+        now,
+        Draft {
+            text,
+            ..Draft::default()
+        },
+        None,
+    )
+}
+
+/// Builds the item, except for its ID.
+pub(crate) fn new_item(
+    now: Millis,
+    draft: Draft,
+    thread: Option<Target>,
+) -> Result<Item, PublishError> {
+    let date = draft.date.map_or(Ok(now), |date| fit::date(date, now))?;
+    let text = fit::text(&draft.text)?;
+    let mut item = Item::new(ItemId([0; 10]), date, "");
+    item.written = (date != now).then_some(now);
+    item.title = match &draft.title {
+        Some(title) => fit::line("title", title)?,
+        None => None,
+    };
+    item.labels = labels(draft.labels, &text)?;
+    item.text = text;
+    item.attachments = draft.attachments;
+    item.more = draft.more;
+    let (kind, value) = match &draft.relation {
+        Relation::Post => (Kind::Post, None),
+        Relation::Reply(_) => (Kind::Reply, None),
+        Relation::Quote(_) => (Kind::Quote, None),
+        Relation::Repost(_) => (Kind::Repost, None),
+        Relation::Like(_, value) => (Kind::Like, value.clone()),
+    };
+    item.kind = kind;
+    item.about = draft.relation.target().map(|target| About {
+        target: target.clone(),
+        thread: thread.filter(|thread| thread != target),
+        value,
+    });
+    fit::content(&item)?;
+    Ok(item)
+}
+
+fn labels(mut labels: Labels, text: &str) -> Result<Labels, PublishError> {
+    let given = std::mem::take(&mut labels.tags);
+    labels.tags = fit::tags(given.into_iter().chain(inline::tags(text)))?;
+    for account in inline::mentions(text)? {
+        if !labels.mentions.contains(&account) {
+            labels.mentions.push(account);
+        }
+    }
+    if let Some(warning) = labels.warning.take() {
+        labels.warning = fit::line("content warning", &warning)?;
+    }
+    Ok(labels)
+}
+
+/// The root of a reply's thread, as far as this node knows.
+fn thread(home: &Home, own: Account, relation: &Relation) -> Result<Option<Target>, PublishError> {
+    let Some(Target::Item(account, id)) = relation.target() else {
+        return Ok(None);
+    };
+    let reader = home.store().read()?;
+    if reader.private()?.is_private((*account, *id))? {
+        return Err(options("a public item cannot refer to a friends-only post"));
+    }
+    let here = ItemReader::new(&reader)
+        .find(*account, *id)
+        .map_err(|error| match error {
+            ReadError::Home(error) => IdentityError::from(error).into(),
+            ReadError::State(error) => PublishError::from(error),
+        });
+    let Some(parent) = here? else {
+        if *account != own {
+            return Ok(None);
+        }
+        return Err(options(match reader.feed(own)?.tombstone(*id)? {
+            Some(_) => format!("{id} was deleted"),
+            None => format!("{id} was not found in your feed"),
+        }));
+    };
+    if !matches!(relation, Relation::Reply(_)) || parent.kind != Kind::Reply {
+        return Ok(None);
+    }
+    Ok(parent
+        .about
+        .map(|about| about.thread.unwrap_or(about.target)))
+}

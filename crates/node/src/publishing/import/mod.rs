@@ -1,0 +1,378 @@
+//! Imports the user's posts from other platforms as feed items, with their dates, links,
+//! attachments and threads.
+//!
+//! ```text
+//! file, directory or archive → source (detect format) → xml, jsonfeed, mastodon, site, archives
+//!   → drafts → convert (HTML to Markdown, limits) → merge (new items only) → publish
+//! ```
+//!
+//! All input is untrusted: every parser has limits, and a referenced file is opened only if it is
+//! inside the source. Only the media that a Bluesky, Substack or Ghost export lacks is downloaded.
+//! The whole source is read before anything is modified and
+//! is committed as one change, so an interrupted import leaves the data directory as it was.
+
+pub(crate) mod archives;
+mod chapters;
+mod charset;
+mod choices;
+mod collector;
+mod convert;
+pub(crate) mod dates;
+mod detached;
+mod draft;
+mod error;
+mod files;
+pub(crate) mod follow_list;
+mod gather;
+mod identity;
+mod inline;
+mod input;
+mod json;
+mod jsonfeed;
+mod links;
+mod markup;
+mod mastodon;
+mod merge;
+mod opml;
+mod persona;
+mod plain;
+pub(crate) mod remote;
+mod report;
+mod scope;
+mod site;
+mod source;
+mod spool;
+mod vault;
+pub(crate) mod web;
+mod xml;
+
+use std::{io::Read, path::Path};
+
+use ourspace_protocol::{
+    account::Account,
+    feed::{
+        error::TreeError,
+        model::{Attachment, Item, Profile},
+        set::Changes,
+        state::{FeedState, MemoryState, StateError},
+    },
+    time::Millis,
+};
+use ourspace_store::Stage;
+
+pub use self::{
+    chapters::{CHAPTERS, Chapter},
+    choices::{Choices, Excerpt, Review},
+    error::ImportError,
+    report::Report,
+};
+pub(crate) use self::{
+    chapters::{of_file as chapters_of, written as written_chapters},
+    files::Download,
+    plain::{markdown as escape_plain_text, words},
+    site::foreign as as_own,
+};
+use self::{
+    collector::{CollectorConfig, Gathered},
+    files::MediaImporter,
+    merge::{Planned, Planner},
+};
+use crate::{
+    home::Home,
+    publishing::publish::{PublishError, When, publish_after},
+};
+
+/// Import options.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Options {
+    /// Report the changes without making them.
+    pub dry_run: bool,
+    /// Skip posts published before this time.
+    pub since: Option<Millis>,
+    /// Also import the name, bio, images and links, if the source has them (a Mastodon archive or
+    /// an export of this account).
+    pub profile: bool,
+}
+
+/// The progress of an import.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Progress {
+    /// The number of source bytes read so far.
+    Read(u64),
+    /// Reading has finished. Holds the number of new or changed posts.
+    Write(u64),
+}
+
+/// The input of an import.
+#[expect(
+    missing_debug_implementations,
+    reason = "a reader shows nothing of itself"
+)]
+pub enum Source<'s> {
+    /// A file, an archive or a folder.
+    Path(&'s Path),
+    /// Piped input, which is spooled to disk before parsing.
+    Pipe(&'s mut dyn Read),
+}
+
+/// Parses a date in a common format, defaulting to UTC. Returns `None` if it is invalid or later
+/// than a feed can represent.
+#[must_use]
+pub fn parse_date(text: &str) -> Option<Millis> {
+    dates::parse(text)
+}
+
+/// Imports an RSS, Atom or JSON feed, a Mastodon archive (zip, tar or unpacked) or an OurSpace
+/// export.
+///
+/// # Errors
+/// [`ImportError`]; nothing is changed.
+pub fn import(
+    home: &Home,
+    now: Millis,
+    source: Source<'_>,
+    options: Options,
+    progress: &mut dyn FnMut(Progress),
+) -> Result<Report, ImportError> {
+    let choices = Choices {
+        confirmed: true,
+        no_download: true,
+        ..Choices::default()
+    };
+    match import_or_list(
+        home,
+        now,
+        source,
+        (options, &choices, &|_| Err(String::new())),
+        progress,
+    )? {
+        Contents::Posts(report, _) => Ok(report),
+        Contents::Subscriptions(_) => Err(ImportError::NotAFeed(opml::NOT_A_FEED)),
+    }
+}
+
+/// What a source turned out to hold.
+pub(crate) enum Contents {
+    /// Posts, and the review of another service's archive.
+    Posts(Report, Option<Review>),
+    /// Feed URLs or Mastodon handles, which the caller follows.
+    Subscriptions(Vec<String>),
+}
+
+/// Like [`import`], but also reads OPML.
+pub(crate) fn import_or_list(
+    home: &Home,
+    now: Millis,
+    source: Source<'_>,
+    (options, choices, download): (Options, &Choices, Download<'_>),
+    progress: &mut dyn FnMut(Progress),
+) -> Result<Contents, ImportError> {
+    let account = home.account()?;
+    let config = CollectorConfig {
+        account,
+        now,
+        since: options.since,
+        profile: options.profile,
+        linked: false,
+        url: None,
+        scratch: home.path(),
+        choices,
+    };
+    let mut gathered = gather::gather(source, config, progress)?;
+    if let Some(urls) = gathered.subscriptions {
+        return Ok(Contents::Subscriptions(urls));
+    }
+    let plan = compare(home, (account, now), &mut gathered)?;
+    progress(Progress::Write((plan.posts.len() + plan.own.len()) as u64));
+    let mut review = gathered.review.take();
+    if let Some(review) = &mut review {
+        review.pending = options.dry_run || !choices.confirmed;
+        for post in &plan.posts {
+            Excerpt::add(&mut review.newest, &post.item);
+            review.downloads += post
+                .media
+                .iter()
+                .filter(|media| media.download().is_some())
+                .count() as u64;
+        }
+    }
+    if options.dry_run || review.as_ref().is_some_and(|review| review.pending) {
+        let waiting = plan.posts.iter().map(|post| post.media.len() as u64);
+        gathered.tally.media += waiting.sum::<u64>();
+        return Ok(Contents::Posts(gathered.tally.report(), review));
+    }
+    let changes = take_files(home, now, plan, &mut gathered, download)?;
+    write(home, now, changes, &mut gathered)?;
+    Ok(Contents::Posts(gathered.tally.report(), review))
+}
+
+/// Converts a source to items without a data directory. Undated posts are dated `now`, and files
+/// are ignored.
+///
+/// # Errors
+/// [`ImportError`].
+pub fn preview(
+    (account, now): (Account, Millis),
+    source: Source<'_>,
+    scratch: &Path,
+) -> Result<Vec<Item>, ImportError> {
+    let config = CollectorConfig {
+        account,
+        now,
+        since: None,
+        profile: true,
+        linked: false,
+        url: None,
+        scratch,
+        choices: &Choices::default(),
+    };
+    let gathered = gather::gather(source, config, &mut |_| {})?;
+    let empty = MemoryState::new();
+    let mut tally = gathered.tally;
+    let mut planner = Planner {
+        feed: &empty,
+        account,
+        now,
+        scope: &gathered.feed,
+        tally: &mut tally,
+        fresh: true,
+        web: false,
+    };
+    let planned = planner.plan(gathered.ready).map_err(of_state)?;
+    let own = gathered.own.items.into_iter();
+    Ok(planned
+        .into_iter()
+        .map(|post| post.item)
+        .chain(own)
+        .collect())
+}
+
+/// The new and changed posts.
+struct Plan {
+    posts: Vec<Planned>,
+    /// Versions from an export of this account.
+    own: Vec<Item>,
+}
+
+/// Compares with the current feed, which cannot change meanwhile: there is only one writer.
+fn compare(
+    home: &Home,
+    (account, now): (Account, Millis),
+    gathered: &mut Gathered,
+) -> Result<Plan, ImportError> {
+    let reader = home.store().read()?;
+    let feed = reader.feed(account)?;
+    let ready = std::mem::take(&mut gathered.ready);
+    let own = std::mem::take(&mut gathered.own.items);
+    let mut planner = Planner {
+        feed: &feed,
+        account,
+        now,
+        scope: &gathered.feed,
+        tally: &mut gathered.tally,
+        fresh: merge::is_fresh(&feed).map_err(of_state)?,
+        web: false,
+    };
+    planner.find_exposed(&gathered.excluded).map_err(of_state)?;
+    let posts = planner.plan(ready).map_err(of_state)?;
+    let own = (own, gathered.signed.is_some());
+    let own = merge::unknown(&feed, own, &mut gathered.tally).map_err(of_state)?;
+    Ok(Plan { posts, own })
+}
+
+fn of_state(error: StateError) -> ImportError {
+    PublishError::Tree(TreeError::State(error)).into()
+}
+
+/// Versions with their files attached, and the profile images.
+struct Filled<'h> {
+    items: Vec<Item>,
+    portraits: (Option<Attachment>, Option<Attachment>),
+    stage: Option<Stage<'h>>,
+}
+
+/// Imports the plan's pending files.
+fn take_files<'h>(
+    home: &'h Home,
+    now: Millis,
+    plan: Plan,
+    gathered: &mut Gathered,
+    download: Download<'_>,
+) -> Result<Filled<'h>, ImportError> {
+    let (mut waiting, ready): (Vec<_>, Vec<_>) = plan
+        .posts
+        .into_iter()
+        .partition(|post| !post.media.is_empty());
+    let mut items: Vec<Item> = ready.into_iter().map(|post| post.item).collect();
+    items.extend(plan.own);
+    let portrayed = gathered.own_profile.as_ref().is_some_and(has_picture);
+    let has_files = |item: &Item| {
+        !item.attachments.is_empty() || !ourspace_protocol::carrier::files(item).is_empty()
+    };
+    let named = portrayed || items.iter().any(has_files);
+    let mut portraits = (None, None);
+    let mut stage = None;
+    if let Some(vault) = &gathered.vault
+        && (named || !waiting.is_empty() || gathered.persona.is_some())
+    {
+        let mut importer = MediaImporter::new(home, vault, &mut gathered.tally)?;
+        for mut post in std::mem::take(&mut waiting) {
+            if importer.attach(&mut post, download)? {
+                waiting.push(post);
+            }
+        }
+        if let Some(persona) = &gathered.persona {
+            portraits = importer.portraits(persona, now)?;
+        }
+        let mut taken = importer.finish();
+        files::keep(&mut taken, vault, &mut items, &mut gathered.tally)?;
+        if let Some(profile) = &mut gathered.own_profile {
+            files::keep_portraits(&mut taken, vault, profile)?;
+        }
+        stage = Some(taken);
+    }
+    items.extend(waiting.into_iter().map(|post| post.item));
+    Ok(Filled {
+        items,
+        portraits,
+        stage,
+    })
+}
+
+/// Publishes everything as one change.
+fn write(
+    home: &Home,
+    now: Millis,
+    filled: Filled<'_>,
+    gathered: &mut Gathered,
+) -> Result<(), ImportError> {
+    let persona = gathered.persona.take();
+    let own_profile = gathered.own_profile.take();
+    let tombstones = std::mem::take(&mut gathered.own.tombstones);
+    let follows = std::mem::take(&mut gathered.own.follows);
+    let after = gathered.signed.unwrap_or(0);
+    let when = When {
+        after,
+        ..When::at(now)
+    };
+    publish_after(home, when, filled.stage, |feed| {
+        let profile = match persona {
+            Some(persona) => {
+                let old = feed.profile().map_err(TreeError::State)?;
+                persona.onto(&old, filled.portraits, now)
+            }
+            None => own_profile,
+        };
+        Ok(Changes {
+            items: filled.items,
+            tombstones,
+            profile,
+            follows,
+        })
+    })?;
+    Ok(())
+}
+
+fn has_picture(profile: &Profile) -> bool {
+    profile.files().next().is_some()
+}

@@ -1,0 +1,440 @@
+//! Backups: a whole data directory in one password-encrypted file.
+//!
+//! ```text
+//! encrypted by ourspace_wallet::backup, a tar archive with exactly these entries:
+//! manifest.json          version, account, timestamp, and name and size of every entry below
+//! store.db               a consistent snapshot of the database
+//! keys/device.json …     the keys that are present
+//! files/N.pack, N.file   stored media, unless excluded
+//! ```
+//! Both directions are atomic. A backup is written to a temporary file and renamed once it is
+//! complete and synced; a restore goes to a staging directory, which is moved into place once it is
+//! fully verified.
+
+pub(crate) mod automatic;
+mod pipe;
+pub(crate) mod republish;
+mod restore;
+
+use std::{
+    fs::{self, File},
+    io::{self, Read as _, Write},
+    path::{Path, PathBuf},
+};
+
+use ourspace_platform::fs::{private_temp_dir, sync_dir};
+use ourspace_protocol::{
+    account::Account,
+    time::{Millis, rfc3339},
+};
+use ourspace_store::StoreError;
+use ourspace_wallet::{
+    KeystoreError,
+    backup::{self as sealed, BackupError as SealError},
+    keystore,
+};
+use serde::{Deserialize, Serialize};
+
+use crate::home::{
+    Home, HomeError,
+    disk::{self, Space},
+};
+
+pub use automatic::{BackupSchedule, ScheduleError, ScheduleOptions};
+pub use restore::{Restored, restore, restore_from};
+
+/// The only archive format version.
+const VERSION: u32 = 1;
+/// Name prefix of a backup's scratch directory.
+const SCRATCH: &str = ".backup-";
+/// Name suffix of an unfinished backup.
+const PARTIAL: &str = ".partial";
+/// Maximum number of archive entries.
+const MAX_ENTRIES: usize = 1_000_000;
+/// Maximum manifest size. Each entry takes about 60 bytes.
+const MANIFEST_BYTES: u64 = 128 << 20;
+/// The key files of a data directory.
+const KEYS: [&str; 3] = ["account.json", "device.json", "successor.json"];
+/// The settings that stay out of a backup: what may be revoked after it, and what is about this computer.
+const EXCLUDED_SETTINGS: [&str; 7] = [
+    TOKENS,
+    crate::account::apps::STATE,
+    crate::account::apps::SERVER,
+    crate::account::apps::LISTENER,
+    "web.key",
+    automatic::SCHEDULE,
+    SCHEDULED_DRAFTS,
+];
+/// The setting with the times at which drafts are published.
+pub(crate) const SCHEDULED_DRAFTS: &str = "drafts.schedule";
+/// The setting with the API tokens.
+pub(crate) const TOKENS: &str = "web.tokens";
+
+/// Maximum size of a key file.
+const KEY_BYTES: u64 = 64 * 1024;
+
+/// A backup or restore failed. Nothing was left behind.
+#[derive(Debug, thiserror::Error)]
+pub enum BackupError {
+    /// See [`HomeError`].
+    #[error(transparent)]
+    Home(#[from] HomeError),
+    /// See [`SealError`].
+    #[error(transparent)]
+    Seal(#[from] SealError),
+    /// A file could not be read or written.
+    #[error("could not {doing} {}: {source}", path.display())]
+    File {
+        /// The attempted operation.
+        doing: &'static str,
+        /// The file.
+        path: PathBuf,
+        /// The underlying error.
+        source: io::Error,
+    },
+    /// The target exists. A backup never overwrites a file.
+    #[error("{} already exists and was not overwritten; choose another name", .0.display())]
+    Exists(PathBuf),
+    /// The restore target is not empty.
+    #[error(
+        "{} is not empty; restore into a new folder (--home DIR) so that nothing is overwritten",
+        .0.display()
+    )]
+    NotEmpty(PathBuf),
+    /// The restore target has no account, but holds data that would be lost.
+    #[error(
+        "{} has no account yet, but contains {what}; finish that setup first, move the folder, or restore into another one (--home DIR)",
+        home.display()
+    )]
+    Waits {
+        /// The data directory.
+        home: PathBuf,
+        /// A description of that data.
+        what: &'static str,
+    },
+    /// A stored file is shorter than the database records.
+    #[error(
+        "the data directory is damaged: {} is shorter than the database says; run `ourspace backup --no-media` to back up without media",
+        .0.display()
+    )]
+    Shortened(PathBuf),
+    /// The password does not unlock the account key. This check catches typos.
+    #[error(
+        "wrong password for this account; backups are encrypted with the password that unlocks {} (nothing was written)",
+        .0.display()
+    )]
+    WrongPassword(PathBuf),
+    /// The account key is unreadable, so it would be useless in the backup too.
+    #[error(
+        "{0}; nothing was written. To back up everything except the account key, move that file away and try again; your recovery phrase can restore the key"
+    )]
+    Keystore(KeystoreError),
+    /// The decrypted data is not a valid backup archive.
+    #[error("the backup does not contain a valid data directory ({0})")]
+    Archive(String),
+    /// A newer version created the backup.
+    #[error("the backup was created by a newer version of OurSpace; update OurSpace to restore it")]
+    Newer,
+}
+
+impl From<StoreError> for BackupError {
+    fn from(error: StoreError) -> Self {
+        Self::Home(error.into())
+    }
+}
+
+impl BackupError {
+    fn file(doing: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Self {
+        let path = path.to_owned();
+        move |source| Self::File {
+            doing,
+            path,
+            source,
+        }
+    }
+}
+
+/// The first entry of an archive.
+#[derive(Debug, Serialize, Deserialize)]
+struct Manifest {
+    version: u32,
+    account: Account,
+    created: String,
+    media: bool,
+    entries: Vec<Entry>,
+}
+
+/// An archive entry, as listed in the manifest.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Entry {
+    name: String,
+    size: u64,
+}
+
+/// A completed backup.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct BackedUp {
+    /// The backed-up account.
+    pub account: Account,
+    /// Size in bytes before encryption.
+    pub bytes: u64,
+    /// Whether media is included.
+    pub media: bool,
+}
+
+/// Backs up a data directory that this process has locked.
+///
+/// If the account key is stored there, the backup is encrypted with the same password.
+///
+/// `progress` receives the completed and total bytes. Some disk needs space for a copy of the
+/// database, and the disk of `file` for the whole backup.
+///
+/// # Errors
+/// [`BackupError`]; `file` is not created.
+pub fn backup(
+    home: &Home,
+    file: &Path,
+    options: Options<'_>,
+    progress: &mut (dyn FnMut(u64, u64) + Send),
+) -> Result<BackedUp, BackupError> {
+    if file.exists() {
+        return Err(BackupError::Exists(file.to_owned()));
+    }
+    check_password(home, options.password)?;
+    let seal = |mut reader: &mut dyn io::Read, file: &mut File| {
+        sealed::seal(&mut reader, file, options.password)
+    };
+    let made = write(home, file, (options.media, options.now), &seal, progress)?;
+    // A full disk or a read-only data directory must not fail the backup.
+    if home.store().is_writable() {
+        automatic::note_backup(home, options.now).unwrap_or(());
+    }
+    Ok(made)
+}
+
+/// Encrypts an archive into a file, and returns its size.
+type Seal<'s> = dyn Fn(&mut dyn io::Read, &mut File) -> Result<u64, SealError> + Sync + 's;
+
+fn write(
+    home: &Home,
+    file: &Path,
+    (media, now): (bool, Millis),
+    seal: &Seal<'_>,
+    progress: &mut (dyn FnMut(u64, u64) + Send),
+) -> Result<BackedUp, BackupError> {
+    let account = home.account()?;
+    let above = file.parent().filter(|above| !above.as_os_str().is_empty());
+    let above = above.unwrap_or(Path::new("."));
+    let mut target = unfinished(file, above)?;
+    let sources = Sources::collect(home, above, media)?;
+    let manifest = Manifest {
+        version: VERSION,
+        account,
+        created: rfc3339(now),
+        media,
+        entries: sources.entries(),
+    };
+    let bytes = pipe::through(
+        |writer| sources.write(&manifest, writer, progress),
+        |mut reader| Ok(seal(&mut reader, target.as_file_mut())?),
+    )?;
+    let failed = || BackupError::file("write", file);
+    target.as_file().sync_all().map_err(failed())?;
+    target
+        .persist_noclobber(file)
+        .map_err(|error| match error.error.kind() {
+            io::ErrorKind::AlreadyExists => BackupError::Exists(file.to_owned()),
+            _ => failed()(error.error),
+        })?;
+    sync_folder(above)?;
+    Ok(BackedUp {
+        account,
+        bytes,
+        media,
+    })
+}
+
+/// Checks that the account key, if present, is readable and that the password unlocks it.
+fn check_password(home: &Home, password: &str) -> Result<(), BackupError> {
+    let path = home.keystore_path();
+    if !path.exists() {
+        return Ok(());
+    }
+    match keystore::open(&path, password) {
+        Ok(_) => Ok(()),
+        Err(KeystoreError::WrongPassword) => Err(BackupError::WrongPassword(path)),
+        Err(error) => Err(BackupError::Keystore(error)),
+    }
+}
+
+/// Creates the temporary file that is renamed once the backup is complete, or deleted on failure.
+/// Also deletes any that a killed attempt left for the same name.
+fn unfinished(file: &Path, above: &Path) -> Result<tempfile::NamedTempFile, BackupError> {
+    let failed = || BackupError::file("write to", above);
+    let name = file.file_name().unwrap_or_default().to_string_lossy();
+    let prefix = format!(".{name}.");
+    for entry in fs::read_dir(above).map_err(failed())?.flatten() {
+        let found = entry.file_name().to_string_lossy().into_owned();
+        if found.starts_with(&prefix) && found.ends_with(PARTIAL) {
+            // Best effort: a leftover is encrypted and harmless.
+            fs::remove_file(entry.path()).unwrap_or(());
+        }
+    }
+    let mut named = tempfile::Builder::new();
+    named.prefix(&prefix).suffix(PARTIAL);
+    named.tempfile_in(above).map_err(failed())
+}
+
+/// Backup options.
+#[derive(Clone, Copy)]
+pub struct Options<'a> {
+    /// The encryption password.
+    pub password: &'a str,
+    /// Whether to include stored media.
+    pub media: bool,
+    /// The backup's timestamp.
+    pub now: Millis,
+}
+
+impl std::fmt::Debug for Options<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "Options {{ media: {}, now: {} }}", self.media, self.now)
+    }
+}
+
+/// The files to back up, with their archive names.
+struct Sources {
+    /// The copy of the database, which no longer has a name.
+    database: File,
+    /// The database comes first.
+    files: Vec<(Entry, PathBuf)>,
+}
+
+/// A private folder with room for a copy of the database. That is not encrypted, so it goes to the
+/// backup's disk only if it fits nowhere else.
+fn scratch(home: &Path, beside: &Path) -> Result<tempfile::TempDir, BackupError> {
+    let needed = disk::database_bytes(home) + (1 << 20);
+    let fits = |place: &&Path| Space::of(place).is_some_and(|space| space.free >= needed);
+    let temporary = std::env::temp_dir();
+    let places = [home, &temporary, Path::new("/dev/shm"), beside];
+    let place = places.into_iter().find(fits).unwrap_or(home);
+    private_temp_dir(place, SCRATCH).map_err(BackupError::file("write to", place))
+}
+
+impl Sources {
+    fn collect(home: &Home, beside: &Path, media: bool) -> Result<Self, BackupError> {
+        clear_scratch(home.path());
+        let scratch = scratch(home.path(), beside)?;
+        let copy = scratch.path().join("store.db");
+        let kept = home
+            .store()
+            .snapshot_without(&copy, media, &EXCLUDED_SETTINGS)?;
+        let database = File::open(&copy).map_err(BackupError::file("open", &copy))?;
+        let mut files = vec![(entry("store.db", size(&copy)?), copy)];
+        for name in KEYS {
+            let path = home.path().join("keys").join(name);
+            if path.exists() {
+                files.push((entry(&format!("keys/{name}"), size(&path)?), path));
+            }
+        }
+        for file in kept {
+            if size(&file.path)? < file.size {
+                return Err(BackupError::Shortened(file.path));
+            }
+            files.push((entry(&format!("files/{}", file.name), file.size), file.path));
+        }
+        Ok(Self { database, files })
+    }
+
+    fn entries(&self) -> Vec<Entry> {
+        self.files.iter().map(|(entry, _)| entry.clone()).collect()
+    }
+
+    fn write(
+        &self,
+        manifest: &Manifest,
+        writer: &mut dyn Write,
+        progress: &mut (dyn FnMut(u64, u64) + Send),
+    ) -> Result<(), BackupError> {
+        let total = self.files.iter().map(|(entry, _)| entry.size).sum();
+        let mut archive = tar::Builder::new(writer);
+        let manifest = serde_json::to_vec(manifest)
+            .map_err(|error| BackupError::Archive(error.to_string()))?;
+        let mut done = 0;
+        append(
+            &mut archive,
+            "manifest.json",
+            manifest.len() as u64,
+            &*manifest,
+        )
+        .map_err(BackupError::file("write", Path::new("manifest.json")))?;
+        for (at, (entry, path)) in self.files.iter().enumerate() {
+            let failed = BackupError::file("read", path);
+            let file = match at {
+                0 => self.database.try_clone(),
+                _ => File::open(path),
+            };
+            let file = file.map_err(BackupError::file("open", path))?;
+            let counted = Counted {
+                from: file.take(entry.size),
+                told: |read| {
+                    done += read;
+                    progress(done, total);
+                },
+            };
+            append(&mut archive, &entry.name, entry.size, counted).map_err(failed)?;
+        }
+        let finished = archive.finish();
+        finished.map_err(BackupError::file("finish", Path::new("the archive")))
+    }
+}
+
+fn append(
+    archive: &mut tar::Builder<&mut dyn Write>,
+    name: &str,
+    size: u64,
+    content: impl io::Read,
+) -> io::Result<()> {
+    let mut header = tar::Header::new_gnu();
+    header.set_size(size);
+    header.set_mode(0o600);
+    archive.append_data(&mut header, name, content)
+}
+
+/// A reader that reports the number of bytes read.
+struct Counted<R, F> {
+    from: R,
+    told: F,
+}
+
+impl<R: io::Read, F: FnMut(u64)> io::Read for Counted<R, F> {
+    fn read(&mut self, bytes: &mut [u8]) -> io::Result<usize> {
+        let read = self.from.read(bytes)?;
+        (self.told)(read as u64);
+        Ok(read)
+    }
+}
+
+fn entry(name: &str, size: u64) -> Entry {
+    let name = name.to_owned();
+    Entry { name, size }
+}
+
+fn size(path: &Path) -> Result<u64, BackupError> {
+    let found = fs::metadata(path).map_err(BackupError::file("read", path))?;
+    Ok(found.len())
+}
+
+/// Removes the copies that an interrupted backup has left.
+fn clear_scratch(home: &Path) {
+    for entry in fs::read_dir(home).into_iter().flatten().flatten() {
+        if entry.file_name().to_string_lossy().starts_with(SCRATCH) {
+            // Best effort: a leftover is harmless.
+            fs::remove_dir_all(entry.path()).unwrap_or(());
+        }
+    }
+}
+
+fn sync_folder(folder: &Path) -> Result<(), BackupError> {
+    sync_dir(folder).map_err(BackupError::file("sync", folder))
+}

@@ -1,0 +1,397 @@
+//! The user's follows: public ones, listed in the user's feed, and quiet ones, stored only locally.
+//!
+//! A public follow is an entry in `follows.json` and a database row, updated together. Following an
+//! account mirrors its feed, and unfollowing deletes the mirror.
+
+use ourspace_protocol::{
+    account::Account,
+    feed::{
+        model::{Follow as PublicFollow, Followee, Follows, Stamped},
+        set::Changes,
+        state::FeedState as _,
+    },
+    time::{Millis, rfc3339},
+};
+use ourspace_store::{Feed, Follow, Private, Reader, StoreError, Writer};
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::{
+    home::{Home, HomeError},
+    identity::{Identity, IdentityError},
+    publishing::publish::{PublishError, When, publish_as},
+};
+
+/// A follow could not be added, updated or removed. Nothing was changed.
+#[derive(Debug, thiserror::Error)]
+pub enum FollowError {
+    /// The user's feed could not be updated.
+    #[error(transparent)]
+    Publish(#[from] PublishError),
+    /// See [`HomeError`].
+    #[error(transparent)]
+    Home(#[from] HomeError),
+    /// The store failed.
+    #[error(transparent)]
+    Store(#[from] StoreError),
+    /// The account is the user's own.
+    #[error("you cannot follow your own account; your posts are already shown")]
+    Own,
+    /// The account is on the deny-list.
+    #[error("{0} is blocked; run `ourspace purge {0} --undo` to unblock it")]
+    Denied(Account),
+    /// There is no such follow.
+    #[error("you do not follow {0}")]
+    Unknown(Account),
+}
+
+impl From<IdentityError> for FollowError {
+    fn from(error: IdentityError) -> Self {
+        Self::Publish(error.into())
+    }
+}
+
+impl From<ourspace_protocol::feed::state::StateError> for FollowError {
+    fn from(error: ourspace_protocol::feed::state::StateError) -> Self {
+        Self::Publish(error.into())
+    }
+}
+
+/// Options for following an account.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct AccountOptions<'w> {
+    /// Follow quietly: the follow is neither published nor served.
+    pub quiet: bool,
+    /// Fetch no media.
+    pub text_only: bool,
+    /// Never evict the account's data.
+    pub pinned: bool,
+    /// Media quota in bytes; `None` uses the node's default.
+    pub quota: Option<u64>,
+    /// Title in the public follow list; `None` leaves it unchanged.
+    pub title: Option<&'w str>,
+}
+
+/// A follow, formatted for display.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct FollowedView {
+    /// The followed account (EIP-55).
+    pub account: Account,
+    /// Its display name; may be empty.
+    pub display_name: String,
+    /// The user's title for it in the public follow list.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub title: Option<String>,
+    /// Whether the follow is hidden from others.
+    pub quiet: bool,
+    /// Whether the follow is text only (no media is downloaded).
+    pub text_only: bool,
+    /// Whether its data is exempt from eviction.
+    pub pinned: bool,
+    /// Media quota in bytes; absent if the node's default applies.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub quota: Option<u64>,
+    /// Bytes of media mirrored for the account.
+    pub media_bytes: u64,
+    /// Whether a complete version of the feed's text is stored.
+    pub mirrored: bool,
+    /// Start of the follow (RFC 3339).
+    #[schemars(extend("format" = "date-time"))]
+    pub since: String,
+}
+
+/// Follows an account, or changes how it is followed.
+///
+/// # Errors
+/// [`FollowError`]; nothing is changed then.
+pub fn follow(
+    home: &Home,
+    now: Millis,
+    account: Account,
+    options: AccountOptions<'_>,
+) -> Result<(), FollowError> {
+    if home.account()? == account {
+        return Err(FollowError::Own);
+    }
+    if ourspace_protocol::foreign::Network::of(account).is_some() {
+        return Err(PublishError::AccountOptions(
+            "that account is on another network; follow it by its handle".to_owned(),
+        )
+        .into());
+    }
+    let public = !options.quiet;
+    let listed = is_listed(home, account)?;
+    let identity = match public || listed {
+        true => Some(Identity::load(home)?),
+        false => None,
+    };
+    home.store().write(|writer| {
+        if writer.denies_account(account)? {
+            return Err(FollowError::Denied(account));
+        }
+        if let Some(identity) = &identity {
+            list(writer, identity, now, &[(account, public, options.title)])?;
+        }
+        let known = writer.follow(account)?;
+        let follow = Follow {
+            quiet: options.quiet,
+            text_only: options.text_only,
+            pinned: options.pinned,
+            quota: options.quota,
+            ..known.unwrap_or_else(|| Follow::new(account, now))
+        };
+        if is_for_group(writer.private(), &follow)? {
+            writer.remove_setting(&format!("{AUTOMATIC}{account}"))?;
+        }
+        Ok(writer.put_follow(&follow)?)
+    })
+}
+
+/// Follows accounts publicly, in one transaction. The caller leaves out the user, blocked accounts
+/// and existing follows.
+pub(crate) fn follow_all(
+    home: &Home,
+    now: Millis,
+    accounts: &[Account],
+) -> Result<(), FollowError> {
+    /// So many follows fit in one delta, which carries their notifications.
+    const PER_VERSION: usize = 25;
+    let identity = Identity::load(home)?;
+    let rows: Vec<_> = accounts
+        .iter()
+        .map(|account| (*account, true, None))
+        .collect();
+    home.store().write(|writer| {
+        for rows in rows.chunks(PER_VERSION) {
+            list(writer, &identity, now, rows)?;
+        }
+        let mut follows = accounts.iter().map(|account| Follow::new(*account, now));
+        Ok(follows.try_for_each(|follow| writer.put_follow(&follow))?)
+    })
+}
+
+/// Returns an account's current follow options, or `None` if it is not followed.
+///
+/// # Errors
+/// [`FollowError`] if the store cannot be read.
+pub fn options_of(
+    home: &Home,
+    account: Account,
+) -> Result<Option<AccountOptions<'static>>, FollowError> {
+    let known = home.store().read()?.follow(account)?;
+    Ok(known.map(|follow| AccountOptions {
+        quiet: follow.quiet,
+        text_only: follow.text_only,
+        pinned: follow.pinned,
+        quota: follow.quota,
+        title: None,
+    }))
+}
+
+/// Records up to eight web hosts that serve a followed account's feed. The node polls them,
+/// starting immediately.
+///
+/// # Errors
+/// [`FollowError`]; nothing is changed.
+pub fn found_at(home: &Home, account: Account, urls: &[String]) -> Result<(), FollowError> {
+    home.store()
+        .write(|writer| Ok(writer.put_locations(account, urls)?))
+}
+
+/// Unfollows an account and deletes its mirrored feed.
+///
+/// # Errors
+/// [`FollowError`]; nothing is changed.
+pub fn unfollow(home: &Home, now: Millis, account: Account) -> Result<(), FollowError> {
+    let known = home.store().read()?.follow(account)?.is_some();
+    let listed = is_listed(home, account)?;
+    if !known && !listed {
+        return Err(FollowError::Unknown(account));
+    }
+    let identity = match listed {
+        true => Some(Identity::load(home)?),
+        false => None,
+    };
+    home.store().write(|writer| {
+        if let Some(identity) = &identity {
+            list(writer, identity, now, &[(account, false, None)])?;
+        }
+        Ok(writer.forget(account)?)
+    })
+}
+
+/// Removes an account from the public follow list, if present, and changes nothing else.
+///
+/// # Errors
+/// [`FollowError`]; nothing is changed.
+pub fn unlist(home: &Home, now: Millis, account: Account) -> Result<(), FollowError> {
+    if !is_listed(home, account)? {
+        return Ok(());
+    }
+    let identity = Identity::load(home)?;
+    home.store()
+        .write(|writer| Ok(list(writer, &identity, now, &[(account, false, None)])?))
+}
+
+/// Records, in the caller's transaction, the date up to which each account's posts were read. Read
+/// content is evicted in favor of unread content.
+///
+/// # Errors
+/// [`StoreError`] if the database fails.
+pub fn mark_read<'a>(
+    writer: &Writer<'_>,
+    read: impl IntoIterator<Item = (&'a Account, &'a Millis)>,
+) -> Result<(), StoreError> {
+    for (account, read) in read {
+        if let Some(follow) = writer.follow(*account)?
+            && follow.read < *read
+        {
+            writer.put_follow(&Follow {
+                read: *read,
+                ..follow
+            })?;
+        }
+    }
+    Ok(())
+}
+
+/// All followed accounts, ordered by address.
+///
+/// # Errors
+/// [`FollowError`] if the store fails.
+pub fn list_all(home: &Home) -> Result<Vec<FollowedView>, FollowError> {
+    let reader = home.store().read()?;
+    let follows = reader.follows()?.into_iter();
+    let listed = reader.feed(home.account()?)?.follows()?;
+    let view = |follow: Follow| -> Result<FollowedView, FollowError> {
+        let row = listed.get(&Followee::Account(follow.account));
+        let profile = reader.feed(follow.account)?.profile()?;
+        Ok(FollowedView {
+            account: follow.account,
+            display_name: profile.display_name.value,
+            title: row.and_then(|row| row.value.title.clone()),
+            quiet: follow.quiet,
+            text_only: follow.text_only,
+            pinned: follow.pinned,
+            quota: follow.quota,
+            mirrored: reader.root(follow.account)?.is_some(),
+            media_bytes: reader.media_bytes(follow.account)?,
+            since: rfc3339(follow.since),
+        })
+    };
+    follows.map(view).collect()
+}
+
+/// Applies the follows and unfollows in the user's feed locally, after another device has published
+/// or a backup was restored. Returns whether anything changed.
+///
+/// # Errors
+/// [`FollowError`]; nothing is changed.
+pub fn reconcile(home: &Home) -> Result<bool, FollowError> {
+    let own = home.account()?;
+    home.store().write(|writer| {
+        let rows = writer.feed(own)?.follows()?;
+        let mut changed = false;
+        for (who, row) in &rows {
+            let Followee::Account(account) = *who else {
+                continue;
+            };
+            let known = writer.follow(account)?;
+            let begins = row.value.following && known.is_none() && account != own;
+            let ends = !row.value.following && known.is_some_and(|follow| !follow.quiet);
+            if begins && !writer.denies_account(account)? {
+                writer.put_follow(&Follow::new(account, row.written))?;
+                changed = true;
+            } else if ends {
+                writer.forget(account)?;
+                changed = true;
+            }
+        }
+        Ok(changed)
+    })
+}
+
+/// The prefix of the settings that list the follows made for a friendship or a group chat.
+pub(crate) const AUTOMATIC: &str = "friends.follow/";
+
+/// Whether a follow exists only for a group chat, so that its posts stay out of the timeline.
+pub(crate) fn is_for_group(private: Private<'_>, follow: &Follow) -> Result<bool, StoreError> {
+    let account = follow.account;
+    Ok(follow.quiet
+        && private.is_chat_member(account)?
+        && private
+            .setting::<Account>(&format!("{AUTOMATIC}{account}"))?
+            .is_some()
+        && private
+            .membership(account, ourspace_e2ee::message::AudienceId::FRIENDS)?
+            .is_none_or(|one| !one.active))
+}
+
+/// The accounts whose feeds carry keys and messages for the user.
+pub(crate) fn friends_and_contacts(reader: &Reader<'_>) -> Result<Vec<Account>, StoreError> {
+    let private = reader.private()?;
+    let active = private
+        .contacts()?
+        .into_iter()
+        .filter(|one| one.state.is_active());
+    Ok(active
+        .filter_map(|one| one.peer.account())
+        .chain(private.added_friends()?)
+        .chain(private.chat_members()?)
+        .collect())
+}
+
+/// Whether an account is in the user's public follow list.
+fn is_listed(home: &Home, account: Account) -> Result<bool, FollowError> {
+    let reader = home.store().read()?;
+    let follows = reader.feed(home.account()?)?.follows()?;
+    let row = follows.get(&Followee::Account(account));
+    Ok(row.is_some_and(|row| row.value.following))
+}
+
+/// Publishes, for each account, whether it is followed and its title. Without a title, a row keeps
+/// its old one; a new follow gets the name that the account announced, because the user's
+/// followers may know no other.
+fn list(
+    writer: &Writer<'_>,
+    identity: &Identity,
+    now: Millis,
+    rows: &[(Account, bool, Option<&str>)],
+) -> Result<(), PublishError> {
+    let announced = rows.iter().map(|(account, ..)| writer.told_name(*account));
+    let announced = announced.collect::<Result<Vec<_>, _>>()?;
+    let change = |feed: &Feed<'_>| {
+        let (mut current, mut follows) = (feed.follows()?, Follows::new());
+        for (&(account, following, title), announced) in rows.iter().zip(announced) {
+            let who = Followee::Account(account);
+            let old = current.remove(&who);
+            let before = old.as_ref().map_or(0, |old| old.written);
+            let kept = old.as_ref().and_then(|old| old.value.title.clone());
+            let title = match title {
+                Some(title) => title.to_owned(),
+                None if old.as_ref().is_some_and(|old| old.value.following) => {
+                    kept.unwrap_or_default()
+                }
+                None => kept.or(announced).unwrap_or_default(),
+            };
+            let title = title.trim();
+            let value = PublicFollow {
+                following,
+                title: (following && !title.is_empty()).then(|| title.to_owned()),
+            };
+            if old.is_none_or(|old| old.value != value) {
+                let written = now.max(before.saturating_add(1));
+                follows.insert(who, Stamped { value, written });
+            }
+        }
+        Ok(Changes {
+            follows,
+            ..Changes::default()
+        })
+    };
+    publish_as(writer, identity, When::at(now), None, change)?;
+    Ok(())
+}
+
+#[doc(hidden)]
+pub use crate::compat::follows::*;

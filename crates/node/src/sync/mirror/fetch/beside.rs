@@ -1,0 +1,135 @@
+//! Preserves the files in which two devices' versions of a feed [differ](super::super::signed).
+
+use std::collections::{HashMap, HashSet};
+
+use ourspace_protocol::{
+    dag::{Block, Cid, Codec, Link},
+    feed::{model::ItemId, state::FeedState as _},
+};
+use ourspace_store::StoreError;
+
+use super::{
+    super::{
+        error::{MirrorError, of_dag},
+        pool::parts,
+        records::current,
+        serve::{made_again, post_blocks},
+        signed::{has_history, keep},
+    },
+    Fetcher, Taking,
+};
+use crate::reading::sources::{ARCHIVE, FOLLOWS, LIVE, PROFILE, REACTIONS, TOMBSTONES};
+
+/// Files regenerated and stored per transaction.
+const BATCH: usize = 64;
+
+impl Fetcher<'_> {
+    /// If both trees remain current, preserves the stored tree's files that the incoming one lacks.
+    /// `theirs` is the incoming root directory.
+    pub(super) fn keep_ours(&self, theirs: &HashMap<String, Link>) -> Result<(), MirrorError> {
+        let account = self.account();
+        let Some(old) = self.old.filter(|_| self.taking == Taking::Beside) else {
+            return Ok(());
+        };
+        let heads = self.pool.with(|reader| reader.heads(account))?;
+        if !current(&heads).contains(&old.cid) {
+            return Ok(());
+        }
+        let ours = self.names(".", Some(old.cid))?;
+        let mut differ = Vec::new();
+        for name in [LIVE, PROFILE, FOLLOWS] {
+            let link = ours.get(name).map(|link| link.cid);
+            differ.extend(link.filter(|cid| theirs.get(name).is_none_or(|link| link.cid != *cid)));
+        }
+        for folder in [ARCHIVE, REACTIONS, TOMBSTONES] {
+            let cid = |top: &HashMap<String, Link>| top.get(folder).map(|link| link.cid);
+            if cid(&ours) == cid(theirs) {
+                continue;
+            }
+            let theirs = self.names(folder, cid(theirs))?;
+            let theirs: HashSet<Cid> = theirs.values().map(|link| link.cid).collect();
+            let ours = self.names(folder, cid(&ours))?;
+            let links = ours.values().map(|link| link.cid);
+            differ.extend(links.filter(|cid| !theirs.contains(cid)));
+        }
+        if differ.is_empty() {
+            return Ok(());
+        }
+        // Posts shown ahead of their tree are not part of any stored tree.
+        let store = self.pool.home().store();
+        let early = store.write(|writer| writer.take_early(account))?;
+        self.pool.refresh();
+        let made = differ
+            .chunks(BATCH)
+            .try_for_each(|some| self.keep_made(some));
+        store.write(|writer| -> Result<(), StoreError> {
+            // Do not restore them after an intervening unfollow or revocation.
+            let since = writer.follow(account)?.map(|follow| follow.since);
+            if since != self.batch.since
+                || self.record.record().epoch < writer.heads(account)?.epoch()
+            {
+                return Ok(());
+            }
+            let again = |item| writer.put_early(account, item).map(drop);
+            early.iter().try_for_each(again)
+        })?;
+        made
+    }
+
+    /// Preserves the histories and directories of posts that the incoming tree may change or
+    /// delete. Peers need them to fetch the stored tree.
+    pub(super) fn keep_histories(
+        &self,
+        posts: impl Iterator<Item = ItemId>,
+    ) -> Result<(), MirrorError> {
+        if self.taking != Taking::Beside {
+            return Ok(());
+        }
+        let (account, mut blocks) = (self.account(), Vec::new());
+        self.pool.with(|reader| -> Result<(), MirrorError> {
+            let feed = reader.feed(account)?;
+            for id in posts {
+                if feed.versions(id)?.first().is_some_and(has_history) {
+                    let made = post_blocks(&feed, account, id);
+                    blocks.extend(made.map_err(|error| of_dag("a post", error.into()))?);
+                }
+            }
+            Ok(())
+        })?;
+        self.keep_blocks(&blocks)
+    }
+
+    /// Regenerates files from the store and saves their blocks.
+    fn keep_made(&self, files: &[Cid]) -> Result<(), MirrorError> {
+        let account = self.account();
+        let mut blocks = Vec::new();
+        let mut waiting = files.to_vec();
+        while let Some(cid) = waiting.pop() {
+            let made = self
+                .pool
+                .with(|reader| made_again(reader, account, &cid))
+                .map_err(|error| of_dag("a file", error.into()))?;
+            // If the feed had already diverged, the block was saved at that time.
+            let Some(block) = made.and_then(|bytes| Block::check(cid, bytes).ok()) else {
+                continue;
+            };
+            if cid.codec() == Codec::DagPb {
+                let parts = parts(block.bytes()).unwrap_or_default();
+                waiting.extend(parts.into_iter().map(|(part, _)| part));
+            }
+            blocks.push(block);
+        }
+        self.keep_blocks(&blocks)
+    }
+
+    fn keep_blocks(&self, blocks: &[Block]) -> Result<(), MirrorError> {
+        if blocks.is_empty() {
+            return Ok(());
+        }
+        self.pool.refresh();
+        let home = self.pool.home();
+        Ok(home
+            .store()
+            .write(|writer| keep(writer, self.account(), blocks))?)
+    }
+}

@@ -1,0 +1,263 @@
+//! Periodic polling for feeds that do not push updates.
+//!
+//! Quiet follows are never queried in a batch: each is looked up separately,
+//! on its own schedule. Web feeds are polled when they are due.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::Duration,
+};
+
+use ourspace_store::{Named, StoreError, Writer};
+
+use ourspace_protocol::{
+    account::Account, announcement::Announcement, dag::Cid, heads::Heads, machine::rng::Rng,
+    time::Millis,
+};
+use tokio::{sync::mpsc, task::JoinHandle};
+
+use super::{
+    adapters::{Adapters, EventBus, Input},
+    feeds::Feeds,
+    resolver::{ResolverKind, resolve},
+};
+use crate::{
+    home::{Home, changes::Watcher},
+    sync::mirror::{self, Quotas},
+};
+
+/// Mean polling interval for a quiet follow, with 50% jitter.
+const QUIET_INTERVAL: Millis = 15 * 60 * 1000;
+/// Mean polling interval for a feed's user-supplied web hosts, with 50% jitter.
+const HINT_INTERVAL: Millis = 15 * 60 * 1000;
+/// Timeout for a lookup.
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(30);
+/// Post pages indexed per batch.
+const PAGES: usize = 256;
+/// Interval between quota checks.
+const EVICT_INTERVAL: Millis = 10 * 60 * 1000;
+/// The name of the resolver that queries web hosts.
+const WEB: &str = "http";
+/// Maximum user-supplied locations per account.
+const HINTS: usize = 8;
+
+/// The polling schedule.
+#[derive(Debug)]
+pub(super) struct Rounds {
+    quiet: BTreeMap<Account, Millis>,
+    /// Each feed's user-supplied locations and next poll time.
+    named: BTreeMap<Account, (Vec<String>, Millis)>,
+    rng: Rng,
+    inputs: mpsc::WeakSender<Input>,
+    web_feeds: Feeds,
+    cleanup: Option<JoinHandle<()>>,
+    evict_at: Millis,
+    /// The earliest time to rewrite packs; postponed after a failure.
+    free_at: Arc<AtomicU64>,
+    /// Bytes stored at the last check.
+    kept: Arc<AtomicU64>,
+    /// The root of the user's feed when its follows were last applied.
+    pub(super) seen: Option<Cid>,
+}
+
+impl Rounds {
+    pub(super) fn new(inputs: &mpsc::Sender<Input>, events: EventBus) -> Self {
+        let mut seed = [0; 8];
+        // If this fails, the only harm is the same jitter on every start.
+        getrandom::fill(&mut seed).unwrap_or_default();
+        Self {
+            quiet: BTreeMap::new(),
+            named: BTreeMap::new(),
+            rng: Rng::new(u64::from_le_bytes(seed)),
+            inputs: inputs.downgrade(),
+            web_feeds: Feeds::new(events),
+            cleanup: None,
+            evict_at: 0,
+            free_at: Arc::default(),
+            kept: Arc::default(),
+            seen: None,
+        }
+    }
+
+    /// Sets the quiet follows to poll.
+    pub(super) fn set_quiet(&mut self, quiet: BTreeSet<Account>, now: Millis) {
+        self.quiet.retain(|account, _| quiet.contains(account));
+        for account in quiet {
+            self.quiet.entry(account).or_insert(now);
+        }
+    }
+
+    /// The quiet follows being polled.
+    pub(super) fn quiet(&self) -> impl Iterator<Item = &Account> {
+        self.quiet.keys()
+    }
+
+    /// Sets the user-supplied feed locations.
+    pub(super) fn set_named(&mut self, mut all: BTreeMap<Account, Named>, now: Millis) {
+        self.named.retain(|account, _| all.contains_key(account));
+        for (account, (urls, at)) in &mut self.named {
+            if let Some(named) = all.remove(account)
+                && named.urls != *urls
+            {
+                (*urls, *at) = (named.urls, now);
+            }
+        }
+        let new = all.into_iter().map(|(who, named)| (who, (named.urls, now)));
+        self.named.extend(new);
+    }
+
+    /// A feed's user-supplied locations.
+    pub(super) fn hints(&self, account: Account) -> Vec<String> {
+        self.named
+            .get(&account)
+            .map_or_else(Vec::new, |(urls, _)| urls.clone())
+    }
+
+    /// Looks up an account's newest records and delivers them as announcements.
+    pub(super) fn find(
+        &mut self,
+        parts: &Adapters,
+        (account, locations): (Account, Vec<String>),
+        now: Millis,
+    ) {
+        let known = parts.home.store().read();
+        let known = known.and_then(|reader| reader.heads(account));
+        let known = known.unwrap_or_else(|error| {
+            tracing::warn!(%account, %error, "could not read stored records");
+            Heads::new()
+        });
+        let mut all = self.hints(account);
+        all.extend(locations.into_iter().take(HINTS));
+        let named = !all.is_empty();
+        let newest = known.newest().map(|head| head.record().locations.clone());
+        all.extend(newest.unwrap_or_default());
+        let Some(inputs) = self.inputs.upgrade() else {
+            return;
+        };
+        let (ways, home) = (parts.ways.clone(), Arc::clone(&parts.home));
+        tokio::spawn(async move {
+            let mut resolved = resolve(&ways, account, (known, all), now);
+            let listen = async {
+                let mut trouble = None;
+                while let Some(way) = resolved.recv().await {
+                    let found = match way {
+                        ResolverKind::Found(found) => found,
+                        ResolverKind::Refused {
+                            source, from, why, ..
+                        } => {
+                            if source == WEB {
+                                trouble = Some(format!("{from}: {why}"));
+                            }
+                            continue;
+                        }
+                        ResolverKind::Ended { source, why, .. } => {
+                            if named && source == WEB {
+                                note_trouble(Arc::clone(&home), account, why.or(trouble.take()));
+                            }
+                            continue;
+                        }
+                    };
+                    let Ok(announcement) = Announcement::of(found.record, None) else {
+                        continue;
+                    };
+                    if inputs
+                        .send(Input::News(Arc::new(announcement)))
+                        .await
+                        .is_err()
+                    {
+                        return;
+                    }
+                }
+            };
+            if tokio::time::timeout(LOOKUP_TIMEOUT, listen).await.is_err() {
+                tracing::debug!(%account, "lookup timed out");
+            }
+        });
+    }
+
+    /// Starts the polls that are due. Returns the quiet follow that was polled, if any.
+    pub(super) fn start_due(
+        &mut self,
+        parts: &Adapters,
+        watcher: &mut Watcher,
+        now: Millis,
+    ) -> Option<Account> {
+        let due = self.quiet.iter_mut().find(|(_, at)| **at <= now);
+        let quiet = due.map(|(account, at)| {
+            *at = now + QUIET_INTERVAL / 2 + self.rng.below(QUIET_INTERVAL);
+            *account
+        });
+        if let Some(account) = quiet {
+            self.find(parts, (account, Vec::new()), now);
+        }
+        let due = self.named.iter_mut().find(|(_, (_, at))| *at <= now);
+        if let Some((account, (_, at))) = due {
+            *at = now + HINT_INTERVAL / 2 + self.rng.below(HINT_INTERVAL);
+            let account = *account;
+            self.find(parts, (account, Vec::new()), now);
+        }
+        let hosts = self.named.values().map(|(_, at)| at);
+        watcher.wake_at(self.quiet.values().chain(hosts).min().copied(), now);
+        watcher.wake_at(self.web_feeds.start_due(parts, now), now);
+        match self.cleanup.as_ref().is_none_or(JoinHandle::is_finished) {
+            true => self.cleanup = Some(self.start_cleanup(parts, now)),
+            false => watcher.wake_in(Duration::ZERO),
+        }
+        quiet
+    }
+
+    /// Indexes pending pages and evicts excess files.
+    fn start_cleanup(&mut self, parts: &Adapters, now: Millis) -> JoinHandle<()> {
+        let evicts = self.evict_at <= now;
+        if evicts {
+            self.evict_at = now + EVICT_INTERVAL;
+        }
+        let home = Arc::clone(&parts.home);
+        let (kept, inputs) = (Arc::clone(&self.kept), self.inputs.upgrade());
+        let (free_at, mirrors) = (Arc::clone(&self.free_at), Arc::clone(&parts.mirrors));
+        tokio::task::spawn_blocking(move || {
+            if free_at.load(Ordering::Relaxed) <= now
+                && let Err(error) = home.store().free_space()
+            {
+                tracing::warn!(%error, "could not reclaim disk space");
+                free_at.store(now + EVICT_INTERVAL, Ordering::Relaxed);
+            }
+            if let Err(error) = mirror::index_pages(&home, PAGES) {
+                tracing::warn!(%error, "could not index pages");
+            }
+            if let Err(error) = mirror::partial::tidy(&home) {
+                tracing::debug!(%error, "could not tidy unfinished downloads");
+            }
+            if let Err(error) = crate::home::disk::keep_emergency_space(home.path()) {
+                tracing::debug!(%error, "could not set emergency disk space aside");
+            }
+            let most = Quotas::of(&home).unwrap_or_default().total;
+            if evicts && let Err(error) = mirror::evict(&home, most, &*mirrors) {
+                tracing::warn!(%error, "could not evict mirrored data to free disk space");
+            }
+            match mirror::has_room_again(&home, kept.load(Ordering::Relaxed)) {
+                Ok((now, free)) => {
+                    kept.store(now, Ordering::Relaxed);
+                    if let Some(inputs) = inputs.filter(|_| free) {
+                        drop(inputs.blocking_send(Input::Again));
+                    }
+                }
+                Err(error) => tracing::warn!(%error, "could not measure storage use"),
+            }
+        })
+    }
+}
+
+/// Records a feed's web host error for diagnostics.
+fn note_trouble(home: Arc<Home>, account: Account, trouble: Option<String>) {
+    tokio::task::spawn_blocking(move || {
+        let note = |writer: &Writer<'_>| writer.locations_said(account, trouble.as_deref());
+        if let Err::<(), StoreError>(error) = home.store().write(note) {
+            tracing::warn!(%account, %error, "could not save a feed's sync status");
+        }
+    });
+}

@@ -1,0 +1,121 @@
+//! Searches for posts published after the backup, when the data directory was restored
+//! [and is behind](crate::identity::restore_guard).
+
+use crate::identity::stale;
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use ourspace_protocol::account::Account;
+use tokio::task::spawn_blocking;
+
+use super::adapters::Adapters;
+use crate::{
+    HomeError,
+    home::Home,
+    identity::{device_key_of, restore_guard, restore_guard::Behind},
+    publishing::publish::PublishError,
+    sync::mirror,
+};
+
+/// Interval between lookups.
+const LOOKUP_INTERVAL: Duration = Duration::from_secs(10);
+/// How long to wait for the newest record, which a mirror of the user's feed sends on connecting.
+const RECORD_TIMEOUT: Duration = Duration::from_secs(15);
+/// How long to search for a mirror.
+const MIRROR_TIMEOUT: Duration = Duration::from_mins(2);
+/// How long to wait for a known tree that no peer serves.
+const TREE_TIMEOUT: Duration = Duration::from_mins(10);
+
+/// The time of the last lookup, and since when a peer and a mirror have been connected. Time
+/// without peers does not count, since nothing can be learned then.
+#[derive(Debug, Default)]
+pub(super) struct RestoreSync {
+    last: Option<Instant>,
+    connected: Option<Instant>,
+    met: Option<Instant>,
+}
+
+impl RestoreSync {
+    /// Starts a search if one is needed.
+    ///
+    /// # Errors
+    /// [`HomeError`].
+    pub(super) fn begin(parts: &Adapters) -> Result<Option<Self>, HomeError> {
+        let is_unsynced = stale::unsynced(parts.home.store().read()?.private()?)?.is_some();
+        Ok((is_unsynced || restore_guard::behind(&parts.home)?.is_some()).then(Self::default))
+    }
+
+    /// Whether the next lookup is due.
+    pub(super) fn is_due(&mut self) -> bool {
+        let is_long = self
+            .connected
+            .is_some_and(|since| since.elapsed() >= TREE_TIMEOUT);
+        let due = self.last.is_none_or(|last| {
+            last.elapsed()
+                >= if is_long {
+                    TREE_TIMEOUT
+                } else {
+                    LOOKUP_INTERVAL
+                }
+        });
+        if due {
+            self.last = Some(Instant::now());
+        }
+        due
+    }
+
+    /// Whether the search is over. Publishing resumes after a timeout, but the search goes on until a
+    /// mirror has answered.
+    pub(super) async fn is_over(&mut self, parts: &Adapters) -> bool {
+        let (home, mirrors, peers) = (
+            Arc::clone(&parts.home),
+            Arc::clone(&parts.mirrors),
+            Arc::clone(&parts.peers),
+        );
+        let since = |at: Option<Instant>, least| at.is_some_and(|at| at.elapsed() >= least);
+        let heard = since(self.met, RECORD_TIMEOUT);
+        let waited = heard || since(self.connected, MIRROR_TIMEOUT);
+        let enough = since(self.connected, TREE_TIMEOUT);
+        let look = move || -> Result<_, mirror::MirrorError> {
+            let own = home.account()?;
+            let mut is_behind = restore_guard::behind(&home)?.is_some();
+            if is_behind && (enough || waited && !lacks(&home, own)?) {
+                restore_guard::is_up_to_date(&home).map_err(PublishError::from)?;
+                is_behind = false;
+            }
+            let is_whole = heard && !is_behind && home.store().read()?.outdated(own)?.is_none();
+            let over = is_whole && mirror::wanted(&home, own)?.is_empty();
+            if over {
+                restore_guard::note_synced(&home)?;
+            }
+            Ok((over, peers() > 0, mirrors(own) > 0))
+        };
+        match spawn_blocking(look).await {
+            Ok(Ok((over, connected, met))) => {
+                let since = |before: Option<Instant>, there: bool| {
+                    there.then(|| before.unwrap_or_else(Instant::now))
+                };
+                self.connected = since(self.connected, connected);
+                self.met = since(self.met, met);
+                over
+            }
+            Ok(Err(error)) => {
+                tracing::warn!(%error, "could not check whether the restored data directory is up to date");
+                false
+            }
+            Err(_) => false,
+        }
+    }
+}
+
+/// Whether any known head is unfetched. For `Behind::Own`, only this device's head counts.
+fn lacks(home: &Home, own: Account) -> Result<bool, mirror::MirrorError> {
+    let mut wanted = mirror::wanted(home, own)?.into_iter();
+    if restore_guard::behind(home)? == Some(Behind::Others) {
+        return Ok(wanted.next().is_some());
+    }
+    let device = device_key_of(home).map_err(PublishError::from)?.address();
+    Ok(wanted.any(|head| head.signer() == device))
+}

@@ -1,0 +1,432 @@
+//! The node's event loop.
+
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+
+use ourspace_protocol::{
+    account::Account, announcement::Announcement, record::SignedRecord, time::Millis,
+    verify::Verified,
+};
+use tokio::{sync::mpsc, task::JoinError};
+use tokio_util::sync::CancellationToken;
+
+use super::{
+    adapters::{Adapters, EventBus, Input, NodeEvent},
+    announcements,
+    announcements::Outcome,
+    fetch_queue::Work,
+    jobs::{Done, Tools},
+    local_state::{self, LocalState},
+    older,
+    polling::Rounds,
+    rate_limit::Shares,
+    restore_sync::RestoreSync,
+};
+use crate::{
+    HomeError,
+    home::changes::Watcher,
+    identity::restore_guard,
+    sync::{
+        mirror,
+        mirror::{Applied, MirrorError},
+        replication_status,
+    },
+};
+
+/// The minimum interval between maintenance rounds.
+const MAINTENANCE_INTERVAL: Duration = Duration::from_secs(2);
+/// Announcements applied per batch.
+const APPLY_BATCH: usize = 64;
+/// Maximum records buffered for retry after a failed write.
+const MAX_UNWRITTEN: usize = 4_096;
+/// Capacity of the input channel.
+const INPUT_CAPACITY: usize = 1024;
+
+/// The state of the node's event loop.
+#[derive(Debug)]
+pub struct Runtime {
+    parts: Adapters,
+    inputs: mpsc::Receiver<Input>,
+    events: EventBus,
+    own: Account,
+    /// The accounts whose announcements are pushed here, and whether each is followed publicly.
+    joined: BTreeMap<Account, bool>,
+    work: Work,
+    rounds: Rounds,
+    shares: Shares,
+    /// Records that could not be written, newest last.
+    unwritten: Vec<Verified<SignedRecord>>,
+    /// The search for posts newer than a restored backup.
+    restore_sync: Option<RestoreSync>,
+}
+
+impl Runtime {
+    /// Creates a runtime without starting it. Also returns its input sender and event bus.
+    ///
+    /// # Errors
+    /// [`HomeError`].
+    pub fn new(parts: Adapters) -> Result<(Self, mpsc::Sender<Input>, EventBus), HomeError> {
+        let (give, inputs) = mpsc::channel(INPUT_CAPACITY);
+        let events = EventBus::new();
+        let own = parts.home.account()?;
+        let runtime = Self {
+            restore_sync: RestoreSync::begin(&parts)?,
+            parts,
+            inputs,
+            events: events.clone(),
+            own,
+            joined: BTreeMap::new(),
+            work: Work::default(),
+            rounds: Rounds::new(&give, events.clone()),
+            shares: Shares::new(own),
+            unwritten: Vec::new(),
+        };
+        Ok((runtime, give, events))
+    }
+
+    /// Runs until canceled. Unfinished work restarts on the next run. Transient storage errors,
+    /// such as a full disk, are retried.
+    ///
+    /// # Errors
+    /// [`HomeError`] if the data directory cannot be read at startup.
+    pub async fn run(mut self, stop: CancellationToken) -> Result<(), HomeError> {
+        self.serve(stop).await
+    }
+
+    /// Like [`run`](Self::run), but it can be called again after an error or a panic, with the same
+    /// input channel. The earlier call's token must be canceled, which ends its fetches.
+    ///
+    /// # Errors
+    /// See [`run`](Self::run).
+    pub async fn serve(&mut self, stop: CancellationToken) -> Result<(), HomeError> {
+        self.work.shutdown().await;
+        self.work = Work::default();
+        self.recheck_all();
+        let mut watcher = self.parts.home.changes().watch_all(MAINTENANCE_INTERVAL);
+        self.reload().await?;
+        self.begin_jobs(&stop);
+        self.maintain(&mut watcher).await;
+        loop {
+            self.begin_jobs(&stop);
+            watcher.retry_if(
+                self.restore_sync.is_some() || !self.unwritten.is_empty() || self.shares.has_held(),
+            );
+            let wait = self.until_job();
+            tokio::select! {
+                () = stop.cancelled() => break,
+                input = self.inputs.recv() => match input {
+                    Some(input) => watcher.retry_if(has_failed(self.input(input).await)),
+                    None => break,
+                },
+                done = self.work.ended() => self.done(done).await,
+                () = watcher.wait() => self.maintain(&mut watcher).await,
+                () = tokio::time::sleep(wait) => {}
+            }
+        }
+        self.work.shutdown().await;
+        Ok(())
+    }
+
+    /// Does the work that is due, and sets the next deadline.
+    async fn maintain(&mut self, watcher: &mut Watcher) {
+        watcher.retry_if(has_failed(self.reload().await));
+        self.apply_deferred().await;
+        self.sync_after_restore().await;
+        watcher.wake_at(
+            replication_status::deadline(&self.parts.home, self.now()),
+            self.now(),
+        );
+        self.update_replication().await;
+        let polled = self.rounds.start_due(&self.parts, watcher, self.now());
+        self.resume_quiet(polled);
+    }
+
+    fn now(&self) -> Millis {
+        (self.parts.clock)()
+    }
+
+    fn until_job(&self) -> Duration {
+        let wake = self.work.wake();
+        wake.map_or(Duration::MAX, |at| {
+            Duration::from_millis(at.saturating_sub(self.now()))
+        })
+    }
+
+    async fn input(&mut self, first: Input) -> Result<(), HomeError> {
+        let mut batch = Vec::new();
+        let mut changed = false;
+        let mut next = Some(first);
+        while let Some(input) = next {
+            match input {
+                Input::News(one) => batch.push(one),
+                Input::Changed => changed = true,
+                Input::Again => {
+                    changed = true;
+                    self.recheck_all();
+                }
+                Input::Find(account, locations) => self.find(account, locations),
+            }
+            next = match batch.len() < APPLY_BATCH {
+                true => self.inputs.try_recv().ok(),
+                false => None,
+            };
+        }
+        self.admit(&batch).await;
+        if changed {
+            self.reload().await?;
+            if self
+                .parts
+                .home
+                .store()
+                .read()?
+                .outdated(self.own)?
+                .is_some()
+            {
+                // For example, this device was reauthorized.
+                self.work.push(self.own, self.now());
+            }
+        }
+        Ok(())
+    }
+
+    /// Applies announcements in arrival order, within each account's rate limit.
+    async fn admit(&mut self, batch: &[Arc<Announcement>]) {
+        for some in batch.chunk_by(announcements::go_together) {
+            let (now, mut admitted) = (self.now(), Vec::new());
+            for one in some {
+                match self.shares.admits(one.record(), now) {
+                    true => admitted.push(Arc::clone(one)),
+                    false => self.parts.push.count("news_held").await,
+                }
+            }
+            for outcome in self.apply(admitted).await {
+                let account = outcome.announcement.record().record().account;
+                self.shares.charge(account, outcome.cost, self.now());
+                self.applied(outcome).await;
+            }
+        }
+    }
+
+    async fn apply(&mut self, some: Vec<Arc<Announcement>>) -> Vec<Outcome> {
+        if some.is_empty() {
+            return Vec::new();
+        }
+        let home = Arc::clone(&self.parts.home);
+        let applied = tokio::task::spawn_blocking(move || announcements::apply(&home, some));
+        applied.await.unwrap_or_default()
+    }
+
+    async fn applied(
+        &mut self,
+        Outcome {
+            announcement,
+            applied,
+            ..
+        }: Outcome,
+    ) {
+        let account = announcement.record().record().account;
+        let shown = match applied {
+            Ok(Applied::Whole { .. }) => true,
+            Ok(Applied::Fetch { early }) => {
+                if announcement.delta().is_some() && account != self.own {
+                    self.parts.push.count("deltas_not_applied").await;
+                }
+                !early.is_empty()
+            }
+            Ok(Applied::Nothing(_)) => return,
+            Err(error) => {
+                tracing::warn!(%account, %error, "could not apply an announcement");
+                if let MirrorError::Store(_) = error {
+                    let surplus = (self.unwritten.len() + 1).saturating_sub(MAX_UNWRITTEN);
+                    self.unwritten.drain(..surplus);
+                    self.unwritten.push(announcement.record().clone());
+                }
+                return;
+            }
+        };
+        if self.joined.contains_key(&account) {
+            self.parts.push.learnt(announcement).await;
+        }
+        self.work.notify_job(&account);
+        if shown {
+            self.events.tell(NodeEvent::Feed(account));
+        }
+        self.work.push(account, self.now());
+    }
+
+    /// Applies records that were held or could not be written. Peers consider them delivered.
+    async fn apply_deferred(&mut self) {
+        let mut records = std::mem::take(&mut self.unwritten);
+        records.extend(self.shares.release(self.now()));
+        let bare = |record| Announcement::of(record, None).ok().map(Arc::new);
+        let some = records.into_iter().filter_map(bare).collect();
+        for outcome in self.apply(some).await {
+            self.applied(outcome).await;
+        }
+    }
+
+    async fn sync_after_restore(&mut self) {
+        let Some(restore_sync) = &mut self.restore_sync else {
+            return;
+        };
+        if restore_sync.is_over(&self.parts).await {
+            self.restore_sync = None;
+            // Merging other devices' changes was deferred until now.
+            self.work.push(self.own, self.now());
+        } else if restore_sync.is_due() {
+            self.find(self.own, Vec::new());
+        }
+    }
+
+    /// Records whether a peer has the user's newest posts.
+    async fn update_replication(&mut self) {
+        let (home, mirrors) = (
+            Arc::clone(&self.parts.home),
+            Arc::clone(&self.parts.mirrors),
+        );
+        let now = self.now();
+        let update_replication = move || replication_status::look(&home, &*mirrors, now);
+        match tokio::task::spawn_blocking(update_replication).await {
+            Ok(Ok(true)) => self.events.tell(NodeEvent::Feed(self.own)),
+            Ok(Err(error)) => {
+                tracing::warn!(%error, "could not update which peers have your newest posts")
+            }
+            _ => {}
+        }
+    }
+
+    fn find(&mut self, account: Account, locations: Vec<String>) {
+        self.rounds
+            .find(&self.parts, (account, locations), self.now());
+        self.work.push(account, self.now());
+    }
+
+    /// Resumes fetching a quiet follow only if data is missing, so a complete one sends no
+    /// requests.
+    fn resume_quiet(&mut self, quiet: Option<Account>) {
+        let home = &self.parts.home;
+        let lacks = |account: &Account| mirror::is_missing(home, *account).unwrap_or(true);
+        if let Some(account) = quiet.filter(lacks) {
+            self.work.push(account, self.now());
+        }
+    }
+
+    /// Rechecks all follows for missing data.
+    fn recheck_all(&mut self) {
+        let now = self.now();
+        for account in self.joined.keys().chain(self.rounds.quiet()) {
+            self.work.push(*account, now);
+        }
+    }
+
+    /// Picks up follows and posts that commands have changed.
+    async fn reload(&mut self) -> Result<(), HomeError> {
+        let home = Arc::clone(&self.parts.home);
+        let (seen, now) = (self.rounds.seen, self.now());
+        let looked = tokio::task::spawn_blocking(move || local_state::read(&home, seen, now)).await;
+        let Ok(looked) = looked else {
+            return Ok(());
+        };
+        let LocalState {
+            pushed,
+            quiet,
+            named,
+            root,
+            outgoing,
+        } = looked?;
+        self.rounds.seen = root;
+        self.rounds.set_quiet(quiet, self.now());
+        self.rounds.set_named(named, self.now());
+        if restore_guard::take_redated(&self.parts.home)? && self.joined.remove(&self.own).is_some()
+        {
+            self.parts.push.leave(self.own).await;
+        }
+        self.subscribe(pushed).await?;
+        if outgoing.is_empty() {
+            return Ok(());
+        }
+        let mut numbers = Vec::with_capacity(outgoing.len());
+        for (number, announcement) in outgoing {
+            self.parts.push.publish(announcement).await;
+            numbers.push(number);
+        }
+        self.events.tell(NodeEvent::Feed(self.own));
+        // The node now owns delivery, and keeps checking that the DHT has the record.
+        let home = Arc::clone(&self.parts.home);
+        let removed = tokio::task::spawn_blocking(move || {
+            let remove = |number| home.store().write(|writer| writer.announced(number));
+            numbers.into_iter().try_for_each(remove)
+        });
+        match removed.await {
+            Ok(removed) => Ok(removed?),
+            Err(_) => Ok(()),
+        }
+    }
+
+    /// Joins and leaves gossip topics.
+    async fn subscribe(&mut self, wanted: BTreeMap<Account, bool>) -> Result<(), HomeError> {
+        for (account, public) in self.joined.clone() {
+            if wanted.get(&account) != Some(&public) {
+                self.parts.push.leave(account).await;
+                self.joined.remove(&account);
+            }
+        }
+        for (account, public) in wanted {
+            if self.joined.contains_key(&account) {
+                continue;
+            }
+            let heads = self.parts.home.store().read()?.heads(account)?;
+            match public {
+                true => {
+                    self.parts
+                        .push
+                        .join(account, heads, account == self.own)
+                        .await
+                }
+                false => self.parts.push.subscribe(account, heads).await,
+            }
+            self.joined.insert(account, public);
+            self.work.push(account, self.now());
+        }
+        Ok(())
+    }
+
+    fn begin_jobs(&mut self, stop: &CancellationToken) {
+        let now = self.now();
+        let (parts, rounds, events) = (&self.parts, &self.rounds, &self.events);
+        self.work.begin(now, stop, |account, announced| Tools {
+            home: Arc::clone(&parts.home),
+            transports: parts.transports.clone(),
+            // Quiet follows are resolved only on their polling schedule.
+            ways: match self.joined.contains_key(&account) {
+                true => parts.ways.clone(),
+                false => Vec::new(),
+            },
+            hints: rounds.hints(account),
+            now,
+            announced,
+            events: events.clone(),
+        });
+    }
+
+    async fn done(&mut self, done: Result<Option<Done>, JoinError>) {
+        let Ok(Some(done)) = done else {
+            return;
+        };
+        if done.new {
+            self.events.tell(NodeEvent::Feed(done.account));
+        }
+        self.work.done(&done, self.now());
+        if done.missing {
+            self.events.tell(NodeEvent::Waiting(done.account));
+        }
+        match older::here(&self.parts.home, done.account) {
+            Ok(record) => self.parts.push.offer_older(done.account, record).await,
+            Err(error) => tracing::warn!(%error, "could not offer an older version of a feed"),
+        }
+    }
+}
+
+fn has_failed(result: Result<(), HomeError>) -> bool {
+    let log = |error: &_| tracing::warn!(%error, "could not read the data directory; will retry");
+    result.inspect_err(log).is_err()
+}

@@ -1,0 +1,70 @@
+//! Counts the locally known replies and reactions to an item.
+
+use std::collections::BTreeSet;
+
+use ourspace_protocol::{
+    account::Account,
+    feed::model::{Item, ItemId},
+    notice::Reason,
+};
+use ourspace_store::Reader;
+
+use crate::{publishing::mailbox::ItemReader, reading::read::ReadError};
+
+/// Maximum responses examined per item.
+const MAX_RESPONSES: usize = 500;
+
+/// An item's locally known reply and reaction counts.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Echo {
+    /// The number of replies.
+    pub replies: u64,
+    /// The number of reposts and quotes.
+    pub passed_on: u64,
+    /// The number of accounts that like it.
+    pub likes: u64,
+    /// The user's like.
+    pub own_like: Option<ItemId>,
+    /// The user's repost.
+    pub own_repost: Option<ItemId>,
+}
+
+/// Counts an item's replies and reactions, as seen by the account `own`.
+///
+/// # Errors
+/// [`ReadError`].
+pub fn echo(
+    reader: &Reader<'_>,
+    own: Account,
+    (account, id): (Account, ItemId),
+) -> Result<Echo, ReadError> {
+    let mut echo = Echo::default();
+    let mut fans = BTreeSet::new();
+    for answer in reader.answers(account, id, MAX_RESPONSES)? {
+        let (by, answer_id) = answer.by;
+        let own = (by == own).then_some(answer_id);
+        match answer.reason {
+            Reason::Reply => echo.replies += 1,
+            Reason::Quote => echo.passed_on += 1,
+            Reason::Repost => {
+                echo.passed_on += 1;
+                echo.own_repost = echo.own_repost.or(own);
+            }
+            Reason::Like => {
+                // Several emoji from one account count as one like.
+                echo.likes += u64::from(fans.insert(by));
+                echo.own_like = echo.own_like.or(own);
+            }
+            Reason::Thread | Reason::Vote | Reason::Mention | Reason::Follow => {}
+        }
+    }
+    Ok(echo)
+}
+
+/// Finds an item in a stored feed or a notice.
+///
+/// # Errors
+/// [`ReadError`].
+pub fn known(reader: &Reader<'_>, account: Account, id: ItemId) -> Result<Option<Item>, ReadError> {
+    ItemReader::new(reader).find(account, id)
+}

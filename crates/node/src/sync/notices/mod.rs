@@ -1,0 +1,26 @@
+//! Sends and receives notices, which tell an account that an item refers to it.
+//!
+//! The `service` module delivers the user's notices to the recipient's mirrors until some hold
+//! them, stores incoming notices in mailboxes, and reconciles mailboxes with other mirrors. `view`
+//! and `thread` present the results to the user.
+//!
+//! A notice never triggers a fetch.
+
+mod compare;
+mod echo;
+mod service;
+mod thread;
+mod view;
+
+pub use crate::publishing::mailbox::unheard;
+pub use echo::{Echo, echo, known};
+pub use service::{Letter, NoticeService};
+pub use thread::{
+    Branch, Outline, ThreadEntry, ThreadError, ThreadView, first_of_thread, outline, thread,
+};
+pub(crate) use thread::{filtered_thread, in_order};
+pub use view::{NotificationView, count_unread, item, mark_read, notifications, unread};
+pub(crate) use view::{READ, filtered, filtered_unread};
+
+#[doc(hidden)]
+pub use crate::compat::notices::*;

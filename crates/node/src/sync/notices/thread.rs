@@ -1,0 +1,223 @@
+//! Assembles threads from stored feeds and notices.
+
+use std::collections::{HashMap, HashSet};
+
+use ourspace_protocol::{
+    account::Account,
+    feed::model::{ItemId, Kind, Target},
+    machine::mailbox::Key as Named,
+    notice::Reason,
+    time::Millis,
+};
+use ourspace_store::Reader;
+use serde::Serialize;
+
+use crate::{
+    home::Home,
+    publishing::mailbox::ItemReader,
+    reading::{read::ReadError, view::ItemView},
+};
+
+/// Maximum replies shown per thread.
+const MAX_REPLIES: usize = 1_000;
+
+/// A thread.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct ThreadView {
+    /// The thread's root.
+    pub root: Target,
+    /// The root item, if it is stored.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub item: Option<ItemView>,
+    /// Replies, each after its parent: accounts near the thread's author first, then by date.
+    pub replies: Vec<ThreadEntry>,
+}
+
+/// A reply in a thread.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct ThreadEntry {
+    /// Nesting depth: 1 for a direct reply to the root.
+    pub depth: usize,
+    /// Whether its author is within two hops of the public follows of the thread's author.
+    pub near: bool,
+    /// The reply.
+    pub item: ItemView,
+}
+
+/// A thread's structure, without item contents.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Outline {
+    /// The thread's root.
+    pub root: Named,
+    /// Replies by date, each after its parent.
+    pub replies: Vec<Branch>,
+}
+
+/// A reply's position in a thread.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Branch {
+    /// Nesting depth: 1 for a direct reply to the root.
+    pub depth: usize,
+    /// The reply's author and ID.
+    pub key: Named,
+}
+
+/// An error loading a thread.
+#[derive(Debug, thiserror::Error)]
+pub enum ThreadError {
+    /// See [`ReadError`].
+    #[error(transparent)]
+    Read(ReadError),
+    /// The item is unknown.
+    #[error(
+        "post {1} by {0} was not found here, nor any replies to it; run `ourspace follow {0}` to sync them"
+    )]
+    Unknown(Account, ItemId),
+}
+
+impl<E: Into<ReadError>> From<E> for ThreadError {
+    fn from(error: E) -> Self {
+        Self::Read(error.into())
+    }
+}
+
+/// Returns the locally known part of the thread that contains an item.
+///
+/// # Errors
+/// [`ThreadError`].
+pub fn thread(home: &Home, account: Account, id: ItemId) -> Result<ThreadView, ThreadError> {
+    filtered_thread(&home.store().read()?, (account, id), |_, _| true)
+}
+
+/// A thread with only the replies that are `shown`.
+pub(crate) fn filtered_thread(
+    reader: &Reader<'_>,
+    (account, id): Named,
+    shown: impl Fn(Account, &ourspace_protocol::feed::model::Item) -> bool,
+) -> Result<ThreadView, ThreadError> {
+    let root = first_of_thread(reader, account, id)?;
+    let mut item_reader = ItemReader::new(reader);
+    let mut view = |(account, id)| {
+        let item = item_reader.find(account, id)?;
+        let item = item.filter(|item| (account, id) == root || shown(account, item));
+        Ok::<_, ReadError>(item.map(|item| ItemView::new(account, &item)))
+    };
+    let item = view(root)?;
+    let answers = answers(reader, root)?;
+    let circle = reader.circle(&[root.0])?;
+    let mut near = HashMap::from([(root.0, true)]);
+    for (whose, _) in answers.keys() {
+        if !near.contains_key(whose) {
+            near.insert(*whose, reader.is_in(&circle, *whose)?);
+        }
+    }
+    let near = |whose: Account| near.get(&whose).copied().unwrap_or(false);
+    let mut replies = Vec::new();
+    for Branch { depth, key } in in_order(root, answers, |(whose, _)| !near(whose)) {
+        if let Some(item) = view(key)? {
+            let near = near(key.0);
+            replies.push(ThreadEntry { depth, near, item });
+        }
+    }
+    if item.is_none() && replies.is_empty() {
+        return Err(ThreadError::Unknown(root.0, root.1));
+    }
+    Ok(ThreadView {
+        root: Target::Item(root.0, root.1),
+        item,
+        replies,
+    })
+}
+
+/// Returns the locally known structure of the thread that contains an item.
+///
+/// # Errors
+/// [`ReadError`].
+pub fn outline(reader: &Reader<'_>, account: Account, id: ItemId) -> Result<Outline, ReadError> {
+    let root = first_of_thread(reader, account, id)?;
+    let replies = in_order(root, answers(reader, root)?, |_| false);
+    Ok(Outline { root, replies })
+}
+
+/// Returns the root of an item's thread. A quote starts a new thread.
+///
+/// # Errors
+/// [`ReadError`].
+pub fn first_of_thread(
+    reader: &Reader<'_>,
+    account: Account,
+    id: ItemId,
+) -> Result<Named, ReadError> {
+    let item = ItemReader::new(reader).find(account, id)?;
+    let about = item.filter(|item| item.kind != Kind::Quote);
+    let about = about.and_then(|item| item.about);
+    Ok(
+        match about.map(|about| about.thread.unwrap_or(about.target)) {
+            Some(Target::Item(account, id)) => (account, id),
+            Some(Target::Url(_)) | None => (account, id),
+        },
+    )
+}
+
+/// Maps each reply to its parent and date.
+type Answers = HashMap<Named, (Named, Millis)>;
+
+/// Collects all replies below `root`. Those with a missing parent are attached to the root.
+fn answers(reader: &Reader<'_>, root: Named) -> Result<Answers, ReadError> {
+    let mut found = Answers::new();
+    let mut placed = HashSet::new();
+    for (parent, answer) in reader.answers_below(root, 2 * MAX_REPLIES)? {
+        if answer.by == root {
+            continue;
+        }
+        let known = found.entry(answer.by).or_insert((root, answer.date));
+        if answer.reason == Reason::Reply {
+            known.0 = parent;
+            placed.insert(answer.by);
+        }
+    }
+    // For replies between strangers, a notice gives only the thread, not the parent.
+    let loose = found.keys().filter(|key| !placed.contains(*key));
+    let loose: Vec<Named> = loose.copied().collect();
+    let mut item_reader = ItemReader::new(reader);
+    for key in loose {
+        let about = item_reader.find(key.0, key.1)?.and_then(|item| item.about);
+        if let Some(Target::Item(account, id)) = about.map(|about| about.target)
+            && (account, id) != key
+            && found.contains_key(&(account, id))
+            && let Some(known) = found.get_mut(&key)
+        {
+            known.0 = (account, id);
+        }
+    }
+    Ok(found)
+}
+
+/// Orders replies depth-first. Siblings sort by date, with the `late` ones last.
+pub(crate) fn in_order(root: Named, found: Answers, late: impl Fn(Named) -> bool) -> Vec<Branch> {
+    let mut below: HashMap<Named, Vec<(bool, Millis, Named)>> = HashMap::new();
+    for (key, (parent, date)) in found {
+        below
+            .entry(parent)
+            .or_default()
+            .push((late(key), date, key));
+    }
+    for answers in below.values_mut() {
+        // Reversed, because they are popped from the end.
+        answers.sort_by_key(|(late, date, (whose, id))| {
+            std::cmp::Reverse((*late, *date, *id, *whose))
+        });
+    }
+    let mut out = Vec::new();
+    let mut path = vec![root];
+    while let Some(parent) = path.last() {
+        let Some((.., key)) = below.get_mut(parent).and_then(Vec::pop) else {
+            path.pop();
+            continue;
+        };
+        let depth = path.len();
+        out.push(Branch { depth, key });
+        path.push(key);
+    }
+    out
+}

@@ -1,0 +1,181 @@
+//! Link previews. A post embeds the linked page's metadata, so readers need not contact the site.
+
+use ourspace_protocol::{
+    feed::markdown::is_safe_link,
+    seams::{Web, WebAsk},
+};
+use serde::{Deserialize, Serialize};
+use url::Url;
+
+use super::tags::{behind, next_tag, value};
+use crate::publishing::import::words;
+
+/// Maximum bytes of a page to scan; metadata is near the start.
+const BYTES: u64 = 512 * 1024;
+/// Maximum size of the preview image, in bytes.
+const PICTURE: u64 = 8 * 1024 * 1024;
+/// Maximum number of tags to scan.
+const TAGS: usize = 2_000;
+/// Maximum title and description lengths, in characters.
+const TITLE: usize = 200;
+const DESCRIPTION: usize = 400;
+/// Key of the extension field that holds a post's card.
+pub const CARD: &str = "card";
+
+/// A link preview.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Card {
+    /// The page's URL.
+    pub url: String,
+    /// The page's title.
+    pub title: String,
+    /// A sentence or two; may be empty.
+    pub description: String,
+    /// Path of the preview image, which is attached to the post.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub picture: Option<String>,
+}
+
+/// A fetched link preview.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Linked {
+    /// The page's metadata.
+    pub card: Card,
+    /// The raw preview image, not yet validated.
+    pub picture: Option<Vec<u8>>,
+}
+
+impl Card {
+    /// Parses a post's card field; `None` unless it is a valid card for a web page.
+    #[must_use]
+    pub fn read(text: &str) -> Option<Self> {
+        let card: Self = serde_json::from_str(text).ok()?;
+        let web = card.url.starts_with("https://") || card.url.starts_with("http://");
+        (web && is_safe_link(&card.url) && !card.title.is_empty()).then_some(card)
+    }
+
+    /// Serializes the card for a post.
+    #[must_use]
+    pub fn written(&self) -> String {
+        serde_json::to_string(self).unwrap_or_default()
+    }
+}
+
+/// Fetches a link preview; `None` if the page is unreachable or has no metadata. Hosts on private
+/// networks are blocked unless `private` is set.
+pub async fn card(web: &dyn Web, url: &str, private: bool) -> Option<Linked> {
+    let (page, whole) = fetch(web, (url, "text/html", BYTES), private).await?;
+    // The start of a long page is enough.
+    let page = Some(page).filter(|page| whole || page.len() as u64 >= BYTES / 2)?;
+    let (card, picture) = read(&page, url)?;
+    let picture = match picture {
+        Some(at) => fetch(web, (&at, "image/*", PICTURE), private).await,
+        None => None,
+    };
+    let picture = picture.filter(|(_, whole)| *whole);
+    Some(Linked {
+        card,
+        picture: picture.map(|(bytes, _)| bytes),
+    })
+}
+
+/// Fetches a URL. Returns the body and whether it is complete.
+async fn fetch(
+    web: &dyn Web,
+    (url, accept, limit): (&str, &str, u64),
+    private: bool,
+) -> Option<(Vec<u8>, bool)> {
+    let ask = WebAsk {
+        url,
+        accept,
+        etag: None,
+        last_modified: None,
+        limit,
+        private,
+    };
+    let mut body = Vec::new();
+    match web.fetch(ask, &mut body).await {
+        Ok(answer) => (answer.status == 200).then_some((body, true)),
+        Err(error) => {
+            tracing::debug!(url, %error, "could not fully download a page for a link preview");
+            Some((body, false))
+        }
+    }
+}
+
+/// Extracts a page's card and image URL.
+fn read(page: &[u8], url: &str) -> Option<(Card, Option<String>)> {
+    let text = String::from_utf8_lossy(page);
+    let (mut title, mut description) = (String::new(), String::new());
+    let mut picture = None;
+    let mut rest = text.as_ref();
+    for _ in 0..TAGS {
+        let Some((name, attributes, after)) = next_tag(rest) else {
+            break;
+        };
+        rest = after;
+        match name.as_str() {
+            "script" | "style" | "template" => rest = behind(rest, &format!("</{name}")),
+            "title" if title.is_empty() => {
+                title = rest.split('<').next().map(words).unwrap_or_default();
+            }
+            "meta" => {
+                let what = value(&attributes, "property").or(value(&attributes, "name"));
+                let said = value(&attributes, "content").map(words).unwrap_or_default();
+                match what {
+                    Some("og:title") if !said.is_empty() => title = said,
+                    Some("og:image") if picture.is_none() => picture = join(url, &said),
+                    Some("og:description" | "description") if !said.is_empty() => {
+                        description = said
+                    }
+                    _ => {}
+                }
+            }
+            "body" => break,
+            _ => {}
+        }
+    }
+    let short = |text: &str, most: usize| text.trim().chars().take(most).collect::<String>();
+    let title = short(&title, TITLE);
+    let card = Card {
+        url: url.to_owned(),
+        title,
+        description: short(&description, DESCRIPTION),
+        picture: None,
+    };
+    (!card.title.is_empty()).then_some((card, picture))
+}
+
+/// Resolves an HTTP(S) URL relative to `page`.
+fn join(page: &str, message: &str) -> Option<String> {
+    let joined = Url::parse(page).ok()?.join(message).ok()?;
+    matches!(joined.scheme(), "http" | "https").then(|| joined.into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn link_preview_is_parsed_from_page_metadata() {
+        let page = "<!doctype html><title>A &amp; B</title><script>'<title>no</title>'</script>\
+            <meta name=description content='Of <b>letters'><meta property=\"og:title\" content=\"Better\">\
+            <meta property=og:image content=../c.png><meta property=og:image content=d.png>\
+            <body><title>late</title>";
+        let (card, picture) = read(page.as_bytes(), "https://a.example/b/").unwrap();
+        assert_eq!(picture.as_deref(), Some("https://a.example/c.png"));
+        assert_eq!(
+            (&card.title[..], &card.description[..]),
+            ("Better", "Of letters")
+        );
+        assert_eq!(Card::read(&card.written()), Some(card));
+        assert_eq!(
+            read(b"<title>A &amp; B</title>", "u").unwrap().0.title,
+            "A & B"
+        );
+        assert_eq!(read(b"<p>nothing", "u"), None);
+        let wrong = r#"{"url":"javascript:x","title":"x","description":""}"#;
+        assert_eq!(Card::read(wrong), None);
+    }
+}
