@@ -23,6 +23,10 @@ pub(crate) mod root {
     };
 }
 
+pub(crate) mod api {
+    pub use crate::background::BackgroundCheck;
+}
+
 pub(crate) mod follows {
     pub use crate::sync::follows::{AccountOptions as Wish, options_of as wish_of};
 }

@@ -2,7 +2,7 @@
 //!
 //! `api` is the entry point: the CLI, the HTTP API and the web app use its `Node` handle.
 //!
-//! Each of the other modules depends only on those above it in this table.
+//! Each module depends only on those above it in this table.
 //!
 //! | module | contents |
 //! |---|---|
@@ -20,6 +20,7 @@
 //! | [`recovery`] | status, backups, repair, guardians and moves |
 //! | [`blog`] | articles and the website |
 //! | [`api`] | the facade over all of these |
+//! | [`background`] | the service loops of a running node, which call the facade |
 //!
 //! Below `api`, sequential operations are plain functions that take a [`Home`] and the current
 //! time. They do not access the clock or the terminal, reach the network only through adapters that
@@ -27,6 +28,7 @@
 
 pub mod account;
 pub mod api;
+pub mod background;
 pub mod blog;
 mod compat;
 pub mod foreign;

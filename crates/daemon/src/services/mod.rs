@@ -7,7 +7,8 @@ use std::{sync::Arc, time::Duration};
 
 use axum::Router;
 use ourspace_node::{
-    api::{BackgroundCheck, Node},
+    api::Node,
+    background::BackgroundCheck,
     sync::{
         gittorrent::Outputs,
         network::{Input, NEWS, Runtime},

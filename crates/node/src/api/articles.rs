@@ -1,6 +1,6 @@
-//! Articles: drafts, publishing, and the service that publishes scheduled drafts.
+//! Articles: drafts, schedules and publishing.
 
-use std::{cmp::Reverse, sync::Arc, time::Duration};
+use std::cmp::Reverse;
 
 use ourspace_protocol::{
     feed::model::{Attachment, File, Item, ItemId},
@@ -14,14 +14,10 @@ use crate::{
         publish::{self, Prepared},
         sources,
     },
-    publishing::{attach::AttachError, compose::Posted, publish::PublishError},
+    publishing::compose::Posted,
 };
 
 type Result<T> = std::result::Result<T, ArticleError>;
-
-const MIN_INTERVAL: Duration = Duration::from_secs(2);
-/// The pause after a failure that may pass, such as a full disk or an expired device.
-const RETRY: Duration = Duration::from_secs(30);
 
 /// Methods fail with an [`ArticleError`], and lose no draft then.
 impl Node {
@@ -95,7 +91,7 @@ impl Node {
     }
 
     /// A scheduled article is dated as it was `due`, so that every device makes the same item.
-    fn publish_draft_at(&self, id: ItemId, due: Option<Millis>) -> Result<Posted> {
+    pub(crate) fn publish_draft_at(&self, id: ItemId, due: Option<Millis>) -> Result<Posted> {
         let (draft, prepared) = self.prepare_draft(id, due.unwrap_or_else(|| self.now()))?;
         let now = if due.is_some() {
             self.safe_time()
@@ -197,48 +193,6 @@ impl Node {
             sources::remember(writer, id, file, Some(revision), digest)?;
             drafts::reschedule(writer, id, at, None)
         })
-    }
-
-    pub(super) async fn watch_drafts(self: &Arc<Self>) {
-        let mut watcher = self.home().changes().watch_store(MIN_INTERVAL);
-        loop {
-            let Some(next) = self.run_job(Self::publish_due_drafts).await else {
-                tokio::time::sleep(RETRY).await;
-                continue;
-            };
-            watcher.wake_at(next, self.now());
-            watcher.wait().await;
-        }
-    }
-
-    /// Returns when the next draft is due.
-    fn publish_due_drafts(&self) -> Result<Option<Millis>> {
-        let store = self.home().store();
-        let schedule = drafts::schedule(store.read()?.private()?)?;
-        for (&id, &due) in schedule.iter().filter(|(_, due)| **due <= self.safe_time()) {
-            let error = match self.publish_draft_at(id, Some(due)) {
-                Ok(_) | Err(ArticleError::Conflict | ArticleError::NotFound) => continue,
-                Err(error) => error,
-            };
-            let may_pass = match &error {
-                ArticleError::Publish(error) => !matches!(
-                    error,
-                    PublishError::AccountOptions(_) | PublishError::Item(_)
-                ),
-                error => matches!(
-                    error,
-                    ArticleError::Read(_) | ArticleError::Attach(AttachError::Store(_))
-                ),
-            };
-            let problem = Some(error.to_string());
-            if may_pass {
-                store
-                    .write(|writer| drafts::update(writer, id, |draft| draft.problem = problem))?;
-                return Err(error);
-            }
-            store.write(|writer| drafts::reschedule(writer, id, None, problem))?;
-        }
-        Ok(schedule.into_values().min())
     }
 }
 

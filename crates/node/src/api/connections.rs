@@ -34,7 +34,7 @@ impl Node {
         })
     }
 
-    pub(super) fn signed_in_client(&self, network: Network) -> Result<Client<'_>, ForeignError> {
+    pub(crate) fn signed_in_client(&self, network: Network) -> Result<Client<'_>, ForeignError> {
         let connection = Connection::required(self.home().store().read()?.private()?, network)?;
         if !connection.is_usable(self.home().is_tor_only()?) {
             return Err(ForeignError::Remote(network, SocialError::SignedOut));
@@ -266,7 +266,7 @@ impl Node {
         Ok(all)
     }
 
-    pub(super) fn foreign_changed(&self) {
+    pub(crate) fn foreign_changed(&self) {
         self.daemon().wake(Wake::Changed);
         self.refresh_clients();
     }

@@ -21,7 +21,7 @@ use crate::{
 };
 
 /// The setting with imported Mastodon handles that are still followed through RSS.
-pub(super) const IMPORTED_HANDLES: &str = "foreign.imported";
+pub(crate) const IMPORTED_HANDLES: &str = "foreign.imported";
 /// The time between two polls of a quiet follow.
 const QUIET_INTERVAL: Millis = 15 * 60_000;
 const REFRESHED_AT_ONCE: usize = 10;
@@ -212,7 +212,7 @@ impl Node {
     }
 
     /// Makes every quiet follow due, and polls the first ones. A running node does the rest.
-    pub(super) fn refresh_quiet_follows(&self) -> Result<(), ForeignError> {
+    pub(crate) fn refresh_quiet_follows(&self) -> Result<(), ForeignError> {
         let mut all = self.snapshot()?.foreign_follows()?;
         all.retain(|person| person.quiet);
         self.home().write(|writer| {
@@ -225,7 +225,7 @@ impl Node {
     }
 
     /// Polls the quiet follow that is due first, and checks the OurSpace account in a bio.
-    pub(super) fn check_next_person(&self, network: Network) -> Result<(), ForeignError> {
+    pub(crate) fn check_next_person(&self, network: Network) -> Result<(), ForeignError> {
         let Some((account, _)) = self
             .home()
             .store()
@@ -274,7 +274,7 @@ impl Node {
     }
 
     /// Replaces the RSS feed of an imported handle with its full posts, if its server offers them.
-    pub(super) fn upgrade_imported_handle(&self) -> Result<(), ForeignError> {
+    pub(crate) fn upgrade_imported_handle(&self) -> Result<(), ForeignError> {
         let next = self.home().write(|writer| {
             let mut all: Vec<String> = writer.setting(IMPORTED_HANDLES)?.unwrap_or_default();
             let next = all.pop().unwrap_or_default();

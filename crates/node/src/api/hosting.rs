@@ -205,7 +205,7 @@ impl Node {
         Ok(response)
     }
 
-    pub(super) fn send_to_host(
+    pub(crate) fn send_to_host(
         &self,
         host: &Host,
         request: &Request,
@@ -227,7 +227,7 @@ impl Node {
             .map_or(Ok(response), |refusal| Err(refusal.into()))
     }
 
-    pub(super) fn host_call<T: DeserializeOwned>(&self, call: HostCall) -> Result<T, HostError> {
+    pub(crate) fn host_call<T: DeserializeOwned>(&self, call: HostCall) -> Result<T, HostError> {
         serde_json::from_value(self.daemon().host_call(call)?)
             .map_err(|error| HostError::Other(error.to_string()))
     }

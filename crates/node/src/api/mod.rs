@@ -9,7 +9,6 @@
 mod access;
 mod apps;
 mod articles;
-mod background;
 mod chats;
 mod composer;
 mod connections;
@@ -24,12 +23,10 @@ mod feed_timelines;
 mod feeds;
 mod follows;
 mod foreign_fetch;
-mod foreign_people;
+pub(crate) mod foreign_people;
 mod foreign_posts;
-mod foreign_sync;
 mod friends;
 mod gittorrent;
-mod host_sync;
 mod hosting;
 mod import;
 mod messages;
@@ -43,7 +40,7 @@ mod options;
 mod payment_notices;
 mod payments;
 mod people;
-mod phone_alerts;
+pub(crate) mod phone_alerts;
 mod phrases;
 mod pins;
 mod podcast;
@@ -66,12 +63,10 @@ mod timeline_options;
 mod timelines;
 mod tokens;
 mod tor;
-mod upkeep;
 mod views;
-mod website;
+pub(crate) mod website;
 
 pub use crate::identity::vault::VaultState;
-pub use background::BackgroundCheck;
 pub use composer::Composer;
 pub use conversations::{ConversationChange, MessageChange};
 pub use daemon::{Daemon, NetworkView, PeerView, Wake};
@@ -118,3 +113,6 @@ pub use crate::people::moderation::{
     block_lists::{Listing, Subject},
     lists::{LIST_MEMBERS, LIST_NAME_CHARS, Lists},
 };
+
+#[doc(hidden)]
+pub use crate::compat::api::*;

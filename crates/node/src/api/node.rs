@@ -2,7 +2,7 @@
 
 use std::{fmt, sync::Arc};
 
-use ourspace_protocol::{account::Account, time::Millis};
+use ourspace_protocol::{account::Account, limits::CLOCK_SKEW, time::Millis};
 
 use super::{
     daemon::{Daemon, Wake},
@@ -28,7 +28,7 @@ pub struct Node {
     account: Account,
     block_lists: block_lists::Cache,
     pub(super) password_attempts: RateLimit,
-    pub(super) foreign: Runtime,
+    pub(crate) foreign: Runtime,
 }
 
 impl fmt::Debug for Node {
@@ -84,6 +84,28 @@ impl Node {
         self.daemon.now()
     }
 
+    /// The time for what is signed without the user. If peers say that the clock is ahead, theirs is
+    /// used, because a record from the future would keep this device from publishing.
+    pub(crate) fn safe_time(&self) -> Millis {
+        let now = self.now();
+        let Some(peers) = self
+            .daemon()
+            .peer_time()
+            .filter(|peers| peers + CLOCK_SKEW < now)
+        else {
+            return now;
+        };
+        let heads = self
+            .home()
+            .store()
+            .read()
+            .and_then(|reader| reader.heads(self.account()))
+            .unwrap_or_default();
+        heads
+            .newest()
+            .map_or(now, |head| head.record().timestamp.max(peers).min(now))
+    }
+
     /// A consistent view of the store, with the user's mutes and block lists.
     ///
     /// # Errors
@@ -100,7 +122,7 @@ impl Node {
         result
     }
 
-    pub(super) fn online(&self) -> Result<Online<'_>, Offline> {
+    pub(crate) fn online(&self) -> Result<Online<'_>, Offline> {
         Ok(Online {
             home: &self.home,
             services: self.daemon.services().ok_or(Offline)?,

@@ -54,7 +54,7 @@ impl Node {
     }
 
     /// Sends the notices that are due, and returns the time until the next attempt.
-    pub(super) fn send_payment_notices(&self) -> Result<Duration, FriendError> {
+    pub(crate) fn send_payment_notices(&self) -> Result<Duration, FriendError> {
         let (store, now, mut next) = (self.home().store(), self.now(), Millis::MAX);
         let all: Vec<Pending> = store.read()?.settings_under(PENDING)?;
         for mut pending in all {

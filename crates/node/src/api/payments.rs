@@ -153,7 +153,7 @@ impl Node {
         }
     }
 
-    pub(super) fn refresh_payment(
+    pub(crate) fn refresh_payment(
         &self,
         payment: Payment,
         resend: bool,

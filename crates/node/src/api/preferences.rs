@@ -145,7 +145,7 @@ fn current(reader: &Reader<'_>, own: Account) -> Result<Values, FriendError> {
 
 impl Node {
     /// Records the local changes for the other devices, and applies theirs.
-    pub(super) fn sync_preferences(&self) -> Result<(), FriendError> {
+    pub(crate) fn sync_preferences(&self) -> Result<(), FriendError> {
         let (store, own) = (self.home().store(), self.account());
         let reader = store.read()?;
         let changes = preferences::changes(reader.private()?, &current(&reader, own)?, self.now())?;

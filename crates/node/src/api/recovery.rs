@@ -161,7 +161,7 @@ impl Node {
         Ok(self.has_password() && redate::needs_account_key(self.home(), self.now())?)
     }
 
-    pub(super) fn notified<T, E>(&self, result: Result<T, E>) -> Result<T, E> {
+    pub(crate) fn notified<T, E>(&self, result: Result<T, E>) -> Result<T, E> {
         result.inspect(|_| {
             self.daemon().wake(Wake::Changed);
             self.refresh_clients();

@@ -5,7 +5,6 @@ use std::{
     ops::ControlFlow,
     path::Path,
     sync::{Arc, Mutex, PoisonError},
-    time::Duration,
 };
 
 use ourspace_e2ee::post::PostId;
@@ -16,7 +15,6 @@ use ourspace_protocol::{
 };
 use ourspace_store::Reader;
 use percent_encoding::percent_decode_str;
-use tokio_util::sync::CancellationToken;
 
 use super::{FindError, Found, Node, Snapshot};
 use crate::{
@@ -28,20 +26,18 @@ use crate::{
         },
     },
     home::Home,
-    publishing::site::{self, ExportError},
+    publishing::site,
     reading::read::ReadError,
     sync::addresses::Network,
 };
 
 type Result<T, E = WebsiteError> = std::result::Result<T, E>;
 /// A hash of what a website is made from.
-type Version = [u8; 32];
+pub(crate) type Version = [u8; 32];
 
-const MIN_INTERVAL: Duration = Duration::from_millis(500);
-const RETRY: Duration = Duration::from_secs(60);
 const MAX_REPLIES: usize = 1_000;
 
-fn version(
+pub(crate) fn version(
     reader: &Reader<'_>,
     own: Account,
     settings: &WebsiteSettings,
@@ -181,67 +177,6 @@ impl Node {
         site::zipped(scratch, |folder| {
             write::write(self.home(), folder, &mut |_| ControlFlow::Continue(())).map(drop)
         })
-    }
-
-    pub(super) async fn watch_website(self: &Arc<Self>, stop: &CancellationToken) {
-        let (mut watcher, mut written) = (self.home().changes().watch_store(MIN_INTERVAL), None);
-        loop {
-            let stop = stop.clone();
-            match self
-                .run_job(move |node| node.update_website(written, &stop))
-                .await
-            {
-                Some(version) => {
-                    written = version;
-                    watcher.wait().await;
-                }
-                None => tokio::time::sleep(RETRY).await,
-            }
-        }
-    }
-
-    /// Returns the version that the folder now has.
-    fn update_website(
-        &self,
-        written: Option<Version>,
-        stop: &CancellationToken,
-    ) -> Result<Option<Version>> {
-        let reader = self.home().store().read()?;
-        let settings = WebsiteSettings::get(&reader)?.unwrap_or_default();
-        let Some(folder) = &settings.folder else {
-            return Ok(None);
-        };
-        let current = Some(version(&reader, self.account(), &settings)?);
-        drop(reader);
-        if current == written {
-            return Ok(current);
-        }
-        // Its disk may be unmounted, or the data directory restored on another computer.
-        let result = match folder.join(write::MANIFEST).exists() {
-            true => write::write(self.home(), folder, &mut |_| {
-                if stop.is_cancelled() {
-                    ControlFlow::Break(())
-                } else {
-                    ControlFlow::Continue(())
-                }
-            }),
-            false => Err(WebsiteError::Invalid(format!(
-                "the website in {} is missing",
-                folder.display()
-            ))),
-        };
-        let problem = result
-            .as_ref()
-            .err()
-            .filter(|error| !matches!(error, WebsiteError::Export(ExportError::Stopped)))
-            .map(ToString::to_string);
-        if problem != settings.problem {
-            WebsiteSettings::update(self.home(), |settings| {
-                settings.problem = problem;
-                Ok(())
-            })?;
-        }
-        result.map(|_| current)
     }
 }
 

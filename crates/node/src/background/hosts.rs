@@ -13,10 +13,12 @@ use ourspace_protocol::{
     limits::CLOCK_SKEW,
 };
 
-use super::Node;
-use crate::hosting::{
-    HostCall, HostError, HostState, NodeAddresses,
-    client::{self, Host},
+use crate::{
+    api::Node,
+    hosting::{
+        HostCall, HostError, HostState, NodeAddresses,
+        client::{self, Host},
+    },
 };
 
 /// The pause between equal requests doubles from this.

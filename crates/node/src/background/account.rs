@@ -6,12 +6,12 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ourspace_protocol::{limits::CLOCK_SKEW, time::Millis};
+use ourspace_protocol::limits::CLOCK_SKEW;
 use ourspace_store::CarrierState;
 
-use super::{Node, Wake};
 use crate::{
     account::signed_ahead,
+    api::{Node, Wake},
     identity::{
         Identity, device_key_of, device_trust,
         successors::{self, Claim},
@@ -44,28 +44,6 @@ struct Memory {
 }
 
 impl Node {
-    /// The time for what is signed without the user. If peers say that the clock is ahead, theirs is
-    /// used, because a record from the future would keep this device from publishing.
-    pub(super) fn safe_time(&self) -> Millis {
-        let now = self.now();
-        let Some(peers) = self
-            .daemon()
-            .peer_time()
-            .filter(|peers| peers + CLOCK_SKEW < now)
-        else {
-            return now;
-        };
-        let heads = self
-            .home()
-            .store()
-            .read()
-            .and_then(|reader| reader.heads(self.account()))
-            .unwrap_or_default();
-        heads
-            .newest()
-            .map_or(now, |head| head.record().timestamp.max(peers).min(now))
-    }
-
     pub(super) async fn watch_account(self: &Arc<Self>) {
         self.run_job(Self::search_successors).await;
         let memory = Arc::new(Mutex::new(Memory::default()));

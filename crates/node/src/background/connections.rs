@@ -6,11 +6,13 @@ use std::{collections::HashMap, sync::Arc, time::Duration};
 use ourspace_protocol::time::Millis;
 use tokio::{task::JoinSet, time::Instant};
 
-use super::{Node, foreign_people::IMPORTED_HANDLES};
-use crate::foreign::{
-    ForeignError, Network,
-    connection::{Client, Connection},
-    deliver, poll,
+use crate::{
+    api::{Node, foreign_people::IMPORTED_HANDLES},
+    foreign::{
+        ForeignError, Network,
+        connection::{Client, Connection},
+        deliver, poll,
+    },
 };
 
 /// The time between polls, which take turns reading the timeline and the notifications.

@@ -1,0 +1,139 @@
+//! The daemon's background checks. Each has its own loop, so that a slow website cannot delay a
+//! payment's confirmation.
+
+mod account;
+mod alerts;
+mod connections;
+mod drafts;
+mod export;
+mod hosts;
+mod names;
+mod payments;
+mod website;
+
+use std::{sync::Arc, time::Duration};
+
+use tokio::{sync::broadcast::Receiver, task::JoinSet, time::sleep};
+use tokio_util::sync::CancellationToken;
+
+use crate::{api::Node, sync::network::NodeEvent};
+
+/// The minimum interval between syncs of friends that no event has caused.
+const FRIEND_INTERVAL: Duration = Duration::from_secs(2);
+/// How long events are collected before they are handled.
+const DEBOUNCE: Duration = Duration::from_millis(500);
+
+/// A background check.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum BackgroundCheck {
+    /// Tracks pending payments and checks received tips. It signs nothing, and calls no RPC endpoint
+    /// before the user has used a payment feature.
+    Payments,
+    /// Verifies the names that profiles claim.
+    Names,
+    /// Decrypts what arrives, and publishes keys and relays.
+    Friends,
+    /// Updates the exported folder.
+    Export,
+    /// Follows moves, reviews devices and syncs preferences.
+    Account,
+    /// Makes the automatic backups.
+    Backups,
+    /// Keeps the user's always-on mirrors up to date.
+    Hosts,
+    /// Sends phone alerts.
+    Alerts,
+    /// Reads from and sends to Bluesky, Mastodon and Nostr.
+    Connections,
+    /// Publishes scheduled articles.
+    Drafts,
+    /// Updates the website's folder.
+    Website,
+}
+
+impl Node {
+    /// Runs every [`BackgroundCheck`] until `stop`, for a program that has no supervisor.
+    pub async fn run_background_checks(self, stop: CancellationToken) {
+        use BackgroundCheck::{
+            Account, Alerts, Backups, Connections, Drafts, Export, Friends, Hosts, Names, Payments,
+            Website,
+        };
+        let (node, mut tasks) = (Arc::new(self), JoinSet::new());
+        let stop = stop.child_token();
+        let _cancel = stop.clone().drop_guard();
+        for check in [
+            Payments,
+            Names,
+            Friends,
+            Export,
+            Account,
+            Backups,
+            Hosts,
+            Alerts,
+            Connections,
+            Drafts,
+            Website,
+        ] {
+            let (node, stop) = (Arc::clone(&node), stop.clone());
+            tasks.spawn(async move {
+                while tokio::spawn(Arc::clone(&node).run_check(check, stop.clone()))
+                    .await
+                    .is_err()
+                {
+                    sleep(FRIEND_INTERVAL).await;
+                }
+            });
+        }
+        tasks.join_all().await;
+    }
+
+    /// Runs one check until `stop`. Its state is in the store, so it can be restarted after a panic.
+    pub async fn run_check(self: Arc<Self>, check: BackgroundCheck, stop: CancellationToken) {
+        let Some(events) = self.daemon().events() else {
+            return;
+        };
+        let work = async {
+            match check {
+                BackgroundCheck::Payments => self.watch_payments(events.hear()).await,
+                BackgroundCheck::Names => self.watch_names(events.hear()).await,
+                BackgroundCheck::Friends => self.watch_friends(events.hear()).await,
+                BackgroundCheck::Export => self.watch_export(&stop).await,
+                BackgroundCheck::Account => self.watch_account().await,
+                BackgroundCheck::Backups => self.watch_backups().await,
+                BackgroundCheck::Hosts => self.watch_hosts().await,
+                BackgroundCheck::Alerts => self.watch_alerts().await,
+                BackgroundCheck::Connections => self.watch_connections().await,
+                BackgroundCheck::Drafts => self.watch_drafts().await,
+                BackgroundCheck::Website => self.watch_website(&stop).await,
+            }
+        };
+        stop.run_until_cancelled(work).await;
+    }
+
+    /// Events are not debounced here, so that an encrypted post shows as soon as a public one.
+    async fn watch_friends(self: &Arc<Self>, mut events: Receiver<NodeEvent>) {
+        let mut watcher = self.home().changes().watch_store(FRIEND_INTERVAL);
+        loop {
+            watcher.retry_if(self.run_job(Self::sync_friends).await.is_none());
+            tokio::select! {
+                () = watcher.wait() => {}
+                _ = events.recv() => {}
+            }
+            events = events.resubscribe();
+        }
+    }
+
+    /// Runs a job on a blocking thread; `None` if it fails. A panic is passed on to the supervisor.
+    async fn run_job<T: Send + 'static, E: std::fmt::Display>(
+        self: &Arc<Self>,
+        job: impl FnOnce(&Self) -> Result<T, E> + Send + 'static,
+    ) -> Option<T> {
+        let node = Arc::clone(self);
+        let log = |error: &E| tracing::debug!(%error, "a background check failed");
+        match tokio::task::spawn_blocking(move || job(&node).inspect_err(log).ok()).await {
+            Ok(result) => result,
+            Err(error) => std::panic::resume_unwind(error.try_into_panic().ok()?),
+        }
+    }
+}
