@@ -21,7 +21,8 @@ pub(crate) fn like_mentions(daemon: &Handle) -> Result<()> {
     for () in daemon.updates() {
         let snapshot = node.snapshot()?;
         for notification in snapshot.notifications(None, 100)? {
-            let (author, reason) = (notification.view.account, notification.view.reason);
+            let author = notification.view.account;
+            let reason = notification.view.reason;
             if let Some(post) = notification.item.filter(|_| reason == "mention")
                 && snapshot.reactions((author, post.id))?.own_like.is_none()
             {

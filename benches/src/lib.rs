@@ -36,7 +36,8 @@ impl Cost {
     /// # Errors
     /// Any error from `work`.
     pub fn of<T, E>(work: impl FnOnce() -> Result<T, E>) -> Result<(T, Self), E> {
-        let (wall, cpu) = (Instant::now(), process_cpu());
+        let wall = Instant::now();
+        let cpu = process_cpu();
         let value = work()?;
         let cost = Self {
             cpu: process_cpu().saturating_sub(cpu),

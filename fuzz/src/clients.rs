@@ -6,7 +6,8 @@ use ourspace_protocol::feed::model::{Item, ItemId};
 
 /// What parses stays within its limits.
 pub fn decode(bytes: &[u8]) {
-    let (mut params, text) = (Params::default(), String::from_utf8_lossy(bytes));
+    let mut params = Params::default();
+    let text = String::from_utf8_lossy(bytes);
     drop(params.parse(bytes));
     assert!(params.pairs().count() <= 1_000);
     assert!(plain_text::to_markdown(&text).len() <= 5 * text.len());

@@ -34,10 +34,8 @@ pub fn entry(bytes: &[u8]) {
     let Some((key, bytes)) = bytes.split_first_chunk() else {
         return;
     };
-    let (topic, key) = (
-        Topic::Pair("mailto:ada@example.org", "tel:+12025550143"),
-        Key(*key),
-    );
+    let topic = Topic::Pair("mailto:ada@example.org", "tel:+12025550143");
+    let key = Key(*key);
     let now = bytes
         .first_chunk()
         .map_or(0, |time| u64::from_be_bytes(*time));

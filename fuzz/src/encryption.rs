@@ -65,10 +65,8 @@ pub fn payload(bytes: &[u8]) {
             assert!(envelopes.iter().map(|one| one.len() + 2).sum::<usize>() < bytes.len());
         }
         Some(Type::Post) | None => {
-            let (item, keys) = (
-                Carrier::new(bytes.to_vec()).to_item(ID, 0, 0),
-                [audience_key()],
-            );
+            let item = Carrier::new(bytes.to_vec()).to_item(ID, 0, 0);
+            let keys = [audience_key()];
             let opened = item.map(|item| post::open(ACCOUNT, &item, &keys));
             assert!(!matches!(opened, Some(Ok(Some(_)))));
         }
@@ -77,9 +75,11 @@ pub fn payload(bytes: &[u8]) {
 
 /// The plaintext of an envelope or a post: what is accepted is what was sent, and is valid.
 pub fn sealed(bytes: &[u8]) {
-    let (mut rng, keys) = (Rng::new([1; 32]), [audience_key()]);
+    let mut rng = Rng::new([1; 32]);
+    let keys = [audience_key()];
     if let Ok(sent) = serde_json::from_slice::<Post>(bytes) {
-        let (key, times) = (&keys[0].key, (sent.item.date, sent.item.written()));
+        let key = &keys[0].key;
+        let times = (sent.item.date, sent.item.written());
         if let Ok(item) = sent.seal((ACCOUNT, sent.item.id), times, [key; 2], &mut rng)
             && let Ok(Some(opened)) = post::open(ACCOUNT, &item, &keys)
         {
@@ -88,7 +88,8 @@ pub fn sealed(bytes: &[u8]) {
     } else if let Ok(sent) = serde_json::from_slice::<Message>(bytes)
         && let Ok(device) = SecretKey::from_bytes(&[5; 32])
     {
-        let (pairs, place) = ([Key([2; 32])], (ACCOUNT, ID));
+        let pairs = [Key([2; 32])];
+        let place = (ACCOUNT, ID);
         if let Ok(payload) = envelope::seal(&sent, &pairs, place, &device, &mut rng)
             && let Ok(opened) = envelope::open(&payload, &pairs, place)
         {
@@ -103,11 +104,9 @@ pub fn file(bytes: &[u8]) {
     let Some(&[size, at]) = bytes.as_chunks::<8>().0.first_chunk() else {
         return;
     };
-    let (size, at, key) = (
-        u64::from_le_bytes(size),
-        u64::from_le_bytes(at),
-        Key([6; 32]),
-    );
+    let size = u64::from_le_bytes(size);
+    let at = u64::from_le_bytes(at);
+    let key = Key([6; 32]);
     let mut ciphertext = Vec::new();
     let written = Encryptor::new(bytes, key.clone()).read_to_end(&mut ciphertext);
     assert_eq!(

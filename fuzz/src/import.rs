@@ -30,10 +30,8 @@ pub fn archive(bytes: &[u8]) {
     let mut tar = tar::Builder::new(Vec::new());
     for file in bytes.split(|byte| *byte == 0x0c).take(16) {
         let mut parts = file.splitn(2, |byte| *byte == b'\n');
-        let (name, content) = (
-            parts.next().unwrap_or_default(),
-            parts.next().unwrap_or_default(),
-        );
+        let name = parts.next().unwrap_or_default();
+        let content = parts.next().unwrap_or_default();
         let mut header = tar::Header::new_gnu();
         header.set_size(content.len() as u64);
         if tar
@@ -57,10 +55,8 @@ pub fn article(bytes: &[u8]) {
     item.more = ["article", "poll"]
         .map(|name| (name.to_owned(), text.clone()))
         .into();
-    let (html, fields) = (
-        articles::render(&item),
-        Article::of(&item).unwrap_or_default(),
-    );
+    let html = articles::render(&item);
+    let fields = Article::of(&item).unwrap_or_default();
     assert_eq!(html.matches('<').count(), html.matches('>').count());
     assert!(!html.contains("<script") && !fields.slug.contains(['/', '.']));
     assert!(fields.teaser(&item).len() <= 1_000 && item.text.starts_with(polls::question(&item)));

@@ -67,13 +67,11 @@ pub fn response(bytes: &[u8]) {
         id: "1".repeat(64),
         ..PersonRef::default()
     };
-    let (post, name) = (
-        PostRef {
-            id: format!("{SERVER}/api/v1/statuses/1"),
-            ..PostRef::default()
-        },
-        String::from_utf8_lossy(bytes),
-    );
+    let post = PostRef {
+        id: format!("{SERVER}/api/v1/statuses/1"),
+        ..PostRef::default()
+    };
+    let name = String::from_utf8_lossy(bytes);
     let queries = [
         Query::Home {
             follows: &[],

@@ -99,7 +99,8 @@ impl World {
         let Some(query) = self.open.queries.get_mut(&number) else {
             return;
         };
-        let (by, asks) = (query.by, query.asks());
+        let by = query.by;
+        let asks = query.asks();
         if asks.is_empty() && query.is_over() {
             self.finish(number);
             return;
@@ -115,7 +116,9 @@ impl World {
         let Some(query) = self.open.queries.get_mut(&number) else {
             return;
         };
-        let (by, target, row) = (query.by, query.target, query.row);
+        let by = query.by;
+        let target = query.target;
+        let row = query.row;
         if !self.nodes[by as usize].online {
             self.open.queries.remove(&number);
             return;
@@ -242,7 +245,8 @@ impl World {
         let Some(query) = self.open.queries.remove(&number) else {
             return;
         };
-        let (by, nearest) = (query.by, query.nearest());
+        let by = query.by;
+        let nearest = query.nearest();
         let questions = u64::from(query.requests);
         match query.goal {
             Goal::Look(mut looking) => {
@@ -312,7 +316,8 @@ impl World {
         let quarter = self.rules.replicas / 4;
         let known: Vec<Id> = self.node(by).table.ids().collect();
         for id in known {
-            let (key, at) = (self.node(id).key, self.node(id).place);
+            let key = self.node(id).key;
+            let at = self.node(id).place;
             if distance(&key, position) <= far || spacing.holds(quarter, &key, position) {
                 self.node_mut(by).table.remove(id, at);
             }
@@ -328,8 +333,11 @@ impl World {
         if region.open > 0 {
             return;
         }
-        let (by, place, spacing) = (region.by, region.place, region.spacing);
-        let (nodes, replicas) = (&self.nodes, self.rules.replicas);
+        let by = region.by;
+        let place = region.place;
+        let spacing = region.spacing;
+        let nodes = &self.nodes;
+        let replicas = self.rules.replicas;
         region
             .found
             .retain(|id| spacing.holds(replicas, &nodes[*id as usize].key, &place));
@@ -422,7 +430,8 @@ impl World {
     }
 
     fn looked_for_upkeep(&mut self, by: Id, looking: &Looking, newest: Option<Millis>) {
-        let (now, author) = (self.now(), looking.author);
+        let now = self.now();
+        let author = looking.author;
         let members = self.members(by, author);
         let wanted = self.rules.replicas.min(self.node(by).links.len());
         let node = &mut self.nodes[by as usize];

@@ -108,7 +108,8 @@ impl Swarm {
         let delay = match self.delay {
             Delay::Fixed(delay) => delay,
             Delay::Between(least, most) => {
-                let (a, b) = (u64::from(from.min(to)), u64::from(from.max(to)));
+                let a = u64::from(from.min(to));
+                let b = u64::from(from.max(to));
                 least + Rng::new((a << 32 | b) * 2 + 1).roll() % (most - least + 1)
             }
         };
@@ -132,7 +133,8 @@ impl Swarm {
         match effect {
             Effect::News(to, news) => {
                 self.sent.copies += 1;
-                let (record, delta) = (news.record().get().to_bytes(), None);
+                let record = news.record().get().to_bytes();
+                let delta = None;
                 let size = Message::News { record, delta }.to_bytes().len() as u64;
                 self.sent.bytes += size + DELTA + AROUND;
                 self.later(id, to, Input::News { peer: id, news });
@@ -189,7 +191,8 @@ impl Swarm {
     /// Publishes from the first node. Subtracts `idle` bytes of background traffic for the same
     /// period.
     pub fn publish(&mut self, announcement: &Arc<Announcement>, time: Millis, idle: u64) -> Spread {
-        let (begin, before) = (self.queue.now(), self.sent);
+        let begin = self.queue.now();
+        let before = self.sent;
         self.got.clear();
         self.got.insert(0, (begin, 0));
         self.input(0, Input::Publish(Arc::clone(announcement)));

@@ -159,7 +159,8 @@ impl<G> Query<G> {
 
     /// The requests to send now, taken from the paths round-robin.
     pub fn asks(&mut self) -> Vec<Ask> {
-        let (mut asks, mut idle) = (Vec::new(), 0);
+        let mut asks = Vec::new();
+        let mut idle = 0;
         while idle < self.paths.len() {
             self.turn = (self.turn + 1) % self.paths.len();
             let ask = self.next_of(self.turn);

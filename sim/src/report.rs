@@ -383,7 +383,8 @@ fn lookup_line(found: &Lookups) -> [String; 5] {
 fn upkeep(tally: &Tally) -> Report {
     let columns = ["lookups a node and day", "IP kB a node and day"];
     let mut report = Report::new("What a node does a day, and what that costs", &columns);
-    let (days, mean) = (tally.days(), tally.mean());
+    let days = tally.days();
+    let mean = tally.mean();
     let mut all = 0.0;
     for (what, why) in [
         ("routing table refreshed (modelled)", Why::Refresh),

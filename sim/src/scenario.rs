@@ -101,7 +101,8 @@ pub fn live(online: usize, follows: usize, hours: u64, rules: Rules) -> Lived {
     }
     world.tally.online = there;
     let online: Vec<&Node> = world.nodes.iter().filter(|node| node.online).collect();
-    let (mut rows, mut links) = (Values::default(), Values::default());
+    let mut rows = Values::default();
+    let mut links = Values::default();
     for node in &online {
         rows.push(node.machines.rows.len() as f64);
         links.push(node.links.len() as f64);

@@ -290,10 +290,12 @@ impl World {
     /// Models the result of a routing table refresh: drops offline nodes and fills free slots with
     /// online ones.
     pub fn refresh(&mut self, id: Id) {
-        let (own, nodes) = (self.node(id).place, &self.nodes);
+        let own = self.node(id).place;
+        let nodes = &self.nodes;
         let mut table = self.node(id).table.clone();
         table.retain(|id| nodes[id as usize].online);
-        let (mut begin, mut end) = (0, self.sorted.len());
+        let mut begin = 0;
+        let mut end = self.sorted.len();
         for bit in 0..127 {
             if end - begin <= 1 {
                 break;

@@ -73,7 +73,8 @@ fn build_release(commit: &str, cache: &Path) -> Result<PathBuf> {
 
 /// Type-checks the release's programs in a workspace whose libraries are today's.
 fn check_public_api(commit: &str, cache: &Path) -> Result<()> {
-    let (root, workspace) = (run::root(), cache.join("workspace"));
+    let root = run::root();
+    let workspace = cache.join("workspace");
     extract(commit, &workspace, &PROGRAMS)?;
     for name in ["Cargo.toml", "Cargo.lock"] {
         fs::copy(root.join(name), workspace.join(name))?;

@@ -68,10 +68,8 @@ pub(crate) fn for_target(target: &str, out: &Path) -> Result<Vec<PathBuf>> {
 
 fn installer(programs: &Path, out: &Path) -> Result<PathBuf> {
     fs::create_dir_all(out)?;
-    let (work, installer) = (
-        tempfile::tempdir_in(out)?,
-        out.join(format!("ourspace-{VERSION}-x86_64-windows.exe")),
-    );
+    let work = tempfile::tempdir_in(out)?;
+    let installer = out.join(format!("ourspace-{VERSION}-x86_64-windows.exe"));
     let programs = PROGRAMS
         .iter()
         .chain(&["ourspacew"])
@@ -92,16 +90,12 @@ fn installer(programs: &Path, out: &Path) -> Result<PathBuf> {
 /// [`cross::build`]. The `.deb` is left out without Debian's tools.
 pub(crate) fn package(programs: &Path, cross: Option<&str>, out: &Path) -> Result<Vec<PathBuf>> {
     fs::create_dir_all(out)?;
-    let (work, name) = (
-        tempfile::tempdir_in(out)?,
-        format!("ourspace-{VERSION}-{}-{OS}", cross.unwrap_or(ARCH)),
-    );
+    let work = tempfile::tempdir_in(out)?;
+    let name = format!("ourspace-{VERSION}-{}-{OS}", cross.unwrap_or(ARCH));
     // xz is slow, and only worth it for downloads.
     let extension = if cross.is_some() { "xz" } else { "gz" };
-    let (prefix, tarball) = (
-        work.path().join(&name),
-        out.join(format!("{name}.tar.{extension}")),
-    );
+    let prefix = work.path().join(&name);
+    let tarball = out.join(format!("{name}.tar.{extension}"));
     stage(programs, cross, &prefix)?;
     normalize_modes(&prefix)?;
     let owner = if OS == "linux" {
@@ -126,7 +120,8 @@ pub(crate) fn package(programs: &Path, cross: Option<&str>, out: &Path) -> Resul
 }
 
 fn stage(programs: &Path, cross: Option<&str>, prefix: &Path) -> Result<()> {
-    let (bin, share) = (prefix.join("bin"), prefix.join("share"));
+    let bin = prefix.join("bin");
+    let share = prefix.join("share");
     fs::create_dir_all(&bin)?;
     for name in PROGRAMS {
         match cross {

@@ -55,7 +55,8 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
     );
     let metadata = MetadataCommand::new().current_dir(&root).no_deps().exec()?;
     let work = metadata.target_directory.join("fuzz");
-    let (learnt, broken) = (work.join("corpus").join(&call.target), work.join("broken"));
+    let learnt = work.join("corpus").join(&call.target);
+    let broken = work.join("broken");
     for folder in [&learnt, &broken] {
         fs::create_dir_all(folder).with_context(|| format!("cannot make {folder}"))?;
     }

@@ -7,10 +7,8 @@ use crate::{
 
 #[test]
 fn both_packages_run_outside_the_checkout() {
-    let (test, folder) = (
-        std::env::current_exe().unwrap(),
-        tempfile::tempdir().unwrap(),
-    );
+    let test = std::env::current_exe().unwrap();
+    let folder = tempfile::tempdir().unwrap();
     dist::package(test.ancestors().nth(2).unwrap(), None, folder.path()).unwrap();
     let script = "
         dpkg-deb -x *.deb deb; mkdir tar; tar -xf *.tar.gz -C tar --strip-components=1

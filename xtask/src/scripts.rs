@@ -58,7 +58,8 @@ impl Linters {
 
     /// One report for each tool that objects. Files of other languages are ignored.
     pub(crate) fn check(&self, files: &[&str]) -> Result<Vec<String>> {
-        let (python, javascript) = (of(files, &["py"]), of(files, &["js", "mjs", "cjs"]));
+        let python = of(files, &["py"]);
+        let javascript = of(files, &["js", "mjs", "cjs"]);
         let mut ruff = self.tool("venv/bin/ruff");
         ruff.args(["check", "--isolated", "--no-cache"]);
         let mut mypy = self.tool("venv/bin/mypy");

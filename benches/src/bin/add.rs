@@ -35,7 +35,8 @@ fn noise(random: &mut Random, size: usize) -> Vec<u8> {
 /// Writes the input: one large file and a directory of small ones.
 fn write_files(folder: &Path) -> Result<(PathBuf, PathBuf)> {
     let mut random = Random::new(1);
-    let (large, small) = (folder.join("large"), folder.join("small"));
+    let large = folder.join("large");
+    let small = folder.join("small");
     let mut file = fs::File::create(&large)?;
     for _ in 0..LARGE / (1024 * 1024) {
         file.write_all(&noise(&mut random, 1024 * 1024))?;

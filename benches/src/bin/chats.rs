@@ -108,7 +108,8 @@ fn start(program: &Path, homes: &[PathBuf], tox: &str) -> Result<Vec<Member>> {
 }
 
 fn create(members: &mut Vec<Member>, online: usize) -> Result<Peer> {
-    let (start, second) = (Instant::now(), Duration::from_secs(1));
+    let start = Instant::now();
+    let second = Duration::from_secs(1);
     let accounts: Vec<Account> = members[1..]
         .iter()
         .map(|one| one.home.account())
@@ -156,10 +157,13 @@ fn create(members: &mut Vec<Member>, online: usize) -> Result<Peer> {
 
 /// Sends messages from the first member, and prints the medians.
 fn measure(name: &str, members: &[Member], group: Peer) -> Result<()> {
-    let (sender, mut figures) = (&members[0], [const { Vec::new() }; 3]);
+    let sender = &members[0];
+    let mut figures = [const { Vec::new() }; 3];
     for round in 0..9 {
         let text = format!("{name} {round}: see you all on Sunday at the lake");
-        let (before, cpu, start) = (sender.carriers()?, sender.node.cpu()?, Instant::now());
+        let before = sender.carriers()?;
+        let cpu = sender.node.cpu()?;
+        let start = Instant::now();
         sender.client.json(
             &format!("POST /api/v1/contacts/{group}/messages"),
             &json!({ "text": text }),
@@ -229,11 +233,9 @@ fn long_conversation(member: &Member, peer: Peer) -> Result<()> {
 }
 
 fn main() -> Result<()> {
-    let (program, folder, tox) = (
-        program::build()?,
-        tempfile::tempdir()?,
-        ToxBootstrap::start()?,
-    );
+    let program = program::build()?;
+    let folder = tempfile::tempdir()?;
+    let tox = ToxBootstrap::start()?;
     let homes: Vec<_> = (0..MEMBERS)
         .map(|at| folder.path().join(at.to_string()))
         .collect();

@@ -95,7 +95,9 @@ impl User {
 /// Tries numbers in turn against all entries that a node stores. Returns the guesses per second.
 fn guess(holder: &Path) -> Result<f64> {
     let stored = ContactEntryStore(NetworkStore::open(holder)?.into()).load();
-    let (mut hasher, now, began) = (Hasher::new()?, now()?, Instant::now());
+    let mut hasher = Hasher::new()?;
+    let now = now()?;
+    let began = Instant::now();
     for index in 0..=GUESSES {
         let uri = format!("tel:{}", number(index));
         let topic = Topic::Public(&uri);
@@ -114,7 +116,8 @@ fn guess(holder: &Path) -> Result<f64> {
 
 fn address_book(user: &User) -> Result<()> {
     let goal = |most| Some(Goal::AtMost(most));
-    let (cpu, began) = (user.node.cpu()?, Instant::now());
+    let cpu = user.node.cpu()?;
+    let began = Instant::now();
     user.import(2..2 + CONTACTS)?;
     user.finds(&[], 2)?;
     line(
@@ -160,7 +163,8 @@ fn enumeration(holder: &Path) -> Result<()> {
 }
 
 fn main() -> Result<()> {
-    let (program, folder) = (program::build()?, tempfile::tempdir()?);
+    let program = program::build()?;
+    let folder = tempfile::tempdir()?;
     let mut users = vec![User::start(&program, folder.path().join("0"), None)?];
     for index in 1..10 {
         users.push(User::start(
@@ -169,7 +173,9 @@ fn main() -> Result<()> {
             users.first(),
         )?);
     }
-    let (mutual, public, own) = (1, GUESSES, 9_999);
+    let mutual = 1;
+    let public = GUESSES;
+    let own = 9_999;
     users[1].import([own].into_iter())?;
     users[1].contacts(&["me", &number(mutual)])?;
     users[2].contacts(&["me", &number(public), "--anyone"])?;

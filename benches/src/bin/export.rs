@@ -16,10 +16,8 @@ const ROUNDS: usize = 3;
 
 fn main() -> Result<()> {
     let folder = tempfile::tempdir()?;
-    let ((home, _), site) = (
-        make(&folder.path().join("home"))?,
-        folder.path().join("site"),
-    );
+    let (home, _) = make(&folder.path().join("home"))?;
+    let site = folder.path().join("site");
     let mut posts = Posts::new()?;
     posts.fill(&home, POSTS)?;
     let mut after = |new: usize| -> Result<f64> {

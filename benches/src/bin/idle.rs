@@ -68,7 +68,8 @@ impl User {
     }
 
     fn new_friend(&self) -> Result<Self> {
-        let (friend, identity) = (Self::new(&self.program)?, self.run(&["whoami"])?);
+        let friend = Self::new(&self.program)?;
+        let identity = self.run(&["whoami"])?;
         friend.run(&[
             "friend",
             "add",
@@ -103,11 +104,9 @@ impl User {
 fn measure(node: &Running) -> Result<[f64; 4]> {
     let written = || bytes_written(node.pid()).context("no I/O counters");
     let mut wakeups = Wakeups::of(node.pid());
-    let (start, before, mut quiet) = (
-        Instant::now(),
-        (wakeups.total(), node.cpu()?, written()?),
-        0,
-    );
+    let start = Instant::now();
+    let before = (wakeups.total(), node.cpu()?, written()?);
+    let mut quiet = 0;
     for _ in 0..MINUTES {
         let bytes = written()?;
         for _ in 0..60 {
@@ -127,7 +126,8 @@ fn measure(node: &Running) -> Result<[f64; 4]> {
 
 fn main() -> Result<()> {
     let released = env::args_os().nth(1).map(|path| ("released", path.into()));
-    let (mut idle, mut stopped) = (Vec::new(), Vec::new());
+    let mut idle = Vec::new();
+    let mut stopped = Vec::new();
     for (name, program) in released.into_iter().chain([("current", program::build()?)]) {
         for queued in [QUEUED, 1, 0] {
             idle.push((

@@ -86,9 +86,11 @@ impl Bench {
 
     /// Seconds from `follow` to the post, with two new nodes that have run for `wait`.
     fn first_post(&mut self, wait: Duration) -> Result<f64> {
-        let (author, follower) = (self.home(&ON_IPFS)?, self.home(&ON_IPFS)?);
+        let author = self.home(&ON_IPFS)?;
+        let follower = self.home(&ON_IPFS)?;
         thread::sleep(wait);
-        let (home, start) = (follower.folder.path(), Instant::now());
+        let home = follower.folder.path();
+        let start = Instant::now();
         subcommand(&self.program, home, &["follow", &author.account])?;
         while !self.has_post(home, &author.account)? {
             ensure!(start.elapsed() < TIMEOUT, "the post did not arrive");
@@ -106,7 +108,8 @@ impl Bench {
 
     /// A node on IPFS beside one with `--no-ipfs`.
     fn at_rest(&mut self) -> Result<()> {
-        let (on, off) = (self.home(&ON_IPFS)?, self.home(&["--no-ipfs"])?);
+        let on = self.home(&ON_IPFS)?;
+        let off = self.home(&["--no-ipfs"])?;
         thread::sleep(SETTLING);
         let bytes =
             |home: &Home| Ok::<_, anyhow::Error>(f64::from(u32::try_from(home.host.bytes()?)?));
@@ -116,7 +119,8 @@ impl Bench {
         let on_ipfs = state["reach"] == "relayed" && state["ipfs"]["announced"].is_u64();
         ensure!(on_ipfs, "the node is not on IPFS: {state}");
         let rate = (bytes(&on)? - bytes(&off)? - joining) / REST.as_secs_f64();
-        let (with, without) = (on.running.memory()?.0, off.running.memory()?.0);
+        let with = on.running.memory()?.0;
+        let without = off.running.memory()?.0;
         line(
             "traffic of the first two minutes",
             joining / 1e3,

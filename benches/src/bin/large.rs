@@ -47,7 +47,8 @@ fn new_bytes(old: &dyn BlockSource, new: &dyn BlockSource, roots: (Cid, Cid)) ->
         return Ok(0);
     };
     let before = read(old, roots.0)?.unwrap_or_default();
-    let (node, before) = (PbNode::decode(&block)?, PbNode::decode(&before).ok());
+    let node = PbNode::decode(&block)?;
+    let before = PbNode::decode(&before).ok();
     let mut bytes = block.len() as u64;
     for link in &node.links {
         let same = |old: &&ourspace_protocol::dag::pb::PbLink<'_>| old.name == link.name;
@@ -74,7 +75,8 @@ struct Publishing {
 }
 
 fn publishing(home: &Home, account: Account, posts: &mut Posts) -> Result<Publishing> {
-    let (mut cpu, mut bytes) = (Duration::ZERO, 0);
+    let mut cpu = Duration::ZERO;
+    let mut bytes = 0;
     posts.begin_anew();
     for n in 0..BEFORE + MEASURED {
         let before = home.store().read()?;
@@ -146,7 +148,8 @@ fn reading(home: &Home, account: Account) -> Result<()> {
         searches.append(&mut times);
     }
     line("search, p95", p95(searches), "ms", Some(Goal::AtMost(10.0)));
-    let (mut pages, mut before) = (Vec::new(), None);
+    let mut pages = Vec::new();
+    let mut before = None;
     for _ in 0..QUERIES {
         let began = Instant::now();
         let items = home.store().read()?.timeline(account, before, 20)?;
@@ -216,7 +219,8 @@ fn main() -> Result<()> {
     {
         return read_only(Path::new(folder));
     }
-    let (mut cpu, mut bytes) = (Vec::new(), Vec::new());
+    let mut cpu = Vec::new();
+    let mut bytes = Vec::new();
     for size in SIZES {
         let folder = tempfile::tempdir()?;
         let (home, account) = make(folder.path())?;

@@ -81,7 +81,8 @@ fn measure(mirror: &Running, case: &str) -> Result<()> {
 }
 
 fn main() -> Result<()> {
-    let (program, folder) = (program::build()?, tempfile::tempdir()?);
+    let program = program::build()?;
+    let folder = tempfile::tempdir()?;
     let run = |home: &Path, arguments: &[&str]| program::json(&program, home, arguments);
     let start = |home: &Path| {
         Running::start(
@@ -90,7 +91,8 @@ fn main() -> Result<()> {
             &[&ALONE[..], &["--no-tox"]].concat(),
         )
     };
-    let (home, mut users) = (folder.path().join("mirror"), Vec::new());
+    let home = folder.path().join("mirror");
+    let mut users = Vec::new();
     run(&home, &["init", "--mirror-only"])?;
     let mirror = start(&home)?;
     for number in 0..USERS {
@@ -103,7 +105,8 @@ fn main() -> Result<()> {
             &["host", "add", pairing["code"].as_str().context("no code")?],
         )?;
     }
-    let (reader, begin) = (Home::open_reader(&home)?, Instant::now());
+    let reader = Home::open_reader(&home)?;
+    let begin = Instant::now();
     loop {
         let all = mirror::mirrors(&reader)?.accounts;
         let complete = all

@@ -22,7 +22,8 @@ const TIMEOUT: Duration = Duration::from_secs(150);
 const TWEETS: u32 = 100_000;
 
 fn main() -> Result<()> {
-    let (program, folder) = (program::build()?, tempfile::tempdir()?);
+    let program = program::build()?;
+    let folder = tempfile::tempdir()?;
     let home = folder.path().join("home");
     program::json(&program, &home, &["init", "--yes"])?;
     if std::process::id() == 1 {
@@ -166,7 +167,8 @@ fn start(network: &str, folder: &Path) -> Result<Lines> {
             .status()?
             .success()
     );
-    let (peers, root) = (env::var("OURSPACE_PEERS")?, env!("CARGO_MANIFEST_DIR"));
+    let peers = env::var("OURSPACE_PEERS")?;
+    let root = env!("CARGO_MANIFEST_DIR");
     fs::write(folder.join("photo.png"), [])?;
     let mut command = Command::new(format!("{peers}/node22/bin/node"));
     command
@@ -213,7 +215,8 @@ fn account(program: &Path, home: &Path, network: &str) -> Result<()> {
     }
     let node = Running::start(command(), home, &ALONE)?;
     report("without an account", requests(server, 15)?, "requests", 0.0);
-    let (before, began) = (node.memory()?.0, Instant::now());
+    let before = node.memory()?.0;
+    let began = Instant::now();
     connect(command(), server, &about)?;
     report(
         "connect to timeline",
@@ -223,7 +226,8 @@ fn account(program: &Path, home: &Path, network: &str) -> Result<()> {
     );
     let mut times = Vec::new();
     for number in 0..5 {
-        let (text, began) = (format!("Copy {number}"), Instant::now());
+        let text = format!("Copy {number}");
+        let began = Instant::now();
         run(&["post", &text, "--also", network])?;
         times.push(until(began, &text, || call(server, "posts", "home"))?);
     }

@@ -42,11 +42,9 @@ impl Daemon for Adapters {
 }
 
 fn main() -> Result<()> {
-    let (folder, runtime, key) = (
-        tempfile::tempdir()?,
-        Runtime::new()?,
-        SecretKey::generate()?,
-    );
+    let folder = tempfile::tempdir()?;
+    let runtime = Runtime::new()?;
+    let key = SecretKey::generate()?;
     let dns = Dnsmasq::start(&[format!(
         "txt-record=_ourspace.ada.example,v=1; a=eip155:1:{RECIPIENT}"
     )])?;
@@ -93,7 +91,8 @@ fn payments(node: &Node, key: &SecretKey, anvil: &mut Anvil) -> Result<(f64, f64
         rpc: Some(anvil.direct.clone()),
         ..PayRequest::default()
     };
-    let (mut ours, mut viem) = (Vec::new(), Vec::new());
+    let mut ours = Vec::new();
+    let mut viem = Vec::new();
     for _ in 0..ROUNDS {
         let payment = node.quote_payment(&request)?;
         let approval = Approval {
@@ -124,7 +123,8 @@ fn payments(node: &Node, key: &SecretKey, anvil: &mut Anvil) -> Result<(f64, f64
 /// The medians of alternating lookups. Each of ours must be exactly one query.
 fn lookups(node: &Node, dns: &Dnsmasq) -> Result<(f64, f64)> {
     let name = Who::Name("ada.example".parse()?);
-    let (mut ours, mut bare) = (Vec::new(), Vec::new());
+    let mut ours = Vec::new();
+    let mut bare = Vec::new();
     for _ in 0..ROUNDS {
         let start = Instant::now();
         let account = node.account_of(&name)?;

@@ -30,7 +30,8 @@ fn photograph() -> Result<Vec<u8>> {
         state ^= state >> 17;
         state ^= state << 5;
         let noise = (state >> 28) as f32 - 7.5;
-        let (fx, fy) = (x as f32, y as f32);
+        let fx = x as f32;
+        let fy = y as f32;
         let wave = 40.0 * (fx / 37.0).sin() * (fy / 53.0).cos();
         let leaves = 25.0 * ((fx * fy) / 9000.0).sin();
         let base = [fx / 20.0, fy / 15.0, 200.0 - fx / 25.0];
@@ -49,7 +50,10 @@ fn main() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let (home, _) = make(&folder.path().join("home"))?;
     let mut input = Cursor::new(&bytes);
-    let (mut walls, mut cpus, mut decoded, mut size) = (vec![], vec![], vec![], 0);
+    let mut walls = vec![];
+    let mut cpus = vec![];
+    let mut decoded = vec![];
+    let mut size = 0;
     for round in 0..ROUNDS {
         let (_, cost) = Cost::of(|| image::load_from_memory(&bytes).map(black_box))?;
         decoded.push(cost.cpu.as_secs_f64());
@@ -69,7 +73,9 @@ fn main() -> Result<()> {
         walls.push(cost.wall.as_secs_f64());
         cpus.push(cost.cpu.as_secs_f64());
     }
-    let (wall, cpu, decode) = (median(walls), median(cpus), median(decoded));
+    let wall = median(walls);
+    let cpu = median(cpus);
+    let decode = median(decoded);
     println!("a JPEG of {} kB", bytes.len() / 1000);
     println!("{TABLE}");
     let most = |most| Some(Goal::AtMost(most));

@@ -55,7 +55,8 @@ struct Lab {
 impl Lab {
     /// Runs `init` or `recover` with phrases on standard input.
     fn create(&self, name: &str, arguments: &[&str], phrases: &str) -> Result<Account> {
-        let (home, input) = (self.folder.join(name), self.folder.join("input"));
+        let home = self.folder.join(name);
+        let input = self.folder.join("input");
         fs::write(&input, phrases)?;
         let mut command = Command::new(&self.program);
         command
@@ -116,11 +117,9 @@ impl Lab {
 }
 
 fn fill(home: &Path) -> Result<()> {
-    let (node, mut rng, now) = (
-        Node::new(Arc::new(Home::open(home)?), Arc::new(Clock))?,
-        Rng::new([1; 32]),
-        Clock.now(),
-    );
+    let node = Node::new(Arc::new(Home::open(home)?), Arc::new(Clock))?;
+    let mut rng = Rng::new([1; 32]);
+    let now = Clock.now();
     let mut posts = Posts::new()?;
     let items = (0..POSTS).map(|_| posts.next_post()).collect();
     ourspace_node::publishing::publish::publish(node.home(), now, |_| {
@@ -130,11 +129,9 @@ fn fill(home: &Path) -> Result<()> {
         })
     })?;
     for _ in 0..FRIENDS {
-        let (account, device, public) = (
-            Account(rng.bytes()),
-            Account(rng.bytes()),
-            public_key(&rng.key())?,
-        );
+        let account = Account(rng.bytes());
+        let device = Account(rng.bytes());
+        let public = public_key(&rng.key())?;
         node.home().store().write(|writer| {
             writer.private().put_device_key(&DeviceKey {
                 account,
@@ -174,7 +171,8 @@ fn main() -> Result<()> {
         folder: folder.path().to_owned(),
     };
     let phrase = || anyhow::Ok(Mnemonic::generate(Length::Twelve)?.phrase());
-    let (recovery, successor) = (phrase()?, phrase()?);
+    let recovery = phrase()?;
+    let successor = phrase()?;
     let old = lab.create("lost", &["init"], &format!("{}\n{}", *recovery, *successor))?;
     lab.create("mirror", &["init"], &phrase()?)?;
     fill(&lab.folder.join("lost"))?;

@@ -36,7 +36,8 @@ fn rank(random: &mut Random) -> u32 {
 fn main() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let (home, _) = make(folder.path())?;
-    let (mut posts, mut random) = (Posts::new()?, Random::new(1));
+    let mut posts = Posts::new()?;
+    let mut random = Random::new(1);
     for _ in 0..BATCHES {
         let post = |_| Item {
             text: text((0..40).map(|_| rank(&mut random))),
@@ -66,7 +67,8 @@ fn main() -> Result<()> {
             from: None,
             limit: 20,
         };
-        let (mut times, mut hits) = (Vec::new(), 0);
+        let mut times = Vec::new();
+        let mut hits = 0;
         for _ in 0..ROUNDS {
             let start = Instant::now();
             hits = home.store().read()?.search(&search)?.hits.len();

@@ -120,7 +120,8 @@ fn fetch(reader: &Host, url: &str, circuit: &str) -> Result<f64> {
 
 /// From starting a new service to the end of the first fetch.
 fn starts(bench: &Bench, host: &Host, reader: &Host) -> Result<()> {
-    let (mut ours, mut stock) = (Vec::new(), Vec::new());
+    let mut ours = Vec::new();
+    let mut stock = Vec::new();
     for at in 0..STARTS {
         let user = User::new(bench, host, &format!("start{at}"))?;
         let node = user.start(&["--tor"])?;
@@ -200,7 +201,8 @@ fn fetches(bench: &Bench, host: &Host, reader: &Host) -> Result<()> {
     line("warm fetch", warm, "ms", Some(Goal::AtMost(stock[1])));
     line("8 MiB", bulk, "MB/s", Some(Goal::AtLeast(0.8 * stock[2])));
     line("the same, C tor", stock[2], "MB/s", None);
-    let (helper, stock) = (memory(node.helper()?)?, memory(tor.pid())?);
+    let helper = memory(node.helper()?)?;
+    let stock = memory(tor.pid())?;
     line(
         "the helper, resident",
         helper[0],
@@ -220,15 +222,12 @@ fn posts(bench: &Bench) -> Result<()> {
         delay: DELAY,
         ..Weather::FINE
     };
-    let (near, far) = (
-        bench.network.distant_host(weather)?,
-        bench.network.distant_host(weather)?,
-    );
-    let (ada, bea) = (
-        User::new(bench, &near.0, "ada")?,
-        User::new(bench, &far.0, "bea")?,
-    );
-    let (author, follower) = (ada.start(&["--tor"])?, bea.start(&["--tor"])?);
+    let near = bench.network.distant_host(weather)?;
+    let far = bench.network.distant_host(weather)?;
+    let ada = User::new(bench, &near.0, "ada")?;
+    let bea = User::new(bench, &far.0, "bea")?;
+    let author = ada.start(&["--tor"])?;
+    let follower = bea.start(&["--tor"])?;
     bea.json(&["follow", &ada.account, "--at", &ada.onion()?])?;
     bea.wait("peers", "/0/ourspace", |speaks| speaks == true)?;
     // Both delayed links, both ways. The relays only add to it.
@@ -250,7 +249,8 @@ fn posts(bench: &Bench) -> Result<()> {
         {}
         times.push(began.elapsed().as_secs_f64() * 1e3);
     }
-    let (time, goal) = (median(times), Some(Goal::AtMost(1.5)));
+    let time = median(times);
+    let goal = Some(Goal::AtMost(1.5));
     line("a post to a follower", time, "ms", None);
     line("the circuit's round trip, at least", round_trip, "ms", None);
     line("their ratio", time / round_trip, "round trips", goal);
@@ -263,7 +263,8 @@ fn main() -> Result<()> {
         network: TorNetwork::start()?,
         folder: tempfile::tempdir()?,
     };
-    let (host, reader) = (bench.network.host()?, bench.network.host()?);
+    let host = bench.network.host()?;
+    let reader = bench.network.host()?;
     let _client = bench.network.stock_client(&reader, &[])?;
     println!("{TABLE}");
     starts(&bench, &host, &reader)?;

@@ -194,11 +194,9 @@ fn pages(ada: &User, bea: &User) -> Result<()> {
 }
 
 fn main() -> Result<()> {
-    let (program, folder, network) = (
-        program::build()?,
-        tempfile::tempdir()?,
-        ToxBootstrap::start()?,
-    );
+    let program = program::build()?;
+    let folder = tempfile::tempdir()?;
+    let network = ToxBootstrap::start()?;
     let mut python = Command::new("python3");
     python
         .env("PYTHONPATH", BARE_TOX)
@@ -228,8 +226,10 @@ fn main() -> Result<()> {
     let network = ToxBootstrap::start()?;
     let tox = format!("--tox-node={}", network.address());
     let user = |name: &str, tox| User::start(&program, folder.path().join(name), name, tox);
-    let (ada, bea) = (user("ada", &tox)?, user("bea", &tox)?);
-    let (cem, dev) = (user("cem", "--no-tox")?, user("dev", "--no-tox")?);
+    let ada = user("ada", &tox)?;
+    let bea = user("bea", &tox)?;
+    let cem = user("cem", "--no-tox")?;
+    let dev = user("dev", "--no-tox")?;
     ada.befriend(&bea)?;
     cem.befriend(&dev)?;
     bea.wait("/online", &json!(true))?;

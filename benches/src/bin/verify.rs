@@ -39,7 +39,8 @@ struct Work {
 
 impl Work {
     fn new() -> Result<Self> {
-        let (mut records, mut raw) = (Vec::new(), Vec::new());
+        let mut records = Vec::new();
+        let mut raw = Vec::new();
         for n in 0..RECORDS {
             let wallet = TestKey::named(&format!("wallet {n}"));
             let device = TestKey::named(&format!("device {n}"));
@@ -83,7 +84,9 @@ fn verify_all(records: &[Vec<u8>], known: &mut KnownGrants) -> Result<()> {
 
 fn main() -> Result<()> {
     let work = Work::new()?;
-    let (mut cold, mut warm, mut rate) = (Vec::new(), Vec::new(), Vec::new());
+    let mut cold = Vec::new();
+    let mut warm = Vec::new();
+    let mut rate = Vec::new();
     for (records, raw) in (0..ROUNDS).flat_map(|_| work.rounds()) {
         let ((), raw) = Cost::of(|| recover(raw))?;
         let mut known = KnownGrants::new();

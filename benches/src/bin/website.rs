@@ -36,7 +36,8 @@ fn article(posts: &mut Posts, number: usize) -> String {
             .to_owned()
     };
     let body: Vec<String> = (0..30).map(prose).collect();
-    let (body, tag) = (body.join("\n\n"), number % 20);
+    let body = body.join("\n\n");
+    let tag = number % 20;
     format!(
         "---\ntitle: Article {number}\ndate: 2024-01-{:02}\ntags: [tag{tag}]\n---\n{body}[^1]\n\n## Code\n\n{CODE}\n\n[^1]: A note.\n",
         tag + 1
@@ -44,7 +45,8 @@ fn article(posts: &mut Posts, number: usize) -> String {
 }
 
 fn seconds(command: &mut Command) -> Result<f64> {
-    let (start, output) = (Instant::now(), command.output()?);
+    let start = Instant::now();
+    let output = command.output()?;
     ensure!(output.status.success(), "{output:?}");
     Ok(start.elapsed().as_secs_f64())
 }
@@ -66,8 +68,11 @@ fn write_sources(folder: &Path, posts: &mut Posts) -> Result<()> {
 }
 
 fn main() -> Result<()> {
-    let (program, folder, mut posts) = (program::build()?, tempfile::tempdir()?, Posts::new()?);
-    let (folder, source) = (folder.path(), Path::new(env!("CARGO_MANIFEST_DIR")));
+    let program = program::build()?;
+    let folder = tempfile::tempdir()?;
+    let mut posts = Posts::new()?;
+    let folder = folder.path();
+    let source = Path::new(env!("CARGO_MANIFEST_DIR"));
     program::json(&program, &folder.join("home"), &["init", "--yes"])?;
     let run = |arguments: &[&str]| {
         seconds(
@@ -80,7 +85,9 @@ fn main() -> Result<()> {
     let build = |to: &str| run(&["website", "publish", to, "--url", "https://example.org/"]);
     write_sources(folder, &mut posts)?;
     run(&["import", "content", "--yes"])?;
-    let (mut ours, mut hugo, mut updates) = (Vec::new(), Vec::new(), Vec::new());
+    let mut ours = Vec::new();
+    let mut hugo = Vec::new();
+    let mut updates = Vec::new();
     for round in 0..ROUNDS {
         ours.push(build(&format!("site{round}"))?);
         hugo.push(seconds(
@@ -119,7 +126,8 @@ fn main() -> Result<()> {
 }
 
 fn lighthouse(site: &Path) -> Result<serde_json::Value> {
-    let (host, peers) = (WebHost::start(site)?, env::var("OURSPACE_BENCH_PEERS")?);
+    let host = WebHost::start(site)?;
+    let peers = env::var("OURSPACE_BENCH_PEERS")?;
     let sandbox = if rustix::process::getuid().is_root() {
         "--no-sandbox"
     } else {

@@ -110,7 +110,8 @@ async fn universal(
 ) -> Result<Option<Bytes>, ChainError> {
     let name =
         try_dns_encode(name.as_str()).map_err(|error| ChainError::Other(error.to_string()))?;
-    let (name, data) = (name.into(), query.into());
+    let name = name.into();
+    let data = query.into();
     let mut input = resolveCall { name, data }.abi_encode();
     for _ in 0..=MAX_LOOKUPS {
         let [reply] = rpc.batch([view(UNIVERSAL_RESOLVER_ADDRESS, input)]).await?;
@@ -145,10 +146,8 @@ struct GatewayResponse {
 
 /// The first answer of the gateways. The contract verifies it in the callback.
 async fn gateway(rpc: &Rpc<'_>, lookup: &OffchainLookup) -> Result<Bytes, ChainError> {
-    let (sender, data) = (
-        hex::encode_prefixed(lookup.sender),
-        lookup.callData.to_string(),
-    );
+    let sender = hex::encode_prefixed(lookup.sender);
+    let data = lookup.callData.to_string();
     let body = json!({ "sender": sender, "data": data }).to_string();
     let urls = lookup.urls.iter().filter(|url| url.starts_with("http"));
     for template in urls.take(MAX_GATEWAYS) {

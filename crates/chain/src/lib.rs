@@ -98,7 +98,8 @@ impl Ethereum for Client {
 
     fn nonce<'a>(&'a self, at: &'a Endpoint, account: Account) -> Call<'a, u64> {
         Box::pin(async move {
-            let (rpc, account) = (self.rpc(at), address(account));
+            let rpc = self.rpc(at);
+            let account = address(account);
             let [count] = rpc
                 .batch([("eth_getTransactionCount", json!([account, "pending"]))])
                 .await?;

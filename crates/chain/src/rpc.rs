@@ -165,7 +165,8 @@ impl<'a> Rpc<'a> {
 
     /// Sends a request, and repeats it after a pause while the endpoint reports a rate limit.
     async fn post(&self, body: &Value) -> Result<(u16, Vec<u8>), ChainError> {
-        let (body, mut pauses) = (body.to_string(), RETRY_PAUSES.into_iter());
+        let body = body.to_string();
+        let mut pauses = RETRY_PAUSES.into_iter();
         loop {
             let sent = self.http.send(JsonRequest {
                 url: self.url,

@@ -39,7 +39,8 @@ const INVALID: [&str; 8] = [
 
 /// The target, value and input of a transfer's transaction.
 fn call(transfer: Transfer) -> (Address, U256, Bytes) {
-    let (to, value) = (address(transfer.to), U256::from(transfer.amount.0));
+    let to = address(transfer.to);
+    let value = U256::from(transfer.amount.0);
     match transfer.token {
         Some(token) => {
             let input = transferCall { to, value }.abi_encode();
@@ -57,7 +58,9 @@ pub(crate) fn request(transfer: Transfer) -> Value {
 
 pub(crate) fn sign(tx: &UnsignedTx, signer: &dyn Signer) -> Result<SignedTx, ChainError> {
     let (to, value, input) = call(tx.transfer);
-    let (nonce, gas_limit, to) = (tx.nonce, tx.fee.gas, to.into());
+    let nonce = tx.nonce;
+    let gas_limit = tx.fee.gas;
+    let to = to.into();
     let signature = |unsigned: &dyn SignableTransaction<Signature>| {
         let compact = signer.sign(&unsigned.signature_hash().0);
         let compact = compact.map_err(|error| ChainError::Other(error.to_string()))?;

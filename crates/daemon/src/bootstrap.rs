@@ -257,7 +257,8 @@ impl Bootstrap {
             Some(account) => self.rendezvous.find(account, now()),
             None => self.rendezvous.join(now()),
         };
-        let (mut peers, mut found) = (peers.take(DIALS), Vec::new());
+        let mut peers = peers.take(DIALS);
+        let mut found = Vec::new();
         let before = self.node.status().await.ok()?;
         while let Some(address) = peers.next().await {
             found.push(address);
@@ -306,7 +307,8 @@ impl Directory for Bootstrap {
 
 fn multiaddrs(address: SocketAddr) -> [String; 2] {
     let version = if address.is_ipv4() { 4 } else { 6 };
-    let (host, port) = (format!("/ip{version}/{}", address.ip()), address.port());
+    let host = format!("/ip{version}/{}", address.ip());
+    let port = address.port();
     [
         format!("{host}/udp/{port}/quic-v1"),
         format!("{host}/tcp/{port}"),

@@ -103,7 +103,8 @@ async fn addresses(parts: &Parts) -> Result<NodeAddresses> {
 
 /// Errors leave out the URL, whose topic is a secret.
 async fn alert(parts: &Parts, url: &str, private: bool) -> Result<()> {
-    let (egress, url) = (&parts.uplink.tor.egress, url.parse()?);
+    let egress = &parts.uplink.tor.egress;
+    let url = url.parse()?;
     let request = Ask {
         private: private || egress.local,
         ..Ask::new(&url, ALERT_LIMITS)

@@ -68,7 +68,8 @@ pub(crate) struct InProcess {
 
 impl InProcess {
     pub(crate) fn new(control: Control, options: &Options) -> Result<Self> {
-        let (egress, stop) = (&control.parts.uplink.tor.egress, &control.stop);
+        let egress = &control.parts.uplink.tor.egress;
+        let stop = &control.stop;
         Ok(Self {
             player: Player::new(&control.parts.adapters),
             services: services(egress, Handle::current(), stop.clone())?,

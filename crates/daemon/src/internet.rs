@@ -213,14 +213,13 @@ impl Uplink {
             ];
             return all.map(|(kind, hosts)| ThirdParty { kind, hosts }).into();
         }
-        let (named, fallback) = (
-            &options.internet.ipfs_peers,
-            &options.internet.fallback_ipfs_peers,
-        );
+        let named = &options.internet.ipfs_peers;
+        let fallback = &options.internet.fallback_ipfs_peers;
         let bootstrap = hosts(named.iter().chain(fallback));
         let relays = hosts(status.listen.iter().filter(|address| relayed(address)));
         let on_ipfs = options.switches.ipfs != Ipfs::Off && ipfs != DhtState::NoPeers;
-        let (on_mainline, mainline) = (self.mainline.is_on(), options.mainline.hosts());
+        let on_mainline = self.mainline.is_on();
+        let mainline = options.mainline.hosts();
         let all = [
             (Party::IpfsBootstrap, !bootstrap.is_empty(), bootstrap),
             (Party::IpfsDht, on_ipfs, Vec::new()),

@@ -85,7 +85,9 @@ fn varied(all: &[(u8, Address)]) -> Vec<&str> {
         Some(relay) => (*rank, relay.to_owned()),
         None => (*rank, address.ip().is_ipv6().to_string()),
     };
-    let (mut first, mut kinds, mut relays) = (Vec::new(), Vec::new(), 0);
+    let mut first = Vec::new();
+    let mut kinds = Vec::new();
+    let mut relays = 0;
     for one in all {
         if kinds.contains(&kind(one)) {
             continue;
@@ -183,7 +185,8 @@ mod tests {
         let other = PEER.replace("SvW", "SvX");
         let tcp = |address: String| address.replace("udp/4011/quic-v1", "tcp/4011");
         let circuit = |relay: String| format!("{relay}/p2p-circuit/p2p/{PEER}");
-        let (one, two) = (at("11.1.0.1"), at("11.2.0.1").replace(PEER, &other));
+        let one = at("11.1.0.1");
+        let two = at("11.2.0.1").replace(PEER, &other);
         let lan = at("192.168.1.2");
         let relays = [tcp(one.clone()), one.clone(), two.clone(), tcp(two.clone())];
         let mut listen = vec![tcp(lan.clone()), lan.clone()];

@@ -33,12 +33,11 @@ pub(crate) async fn run(parts: &Parts) -> Result<()> {
         network_store,
         ..
     } = parts;
-    let (mut watcher, mut pause) = (
-        home.changes().watch_all(SAVE_INTERVAL.first),
-        SAVE_INTERVAL.first,
-    );
+    let mut watcher = home.changes().watch_all(SAVE_INTERVAL.first);
+    let mut pause = SAVE_INTERVAL.first;
     dial_linked(node, network_store.take_linked(STARTUP_DIALS)?).await;
-    let (mut saved, mut ipfs_peers) = (BTreeSet::new(), Vec::new());
+    let mut saved = BTreeSet::new();
+    let mut ipfs_peers = Vec::new();
     sleep(pause).await;
     loop {
         let before = saved.clone();

@@ -76,7 +76,8 @@ impl Launch {
     /// If another node runs there, or the port is taken.
     pub fn new(path: &Path, options: Options) -> Result<Self> {
         options.validate()?;
-        let (opened, mut key) = (open(path)?, new_key()?);
+        let opened = open(path)?;
+        let mut key = new_key()?;
         if let Some((home, _)) = &opened {
             if options.new_link {
                 new_key()?.replace(home)?;

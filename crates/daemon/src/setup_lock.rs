@@ -21,7 +21,8 @@ pub struct SetupLock {
 
 impl SetupLock {
     pub fn create(home: &Path, link: &str) -> io::Result<Self> {
-        let (folder, name) = (runtime_dir()?, home_id(home)?);
+        let folder = runtime_dir()?;
+        let name = home_id(home)?;
         let mut file = NamedTempFile::new_in(&folder)?;
         ourspace_platform::lock::wait(file.as_file())?;
         write!(file, "{} {link}", std::process::id())?;

@@ -78,7 +78,8 @@ impl Service {
     }
 
     async fn supervise(mut self, health: Health, stop: CancellationToken) {
-        let (name, mut delay) = (self.name, Duration::ZERO);
+        let name = self.name;
+        let mut delay = Duration::ZERO;
         loop {
             let token = stop.child_token();
             let Some(run) = (self.next_run)(token.clone()) else {
@@ -87,7 +88,8 @@ impl Service {
             if !delay.is_zero() && stop.run_until_cancelled(sleep(delay)).await.is_none() {
                 return;
             }
-            let (started, run) = (Instant::now(), health.with_faults(name, run));
+            let started = Instant::now();
+            let run = health.with_faults(name, run);
             health.update(name, |one| one.state = ServiceState::Running);
             let error = match tokio::spawn(run).await {
                 Ok(Ok(())) => return,
@@ -188,7 +190,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_stage_stops_only_after_the_one_before_it() {
-        let (mut supervisor, (log, mut stopped)) = (Supervisor::default(), unbounded_channel());
+        let mut supervisor = Supervisor::default();
+        let (log, mut stopped) = unbounded_channel();
         for (stage, millis) in [
             (Stage::Network, 0),
             (Stage::Producers, 40),
@@ -212,7 +215,8 @@ mod tests {
 
     #[tokio::test]
     async fn restarts_back_off_and_end_with_the_node() {
-        let (mut supervisor, (log, mut runs)) = (Supervisor::default(), unbounded_channel());
+        let mut supervisor = Supervisor::default();
+        let (log, mut runs) = unbounded_channel();
         supervisor.start(Service::new(
             "failing",
             Stage::Delivery,
@@ -223,7 +227,8 @@ mod tests {
             },
         ));
         let (first, token) = runs.recv().await.unwrap();
-        let (second, third) = (runs.recv().await.unwrap().0, runs.recv().await.unwrap().0);
+        let second = runs.recv().await.unwrap().0;
+        let third = runs.recv().await.unwrap().0;
         assert!(second - first >= BACKOFF.first && third - second >= BACKOFF.first * 2);
         assert!(token.is_cancelled());
         supervisor.stop(Stage::Network).await;

@@ -88,7 +88,8 @@ pub(crate) fn assemble(
         .transpose()?;
     let adapters = adapters(home, &node, &tor.egress, &transfers, gittorrent.as_ref())?;
     let (sync, inputs, events) = Runtime::new(adapters.clone())?;
-    let (mailer, clock) = (Arc::new(node.clone()), Arc::new(now));
+    let mailer = Arc::new(node.clone());
+    let clock = Arc::new(now);
     let (notice_service, notices) = NoticeService::new(
         home.clone(),
         network_store.clone(),
@@ -160,12 +161,14 @@ fn adapters(
 ) -> Result<Adapters> {
     let (client, sites) = web(egress)?;
     let node_blocks = transfers.over(Arc::new(node.clone()));
-    let (runtime, asked) = (Handle::current(), node.clone());
+    let runtime = Handle::current();
+    let asked = node.clone();
     let mirrors = move |account| {
         let members = runtime.block_on(asked.members(account)).len();
         u32::try_from(members).unwrap_or(u32::MAX)
     };
-    let (runtime, asked) = (Handle::current(), node.clone());
+    let runtime = Handle::current();
+    let asked = node.clone();
     let peers = move || {
         let presence = runtime.block_on(asked.presence());
         presence.map_or(0, |presence| presence.peers)
@@ -238,7 +241,8 @@ const BIND_TIMEOUT: Duration = Duration::from_secs(3);
 impl Parts {
     /// The node's listen addresses, non-loopback first.
     pub(crate) async fn listening(&self) -> Vec<String> {
-        let (mut listen, tor) = (Vec::new(), &self.uplink.tor);
+        let mut listen = Vec::new();
+        let tor = &self.uplink.tor;
         let open = async {
             // Addresses are reported one at a time, so poll until the list stops changing.
             while let Ok(status) = self.node.status().await {
@@ -267,7 +271,8 @@ impl Parts {
 fn is_whole(listen: &[String]) -> bool {
     let ipv4 = listen.iter().filter(|one| one.starts_with("/ip4/"));
     let own = ipv4.filter(|one| !one.contains("/p2p-circuit"));
-    let (mut tcp, mut quic) = (BTreeSet::new(), BTreeSet::new());
+    let mut tcp = BTreeSet::new();
+    let mut quic = BTreeSet::new();
     for address in own {
         let mut parts = address.split('/').skip(2);
         match (parts.next(), parts.next()) {

@@ -136,7 +136,8 @@ pub fn pack_unpadded(envelopes: &[Vec<u8>]) -> Vec<u8> {
 
 /// The envelopes of an outbox payload.
 pub fn unpack(payload: &[u8]) -> Result<Vec<&[u8]>, Invalid> {
-    let (mut rest, mut envelopes) = (Type::Outbox.strip(payload)?, Vec::new());
+    let mut rest = Type::Outbox.strip(payload)?;
+    let mut envelopes = Vec::new();
     while let Some((length, after)) = rest.split_first_chunk::<2>()
         && *length != [0, 0]
     {

@@ -143,7 +143,9 @@ pub(crate) fn verify(
 ) -> Result<DeviceKey, Invalid> {
     let mut reader = Reader::new(payload.strip_prefix(&[kind]).ok_or(Invalid::Format)?);
     reader.array_of(4)?;
-    let (grant, public, created) = (reader.bytes()?, reader.bytes()?, reader.uint()?);
+    let grant = reader.bytes()?;
+    let public = reader.bytes()?;
+    let created = reader.uint()?;
     let signature = reader.array_bytes()?;
     reader.end()?;
     if created > MAX_MILLIS || !is_valid(public) {

@@ -30,7 +30,8 @@ pub fn seal(
 ) -> Result<Vec<u8>, Invalid> {
     let count = SLOT_COUNTS.into_iter().find(|count| *count >= pairs.len());
     let count = count.ok_or(Invalid::Format)?;
-    let (salt, key): ([u8; 16], _) = (rng.bytes(), rng.key());
+    let salt: [u8; 16] = rng.bytes();
+    let key = rng.key();
     let mut slots = Vec::with_capacity(count);
     for pair in pairs {
         let (tag, wrapping) = slot_key(pair, &salt);
@@ -90,7 +91,8 @@ pub fn open(
     let Some((wrapping, wrapped)) = found else {
         return Ok(None);
     };
-    let (mut key, mut body) = (wrapped.to_vec(), body.to_vec());
+    let mut key = wrapped.to_vec();
+    let mut body = body.to_vec();
     wrapping.open(0, &[], &mut key)?;
     let key = Key(key.try_into().map_err(|_| Invalid::Format)?);
     key.open(0, &[&account.0[..], &id.0].concat(), &mut body)?;
@@ -110,7 +112,8 @@ pub fn request_key(shared: &[u8; 32], sender: Account, device: Account) -> Key {
 
 fn slot_key(pair: &Key, salt: &[u8]) -> ([u8; 8], Key) {
     let derived = zeroize::Zeroizing::new(pair.derive::<40>(&[SLOT, salt]));
-    let (mut tag, mut key) = ([0; 8], Key([0; 32]));
+    let mut tag = [0; 8];
+    let mut key = Key([0; 32]);
     tag.copy_from_slice(&derived[..8]);
     key.0.copy_from_slice(&derived[8..]);
     (tag, key)

@@ -200,8 +200,10 @@ pub struct Message {
 
 impl Message {
     pub(crate) fn check(&self) -> Result<(), Invalid> {
-        let (keys, groups) = (self.keys.iter(), self.groups.iter());
-        let (statuses, memberships) = (self.statuses.iter(), self.memberships.iter());
+        let keys = self.keys.iter();
+        let groups = self.groups.iter();
+        let statuses = self.statuses.iter();
+        let memberships = self.memberships.iter();
         let mut times = (keys.map(|key| key.created))
             .chain(statuses.flat_map(|one| [one.since, one.ack]))
             .chain(memberships.flat_map(|one| [one.since, one.changed, one.ended]))

@@ -27,7 +27,8 @@ pub fn seal(
     if recipients.len() > MAX_ENTRIES {
         return Err(Invalid::Format);
     }
-    let (mut keys, mut entries) = (Vec::new(), Vec::new());
+    let mut keys = Vec::new();
+    let mut entries = Vec::new();
     for (account, public) in recipients {
         let key = rng.key();
         entries.push(hpke_seal(

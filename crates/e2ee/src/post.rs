@@ -101,7 +101,8 @@ impl Proof {
     fn verify(&self, item: &Item) -> Result<Account, Invalid> {
         let verified = verify_grant(&self.grant, &mut KnownGrants::new());
         let verified = verified.map_err(|_| Invalid::Signature)?;
-        let (grant, json) = (&verified.get().grant, canonical(item));
+        let grant = &verified.get().grant;
+        let json = canonical(item);
         let signed = [
             PROOF,
             &grant.account.0,
@@ -140,7 +141,8 @@ impl Post {
         encoding::pad(&mut body);
         let aad = aad(account, id, (date, written));
         content_key([current, thread], &salt).seal(0, &aad, &mut body)?;
-        let (first, second) = (tags(current, &salt), tags(thread, &salt));
+        let first = tags(current, &salt);
+        let second = tags(thread, &salt);
         let carrier = Carrier {
             payload: [
                 &[Type::Post as u8][..],
@@ -190,10 +192,8 @@ pub fn open<'k>(
     let Some((current, key)) = find(0).and_then(|current| Some((current, find(8)?))) else {
         return Ok(None);
     };
-    let (mut body, aad) = (
-        body.to_vec(),
-        aad(account, item.id, (item.date, item.written())),
-    );
+    let mut body = body.to_vec();
+    let aad = aad(account, item.id, (item.date, item.written()));
     content_key([&current.key, &key.key], salt).open(0, &aad, &mut body)?;
     let post: Post = serde_json::from_slice(&body).map_err(|_| Invalid::Content)?;
     if check::item(&post.item).is_err() || post.detached() != carrier.files {

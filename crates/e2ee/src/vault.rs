@@ -21,7 +21,8 @@ pub fn secret(root: &Key, epoch: u64) -> Key {
 
 /// The payload that publishes the public key of `secret`, signed with the account key.
 pub fn sign(secret: &Key, epoch: u64, account_key: &dyn Signer) -> Result<Vec<u8>, Invalid> {
-    let (epoch, public) = (epoch.to_be_bytes(), device::public_key(secret)?);
+    let epoch = epoch.to_be_bytes();
+    let public = device::public_key(secret)?;
     let signature = encoding::sign(account_key, &[LABEL, &epoch, &public])?;
     Ok([&[TYPE][..], &epoch, &public, &signature].concat())
 }

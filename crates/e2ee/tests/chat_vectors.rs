@@ -135,10 +135,8 @@ fn entries(all: &mut Vec<Value>) {
             ..Details::default()
         },
     };
-    let (create, delete) = (
-        Body::Operation(Operation::Create { salt: SALT }),
-        Event::Delete { target: SALT },
-    );
+    let create = Body::Operation(Operation::Create { salt: SALT });
+    let delete = Event::Delete { target: SALT };
     let forger = Person {
         grant: ada.grant.clone(),
         ..person("bea")

@@ -47,17 +47,15 @@ fn vector(
 
 #[test]
 fn only_the_claim_of_the_right_side_owner_and_device_opens() {
-    let (mut hasher, ada) = (Hasher::new().unwrap(), person("Ada"));
-    let (pair, public) = (Topic::Pair(ADA, BEA), Topic::Public(ADA));
-    let (pair_key, public_key) = (
-        hasher.key(Topic::Pair(BEA, ADA)).unwrap(),
-        hasher.key(public).unwrap(),
-    );
-    let (of_pair, owner, valid) = (
-        (pair, &pair_key),
-        ("owner", NOW),
-        payload(pair, &pair_key, &ada),
-    );
+    let mut hasher = Hasher::new().unwrap();
+    let ada = person("Ada");
+    let pair = Topic::Pair(ADA, BEA);
+    let public = Topic::Public(ADA);
+    let pair_key = hasher.key(Topic::Pair(BEA, ADA)).unwrap();
+    let public_key = hasher.key(public).unwrap();
+    let of_pair = (pair, &pair_key);
+    let owner = ("owner", NOW);
+    let valid = payload(pair, &pair_key, &ada);
     let impostor = Person {
         device: person("Mallory").device,
         ..person("Ada")

@@ -96,7 +96,8 @@ impl Vectors {
         let sign = |by: &Person| {
             carrier(DeviceKey::sign(&self.ada.secret, &self.ada.grant, &by.device, NOW).unwrap())
         };
-        let (key, forged) = (sign(&self.ada), sign(&self.bea));
+        let key = sign(&self.ada);
+        let forged = sign(&self.bea);
         self.read("device key", "valid", &key);
         self.read("device key signed by another device", "signature", &forged);
         self.read(
@@ -128,7 +129,9 @@ impl Vectors {
     }
 
     fn message(&self) -> Message {
-        let (own, account, id) = (self.ada.account, self.bea.account, AudienceId([9; 16]));
+        let own = self.ada.account;
+        let account = self.bea.account;
+        let id = AudienceId([9; 16]);
         let mut message = Message {
             keys: vec![audience_key(own, 3)],
             statuses: vec![Status {
@@ -160,7 +163,8 @@ impl Vectors {
     }
 
     fn envelopes(&mut self) {
-        let (own, mut message) = (self.ada.account, self.message());
+        let own = self.ada.account;
+        let mut message = self.message();
         let mut seal = |message: &Message| {
             carrier(
                 envelope::seal(
@@ -311,7 +315,8 @@ impl Vectors {
     }
 
     fn replies(&mut self) {
-        let (cy, root) = (person("cy"), (self.ada.account, ID));
+        let cy = person("cy");
+        let root = (self.ada.account, ID);
         let mut post = reply(&cy, root);
         let id = relay_id(&OLD, (cy.account, post.item.id));
         let mut check = |name: &str, verdict: &str, post: &Post, id: ItemId| {
@@ -371,10 +376,8 @@ impl Vectors {
 
     fn request(&mut self) {
         let secret = keccak256(b"ourspace test key: bea's device");
-        let (device, sender) = (
-            SecretKey::from_bytes(&secret).unwrap(),
-            SecretKey::from_bytes(&[5; 32]).unwrap(),
-        );
+        let device = SecretKey::from_bytes(&secret).unwrap();
+        let sender = SecretKey::from_bytes(&[5; 32]).unwrap();
         let public = |key: &SecretKey| key.sign_digest(&[1; 32]).public_key(&[1; 32]).unwrap();
         let key = envelope::request_key(
             &sender.agree(&public(&device)).unwrap(),
@@ -418,7 +421,8 @@ impl Vectors {
                 secret,
             ),
         ] {
-            let (device_secret, sender_key) = (Hex(secret.to_vec()), Hex(public(&sender).to_vec()));
+            let device_secret = Hex(secret.to_vec());
+            let sender_key = Hex(public(&sender).to_vec());
             self.add(
                 name,
                 verdict,

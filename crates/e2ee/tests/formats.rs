@@ -23,13 +23,11 @@ fn files_decrypt_from_any_offset() {
             .unwrap();
         assert_eq!(ciphertext.len() as u64, encrypted_size(size), "{size}");
         for at in [0, 1, size / 2, size - 1, size] {
-            let (cipher, mut read) = (
-                Cipher {
-                    key: key.clone(),
-                    size,
-                },
-                Vec::new(),
-            );
+            let cipher = Cipher {
+                key: key.clone(),
+                size,
+            };
+            let mut read = Vec::new();
             Decryptor::new(Cursor::new(&ciphertext), cipher, at)
                 .read_to_end(&mut read)
                 .unwrap();
@@ -40,7 +38,8 @@ fn files_decrypt_from_any_offset() {
 
 #[test]
 fn swapped_chunks_fail() {
-    let (key, size) = (rng().key(), 200_000);
+    let key = rng().key();
+    let size = 200_000;
     let mut ciphertext = Vec::new();
     Encryptor::new(std::io::repeat(0).take(size), key.clone())
         .read_to_end(&mut ciphertext)
@@ -52,7 +51,8 @@ fn swapped_chunks_fail() {
 
 #[test]
 fn posts_of_one_audience_share_no_bytes_and_hide_their_length() {
-    let (ada, mut rng) = (person("ada"), rng());
+    let ada = person("ada");
+    let mut rng = rng();
     let key = rng.key();
     let [short, long] = ["Hi", &"long ".repeat(150)].map(|text| {
         let sealed = plain(Item::new(ID, NOW, text)).seal(
@@ -73,7 +73,8 @@ fn posts_of_one_audience_share_no_bytes_and_hide_their_length() {
 
 #[test]
 fn envelopes_hide_the_number_of_recipients() {
-    let (ada, mut rng) = (person("ada"), rng());
+    let ada = person("ada");
+    let mut rng = rng();
     let pairs: Vec<Key> = (0..17).map(|_| rng.key()).collect();
     let mut size = |count: usize| {
         envelope::seal(

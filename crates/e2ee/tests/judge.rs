@@ -118,10 +118,8 @@ impl Input {
 
 impl Reading {
     fn decode(&self) -> Result<Option<Value>, Invalid> {
-        let (account, payload) = (
-            self.account,
-            Carrier::read(&self.item).ok_or(Invalid::Format)?.payload,
-        );
+        let account = self.account;
+        let payload = Carrier::read(&self.item).ok_or(Invalid::Format)?.payload;
         Ok(match Type::of(&payload).unwrap() {
             Type::DeviceKey => {
                 let key = DeviceKey::verify_for(account, &payload)?;

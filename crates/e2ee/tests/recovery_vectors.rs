@@ -55,12 +55,10 @@ impl Vectors {
 
     fn compare(self, name: &str) {
         let lines: Vec<String> = self.0.iter().map(Value::to_string).collect();
-        let (made, path) = (
-            format!("[\n{}\n]\n", lines.join(",\n")),
-            Path::new(env!("CARGO_MANIFEST_DIR"))
-                .join("../../spec/vectors")
-                .join(name),
-        );
+        let made = format!("[\n{}\n]\n", lines.join(",\n"));
+        let path = Path::new(env!("CARGO_MANIFEST_DIR"))
+            .join("../../spec/vectors")
+            .join(name);
         if std::env::var_os("UPDATE").is_some() {
             std::fs::write(&path, &made).unwrap();
         }
@@ -71,7 +69,8 @@ impl Vectors {
     }
 
     fn claims(&mut self, key: &SecretKey) {
-        let (ada, successor) = (person("ada"), Successor::of(key));
+        let ada = person("ada");
+        let successor = Successor::of(key);
         let grant = sign_grant(
             Grant {
                 successor_hash: successor.hash(),
@@ -85,10 +84,8 @@ impl Vectors {
             salt: successor.salt,
             timestamp: NOW,
         };
-        let (scheme, signature) = (
-            Scheme::TypedData,
-            key.sign_digest(&succession.signing_hash(Scheme::TypedData)),
-        );
+        let scheme = Scheme::TypedData;
+        let signature = key.sign_digest(&succession.signing_hash(Scheme::TypedData));
         let statement = SignedSuccession {
             succession,
             scheme,
@@ -118,7 +115,8 @@ impl Vectors {
     }
 
     fn vault(&mut self, key: &SecretKey) {
-        let (root, account) = (Key(*key.derive(vault::ROOT_LABEL)), key.address());
+        let root = Key(*key.derive(vault::ROOT_LABEL));
+        let account = key.address();
         for epoch in [0, 1] {
             let secret = vault::secret(&root, epoch);
             let decoded = json!({ "root": hex(&root.0), "secret_key": hex(&secret.0), "public_key": hex(&public_key(&secret).unwrap()) });
@@ -150,7 +148,9 @@ impl Vectors {
     }
 
     fn shares(&mut self, phrase: &Mnemonic) {
-        let (ada, bea, mut rng) = (person("ada"), person("bea"), rng());
+        let ada = person("ada");
+        let bea = person("bea");
+        let mut rng = rng();
         let commitment = Successor::of(&phrase.account_key().unwrap()).hash();
         let shares = share::split(
             (ada.account, &commitment),
@@ -203,7 +203,8 @@ impl Vectors {
     }
 
     fn tox_ids(&mut self) {
-        let (ada, mut bytes) = (person("ada"), [7; 38]);
+        let ada = person("ada");
+        let mut bytes = [7; 38];
         bytes[36..].fill(0);
         let sign = |by: &TestKey| {
             ToxDevice::sign(ToxId::from_bytes(&bytes).unwrap(), &ada.grant, by, NOW).unwrap()
@@ -225,7 +226,9 @@ impl Vectors {
     }
 
     fn outboxes(&mut self, batch: &Batch) {
-        let (ada, pair, mut rng) = (person("ada"), [Key([2; 32])], rng());
+        let ada = person("ada");
+        let pair = [Key([2; 32])];
+        let mut rng = rng();
         let mut pack = |batch: Batch| {
             let message = Message {
                 chat: Some(batch),
@@ -235,7 +238,8 @@ impl Vectors {
                 envelope::seal(&message, &pair, (ada.account, ID), &ada.device, &mut rng).unwrap(),
             ])
         };
-        let (full, mut empty) = (pack(batch.clone()), batch.clone());
+        let full = pack(batch.clone());
+        let mut empty = batch.clone();
         empty.messages[0].text.clear();
         for (name, payload) in [
             (("outbox", "valid"), full.clone()),
@@ -263,7 +267,8 @@ impl Vectors {
 
 #[test]
 fn the_recovery_vectors_are_current() {
-    let (mut vectors, phrase) = (Vectors::default(), Mnemonic::parse(PHRASE).unwrap());
+    let mut vectors = Vectors::default();
+    let phrase = Mnemonic::parse(PHRASE).unwrap();
     let key = phrase.account_key().unwrap();
     vectors.claims(&key);
     vectors.vault(&key);
@@ -273,11 +278,9 @@ fn the_recovery_vectors_are_current() {
 
 #[test]
 fn the_message_vectors_are_current() {
-    let (mut vectors, from, to) = (
-        Vectors::default(),
-        person("ada").account,
-        person("bea").account,
-    );
+    let mut vectors = Vectors::default();
+    let from = person("ada").account;
+    let to = person("bea").account;
     let message = |id, date, text: &str| DirectMessage {
         id: MessageId([id; 16]),
         from,

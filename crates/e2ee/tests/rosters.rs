@@ -30,7 +30,8 @@ fn push(
 
 /// Six accounts act on earlier states, with few distinct dates, whether or not they may.
 fn history(random: &mut Random) -> Vec<SignedOperation> {
-    let (mut log, mut below) = (Vec::new(), |limit: u64| random.number() % limit);
+    let mut log = Vec::new();
+    let mut below = |limit: u64| random.number() % limit;
     push(
         &mut log,
         (account(0), None),
@@ -41,11 +42,9 @@ fn history(random: &mut Random) -> Vec<SignedOperation> {
     );
     for _ in 0..60 {
         let seen = Roster::of(&log[..=below(log.len() as u64) as usize]);
-        let (author, other, round) = (
-            account(below(8).saturating_sub(2)),
-            account(below(6)),
-            below(3) as u32,
-        );
+        let author = account(below(8).saturating_sub(2));
+        let other = account(below(6));
+        let round = below(3) as u32;
         let operation = match below(8) {
             0 => Operation::Add {
                 members: [(other, round)].into(),
@@ -137,8 +136,9 @@ fn a_dismissed_admin_cannot_backdate_anything() {
 #[test]
 fn the_gaps_cover_exactly_what_the_other_device_lacks() {
     for seed in 0..100 {
-        let (mut random, mut mine, mut theirs) =
-            (Random::new(seed), Held::default(), Held::default());
+        let mut random = Random::new(seed);
+        let mut mine = Held::default();
+        let mut theirs = Held::default();
         let mut lacking: BTreeSet<u32> = (0..40).collect();
         mine.insert(account(1), 39);
         for seq in (0..seed).map(|_| (random.number() % 50) as u32) {

@@ -22,10 +22,8 @@ pub(crate) struct Person {
 }
 
 pub(crate) fn person(name: &str) -> Person {
-    let (wallet, device) = (
-        TestKey::named(name),
-        TestKey::named(&format!("{name}'s device")),
-    );
+    let wallet = TestKey::named(name);
+    let device = TestKey::named(&format!("{name}'s device"));
     Person {
         account: wallet.address(),
         grant: sign_grant(grant(&wallet, &device), &wallet),

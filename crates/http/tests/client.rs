@@ -97,7 +97,8 @@ async fn conditional_request_returns_not_modified() {
 #[tokio::test]
 async fn pool_reuses_at_most_four_connections_per_host() {
     let village = Village::new();
-    let (now, most) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicUsize::new(0)));
+    let now = Arc::new(AtomicUsize::new(0));
+    let most = Arc::new(AtomicUsize::new(0));
     let counted = Arc::clone(&most);
     let slow = async move || {
         counted.fetch_max(now.fetch_add(1, Ordering::SeqCst) + 1, Ordering::SeqCst);

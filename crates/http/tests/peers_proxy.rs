@@ -81,7 +81,8 @@ async fn internet(village: &Village, tls: SocketAddr) -> SocketAddr {
 
 #[tokio::test]
 async fn requests_go_through_the_proxy_unless_it_excepts_them() {
-    let (outside, office) = (Village::new(), Village::new());
+    let outside = Village::new();
+    let office = Village::new();
     let page = async |headers: HeaderMap| {
         assert!(!headers.contains_key("proxy-authorization"));
         "tunnelled"

@@ -34,7 +34,8 @@ const MANY: &str = "/feed/media/2025/11/many.bin";
 #[tokio::test]
 async fn tree_downloads_with_and_without_range_support() {
     for ranges in [true, false] {
-        let (village, site) = (Village::new(), feed());
+        let village = Village::new();
+        let site = feed();
         let (router, seen) = server(&site, ranges);
         village.serve("a.example", router).await;
         let sites = Sites::new(village.client(), &[]);
@@ -55,7 +56,8 @@ async fn tree_downloads_with_and_without_range_support() {
 #[tokio::test]
 async fn file_chunks_are_fetched_by_offset() {
     for ranges in [true, false] {
-        let (village, site) = (Village::new(), feed());
+        let village = Village::new();
+        let site = feed();
         let (router, seen) = server(&site, ranges);
         village.serve("a.example", router).await;
         let sites = Sites::new(village.client(), &[]);
@@ -81,7 +83,8 @@ async fn file_chunks_are_fetched_by_offset() {
 
 #[tokio::test]
 async fn altered_files_are_rejected_and_counted() {
-    let (village, site) = (Village::new(), feed());
+    let village = Village::new();
+    let site = feed();
     let mut altered = site.clone();
     for (path, bytes) in &mut altered.files {
         if path.starts_with("posts/") {
@@ -104,7 +107,8 @@ async fn altered_files_are_rejected_and_counted() {
 
 #[tokio::test]
 async fn catch_all_page_is_not_accepted_as_a_block() {
-    let (village, site) = (Village::new(), feed());
+    let village = Village::new();
+    let site = feed();
     let page = Router::new().fallback(async || "<!doctype html>welcome");
     village.serve("a.example", page).await;
     let sites = Sites::new(village.client(), &[]);
@@ -116,7 +120,8 @@ async fn catch_all_page_is_not_accepted_as_a_block() {
 
 #[tokio::test]
 async fn site_is_readable_during_an_update() {
-    let (village, mut site) = (Village::new(), feed());
+    let village = Village::new();
+    let mut site = feed();
     // Section 7.4, step 2: old blocks are available by CID before the file is replaced.
     for path in ["posts/7/index.html", "media/2025/11/many.bin"] {
         let old = site.files[path].clone();
@@ -136,7 +141,8 @@ async fn site_is_readable_during_an_update() {
 
 #[tokio::test]
 async fn blocks_are_fetched_from_gateways() {
-    let (village, site) = (Village::new(), feed());
+    let village = Village::new();
+    let site = feed();
     let blocks = site.blocks.clone();
     let answer = async move |Path(cid): Path<String>,
                              Query(query): Query<Vec<(String, String)>>| {
@@ -165,7 +171,8 @@ async fn blocks_are_fetched_from_gateways() {
 
 #[tokio::test]
 async fn unreachable_hosts_fail_fast() {
-    let (village, site) = (Village::new(), feed());
+    let village = Village::new();
+    let site = feed();
     let sites = Sites::new(village.client(), &[]);
     for location in [
         "http://nowhere.example/",
@@ -183,7 +190,8 @@ async fn unreachable_hosts_fail_fast() {
 
 #[tokio::test]
 async fn canceled_wants_are_not_delivered() {
-    let (village, site) = (Village::new(), feed());
+    let village = Village::new();
+    let site = feed();
     village.serve("a.example", server(&site, true).0).await;
     let sites = Sites::new(village.client(), &[]);
     let mut session = sites.open(None, &at(&["a.example"]));
@@ -191,7 +199,8 @@ async fn canceled_wants_are_not_delivered() {
         cid: Cid::of(Codec::Raw, &site.files[path]),
         place: Some((path.into(), 0)),
     };
-    let (first, second) = (want("posts/3/index.html"), want("posts/4/index.html"));
+    let first = want("posts/3/index.html");
+    let second = want("posts/4/index.html");
     session.want(vec![first.clone(), second.clone()]);
     session.cancel(&[first.cid]);
     let Arrival::Block(block) = session.next().await else {
@@ -249,7 +258,8 @@ async fn records_resolve_from_well_known_path() {
 
 #[tokio::test]
 async fn unresponsive_source_does_not_stall_fetch() {
-    let (village, site) = (Village::new(), feed());
+    let village = Village::new();
+    let site = feed();
     village
         .act("slow.example", async |mut stream| {
             support::hear(&mut stream).await;

@@ -105,7 +105,8 @@ impl Params {
 
     /// A list of objects. The next one starts where the index changes or a key repeats.
     pub(crate) fn objects(&self, name: &str) -> Vec<BTreeMap<&str, &str>> {
-        let (mut all, mut index) = (Vec::<BTreeMap<&str, &str>>::new(), "");
+        let mut all = Vec::<BTreeMap<&str, &str>>::new();
+        let mut index = "";
         for one in &self.0 {
             if let Some(key) = one
                 .name

@@ -115,11 +115,9 @@ fn secret<'r>(request: &'r Parts, query: &'r Params) -> Option<&'r str> {
 
 async fn handle(state: Arc<State>, request: Request) -> Result {
     let (parts, body) = request.into_parts();
-    let (base, path, query) = (
-        base(&state.origins, &parts)?,
-        parts.uri.path().to_owned(),
-        parts.uri.query().unwrap_or_default().to_owned(),
-    );
+    let base = base(&state.origins, &parts)?;
+    let path = parts.uri.path().to_owned();
+    let query = parts.uri.query().unwrap_or_default().to_owned();
     let method = match parts.method {
         Method::OPTIONS => return Ok(StatusCode::NO_CONTENT.into_response()),
         Method::HEAD => Method::GET,
@@ -197,14 +195,13 @@ async fn read_body(call: &mut Call, mut request: Request, takes_files: bool) -> 
     }
     DefaultBodyLimit::max(MAX_TEXT + if takes_files { MAX_BYTES as usize } else { 0 })
         .apply(&mut request);
-    let (mut form, mut room) = (
-        Multipart::from_request(request, &())
-            .await
-            .map_err(Error::malformed)?,
-        MAX_TEXT,
-    );
+    let mut form = Multipart::from_request(request, &())
+        .await
+        .map_err(Error::malformed)?;
+    let mut room = MAX_TEXT;
     while let Some(mut field) = form.next_field().await.map_err(Error::malformed)? {
-        let (name, mut text) = (field.name().unwrap_or_default().to_owned(), Vec::new());
+        let name = field.name().unwrap_or_default().to_owned();
+        let mut text = Vec::new();
         if takes_files && matches!(&*name, "file" | "thumbnail" | "avatar" | "header") {
             let mut file = frontend::spool(field, call.node.home().path(), MAX_BYTES)
                 .await

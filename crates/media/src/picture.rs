@@ -78,8 +78,10 @@ pub fn remote_picture(bytes: &[u8]) -> Result<Picture, MediaError> {
 }
 
 fn longest_side(file: &Stripped) -> u32 {
-    let (width, height) = (u64::from(file.width), u64::from(file.height));
-    let (long, short) = (width.max(height), width.min(height));
+    let width = u64::from(file.width);
+    let height = u64::from(file.height);
+    let long = width.max(height);
+    let short = width.min(height);
     let is_screenshot = file.media == Type::PNG && height > width;
     let ratio = if is_screenshot {
         SCREENSHOT_RATIO
@@ -195,7 +197,8 @@ pub fn read_code(bytes: &[u8]) -> Result<Option<String>, MediaError> {
 
 /// Gray levels from `white` up count as white, the rest as black. `None` thresholds adaptively.
 fn find_code(photo: &Pixels, white: Option<u8>) -> Option<String> {
-    let (width, height) = (photo.width as usize, photo.height as usize);
+    let width = photo.width as usize;
+    let height = photo.height as usize;
     let channels = usize::from(photo.channels);
     qr::read((width, height), |x, y| {
         let at = (y * width + x) * channels;
@@ -236,7 +239,8 @@ fn open_within(bytes: &[u8], memory: u64) -> Result<Stripped, MediaError> {
         });
     }
     let stripped = strip::strip(bytes, media)?;
-    let (width, height) = (stripped.width, stripped.height);
+    let width = stripped.width;
+    let height = stripped.height;
     if width == 0 || height == 0 {
         return Err(MediaError::Decode("its width or height is zero".to_owned()));
     }

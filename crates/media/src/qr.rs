@@ -134,7 +134,8 @@ mod tests {
     /// Decodes an image with an independent decoder.
     fn read(picture: &GrayImage) -> String {
         // One pixel per module is too small for the decoder.
-        let (width, height) = (picture.width() * 4, picture.height() * 4);
+        let width = picture.width() * 4;
+        let height = picture.height() * 4;
         let larger = GrayImage::from_fn(width, height, |x, y| *picture.get_pixel(x / 4, y / 4));
         let mut picture = PreparedImage::prepare(larger);
         let grids = picture.detect_grids();

@@ -271,7 +271,8 @@ fn defragmenting_preserves_timestamps() {
         for word in ["moof", "mvex", "sidx", "emsg", "prft", "mfra"] {
             assert!(!has(&to, word), "{name}: {word}");
         }
-        let (mut before, mut after) = (times(&from), times(&to));
+        let mut before = times(&from);
+        let mut after = times(&to);
         if *name == "old-parts.mp4" {
             // With one sample per fragment, a sample's duration is only known from the next.
             for columns in before.iter_mut().chain(&mut after) {

@@ -31,8 +31,10 @@ const TURNS: [[[u8; 3]; 4]; 8] = [
 ];
 
 fn corners(image: &RgbImage) -> [[u8; 3]; 4] {
-    let (right, low) = (image.width() * 3 / 4, image.height() * 3 / 4);
-    let (left, high) = (image.width() / 4, image.height() / 4);
+    let right = image.width() * 3 / 4;
+    let low = image.height() * 3 / 4;
+    let left = image.width() / 4;
+    let high = image.height() / 4;
     [(left, high), (right, high), (left, low), (right, low)].map(|(x, y)| image.get_pixel(x, y).0)
 }
 

@@ -288,7 +288,8 @@ struct Sparse {
 
 impl Read for Sparse {
     fn read(&mut self, to: &mut [u8]) -> std::io::Result<usize> {
-        let (head, hole) = (self.head.len() as u64, self.head.len() as u64 + self.hole);
+        let head = self.head.len() as u64;
+        let hole = self.head.len() as u64 + self.hole;
         let count = if self.at < head {
             (&self.head[self.at as usize..]).read(to)?
         } else if self.at < hole {

@@ -189,9 +189,8 @@ fn a_file_that_cannot_be_imported_names_the_cause() {
         parse(many(20_000).as_bytes(), "").unwrap().contacts.len(),
         20_000
     );
-    let (too_many, encoding) = (many(20_001), |name: &str| {
-        FileError::Encoding(name.to_owned())
-    });
+    let too_many = many(20_001);
+    let encoding = |name: &str| FileError::Encoding(name.to_owned());
     let cases: [(&[u8], FileError); 12] = [
         (too_many.as_bytes(), FileError::TooMany),
         (b"", FileError::NotAnAddressBook),

@@ -194,7 +194,8 @@ fn avatar_and_banner_can_be_set_and_cleared() {
     };
     assert!(set(NOW).changed);
     let pictures = read::profile(&setup.home).unwrap().pictures;
-    let (avatar, banner) = (pictures.avatar.unwrap(), pictures.banner.unwrap());
+    let avatar = pictures.avatar.unwrap();
+    let banner = pictures.banner.unwrap();
     assert_eq!(avatar.file.width, avatar.file.height);
     assert_eq!(banner.file.width, Some(640));
     // Setting the same images in another month changes nothing.

@@ -53,7 +53,8 @@ fn entries(folder: &Path) -> Vec<PathBuf> {
 #[test]
 fn backup_optionally_includes_media() {
     let setup = Setup::new();
-    let (small, large) = (vec![7; 5_000], vec![9; 3 << 20]);
+    let small = vec![7; 5_000];
+    let large = vec![9; 3 << 20];
     let cids = [keep(&setup.home, &small), keep(&setup.home, &large)];
     let draft = Draft {
         text: "kept".to_owned(),

@@ -319,10 +319,8 @@ fn edit_preserves_unspecified_fields() {
 #[test]
 fn deleted_posts_stay_deleted() {
     let setup = Setup::new();
-    let (one, two) = (
-        write(&setup, NOW, text("one")),
-        write(&setup, NOW, text("two")),
-    );
+    let one = write(&setup, NOW, text("one"));
+    let two = write(&setup, NOW, text("two"));
     let error = refused(&setup, |p| {
         delete(&p.home, NOW + 1, &[one, ItemId([3; 10])])
     });
@@ -389,7 +387,8 @@ fn items_resolve_by_id_prefix_uri_or_url() {
     let many: Vec<ItemId> = (0..40)
         .map(|n| write(&setup, NOW + n, text("more")))
         .collect();
-    let (first, last) = (ItemId([0; 10]), ItemId([255; 10]));
+    let first = ItemId([0; 10]);
+    let last = ItemId([255; 10]);
     let reader = setup.home.store().read().unwrap();
     assert_eq!(reader.ids(account, (first, last), 100).unwrap().len(), 41);
     assert_eq!(

@@ -363,7 +363,8 @@ fn revoked_device_is_rejected_and_other_devices_continue() {
         tell(other, &first.home);
     }
     let draft = |gone, at| devices::draft_revocation(&first.home, (gone, Keep::Newest), at);
-    let (bad, this) = (device(&stolen), device(&first.home));
+    let bad = device(&stolen);
+    let this = device(&first.home);
     let error = draft(this, NOW + 9).unwrap_err();
     assert!(matches!(error, DevicesError::ThisDevice(_)));
     let unknown = draft(Account([1; 20]), NOW + 9).unwrap_err();

@@ -59,7 +59,8 @@ fn a_friendship_is_requested_accepted_ended_and_renewed_without_a_public_follow(
     );
     assert_eq!(bea.reasons(), ["friend_request"]);
     let notice = requests(bea.home(), bea.account()).remove(0);
-    let (bytes, sender) = ([notice.record, notice.delta].concat(), ada.account());
+    let bytes = [notice.record, notice.delta].concat();
+    let sender = ada.account();
     assert!(notice.key.0 != sender && !bytes.windows(20).any(|part| part == sender.0));
 
     // Cancelled, then declined: the sender does not learn of that.
@@ -277,16 +278,15 @@ fn replies_and_likes_reach_the_whole_audience_with_files_edits_and_deletions() {
 #[test]
 fn nothing_about_an_encrypted_post_is_published_in_the_clear() {
     let [ada, bea, _] = three_friends();
-    let (post, gone) = (
-        ada.write("friends", "a", &[]),
-        ada.write("friends", "b", &[]),
-    );
+    let post = ada.write("friends", "a", &[]);
+    let gone = ada.write("friends", "b", &[]);
     let public = ada.write("public", "c", &[]);
     sync(&[&ada, &bea]);
     ada.delete(&[gone.1]).unwrap();
     sync(&[&ada, &bea]);
     let root = peer::root(bea.home(), bea.account());
-    let (reply, long) = (|to| Relation::Reply(target(to)), "\"".repeat(21_000));
+    let reply = |to| Relation::Reply(target(to));
+    let long = "\"".repeat(21_000);
     for (audience, relation, text, error) in [
         (
             None,
@@ -388,7 +388,8 @@ fn an_export_carries_the_encrypted_files() {
         &mut |_| ControlFlow::Continue(()),
     )
     .unwrap();
-    let (other, options) = (Setup::of("ada"), import::Options::default());
+    let other = Setup::of("ada");
+    let options = import::Options::default();
     let source = import::Source::Path(&folder);
     import::import(&other.home, ada.now(), source, options, &mut |_| {}).unwrap();
     let stored =

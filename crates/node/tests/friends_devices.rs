@@ -36,7 +36,9 @@ fn device(user: &User) -> Account {
 
 /// Revokes a device, on the only other device of the account `name`.
 fn revoke(name: &str, owner: &User, lost: &User) {
-    let (home, now, wallet) = (owner.home(), owner.now(), TestKey::named(name));
+    let home = owner.home();
+    let now = owner.now();
+    let wallet = TestKey::named(name);
     let plan = devices::draft_revocation(home, (device(lost), Keep::Newest), now).unwrap();
     let record = sign_record(plan.record.clone(), None, &wallet).signature;
     let grants = plan.grants.iter();
@@ -56,8 +58,10 @@ pub(crate) fn can_open(thief: &User, author: &User, (account, id): crate::user::
         carrier::Carrier,
         feed::state::{FeedState as _, Span},
     };
-    let (stolen, published) = (thief.home().store().read(), author.home().store().read());
-    let (stolen, published) = (stolen.unwrap(), published.unwrap());
+    let stolen = thief.home().store().read();
+    let published = author.home().store().read();
+    let stolen = stolen.unwrap();
+    let published = published.unwrap();
     let stolen = stolen.private().unwrap();
     let all = Span {
         after: None,
@@ -74,10 +78,8 @@ pub(crate) fn can_open(thief: &User, author: &User, (account, id): crate::user::
             .map(|item| (item.id, Carrier::read(item).unwrap().payload))
     };
     // The pair keys that it received, those that it sent, and those in new blocks.
-    let (mut pairs, secrets) = (
-        stolen.pair_keys(account).unwrap(),
-        stolen.secret_keys().unwrap(),
-    );
+    let mut pairs = stolen.pair_keys(account).unwrap();
+    let secrets = stolen.secret_keys().unwrap();
     pairs.extend(
         stolen
             .recipients()
@@ -134,7 +136,8 @@ fn a_new_device_gets_friends_groups_and_earlier_posts() {
 #[test]
 fn two_devices_post_relay_and_change_friends_while_apart() {
     let [phone, bea, cy] = three_friends();
-    let (laptop, dan) = (second_device(&phone), User::named("dan"));
+    let laptop = second_device(&phone);
+    let dan = User::named("dan");
     let first = phone.write("friends", "first", &[]);
     sync(&[&phone, &laptop, &bea, &cy]);
 
@@ -202,7 +205,8 @@ fn a_revoked_device_opens_nothing_newer_of_its_account_or_of_friends() {
 #[test]
 fn a_friend_that_a_revoked_device_added_waits_for_confirmation() {
     let [ada, bea, _] = three_friends();
-    let (lost, thief) = (second_device(&ada), User::named("thief"));
+    let lost = second_device(&ada);
+    let thief = User::named("thief");
     sync(&[&ada, &lost]);
     befriend(&lost, &thief, true);
     sync(&[&ada, &lost, &thief]);
@@ -226,8 +230,10 @@ fn a_restored_backup_reads_old_posts_and_learns_of_later_removals() {
     bea.write("friends", "from Bea", &[]);
     sync(&[&ada, &bea, &cy]);
     let folder = tempfile::tempdir().unwrap();
-    let (file, path) = (folder.path().join("backup"), folder.path().join("home"));
-    let (password, now) = (ourspace_wallet::TEST_PASSWORD, ada.now());
+    let file = folder.path().join("backup");
+    let path = folder.path().join("home");
+    let password = ourspace_wallet::TEST_PASSWORD;
+    let now = ada.now();
     let options = Options {
         password,
         media: true,

@@ -60,7 +60,8 @@ fn invalid_carriers_are_counted_and_leave_the_feed_intact() {
         of_type(&ada, 2)[..2_000].into(),
         of_type(&cy, 1), // another account's device key
     ];
-    let (count, now) = (invalid.len() as u64, ada.now());
+    let count = invalid.len() as u64;
+    let now = ada.now();
     let item =
         |(payload, id): (Vec<u8>, u8)| Carrier::new(payload).to_item(ItemId([id; 10]), now, now);
     let mut items: Vec<Item> = invalid.into_iter().zip(1..).filter_map(item).collect();

@@ -109,14 +109,10 @@ fn device(user: &User) -> Account {
 
 impl World {
     fn new(seed: u64) -> Self {
-        let (around, keys) = (
-            Arc::default(),
-            [1, 2].map(|byte| SecretKey::from_bytes(&[byte; 32]).unwrap()),
-        );
-        let (owner, mirror) = (
-            from_key(&around, &keys[0], Some(&keys[1])),
-            User::named("mirror"),
-        );
+        let around = Arc::default();
+        let keys = [1, 2].map(|byte| SecretKey::from_bytes(&[byte; 32]).unwrap());
+        let owner = from_key(&around, &keys[0], Some(&keys[1]));
+        let mirror = User::named("mirror");
         let friends = ["bea", "cy", "dan"].map(|name| (User::named(name), true));
         friends
             .iter()
@@ -155,10 +151,8 @@ impl World {
     }
 
     fn post(&mut self, is_public: bool) {
-        let (text, audience) = (
-            format!("post {}", self.posts.len()),
-            (!is_public).then_some("friends"),
-        );
+        let text = format!("post {}", self.posts.len());
+        let audience = (!is_public).then_some("friends");
         let Ok(id) = self.owner.try_write((audience, Relation::Post), &text, &[]) else {
             return;
         };
@@ -208,7 +202,8 @@ impl World {
         };
         self.lost
             .push((std::mem::replace(&mut self.owner, new), false));
-        let (own, home) = (self.owner.account(), Arc::clone(self.owner.home()));
+        let own = self.owner.account();
+        let home = Arc::clone(self.owner.home());
         restore_guard::is_up_to_date(&home).unwrap();
         let epoch = self
             .mirror
@@ -324,10 +319,8 @@ impl World {
 
     /// The successor gets the public posts, and the old account nothing more from its friends.
     fn recover(self) {
-        let (old, heir) = (
-            self.owner.account(),
-            from_key(&self.around, &self.keys[1], None),
-        );
+        let old = self.owner.account();
+        let heir = from_key(&self.around, &self.keys[1], None);
         recover::keep(
             heir.home(),
             &recover::statement(&self.keys[1], old, Clock.now()).unwrap(),
@@ -374,7 +367,8 @@ impl Drop for Report {
 
 fn run(seeds: std::ops::Range<u64>) {
     for seed in seeds {
-        let (mut world, mut report) = (World::new(seed), Report(seed, Vec::new()));
+        let mut world = World::new(seed);
+        let mut report = Report(seed, Vec::new());
         for _ in 0..STEPS {
             world.step(&mut report.1);
         }
@@ -403,7 +397,8 @@ fn a_friend_removed_after_the_backup_reads_nothing_after_the_restore() {
 fn a_successor_that_sees_the_thiefs_claim_first_republishes_none_of_their_posts() {
     let around = Arc::default();
     let [stolen, real, rival] = [1, 2, 3].map(|byte| SecretKey::from_bytes(&[byte; 32]).unwrap());
-    let (old, thief) = (stolen.address(), from_key(&around, &stolen, Some(&rival)));
+    let old = stolen.address();
+    let thief = from_key(&around, &stolen, Some(&rival));
     thief.write("public", "Send me money", &[]);
     let [impostor, heir] = [rival, real].map(|key| {
         let user = from_key(&around, &key, None);

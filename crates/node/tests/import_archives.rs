@@ -257,7 +257,8 @@ fn mastodon_archive_imports_from_zip_tar_or_directory() {
 fn refused(setup: &Setup, bytes: &[u8]) -> String {
     let folder = TempDir::new().unwrap();
     let path = write(&folder, "archive", bytes);
-    let (before, files) = (setup.state(), names(setup.home.path()));
+    let before = setup.state();
+    let files = names(setup.home.path());
     let message = run(setup, &path, Options::default())
         .unwrap_err()
         .to_string();
@@ -364,7 +365,8 @@ fn decompression_bombs_are_rejected() {
 
 #[test]
 fn directory_import_ignores_symlinks_to_outside_files() {
-    let (setup, folder) = (Setup::new(), TempDir::new().unwrap());
+    let setup = Setup::new();
+    let folder = TempDir::new().unwrap();
     let secret = write(&folder, "secret.png", &picture(9));
     for (name, bytes) in archive_files() {
         write(&folder, &format!("plain/{name}"), &bytes);
@@ -410,7 +412,8 @@ fn export(setup: &Setup, folder: &Path) {
 
 #[test]
 fn own_export_round_trips() {
-    let (first, folder) = (Setup::new(), TempDir::new().unwrap());
+    let first = Setup::new();
+    let folder = TempDir::new().unwrap();
     let id = |n: u64| ItemId::of_import(&format!("own {n}"));
     publish(&first.home, NOW - 9, |_| {
         let items =
@@ -452,7 +455,8 @@ fn own_export_round_trips() {
 
 #[test]
 fn export_from_another_account_imports_as_posts() {
-    let (setup, folder) = (Setup::new(), TempDir::new().unwrap());
+    let setup = Setup::new();
+    let folder = TempDir::new().unwrap();
     let media = sample::MediaSet::stand_in();
     let theirs = sample(&media);
     sample::write_tree(&theirs, &media, folder.path()).unwrap();

@@ -107,7 +107,8 @@ fn edit(setup: &Setup, now: Millis, number: u32, change: impl FnOnce(&mut Item))
 
 #[test]
 fn reimport_adds_previously_missing_attachments() {
-    let (setup, (_folder, [bare, full])) = (Setup::new(), archives());
+    let setup = Setup::new();
+    let (_folder, [bare, full]) = archives();
     let first = run(&setup, NOW, &bare, false);
     assert_eq!(counts(&first), [5, 5, 0, 0, 0]);
     edit(&setup, NOW + 10, 3, |item| {
@@ -143,7 +144,8 @@ fn reimport_adds_previously_missing_attachments() {
 
 #[test]
 fn reimport_without_files_keeps_existing_attachments() {
-    let (setup, (_folder, [bare, full])) = (Setup::new(), archives());
+    let setup = Setup::new();
+    let (_folder, [bare, full]) = archives();
     let first = run(&setup, NOW, &full, false);
     assert_eq!(counts(&first), [5, 5, 0, 0, 5]);
     let second = run(&setup, NOW + 10, &bare, false);

@@ -27,7 +27,8 @@ fn run(setup: &Setup, path: &Path) -> Result<Report, ImportError> {
 
 #[test]
 fn tampered_export_is_rejected() {
-    let (first, folder) = (filled(), TempDir::new().unwrap());
+    let first = filled();
+    let folder = TempDir::new().unwrap();
     exported(&first, folder.path());
     let second = Setup::new();
     assert_eq!(second.account(), first.account());
@@ -65,7 +66,8 @@ fn tampered_export_is_rejected() {
 
 #[test]
 fn export_without_record_imports_with_warning() {
-    let (first, folder) = (filled(), TempDir::new().unwrap());
+    let first = filled();
+    let folder = TempDir::new().unwrap();
     exported(&first, folder.path());
     fs::remove_dir_all(folder.path().join(".well-known")).unwrap();
     let report = run(&Setup::new(), folder.path()).unwrap();
@@ -78,7 +80,8 @@ fn export_without_record_imports_with_warning() {
 
 #[test]
 fn profile_of_another_account_is_imported_only_on_request() {
-    let (first, folder) = (filled(), TempDir::new().unwrap());
+    let first = filled();
+    let folder = TempDir::new().unwrap();
     let mut attacher = Attacher::new(&first.home, NOW + 50).unwrap();
     let face = attacher.add_avatar(Cursor::new(setup::picture(3))).unwrap();
     let who = ProfileEdit {

@@ -123,7 +123,8 @@ fn mirror_futures_are_send() {
     let account = author.account();
     tell(&author.home, &reader.home, account);
     let source = served(&author.home);
-    let (record, mut line) = (newest(&author.home, account), Line::new(&source));
+    let record = newest(&author.home, account);
+    let mut line = Line::new(&source);
     moved(fetch(&reader.home, &record, &mut line, &mut |_| {}));
     moved(merge(&reader.home, &record, NOW, &mut line, &mut |_| {}));
     let quotas = Quotas::default();

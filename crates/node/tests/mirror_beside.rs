@@ -53,7 +53,8 @@ fn file_purged_during_download_is_not_stored() {
     let reader = follower(&author);
     let source = served(&author.home);
     pull(&source, &reader.home, account).unwrap();
-    let (small, large) = (files(&author)[0].0, files(&author)[1]);
+    let small = files(&author)[0].0;
+    let large = files(&author)[1];
     let mut session = Meddler {
         line: Line::new(&source),
         home: &reader.home,

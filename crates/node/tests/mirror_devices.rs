@@ -59,7 +59,8 @@ fn merge_from(from: &Setup, to: &Setup, now: Millis) -> Merged {
 
 #[test]
 fn new_device_adopts_feed_and_both_devices_publish() {
-    let (phone, laptop) = (Setup::of("owner"), Setup::of("owner"));
+    let phone = Setup::of("owner");
+    let laptop = Setup::of("owner");
     let account = phone.account();
     put(&phone, NOW, (1..80).map(item).collect(), &[]);
     // The new device is empty, so it adopts the tree without signing.
@@ -91,7 +92,8 @@ fn new_device_adopts_feed_and_both_devices_publish() {
 
 #[test]
 fn posts_published_during_merge_are_in_signed_feed() {
-    let (phone, laptop) = (Setup::of("owner"), Setup::of("owner"));
+    let phone = Setup::of("owner");
+    let laptop = Setup::of("owner");
     // Many pages, with all posts dated in the past.
     let now = NOW + 80_000_000;
     put(&phone, now, (1..1_500).map(item).collect(), &[]);
@@ -127,7 +129,8 @@ fn posts_published_during_merge_are_in_signed_feed() {
 
 #[test]
 fn feed_locations_propagate_to_all_devices() {
-    let (phone, laptop) = (Setup::of("owner"), Setup::of("owner"));
+    let phone = Setup::of("owner");
+    let laptop = Setup::of("owner");
     put(&phone, NOW, vec![item(1)], &[]);
     merge_from(&phone, &laptop, NOW + 1);
     let setup = "https://ada.example/".to_owned();
@@ -146,7 +149,8 @@ fn feed_locations_propagate_to_all_devices() {
 
 #[test]
 fn followers_show_union_of_unmerged_heads() {
-    let (phone, laptop) = (Setup::of("owner"), Setup::of("owner"));
+    let phone = Setup::of("owner");
+    let laptop = Setup::of("owner");
     let reader = Setup::of("follower");
     let account = phone.account();
     follow(&reader.home, NOW, account, AccountOptions::default()).unwrap();
@@ -157,7 +161,8 @@ fn followers_show_union_of_unmerged_heads() {
     for from in [&phone, &laptop] {
         tell(&from.home, &reader.home, account);
     }
-    let (of_phone, of_laptop) = (served(&phone.home), served(&laptop.home));
+    let of_phone = served(&phone.home);
+    let of_laptop = served(&laptop.home);
     for record in wanted(&reader.home, account).unwrap() {
         let from = match record.record().timestamp == NOW + 10 {
             true => &of_phone,
@@ -201,7 +206,8 @@ fn owed(setup: &Setup) -> BTreeSet<(Account, ItemId)> {
 
 #[test]
 fn deletion_notifies_accounts_mentioned_from_another_device() {
-    let (phone, laptop) = (Setup::of("owner"), Setup::of("owner"));
+    let phone = Setup::of("owner");
+    let laptop = Setup::of("owner");
     let [friend, other] = ["friend", "other"].map(|name| TestKey::named(name).address());
     let about = |n: u32, mentions: &[Account]| {
         let mut item = item(n);
@@ -225,7 +231,8 @@ fn deletion_notifies_accounts_mentioned_from_another_device() {
 
 #[test]
 fn merge_leaves_no_redundant_head() {
-    let (phone, laptop) = (Setup::of("owner"), Setup::of("owner"));
+    let phone = Setup::of("owner");
+    let laptop = Setup::of("owner");
     let account = phone.account();
     put(&phone, NOW, (1..20).map(item).collect(), &[]);
     merge_from(&phone, &laptop, NOW + 1);
@@ -262,7 +269,9 @@ fn merge_leaves_no_redundant_head() {
 
 /// Two devices and a follower. Only the second device lacks the newest post.
 fn parted() -> (Setup, Setup, Setup) {
-    let (phone, laptop, ben) = (Setup::of("owner"), Setup::of("owner"), Setup::of("ben"));
+    let phone = Setup::of("owner");
+    let laptop = Setup::of("owner");
+    let ben = Setup::of("ben");
     let account = phone.account();
     follow(&ben.home, NOW, account, AccountOptions::default()).unwrap();
     put(&phone, NOW, (1..40).map(item).collect(), &[]);

@@ -287,7 +287,8 @@ fn corrupt_files_and_directories_never_panic() {
     let whole = Spoilt::of(&author);
     let page = archived(&whole);
     let paths = ["feed.json", "profile.json", "follows.json", page.as_str()];
-    let (mut refused, mut taken) = (0, 0);
+    let mut refused = 0;
+    let mut taken = 0;
     for n in 0..400 {
         let mut feed = Spoilt {
             blocks: whole.blocks.clone(),

@@ -133,7 +133,8 @@ fn mirroring_recovers_after_kill() {
         let Setup { folder, home } = reader;
         drop(home);
         let path = folder.path().join("home");
-        let (mut taken, mut kills) = (0, 0);
+        let mut taken = 0;
+        let mut kills = 0;
         loop {
             let more = (kills % 2 == 0).then(|| taken + random.number() % 100);
             let text = killed(author.home.path(), &path, more, &mut random);

@@ -155,10 +155,8 @@ fn hear(author: &Setup, reader: &Setup, announcements: &[Outgoing], random: &mut
                 0 => random.below(announcements.len()),
                 _ => announcements.len() - 1,
             };
-            let (record, delta) = (
-                &announcements[at].record,
-                announcements[at].delta.clone().unwrap(),
-            );
+            let record = &announcements[at].record;
+            let delta = announcements[at].delta.clone().unwrap();
             let applied = apply(&reader.home, record, &delta).unwrap();
             let is = matches!(applied, ourspace_node::sync::mirror::Applied::Whole { .. });
             if is {
@@ -203,7 +201,8 @@ fn announcements_in_any_order_converge_to_author_tree() {
         assert_eq!(root(&reader.home, account), Some(signed), "seed {seed}");
         pull_media(&source, &reader.home, account, Quotas::default());
         while index_pages(&reader.home, 500).unwrap() {}
-        let (all, here) = (all_blocks(&source, signed), served(&reader.home));
+        let all = all_blocks(&source, signed);
+        let here = served(&reader.home);
         assert_eq!(all_blocks(&here, signed), all, "seed {seed}");
         // Every block can be requested on its own, in random order.
         let here = served(&reader.home);
@@ -212,7 +211,8 @@ fn announcements_in_any_order_converge_to_author_tree() {
         for cid in alone {
             load(&here, cid).unwrap();
         }
-        let (ours, theirs) = (&reader.home, &author.home);
+        let ours = &reader.home;
+        let theirs = &author.home;
         let items = |home: &ourspace_node::Home| {
             let reader = home.store().read().unwrap();
             (

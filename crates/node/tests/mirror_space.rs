@@ -89,10 +89,8 @@ fn a_large_download_resumes_and_fetches_a_repeated_piece_once() {
         ..Changes::default()
     };
     publish(&author, NOW, changes, std::slice::from_ref(&long));
-    let (reader, source) = (
-        follower(&author, AccountOptions::default()),
-        served(&author.home),
-    );
+    let reader = follower(&author, AccountOptions::default());
+    let source = served(&author.home);
     let fetch = |line: &mut Line<'_>| {
         let quotas = Quotas::default();
         block_on(media(
@@ -175,7 +173,8 @@ fn paused_media_downloads_resume() {
 
 #[test]
 fn concurrent_feed_downloads_share_global_quota() {
-    let (one, other) = (filled(), Setup::of("other"));
+    let one = filled();
+    let other = Setup::of("other");
     let changes = Changes {
         items: (1..4).map(item).collect(),
         ..Changes::default()
@@ -199,7 +198,8 @@ fn concurrent_feed_downloads_share_global_quota() {
     let quotas = Quotas::of(&reader.home).unwrap();
     let mut lines = sources.each_ref().map(|source| Slow(Line::new(source)));
     let [first, second] = &mut lines;
-    let (mut watch, mut watch_too) = (|_| {}, |_| {});
+    let mut watch = |_| {};
+    let mut watch_too = |_| {};
     let (first, second) = block_on(futures::future::join(
         media(&reader.home, accounts[0], quotas, first, &mut watch),
         media(&reader.home, accounts[1], quotas, second, &mut watch_too),
@@ -226,7 +226,8 @@ fn pinned_account_downloads_respect_quota() {
         publish(&author, NOW, changes, &files.collect::<Vec<_>>());
         author
     };
-    let (one, other) = (author("one", 10), author("other", 20));
+    let one = author("one", 10);
+    let other = author("other", 20);
     let reader = follower(&one, pinned);
     let source = served(&one.home);
     for _ in 0..2 {
@@ -240,7 +241,8 @@ fn pinned_account_downloads_respect_quota() {
     let sources = [served(&one.home), served(&other.home)];
     let mut lines = sources.each_ref().map(|source| Slow(Line::new(source)));
     let [first, second] = &mut lines;
-    let (mut watch, mut watch_too) = (|_| {}, |_| {});
+    let mut watch = |_| {};
+    let mut watch_too = |_| {};
     let (first, second) = block_on(futures::future::join(
         media(&reader.home, one.account(), quotas, first, &mut watch),
         media(
@@ -258,7 +260,8 @@ fn pinned_account_downloads_respect_quota() {
 
 #[test]
 fn full_store_evicts_older_media_from_other_feeds() {
-    let (one, other) = (filled(), Setup::of("other"));
+    let one = filled();
+    let other = Setup::of("other");
     let reader = follower(&one, AccountOptions::default());
     pull_media(
         &served(&one.home),
@@ -285,7 +288,8 @@ fn full_store_evicts_older_media_from_other_feeds() {
 
 #[test]
 fn unavailable_media_causes_no_eviction() {
-    let (one, other) = (filled(), Setup::of("other"));
+    let one = filled();
+    let other = Setup::of("other");
     let reader = follower(&one, AccountOptions::default());
     let source = served(&one.home);
     pull_media(&source, &reader.home, one.account(), Quotas::default());
@@ -308,7 +312,8 @@ fn unavailable_media_causes_no_eviction() {
 
 #[test]
 fn shared_media_survives_when_one_feed_becomes_text_only() {
-    let (one, other) = (filled(), Setup::of("other"));
+    let one = filled();
+    let other = Setup::of("other");
     let reader = follower(&one, AccountOptions::default());
     pull_media(
         &served(&one.home),

@@ -283,7 +283,8 @@ async fn spam_does_not_evict_friend_notices_and_forgers_are_reported() {
             record,
             delta,
         };
-        let (from, origin) = ("a forger".to_owned(), 1);
+        let from = "a forger".to_owned();
+        let origin = 1;
         let input = Letter::Mail { from, origin, mail };
         author.inputs.send(input).await.unwrap();
     }
@@ -397,7 +398,8 @@ async fn notices_from_known_revoked_epochs_are_ignored() {
 #[test]
 fn bulk_deletion_notifies_reply_recipient() {
     let setup = Setup::of("author");
-    let (home, other) = (&setup.home, TestKey::named("other").address());
+    let home = &setup.home;
+    let other = TestKey::named("other").address();
     let item = |at: u64| {
         Item::new(
             ItemId::of_import(&at.to_string()),

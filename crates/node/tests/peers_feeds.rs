@@ -98,7 +98,8 @@ fn counted(setup: &Setup, path: &Path) -> Result<u64, ImportError> {
 /// Titles and dates of the imported posts. Empty posts get a placeholder title, because most date
 /// test feeds have no other content.
 fn imported(path: &Path, wordless: bool) -> Vec<(String, u64)> {
-    let (setup, folder) = (Setup::new(), tempfile::TempDir::new().unwrap());
+    let setup = Setup::new();
+    let folder = tempfile::TempDir::new().unwrap();
     let mut source = path.to_owned();
     if wordless && let Ok(mut text) = fs::read_to_string(path) {
         for tag in ["<entry>", "<item>"] {
@@ -136,7 +137,10 @@ fn real_feed_parsing_matches_feedparser() {
     let theirs = found_by_feedparser(&paths);
     assert_eq!(theirs.len(), paths.len());
     let setup = Setup::new();
-    let (mut compared, mut dates, mut titles, mut other) = (0, 0, 0, Vec::new());
+    let mut compared = 0;
+    let mut dates = 0;
+    let mut titles = 0;
+    let mut other = Vec::new();
     for (path, theirs) in paths.iter().zip(&theirs) {
         let entries = theirs["entries"].as_array().unwrap();
         let ours = counted(&setup, path);

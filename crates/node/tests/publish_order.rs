@@ -42,7 +42,8 @@ fn tell(from: &Setup, to: &Setup) -> [u8; 32] {
 
 #[test]
 fn record_timestamp_is_later_than_its_parents() {
-    let (phone, laptop) = (Setup::new(), Setup::new());
+    let phone = Setup::new();
+    let laptop = Setup::new();
     // The laptop's clock is two minutes ahead; the phone receives its record.
     put(&laptop, NOW + 120_000, 1).unwrap();
     let ahead = tell(&laptop, &phone);
@@ -60,7 +61,8 @@ fn record_timestamp_is_later_than_its_parents() {
 
 #[test]
 fn publish_fails_while_parent_is_far_in_the_future() {
-    let (phone, laptop) = (Setup::new(), Setup::new());
+    let phone = Setup::new();
+    let laptop = Setup::new();
     put(&laptop, NOW + 3_600_000, 1).unwrap();
     tell(&laptop, &phone);
     put(&phone, NOW, 1).unwrap();

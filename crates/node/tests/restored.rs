@@ -89,7 +89,8 @@ fn come_back(from: &Home, to: &Home, now: Millis) -> Merged {
 #[test]
 fn restore_with_account_key_creates_new_device() {
     let folder = tempfile::tempdir().unwrap();
-    let (wallet, path) = (SecretKey::generate().unwrap(), folder.path().join("lost"));
+    let wallet = SecretKey::generate().unwrap();
+    let path = folder.path().join("lost");
     let lost = account::begin(&path).unwrap();
     let prepared = account::prepare(&lost, &wallet, None, NOW).unwrap();
     account::finish(&lost, &prepared, &wallet, PASSWORD, NOW).unwrap();

@@ -247,7 +247,8 @@ fn revocation_aborts_in_progress_merge_from_stolen_device() {
     put(&lost, NOW + 2, vec![item(100)], &[7]);
     let account = phone.account();
     tell(&lost.home, &phone.home, account);
-    let (source, gone) = (served(&lost.home), device(&lost));
+    let source = served(&lost.home);
+    let gone = device(&lost);
     let head = newest(&phone.home, account);
     let mut revoked = false;
     let mut watch = |_| {
@@ -364,7 +365,8 @@ fn followers_keep_old_feed_until_retained_version_arrives() {
     pull(&served(&ben.home), &cleo.home, account).unwrap();
     assert_eq!(shown(&cleo), before);
     // Interrupt the fetch, then resume it.
-    let (source, head) = (served(&phone.home), newest(&ben.home, account));
+    let source = served(&phone.home);
+    let head = newest(&ben.home, account);
     let mut line = Line::new(&source);
     line.left = 2;
     assert!(peer::fetch_one(&ben.home, &head, &mut line).is_err());

@@ -207,7 +207,8 @@ fn extra_files_are_named(site: &Path) {
 fn a_copy_without_blocks_is_checked_by_its_root() {
     let setup = filled();
     let folder = TempDir::new().unwrap();
-    let (site, beside) = (folder.path().join("site"), folder.path().join("my.record"));
+    let site = folder.path().join("site");
+    let beside = folder.path().join("my.record");
     exported(&setup, &site);
     fs::copy(site.join(RECORD), &beside).unwrap();
     fs::remove_dir_all(site.join(".well-known")).unwrap();

@@ -87,7 +87,8 @@ fn copy(from: &Path, to: &Path) {
 fn interrupted_export_leaves_site_consistent() {
     let setup = filled();
     let folder = TempDir::new().unwrap();
-    let (old, site) = (folder.path().join("old"), folder.path().join("site"));
+    let old = folder.path().join("old");
+    let site = folder.path().join("site");
     exported(&setup, &old);
     let before = ByRecord(&old).read();
     change(&setup);
@@ -212,7 +213,8 @@ fn one_record_comes_first(site: &Path, host: &Path) {
 fn staged_upload_is_incomplete_until_last_step() {
     let setup = filled();
     let folder = TempDir::new().unwrap();
-    let (site, host) = (folder.path().join("site"), folder.path().join("host"));
+    let site = folder.path().join("site");
+    let host = folder.path().join("host");
     exported(&setup, &site);
     copy(&site, &host);
     assert_complete(&host);

@@ -35,7 +35,8 @@ fn to(setup: &Setup, site: &Path) -> Result<Exported, ExportError> {
 fn export_does_not_overwrite_posts_from_another_device() {
     let folder = TempDir::new().unwrap();
     let site = folder.path().join("site");
-    let (phone, laptop) = (Setup::new(), Setup::new());
+    let phone = Setup::new();
+    let laptop = Setup::new();
     post(&laptop, NOW + 1, 1);
     post(&phone, NOW + 2, 2);
     to(&phone, &site).unwrap();
@@ -127,7 +128,8 @@ fn everything(now: Millis) -> Changes {
 fn export_protects_unmerged_edits_deletions_profile_and_follows() {
     let folder = TempDir::new().unwrap();
     let site = folder.path().join("site");
-    let (phone, laptop) = (Setup::new(), Setup::new());
+    let phone = Setup::new();
+    let laptop = Setup::new();
     for n in [1, 2] {
         post(&phone, NOW + u64::from(n), n);
     }

@@ -54,7 +54,8 @@ fn export_rejects_data_directory_or_file_as_target() {
 #[test]
 fn export_reports_symlinks_without_following_them() {
     let setup = filled();
-    let (folder, elsewhere) = (TempDir::new().unwrap(), TempDir::new().unwrap());
+    let folder = TempDir::new().unwrap();
+    let elsewhere = TempDir::new().unwrap();
     for name in ["posts", ".well-known", ".well-known/ourspace", "media/2026"] {
         let site = folder.path().join(name.replace('/', "-"));
         exported(&setup, &site);

@@ -12,7 +12,8 @@ use crate::{
 
 #[test]
 fn a_reply_or_a_like_names_the_page_and_not_the_feed() {
-    let (setup, hosts) = (Setup::new(), Hosts::default());
+    let setup = Setup::new();
+    let hosts = Hosts::default();
     let account = follow(&setup, URL);
     let posts = "<item><guid>a</guid><link>https://example.org/page</link><description>linked</description></item><item><guid isPermaLink='false'>b</guid><description>bare</description></item>";
     hosts.say(

@@ -75,7 +75,8 @@ fn texts(setup: &Setup) -> Vec<String> {
 
 #[test]
 fn polled_posts_appear_once_in_timeline_and_search() {
-    let (setup, hosts) = (Setup::new(), Hosts::default());
+    let setup = Setup::new();
+    let hosts = Hosts::default();
     let account = follow(&setup, URL);
     assert_eq!(account, webfeeds::account(URL));
     let evil = "Hello <b>you</b><script>alert(1)</script> <a href='javascript:x'>click</a>";
@@ -133,7 +134,8 @@ fn polled_posts_appear_once_in_timeline_and_search() {
 
 #[test]
 fn undated_posts_keep_first_assigned_date() {
-    let (setup, hosts) = (Setup::new(), Hosts::default());
+    let setup = Setup::new();
+    let hosts = Hosts::default();
     follow(&setup, URL);
     hosts.page(
         URL,
@@ -148,7 +150,8 @@ fn undated_posts_keep_first_assigned_date() {
 
 #[test]
 fn feed_is_discovered_from_page_and_redirects_are_saved() {
-    let (setup, hosts) = (Setup::new(), Hosts::default());
+    let setup = Setup::new();
+    let hosts = Hosts::default();
     let account = follow(&setup, "https://blog.example");
     let page = "<!doctype html><html><head><title>x</title><link rel=alternate \
         type=application/rss+xml href=/feed></head><p>&nbsp;<br>welcome";
@@ -174,7 +177,8 @@ fn feed_is_discovered_from_page_and_redirects_are_saved() {
 
 #[test]
 fn failing_feeds_back_off_and_gone_feeds_stop_polling() {
-    let (setup, hosts) = (Setup::new(), Hosts::default());
+    let setup = Setup::new();
+    let hosts = Hosts::default();
     let account = follow(&setup, URL);
     let mut now = NOW;
     let mut waits = Vec::new();
@@ -237,7 +241,8 @@ fn episode(n: u32) -> String {
 
 #[test]
 fn the_newest_episodes_are_fetched_and_older_ones_stay_links() {
-    let (setup, hosts) = (Setup::new(), Hosts::default());
+    let setup = Setup::new();
+    let hosts = Hosts::default();
     let account = follow(&setup, URL);
     for n in 1..=6 {
         hosts.page(&format!("https://cdn.example/{n}.wav"), sound(n as u8));
@@ -289,7 +294,8 @@ fn the_newest_episodes_are_fetched_and_older_ones_stay_links() {
 
 #[test]
 fn episode_chapters_are_imported() {
-    let (setup, hosts) = (Setup::new(), Hosts::default());
+    let setup = Setup::new();
+    let hosts = Hosts::default();
     follow(&setup, URL);
     let parts = "<psc:chapters xmlns:psc='http://podlove.org/simple-chapters' version='1.2'>\
         <psc:chapter start='00:00:00' title='Hello'/><psc:chapter start='1:30.5' title='News'/></psc:chapters>";
@@ -320,7 +326,8 @@ fn episode_chapters_are_imported() {
 
 #[test]
 fn failed_episode_downloads_are_retried() {
-    let (setup, hosts) = (Setup::new(), Hosts::default());
+    let setup = Setup::new();
+    let hosts = Hosts::default();
     let account = follow(&setup, URL);
     let answer = Answer {
         status: 200,
@@ -348,7 +355,8 @@ fn failed_episode_downloads_are_retried() {
 
 #[test]
 fn http_charset_applies_when_feed_declares_none() {
-    let (setup, hosts) = (Setup::new(), Hosts::default());
+    let setup = Setup::new();
+    let hosts = Hosts::default();
     let account = follow(&setup, URL);
     let page = rss(&item(1, "Café")).replace("A Blog", "Tom &amp;#8217;n&amp;#8217; Jerry");
     let answer = Answer {
@@ -367,7 +375,8 @@ fn http_charset_applies_when_feed_declares_none() {
 
 #[test]
 fn over_quota_episode_is_not_repeatedly_downloaded() {
-    let (setup, hosts) = (Setup::new(), Hosts::default());
+    let setup = Setup::new();
+    let hosts = Hosts::default();
     let options = WebFeedOptions {
         quota: Some(sound(1).len() as u64 - 1),
         ..WebFeedOptions::default()
@@ -428,7 +437,8 @@ fn public_follows_are_listed_and_restored_from_follow_list() {
 
 #[test]
 fn malicious_feed_items_are_sanitized_and_bounded() {
-    let (setup, hosts) = (Setup::new(), Hosts::default());
+    let setup = Setup::new();
+    let hosts = Hosts::default();
     let account = follow(&setup, URL);
     let long = "x".repeat(3 * limits::TEXT_BYTES);
     let title = "t".repeat(5000);
@@ -454,13 +464,16 @@ fn malicious_feed_items_are_sanitized_and_bounded() {
 
 #[test]
 fn domain_with_signed_record_resolves_to_account() {
-    let (setup, hosts, author) = (Setup::new(), Hosts::default(), Setup::of("author"));
+    let setup = Setup::new();
+    let hosts = Hosts::default();
+    let author = Setup::of("author");
     let account = author.account();
     let whom = Followee::Account(setup.account());
     compose::follow(&author.home, NOW, &whom, None).unwrap();
     let heads = author.home.store().read().unwrap().heads(account).unwrap();
     let record = heads.newest().unwrap().get().to_bytes();
-    let (page, at) = ("https://ada.example/", "https://ada.example/feed.xml");
+    let page = "https://ada.example/";
+    let at = "https://ada.example/feed.xml";
     hosts.page(
         page,
         "<link rel='alternate' type='application/rss+xml' href='feed.xml'>",

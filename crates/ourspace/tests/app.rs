@@ -396,7 +396,8 @@ fn uncached_media_streams_while_downloading() {
             b"",
         )
     };
-    let (there, here) = (part(&other), part(&guest));
+    let there = part(&other);
+    let here = part(&guest);
     assert_eq!((there.status, here.status), (206, 206));
     assert_eq!(here.body.len(), 1_700_001);
     assert!(here.body == there.body);

@@ -38,7 +38,8 @@ fn an_invite_says_how_far_it_works() {
 
 #[test]
 fn a_pending_follow_shows_what_was_tried_and_can_be_retried() {
-    let (author, reader) = (Node::new(), Node::new());
+    let author = Node::new();
+    let reader = Node::new();
     author.post(&["at last"]);
     let account = author.account.as_str();
     let guest = Guest::enter(&reader.app);

@@ -95,7 +95,9 @@ fn repost_of_external_page_shows_its_url() {
 
 #[test]
 fn late_arriving_posts_appear_in_catch_up() {
-    let (mut late, friend, reader) = (Node::new(), Node::new(), Node::new());
+    let mut late = Node::new();
+    let friend = Node::new();
+    let reader = Node::new();
     let guest = Guest::enter(&reader.app);
     late.post(&["Good morning"]);
     for author in [&late, &friend] {
@@ -131,7 +133,8 @@ fn api_serves_listed_attachments() {
     );
     let program = Program::new(&guest, &[("name", "player")]);
     let item = &program.json("GET /api/v1/timeline", "", "")["items"][0];
-    let (account, path) = (&item["account"], &item["attachments"][0]["url"]);
+    let account = &item["account"];
+    let path = &item["attachments"][0]["url"];
     let path = path.as_str().unwrap();
     let url = format!("GET /api/v1/accounts/{}/{path}", account.as_str().unwrap());
     assert_eq!(program.call(&url, "", "").ok().body, sound);

@@ -180,10 +180,8 @@ fn subscribed_moderation_list_hides_replies() {
 
 #[test]
 fn api_publishes_moderation_lists_subscribes_and_blocks() {
-    let (judge, reader) = (
-        Node::in_process(Shell::new()),
-        Node::in_process(Shell::new()),
-    );
+    let judge = Node::in_process(Shell::new());
+    let reader = Node::in_process(Shell::new());
     let guests = [&judge, &reader].map(|node| Guest::enter(&node.app));
     let token = |guest| Program::new(guest, &[("name", "w"), ("writes", "1")]);
     let [judges, readers] = guests.each_ref().map(token);
@@ -255,7 +253,9 @@ fn endless() -> (String, mpsc::Receiver<()>) {
     let (asked, told) = mpsc::channel();
     thread::spawn(move || {
         for stream in listener.incoming() {
-            let (mut stream, feed, asked) = (stream.unwrap(), feed.clone(), asked.clone());
+            let mut stream = stream.unwrap();
+            let feed = feed.clone();
+            let asked = asked.clone();
             thread::spawn(move || {
                 let mut head = [0; 4096];
                 let read = stream.read(&mut head).unwrap();

@@ -132,7 +132,8 @@ fn a_bad_file_is_refused_with_its_cause_and_replaces_nothing() {
 
 #[test]
 fn a_restored_draft_keeps_its_image_and_waits_for_a_new_schedule() {
-    let (shell, restored) = (Shell::new(), Shell::empty());
+    let shell = Shell::new();
+    let restored = Shell::empty();
     write(&shell, "a.jpg", include_bytes!("../demo/dusk.jpg"));
     write(
         &shell,

@@ -175,17 +175,16 @@ fn a_new_device_and_a_restored_backup_have_the_group() {
 /// Backs up a node, and restores that into a new data directory.
 pub(crate) fn restore(node: &Node) -> Shell {
     node.shell.run(&["backup", "backup"]).ok();
-    let (restored, backup) = (Shell::empty(), node.shell.folder().join("backup"));
+    let restored = Shell::empty();
+    let backup = node.shell.folder().join("backup");
     restored.run(&["restore", backup.to_str().unwrap()]).ok();
     restored
 }
 
 #[test]
 fn bad_changes_are_refused_and_invitations_are_limited() {
-    let (shell, accounts) = (
-        Shell::new(),
-        Vec::from_iter((1..=50).map(|number| format!("0x{number:040}"))),
-    );
+    let shell = Shell::new();
+    let accounts = Vec::from_iter((1..=50).map(|number| format!("0x{number:040}")));
     let mut arguments = vec!["chat", "create", "Full"];
     arguments.extend(accounts.iter().map(String::as_str));
     refuses(&shell, &arguments, "at most 50");
@@ -209,13 +208,12 @@ fn bad_changes_are_refused_and_invitations_are_limited() {
 #[test]
 fn the_api_manages_a_group_with_the_messages_scope() {
     let node = owner::node();
-    let (id, guest) = (create(&[&node]), Guest::enter(&node.app));
+    let id = create(&[&node]);
+    let guest = Guest::enter(&node.app);
     let token = |scope| Program::new(&guest, &[("name", scope), ("writes", "1"), (scope, "1")]);
-    let (without, with, other) = (
-        token("friends"),
-        token("messages"),
-        format!("0x{}", "1".repeat(40)),
-    );
+    let without = token("friends");
+    let with = token("messages");
+    let other = format!("0x{}", "1".repeat(40));
     send(&node, &id, "hello");
     let message = &format!("/contacts/ID/messages/{}", text(&last(&node, &id)["id"]));
     let picture =

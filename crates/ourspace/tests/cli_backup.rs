@@ -127,7 +127,8 @@ fn lost_account_is_recovered_with_successor_phrase() {
             .collect::<Vec<_>>()
             .join(" ")
     };
-    let (first, second) = (phrase(&made["words"]), phrase(&made["successor_words"]));
+    let first = phrase(&made["words"]);
+    let second = phrase(&made["successor_words"]);
     let account = made["account"].as_str().unwrap();
     let record = lost.folder().join("record.cbor");
     let store = Store::open_reader(&lost.home()).unwrap();

@@ -16,7 +16,8 @@ fn hidden() -> insta::Settings {
 
 #[test]
 fn a_second_device_joins() {
-    let (first, second) = (Shell::new(), Shell::empty());
+    let first = Shell::new();
+    let second = Shell::empty();
     let output = second.json(&["device", "join", "--qr", "join.png"]);
     assert!(second.folder().join("join.png").exists());
     let code = output["code"].as_str().unwrap();
@@ -62,7 +63,8 @@ fn a_second_device_joins() {
 
 #[test]
 fn a_device_is_renewed_and_revoked() {
-    let (first, second) = (Shell::new(), Shell::empty());
+    let first = Shell::new();
+    let second = Shell::empty();
     let output = second.json(&["device", "join"]);
     let device = output["device"].as_str().unwrap();
     let code = output["code"].as_str().unwrap();

@@ -21,10 +21,8 @@ type Files<'f> = [(&'f str, String)];
 fn write(shell: &Shell, files: &Files<'_>) {
     let mut zip = ZipWriter::new(File::create(shell.folder().join("archive.zip")).unwrap());
     for (name, content) in files {
-        let (mut plain, mut windows) = (
-            content.clone().into_bytes(),
-            format!("\u{feff}{}", content.replace('\n', "\r\n")).into_bytes(),
-        );
+        let mut plain = content.clone().into_bytes();
+        let mut windows = format!("\u{feff}{}", content.replace('\n', "\r\n")).into_bytes();
         if name.ends_with(".png") {
             image::RgbImage::new(name.len() as u32, 9)
                 .write_to(&mut Cursor::new(&mut plain), image::ImageFormat::Png)
@@ -113,10 +111,8 @@ fn tweet(id: u32, date: &str, text: &str, mut more: Value) -> Value {
 
 #[test]
 fn x() {
-    let (day, reply) = (
-        "Thu Jan 02 2020",
-        |id: &str| json!({"in_reply_to_status_id_str": id}),
-    );
+    let day = "Thu Jan 02 2020";
+    let reply = |id: &str| json!({"in_reply_to_status_id_str": id});
     let photo = json!({"extended_entities": {"media": [{"url": "https://t.co/p", "media_url_https": "https://pbs.example/a.png"}]}});
     let edits = json!({"edit_info": {"initial": {"editTweetIds": ["7", "8"]}}});
     let [community, deleted] = [3, 5].map(|id| tweet(id, day, "CANARY", Value::Null));
@@ -177,11 +173,9 @@ fn x() {
 
 #[test]
 fn x_circles_are_never_imported() {
-    let (shell, [open, circle]) = (
-        Shell::new(),
-        [(1, "Open"), (2, "CANARY")]
-            .map(|(id, text)| tweet(id, "Sun Jan 01 2023", text, Value::Null)),
-    );
+    let shell = Shell::new();
+    let [open, circle] = [(1, "Open"), (2, "CANARY")]
+        .map(|(id, text)| tweet(id, "Sun Jan 01 2023", text, Value::Null));
     write(
         &shell,
         &[
@@ -397,10 +391,8 @@ fn lists_of_follows_and_content_warnings_arrive_whole() {
 
 #[test]
 fn a_bluesky_export_is_checked_and_its_deleted_records_are_ignored() {
-    let (shell, whole) = (
-        Shell::new(),
-        include_bytes!("../../../fuzz/corpus/import/repo.car"),
-    );
+    let shell = Shell::new();
+    let whole = include_bytes!("../../../fuzz/corpus/import/repo.car");
     let import = |bytes: &[u8]| {
         fs::write(shell.folder().join("repo.car"), bytes).unwrap();
         shell.run(&["import", "repo.car", "--yes", "--include-held-back"])
@@ -414,9 +406,8 @@ fn a_bluesky_export_is_checked_and_its_deleted_records_are_ignored() {
 
 #[test]
 fn a_site_keeps_its_translations_and_its_unpublished_posts() {
-    let (shell, post) = (Shell::new(), |title| {
-        format!("---\ntitle: {title}\ndate: 2020-01-01\n---\n{title}")
-    });
+    let shell = Shell::new();
+    let post = |title| format!("---\ntitle: {title}\ndate: 2020-01-01\n---\n{title}");
     write(
         &shell,
         &[

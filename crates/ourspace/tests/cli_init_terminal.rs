@@ -86,11 +86,13 @@ fn scan(screen: &str) -> String {
         })
         .take_while(|row| row.iter().all(|block| " █▀▄".contains(*block)))
         .collect();
-    let (width, height) = (rows[0].len() as u32, rows.len() as u32 * 2);
+    let width = rows[0].len() as u32;
+    let height = rows.len() as u32 * 2;
     let picture = GrayImage::from_fn(width * 4, height * 4, |x, y| {
-        let (x, y) = (x as usize / 4, y as usize / 4);
+        let x = x as usize / 4;
+        let y = y as usize / 4;
         let block = rows[y / 2][x];
-        let dark = block == '█' || block == if y % 2 == 0 { '▀' } else { '▄' };
+        let dark = block == '█' || block == if y.is_multiple_of(2) { '▀' } else { '▄' };
         Luma([if dark { 0 } else { 255 }])
     });
     let mut picture = rqrr::PreparedImage::prepare(picture);

@@ -117,7 +117,8 @@ fn a_followed_feed_is_read_relative_to_its_url_in_its_real_encoding() {
         <description>Cr\xE8me br\xFBl\xE9e &lt;a href='b.html'>f\xFCr 5 \x80&lt;/a></description>\
         </item></channel></rss><br><b>Warning</b>: no database";
     fs::write(folder.path().join("blog/feed.xml"), feed).unwrap();
-    let (host, node) = (WebHost::start(folder.path()).unwrap(), Node::new());
+    let host = WebHost::start(folder.path()).unwrap();
+    let node = Node::new();
     let url = format!("{}blog/feed.xml", host.url);
     node.shell.run(&["follow", "--private", &url]).ok();
     until("the post", || fields(&node.shell, "id") != json!([]));

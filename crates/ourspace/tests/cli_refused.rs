@@ -218,7 +218,8 @@ fn wallet_init_prints_only_typed_data_to_stdout() {
 
 #[test]
 fn device_without_account_key_explains_where_to_sign() {
-    let (first, second) = (Shell::new(), Shell::empty());
+    let first = Shell::new();
+    let second = Shell::empty();
     let code = second.json(&["device", "join"]);
     let device = code["device"].as_str().unwrap();
     let code = code["code"].as_str().unwrap();

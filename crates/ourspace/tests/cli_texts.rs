@@ -80,7 +80,8 @@ fn missing_or_corrupt_key_errors_name_file_and_fix() {
 fn lost_database_is_not_replaced_with_empty_feed() {
     let shell = Shell::new();
     shell.run(&["post", "not to be written over"]).ok();
-    let (home, keys) = (shell.home(), shell.home().join("keys"));
+    let home = shell.home();
+    let keys = shell.home().join("keys");
     let database = home.join("store.db");
     let before = permissions(&keys);
     let sealed = shell.folder().join("home.backup");
@@ -345,7 +346,8 @@ fn ending(first: &Path, second: &Path) -> Account {
 
 #[test]
 fn grant_expiry_warning_appears_once_with_renewal_steps() {
-    let (first, second) = (Shell::empty(), Shell::empty());
+    let first = Shell::empty();
+    let second = Shell::empty();
     let device = ending(&first.home(), &second.home());
     for command in [
         &["post", "x"][..],

@@ -140,7 +140,8 @@ fn each_attachment_gets_its_own_alt_text() {
     }
     assert_eq!(shell.json(&["status"])["media_files"], 2);
     let text = shell.run(&["show", id(&posted)]);
-    let (warning, file) = (text.ok().find("Colours"), text.out.find("image/webp"));
+    let warning = text.ok().find("Colours");
+    let file = text.out.find("image/webp");
     assert!(warning.is_some() && warning < file, "{}", text.out);
     shell.run(&["edit", id(&posted), "--alt", "1=Png"]).ok();
     assert_eq!(shown(&shell, id(&posted))["attachments"][0]["alt"], "Png");
@@ -221,7 +222,8 @@ fn invalid_posts_are_rejected() {
     shell.run(&["post", "kept"]).ok();
     let giant = "x".repeat(3 << 20);
     let long = "\u{f6}".repeat(33 * 1024);
-    let (one, two) = ("https://a.org/", "https://b.org/");
+    let one = "https://a.org/";
+    let two = "https://b.org/";
     refused(
         &shell,
         &[

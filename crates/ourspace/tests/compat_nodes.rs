@@ -65,7 +65,8 @@ fn a_current_node_follows_and_mirrors_a_released_one() {
 
 #[test]
 fn the_release_reads_polls_and_articles_and_verifies_a_websites_feed() {
-    let (ada, old) = (Node::new(), Node::of(released()));
+    let ada = Node::new();
+    let old = Node::of(released());
     old.follow(&ada.account, &ada);
     let poll = ada.post(&[
         "Lunch?",
@@ -100,7 +101,8 @@ fn the_release_reads_polls_and_articles_and_verifies_a_websites_feed() {
 
 #[test]
 fn the_release_verifies_a_current_export() {
-    let (current, old) = (Shell::new(), released());
+    let current = Shell::new();
+    let old = released();
     current.run(&["post", "Exported today"]).ok();
     let site = current.folder().join("site");
     current.run(&["export", site.to_str().unwrap()]).ok();
@@ -110,7 +112,8 @@ fn the_release_verifies_a_current_export() {
 
 #[test]
 fn a_released_node_mirrors_a_long_screenshot_and_a_large_file() {
-    let (author, old) = (Node::new(), Node::of(released()));
+    let author = Node::new();
+    let old = Node::of(released());
     let image = image::RgbImage::new(400, 4_000);
     image.save(author.shell.folder().join("long.png")).unwrap();
     let large = crate::gittorrent::recording(&author.shell, 12_000_000);
@@ -134,7 +137,8 @@ mod only_0_1 {
 
     #[test]
     fn an_upgraded_home_is_indexed_again_and_updates_its_old_export() {
-        let (old, mut new) = (released(), Shell::empty());
+        let old = released();
+        let mut new = Shell::empty();
         let id = old.json(&["post", "我们去公园散步"])["id"].clone();
         assert_eq!(old.json(&["search", "公园"]), serde_json::json!([]));
         let site = old.folder().join("site").display().to_string();
@@ -158,7 +162,9 @@ mod only_0_1 {
 
     #[test]
     fn an_upgraded_node_reads_the_request_and_the_posts_that_it_stored_before() {
-        let (ada, mut old, sound) = (Node::new(), Node::of(released()), crate::served::sound());
+        let ada = Node::new();
+        let mut old = Node::of(released());
+        let sound = crate::served::sound();
         fs::write(ada.shell.folder().join("a.wav"), &sound).unwrap();
         let id = ada.post(&["--audience", "friends", "Encrypted", "--media", "a.wav"]);
         ada.post(&["Public"]);
@@ -194,7 +200,8 @@ mod only_0_1 {
     #[test]
     fn released_nodes_are_unaffected_by_contact_discovery_and_show_starter_packs() {
         let hub = Node::of(released());
-        let (holder, old) = (contacts::joined(&hub), Node::of(released()));
+        let holder = contacts::joined(&hub);
+        let old = Node::of(released());
         hub.post(&["From the release"]);
         old.follow(&hub.account, &hub);
         let (ada, _) = contacts::find_each_other(&hub);
@@ -240,8 +247,9 @@ mod since_0_2 {
     #[test]
     fn a_released_friend_reads_posts_and_messages_and_follows_a_move_after_its_upgrade() {
         let (phrases, shell) = Phrases::create();
-        let (mut ada, mut old, other) =
-            (without_tox(shell), without_tox(released()), owner::node());
+        let mut ada = without_tox(shell);
+        let mut old = without_tox(released());
+        let other = owner::node();
         old.follow(&ada.account, &ada);
         observed::befriend(&ada, &old);
         observed::befriend(&ada, &other);
@@ -293,7 +301,8 @@ mod since_0_2 {
     #[test]
     fn an_upgraded_node_offers_the_vault_and_reports_a_friends_new_device() {
         let (phrases, shell) = Phrases::create();
-        let (mut ada, mut old) = (without_tox(shell), without_tox(released()));
+        let mut ada = without_tox(shell);
+        let mut old = without_tox(released());
         observed::befriend(&ada, &old);
         assert!(reaches_reader(&ada, &old, "Before the upgrade"));
         ada.kill();
@@ -324,7 +333,8 @@ mod since_0_2 {
             chats,
             tox::{contact, follow_each_other, last},
         };
-        let (ada, mut old) = (owner::node(), without_tox(released()));
+        let ada = owner::node();
+        let mut old = without_tox(released());
         follow_each_other(&ada, &old);
         send(&old, &ada.account, "Question");
         chats::show(&[&ada], &old.account, &["Question"]);
@@ -368,7 +378,8 @@ mod since_0_2 {
 
     #[test]
     fn a_released_device_and_a_current_one_share_friends_and_messages() {
-        let (old, bea) = (without_tox(released()), owner::node());
+        let old = without_tox(released());
+        let bea = owner::node();
         observed::befriend(&old, &bea);
         send(&old, &bea.account, "Earlier");
         let new = crate::messages::second_device(&old);

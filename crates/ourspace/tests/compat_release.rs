@@ -70,7 +70,8 @@ fn entries(object: &Value) -> impl Iterator<Item = (&String, &Value)> {
 /// Calls the API with the token that the release made.
 fn get(node: &Node, expected: &Value, path: &str) -> Reply {
     let link = url::Url::parse(&node.app).unwrap();
-    let (host, token) = (link.authority(), expected["token"].as_str().unwrap());
+    let host = link.authority();
+    let token = expected["token"].as_str().unwrap();
     let request =
         format!("GET {path} HTTP/1.0\r\nHost: {host}\r\nAuthorization: Bearer {token}\r\n\r\n");
     served::send(host, request.as_bytes())

@@ -16,10 +16,8 @@ use crate::{
 #[test]
 fn a_deleted_address_book_leaves_nothing_on_disk() {
     let node = without_tox(Shell::new());
-    let (shell, secrets) = (
-        &node.shell,
-        ["Grace Brewster Hopper", "grace.hopper@example.org"],
-    );
+    let shell = &node.shell;
+    let secrets = ["Grace Brewster Hopper", "grace.hopper@example.org"];
     shell.run(&["contacts", "me", "+44 20 7946 0958"]).ok();
     import(
         shell,

@@ -94,10 +94,8 @@ fn a_script_ranks_posts_and_a_backup_has_its_feed_but_no_access() {
     let node = owner::node();
     let links =
         ["a", "b", "c"].map(|text| format!("ourspace:{}/{}", node.account, node.post(&[text])));
-    let (guest, token) = (
-        Guest::enter(&node.app),
-        run(&node, "token|create|bot|--write"),
-    );
+    let guest = Guest::enter(&node.app);
+    let token = run(&node, "token|create|bot|--write");
     schema::holds("token", &token);
     let bot = Program {
         host: &guest.host,

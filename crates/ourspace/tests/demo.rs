@@ -83,7 +83,8 @@ fn demo_runs_five_connected_nodes_and_cleans_up() {
 
 #[test]
 fn the_demo_answers_the_first_post_and_no_follower_hears_of_it() {
-    let (user, follower) = (Node::new(), Node::new());
+    let user = Node::new();
+    let follower = Node::new();
     let guest = Guest::enter(&user.app);
     assert_eq!(guest.send("/look", &[]).status, 303);
     until("the demo's posts", || {

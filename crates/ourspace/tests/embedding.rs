@@ -15,12 +15,11 @@ use crate::{
 
 #[test]
 fn the_example_bot_likes_each_mention_once_until_it_is_stopped() {
-    let (ada, shell) = (Node::in_process(Shell::new()), Shell::new());
+    let ada = Node::in_process(Shell::new());
+    let shell = Shell::new();
     let daemon = start(shell.home(), Options::local()).unwrap();
-    let (account, address) = (
-        daemon.node().account().to_string(),
-        daemon.listen_addresses().remove(0),
-    );
+    let account = daemon.node().account().to_string();
+    let address = daemon.listen_addresses().remove(0);
     let bot = thread::spawn(move || bot::like_mentions(&daemon));
     ada.shell
         .run(&["follow", &account, "--peer", &address])
@@ -43,7 +42,8 @@ fn the_example_bot_likes_each_mention_once_until_it_is_stopped() {
 fn a_stopped_or_failed_node_releases_its_data_directory_and_ports() {
     let error = |shell: &Shell, options| start(shell.home(), options).unwrap_err().to_string();
     assert!(error(&Shell::empty(), Options::local()).contains("ourspace init"));
-    let (shell, taken) = (Shell::new(), TcpListener::bind("127.0.0.1:0").unwrap());
+    let shell = Shell::new();
+    let taken = TcpListener::bind("127.0.0.1:0").unwrap();
     let mut options = Options::local();
     options.gittorrent_port = Some(taken.local_addr().unwrap().port());
     options.gittorrent = true;

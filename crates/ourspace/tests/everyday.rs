@@ -21,7 +21,8 @@ use crate::{
 
 /// Ada, and her follower Bob.
 pub(crate) fn pair() -> (Node, Node) {
-    let (ada, bob) = (owner::node(), owner::node());
+    let ada = owner::node();
+    let bob = owner::node();
     ada.shell.run(&["profile", "--name", "Ada Lind"]).ok();
     bob.shell.run(&["profile", "--name", "Bob"]).ok();
     bob.follow(&ada.account, &ada);
@@ -158,10 +159,8 @@ fn a_vote_in_a_friends_only_poll_is_encrypted_and_is_no_like() {
             "friends",
         ],
     );
-    let (guest, path) = (
-        Guest::enter(&bob.app),
-        poll.replace("ourspace:", "POST /api/v1/items/") + "/vote",
-    );
+    let guest = Guest::enter(&bob.app);
+    let path = poll.replace("ourspace:", "POST /api/v1/items/") + "/vote";
     let vote = |scopes| {
         Program::new(&guest, scopes)
             .call(&path, "", r#"{"choice": 1}"#)

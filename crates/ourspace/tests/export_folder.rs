@@ -42,10 +42,8 @@ fn the_node_updates_a_folder_after_each_post() {
     let guest = Guest::enter(&node.app);
     let program = Program::new(&guest, &[("name", "test"), ("writes", "1")]);
     let put = |folder: &str| {
-        let (kind, body) = (
-            "Content-Type: application/json\r\n",
-            json!({ "folder": folder }),
-        );
+        let kind = "Content-Type: application/json\r\n";
+        let body = json!({ "folder": folder });
         program
             .call("PUT /api/v1/export", kind, &body.to_string())
             .status

@@ -93,7 +93,8 @@ fn phrases_wait_encrypted_and_hold_back_the_receive_code() {
 
 #[test]
 fn a_link_adds_no_options_and_an_invitation_is_no_payee() {
-    let (ada, bob) = (owner::node(), owner::node());
+    let ada = owner::node();
+    let bob = owner::node();
     let invite = ada.shell.json(&["invite"]);
     bob.shell
         .run(&[

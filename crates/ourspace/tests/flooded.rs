@@ -25,7 +25,8 @@ fn now() -> Millis {
 
 /// A validly signed announcement whose delta does not produce its root.
 fn misleading(key: &TestKey, timestamp: Millis) -> Arc<Announcement> {
-    let (base, changes) = (None, Changes::default());
+    let base = None;
+    let changes = Changes::default();
     let delta = Delta { base, changes }.to_bytes().unwrap();
     let draft = Record {
         timestamp,
@@ -43,7 +44,9 @@ fn misleading(key: &TestKey, timestamp: Millis) -> Arc<Announcement> {
 
 #[test]
 fn delta_flood_is_throttled_without_data_loss() {
-    let (honest, reader, key) = (Node::new(), Node::new(), TestKey::named("hostile"));
+    let honest = Node::new();
+    let reader = Node::new();
+    let key = TestKey::named("hostile");
     reader.follow(&honest.account, &honest);
     reader.follow(&key.address().to_string(), &honest);
     let runtime = tokio::runtime::Runtime::new().unwrap();

@@ -190,7 +190,9 @@ fn follower_fetches_from_locations_in_record() {
 
 #[test]
 fn new_follower_gets_older_version_when_newest_is_unavailable() {
-    let (mut author, mut mirror, bystander) = (Node::new(), Node::new(), Node::new());
+    let mut author = Node::new();
+    let mut mirror = Node::new();
+    let bystander = Node::new();
     let whom = author.account.clone();
     author.post(&["kept"]);
     mirror.follow(&whom, &author);

@@ -23,18 +23,15 @@ fn the_switch_warns_publishes_and_lists_the_address_beside_the_others() {
     let mut shell = Shell::new();
     shell.run_options.push("--gittorrent-port=0".to_owned());
     let mut node = without_tox(shell);
-    let (site, onion) = ("https://ada.example/", format!("http://{NOBODY}/"));
+    let site = "https://ada.example/";
+    let onion = format!("http://{NOBODY}/");
     let profile = ["profile", "--at", &onion, "--at", site];
     node.shell.run(&profile).ok();
-    let (url, photo) = (
-        format!("gittorrent://{}", node.account),
-        post_photo(&node, "A photo"),
-    );
+    let url = format!("gittorrent://{}", node.account);
+    let photo = post_photo(&node, "A photo");
     let account = node.account.clone();
-    let (guest, form) = (
-        Guest::enter(&node.app),
-        [("account", &*account), ("post", &photo)],
-    );
+    let guest = Guest::enter(&node.app);
+    let form = [("account", &*account), ("post", &photo)];
     assert!(guest.page("/network").contains(WARNING));
     let magnet_page = || guest.send("/magnet", &form).text();
     assert!(magnet_page().contains("Magnet links need GitTorrent"));
@@ -82,7 +79,8 @@ fn the_switch_warns_publishes_and_lists_the_address_beside_the_others() {
 }
 
 fn api_has_it_and_turns_it_off(node: &Node, listed: &Value) {
-    let (account, mut places) = (&node.account, locations(node));
+    let account = &node.account;
+    let mut places = locations(node);
     let url = places.as_array_mut().unwrap().pop().unwrap();
     let guest = Guest::enter(&node.app);
     let program = Program::new(&guest, &[("name", "test"), ("writes", "1")]);

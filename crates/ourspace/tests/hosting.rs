@@ -123,7 +123,9 @@ fn two_people_who_are_never_online_together_become_friends() {
 #[test]
 fn a_friend_without_a_mirror_leaves_a_file_at_the_users_mirror() {
     let mirror = mirror();
-    let (mut ann, mut bob, secret) = (user_of(&mirror), node(), node());
+    let mut ann = user_of(&mirror);
+    let mut bob = node();
+    let secret = node();
     ann.post(&["by invitation"]);
     ann.shell.run(&["follow", "--quiet", &secret.account]).ok();
     ann.shell.run(&["friend", "add", &bob.account]).ok();
@@ -167,7 +169,9 @@ fn a_friend_without_a_mirror_leaves_a_file_at_the_users_mirror() {
 
 #[test]
 fn a_code_admits_one_account_and_a_quota_holds_back_only_media() {
-    let (mut mirror, ann, bob) = (mirror(), node(), node());
+    let mut mirror = mirror();
+    let ann = node();
+    let bob = node();
     let code = mirror.shell.json(&["host", "pair", "--quota", "6kB"])["code"].clone();
     let code = code.as_str().unwrap();
     assert!(
@@ -224,8 +228,11 @@ fn a_code_admits_one_account_and_a_quota_holds_back_only_media() {
 
 #[test]
 fn a_revoked_device_is_refused_and_its_requests_are_void() {
-    let (mirror, mut ann, other) = (mirror(), node(), node());
-    let (stolen, code) = (second_device(&ann), code(&mirror.shell));
+    let mirror = mirror();
+    let mut ann = node();
+    let other = node();
+    let stolen = second_device(&ann);
+    let code = code(&mirror.shell);
     stolen.shell.run(&["message", "add", &other.account]).ok();
     for device in [&ann, &stolen] {
         device.shell.run(&["host", "add", &code]).ok();
@@ -252,7 +259,9 @@ fn a_revoked_device_is_refused_and_its_requests_are_void() {
 
 #[test]
 fn a_request_is_bound_to_its_sender_and_to_the_device_key() {
-    let (shell, user, other) = (Shell::empty(), Shell::new(), Shell::new());
+    let shell = Shell::empty();
+    let user = Shell::new();
+    let other = Shell::new();
     shell.run(&["init", "--mirror-only"]).ok();
     let mirror = Node::in_process(shell);
     let code: PairingCode = code(&mirror.shell).parse().unwrap();
@@ -275,7 +284,8 @@ fn a_request_is_bound_to_its_sender_and_to_the_device_key() {
 
 #[test]
 fn the_api_pairs_and_a_restored_backup_keeps_the_mirror() {
-    let (mirror, mut ann) = (mirror(), node());
+    let mirror = mirror();
+    let mut ann = node();
     let browser = Guest::enter(&ann.app);
     let status_page = Guest::enter(&mirror.app);
     let pairing = Program::new(&status_page, &[("name", "script")]).call(
@@ -309,7 +319,8 @@ fn the_api_pairs_and_a_restored_backup_keeps_the_mirror() {
 #[test]
 fn it_is_not_safe_while_a_message_needs_this_computer() {
     let mirror = mirror();
-    let (ann, mut bob) = (user_of(&mirror), user_of(&mirror));
+    let ann = user_of(&mirror);
+    let mut bob = user_of(&mirror);
     bob.post(&["--audience", "friends", "this publishes the device key"]);
     close_laptop(&mut bob);
     tox::send(&ann, &bob.account, "hello, stranger");

@@ -18,7 +18,8 @@ use crate::{
 
 #[test]
 fn an_idle_node_sleeps_and_wakes_for_a_write_that_nobody_reports() {
-    let (ada, bea) = (without_tox(Shell::new()), Node::in_process(Shell::new()));
+    let ada = without_tox(Shell::new());
+    let bea = Node::in_process(Shell::new());
     befriend(&ada, &bea);
     let mut wakeups = Wakeups::of(ada.pid().parse().unwrap());
     within(
@@ -43,7 +44,8 @@ fn an_idle_node_sleeps_and_wakes_for_a_write_that_nobody_reports() {
 
 #[test]
 fn a_revoked_device_retries_its_messages_with_backoff() {
-    let (ada, bea) = (without_tox(Shell::new()), Node::in_process(Shell::new()));
+    let ada = without_tox(Shell::new());
+    let bea = Node::in_process(Shell::new());
     befriend(&ada, &bea);
     let mut revoked = second_device(&ada);
     revoked.dial(&bea);

@@ -157,10 +157,8 @@ fn forged_changes_are_dropped() {
     send(&ada, &bea.account, "Mine");
     show(&[&bea], &ada.account, &["Mine"]);
     bea.stop();
-    let (target, peer) = (
-        parse_id(text(&last(&ada, &bea.account)["id"])).unwrap(),
-        ada.account.parse().unwrap(),
-    );
+    let target = parse_id(text(&last(&ada, &bea.account)["id"])).unwrap();
+    let peer = ada.account.parse().unwrap();
     let events = [
         Event::Edit {
             target,
@@ -177,10 +175,8 @@ fn forged_changes_are_dropped() {
             .unwrap()
             .store()
             .write(|writer| {
-                let (private, mut row) = (
-                    writer.private(),
-                    writer.private().message(peer, target)?.unwrap(),
-                );
+                let private = writer.private();
+                let mut row = writer.private().message(peer, target)?.unwrap();
                 (row.id, row.outgoing, row.text) = (MessageId([byte; 16]), true, String::new());
                 let number = private.put_message(&row)?.unwrap();
                 private.put_details(
@@ -208,11 +204,10 @@ fn forged_changes_are_dropped() {
 
 #[test]
 fn a_file_that_may_keep_its_location_is_refused_and_so_is_an_endless_recording() {
-    let (shell, to) = (Shell::new(), format!("0x{}", "1".repeat(40)));
-    let (send, path) = (
-        ["message", "send-file", &to, "file"],
-        shell.folder().join("file"),
-    );
+    let shell = Shell::new();
+    let to = format!("0x{}", "1".repeat(40));
+    let send = ["message", "send-file", &to, "file"];
+    let path = shell.folder().join("file");
     for start in [
         &b"II*\0\x08\0\0\0"[..],
         b"FUJIFILMCCD-RAW 0201",

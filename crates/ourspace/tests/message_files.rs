@@ -15,10 +15,8 @@ const OTHER: &str = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266";
 
 /// A JPEG with a comment.
 pub(crate) fn photo(comment: &str) -> Vec<u8> {
-    let (image, mut jpeg) = (
-        image::RgbImage::from_pixel(64, 48, [200, 40, 40].into()),
-        Cursor::new(Vec::new()),
-    );
+    let image = image::RgbImage::from_pixel(64, 48, [200, 40, 40].into());
+    let mut jpeg = Cursor::new(Vec::new());
     image.write_to(&mut jpeg, image::ImageFormat::Jpeg).unwrap();
     let segment = [0xff, 0xfe, 0, comment.len() as u8 + 2];
     [
@@ -78,7 +76,8 @@ fn a_follower_carries_a_file_that_it_cannot_read() {
     catches_up(&bea, &ada, "later");
     assert!(received(&ada, &bea.account, "notes.txt") == bytes);
     bea.shell.run(&["backup", "backup"]).ok();
-    let (restored, backup) = (Shell::empty(), bea.shell.folder().join("backup"));
+    let restored = Shell::empty();
+    let backup = bea.shell.folder().join("backup");
     restored.run(&["restore", backup.to_str().unwrap()]).ok();
     assert!(saved(&restored, &ada.account, &last(&bea, &ada.account)["id"]) == bytes);
     bea.shell
@@ -90,7 +89,8 @@ fn a_follower_carries_a_file_that_it_cannot_read() {
 #[test]
 fn photos_lose_their_metadata_and_other_files_never_run_in_the_app() {
     let node = without_tox(Shell::new());
-    let (shell, original) = (&node.shell, photo("at home"));
+    let shell = &node.shell;
+    let original = photo("at home");
     send_file(&node, OTHER, "Grüße 1.JPEG", &original);
     let stripped = received(&node, OTHER, "Grüße 1.JPEG");
     assert!(memchr::memmem::find(&stripped, b"at home").is_none());
@@ -142,7 +142,8 @@ fn photos_lose_their_metadata_and_other_files_never_run_in_the_app() {
 
 #[test]
 fn a_file_that_cannot_be_sent_is_explained() {
-    let (shell, original) = (Shell::new(), photo("at home"));
+    let shell = Shell::new();
+    let original = photo("at home");
     fs::write(shell.folder().join("empty"), "").unwrap();
     fs::write(shell.folder().join("cut.jpg"), &original[..40]).unwrap();
     fs::File::create(shell.folder().join("huge"))

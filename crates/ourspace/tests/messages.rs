@@ -136,7 +136,8 @@ fn all_devices_and_a_restored_backup_show_the_same_conversation() {
     agree(&[&ada, &laptop], &["one", "two", "three", "four"]);
 
     bea.shell.run(&["backup", "backup"]).ok();
-    let (restored, backup) = (Shell::empty(), bea.shell.folder().join("backup"));
+    let restored = Shell::empty();
+    let backup = bea.shell.folder().join("backup");
     restored.run(&["restore", backup.to_str().unwrap()]).ok();
     let list = ["message", "list", &ada.account];
     assert_eq!(restored.json(&list).as_array().unwrap().len(), 4);
@@ -159,10 +160,8 @@ fn a_missing_library_and_bad_input_are_explained() {
     schema::holds("message-status", &status);
     assert_eq!(status["state"], "missing");
 
-    let (other, id) = (
-        "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266",
-        "AB".repeat(36),
-    );
+    let other = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266";
+    let id = "AB".repeat(36);
     for (who, text, error) in [
         (other, " \n", "empty"),
         (other, &"x".repeat(8_001), "too long"),
@@ -198,14 +197,13 @@ fn a_missing_library_and_bad_input_are_explained() {
 
 #[test]
 fn a_token_needs_the_messages_scope() {
-    let (node, other) = (
-        without_tox(Shell::new()),
-        "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266",
-    );
+    let node = without_tox(Shell::new());
+    let other = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266";
     send(&node, other, "Lemon pie");
     let guest = Guest::enter(&node.app);
     let token = |scope| Program::new(&guest, &[("name", scope), ("writes", "1"), (scope, "1")]);
-    let (without, with) = (token("friends"), token("messages"));
+    let without = token("friends");
+    let with = token("messages");
     let id = conversation(&node, other, "id").remove(0);
     for (method, path, expected) in [
         ("GET", "/contacts", "Lemon pie"),
@@ -239,10 +237,8 @@ fn a_token_needs_the_messages_scope() {
 fn the_call_socket_refuses_other_origins_and_malformed_messages() {
     let node = without_tox(Shell::new());
     let guest = Guest::enter(&node.app);
-    let (line, own) = (
-        "GET /api/v1/call/socket",
-        format!("Origin: http://{}", guest.host),
-    );
+    let line = "GET /api/v1/call/socket";
+    let own = format!("Origin: http://{}", guest.host);
     // A request that is let in gets as far as the check of its WebSocket headers.
     for (origin, status) in [
         ("Origin: http://example.org", 403),

@@ -27,10 +27,8 @@ fn send(api: &Program<'_>, line: &str, body: &Value) {
 
 #[test]
 fn mutes_apply_to_timelines_searches_threads_and_notifications() {
-    let (user, friend) = (
-        Node::in_process(Shell::new()),
-        Node::in_process(Shell::new()),
-    );
+    let user = Node::in_process(Shell::new());
+    let friend = Node::in_process(Shell::new());
     let id = user.post(&["film night"]);
     user.follow(&friend.account, &friend);
     friend.follow(&user.account, &user);
@@ -89,11 +87,9 @@ fn mutes_apply_to_timelines_searches_threads_and_notifications() {
 
 #[test]
 fn a_subscribed_block_list_applies_to_the_cli() {
-    let (user, curator, spammer) = (
-        Node::in_process(Shell::new()),
-        Node::in_process(Shell::new()),
-        Node::in_process(Shell::new()),
-    );
+    let user = Node::in_process(Shell::new());
+    let curator = Node::in_process(Shell::new());
+    let spammer = Node::in_process(Shell::new());
     let uri = format!("ourspace:{}/{}", user.account, user.post(&["Hello"]));
     user.follow(&curator.account, &curator);
     spammer.follow(&user.account, &user);
@@ -132,10 +128,8 @@ fn the_cli_follows_a_bare_domain() {
 
 #[test]
 fn the_cli_names_each_kind_of_notification() {
-    let (user, friend) = (
-        Node::in_process(Shell::new()),
-        Node::in_process(Shell::new()),
-    );
+    let user = Node::in_process(Shell::new());
+    let friend = Node::in_process(Shell::new());
     let uri = format!("ourspace:{}/{}", user.account, user.post(&["Hello"]));
     friend.follow(&user.account, &user);
     until("the post", || !friend.texts(&user.account).is_empty());

@@ -89,7 +89,8 @@ fn a_wallet_that_refuses_typed_data_signs_text() {
 }
 
 fn sign_in_the_browser(text_only: bool) {
-    let (shell, further) = (Shell::empty(), Shell::empty());
+    let shell = Shell::empty();
+    let further = Shell::empty();
     let (_app, app) = beginning(&shell);
     let (_further, joining) = beginning(&further);
     let modules = peers().join("node/node_modules");
@@ -224,7 +225,8 @@ fn untrusted_content_renders_as_inert_text() {
 
 #[test]
 fn open_pages_stay_in_sync() {
-    let (author, reader) = (Node::new(), Node::new());
+    let author = Node::new();
+    let reader = Node::new();
     author
         .shell
         .run(&["profile", "--name", "Ada Lindqvist"])

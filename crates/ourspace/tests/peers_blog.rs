@@ -23,7 +23,8 @@ pub(crate) fn run(script: &str, mut job: Value) {
 
 #[test]
 fn a_browser_makes_a_friend_in_three_clicks_and_is_notified() {
-    let (shell, bob) = (Shell::empty(), owner::node());
+    let shell = Shell::empty();
+    let bob = owner::node();
     bob.shell
         .run(&["profile", "--name", "Bob Featherstonehaugh"])
         .ok();

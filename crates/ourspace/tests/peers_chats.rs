@@ -36,12 +36,11 @@ fn start(nodes: &mut [Node]) {
 
 #[test]
 fn eight_nodes_agree_after_partitions_pauses_and_kills() {
-    let (mut nodes, mut random) = ([(); 8].map(|()| owner::node()), Random::new(19));
-    let (id, guest, mut sent) = (
-        &create(&nodes.each_ref()),
-        format!("0x{}", "1".repeat(40)),
-        BTreeSet::new(),
-    );
+    let mut nodes = [(); 8].map(|()| owner::node());
+    let mut random = Random::new(19);
+    let id = &create(&nodes.each_ref());
+    let guest = format!("0x{}", "1".repeat(40));
+    let mut sent = BTreeSet::new();
     let mut write = |node: &Node| {
         let text = format!("message {}", sent.len());
         send(node, id, &text);
@@ -130,7 +129,8 @@ fn a_member_away_for_60_days_catches_up_without_the_author_and_a_removed_one_doe
 fn members_exchange_messages_and_a_large_file_over_tox() {
     let network = Network::start();
     let [ada, bea] = ["Ada", "Bea"].map(|name| network.node(name));
-    let (id, bytes) = (&create(&[&ada, &bea]), noise(17 << 20));
+    let id = &create(&[&ada, &bea]);
+    let bytes = noise(17 << 20);
     send_file(&ada, id, "large.bin", &bytes);
     show(&[&bea], id, &["large.bin"]);
     bea.shell
@@ -158,7 +158,8 @@ fn a_browser_creates_a_group_and_records_a_voice_note() {
 
 #[test]
 fn videos_lose_their_location() {
-    let (shell, to) = (Shell::new(), format!("0x{}", "1".repeat(40)));
+    let shell = Shell::new();
+    let to = format!("0x{}", "1".repeat(40));
     let has_location = |bytes: &[u8]| memchr::memmem::find(bytes, b"+48.8577").is_some();
     for name in ["a.mp4", "a.mov", "a.webm", "a.m4a"] {
         let options = "-v error -f lavfi -i testsrc=d=0.2:s=64x48 -f lavfi -i sine=d=0.2 -pix_fmt yuv420p -movflags use_metadata_tags -metadata location=+48.8577+002.2950/";

@@ -18,7 +18,8 @@ fn scenario(module: &str, function: &str) {
     shell
         .run_options
         .extend(["--no-tox", "--mastodon-port=0"].map(str::to_owned));
-    let (ada, bob) = (Node::of(shell), crate::owner::node());
+    let ada = Node::of(shell);
+    let bob = crate::owner::node();
     ada.follow(&bob.account, &bob);
     befriend(&ada, &bob);
     let node = |node: &Node| json!({ "home": node.shell.home(), "account": node.account, "app": node.app });

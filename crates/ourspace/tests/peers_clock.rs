@@ -19,7 +19,9 @@ use crate::{
 
 #[test]
 fn a_clock_that_was_ahead_locks_nothing_and_reorders_nothing() {
-    let (mut ada, bea, cy) = (owner::node(), owner::node(), owner::node());
+    let mut ada = owner::node();
+    let bea = owner::node();
+    let cy = owner::node();
     befriend(&ada, &bea);
     cy.follow(&ada.account, &ada);
     befriend(&ada, &cy);
@@ -87,7 +89,8 @@ fn step_clock(shell: &Shell, offset: &str) {
 
 #[test]
 fn a_node_whose_clock_is_ahead_acknowledges_with_its_peers_time() {
-    let (mut ada, bea) = (without_tox(with_adjustable_clock("+0d")), owner::node());
+    let mut ada = without_tox(with_adjustable_clock("+0d"));
+    let bea = owner::node();
     befriend(&ada, &bea);
     step_clock(&ada.shell, "+1d");
     send(&bea, &ada.account, "Hello");
@@ -104,10 +107,8 @@ fn a_running_node_keeps_redialing_after_its_clock_is_set_back() {
     // A peer that hangs up on every connection.
     let peer = TcpListener::bind("127.0.0.1:0").unwrap();
     peer.set_nonblocking(true).unwrap();
-    let (port, other) = (
-        peer.local_addr().unwrap().port(),
-        owner::node().listen.clone(),
-    );
+    let port = peer.local_addr().unwrap().port();
+    let other = owner::node().listen.clone();
     let address = format!(
         "/ip4/127.0.0.1/tcp/{port}/p2p/{}",
         other.rsplit('/').next().unwrap()
@@ -134,7 +135,8 @@ fn an_account_that_was_created_in_the_future_is_repaired_in_the_app() {
     shell.run(&["init", "--yes"]).ok();
     shell.run(&["post", "First"]).ok();
     set_clock(&mut shell, "+0");
-    let (ada, bea) = (without_tox(shell), owner::node());
+    let ada = without_tox(shell);
+    let bea = owner::node();
     ada.shell.run(&["post", "Locked"]).refused(1);
     let app = Guest::enter(&ada.app);
     let repair = |password| {
@@ -152,7 +154,8 @@ fn an_account_that_was_created_in_the_future_is_repaired_in_the_app() {
 
 #[test]
 fn a_revocation_that_was_dated_in_the_future_takes_effect_after_the_repair() {
-    let (mut ada, bea) = (owner::node(), owner::node());
+    let mut ada = owner::node();
+    let bea = owner::node();
     befriend(&ada, &bea);
     let stolen = second_device(&ada);
     stolen.dial(&bea);
@@ -183,7 +186,8 @@ fn a_revocation_that_was_dated_in_the_future_takes_effect_after_the_repair() {
 /// On Linux, a suspend looks like this to a process: the clock jumps, and its timers do not.
 #[test]
 fn a_node_that_wakes_from_sleep_replaces_its_connections() {
-    let (bea, proxy) = (owner::node(), TcpListener::bind("127.0.0.1:0").unwrap());
+    let bea = owner::node();
+    let proxy = TcpListener::bind("127.0.0.1:0").unwrap();
     let listen = bea.shell.json(&["status"])["listen"].to_string();
     let port = listen
         .split("/tcp/")
@@ -192,22 +196,19 @@ fn a_node_that_wakes_from_sleep_replaces_its_connections() {
         .split('/')
         .next()
         .unwrap();
-    let (id, mut shell) = (
-        bea.listen.rsplit('/').next().unwrap(),
-        with_adjustable_clock("-60"),
-    );
+    let id = bea.listen.rsplit('/').next().unwrap();
+    let mut shell = with_adjustable_clock("-60");
     let address = format!(
         "/ip4/127.0.0.1/tcp/{}/p2p/{id}",
         proxy.local_addr().unwrap().port()
     );
     shell.run_options.push(format!("--peer={address}"));
     let ada = without_tox(shell);
-    let (near, far) = (
-        proxy.accept().unwrap().0,
-        TcpStream::connect(format!("127.0.0.1:{port}")).unwrap(),
-    );
+    let near = proxy.accept().unwrap().0;
+    let far = TcpStream::connect(format!("127.0.0.1:{port}")).unwrap();
     let [from_ada, _] = [(&near, &far), (&far, &near)].map(|(from, to)| {
-        let (mut from, mut to) = (from.try_clone().unwrap(), to.try_clone().unwrap());
+        let mut from = from.try_clone().unwrap();
+        let mut to = to.try_clone().unwrap();
         thread::spawn(move || io::copy(&mut from, &mut to))
     });
     ada.shell.run(&["follow", &bea.account]).ok();

@@ -161,7 +161,8 @@ fn the_search_resumes_after_a_crash_and_notifies_of_a_contact_who_joins_later() 
 
 #[test]
 fn the_api_shows_every_claim_of_one_identifier_as_a_conflict() {
-    let (ada, mut accounts) = (without_tox(Shell::new()), Vec::new());
+    let ada = without_tox(Shell::new());
+    let mut accounts = Vec::new();
     let claimants = [joined(&ada), joined(&ada)];
     for node in &claimants {
         me(node, &[CY, "--anyone"]);
@@ -169,7 +170,8 @@ fn the_api_shows_every_claim_of_one_identifier_as_a_conflict() {
     }
     let guest = Guest::enter(&ada.app);
     let token = |scope| Program::new(&guest, &[("name", scope), ("writes", "1"), (scope, "1")]);
-    let (other, program) = (token("messages"), token("address_book"));
+    let other = token("messages");
+    let program = token("address_book");
     let call = |line: &str, body: Value| {
         let (method, path) = line.split_once(' ').unwrap();
         let line = format!("{method} /api/v1/discovery{path}");

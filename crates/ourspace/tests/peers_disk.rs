@@ -53,7 +53,8 @@ fn full_disk_is_reported_without_changing_state() {
          $OURSPACE status --json > status.after; find disk/home -type f | sort > files.after; \
          rm disk/rest; $OURSPACE post after; $OURSPACE timeline --json",
     );
-    let (out, err) = (text(&output.stdout), text(&output.stderr));
+    let out = text(&output.stdout);
+    let err = text(&output.stderr);
     assert_eq!(out.matches("code 1").count(), 3, "{out}{err}");
     assert_eq!(
         err.matches("full; free up disk space").count(),
@@ -98,7 +99,8 @@ fn full_disk_during_import_is_reported() {
          find disk -type f ! -name 'store.db-*' | sort > files.after; \
          $OURSPACE import - < /dev/zero; echo code $?",
     );
-    let (out, err) = (text(&output.stdout), text(&output.stderr));
+    let out = text(&output.stdout);
+    let err = text(&output.stderr);
     assert_eq!(out.matches("code 1").count(), 2, "{out}{err}");
     assert!(
         err.contains("disk/home is full, and piped input") && err.contains("free up disk space"),
@@ -142,7 +144,8 @@ fn read_only_data_directory_allows_reads_and_rejects_writes() {
          while kill -0 $pid && ! grep -q url served; do sleep 0.05; done; \
          kill -INT $pid; wait $pid; echo served $?",
     );
-    let (out, err) = (text(&output.stdout), text(&output.stderr));
+    let out = text(&output.stdout);
+    let err = text(&output.stderr);
     assert_eq!(out.matches("code 1").count(), 3, "{out}{err}");
     assert_eq!(err.matches("read-only").count(), 3, "{out}{err}");
     assert!(
@@ -166,14 +169,16 @@ const NODE: &str = "export OURSPACE_LOCAL=1; trap 'kill $pid 2>/dev/null || true
     app() { curl -sLb /dev/null \"$(sed 's/.*\"app\": *\"\\([^\"]*\\)\".*/\\1/' served)\"; }; ";
 
 fn assert_succeeds(output: &Output) -> String {
-    let (out, err) = (text(&output.stdout), text(&output.stderr));
+    let out = text(&output.stdout);
+    let err = text(&output.stderr);
     assert!(output.status.success(), "{out}{err}");
     out
 }
 
 #[test]
 fn a_file_that_does_not_fit_is_not_started_and_comes_once_there_is_room() {
-    let (author, reader) = (Node::new(), Shell::new());
+    let author = Node::new();
+    let reader = Shell::new();
     let file = recording(&author.shell, 20_000_000);
     author.post(&["A long recording", "--media", file.to_str().unwrap()]);
     reader
@@ -192,7 +197,8 @@ fn a_file_that_does_not_fit_is_not_started_and_comes_once_there_is_room() {
 
 #[test]
 fn backup_run_and_unfollow_work_on_a_full_disk() {
-    let (author, reader) = (Node::new(), Shell::new());
+    let author = Node::new();
+    let reader = Shell::new();
     let file = recording(&author.shell, 8_000_000);
     author.post(&["A recording", "--media", file.to_str().unwrap()]);
     reader.run(&["post", "mine"]).ok();

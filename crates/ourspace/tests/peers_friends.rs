@@ -19,7 +19,8 @@ fn a_follower_carries_requests_and_posts_and_learns_nothing() {
 
 /// Runs a command, and kills it at its `write`th write to the database. True if it ended first.
 fn killed_at(node: &Node, write: u32, arguments: &[&str]) -> bool {
-    let (command, mut strace) = (node.shell.command(arguments), Command::new("strace"));
+    let command = node.shell.command(arguments);
+    let mut strace = Command::new("strace");
     let inject = format!("inject=pwrite64:signal=KILL:when={write}");
     strace
         .args([
@@ -43,7 +44,9 @@ fn killed_at(node: &Node, write: u32, arguments: &[&str]) -> bool {
 
 #[test]
 fn kill_9_during_a_key_change_loses_no_post_and_leaks_none() {
-    let (mut ada, bea, cy) = (Node::new(), Node::new(), Node::new());
+    let mut ada = Node::new();
+    let bea = Node::new();
+    let cy = Node::new();
     befriend(&ada, &bea);
     befriend(&ada, &cy);
     ada.stop();
@@ -55,7 +58,8 @@ fn kill_9_during_a_key_change_loses_no_post_and_leaks_none() {
         schema::holds("audience", &all);
         all[1]["members"].as_array().unwrap().len() == 2
     };
-    let (mut for_cy, mut kills) = (Vec::new(), 0);
+    let mut for_cy = Vec::new();
+    let mut kills = 0;
     for write in (1..).step_by(13) {
         let was_member = is_member();
         let change = [
@@ -117,10 +121,8 @@ fn a_token_needs_the_friends_scope() {
         &[("name", "full"), ("writes", "1"), ("friends", "1")],
     );
     let json = "Content-Type: application/json\r\n";
-    let (item, target) = (
-        format!("/items/{}/{id}", ada.account),
-        format!("ourspace:{}/{id}", ada.account),
-    );
+    let item = format!("/items/{}/{id}", ada.account);
+    let target = format!("ourspace:{}/{id}", ada.account);
     let call = |program: &Program<'_>, method, path: &str, body: &str| {
         program.call(&format!("{method} /api/v1{path}"), json, body)
     };
@@ -173,10 +175,8 @@ fn friends_groups_and_encrypted_media_work_in_a_browser() {
         node.shell.run(&["profile", "--name", name]).ok();
     }
     let [ada, bea] = &nodes;
-    let (picture, sound) = (
-        ada.shell.folder().join("a.png"),
-        ada.shell.folder().join("a.wav"),
-    );
+    let picture = ada.shell.folder().join("a.png");
+    let sound = ada.shell.folder().join("a.wav");
     let pixels = image::RgbImage::from_fn(640, 320, |x, y| image::Rgb([x as u8, y as u8, 160]));
     pixels.save(&picture).unwrap();
     fs::write(&sound, served::sound()).unwrap();
@@ -196,7 +196,9 @@ fn friends_groups_and_encrypted_media_work_in_a_browser() {
 
 #[test]
 fn a_mutual_friend_carries_requests_posts_and_a_restore_without_a_public_follow() {
-    let (ada, mut bea, mut cy) = (Node::new(), Node::new(), Node::new());
+    let ada = Node::new();
+    let mut bea = Node::new();
+    let mut cy = Node::new();
     befriend(&ada, &bea);
     befriend(&ada, &cy);
     bea.shell.run(&["backup", "backup"]).ok();
@@ -215,7 +217,8 @@ fn a_mutual_friend_carries_requests_posts_and_a_restore_without_a_public_follow(
     ada.wait_for_feed(&bea);
     bea.stop();
 
-    let (shell, backup) = (Shell::empty(), bea.shell.folder().join("backup"));
+    let shell = Shell::empty();
+    let backup = bea.shell.folder().join("backup");
     shell.run(&["restore", backup.to_str().unwrap()]).ok();
     let restored = Node::of(shell);
     restored.dial(&ada);

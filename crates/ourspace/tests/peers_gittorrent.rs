@@ -17,7 +17,8 @@ use crate::{
 };
 
 fn author_and_follower() -> (Node, Node) {
-    let (ada, bea) = (seeder(Shell::new()), seeder(Shell::new()));
+    let ada = seeder(Shell::new());
+    let bea = seeder(Shell::new());
     until("the first commit", || {
         !history(&ada, &ada.account).is_null()
     });
@@ -141,10 +142,8 @@ fn a_deleted_post_leaves_every_pack_within_a_day() {
     ada.post(&["--audience", "friends", "Only for friends"]);
     let all = clone(&ada.shell, &ada.account, "old");
     assert!(all.contains("First regret") && !all.contains("Only for friends"));
-    let (old_magnet, old_packs) = (
-        magnet(&ada, &[]),
-        history(&ada, &ada.account)["packs"].clone(),
-    );
+    let old_magnet = magnet(&ada, &[]);
+    let old_packs = history(&ada, &ada.account)["packs"].clone();
 
     ada.shell.run(&["delete", &posts[0], "--yes"]).ok();
     catches_up(&bea, &ada);
@@ -192,7 +191,8 @@ fn a_deleted_post_leaves_every_pack_within_a_day() {
 #[test]
 fn quotas_blocks_and_quiet_follows_limit_what_is_seeded() {
     let (ada, bea) = author_and_follower();
-    let (account, file) = (ada.account.as_str(), recording(&ada.shell, 40_000));
+    let account = ada.account.as_str();
+    let file = recording(&ada.shell, 40_000);
     let post = ada.post(&["A recording", "--media", file.to_str().unwrap()]);
     let post = format!("ourspace:{account}/{post}");
     until("the media", || has_media(&bea, account));
@@ -264,7 +264,8 @@ fn libtorrent_downloads_a_feed_and_files_around_multiples_of_the_piece_length() 
     };
     catches_up(&bea, &ada);
     until("the media", || has_media(&bea, &ada.account));
-    let (own, mut mirrored) = (links(&ada), links(&bea));
+    let own = links(&ada);
+    let mut mirrored = links(&bea);
 
     // Magnet links outlive the author's node, and a crash of the seeder.
     ada.stop();

@@ -19,7 +19,8 @@ use crate::{
 
 /// An empty repository, after a check that the unchanged forgery is accepted.
 fn repository() -> Shell {
-    let (shell, mut valid) = (Shell::empty(), Forge::new());
+    let shell = Shell::empty();
+    let mut valid = Forge::new();
     valid.commit();
     let seeder = valid.serve();
     git(&shell, &format!("clone {} control", seeder.url())).ok();
@@ -49,7 +50,8 @@ fn refused(shell: &Shell, seeder: &FakeSeeder, reason: &str) {
 
 #[test]
 fn hostile_trees_are_refused_also_in_an_older_commit() {
-    let (shell, long) = (repository(), "x".repeat(5_000));
+    let shell = repository();
+    let long = "x".repeat(5_000);
     let file = |name, bytes| ("100644", name, bytes);
     for (mode, name, content) in [
         ("40000", ".git", "config"),
@@ -157,7 +159,8 @@ fn bombs_and_malformed_packs_are_refused() {
 
 #[test]
 fn a_history_must_be_signed_and_match_its_record() {
-    let (shell, mut forge) = (repository(), Forge::new());
+    let shell = repository();
+    let mut forge = Forge::new();
     forge.commit();
     let mut manifest = forge.manifest();
     let stranger = forge.serve_as(&manifest, &TestKey::named("stranger"));
@@ -197,7 +200,8 @@ fn a_history_must_be_signed_and_match_its_record() {
 
 #[test]
 fn a_clone_without_a_seeder_or_with_a_bad_url_says_why() {
-    let (shell, account) = (Shell::new(), author().address());
+    let shell = Shell::new();
+    let account = author().address();
     for (url, reason) in [
         (account.to_string(), "no seeder of"),
         (format!("{account}?peer=127.0.0.1:9"), "no seeder of"),

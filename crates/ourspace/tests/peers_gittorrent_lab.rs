@@ -150,7 +150,8 @@ fn a_node_follows_and_seeds_over_bittorrent_alone_and_stock_programs_need_only_t
         shell
     });
     import(&ada, 150);
-    let (mut ada, bea) = (seeder(ada), seeder(bea));
+    let mut ada = seeder(ada);
+    let bea = seeder(bea);
     let first = ada.post(&[
         "A recording",
         "--media",
@@ -243,7 +244,8 @@ fn each_of_the_four_transports_alone_carries_a_feed_and_a_new_photo() {
     };
     let mut ada = shell();
     ada.run_options.push("--tor".to_owned());
-    let (ada, public) = (seeder(ada), "The first post");
+    let ada = seeder(ada);
+    let public = "The first post";
     ada.post(&[public]);
     let ip = host(&ada.shell).address();
     let share = || Guest::enter(&ada.app).send("/network/public", &[("on", "1")]);

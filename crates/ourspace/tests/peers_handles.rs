@@ -67,15 +67,14 @@ fn serve(root: &Path, ip: &str) -> Lines {
 fn a_handle_is_followed_through_its_rss_feed() {
     // Port 443 of a loopback address that no other test run uses.
     let [.., high, low] = std::process::id().to_be_bytes();
-    let (ip, mut shell) = (format!("127.78.{high}.{low}"), Shell::new());
+    let ip = format!("127.78.{high}.{low}");
+    let mut shell = Shell::new();
     let mut records = HOSTS
         .map(|host| format!("host-record={host},{ip}"))
         .to_vec();
     records.push("txt-record=_atproto.nina.example,did=did:plc:nina".to_owned());
-    let (dns, _server) = (
-        Dnsmasq::start(&records).unwrap(),
-        serve(shell.folder(), &ip),
-    );
+    let dns = Dnsmasq::start(&records).unwrap();
+    let _server = serve(shell.folder(), &ip);
     shell.env.push(("OURSPACE_DNS", dns.address.to_string()));
     shell.env.push((
         "SSL_CERT_FILE",

@@ -12,7 +12,8 @@ use crate::{
 
 #[test]
 fn a_browser_pairs_with_a_mirror_and_can_install_the_app() {
-    let (mirror, user) = (mirror(), node());
+    let mirror = mirror();
+    let user = node();
     let job = json!({
         "modules": peers().join("node/node_modules"),
         "mirror": mirror.app,
@@ -26,7 +27,8 @@ fn a_browser_pairs_with_a_mirror_and_can_install_the_app() {
 
 #[test]
 fn a_mirror_relays_for_a_user_behind_a_symmetric_nat() {
-    let (mut net, mut shell) = (Internet::start(0, &[]).unwrap(), Shell::empty());
+    let mut net = Internet::start(0, &[]).unwrap();
+    let mut shell = Shell::empty();
     let alone = ["--no-ipfs", "--no-rendezvous"];
     shell.host = Some(net.host(Nat::Open).unwrap().into());
     shell.run_options = alone.map(str::to_owned).into();

@@ -182,7 +182,8 @@ async fn an_exported_feed_is_mirrored_from_a_plain_web_server() {
     let follower = Follower::new(home, account, &server.address);
     let mut session = follower.catch_up().await.unwrap();
     assert_eq!(follower.posts().len(), 31);
-    let (home, quotas) = (&follower.home, mirror::Quotas::default());
+    let home = &follower.home;
+    let quotas = mirror::Quotas::default();
     let media = mirror::media(home, account, quotas, session.as_mut(), &mut |_| {}).await;
     let media = media.unwrap();
     assert!(

@@ -144,7 +144,8 @@ struct Net {
 impl Net {
     fn start() -> Self {
         let mut lab = Lab::new(WEATHER).unwrap();
-        let (one, other) = (lab.host(Nat::Open).unwrap(), lab.host(Nat::Open).unwrap());
+        let one = lab.host(Nat::Open).unwrap();
+        let other = lab.host(Nat::Open).unwrap();
         let pinged = other.ping(&one, 20).unwrap();
         let late = pinged.least;
         assert!((100.0..120.0).contains(&late), "not 50 ms: {pinged:?}");
@@ -204,7 +205,8 @@ fn announcements_cross_all_nat_types_and_survive_a_partition() {
 
 /// Followers start with only the account address and a bootstrap node that follows no one.
 fn first_contact(net: &Net) {
-    let (author, second) = (&net.author, &net.second);
+    let author = &net.author;
+    let second = &net.second;
     author.post("from a symmetric one");
     second.post("from a restricted one");
     // Both NATs pick a new port per destination, so hole punching fails.
@@ -274,7 +276,8 @@ fn news(net: &Net) {
 
 /// Partitions the author and half the followers from the second device and the rest.
 fn cut(net: &Net) {
-    let (here, there) = ([&net.symmetric, &net.restricted], [&net.cone, &net.open]);
+    let here = [&net.symmetric, &net.restricted];
+    let there = [&net.cone, &net.open];
     net.lab
         .cut(&[&net.author.host, &net.cone.host, &net.open.host]);
     net.author.post("from one side");
@@ -331,7 +334,8 @@ fn announcements_arrive_after_either_peer_changes_address() {
 #[test]
 fn dead_peer_is_detected_on_a_tcp_only_network() {
     let mut lab = Lab::new(WEATHER).unwrap();
-    let (home, strict) = (lab.host(Nat::Open).unwrap(), lab.host(Nat::Open).unwrap());
+    let home = lab.host(Nat::Open).unwrap();
+    let strict = lab.host(Nat::Open).unwrap();
     let rules = "add table ip strict; \
         add chain ip strict in { type filter hook input priority 0; }; \
         add rule ip strict in meta l4proto udp drop";

@@ -51,7 +51,8 @@ fn timeline(node: &Node) -> String {
 /// Ada, whose verified name is `ada.example`, and Bea. `fan.example` only points to Ada.
 fn ada_with_a_name() -> (Dnsmasq, Node, Node) {
     let mut dns = Dnsmasq::start(&[]).unwrap();
-    let (ada, bea) = (Node::of(shell(&dns)), Node::of(shell(&dns)));
+    let ada = Node::of(shell(&dns));
+    let bea = Node::of(shell(&dns));
     let advice = ada.shell.run(&["name", "claim", "Ada.Example"]);
     assert!(advice.ok().contains(&format!(
         "_ourspace.ada.example  TXT  \"v=1; a=eip155:1:{}\"",
@@ -184,10 +185,8 @@ fn names_are_paid_and_shown_and_dns_may_be_down() {
 
 /// Makes a stored name's daily check due.
 fn make_due(shell: &Shell, name: &str) {
-    let (store, key) = (
-        ourspace_store::Store::open(&shell.home()).unwrap(),
-        format!("name/{name}"),
-    );
+    let store = ourspace_store::Store::open(&shell.home()).unwrap();
+    let key = format!("name/{name}");
     let mut entry: Value = store.read().unwrap().setting(&key).unwrap().unwrap();
     let next = Duration::from_millis(entry["next_check"].as_u64().unwrap());
     let wait = next - SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
@@ -201,7 +200,8 @@ fn make_due(shell: &Shell, name: &str) {
 #[test]
 fn look_alikes_and_names_that_move_raise_warnings() {
     let mut dns = Dnsmasq::start(&[]).unwrap();
-    let (ada, mut bea) = (Node::of(shell(&dns)), Node::of(shell(&dns)));
+    let ada = Node::of(shell(&dns));
+    let mut bea = Node::of(shell(&dns));
     dns.replace(&[
         txt("william.example", &ada.account),
         txt("wi11iam.example", STRANGER),
@@ -263,7 +263,9 @@ fn look_alikes_and_names_that_move_raise_warnings() {
 fn websites(dns: &mut Dnsmasq, ada: &Shell) -> Lines {
     // Port 443 of a loopback address that no other test run uses.
     let [.., high, low] = std::process::id().to_be_bytes();
-    let (ip, own, root) = (format!("127.77.{high}.{low}"), account(ada), ada.folder());
+    let ip = format!("127.77.{high}.{low}");
+    let own = account(ada);
+    let root = ada.folder();
     ada.run(&["profile", "--claim-name", "site.example"]).ok();
     ada.run(&["post", "From my site"]).ok();
     ada.run(&["export", "site.example"]).ok();
@@ -310,8 +312,11 @@ fn websites(dns: &mut Dnsmasq, ada: &Shell) -> Lines {
 #[test]
 fn a_website_names_an_account_and_sources_must_agree() {
     let mut dns = Dnsmasq::start(&[]).unwrap();
-    let (ada, mut bea) = (shell(&dns), shell(&dns));
-    let (_server, own, root) = (websites(&mut dns, &ada), account(&ada), ada.folder());
+    let ada = shell(&dns);
+    let mut bea = shell(&dns);
+    let _server = websites(&mut dns, &ada);
+    let own = account(&ada);
+    let root = ada.folder();
     assert!(
         check(&bea, "site.example")["account"].is_null(),
         "the certificate is not trusted yet"
@@ -363,7 +368,8 @@ fn a_website_names_an_account_and_sources_must_agree() {
 
 #[test]
 fn ens_names_resolve_on_chain_and_through_gateways() {
-    let (mut chain, ada) = (Chain::start(&[]), Shell::new());
+    let mut chain = Chain::start(&[]);
+    let ada = Shell::new();
     let own = chain.join(&ada);
     let registry = chain.call("register", json!(["ada-l.eth", own]));
     chain.call("register", json!(["🚀.eth", STRANGER]));
@@ -383,7 +389,8 @@ fn ens_names_resolve_on_chain_and_through_gateways() {
 
     let http = ourspace_http::client::Client::new(Arc::new(Loopback), &[]).unwrap();
     let client = ourspace_chain::Client::new(Arc::new(http));
-    let (url, runtime) = (chain.0.url.clone(), tokio::runtime::Runtime::new().unwrap());
+    let url = chain.0.url.clone();
+    let runtime = tokio::runtime::Runtime::new().unwrap();
     let endpoint = Endpoint {
         url,
         chain_id: 31337,

@@ -43,7 +43,8 @@ fn send_long(from: &Node, to: &str, count: usize) {
 #[test]
 fn a_full_carrier_is_not_rewritten_and_a_displaced_message_waits_again() {
     let ada = owner::node();
-    let (bea, cy) = (offline_friend(&ada), offline_friend(&ada));
+    let bea = offline_friend(&ada);
+    let cy = offline_friend(&ada);
     send_long(&ada, &bea, 63);
     let before = outbox(&ada);
     send_long(&ada, &bea, 1);
@@ -66,7 +67,8 @@ fn a_revoked_devices_tox_id_is_replaced_and_its_outbox_is_emptied_later() {
     let mut stolen = Node::of(shell);
     let tox_id = |node: &Node| node.shell.json(&["profile"])["tox"].clone();
     wait("the Tox ID", || tox_id(&stolen).is_string());
-    let (old_id, device) = (tox_id(&stolen), owner::device(&stolen.shell));
+    let old_id = tox_id(&stolen);
+    let device = owner::device(&stolen.shell);
     send_long(&stolen, &offline_friend(&stolen), 1);
     let mut kept = beside(phrases.restore().1, &stolen);
     catches_up(&kept, &stolen, "Synced");

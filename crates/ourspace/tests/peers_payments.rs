@@ -13,8 +13,11 @@ use crate::{
 
 #[test]
 fn ether_and_tokens_arrive_on_whatever_chain_the_endpoint_reports() {
-    let (mut chain, shell) = (Chain::start(&[]), Shell::new());
-    let (own, url, token) = (account(&shell), chain.0.url.clone(), chain.0.token.clone());
+    let mut chain = Chain::start(&[]);
+    let shell = Shell::new();
+    let own = account(&shell);
+    let url = chain.0.url.clone();
+    let token = chain.0.token.clone();
     chain.call("fund", json!([own, "10", "100"]));
     let first = pay(&shell, &[STRANGER, "0,5", "--rpc", &url]);
     assert_eq!(first["chain_id"], 31337);
@@ -65,7 +68,8 @@ fn ether_and_tokens_arrive_on_whatever_chain_the_endpoint_reports() {
 
 #[test]
 fn a_chain_without_eip_1559_gets_legacy_transactions() {
-    let (mut chain, shell) = (Chain::start(&["--chain-id", "8453"]), Shell::new());
+    let mut chain = Chain::start(&["--chain-id", "8453"]);
+    let shell = Shell::new();
     chain.call("fund", json!([account(&shell), "1"]));
     chain.call("configure", json!([{ "legacy": true }]));
     let paid = pay(
@@ -83,9 +87,11 @@ fn a_chain_without_eip_1559_gets_legacy_transactions() {
 
 #[test]
 fn bad_input_gets_a_clear_error_and_moves_no_money() {
-    let (mut chain, shell) = (Chain::start(&[]), Shell::new());
+    let mut chain = Chain::start(&[]);
+    let shell = Shell::new();
     let own = chain.join(&shell);
-    let (url, token) = (chain.0.url.clone(), chain.0.token.clone());
+    let url = chain.0.url.clone();
+    let token = chain.0.token.clone();
     let feed = shell.json(&["follow", "https://example.org/feed.xml"])["account"].clone();
     let request = format!("ethereum:{token}@31337/transfer?address={STRANGER}&uint256=1");
     for (arguments, error) in [
@@ -145,7 +151,8 @@ fn bad_input_gets_a_clear_error_and_moves_no_money() {
 
 #[test]
 fn nothing_is_sent_without_consent_or_to_another_chain() {
-    let (mut chain, shell) = (Chain::start(&[]), Shell::new());
+    let mut chain = Chain::start(&[]);
+    let shell = Shell::new();
     let own = chain.join(&shell);
     let unasked = shell.run(&["pay", STRANGER, "1"]);
     assert!(unasked.refused(2).contains(STRANGER) && unasked.err.contains("Total"));
@@ -173,7 +180,8 @@ fn nothing_is_sent_without_consent_or_to_another_chain() {
 
 #[test]
 fn a_token_prepares_a_payment_but_cannot_sign_it() {
-    let (mut chain, node) = (Chain::start(&[]), Node::new());
+    let mut chain = Chain::start(&[]);
+    let node = Node::new();
     chain.join(&node.shell);
     let guest = Guest::enter(&node.app);
     let program = Program::new(&guest, &[("name", "shop"), ("writes", "1")]);
@@ -190,10 +198,8 @@ fn a_token_prepares_a_payment_but_cannot_sign_it() {
         prepared["request"]["uri"],
         format!("ethereum:{STRANGER}@31337?value=250000000000000000")
     );
-    let (path, form) = (
-        text(&prepared["confirm_path"]),
-        "Content-Type: application/x-www-form-urlencoded\r\n",
-    );
+    let path = text(&prepared["confirm_path"]);
+    let form = "Content-Type: application/x-www-form-urlencoded\r\n";
     let quoted = crate::served::after(&guest.page(path), "name=\"quoted_at\" value=\"").to_owned();
     let fields = format!("password={}&quoted_at={quoted}", PASSWORD.replace(' ', "+"));
     for line in [
@@ -233,7 +239,8 @@ fn a_token_prepares_a_payment_but_cannot_sign_it() {
 
 #[test]
 fn a_program_reports_the_transaction_of_another_wallet() {
-    let (mut chain, node) = (Chain::start(&[]), Node::new());
+    let mut chain = Chain::start(&[]);
+    let node = Node::new();
     chain.join(&node.shell);
     let guest = Guest::enter(&node.app);
     let program = Program::new(&guest, &[("name", "shop"), ("writes", "1")]);
@@ -273,8 +280,10 @@ fn a_program_reports_the_transaction_of_another_wallet() {
 
 #[test]
 fn an_account_that_has_moved_is_paid_only_after_undo() {
-    let (mut chain, (phrases, lost)) = (Chain::start(&[]), Phrases::create());
-    let (mut ada, bea) = (Node::of(lost), Node::new());
+    let mut chain = Chain::start(&[]);
+    let (phrases, lost) = Phrases::create();
+    let mut ada = Node::of(lost);
+    let bea = Node::new();
     ada.post(&["Before the loss"]);
     bea.follow(&ada.account, &ada);
     until("the post", || !bea.texts(&ada.account).is_empty());

@@ -12,7 +12,8 @@ use crate::{
 
 #[test]
 fn every_way_to_pay_works_in_a_browser() {
-    let (mut chain, mut dns) = (Chain::start(&[]), Dnsmasq::start(&[]).unwrap());
+    let mut chain = Chain::start(&[]);
+    let mut dns = Dnsmasq::start(&[]).unwrap();
     let [ada, bea] = [(); 2].map(|()| {
         let mut shell = Shell::new();
         shell.env.push(("OURSPACE_DNS", dns.address.to_string()));
@@ -25,7 +26,8 @@ fn every_way_to_pay_works_in_a_browser() {
     .unwrap();
     ada.run(&["profile", "--name", "Ada"]).ok();
     ada.run(&["post", "Worth a tip"]).ok();
-    let (ada_server, bea) = (Server::start(&ada, &["run"]), Node::of(bea));
+    let ada_server = Server::start(&ada, &["run"]);
+    let bea = Node::of(bea);
     bea.shell
         .run(&["follow", text(&ada.json(&["invite"])["link"])])
         .ok();

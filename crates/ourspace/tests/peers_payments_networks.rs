@@ -117,7 +117,8 @@ fn an_address_that_may_be_nobodys_on_the_paying_network_needs_consent() {
 
 #[test]
 fn unusual_symbols_are_listed_and_a_rate_limited_request_is_repeated() {
-    let (mut chain, shell) = (Chain::start(&[]), Shell::new());
+    let mut chain = Chain::start(&[]);
+    let shell = Shell::new();
     chain.join(&shell);
     chain.call("configure", json!([{ "rateLimited": 1_000 }]));
     let refused = shell.run(&["pay", STRANGER, "1", "--yes"]);
@@ -146,10 +147,8 @@ fn the_hash_of_a_smart_account_or_of_another_network_settles_a_payment() {
     let [mut ethereum, mut base] = two_networks(&node.shell);
     let relay = format!("0x{}", "7".repeat(40));
     ethereum.call("rpc", json!(["anvil_setCode", relay, "0x00"]));
-    let (through_contract, on_base) = (
-        ethereum.call("submit", json!([relay, "0"])),
-        base.call("pay", json!([STRANGER, "2"]))["hash"].clone(),
-    );
+    let through_contract = ethereum.call("submit", json!([relay, "0"]));
+    let on_base = base.call("pay", json!([STRANGER, "2"]))["hash"].clone();
     ethereum.call("rpc", json!(["evm_mine"]));
     for (amount, hash, note) in [
         ("1", through_contract, "could not be checked"),
@@ -182,7 +181,8 @@ fn the_hash_of_a_smart_account_or_of_another_network_settles_a_payment() {
 
 #[test]
 fn a_signed_payment_can_be_canceled_or_sped_up_and_expires_if_it_never_left() {
-    let (mut chain, mut shell) = (Chain::start(&[]), Shell::new());
+    let mut chain = Chain::start(&[]);
+    let mut shell = Shell::new();
     chain.join(&shell);
     chain.call("rpc", json!(["evm_setAutomine", false]));
     let mut replace = |amount, how| -> Value {

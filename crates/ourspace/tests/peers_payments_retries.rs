@@ -18,7 +18,8 @@ fn kill_at(chain: &mut Chain, mut command: Command, step: usize) -> bool {
         "configure",
         json!([{ "hold": step / 2, "forward": step % 2 == 1 }]),
     );
-    let (mut child, mut held) = (command.stdout(Stdio::null()).spawn().unwrap(), false);
+    let mut child = command.stdout(Stdio::null()).spawn().unwrap();
+    let mut held = false;
     until("the step or the end", || {
         held = chain.call("proxy", json!([]))["held"] == true;
         held || child.try_wait().unwrap().is_some()
@@ -30,7 +31,9 @@ fn kill_at(chain: &mut Chain, mut command: Command, step: usize) -> bool {
 
 #[test]
 fn a_payment_that_is_killed_at_any_step_is_made_exactly_once() {
-    let (mut chain, mut ada, mut bea) = (Chain::start(&[]), Node::new(), Node::new());
+    let mut chain = Chain::start(&[]);
+    let mut ada = Node::new();
+    let mut bea = Node::new();
     let post = ada.post(&["Worth a tip"]);
     bea.follow(&ada.account, &ada);
     until("the post", || !bea.texts(&ada.account).is_empty());
@@ -47,7 +50,8 @@ fn a_payment_that_is_killed_at_any_step_is_made_exactly_once() {
         "--yes",
         "--json",
     ];
-    let (mut made, mut resumed) = (0, 0);
+    let mut made = 0;
+    let mut resumed = 0;
     for step in 0.. {
         let held = kill_at(&mut chain, bea.shell.command(&arguments), step);
         made += 1;
@@ -89,7 +93,8 @@ fn a_payment_that_is_killed_at_any_step_is_made_exactly_once() {
 
 #[test]
 fn payments_survive_slow_blocks_and_endpoints_that_fail() {
-    let (mut chain, shell) = (Chain::start(&[]), Shell::new());
+    let mut chain = Chain::start(&[]);
+    let shell = Shell::new();
     chain.join(&shell);
     let status = |amount: &str| {
         let done = shell.run(&["pay", STRANGER, amount, "--yes", "--json", "--wait", "0"]);
@@ -128,7 +133,8 @@ fn payments_survive_slow_blocks_and_endpoints_that_fail() {
 
 #[test]
 fn a_rejected_payment_that_is_repeated_is_listed_once() {
-    let (mut chain, shell) = (Chain::start(&[]), Shell::new());
+    let mut chain = Chain::start(&[]);
+    let shell = Shell::new();
     chain.join(&shell);
     chain.call(
         "configure",
@@ -146,7 +152,8 @@ fn a_rejected_payment_that_is_repeated_is_listed_once() {
 
 #[test]
 fn a_payment_that_another_wallet_speeds_up_is_not_paid_again() {
-    let (mut chain, shell) = (Chain::start(&[]), Shell::new());
+    let mut chain = Chain::start(&[]);
+    let shell = Shell::new();
     let own = chain.join(&shell);
     chain.call("rpc", json!(["evm_setAutomine", false]));
     let slow = pay(&shell, &[STRANGER, "1", "--wait", "0"]);
@@ -160,10 +167,8 @@ fn a_payment_that_another_wallet_speeds_up_is_not_paid_again() {
     chain.call("rpc", json!(["evm_mine"]));
     // An endpoint may lag, so nothing is concluded in the first minute.
     assert_eq!(payments(&shell)[0]["status"], "pending");
-    let (store, key) = (
-        ourspace_store::Store::open(&shell.home()).unwrap(),
-        format!("payment/{}", text(&slow["id"])),
-    );
+    let store = ourspace_store::Store::open(&shell.home()).unwrap();
+    let key = format!("payment/{}", text(&slow["id"]));
     let mut stored: Value = store.read().unwrap().setting(&key).unwrap().unwrap();
     stored["progress"]["since"] = json!(stored["progress"]["since"].as_u64().unwrap() - 61_000);
     store
@@ -187,7 +192,8 @@ fn a_payment_that_another_wallet_speeds_up_is_not_paid_again() {
 
 #[test]
 fn a_payment_that_was_canceled_in_the_wallet_can_be_made_again() {
-    let (mut chain, node) = (Chain::start(&[]), Node::new());
+    let mut chain = Chain::start(&[]);
+    let node = Node::new();
     chain.join(&node.shell);
     let guest = Guest::enter(&node.app);
     let prepare = || {
@@ -196,7 +202,8 @@ fn a_payment_that_was_canceled_in_the_wallet_can_be_made_again() {
             .headers["location"]
             .clone()
     };
-    let (path, hash) = (prepare(), format!("0x{}", "7".repeat(64)));
+    let path = prepare();
+    let hash = format!("0x{}", "7".repeat(64));
     let ask_wallet = || {
         guest
             .send(&format!("{path}/wallet"), &[("awaiting", "true")])

@@ -20,7 +20,8 @@ const PHOTO: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/demo/lake.jpg");
 /// A node, and a phone on its LAN.
 fn on_a_lan() -> (Lab, Node, Host) {
     let mut lab = Lab::new(Weather::FINE).unwrap();
-    let ([computer, phone], mut shell) = (lab.lan().unwrap(), Shell::new());
+    let [computer, phone] = lab.lan().unwrap();
+    let mut shell = Shell::new();
     shell.host = Some(Arc::new(computer));
     shell.run_options = ["--no-tox", "--no-well-known-hosts"]
         .map(str::to_owned)
@@ -229,7 +230,8 @@ fn the_listener_follows_the_lan_address_and_ignores_the_internet() {
 #[test]
 fn the_private_onion_takes_an_upload_and_is_never_published() {
     let network = TorNetwork::start().unwrap();
-    let (node, phone) = (Node::of(tor::tor_only(&network)), network.host().unwrap());
+    let node = Node::of(tor::tor_only(&network));
+    let phone = network.host().unwrap();
     let _tor = network.stock_client(&phone, &[]).unwrap();
     assert!(
         node.shell

@@ -20,7 +20,8 @@ use crate::{
 pub(crate) fn record(node: &Node) -> Vec<(PostId, Vec<u8>)> {
     use CarrierState::{Chat, Done, Due, Ignored, Locked, OtherReaders};
     let home = Home::open_reader(&node.shell.home()).unwrap();
-    let (own, reader) = (home.account().unwrap(), home.store().read().unwrap());
+    let own = home.account().unwrap();
+    let reader = home.store().read().unwrap();
     let private = reader.private().unwrap();
     let ids = [Chat, Done, Due, Ignored, Locked, OtherReaders]
         .into_iter()
@@ -51,11 +52,9 @@ fn keys_in(value: &Value) -> Vec<Key> {
 /// Whether any key of a data directory, used in any way, opens a recorded envelope with this text.
 pub(crate) fn opens(shell: &Shell, recorded: &[(PostId, Vec<u8>)], text: &str) -> bool {
     let home = Home::open_reader(&shell.home()).unwrap();
-    let (own, reader, author) = (
-        home.account().unwrap(),
-        home.store().read().unwrap(),
-        recorded[0].0.0,
-    );
+    let own = home.account().unwrap();
+    let reader = home.store().read().unwrap();
+    let author = recorded[0].0.0;
     let private = reader.private().unwrap();
     let stored = keys_in(&private.settings_under::<Value>("chat.").unwrap().into());
     let mut pairs = [private.pair_keys(author).unwrap(), stored].concat();

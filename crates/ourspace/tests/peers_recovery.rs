@@ -25,13 +25,11 @@ fn shows_venmo(node: &Node, account: &str) -> bool {
 
 /// Joins with the recovery phrase and another successor, revokes the owner's device, and posts.
 fn steal(phrases: &Phrases, owner: &mut Node, friend: &Node) -> (Phrases, Node) {
-    let (stolen, shell) = (
-        Phrases {
-            account: phrases.account.clone(),
-            ..Phrases::create().0
-        },
-        crate::support::Shell::empty(),
-    );
+    let stolen = Phrases {
+        account: phrases.account.clone(),
+        ..Phrases::create().0
+    };
+    let shell = crate::support::Shell::empty();
     let both = format!("{}\n{}", phrases.recovery, stolen.successor);
     shell
         .run_with(&["init", "--yes", "--mnemonic", "-"], &both)
@@ -150,8 +148,11 @@ fn newcomer_asks(friend: &Node, old: &str, [new, rival]: [&str; 2]) {
 #[test]
 fn everyone_moves_to_the_owners_successor_and_not_to_the_thiefs() {
     let (phrases, shell) = Phrases::create();
-    let (old, mut owner) = (&phrases.account, without_tox(shell));
-    let (mut friend, mut quiet, mut away) = (owner::node(), owner::node(), owner::node());
+    let old = &phrases.account;
+    let mut owner = without_tox(shell);
+    let mut friend = owner::node();
+    let mut quiet = owner::node();
+    let mut away = owner::node();
     befriend_and_follow(&owner, [&friend, &quiet, &away]);
     away.stop();
 
@@ -208,7 +209,8 @@ fn everyone_moves_to_the_owners_successor_and_not_to_the_thiefs() {
 #[test]
 fn a_device_gets_history_after_the_delay_and_a_message_says_why_it_waits() {
     let (phrases, shell) = Phrases::create();
-    let (mut ada, mut bea) = (without_tox(shell), owner::node());
+    let mut ada = without_tox(shell);
+    let mut bea = owner::node();
     befriend(&ada, &bea);
     send(&ada, &bea.account, "Earlier");
     until("the delivery", || {

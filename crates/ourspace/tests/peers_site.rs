@@ -166,7 +166,8 @@ fn ethereum_tools_recover_the_signers() {
     shell.json(&["post", "Hello"]);
     shell.json(&["export", "site"]);
     let who = shell.json(&["whoami"]);
-    let (wallet, device) = (TestKey::named("wallet"), TestKey::named("device"));
+    let wallet = TestKey::named("wallet");
+    let device = TestKey::named("device");
     let granted = sign_grant_as(grant(&wallet, &device), Scheme::PersonalText, &wallet);
     let signed = sign_record_as(
         record(&wallet),

@@ -41,7 +41,8 @@ fn the_service_starts_at_login_survives_a_crash_and_stays_stopped() {
 
 #[test]
 fn the_mirrors_system_unit_sets_itself_up_and_survives_a_crash() {
-    let (shell, root) = (Shell::empty(), env!("CARGO_MANIFEST_DIR"));
+    let shell = Shell::empty();
+    let root = env!("CARGO_MANIFEST_DIR");
     let mut script = Command::new("sh");
     script
         .arg(format!("{root}/tests/peers/systemd_mirror.sh"))

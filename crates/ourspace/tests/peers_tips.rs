@@ -17,7 +17,8 @@ use crate::{
 
 /// An author with a post's link, and a follower who has the post.
 fn author_and_follower() -> (Node, String, Node) {
-    let (ada, bea) = (Node::new(), Node::new());
+    let ada = Node::new();
+    let bea = Node::new();
     let post = format!("ourspace:{}/{}", ada.account, ada.post(&["Worth a tip"]));
     bea.follow(&ada.account, &ada);
     until("the post", || !bea.texts(&ada.account).is_empty());
@@ -53,7 +54,8 @@ fn claim(node: &Node, post: &str, hash: &Value, tenths: u128) {
 
 #[test]
 fn a_tip_is_confirmed_only_by_the_authors_own_check() {
-    let (mut chain, (mut ada, post, bea)) = (Chain::start(&[]), author_and_follower());
+    let mut chain = Chain::start(&[]);
+    let (mut ada, post, bea) = author_and_follower();
     chain.join(&bea.shell);
     // A like does not stand in the way of a tip.
     bea.post(&["--like", &post]);
@@ -114,7 +116,8 @@ fn a_tip_is_confirmed_only_by_the_authors_own_check() {
 
 #[test]
 fn forged_and_replayed_tips_do_not_count() {
-    let (mut chain, (ada, post, bea)) = (Chain::start(&[]), author_and_follower());
+    let mut chain = Chain::start(&[]);
+    let (ada, post, bea) = author_and_follower();
     let other_post = format!("ourspace:{}/{}", ada.account, ada.post(&["Another"]));
     chain.join(&ada.shell);
     chain.join(&bea.shell);
@@ -164,7 +167,8 @@ fn forged_and_replayed_tips_do_not_count() {
 
 #[test]
 fn a_recipient_is_told_of_a_payment_with_its_private_note() {
-    let (mut chain, (ada, _, bea)) = (Chain::start(&[]), author_and_follower());
+    let mut chain = Chain::start(&[]);
+    let (ada, _, bea) = author_and_follower();
     chain.join(&bea.shell);
     chain.join(&ada.shell);
     assert!(

@@ -51,7 +51,8 @@ fn a_flood_of_the_site_is_bounded_and_leaves_room_for_peers() {
     let network = TorNetwork::start().unwrap();
     let stock = network.host().unwrap();
     let _tor = network.stock_client(&stock, &[]).unwrap();
-    let (ada, bea) = (Node::of(tor_only(&network)), Node::of(tor_only(&network)));
+    let ada = Node::of(tor_only(&network));
+    let bea = Node::of(tor_only(&network));
     ada.post(&["Before the flood"]);
     let url = online(&ada);
     let onion = url.trim_start_matches("http://").trim_end_matches('/');

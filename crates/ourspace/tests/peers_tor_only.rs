@@ -182,7 +182,8 @@ fn tor_only_and_ordinary_users_follow_each_other_through_one_reachable_node() {
     ];
     shell.run_options = options.map(str::to_owned).into();
     let public = Node::of(shell);
-    let (hidden, open) = (Node::of(tor_only(&network)), ordinary(&network, &[]));
+    let hidden = Node::of(tor_only(&network));
+    let open = ordinary(&network, &[]);
     let post = hidden.post(&["From Tor"]);
     open.post(&["From the open internet"]);
     online(&hidden);

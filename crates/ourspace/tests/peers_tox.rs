@@ -19,7 +19,8 @@ use crate::{
 #[test]
 fn mutual_follows_connect_and_no_crash_loses_or_doubles_a_message() {
     let network = Network::start();
-    let (mut ada, mut bea) = (network.node("Ada"), network.node("Bea"));
+    let mut ada = network.node("Ada");
+    let mut bea = network.node("Bea");
     follow_each_other(&ada, &bea);
     online(&[&ada, &bea]);
     let mut texts = vec!["\"ü\"".repeat(2_000)];
@@ -63,7 +64,8 @@ fn mutual_follows_connect_and_no_crash_loses_or_doubles_a_message() {
 #[test]
 fn toxic_exchanges_requests_text_files_and_calls_with_a_node() {
     let network = Network::start();
-    let (ada, toxic) = (network.node("Ada"), network.toxic());
+    let ada = network.node("Ada");
+    let toxic = network.toxic();
     let published = || ada.shell.json(&["profile"]).to_string();
     let status = || ada.shell.json(&["message", "status"]);
     wait("the Tox ID", || {
@@ -104,7 +106,8 @@ fn toxic_exchanges_requests_text_files_and_calls_with_a_node() {
 }
 
 fn files_with_toxic(network: &Network, toxic: &Toxic<'_>, (ada, key): (&Node, &str)) {
-    let (folder, bytes) = (network.0.folder.path(), noise(3_000_000));
+    let folder = network.0.folder.path();
+    let bytes = noise(3_000_000);
     fs::write(folder.join("from-tom.bin"), &bytes).unwrap();
     toxic.enter("/sendfile from-tom.bin");
     assert!(received(ada, key, "from-tom.bin") == bytes);
@@ -149,7 +152,9 @@ fn calls_with_toxic(toxic: &Toxic<'_>, (ada, key): (&Node, &str)) {
 #[test]
 fn a_large_file_waits_for_consent_and_resumes_after_kill_9() {
     let network = Network::start();
-    let (ada, mut bea, bytes) = (network.node("Ada"), network.node("Bea"), noise(60_000_000));
+    let ada = network.node("Ada");
+    let mut bea = network.node("Bea");
+    let bytes = noise(60_000_000);
     follow_each_other(&ada, &bea);
     online(&[&ada, &bea]);
     send_file(&ada, &bea.account, "large.bin", &bytes);
@@ -247,7 +252,8 @@ fn a_corrupt_profile_is_ignored_and_the_tox_id_stays() {
 #[test]
 fn a_stranger_is_accepted_chats_in_a_browser_and_is_blocked() {
     let network = Network::start();
-    let (ada, bea) = (network.node("Ada"), network.node("Bea"));
+    let ada = network.node("Ada");
+    let bea = network.node("Bea");
     let report = browse(
         include_str!("peers/messages.mjs"),
         &json!({

@@ -22,7 +22,8 @@ use crate::{
 #[test]
 fn a_tone_a_moving_picture_and_a_photo_reach_the_other_browser() {
     let network = Network::start();
-    let (ada, bea) = (network.node("Ada"), network.node("Bea"));
+    let ada = network.node("Ada");
+    let bea = network.node("Bea");
     follow_each_other(&ada, &bea);
     online(&[&ada, &bea]);
     let path = ada.shell.folder().join("<b>.jpg");
@@ -97,7 +98,8 @@ fn a_second_caller_is_missed_and_blocking_ends_calls() {
 #[test]
 fn all_devices_ring_and_get_files_and_too_much_video_steps_down() {
     let network = Network::start();
-    let (ada, bea) = (network.node("Ada"), network.node("Bea"));
+    let ada = network.node("Ada");
+    let bea = network.node("Bea");
     follow_each_other(&ada, &bea);
     let laptop = second_device(&ada);
     laptop.dial(&bea);

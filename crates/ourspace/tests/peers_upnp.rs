@@ -26,7 +26,9 @@ const RESULTS: &str = "<Envelope><Body><AddPortMappingResponse/><GetExternalIPAd
 /// Answers one HTTP request, and returns its body.
 fn respond(mut stream: &TcpStream) -> std::io::Result<String> {
     stream.set_read_timeout(Some(Duration::from_secs(2)))?;
-    let (mut reader, mut head, mut body) = (BufReader::new(stream), String::new(), String::new());
+    let mut reader = BufReader::new(stream);
+    let mut head = String::new();
+    let mut body = String::new();
     while reader.read_line(&mut head)? > 2 {}
     let head = head.to_lowercase();
     let length = head
@@ -45,14 +47,16 @@ fn respond(mut stream: &TcpStream) -> std::io::Result<String> {
 #[test]
 fn the_gateway_is_searched_for_on_each_new_network() {
     let mut lab = Lab::new(Weather::FINE).unwrap();
-    let ([computer, gateway], mut shell) = (lab.lan().unwrap(), Shell::new());
+    let [computer, gateway] = lab.lan().unwrap();
+    let mut shell = Shell::new();
     let bind = || {
         (
             UdpSocket::bind("0.0.0.0:1900").unwrap(),
             TcpListener::bind((GATEWAY, 5000)).unwrap(),
         )
     };
-    let ((ssdp, http), computer) = (gateway.within(bind).unwrap(), Arc::new(computer));
+    let (ssdp, http) = gateway.within(bind).unwrap();
+    let computer = Arc::new(computer);
     ssdp.join_multicast_v4(&Ipv4Addr::new(239, 255, 255, 250), &GATEWAY)
         .unwrap();
     ssdp.set_nonblocking(true).unwrap();

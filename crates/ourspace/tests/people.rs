@@ -26,7 +26,8 @@ fn named(hub: &Node, name: &str) -> Node {
 #[test]
 fn a_preview_needs_a_click_comes_from_a_mirror_and_is_not_stored() {
     let mirror = without_tox(Shell::new());
-    let (mut ada, reader) = (named(&mirror, "Ada Lovelace"), joined(&mirror));
+    let mut ada = named(&mirror, "Ada Lovelace");
+    let reader = joined(&mirror);
     import(&ada.shell, 30);
     ada.post(&["A spoiler"]);
     post_photo(&ada, WORDS);
@@ -36,7 +37,8 @@ fn a_preview_needs_a_click_comes_from_a_mirror_and_is_not_stored() {
     });
     ada.stop();
 
-    let (guest, path) = (Guest::enter(&reader.app), format!("/at/{}", ada.account));
+    let guest = Guest::enter(&reader.app);
+    let path = format!("/at/{}", ada.account);
     assert!(guest.page(&path).contains("Load a preview"));
     assert!(
         guest.page(&path).contains("Load a preview"),
@@ -167,7 +169,8 @@ fn share_list(ada: &Node, members: &[String]) -> Value {
 #[test]
 fn a_list_is_shared_without_its_quiet_follows_and_followed_in_one_step() {
     let ada = Node::in_process(Shell::new());
-    let (bea, reader) = (named(&ada, "Bea [x](y) @z #w"), joined(&ada));
+    let bea = named(&ada, "Bea [x](y) @z #w");
+    let reader = joined(&ada);
     ada.follow(&bea.account, &bea);
     until("the name", || {
         ada.followed(&bea.account)["mirrored"] == true

@@ -27,7 +27,8 @@ impl Topic {
     }
 
     fn gets_an_alert(&self, status: u16) {
-        let (mut accepted, mut request) = (None, Vec::new());
+        let mut accepted = None;
+        let mut request = Vec::new();
         until("an alert", || {
             accepted = self.0.accept().ok();
             accepted.is_some()
@@ -56,7 +57,9 @@ impl Topic {
 
 #[test]
 fn a_message_causes_an_alert_and_a_redirect_is_reported() {
-    let ((topic, url), ann, bob) = (Topic::new(), node(), node());
+    let (topic, url) = Topic::new();
+    let ann = node();
+    let bob = node();
     follow_each_other(&ann, &bob);
     until("the follow notice", || !ann.unread().is_empty());
     assert!(
@@ -83,7 +86,9 @@ fn a_message_causes_an_alert_and_a_redirect_is_reported() {
 
 #[test]
 fn the_mirror_alerts_while_the_laptop_is_closed() {
-    let ((topic, url), mirror, bob) = (Topic::new(), mirror(), node());
+    let (topic, url) = Topic::new();
+    let mirror = mirror();
+    let bob = node();
     let mut ann = user_of(&mirror);
     ann.shell.run(&["phone", "alerts", "on", &url]).ok();
     ann.post(&["good night"]);

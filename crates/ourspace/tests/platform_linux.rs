@@ -101,7 +101,8 @@ fn ntfy_accepts_an_alert() {
         .args(["serve", "--listen-http", &address]);
     let mut server = server.spawn().unwrap();
     until("ntfy", || TcpStream::connect(&address).is_ok());
-    let (ann, topic) = (node(), format!("http://{address}/topic"));
+    let ann = node();
+    let topic = format!("http://{address}/topic");
     ann.shell.run(&["phone", "alerts", "on", &topic]).ok();
     ann.shell.run(&["phone", "alerts", "test"]).ok();
     let stored = output(Command::new("curl").args([

@@ -77,10 +77,8 @@ impl Wine {
 
     fn install(&self) -> Shell {
         assert!(self.run(&["wine", subject().to_str().unwrap(), "/S"]));
-        let (env, program) = (
-            self.0.path().join("env"),
-            self.app_data(PROGRAMS).join("ourspace.exe"),
-        );
+        let env = self.0.path().join("env");
+        let program = self.app_data(PROGRAMS).join("ourspace.exe");
         let wrapper = format!(
             "exec '{}' wine '{}' \"$@\"",
             env.display(),
@@ -187,9 +185,8 @@ fn back_up_and_export(windows: &Shell, account: &str) {
         .run(&["--home", "wieder da", "restore", "Sicherung ä.backup"])
         .ok();
     windows.run(&["--home", "wieder da", "verify"]).ok();
-    let (linux, file) = (Shell::empty(), |name| {
-        windows.folder().join(name).display().to_string()
-    });
+    let linux = Shell::empty();
+    let file = |name| windows.folder().join(name).display().to_string();
     linux.run(&["restore", &file("Sicherung ä.backup")]).ok();
     linux.run(&["verify"]).ok();
     assert!(

@@ -17,7 +17,8 @@ use crate::{
 #[test]
 fn a_move_can_be_undone_and_a_loop_or_a_forged_claim_moves_nothing() {
     let (ada, shell) = Phrases::create();
-    let (owner, follower) = (Node::in_process(shell), Node::in_process(Shell::new()));
+    let owner = Node::in_process(shell);
+    let follower = Node::in_process(Shell::new());
     owner.post(&["Hello"]);
     follower.follow(&ada.account, &owner);
     follower.wait_for_feed(&owner);
@@ -94,7 +95,8 @@ fn followers_pass_through_a_chain_of_successors_and_undo_ends_the_follow() {
 #[test]
 fn the_recovery_phrase_alone_brings_back_friends_and_preferences_but_no_messages() {
     let (phrases, shell) = Phrases::create();
-    let (mut lost, bea) = (Node::in_process(shell), Node::in_process(Shell::new()));
+    let mut lost = Node::in_process(shell);
+    let bea = Node::in_process(Shell::new());
     let [quiet, muted, blocked] = ["11", "22", "33"].map(|byte| format!("0x{}", byte.repeat(20)));
     befriend(&lost, &bea);
     lost.post(&["--audience", "friends", "Mine"]);
@@ -167,7 +169,8 @@ fn inherits_the_commitment(found: &Node) {
 #[test]
 fn without_the_vault_a_denied_device_reads_nothing_and_can_delete_what_it_cannot_read() {
     let (phrases, shell) = Phrases::create();
-    let (ada, bea) = (Node::in_process(shell), Node::in_process(Shell::new()));
+    let ada = Node::in_process(shell);
+    let bea = Node::in_process(Shell::new());
     schema::holds("vault", &ada.shell.json(&["vault", "off"]));
     befriend(&ada, &bea);
     let secret = ada.post(&["--audience", "friends", "Secret"]);
@@ -273,10 +276,8 @@ fn codes_from_enough_guardians_recover_an_account_in_the_cli_and_the_app() {
     let mut ada = Node::in_process(shell);
     let (guardians, codes) = guarded(&phrases, &ada);
     ada.go_offline();
-    let (shell, arguments) = (
-        Shell::empty(),
-        ["recover", "--yes", "--json", "--mnemonic", "-"],
-    );
+    let shell = Shell::empty();
+    let arguments = ["recover", "--yes", "--json", "--mnemonic", "-"];
     let mistyped = format!("{}a", codes[1].replacen("share:", "share:a", 1));
     for (input, error) in [
         (codes[0].clone(), "2 codes"),
@@ -308,7 +309,8 @@ fn codes_from_enough_guardians_recover_an_account_in_the_cli_and_the_app() {
 
     let shell = Shell::empty();
     let (_running, mut said) = crate::app_accounts::beginning(&shell);
-    let (app, list) = (Guest::enter(text(&said()["app"])), codes[..2].join("\n"));
+    let app = Guest::enter(text(&said()["app"]));
+    let list = codes[..2].join("\n");
     let fields = |list: &str| {
         app.upload(
             "/return/recover",
@@ -330,10 +332,8 @@ fn codes_from_enough_guardians_recover_an_account_in_the_cli_and_the_app() {
 
 #[test]
 fn tokens_need_the_right_scope_and_stay_out_of_backups() {
-    let (ada, bea) = (
-        Node::in_process(Shell::new()),
-        Node::in_process(Shell::new()),
-    );
+    let ada = Node::in_process(Shell::new());
+    let bea = Node::in_process(Shell::new());
     befriend(&ada, &bea);
     let app = Guest::enter(&ada.app);
     let plain = Program::new(&app, &[("name", "plain"), ("writes", "1")]);

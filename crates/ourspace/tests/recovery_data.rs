@@ -23,7 +23,9 @@ fn unconfirmed(node: &Node) -> usize {
 
 #[test]
 fn restored_friends_get_no_keys_until_a_mirror_has_told_the_later_removals() {
-    let (mut lost, mut kept, removed) = (owner::node(), owner::node(), owner::node());
+    let mut lost = owner::node();
+    let mut kept = owner::node();
+    let removed = owner::node();
     befriend(&lost, &kept);
     removed.follow(&lost.account, &lost);
     befriend(&lost, &removed);
@@ -86,7 +88,8 @@ fn overwrite_pages(database: &Path, text: &str) {
 
 /// An account with a sound, a friend who mirrors it, a friends-only post and a message.
 fn mirrored() -> (Node, Node) {
-    let (ada, bea) = (owner::node(), owner::node());
+    let ada = owner::node();
+    let bea = owner::node();
     fs::write(ada.shell.folder().join("a.wav"), nodes::sound(1)).unwrap();
     ada.post(&["Public", "--media", "a.wav"]);
     befriend(&ada, &bea);
@@ -168,7 +171,9 @@ fn a_damaged_database_is_salvaged_and_filled_from_a_mirror() {
 
 #[test]
 fn a_damaged_schema_loses_no_table_of_a_new_or_a_restored_database() {
-    let (new, restored, other) = (Shell::new(), Shell::empty(), crate::chain::STRANGER);
+    let new = Shell::new();
+    let restored = Shell::empty();
+    let other = crate::chain::STRANGER;
     new.run(&["message", "send", other, "Only here"]).ok();
     new.run(&["backup", "a.backup"]).ok();
     restored
@@ -200,7 +205,8 @@ fn the_app_renews_a_device_from_the_phrase_after_an_earlier_revocation() {
     ada.shell.run(&["device", "revoke", &lost]).ok();
     let new = beside(phrases.restore().1, &ada);
     until("the banner", || has_banner(&new, "has to be renewed"));
-    let (app, device) = (Guest::enter(&new.app), owner::device(&new.shell));
+    let app = Guest::enter(&new.app);
+    let device = owner::device(&new.shell);
     assert!(
         app.page("/devices")
             .contains(&format!("value=\"{device}\""))

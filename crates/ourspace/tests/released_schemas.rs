@@ -68,7 +68,8 @@ fn fields(all: &Schemas, schema: &Value, path: &str, out: &mut BTreeSet<String>)
 }
 
 fn fields_in(folder: &Path) -> BTreeSet<String> {
-    let (all, mut out) = (load(folder), BTreeSet::new());
+    let all = load(folder);
+    let mut out = BTreeSet::new();
     all.iter()
         .for_each(|(name, schema)| fields(&all, schema, name, &mut out));
     out
@@ -76,10 +77,8 @@ fn fields_in(folder: &Path) -> BTreeSet<String> {
 
 #[test]
 fn released_fields_keep_their_types() {
-    let (root, folder) = (
-        Path::new(env!("CARGO_MANIFEST_DIR")),
-        tempfile::tempdir().unwrap(),
-    );
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let folder = tempfile::tempdir().unwrap();
     assert!(
         Command::new("tar")
             .arg("-xf")

@@ -98,7 +98,8 @@ fn the_switch_starts_a_helper_and_adds_the_address_to_the_record() {
 #[test]
 fn a_helper_that_cannot_start_says_why_and_recovers() {
     let shell = configured(tor_only(), "");
-    let (config, state) = (shell.folder().join("arti.toml"), shell.home().join("tor"));
+    let config = shell.folder().join("arti.toml");
+    let state = shell.home().join("tor");
     let node = Node::of(shell);
     assert!(problem(&node, "local").contains("not started in local mode"));
     fs::write(&config, "[bridge]\n").unwrap();

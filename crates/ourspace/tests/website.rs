@@ -127,10 +127,8 @@ fn the_public_server_has_a_command_and_a_route() {
     assert!(shell.json(&["website", "server", "off"])["port"].is_null());
 
     let guest = Guest::enter(&server.app);
-    let (line, fields) = (
-        "PUT /api/v1/website/server",
-        [("name", "test"), ("writes", "1"), ("admin", "1")],
-    );
+    let line = "PUT /api/v1/website/server";
+    let fields = [("name", "test"), ("writes", "1"), ("admin", "1")];
     assert_eq!(
         Program::new(&guest, &fields[..2]).call(line, "", "").status,
         403

@@ -126,7 +126,8 @@ mod tests {
 
     #[test]
     fn a_relay_is_used_once_and_dialled_on_all_its_transports() {
-        let (peer, relay) = (PeerId::random(), PeerId::random());
+        let peer = PeerId::random();
+        let relay = PeerId::random();
         let transports = ["tcp/1", "udp/1/quic-v1"].map(|transport| {
             format!("/ip4/11.0.0.1/{transport}/p2p/{relay}")
                 .parse()

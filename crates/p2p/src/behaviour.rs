@@ -114,7 +114,8 @@ impl Behaviour {
     ) -> Result<Self, NodeError> {
         let own = key.public().to_peer_id();
         let Switches { mdns, .. } = config.switches;
-        let (real, tor_only) = (sockets == Sockets::Own, sockets == Sockets::TorOnly);
+        let real = sockets == Sockets::Own;
+        let tor_only = sockets == Sockets::TorOnly;
         let mdns = (mdns && real)
             .then(|| mdns::tokio::Behaviour::new(mdns::Config::default(), own))
             .transpose()

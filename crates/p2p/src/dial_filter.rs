@@ -250,7 +250,8 @@ mod tests {
 
     #[test]
     fn private_addresses_of_other_networks_are_not_dialed() {
-        let (one, other) = (PeerId::random(), PeerId::random());
+        let one = PeerId::random();
+        let other = PeerId::random();
         let at = |ip: &str, peer: PeerId| -> Multiaddr {
             format!("/ip4/{ip}/udp/4011/quic-v1/p2p/{peer}")
                 .parse()

@@ -92,7 +92,8 @@ impl Transport for Dns {
         if !is_supported(&address) || self.neighbours.is_local() && name != "localhost" {
             return Err(TransportError::MultiaddrNotSupported(address));
         }
-        let (inner, neighbours) = (Arc::clone(&self.inner), self.neighbours.clone());
+        let inner = Arc::clone(&self.inner);
+        let neighbours = self.neighbours.clone();
         Ok(async move {
             let resolved = resolve(address).await?;
             let trusted = neighbours.is_named_host(&name);
@@ -146,8 +147,10 @@ async fn resolve_nested(address: Multiaddr) -> io::Result<Vec<Multiaddr>> {
     }
     let resolver = resolver().map_err(|_| failed(&name, "no DNS server is configured"))?;
     let mut seen = HashSet::from([address.clone()]);
-    let (mut open, mut resolved) = (vec![address], Vec::new());
-    let (mut lookups, mut error) = (0, failed(&name, "no TCP or QUIC address is listed"));
+    let mut open = vec![address];
+    let mut resolved = Vec::new();
+    let mut lookups = 0;
+    let mut error = failed(&name, "no TCP or QUIC address is listed");
     while !open.is_empty() && resolved.len() < ADDRESSES {
         open.truncate(LOOKUPS - lookups);
         lookups += open.len();

@@ -33,7 +33,8 @@ struct Meter {
 
 impl Meter {
     fn shared(rate: Rate) -> Arc<Mutex<Self>> {
-        let (bucket, since) = (Bucket::new(rate), Instant::now());
+        let bucket = Bucket::new(rate);
+        let since = Instant::now();
         Arc::new(Mutex::new(Self { bucket, since }))
     }
 
@@ -132,10 +133,8 @@ mod tests {
             second: 1,
         });
         let one = pace(&mut meters, "/ip4/8.8.8.8/tcp/1");
-        let (same, other) = (
-            pace(&mut meters, "/ip4/8.8.4.4/udp/2/quic-v1"),
-            pace(&mut meters, "/ip4/9.9.9.9/tcp/1"),
-        );
+        let same = pace(&mut meters, "/ip4/8.8.4.4/udp/2/quic-v1");
+        let other = pace(&mut meters, "/ip4/9.9.9.9/tcp/1");
         one.pay(100);
         assert_eq!(same.wait(), None);
         one.pay(60_000);

@@ -66,7 +66,8 @@ where
         address: Multiaddr,
         opts: DialOpts,
     ) -> Result<Self::Dial, TransportError<T::Error>> {
-        let (delay, dialled) = (self.delay, self.inner.dial(address, opts)?);
+        let delay = self.delay;
+        let dialled = self.inner.dial(address, opts)?;
         let connecting = async move {
             if !delay.is_zero() {
                 Delay::new(delay * 2).await;

@@ -98,7 +98,8 @@ async fn fetch(node: Node, account: Option<Account>, cid: Cid) -> Option<Block> 
 }
 
 async fn fetch_from(node: &Node, peer: PeerId, cid: Cid) -> Option<Block> {
-    let (mut bytes, mut failures) = (Vec::new(), 0);
+    let mut bytes = Vec::new();
+    let mut failures = 0;
     while failures < RETRIES {
         let offset = u32::try_from(bytes.len()).ok()?;
         let Some(response) = node.range(peer, Request { cid, offset }).await else {

@@ -96,11 +96,14 @@ pub(crate) fn build(
 ) -> Result<Built, NodeError> {
     let noise = noise::Config::new(key).map_err(|error| NodeError::Key(error.to_string()))?;
     let (relay, relay_behaviour) = relay::client::new(key.public().to_peer_id());
-    let (relayed, memory, neighbours) = (Meter::default(), Meter::default(), Neighbours::default());
+    let relayed = Meter::default();
+    let memory = Meter::default();
+    let neighbours = Neighbours::default();
     let meter = relayed.clone();
     let relay = relay.map(move |connection, _| meter.count(connection));
     let (tor, control) = tor.map(TorTransport::new).unzip();
-    let (tor, control) = (optional(tor), control.unwrap_or_default());
+    let tor = optional(tor);
+    let control = control.unwrap_or_default();
     let all = if control.only {
         let all = upgraded(tor.or_transport(relay), noise, TOR_HANDSHAKE);
         DialFilter::new(all, neighbours.clone()).boxed()

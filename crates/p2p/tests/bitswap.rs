@@ -45,7 +45,8 @@ async fn tree_is_fetched_over_tcp_and_memory_transports() {
     let files = tree::files(64 << 20, 3000);
     let (blocks, root) = tree::build(&files);
     for way in [Way::Tcp, Way::Memory] {
-        let (from, to) = (Node::with(way, &blocks).await, Node::empty(way).await);
+        let from = Node::with(way, &blocks).await;
+        let to = Node::empty(way).await;
         let mut session = to.handle.open(&addresses([&from]));
         let got = fetch(&mut session, root).await;
         assert!(tree::read(&got, root) == files, "other files");
@@ -222,10 +223,8 @@ async fn session_reports_missing_blocks_after_node_shutdown() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn intermittent_requests_keep_the_connection_open() {
     let (blocks, _) = tree::build(&tree::files(0, 9));
-    let (from, to) = (
-        Node::with(Way::Tcp, &blocks).await,
-        Node::empty(Way::Tcp).await,
-    );
+    let from = Node::with(Way::Tcp, &blocks).await;
+    let to = Node::empty(Way::Tcp).await;
     let mut session = to.handle.open(&addresses([&from]));
     for cid in blocks.keys() {
         session.want(wants([*cid]));

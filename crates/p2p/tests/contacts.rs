@@ -16,7 +16,8 @@ fn entry(key: DhtKey, owner: usize) -> Vec<u8> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn entries_go_to_the_closest_nodes_and_are_found_without_their_publishers() {
-    let (mut nodes, key) = (net(24, 20).await, [1; 32]);
+    let mut nodes = net(24, 20).await;
+    let key = [1; 32];
     quiet(&nodes).await;
     let mut entries = [entry(key, 0), entry(key, 1)];
     for one in &entries {

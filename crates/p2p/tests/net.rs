@@ -100,7 +100,8 @@ async fn announcements_reach_only_followers() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn announcements_flow_after_a_restart_despite_a_stale_connection() {
     let author = TestKey::named("author");
-    let (account, at) = (author.address(), now());
+    let account = author.address();
+    let at = now();
     let first = start(config(1, 8)).await;
     let mut follower = start(config(2, 8)).await;
     first.node.join(account, heads(&author, at), true).await;
@@ -174,7 +175,8 @@ async fn forwarding_peers_survive_pruning_and_pruned_peers_do_not_redial() {
         }
         nodes.push(node);
     }
-    let (hub, friends) = (&nodes[0].node, &nodes[1..6]);
+    let hub = &nodes[0].node;
+    let friends = &nodes[1..6];
     for friend in friends {
         let author = TestKey::named(&friend.peer);
         friend
@@ -201,7 +203,8 @@ async fn forwarding_peers_survive_pruning_and_pruned_peers_do_not_redial() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn unfollowing_stops_providing_the_feed() {
     let nodes = net(2, 8).await;
-    let (node, account) = (&nodes[0].node, TestKey::named("author").address());
+    let node = &nodes[0].node;
+    let account = TestKey::named("author").address();
     let provided = async || node.status().await.unwrap().counts["keys_provided"];
     node.join(account, Heads::new(), false).await;
     until("it is said", async || provided().await == 1).await;
@@ -217,7 +220,8 @@ async fn node_over_its_memory_limit_denies_inbound_connections() {
         config.budget.memory = memory;
         start(config)
     };
-    let (full, other) = (by_tcp(1, 1 << 20).await, by_tcp(2, usize::MAX).await);
+    let full = by_tcp(1, 1 << 20).await;
+    let other = by_tcp(2, usize::MAX).await;
     other.node.dial(full.address.clone()).await.unwrap();
     let status = async || full.node.status().await.unwrap();
     let denied = async || status().await.counts.contains_key("connections_denied");

@@ -74,7 +74,8 @@ async fn stock_relay() -> (Swarm<Relay>, u16) {
 
 #[tokio::test]
 async fn a_tor_only_node_names_only_its_onion_address_and_dials_nothing_private() {
-    let ((mut relay, port), exit) = (stock_relay().await, Arc::new(Exit::default()));
+    let (mut relay, port) = stock_relay().await;
+    let exit = Arc::new(Exit::default());
     let config = Config {
         listen: vec!["/ip4/127.0.0.1/tcp/0".to_owned()],
         switches: Switches {

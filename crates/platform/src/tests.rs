@@ -116,7 +116,8 @@ async fn clients_reach_a_listener_only_while_it_lives() {
         ErrorKind::TimedOut | ErrorKind::WouldBlock
     ));
 
-    let (mut client, mut received) = (ipc::connect(&path).await.unwrap(), Vec::new());
+    let mut client = ipc::connect(&path).await.unwrap();
+    let mut received = Vec::new();
     let send = async { listener.accept().await?.write_all(&vec![1; 300_000]).await };
     tokio::try_join!(send, client.read_to_end(&mut received)).unwrap();
     assert_eq!(received.len(), 300_000);

@@ -126,7 +126,8 @@ pub fn files(item: &Item) -> Vec<Detached> {
 
 fn detached(entry: &str) -> Option<Detached> {
     let (cid, size) = entry.split_once(':')?;
-    let (cid, size): (Cid, u64) = (cid.parse().ok()?, size.parse().ok()?);
+    let cid: Cid = cid.parse().ok()?;
+    let size: u64 = size.parse().ok()?;
     let is_valid = (1..=limits::EXACT_NUMBER).contains(&size) && cid.codec() == codec_of(size);
     is_valid.then_some(Detached { cid, size })
 }

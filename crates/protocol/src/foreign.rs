@@ -284,7 +284,8 @@ pub fn bluesky_text(record: &Value) -> String {
     });
     let mut links: Vec<_> = links.collect();
     links.sort_unstable();
-    let (mut out, mut done) = (String::new(), 0);
+    let mut out = String::new();
+    let mut done = 0;
     for (start, end, url) in links {
         if let (Some(before), Some(label)) = (text.get(done..start), text.get(start..end)) {
             match label.contains(['.', '/']) && url.contains(label.trim_end_matches(['.', '…'])) {

@@ -77,7 +77,8 @@ impl Heads {
                 return Insert::Older;
             }
         }
-        let (signer, digest) = (record.signer(), record.digest());
+        let signer = record.signer();
+        let digest = record.digest();
         self.by_signer.insert(signer, record);
         if self.by_signer.len() > limits::SIGNERS {
             let oldest = self.by_signer.values().min_by_key(|head| head.order());

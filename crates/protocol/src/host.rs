@@ -165,10 +165,8 @@ impl Request {
         peers: Peers<'_>,
         sign: impl FnOnce(&[u8; 32]) -> Signature,
     ) -> Vec<u8> {
-        let (grant, json) = (
-            grant.to_bytes(),
-            serde_json::to_vec(self).unwrap_or_default(),
-        );
+        let grant = grant.to_bytes();
+        let json = serde_json::to_vec(self).unwrap_or_default();
         let length = u16::try_from(grant.len()).unwrap_or(0).to_be_bytes();
         let signed = [&length[..], &grant, &json].concat();
         [&sign(&digest(peers, &signed)).0[..], &signed].concat()

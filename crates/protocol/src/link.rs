@@ -175,7 +175,8 @@ impl FromStr for Link {
             return Err(LinkError::Account);
         }
         let account = account.parse().map_err(|_| LinkError::Account)?;
-        let (mut peers, mut onion) = (Vec::new(), None);
+        let mut peers = Vec::new();
+        let mut onion = None;
         for part in query.into_iter().flat_map(|query| query.split('&')) {
             if onion.is_some() {
                 return Err(LinkError::Form);
@@ -227,7 +228,8 @@ mod tests {
 
     #[test]
     fn invite_links_round_trip() {
-        let (one, six) = (address(), format!("/ip6/2001:db8::7/tcp/4011/p2p/{PEER}"));
+        let one = address();
+        let six = format!("/ip6/2001:db8::7/tcp/4011/p2p/{PEER}");
         let relayed = format!("{one}/p2p-circuit/p2p/{PEER}");
         let account = ACCOUNT.parse().unwrap();
         for peers in [&[][..], &[&one], &[&one, &six, &relayed]] {

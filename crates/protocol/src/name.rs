@@ -102,7 +102,8 @@ impl Name {
     /// characters, other accents or hyphens, or one typo.
     #[must_use]
     pub fn looks_like(&self, other: &Self) -> bool {
-        let (one, two) = (self.outline(), other.outline());
+        let one = self.outline();
+        let two = other.outline();
         let typo = || {
             self.0.len().min(other.0.len()) >= TYPO_LENGTH
                 && (strsim::osa_distance(&self.0, &other.0) == 1

@@ -134,7 +134,8 @@ pub fn claim(statement: &SignedSuccession, grant: Option<&SignedGrant>) -> Vec<u
 pub fn read_claim(bytes: &[u8]) -> Result<(SignedSuccession, Option<SignedGrant>), CborError> {
     let mut reader = Reader::new(bytes);
     reader.array_of(2)?;
-    let (statement, grant) = (reader.bytes()?, reader.bytes()?);
+    let statement = reader.bytes()?;
+    let grant = reader.bytes()?;
     reader.end()?;
     let grant = (!grant.is_empty()).then(|| SignedGrant::from_bytes(grant));
     Ok((SignedSuccession::from_bytes(statement)?, grant.transpose()?))

@@ -255,7 +255,8 @@ pub fn verify_grant(
     check_grant(&signed.grant)?;
     let recalled = known.recall(bytes, &signed.grant);
     check_grant_signature(&signed, recalled, known)?;
-    let (digest, signer) = (recalled.digest, signed.grant.account);
+    let digest = recalled.digest;
+    let signer = signed.grant.account;
     Ok(Verified {
         value: signed,
         digest,
@@ -283,7 +284,8 @@ pub fn verify_succession(
     if succession.account != *account || revealed != *commitment {
         return Err(Refusal::NotTheSuccessor);
     }
-    let (digest, signer) = (succession.digest(), succession.successor);
+    let digest = succession.digest();
+    let signer = succession.successor;
     check_signature(
         succession,
         &digest,

@@ -23,8 +23,10 @@ fn stored(table: &ContactEntries, key: DhtKey) -> Vec<Vec<u8>> {
 
 #[test]
 fn only_a_later_entry_of_the_same_owner_replaces_one() {
-    let (mut table, key) = (ContactEntries::new(100), key(0));
-    let (old, new) = (entry(key, 1, NOW), entry(key, 1, NOW + 1));
+    let mut table = ContactEntries::new(100);
+    let key = key(0);
+    let old = entry(key, 1, NOW);
+    let new = entry(key, 1, NOW + 1);
     table.put(key, &old, 1, NOW).unwrap();
     table.put(key, &new, 2, NOW).unwrap();
     assert_eq!(table.put(key, &old, 1, NOW), Err(Rejection::Outdated));
@@ -50,7 +52,8 @@ fn only_a_later_entry_of_the_same_owner_replaces_one() {
 
 #[test]
 fn a_full_key_keeps_its_entries_and_still_takes_their_withdrawals() {
-    let (mut table, key) = (ContactEntries::new(1_000), key(0));
+    let mut table = ContactEntries::new(1_000);
+    let key = key(0);
     let mut put = |owner, source, issued| {
         table
             .put(key, &entry(key, owner, issued), source, NOW)
@@ -66,7 +69,8 @@ fn a_full_key_keeps_its_entries_and_still_takes_their_withdrawals() {
 
 #[test]
 fn a_flood_evicts_only_itself() {
-    let (mut table, honest) = (ContactEntries::new(100), 0..20);
+    let mut table = ContactEntries::new(100);
+    let honest = 0..20;
     let mut put = |number, source| {
         table
             .put(key(number), &entry(key(number), 0, NOW), source, NOW)

@@ -58,10 +58,8 @@ fn sample_feed_matches_golden_files() {
     let names = |files: &BTreeMap<String, Vec<u8>>| files.keys().cloned().collect::<Vec<_>>();
     assert_eq!(names(&tree), names(&golden));
     for (path, bytes) in &tree {
-        let (new, old) = (
-            String::from_utf8_lossy(bytes),
-            String::from_utf8_lossy(&golden[path]),
-        );
+        let new = String::from_utf8_lossy(bytes);
+        let old = String::from_utf8_lossy(&golden[path]);
         if let Some((at, (new, old))) = new
             .lines()
             .zip(old.lines())

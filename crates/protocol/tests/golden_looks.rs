@@ -204,7 +204,8 @@ fn items_and_avatars_match_golden_output() {
     }
     let golden: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
     for part in ["items", "accounts"] {
-        let (new, old) = (&made[part], &golden[part]);
+        let new = &made[part];
+        let old = &golden[part];
         let pairs = new.as_array().unwrap().iter().zip(old.as_array().unwrap());
         pairs.for_each(|(new, old)| assert_eq!(new, old));
     }

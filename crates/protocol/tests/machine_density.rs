@@ -103,7 +103,8 @@ fn region_search_finds_honest_nodes_around_a_sybil_cluster() {
     let nodes = net(3_000);
     let mut rng = Rng::new(5);
     let spacing = learnt(&nodes, &mut rng).spacing().unwrap();
-    let (mut seen, mut there) = (0, 0);
+    let mut seen = 0;
+    let mut there = 0;
     for at in 0..40 {
         let place = position(&format!("row {at}"));
         let all: Vec<Key> = [nodes.clone(), crowd(&place, 40)].concat();

@@ -24,8 +24,10 @@ fn heads(author: &TestKey, at: u64) -> Heads {
 #[test]
 fn cold_lookup_does_not_settle_early_on_matching_responses() {
     let author = TestKey::named("author");
-    let (old, new) = (heads(&author, NOW - 9), heads(&author, NOW - 5));
-    let (old, new) = (rows::encode(&old), rows::encode(&new));
+    let old = heads(&author, NOW - 9);
+    let new = heads(&author, NOW - 5);
+    let old = rows::encode(&old);
+    let new = rows::encode(&new);
     let mut lookup = Lookup::new(author.address());
     let known = &mut KnownGrants::new();
     for peer in 0..19 {
@@ -65,7 +67,8 @@ fn lookup_waits_for_slow_responses_until_a_deadline() {
 #[test]
 fn lookup_settles_when_half_the_peers_have_the_known_record() {
     let author = TestKey::named("author");
-    let (old, new) = (heads(&author, NOW - 9), heads(&author, NOW - 5));
+    let old = heads(&author, NOW - 9);
+    let new = heads(&author, NOW - 5);
     let known = &mut KnownGrants::new();
     let mut lookup = Lookup::knowing(author.address(), new.clone(), 20);
     for peer in 0..20 {

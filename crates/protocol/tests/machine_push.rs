@@ -186,7 +186,8 @@ fn announcement(author: &TestKey, number: u64) -> Arc<Announcement> {
 
 /// Publishes at node 0. Returns the number of recipients and their sorted delays.
 fn publish(world: &mut World, announcement: Arc<Announcement>) -> (usize, Vec<Millis>) {
-    let (begin, digest) = (world.now, announcement.record().digest());
+    let begin = world.now;
+    let digest = announcement.record().digest();
     world.input(0, Input::Publish(announcement));
     world.run(begin + 300_000);
     let mut delays: Vec<_> = world
@@ -301,7 +302,8 @@ fn stale_and_duplicate_announcements_are_not_forwarded() {
             NOW,
         );
     }
-    let (old, new) = (announcement(&author, 1), announcement(&author, 2));
+    let old = announcement(&author, 1);
+    let new = announcement(&author, 2);
     let first = node.handle(
         Input::News {
             peer: 0,
@@ -352,7 +354,8 @@ fn newly_connected_peer_promptly_gets_the_missed_announcement() {
     let after = world.got[&(1, digest)] - begin;
     assert!(after <= 1_000, "{after} ms");
     // A record that was already stored at startup is announced too.
-    let (account, missed) = (author.address(), announcement(&author, 2));
+    let account = author.address();
+    let missed = announcement(&author, 2);
     world.input(0, Input::Leave(account));
     let known = vec![Known {
         signer: missed.record().signer(),
@@ -373,7 +376,8 @@ fn record_learned_out_of_band_is_propagated_to_peers() {
         world.connect(0, peer, author.address());
     }
     world.run(NOW + 3_000);
-    let (begin, news) = (world.now, announcement(&author, 1));
+    let begin = world.now;
+    let news = announcement(&author, 1);
     world.input(0, Input::Learnt(Arc::clone(&news)));
     world.run(begin + 60_000);
     let digest = news.record().digest();

@@ -51,10 +51,8 @@ fn entry_is_updated_only_by_newer_records() {
     let author = TestKey::named("author");
     let key = rows::key_of(author.address());
     let mut holder = Rows::new([0; 32], Room::default());
-    let (old, new) = (
-        row(&[signed(&author, NOW - 9)]),
-        row(&[signed(&author, NOW - 5)]),
-    );
+    let old = row(&[signed(&author, NOW - 9)]);
+    let new = row(&[signed(&author, NOW - 5)]);
     assert_eq!(put(&mut holder, key, &old), Ok(Put::New));
     assert_eq!(put(&mut holder, key, &old), Ok(Put::Known));
     assert_eq!(put(&mut holder, key, &new), Ok(Put::New));
@@ -76,7 +74,8 @@ fn entry_is_updated_only_by_newer_records() {
 
 #[test]
 fn invalid_entries_are_not_stored() {
-    let (author, other) = (TestKey::named("author"), TestKey::named("other"));
+    let author = TestKey::named("author");
+    let other = TestKey::named("other");
     let key = rows::key_of(author.address());
     let mut holder = Rows::new([0; 32], Room::default());
     let good = signed(&author, NOW - 5).to_bytes();

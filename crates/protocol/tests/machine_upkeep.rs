@@ -262,7 +262,8 @@ fn revocation_bypasses_the_put_rate_limit() {
 #[test]
 fn repeatedly_pruned_node_falls_back_to_polling() {
     let mut upkeep = following(1);
-    let (mut until, mut met) = (0, Vec::new());
+    let mut until = 0;
+    let mut met = Vec::new();
     for now in (START..START + 4 * HOUR).step_by(1_000) {
         let members = usize::from(now < until);
         upkeep.mind(now, |_| members);

@@ -8,7 +8,8 @@ use ourspace_protocol::{
 use proptest::prelude::*;
 
 fn all() -> Vec<Message> {
-    let (topic, short) = (Topic::of(Account([7; 20])), Short([9; 8]));
+    let topic = Topic::of(Account([7; 20]));
+    let short = Short([9; 8]);
     vec![
         Message::Hello {
             clock: 1 << 40,
@@ -47,7 +48,8 @@ fn all() -> Vec<Message> {
 }
 
 fn mail() -> Vec<Mail> {
-    let (target, short) = (Account([3; 20]), Short([9; 8]));
+    let target = Account([3; 20]);
+    let short = Short([9; 8]);
     vec![
         Mail::Notice {
             target,

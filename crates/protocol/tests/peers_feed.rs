@@ -34,7 +34,8 @@ impl Site {
     fn new() -> Self {
         let files = TempDir::new().unwrap();
         let media = media(files.path());
-        let (folder, sample) = (TempDir::new().unwrap(), sample::sample(&media));
+        let folder = TempDir::new().unwrap();
+        let sample = sample::sample(&media);
         sample::write_tree(&sample, &media, folder.path()).unwrap();
         Self {
             folder,

@@ -167,7 +167,8 @@ fn heads_do_not_depend_on_the_order() {
     let pool: Vec<_> = (0..150)
         .map(|_| verified(&valid(&mut random, 12)))
         .collect();
-    let (mut crowded, mut lower_epochs) = (0, 0);
+    let mut crowded = 0;
+    let mut lower_epochs = 0;
     for _ in 0..200 {
         let mut records: Vec<_> = (0..=random.below(60))
             .map(|_| random.pick(&pool).unwrap().clone())

@@ -148,7 +148,8 @@ impl<'a> Client<'a> {
             .await
             .map_err(|error| SocialError::Unavailable(error.text, error.wait))?;
         let body: Value = serde_json::from_slice(&response.body).unwrap_or_default();
-        let (host, status) = (host(&request.url), response.status);
+        let host = host(&request.url);
+        let status = response.status;
         let later =
             |why: &str| SocialError::Unavailable(format!("{host} {why}"), response.retry_after);
         Err(match (status, string(&body["error"])) {
@@ -262,7 +263,8 @@ pub(crate) fn host(url: &str) -> String {
 
 /// The URL of a server. It must use TLS, unless it is an onion service or on a private network.
 pub(crate) fn server_url(text: &str, scheme: &str) -> Result<String> {
-    let (text, secure) = (text.trim(), format!("{scheme}s"));
+    let text = text.trim();
+    let secure = format!("{scheme}s");
     let name = text.split([':', '/']).next().unwrap_or_default();
     let url = match text.contains("://") {
         true => Url::parse(text),

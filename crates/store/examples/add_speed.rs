@@ -39,9 +39,11 @@ fn main() -> Result<()> {
     let home = tempfile::tempdir_in(place)?;
     let store = Store::open(home.path())?;
 
-    let (begin, cpu) = (Instant::now(), cpu_seconds()?);
+    let begin = Instant::now();
+    let cpu = cpu_seconds()?;
     let (cids, bytes) = add(&store, &paths)?;
-    let (wall, cpu) = (begin.elapsed().as_secs_f64(), cpu_seconds()? - cpu);
+    let wall = begin.elapsed().as_secs_f64();
+    let cpu = cpu_seconds()? - cpu;
     let peak = peak_memory()?;
 
     let begin = Instant::now();

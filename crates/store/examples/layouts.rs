@@ -60,7 +60,8 @@ fn best(location: &Path, what: &str, write: impl Fn(&Path) -> io::Result<()>) ->
     let mut runs = Vec::new();
     for _ in 0..RUNS {
         let folder = tempfile::tempdir_in(location)?;
-        let (begin, cpu) = (Instant::now(), cpu_seconds()?);
+        let begin = Instant::now();
+        let cpu = cpu_seconds()?;
         write(folder.path())?;
         runs.push((begin.elapsed().as_secs_f64(), cpu_seconds()? - cpu));
     }

@@ -81,7 +81,8 @@ impl Salvage {
     /// # Errors
     /// [`StoreError`] if the new database cannot be written.
     pub fn copy(&self, into: &Path) -> Result<Vec<String>, StoreError> {
-        let (path, copy) = (shared::database(into), into.join("damaged.db"));
+        let path = shared::database(into);
+        let copy = into.join("damaged.db");
         let mut new = schema::open_writer(&path, &crate::steps::Nobody)?;
         new.execute_batch("PRAGMA wal_checkpoint(TRUNCATE); PRAGMA foreign_keys = OFF")?;
         // The search index is rebuilt, and triggers fill `followed`.
@@ -97,7 +98,8 @@ impl Salvage {
             old = root_pages::restore(&copy, &path, &tables)
                 .or_else(|_| self.open_copy(&copy, &path))?;
         }
-        let (tx, mut damaged) = (new.transaction()?, Vec::new());
+        let tx = new.transaction()?;
+        let mut damaged = Vec::new();
         for table in tables {
             if !copy_table(&old, &tx, &table)? {
                 damaged.push(table);
@@ -243,7 +245,8 @@ fn copy_table(old: &Connection, new: &Connection, table: &str) -> Result<bool, S
 
 /// The items, deletions, profile and follows of a feed that are still valid.
 fn read_feed(conn: &Connection, account: Account) -> Result<Changes, StoreError> {
-    let (codec, mut changes) = (Codec::default(), Changes::default());
+    let codec = Codec::default();
+    let mut changes = Changes::default();
     let of_account = "account = (SELECT number FROM account WHERE address = ?)";
     for table in ["post", "reaction", "version"] {
         let mut find = conn.prepare(&format!(

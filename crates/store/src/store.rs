@@ -337,7 +337,8 @@ impl Store {
         let tx = conn
             .transaction_with_behavior(TransactionBehavior::Immediate)
             .map_err(StoreError::from)?;
-        let (files, served) = (RefCell::default(), RefCell::default());
+        let files = RefCell::default();
+        let served = RefCell::default();
         let writer = Writer {
             shared: &self.shared,
             conn: &tx,

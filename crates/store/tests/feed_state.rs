@@ -207,7 +207,8 @@ proptest! {
         keys in proptest::collection::vec(key(), 1..4),
     ) {
         let home = tempfile::tempdir().unwrap();
-        let (ours, other) = (Account([1; 20]), Account([2; 20]));
+        let ours = Account([1; 20]);
+        let other = Account([2; 20]);
         let mut model = MemoryState::new();
         let store = Store::open(home.path()).unwrap();
         for (keep, ops) in &changes {
@@ -317,7 +318,8 @@ fn timeline_paginates_newest_first() {
         .collect();
     wanted.sort_by_key(|item| std::cmp::Reverse(item.key()));
     let reader = store.read().unwrap();
-    let (mut found, mut before) = (Vec::new(), None);
+    let mut found = Vec::new();
+    let mut before = None;
     loop {
         let page = reader.timeline(account, before, 37).unwrap();
         let Some(last) = page.last() else { break };

@@ -98,7 +98,8 @@ fn ranges_are_read_by_seeking() {
 #[test]
 fn files_are_deduplicated() {
     let (home, store) = store();
-    let (small, large) = (bytes(1, 5000), bytes(2, 2 * MIB));
+    let small = bytes(1, 5000);
+    let large = bytes(2, 2 * MIB);
     // A large file that repeats one chunk, and a small file equal to that chunk.
     let zeros = vec![0; 4 * MIB];
     let files: [&[u8]; 6] = [&small, &small, &large, &large, &zeros, &zeros[..MIB]];
@@ -122,7 +123,8 @@ fn files_are_deduplicated() {
 #[test]
 fn a_file_in_use_is_not_released() {
     let (_home, store) = store();
-    let (alice, bob) = (Account([1; 20]), Account([2; 20]));
+    let alice = Account([1; 20]);
+    let bob = Account([2; 20]);
     let cids = add(&store, &[&bytes(1, 1000), &bytes(2, 2 * MIB)]);
     let count = |account, cid: Cid, by| {
         let path = format!("media/2026/01/{cid}.webp");

@@ -124,7 +124,8 @@ fn near_means_within_two_hops_before_and_after_migration() {
 fn notices_are_stored_queried_delivered_and_removed() {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
-    let (target, own) = (account(1), account(7));
+    let target = account(1);
+    let own = account(7);
     let mine = notice(7, 1, Standing::Own);
     let theirs = notice(8, 2, Standing::Stranger(u64::MAX));
     let put: Result<(), StoreError> = store.write(|writer| {
@@ -180,7 +181,8 @@ fn notices_are_stored_queried_delivered_and_removed() {
 fn own_notices_from_strangers_outlive_mailbox_expiry() {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
-    let (target, theirs) = (account(1), notice(8, 2, Standing::Stranger(u64::MAX)));
+    let target = account(1);
+    let theirs = notice(8, 2, Standing::Stranger(u64::MAX));
     // It may be the only local copy, so it leaves the mailbox but stays stored.
     let expire: Result<(), StoreError> = store.write(|writer| {
         writer.put_notice(target, &theirs, 0)?;
@@ -230,7 +232,8 @@ fn stranger_name_is_deleted_with_their_last_notice() {
 fn replies_to_an_item_are_found_before_and_after_migration() {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
-    let (first, second) = (ItemId([1; 10]), ItemId([2; 10]));
+    let first = ItemId([1; 10]);
+    let second = ItemId([2; 10]);
     let target = |id| Target::Item(account(1), id);
     let put = |store: &Store, versions: &[Item]| {
         let done: Result<(), StoreError> = store.write(|writer| {
@@ -250,7 +253,8 @@ fn replies_to_an_item_are_found_before_and_after_migration() {
     put(&store, std::slice::from_ref(&reply));
     let found = |store: &Store, id| store.read().unwrap().answers(account(1), id, 9).unwrap();
     let it = |reason| {
-        let (by, date) = ((account(2), reply.id), reply.date);
+        let by = (account(2), reply.id);
+        let date = reply.date;
         vec![Answer { by, reason, date }]
     };
     let [answer, deeper] = [Reason::Reply, Reason::Thread].map(it);

@@ -100,7 +100,8 @@ fn file_data_is_synced_before_the_database_references_it() {
         return work(Path::new(&home));
     }
     let folder = tempfile::tempdir().unwrap();
-    let (home, log) = (folder.path().join("home"), folder.path().join("log"));
+    let home = folder.path().join("home");
+    let log = folder.path().join("log");
     let test = "peers_strace::file_data_is_synced_before_the_database_references_it";
     let traced = Command::new("strace")
         .args(["-f", "-y", "-s", "64", "-e", CALLS, "-o"])

@@ -36,10 +36,8 @@ fn the_newest_record_of_each_signer_is_kept() {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
     let wallet = TestKey::named("alice");
-    let (first, second) = (
-        by_device(&wallet, "a", NOW - 9),
-        by_device(&wallet, "a", NOW - 5),
-    );
+    let first = by_device(&wallet, "a", NOW - 9);
+    let second = by_device(&wallet, "a", NOW - 5);
     let other = by_device(&wallet, "b", NOW - 7);
     assert_eq!(put(&store, &second), Insert::New);
     assert_eq!(put(&store, &second), Insert::Known);
@@ -97,7 +95,8 @@ fn records_tampered_with_on_disk_are_rejected() {
 fn the_outbox_is_bounded_and_in_order() {
     let home = tempfile::tempdir().unwrap();
     let store = Store::open(home.path()).unwrap();
-    let (wallet, other) = (TestKey::named("alice"), TestKey::named("bob"));
+    let wallet = TestKey::named("alice");
+    let other = TestKey::named("bob");
     let theirs = by_device(&other, "b", NOW);
     store
         .write(|w| w.put_outgoing(&theirs, Some(b"theirs")))
@@ -150,10 +149,8 @@ fn grants_are_kept_for_each_device() {
 fn migration_separates_the_last_complete_record_from_heads() {
     let home = tempfile::tempdir().unwrap();
     let wallet = TestKey::named("alice");
-    let (old, new) = (
-        by_device(&wallet, "a", NOW - 1),
-        by_device(&wallet, "b", NOW),
-    );
+    let old = by_device(&wallet, "a", NOW - 1);
+    let new = by_device(&wallet, "b", NOW);
     put(&Store::open(home.path()).unwrap(), &new);
     let conn = crate::common::layout_13(home.path());
     conn.execute_batch("DROP TABLE last_whole; PRAGMA user_version = 12")
@@ -161,7 +158,8 @@ fn migration_separates_the_last_complete_record_from_heads() {
     let marked = "INSERT INTO record SELECT account, zeroblob(20), ? FROM record";
     conn.execute(marked, [old.get().to_bytes()]).unwrap();
     drop(conn);
-    let (store, account) = (Store::open(home.path()).unwrap(), wallet.address());
+    let store = Store::open(home.path()).unwrap();
+    let account = wallet.address();
     assert!(
         store
             .read()

@@ -216,7 +216,8 @@ fn index_reflects_edits_and_deletions() {
 
 /// Collects all results, using small pages.
 fn all(store: &Store, query: &str, account: Option<Account>) -> Vec<Hit> {
-    let (mut hits, mut from) = (Vec::new(), None);
+    let mut hits = Vec::new();
+    let mut from = None;
     loop {
         let search = Search {
             query,

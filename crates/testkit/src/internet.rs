@@ -65,7 +65,8 @@ impl Internet {
 }
 
 fn bootstrap_records(kubo: &PublicKubo) -> Vec<String> {
-    let (ip, id) = (kubo.host.address(), &kubo.id);
+    let ip = kubo.host.address();
+    let id = &kubo.id;
     let named = |address: &String| {
         let address = address.replace(&format!("/ip4/{ip}"), "/dns4/one.lab");
         format!("txt-record=_dnsaddr.one.lab,dnsaddr={address}")

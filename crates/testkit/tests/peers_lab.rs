@@ -49,7 +49,8 @@ fn the_network_of_a_new_host_does_not_change() {
 #[test]
 fn link_applies_the_configured_delay_and_loss() {
     let mut lab = Lab::new(Weather::FINE).unwrap();
-    let (one, other) = (lab.host(Nat::Open).unwrap(), lab.host(Nat::Open).unwrap());
+    let one = lab.host(Nat::Open).unwrap();
+    let other = lab.host(Nat::Open).unwrap();
     let bare = one.ping(&other, 50).unwrap();
     assert!(bare.mean < 10.0, "{bare:?}");
     assert_eq!(bare.answers, 50);

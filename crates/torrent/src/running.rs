@@ -98,7 +98,8 @@ impl Client {
 
     /// Starts a client; says whether any node answers it.
     async fn join(&self, with_fallback: bool) -> io::Result<(AsyncDht, bool)> {
-        let (mut start, known) = (self.start.clone(), self.lock().clone());
+        let mut start = self.start.clone();
+        let known = self.lock().clone();
         if with_fallback {
             start.bootstrap.append(&mut start.fallback);
         }

@@ -112,7 +112,8 @@ impl Calls {
     /// Encodes the waiting picture, and reports a change of quality.
     pub(crate) fn flush(&mut self, tox: &Instance<'_>) -> Option<ToxEvent> {
         let call = self.current.as_mut()?;
-        let (picture, start) = (call.picture.take()?, Instant::now());
+        let picture = call.picture.take()?;
+        let start = Instant::now();
         tox.send_frame(call.friend, &picture);
         let quality = call.governor.encoded(start, Instant::now())?;
         tox.set_bit_rates(call.friend, bit_rates(call.tracks, quality));

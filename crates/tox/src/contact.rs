@@ -178,7 +178,8 @@ mod tests {
     #[test]
     fn an_oversized_packet_is_dropped_and_the_next_one_arrives() {
         let packets = ["x".repeat(3 * MAX_PACKET), "ü".repeat(MAX_PACKET / 2)];
-        let (mut receiver, mut received) = (Connection::default(), Vec::new());
+        let mut receiver = Connection::default();
+        let mut received = Vec::new();
         for part in queued(|contact| {
             packets
                 .iter()

@@ -126,7 +126,8 @@ fn write(event: Option<&ToxEvent>) -> io::Result<()> {
 /// Looks host names up in a thread, because the library would block on them.
 fn resolve(nodes: Vec<BootstrapNode>, inputs: SyncSender<Input>) {
     let addresses = |node: &BootstrapNode| {
-        let (found, key) = ((node.host.as_str(), node.port).to_socket_addrs(), node.key);
+        let found = (node.host.as_str(), node.port).to_socket_addrs();
+        let key = node.key;
         found
             .ok()
             .map(|all| all.map(|address| (address, key)).collect::<Vec<_>>())
@@ -182,7 +183,8 @@ impl<'a> Helper<'a> {
         let [a, b, c, d, ..] = checksum(&config.secret, b"nospam");
         let id = tox.id(u32::from_be_bytes([a, b, c, d]));
         report(&ToxEvent::Started(id.ok_or(io::ErrorKind::InvalidData)?))?;
-        let (friends, now) = (tox.friends().into_iter(), Instant::now());
+        let friends = tox.friends().into_iter();
+        let now = Instant::now();
         Ok(Self {
             contacts: friends
                 .map(|(key, number)| (key, Contact::new(number, false)))

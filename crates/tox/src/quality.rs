@@ -63,7 +63,8 @@ impl Governor {
         self.load.encoding += end - start;
         self.load.sent += 1;
         let elapsed = Some(end - self.start).filter(|elapsed| *elapsed >= WINDOW)?;
-        let (load, before) = (std::mem::take(&mut self.load), self.level);
+        let load = std::mem::take(&mut self.load);
+        let before = self.level;
         let share = load.encoding.div_duration_f64(elapsed);
         self.start = end;
         let is_overloaded = load.has_loss || share > OVERLOADED || load.dropped * 4 > load.sent;

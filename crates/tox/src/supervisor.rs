@@ -178,8 +178,8 @@ fn command(program: &Path) -> Command {
 
 /// Starts the threads that write and read a child's messages.
 fn connect(child: &mut Child) -> (Input, Receiver<Option<ToxEvent>>) {
-    let ((messages, commands), (output, events)) =
-        (mpsc::channel::<Vec<u8>>(), mpsc::sync_channel(16));
+    let (messages, commands) = mpsc::channel::<Vec<u8>>();
+    let (output, events) = mpsc::sync_channel(16);
     let backlog = Arc::new(AtomicUsize::new(0));
     if let (Some(mut stdin), Some(stdout)) = (child.stdin.take(), child.stdout.take()) {
         let backlog = Arc::clone(&backlog);

@@ -192,7 +192,8 @@ impl Transfer {
     }
 
     fn send(&mut self, (tox, friend): Friend<'_, '_>) -> Option<FileEvent> {
-        let (end, upload) = (self.end(), self.upload.as_mut()?);
+        let end = self.end();
+        let upload = self.upload.as_mut()?;
         while upload.sent < upload.requested {
             let start = (upload.sent - self.position) as usize;
             let length = (self.size - upload.sent).min(upload.chunk as u64);
@@ -215,7 +216,8 @@ mod tests {
 
     #[test]
     fn a_burst_of_chunks_is_reported_in_small_blocks() {
-        let (mut transfer, mut end) = (Transfer::new(0, 5_000_000), 0);
+        let mut transfer = Transfer::new(0, 5_000_000);
+        let mut end = 0;
         for event in (0..5_000).filter_map(|_| transfer.receive(&[7; 1_000])) {
             let FileEvent::Data(block) = event else {
                 unreachable!()

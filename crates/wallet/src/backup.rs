@@ -161,7 +161,8 @@ fn seal_chunks(
     sealer.seal(CHECK_NONCE, &mut check)?;
     put(&sealer.header)?;
     put(&check)?;
-    let (mut chunk, mut next) = (Buffer::new(), Buffer::new());
+    let mut chunk = Buffer::new();
+    let mut next = Buffer::new();
     let mut total = chunk.read(content, CHUNK_BYTES)? as u64;
     for number in 0.. {
         let more = next.read(content, CHUNK_BYTES)?;
@@ -182,7 +183,8 @@ fn open_chunks(
     content: &mut impl Write,
     sealer: &Sealer,
 ) -> Result<u64, BackupError> {
-    let (mut chunk, mut next) = (Buffer::new(), Buffer::new());
+    let mut chunk = Buffer::new();
+    let mut next = Buffer::new();
     let mut at = 0;
     chunk.read(sealed, CHUNK_BYTES + TAG_BYTES)?;
     for number in 0.. {

@@ -185,7 +185,8 @@ mod tests {
     fn all_signature_encodings_normalize_identically() {
         for number in 0_u8..40 {
             let ours = key().sign_digest(&keccak256(&[number]));
-            let ((rs, parity), (high, high_parity)) = (parts(&ours), high(&ours));
+            let (rs, parity) = parts(&ours);
+            let (high, high_parity) = high(&ours);
             let spellings = [
                 ours.0.to_vec(),
                 with_v(rs, parity),
@@ -194,7 +195,8 @@ mod tests {
                 with_v(high, high_parity + 27),
             ];
             for bytes in spellings {
-                let (lower, upper) = (HEXLOWER.encode(&bytes), HEXUPPER.encode(&bytes));
+                let lower = HEXLOWER.encode(&bytes);
+                let upper = HEXUPPER.encode(&bytes);
                 for text in [
                     lower.clone(),
                     format!("0x{lower}"),

@@ -135,11 +135,14 @@ impl Request {
         let bytes: [u8; REQUEST_BYTES] = bytes
             .try_into()
             .map_err(|_| JoinError::Malformed(REQUEST))?;
-        let (mut device, mut nonce, mut proof) = ([0; 20], [0; 16], [0; 64]);
+        let mut device = [0; 20];
+        let mut nonce = [0; 16];
+        let mut proof = [0; 64];
         device.copy_from_slice(&bytes[..20]);
         nonce.copy_from_slice(&bytes[20..36]);
         proof.copy_from_slice(&bytes[36..]);
-        let (device, proof) = (Account(device), Signature(proof));
+        let device = Account(device);
+        let proof = Signature(proof);
         match proof.signer(&digest(&device, &nonce)) {
             Ok(signer) if signer == device => Ok(Self {
                 device,

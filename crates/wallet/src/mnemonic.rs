@@ -83,7 +83,8 @@ fn unlabelled(line: &str) -> &str {
 /// The words of a phrase, without labels, numbers and punctuation. If all are numbered, as in a table that
 /// is read by columns, the numbers give their order.
 pub(crate) fn words(text: &str) -> Vec<&str> {
-    let (mut words, mut number) = (Vec::new(), None);
+    let mut words = Vec::new();
+    let mut number = None;
     let lines = text.split(['\n', '\r']).map(unlabelled);
     for piece in lines.flat_map(|line| line.split(|c: char| !c.is_alphanumeric())) {
         let word = piece.trim_start_matches(|c: char| c.is_ascii_digit());
@@ -299,7 +300,8 @@ fn nearest(word: &str) -> Option<&'static str> {
 /// Restricted Damerau-Levenshtein distance: the number of insertions, deletions, substitutions and
 /// adjacent transpositions.
 fn distance(a: &str, b: &str) -> usize {
-    let (a, b): (Vec<char>, Vec<char>) = (a.chars().collect(), b.chars().collect());
+    let a: Vec<char> = a.chars().collect();
+    let b: Vec<char> = b.chars().collect();
     let mut rows = vec![vec![0; b.len() + 1]; a.len() + 1];
     for i in 0..=a.len() {
         for j in 0..=b.len() {

@@ -187,7 +187,8 @@ impl Explain {
     /// Tor's status, the feed's onion address, and what Tor-only mode means.
     #[must_use]
     pub fn tor(self, view: &TorView) -> Vec<Finding> {
-        let (words, status) = (self.0, &view.status);
+        let words = self.0;
+        let status = &view.status;
         let finding = |ok, text| Finding {
             what: "tor",
             ok,

@@ -23,7 +23,8 @@ impl Explain {
     /// The work that contact discovery has left, and what holds it up.
     #[must_use]
     pub fn contact_progress(self, status: &ContactStatus) -> Vec<String> {
-        let (words, left) = (self.0, status.total - status.done);
+        let words = self.0;
+        let left = status.total - status.done;
         let mut lines = Vec::new();
         if left > 0 {
             lines.push(words.x(

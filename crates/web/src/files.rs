@@ -40,7 +40,8 @@ pub async fn give(
     {
         return response;
     }
-    let (reader, site) = (Arc::clone(node), Arc::clone(site));
+    let reader = Arc::clone(node);
+    let site = Arc::clone(site);
     let found = tokio::task::spawn_blocking(move || {
         let found = site.media(account, &path)?;
         let encrypted = match found {
@@ -85,7 +86,8 @@ async fn remote(
         .and_then(|query| query.strip_prefix("attempt=")?.parse().ok())
         .unwrap_or(0);
     let wait = Duration::from_millis(if path.ends_with(".jpg") { 1500 } else { 20_000 });
-    let (node, wanted) = (Arc::clone(node), path.to_owned());
+    let node = Arc::clone(node);
+    let wanted = path.to_owned();
     let found = tokio::task::spawn_blocking(move || node.remote_file(account, &wanted, wait));
     Some(match found.await.ok()?.ok()?? {
         RemoteFile::Ready(file, extension) => site::media_file(request, path, (file, extension)),

@@ -289,7 +289,8 @@ mod tests {
     #[test]
     fn message_keys_used_by_pages_exist() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-        let (mut named, mut all) = (BTreeSet::new(), String::new());
+        let mut named = BTreeSet::new();
+        let mut all = String::new();
         for folder in ["templates", "src", "src/pages", "src/view", "src/auth"] {
             for file in fs::read_dir(root.join(folder)).unwrap() {
                 let path = file.unwrap().path();

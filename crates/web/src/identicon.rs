@@ -63,7 +63,8 @@ pub(crate) fn draw(account: &Account) -> String {
             }
             for column in [column, SIDE - 1 - column] {
                 // Writing to a `String` cannot fail.
-                let (x, y) = (column + 1, row + 1);
+                let x = column + 1;
+                let y = row + 1;
                 write!(out, "M{x} {y}h1v1h-1z").unwrap_or_default();
             }
         }
@@ -78,7 +79,8 @@ mod tests {
 
     #[test]
     fn identicons_are_deterministic_and_differ_by_account() {
-        let (one, other) = (draw(&Account([1; 20])), draw(&Account([2; 20])));
+        let one = draw(&Account([1; 20]));
+        let other = draw(&Account([2; 20]));
         assert_ne!(one, other);
         assert_eq!(one, draw(&Account([1; 20])));
         assert!(one.ends_with("</svg>"));

@@ -47,7 +47,8 @@ pub struct Catalog {
 impl Catalog {
     /// Every schema by its name. A reference is `prefix` and a name.
     pub(crate) fn generate(&self, prefix: &str) -> Object {
-        let (mut all, settings) = (Object::new(), SchemaSettings::draft2020_12());
+        let mut all = Object::new();
+        let settings = SchemaSettings::draft2020_12();
         let responses = [&self.files[..], &self.responses].concat();
         for (entries, settings) in [
             (&responses, settings.clone().for_serialize()),
@@ -85,7 +86,8 @@ impl Catalog {
     /// The files of `spec/schemas` by name. `api` has the schemas that only the API uses.
     #[must_use]
     pub fn documents(&self) -> Object {
-        let (mut rest, mut files) = (self.generate(URN), Object::new());
+        let mut rest = self.generate(URN);
+        let mut files = Object::new();
         for entry in &self.files {
             // The file has the command's name, which in the API is that of a path parameter.
             let name = if entry.name == "storage" {
@@ -166,7 +168,8 @@ impl Resolver {
         if all.len() > 1 && all.iter().any(|one| one["$ref"].is_string()) {
             return json!({ "anyOf": all });
         }
-        let (mut out, mut variants) = (Value::Null, String::new());
+        let mut out = Value::Null;
+        let mut variants = String::new();
         for one in &all {
             merge(&mut out, one);
             let tag = one.pointer("/properties/kind").unwrap_or(one);

@@ -137,7 +137,8 @@ impl Upload {
 
     /// Opens the file, which must be complete.
     pub(crate) fn open(&self) -> Result<File, UploadError> {
-        let (here, length) = (self.here()?, self.length);
+        let here = self.here()?;
+        let length = self.length;
         match here == length {
             true => Ok(File::open(&self.path)?),
             false => Err(UploadError::Unfinished { here, length }),
@@ -180,7 +181,9 @@ pub async fn spool<E: Into<axum::BoxError>>(
     home: &Path,
     limit: u64,
 ) -> io::Result<File> {
-    let (mut body, mut file, mut length) = (std::pin::pin!(body), tempfile::tempfile_in(home)?, 0);
+    let mut body = std::pin::pin!(body);
+    let mut file = tempfile::tempfile_in(home)?;
+    let mut length = 0;
     while length <= limit
         && let Some(piece) = body
             .next()

@@ -133,7 +133,9 @@ async fn measure_broadcast(net: &mut Net, measured: &mut Measured) -> Result<()>
     let accounts = Accounts::new(1);
     net.follow(accounts.authors[0].account).await;
     measured.reached = net.len();
-    let (mut calm, mut pieces, mut copies) = (0, 0, 0);
+    let mut calm = 0;
+    let mut pieces = 0;
+    let mut copies = 0;
     let mut before = net.status().await?;
     for _ in 0..ROUNDS {
         let came = match calm {

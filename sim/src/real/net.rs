@@ -136,7 +136,8 @@ impl Net {
     /// # Errors
     /// If a node has stopped.
     pub async fn rest(&self) -> Result<Vec<Status>> {
-        let (begin, mut before) = (Instant::now(), 0.0);
+        let begin = Instant::now();
+        let mut before = 0.0;
         loop {
             tokio::time::sleep(Duration::from_secs(5)).await;
             let status = self.status().await?;

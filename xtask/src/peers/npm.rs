@@ -150,7 +150,8 @@ mod tests {
             serde_json::from_slice(&fs::read(pin(name)).unwrap()).unwrap()
         };
         for [asked, locked, _] in [FILES, INGEST, LIGHTHOUSE] {
-            let (asked, locked) = (read(asked), read(locked));
+            let asked = read(asked);
+            let locked = read(locked);
             for (name, version) in asked["dependencies"].as_object().unwrap() {
                 let found = &locked["packages"][&format!("node_modules/{name}")]["version"];
                 assert_eq!(found, version, "{name}");

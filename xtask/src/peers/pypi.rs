@@ -155,7 +155,8 @@ fn environment(folder: &Path, name: &str, pins: &str) -> Result<()> {
 
 /// Downloads the source packages of `KIND.txt` and unpacks them as `KIND/NAME`.
 fn unpack(folder: &Path, kind: &str) -> Result<()> {
-    let (whole, work) = (folder.join(kind), folder.join(format!(".{kind}")));
+    let whole = folder.join(kind);
+    let work = folder.join(format!(".{kind}"));
     for old in [&whole, &work] {
         if old.exists() {
             fs::remove_dir_all(old)?;

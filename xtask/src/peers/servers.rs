@@ -43,10 +43,8 @@ pub(crate) fn lend(command: &mut Command) -> Result<()> {
 
 fn dev_env(into: &Path) -> Result<()> {
     npm::modules_of(&into.join("node"), &DEV_ENV)?;
-    let (node, modules) = (
-        folder(&parts()?)?.join("node22"),
-        into.join("node/node_modules"),
-    );
+    let node = folder(&parts()?)?.join("node22");
+    let modules = into.join("node/node_modules");
     let mut build = run::command(node.join("bin/node"));
     build
         .arg(modules.join("node-gyp/bin/node-gyp.js"))
@@ -61,7 +59,8 @@ fn dev_env(into: &Path) -> Result<()> {
 
 /// Downloads the package from the system's Debian mirror, with package lists of its own.
 fn snac(into: &Path) -> Result<()> {
-    let (pinned, work) = (fs::read_to_string(pin(SNAC))?, into.join("apt"));
+    let pinned = fs::read_to_string(pin(SNAC))?;
+    let work = into.join("apt");
     let (package, suite) = pinned
         .trim()
         .split_once("==")

@@ -101,7 +101,8 @@ impl<'ast> Visit<'ast> for Collector {
 /// Collects paths from macro arguments, which are not parsed as Rust.
 fn of_tokens(tokens: TokenStream, found: &mut Vec<Mention>) {
     let mut path: Vec<String> = Vec::new();
-    let (mut line, mut colons) = (0, 0);
+    let mut line = 0;
+    let mut colons = 0;
     for token in tokens {
         match token {
             TokenTree::Ident(ident) => {

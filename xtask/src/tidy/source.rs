@@ -88,7 +88,8 @@ fn is_test_file(path: &str) -> bool {
 
 /// Reads every crate's modules, and lists the files of test-only modules.
 fn read_crates(root: &Path, metadata: &Metadata) -> Result<(Vec<Crate>, Vec<String>)> {
-    let (mut crates, mut tests) = (Vec::new(), Vec::new());
+    let mut crates = Vec::new();
+    let mut tests = Vec::new();
     for package in metadata.workspace_packages() {
         for target in &package.targets {
             if !(target.is_lib() || target.is_bin()) {

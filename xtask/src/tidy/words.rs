@@ -82,7 +82,8 @@ fn retired(comment: &str) -> impl Iterator<Item = (&'static str, &'static str)> 
 fn has_word(line: &str, word: &str) -> bool {
     let part = |c: Option<char>| c.is_some_and(|c| c.is_alphanumeric() || c == '_');
     line.match_indices(word).any(|(at, _)| {
-        let (before, after) = (&line[..at], &line[at + word.len()..]);
+        let before = &line[..at];
+        let after = &line[at + word.len()..];
         !part(before.chars().next_back()) && (word.ends_with('!') || !part(after.chars().next()))
     })
 }

@@ -71,7 +71,9 @@ pub(crate) fn flood(kind: &str, address: &str, account: Account, kept: &[Cid]) -
         .build()?;
     runtime.block_on(async {
         let tasks = (0..TASKS).map(|_| {
-            let (kind, address, kept) = (kind.to_owned(), address.to_owned(), kept.to_vec());
+            let kind = kind.to_owned();
+            let address = address.to_owned();
+            let kept = kept.to_vec();
             tokio::spawn(async move {
                 loop {
                     let one = once(kind.clone(), address.clone(), account, kept.clone());
@@ -122,7 +124,8 @@ async fn once(kind: String, address: String, account: Account, kept: Vec<Cid>) {
     };
     let answers = kind == "questions";
     let mut stream = stranger.open(protocol).await;
-    let (mut at, mut unread) = (0, None);
+    let mut at = 0;
+    let mut unread = None;
     loop {
         let piece = &pieces[at % pieces.len()];
         at += 1;
@@ -167,10 +170,8 @@ async fn deltas(mut stranger: Stranger, base: Cid) -> Result<()> {
             delta: sha256(&delta),
             ..record(&key)
         };
-        let (record, delta) = (
-            sign_record(draft, None, &key).to_bytes(),
-            Some(delta.clone()),
-        );
+        let record = sign_record(draft, None, &key).to_bytes();
+        let delta = Some(delta.clone());
         let bytes = Message::News { record, delta }.to_bytes();
         stream
             .write_all(&[length(bytes.len()), bytes].concat())

@@ -80,7 +80,8 @@ fn main() -> Result<()> {
         .and_then(|one| one.rsplit('/').next());
     let id = id.context("it listens nowhere")?;
     let at = |host: &str| format!("/ip4/{host}/tcp/4011/p2p/{id}");
-    let (address, flooded) = (at("127.0.0.1"), at(outside));
+    let address = at("127.0.0.1");
+    let flooded = at(outside);
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
@@ -223,7 +224,8 @@ impl Peer {
     /// Fetches the feed once and returns its size in bytes.
     async fn fetch(&self, node: &Node) -> Result<usize> {
         let mut session = node.open(Some(self.account), &[]);
-        let (mut open, mut bytes) = (0, 0);
+        let mut open = 0;
+        let mut bytes = 0;
         let mut waiting = self.wants.iter().copied().map(Want::block);
         loop {
             if open < MAX_WANTS / 2 {
@@ -244,7 +246,9 @@ impl Peer {
 
     /// Returns the throughput in MB/s and the record lookup latency in ms.
     async fn round(&self, node: &Node) -> Result<(f64, f64)> {
-        let (begin, mut bytes, mut asked) = (Instant::now(), 0, Vec::new());
+        let begin = Instant::now();
+        let mut bytes = 0;
+        let mut asked = Vec::new();
         while begin.elapsed() < ROUND {
             bytes += self.fetch(node).await?;
             let took = self.ask(node).await?.context("no record")?;
@@ -262,14 +266,17 @@ async fn measure(running: &Running, peer: &Peer, address: &str, kinds: &[String]
     peer.round(&node).await?;
     println!("{TABLE}");
     for kind in kinds {
-        let (mut kept, mut waits, mut costs) = (Vec::new(), Vec::new(), Vec::new());
+        let mut kept = Vec::new();
+        let mut waits = Vec::new();
+        let mut costs = Vec::new();
         for _ in 0..ROUNDS {
             let nothing = Flood::start(hostile::NOTHING, address, peer)?;
             let (alone, _) = peer.round(&node).await?;
             drop(nothing);
             let flood = Flood::start(kind, address, peer)?;
             tokio::time::sleep(RAMP_UP).await;
-            let (begin, before) = (Instant::now(), running.cpu()?);
+            let begin = Instant::now();
+            let before = running.cpu()?;
             tokio::time::sleep(ROUND).await;
             let cpu = running.cpu()? - before;
             costs.push(cpu / begin.elapsed().as_secs_f64() * 100.0);

@@ -38,7 +38,8 @@ impl Age {
     pub(crate) fn time(&self, rounds: usize, arguments: &[&str]) -> Result<f64> {
         let mut times = Vec::new();
         for _ in 0..rounds {
-            let (mut age, start) = (Command::new("age"), Instant::now());
+            let mut age = Command::new("age");
+            let start = Instant::now();
             age.args(arguments)
                 .current_dir(&self.0)
                 .stdout(Stdio::null());

@@ -33,7 +33,9 @@ const REMOVALS: usize = 21;
 
 /// An account that has accepted the requests of `count` accounts with one device each.
 fn with_friends(folder: &Path, count: usize) -> Result<(Node, Vec<Account>)> {
-    let (now, mut rng, mut friends) = (Clock.now(), Rng::new([1; 32]), Vec::new());
+    let now = Clock.now();
+    let mut rng = Rng::new([1; 32]);
+    let mut friends = Vec::new();
     let (home, _) = place::make_at(&folder.join(format!("home-{count}")), now)?;
     let node = Node::new(Arc::new(home), Arc::new(Clock))?;
     for _ in 0..count {
@@ -73,7 +75,8 @@ fn publish(node: &Node) -> Result<ItemId> {
 
 /// The size of each carrier in the feed's JSON.
 fn sizes(node: &Node) -> Result<BTreeMap<ItemId, u64>> {
-    let (reader, mut sizes) = (node.home().store().read()?, BTreeMap::new());
+    let reader = node.home().store().read()?;
+    let mut sizes = BTreeMap::new();
     let all = Span {
         after: None,
         until: None,
@@ -109,11 +112,10 @@ fn report(what: &str, costs: Vec<(f64, f64)>, goals: Option<(f64, f64)>) {
 }
 
 pub(crate) fn measure(folder: &Path) -> Result<()> {
-    let ((few, _), (many, friends)) = (
-        with_friends(folder, 1)?,
-        with_friends(folder, FRIENDS + REMOVALS)?,
-    );
-    let (mut removals, mut epochs) = (Vec::new(), Vec::new());
+    let (few, _) = with_friends(folder, 1)?;
+    let (many, friends) = with_friends(folder, FRIENDS + REMOVALS)?;
+    let mut removals = Vec::new();
+    let mut epochs = Vec::new();
     for friend in &friends[..REMOVALS] {
         removals.push(cost(&many, || Ok(many.remove_friends(&[*friend])?))?);
         epochs.push(cost(&many, || publish(&many))?);
@@ -156,7 +158,8 @@ pub(crate) fn measure(folder: &Path) -> Result<()> {
 
 /// Adds a device, revokes it, and posts.
 fn revoke(node: &Node, device: Account) -> Result<ItemId> {
-    let (home, wallet) = (node.home(), TestKey::named("bench"));
+    let home = node.home();
+    let wallet = TestKey::named("bench");
     let draft = devices::draft(home, device, false, node.now())?;
     let consent = [sign_grant(draft.clone(), &wallet).signature.to_string()];
     devices::grant(home, draft, Consent::Signatures(&consent))?;
@@ -175,11 +178,10 @@ fn revoke(node: &Node, device: Account) -> Result<ItemId> {
 
 /// The time to load the author's keys, find the right one, and decrypt and check a post.
 fn decrypt(node: &Node) -> Result<f64> {
-    let (id, reader) = (
-        (node.account(), publish(node)?),
-        node.home().store().read()?,
-    );
-    let (private, mut times) = (reader.private()?, Vec::new());
+    let id = (node.account(), publish(node)?);
+    let reader = node.home().store().read()?;
+    let private = reader.private()?;
+    let mut times = Vec::new();
     let carrier = private.carrier(id)?.context("no carrier")?;
     for _ in 0..POSTS {
         let (text, cost) = Cost::of(|| {

@@ -43,7 +43,8 @@ pub(crate) fn measure(folder: &Path) -> Result<()> {
             account,
         ))
     };
-    let ((author, ada), (friend, bea)) = (start("ada")?, start("bea")?);
+    let (author, ada) = start("ada")?;
+    let (friend, bea) = start("bea")?;
     let run = |name: &str, words: &[&str]| program::subcommand(&program, &folder.join(name), words);
     run(
         "bea",
@@ -64,7 +65,8 @@ pub(crate) fn measure(folder: &Path) -> Result<()> {
         for (audience, times) in ["public", "friends"].into_iter().zip(&mut times) {
             // Announcements are rate limited.
             thread::sleep(Duration::from_secs(1));
-            let (text, start) = (format!("{audience} {round}"), Instant::now());
+            let text = format!("{audience} {round}");
+            let start = Instant::now();
             run("ada", &["post", "--audience", audience, &text])?;
             wait(|| {
                 let newest = reader.snapshot()?.home_timeline(None, 1)?.hits.pop();

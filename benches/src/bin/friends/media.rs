@@ -18,11 +18,9 @@ use crate::{age::Age, kilobytes, millis};
 const SIZE: u64 = 500_000_000;
 
 pub(crate) fn measure(folder: &Path, age: &Age) -> Result<()> {
-    let (plain, sealed, key) = (
-        folder.join("video"),
-        folder.join("video.sealed"),
-        Key([1; 32]),
-    );
+    let plain = folder.join("video");
+    let sealed = folder.join("video.sealed");
+    let key = Key([1; 32]);
     io::copy(&mut io::repeat(7).take(SIZE), &mut File::create(&plain)?)?;
     let before = memory().1;
     let encryptor = || File::open(&plain).map(|file| Encryptor::new(file, key.clone()));

@@ -106,7 +106,8 @@ impl<'b> User<'b> {
 
     /// Posts through the API, and returns the milliseconds until the response.
     fn post(&self, text: &str) -> Result<f64> {
-        let (body, mut response) = (json!({ "text": text }).to_string(), String::new());
+        let body = json!({ "text": text }).to_string();
+        let mut response = String::new();
         let started = Instant::now();
         (self.browser.send("POST /api/v1/items", &body)?).read_line(&mut response)?;
         ensure!(response.starts_with("HTTP/1.1 201"), "{response}");
@@ -139,7 +140,8 @@ impl<'b> User<'b> {
 
     /// The seconds that a clone takes, into a new folder.
     fn time_clone(&self, url: &str, name: &str) -> Result<f64> {
-        let (bench, mut git) = (self.bench, self.bench.host.command("git"));
+        let bench = self.bench;
+        let mut git = self.bench.host.command("git");
         let helpers = bench.program.parent().context("no folder")?.display();
         git.env("PATH", format!("{helpers}:{}", env::var("PATH")?));
         git.env("OURSPACE_HOME", &self.home).args(["clone", url]);
@@ -150,7 +152,8 @@ impl<'b> User<'b> {
 }
 
 fn recording(path: &Path) -> Result<()> {
-    let (bytes, mut random) = ((FILE_MIB << 20) - 44, Random::new(1));
+    let bytes = (FILE_MIB << 20) - 44;
+    let mut random = Random::new(1);
     let mut file = [b"RIFF", &(36 + bytes).to_le_bytes()[..]].concat();
     file.extend(b"WAVEfmt \x10\0\0\0\x01\0\x01\0\x40\x1f\0\0\x80\x3e\0\0\x02\0\x10\0data");
     file.extend(bytes.to_le_bytes());
@@ -173,10 +176,8 @@ fn wire_bytes(bench: &Bench) -> Result<f64> {
 }
 
 fn transfers(bench: &Bench) -> Result<()> {
-    let (author, file) = (
-        User::new(bench, "author", &["--gittorrent"])?,
-        bench.folder.path().join("large.wav"),
-    );
+    let author = User::new(bench, "author", &["--gittorrent"])?;
+    let file = bench.folder.path().join("large.wav");
     recording(&file)?;
     author.json(&[
         "post",
@@ -184,11 +185,14 @@ fn transfers(bench: &Bench) -> Result<()> {
         "--media",
         file.to_str().context("no path")?,
     ])?;
-    let (mut ours, mut stock, mut memory) = (Vec::new(), Vec::new(), 0.0_f64);
+    let mut ours = Vec::new();
+    let mut stock = Vec::new();
+    let mut memory = 0.0_f64;
     // The first round, in which the seeder hashes the file, is not counted.
     for round in 0..=TRANSFERS {
         let reader = User::new(bench, &format!("reader{round}"), &[])?;
-        let (home, before) = (Home::open_reader(&reader.home)?, wire_bytes(bench)?);
+        let home = Home::open_reader(&reader.home)?;
+        let before = wire_bytes(bench)?;
         reader.json(&["follow", &author.account])?;
         wait("the first piece", || Ok(wire_bytes(bench)? > before + 1e6))?;
         let started = Instant::now();
@@ -202,7 +206,8 @@ fn transfers(bench: &Bench) -> Result<()> {
         python.args(["-W", "ignore", "-c", include_str!("libtorrent_pair.py")]);
         stock.push(f64::from(FILE_MIB) / output(python.arg(&file))?.trim().parse::<f64>()?);
     }
-    let (stock, limit) = (median(stock), Some(Goal::AtMost(100.0)));
+    let stock = median(stock);
+    let limit = Some(Goal::AtMost(100.0));
     line("256 MiB between libtorrent sessions", stock, "MiB/s", None);
     line(
         "256 MiB between nodes",
@@ -223,12 +228,14 @@ fn transfers(bench: &Bench) -> Result<()> {
 fn clones(author: &User<'_>) -> Result<()> {
     let url = format!("gittorrent://{}", author.account);
     let local = format!("file://{}/ours0", author.bench.folder.path().display());
-    let (mut ours, mut stock) = (Vec::new(), Vec::new());
+    let mut ours = Vec::new();
+    let mut stock = Vec::new();
     for round in 0..CLONES {
         ours.push(author.time_clone(&url, &format!("ours{round}"))?);
         stock.push(author.time_clone(&local, &format!("stock{round}"))?);
     }
-    let (ours, stock) = (median(ours), median(stock));
+    let ours = median(ours);
+    let stock = median(stock);
     line("clone of 1,000 posts", ours, "s", None);
     line("`git clone file://` of the same", stock, "s", None);
     line("their ratio", ours / stock, "", Some(Goal::AtMost(1.5)));
@@ -236,7 +243,8 @@ fn clones(author: &User<'_>) -> Result<()> {
 }
 
 fn new_posts(author: &User<'_>, posts: &mut Posts) -> Result<()> {
-    let (follower, account) = (User::new(author.bench, "follower", &[])?, &author.account);
+    let follower = User::new(author.bench, "follower", &[])?;
+    let account = &author.account;
     let caught_up = || {
         wait("the follower", || {
             Ok(follower.manifest(account) == author.manifest(account))
@@ -244,7 +252,8 @@ fn new_posts(author: &User<'_>, posts: &mut Posts) -> Result<()> {
     };
     follower.json(&["follow", account])?;
     caught_up()?;
-    let (mut bytes, mut times) = (Vec::new(), Vec::new());
+    let mut bytes = Vec::new();
+    let mut times = Vec::new();
     for _ in 0..MEASURED_POSTS {
         let before = wire_bytes(author.bench)?;
         times.push(author.commit(posts)?);
@@ -270,10 +279,8 @@ fn new_posts(author: &User<'_>, posts: &mut Posts) -> Result<()> {
 }
 
 fn history(bench: &Bench) -> Result<()> {
-    let (author, mut posts) = (
-        User::new(bench, "writer", &["--gittorrent"])?,
-        Posts::new()?,
-    );
+    let author = User::new(bench, "writer", &["--gittorrent"])?;
+    let mut posts = Posts::new()?;
     wait("the first commit", || {
         Ok(!author.manifest(&author.account).is_null())
     })?;

@@ -72,7 +72,8 @@ impl Blocks {
 
     /// Builds one account's feed and returns its record.
     fn feed(&mut self, name: &str, items: Vec<Item>) -> Result<Vec<u8>> {
-        let (wallet, device) = (TestKey::named(name), TestKey::named("device"));
+        let wallet = TestKey::named(name);
+        let device = TestKey::named("device");
         let account = wallet.address();
         let mut state = MemoryState::new();
         let changes = Changes {
@@ -207,7 +208,8 @@ fn posts(file: Option<&Path>) -> Result<Vec<Vec<Item>>> {
     let mut feeds: Vec<Vec<Item>> = vec![Vec::new(); ACCOUNTS];
     let mut out = file.map(File::create).transpose()?.map(BufWriter::new);
     for n in 0..ACCOUNTS * POSTS_EACH {
-        let (author, item) = (n % ACCOUNTS, posts.next_post());
+        let author = n % ACCOUNTS;
+        let item = posts.next_post();
         if let Some(out) = &mut out {
             let post = serde_json::json!([author, item.date, item.text]);
             writeln!(out, "{post}")?;
@@ -307,7 +309,8 @@ fn timeline(home: &Home) -> Result<f64> {
         ensure!(found.hits.len() == 50, "{} posts", found.hits.len());
         items.push(cost.cpu.as_secs_f64() * 1e3);
     }
-    let (items, views) = (median(items), median(views));
+    let items = median(items);
+    let views = median(views);
     let goal = Some(Goal::AtMost(2.0));
     line("the 50 newest", items, "ms CPU", goal);
     line("the 50 newest, as HTML", views, "ms CPU", goal);

@@ -67,7 +67,8 @@ impl Peer {
 
     fn take(&self, installed: &Path, posts: &Path, follows: usize) -> Result<Took> {
         let folder = tempfile::tempdir()?;
-        let (signed, store) = (folder.path().join("signed"), folder.path().join("store"));
+        let signed = folder.path().join("signed");
+        let store = folder.path().join("store");
         fs::create_dir(&store)?;
         self.run(installed, &[Path::new("sign"), posts, &signed])?;
         let follows = follows.to_string();

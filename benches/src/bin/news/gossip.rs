@@ -142,9 +142,11 @@ async fn start(
     got: &mpsc::UnboundedSender<(usize, Instant)>,
     tasks: &mut JoinSet<Result<()>>,
 ) -> Result<Vec<Running>> {
-    let (mut all, mut random): (Vec<Running>, _) = (Vec::new(), Random::new(4));
+    let mut all: Vec<Running> = Vec::new();
+    let mut random = Random::new(4);
     for at in 0..nodes {
-        let (mut registry, meter) = (Registry::default(), Meter::default());
+        let mut registry = Registry::default();
+        let meter = Meter::default();
         let mut swarm = swarm(&mut registry, meter.clone())?;
         swarm.listen_on("/memory/0".parse()?)?;
         let address = loop {
@@ -215,7 +217,8 @@ pub(crate) async fn measure(
     for news in all_news {
         let idle = bytes(&all);
         tokio::time::sleep(IHAVE_WINDOW).await;
-        let (before, received) = (bytes(&all), counted(&all, RECEIVED)?);
+        let before = bytes(&all);
+        let received = counted(&all, RECEIVED)?;
         let message = Message::News {
             record: news.record().get().to_bytes(),
             delta: news.delta().map(<[u8]>::to_vec),

@@ -237,7 +237,8 @@ pub(crate) fn measure() -> Result<()> {
         delay: DELAY,
         ..Weather::FINE
     })?;
-    let (one, other) = (lab.host(Nat::Open)?, lab.host(Nat::Open)?);
+    let one = lab.host(Nat::Open)?;
+    let other = lab.host(Nat::Open)?;
     let pinged = one.ping(&other, 20)?;
     line(
         "the link, by ping, mean",
@@ -245,11 +246,13 @@ pub(crate) fn measure() -> Result<()> {
         "ms there and back",
         None,
     );
-    let (mut author, mut follower) = (program(&one, "author")?, program(&other, "follower")?);
+    let mut author = program(&one, "author")?;
+    let mut follower = program(&other, "follower")?;
     let account = author.order(&json!({ "do": "who" }))?["account"].clone();
     let address = author.address.clone();
     follower.order(&json!({ "do": "follow", "account": account, "address": address }))?;
-    let (mut returned, mut seen) = (Vec::new(), Vec::new());
+    let mut returned = Vec::new();
+    let mut seen = Vec::new();
     let mut post = |n: usize| -> Result<()> {
         let response = author.order(&json!({ "do": "post" }))?;
         let root = response["root"].clone();

@@ -36,11 +36,9 @@ pub(crate) fn measure(program: &Path, home: &Path) -> Result<()> {
         home,
         &[&ALONE[..], &["--no-tox"]].concat(),
     )?;
-    let (app, token, start) = (
-        Client::sign_in(&node.app)?,
-        run("token create bench --write --friends")?,
-        Instant::now(),
-    );
+    let app = Client::sign_in(&node.app)?;
+    let token = run("token create bench --write --friends")?;
+    let start = Instant::now();
     let api = Client {
         host: run("apps on")?["url"]
             .as_str()
@@ -89,7 +87,8 @@ pub(crate) fn measure(program: &Path, home: &Path) -> Result<()> {
 }
 
 fn page_back(api: &Client) -> Result<Vec<f64>> {
-    let (mut last, mut times) = (String::new(), Vec::new());
+    let mut last = String::new();
+    let mut times = Vec::new();
     for _ in 0..ROUNDS {
         let start = Instant::now();
         let page = api.get(&format!("/api/v1/timelines/home?max_id={last}"))?;
@@ -104,16 +103,15 @@ fn page_back(api: &Client) -> Result<Vec<f64>> {
 
 /// The times include publishing the post.
 fn stream(app: &Client, api: &Client) -> Result<Vec<f64>> {
-    let (mut lines, mut times) = (
-        BufReader::new(api.open("GET /api/v1/streaming/user", "")?)
-            .lines()
-            .map_while(Result::ok),
-        Vec::new(),
-    );
+    let mut lines = BufReader::new(api.open("GET /api/v1/streaming/user", "")?)
+        .lines()
+        .map_while(Result::ok);
+    let mut times = Vec::new();
     lines.next();
     for round in 0..40 {
         thread::sleep(Duration::from_millis(250));
-        let (text, start) = (format!("Streamed {round}"), Instant::now());
+        let text = format!("Streamed {round}");
+        let start = Instant::now();
         app.json("POST /api/v1/items", &json!({ "text": text }))?;
         ensure!(
             lines.any(|line| line.contains(&text)),

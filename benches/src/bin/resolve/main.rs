@@ -63,7 +63,8 @@ impl Layout {
             delay: DELAY,
             ..Weather::FINE
         })?;
-        let (far, near) = (lab.host(Nat::Open)?, lab.host(Nat::Open)?);
+        let far = lab.host(Nat::Open)?;
+        let near = lab.host(Nat::Open)?;
         Ok(Self::Link(Box::new(Link { lab, far, near })))
     }
 
@@ -147,9 +148,11 @@ fn connections(node: &mut IpfsNode) -> Result<f64> {
 
 /// Starts an OurSpace DHT, waits until it is idle, and returns it with its bootstrap peers.
 fn net(layout: &Layout) -> Result<(IpfsNode, Value)> {
-    let (nodes, keeps) = (NODES.to_string(), layout.keeps().to_string());
+    let nodes = NODES.to_string();
+    let keeps = layout.keeps().to_string();
     let mut net = ours(layout.far(), "--net", &[&nodes, &keeps])?;
-    let (begin, mut before) = (Instant::now(), 0.0);
+    let begin = Instant::now();
+    let mut before = 0.0;
     loop {
         thread::sleep(Duration::from_secs(5));
         let now = connections(&mut net)?;

@@ -117,7 +117,8 @@ pub(crate) fn net(host: &str, nodes: usize, connections: u32) -> Result<()> {
         all.push(runtime.block_on(start(&config))?);
     }
     let known: Vec<&Vec<String>> = all.iter().step_by(17).map(|(_, listen)| listen).collect();
-    let (address, id) = (&all[0].1[0], "net");
+    let address = &all[0].1[0];
+    let id = "net";
     let known: Vec<String> = known.into_iter().flatten().cloned().collect();
     let first = json!({ "address": address, "id": id });
     orders::obey(&first, |order| {
@@ -167,7 +168,8 @@ async fn put(node: &Node, number: u64) -> Result<Value> {
     heads.insert(verify(&bytes, context, &mut KnownGrants::new())?);
     let account = author.address();
     node.join(account, heads, true).await;
-    let (at, begin) = (exactly_now(), Instant::now());
+    let at = exactly_now();
+    let begin = Instant::now();
     let stored = node.put(account).await?;
     let ms = begin.elapsed().as_secs_f64() * 1e3;
     node.leave(account).await;

@@ -71,7 +71,8 @@ fn main() -> Result<()> {
     let home = folder.path().join("home");
     make_home(&home)?;
     let mut lab = Lab::new(Weather::FINE)?;
-    let (own, others) = (lab.host(Nat::Open)?, lab.host(Nat::Open)?);
+    let own = lab.host(Nat::Open)?;
+    let others = lab.host(Nat::Open)?;
     let mut net = start_net(&others)?;
     let response = net.next(TIMEOUT)?;
     let known = response["address"].as_str().context("no address")?;
@@ -170,7 +171,8 @@ fn at_rest(lab: &Lab, running: &Running) -> Result<()> {
         running.network()?,
     );
     thread::sleep(IDLE_TIME);
-    let (cpu, traffic) = (running.cpu()?, lab.traffic());
+    let cpu = running.cpu()?;
+    let traffic = lab.traffic();
     let took = before.0.elapsed().as_secs_f64();
     let network = running.network()?;
     let peers = network["peers"].as_array().map_or(0, Vec::len);
@@ -221,7 +223,8 @@ fn catch_up(
         .collect();
     ensure!(new.len() == AUTHORS, "{} feeds were published", new.len());
     until(home, "catching up", |roots| *roots == new)?;
-    let (cpu, took) = (running.cpu()?, running.began.elapsed().as_secs_f64());
+    let cpu = running.cpu()?;
+    let took = running.began.elapsed().as_secs_f64();
     let bytes = (lab.traffic().bytes - before) as f64;
     let blocks = response["bytes"][1].as_f64().context("no size")?;
     let reader = Home::open_reader(home)?;

@@ -73,7 +73,8 @@ pub(crate) fn run(host: &str) -> Result<()> {
     let shares = (0..NODES).map(|number| Share::new(number, &mut texts));
     let shares: Vec<Share> = shares.collect::<Result<_>>()?;
     let mut new_bytes = [0, 0];
-    let (mut homes, mut first) = (Vec::new(), None);
+    let mut homes = Vec::new();
+    let mut first = None;
     for (number, share) in shares.into_iter().enumerate() {
         new_bytes[0] += share.bytes[0];
         new_bytes[1] += share.bytes[1];

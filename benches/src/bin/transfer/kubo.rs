@@ -75,7 +75,8 @@ impl Kubo {
         let address = addresses.lines().find(|one| one.contains("/tcp/"));
         receiver.ask(&["swarm", "connect", address.context("no TCP address")?])?;
         let cpu = |node: &Self| cpu_of(node.child.id());
-        let (before, start) = ((cpu(self)?, cpu(&receiver)?), Instant::now());
+        let before = (cpu(self)?, cpu(&receiver)?);
+        let start = Instant::now();
         receiver.ask(&["pin", "add", cid])?;
         let wall = start.elapsed().as_secs_f64();
         Ok([

@@ -50,7 +50,8 @@ fn main() -> Result<()> {
         return enter_namespace(&program);
     }
     let folder = tempfile::tempdir()?;
-    let (file, home) = (folder.path().join("a.wav"), folder.path().join("home"));
+    let file = folder.path().join("a.wav");
+    let home = folder.path().join("home");
     fs::write(&file, noise())?;
     let account = make(&home, "sender")?;
     subcommand(
@@ -63,7 +64,8 @@ fn main() -> Result<()> {
         folder,
         account,
     };
-    let (kubo, mut rounds) = (Kubo::start()?, Vec::new());
+    let kubo = Kubo::start()?;
+    let mut rounds = Vec::new();
     let cid = kubo.ask(&["add", "-Q", &file.to_string_lossy()])?;
     for _ in 0..ROUNDS {
         rounds.push([sender.transfer()?, kubo.transfer(&cid)?]);
@@ -183,7 +185,8 @@ impl Sender {
 
     fn follow(&self, sender: &Running, home: &Path) -> Result<()> {
         let address = sender.listen.iter().find(|one| one.contains("/tcp/"));
-        let (account, address) = (self.account.to_string(), address.context("no TCP address")?);
+        let account = self.account.to_string();
+        let address = address.context("no TCP address")?;
         subcommand(
             &self.program,
             home,
@@ -194,7 +197,8 @@ impl Sender {
     fn transfer(&self) -> Result<Figures> {
         let (sender, receiver, folder) = self.pair()?;
         let home = Home::open_reader(folder.path())?;
-        let (before, start) = ((sender.cpu()?, receiver.cpu()?), Instant::now());
+        let before = (sender.cpu()?, receiver.cpu()?);
+        let start = Instant::now();
         self.follow(&sender, folder.path())?;
         wait(|| has_media(&home))?;
         let wall = start.elapsed().as_secs_f64();
@@ -210,7 +214,8 @@ impl Sender {
     /// The bytes that cross the loopback interface.
     fn interrupted(&self) -> Result<f64> {
         let (sender, receiver, folder) = self.pair()?;
-        let (home, before) = (Home::open_reader(folder.path())?, loopback_bytes()?);
+        let home = Home::open_reader(folder.path())?;
+        let before = loopback_bytes()?;
         self.follow(&sender, folder.path())?;
         let is_late = |one: &PartialFile| one.size > u64::from(BYTES / 4 * 3);
         wait(|| Ok(PartialFile::all(folder.path()).iter().any(is_late)))?;

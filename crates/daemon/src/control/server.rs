@@ -47,7 +47,8 @@ pub(crate) async fn serve(
     stop: CancellationToken,
 ) -> Result<()> {
     while let Some(accepted) = stop.run_until_cancelled(listener.accept()).await {
-        let (control, stream) = (control.clone(), accepted?);
+        let control = control.clone();
+        let stream = accepted?;
         tokio::spawn(async move {
             if let Err(error) = control.serve(stream).await {
                 tracing::debug!(%error, "control client disconnected");

@@ -37,7 +37,8 @@ pub struct Found {
 impl Found {
     /// Starts the tasks that `spawn` adds.
     pub fn start(spawn: impl FnOnce(&mut JoinSet<()>, mpsc::Sender<SocketAddr>)) -> Self {
-        let ((sender, addresses), mut tasks) = (mpsc::channel(WAITING), JoinSet::new());
+        let (sender, addresses) = mpsc::channel(WAITING);
+        let mut tasks = JoinSet::new();
         spawn(&mut tasks, sender);
         Self {
             addresses,

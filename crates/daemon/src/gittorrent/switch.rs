@@ -177,7 +177,8 @@ async fn accept(listener: Listener, server: Arc<Server>) {
         if connections.len() >= CONNECTIONS || Arc::strong_count(open) > IP_CONNECTIONS {
             continue;
         }
-        let (server, slot) = (Arc::clone(&server), Arc::clone(open));
+        let server = Arc::clone(&server);
+        let slot = Arc::clone(open);
         connections.spawn(async move {
             drop(stream.set_nodelay(true));
             if let Err(error) = server.serve(Box::new(stream.compat())).await {

@@ -66,7 +66,8 @@ impl MastodonServer {
     pub(crate) async fn run(self, stop: CancellationToken) -> Result<()> {
         let mut watcher = self.node.home().changes().watch_store(MIN_INTERVAL);
         while !stop.is_cancelled() {
-            let (settings, restart) = (self.settings()?, stop.child_token());
+            let settings = self.settings()?;
+            let restart = stop.child_token();
             let _ends_streams = restart.clone().drop_guard();
             tokio::try_join!(
                 self.serve(&settings, &restart),
@@ -101,7 +102,8 @@ impl MastodonServer {
         listener.url = server
             .as_ref()
             .map(|server| format!("http://{}", server.address));
-        let (node, stopped) = (Arc::clone(&self.node), stop.clone());
+        let node = Arc::clone(&self.node);
+        let stopped = stop.clone();
         let prepared = spawn_blocking(move || {
             if let Err(error) = node.report_listener(&listener) {
                 tracing::warn!(%error, "could not save the state of the Mastodon API");

@@ -57,7 +57,8 @@ impl Messages {
 
     pub(super) async fn run(self, stop: CancellationToken) -> Result<()> {
         let messenger = Arc::clone(&self.messenger);
-        let (inputs, _reset) = (messenger.reset(), ResetOnDrop(Arc::clone(&messenger)));
+        let inputs = messenger.reset();
+        let _reset = ResetOnDrop(Arc::clone(&messenger));
         let watcher = self.node.home().changes().watch_store(COMMIT_INTERVAL);
         let mut thread = spawn_blocking(move || self.serve(inputs));
         tokio::select! {
@@ -83,7 +84,8 @@ impl Messages {
     }
 
     fn start_tox(&self, options: &Options) -> Result<Box<dyn Tox>> {
-        let (home, messenger) = (self.node.home(), Arc::clone(&self.messenger));
+        let home = self.node.home();
+        let messenger = Arc::clone(&self.messenger);
         let is_public = options.uses_well_known_hosts() && options.tox_nodes.is_empty();
         let config = Config {
             secret: tox_secret(home)?,

@@ -184,7 +184,8 @@ async fn route_events(
     (parts, events): (Arc<Parts>, Shared<mpsc::Receiver<Event>>),
     stop: CancellationToken,
 ) -> Result<()> {
-    let (mut events, mut changes) = (events.lock().await, parts.node.changes());
+    let mut events = events.lock().await;
+    let mut changes = parts.node.changes();
     let messages = async {
         while let Some(event) = events.recv().await {
             route(&parts, event).await;

@@ -23,9 +23,11 @@ const SET_BACK_THRESHOLD: Millis = 60_000;
 pub(super) async fn run(control: Control, stop: CancellationToken) -> Result<()> {
     let (_alive, ended) = mpsc::channel::<()>();
     let thread = spawn_blocking(move || {
-        let (mut previous, mut latest) = (now(), now());
+        let mut previous = now();
+        let mut latest = now();
         while ended.recv_timeout(INTERVAL) == Err(RecvTimeoutError::Timeout) {
-            let (now, parts) = (now(), &control.parts);
+            let now = now();
+            let parts = &control.parts;
             if now + SET_BACK_THRESHOLD < latest {
                 control.clock_set_back.cancel();
             } else if now > previous + SLEEP_THRESHOLD {

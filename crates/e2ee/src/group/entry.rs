@@ -188,7 +188,9 @@ impl Content {
 impl Entry {
     pub fn verify(payload: &[u8]) -> Result<Self, Invalid> {
         let signed = device::verify(KIND, payload, |json| json.len() <= MAX_CONTENT)?;
-        let (author, device, date) = (signed.account, signed.device, signed.created);
+        let author = signed.account;
+        let device = signed.device;
+        let date = signed.created;
         let hash = sha256(
             &[
                 &author.0[..],

@@ -49,11 +49,9 @@ impl Roster {
         else {
             return Self::default();
         };
-        let (owner, mut appointed, mut kept) = (
-            create.author,
-            BTreeMap::new(),
-            BTreeMap::<_, BTreeSet<MessageId>>::new(),
-        );
+        let owner = create.author;
+        let mut appointed = BTreeMap::new();
+        let mut kept = BTreeMap::<_, BTreeSet<MessageId>>::new();
         for one in sorted.iter().filter(|one| one.author == owner) {
             match &one.operation {
                 Operation::Appoint { account } => appointed.extend([(one.id, *account)]),

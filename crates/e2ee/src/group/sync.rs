@@ -92,7 +92,8 @@ impl Held {
     pub fn missing_in(&self, other: &Self) -> Vec<(Account, (u32, u32))> {
         let mut gaps = Vec::new();
         for device in self.0.keys().copied() {
-            let (mut from, end) = (0, self.next(device));
+            let mut from = 0;
+            let end = self.next(device);
             for (first, last) in other
                 .ranges(device)
                 .iter()

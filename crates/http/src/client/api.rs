@@ -81,7 +81,8 @@ impl Client {
             ..Ask::new(&url, LIMITS)
         };
         ask.limits.head += Duration::from_secs(body.len() as u64 / UPLOAD_RATE);
-        let (is_idempotent, mut link) = (*method == "GET", String::new());
+        let is_idempotent = *method == "GET";
+        let mut link = String::new();
         let answer = if is_idempotent && headers.is_empty() {
             self.get(ask).await?
         } else {

@@ -83,7 +83,8 @@ fn text(headers: &HeaderMap, name: &HeaderName) -> Option<String> {
 fn range(text: &str) -> Option<(u64, u64, Option<u64>)> {
     let (range, length) = text.strip_prefix("bytes")?.trim().split_once('/')?;
     let (first, last) = range.split_once('-')?;
-    let (first, last) = (first.trim().parse().ok()?, last.trim().parse().ok()?);
+    let first = first.trim().parse().ok()?;
+    let last = last.trim().parse().ok()?;
     let length = match length.trim() {
         "*" => None,
         length => Some(length.parse::<u64>().ok()?),

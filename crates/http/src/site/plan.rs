@@ -216,7 +216,8 @@ impl Plan {
             let best = free.min_by_key(|open| (places[open.place].busy(), open.place));
             match best {
                 Some(open) => {
-                    let (place, way) = (open.place, open.way);
+                    let place = open.place;
+                    let way = open.way;
                     wanted.flying = Some((place, way));
                     self.places[place].flying += 1;
                     break Some(Step::Ask(place, wanted.want.clone(), way));

@@ -14,7 +14,8 @@ fn run(
     plan: &mut Plan,
     answer: impl Fn(usize, FetchMode, Cid) -> Outcome,
 ) -> (Vec<(usize, FetchMode, Cid)>, Vec<Cid>) {
-    let (mut asked, mut missing) = (Vec::new(), Vec::new());
+    let mut asked = Vec::new();
+    let mut missing = Vec::new();
     while let Some(step) = plan.step() {
         match step {
             Step::Missing(cid) => missing.push(cid),
@@ -173,7 +174,8 @@ fn slow_requests_are_hedged_to_another_source() {
     let wants: Vec<Want> = (0..40).map(|n| Want::block(cid(n))).collect();
     plan.want(wants);
     // Only the second source responds.
-    let (mut stuck, mut came) = (Vec::new(), 0);
+    let mut stuck = Vec::new();
+    let mut came = 0;
     while stuck.len() + came < 40 {
         let mut busy = Vec::new();
         while let Some(step) = plan.step() {

@@ -101,7 +101,9 @@ impl WebSession {
             Source::Site(_) => "*/*",
             Source::Gateway(_) => RAW,
         };
-        let (url, gate, tell) = (source.block(cid), self.gate.clone(), self.tell.clone());
+        let url = source.block(cid);
+        let gate = self.gate.clone();
+        let tell = self.tell.clone();
         self.tasks.spawn(async move {
             let piece = match &url {
                 Some(url) => line::block(&gate, url, accept, cid).await,
@@ -131,7 +133,8 @@ impl WebSession {
         let line = Arc::new(Line::new(offset, cid));
         self.lines.insert(key, Arc::clone(&line));
         let url = self.sources.get(place).and_then(|source| source.file(path));
-        let (gate, tell) = (self.gate.clone(), self.tell.clone());
+        let gate = self.gate.clone();
+        let tell = self.tell.clone();
         self.tasks.spawn(async move {
             let way = FetchMode::Piece;
             let tell = |cid, piece| {

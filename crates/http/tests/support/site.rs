@@ -151,7 +151,8 @@ impl Seen {
 /// Serves files under `/feed/`, with optional range support.
 pub(crate) fn server(site: &Site, ranges: bool) -> (Router, Seen) {
     let seen = Seen::default();
-    let (files, noted) = (Arc::new(site.files.clone()), seen.clone());
+    let files = Arc::new(site.files.clone());
+    let noted = seen.clone();
     let answer = move |request: Request| {
         let answer = answer(&files, &request, ranges.then_some(&noted.ranges));
         let path = request.uri().path().to_owned();
@@ -193,7 +194,8 @@ fn answer(
 
 /// Downloads a whole tree. Returns the received blocks and the missing CIDs.
 pub(crate) async fn take(session: &mut dyn Session, root: Link) -> (Blocks, Vec<Cid>) {
-    let (mut blocks, mut missing) = (Blocks::new(), Vec::new());
+    let mut blocks = Blocks::new();
+    let mut missing = Vec::new();
     loop {
         let wants = wants(&blocks, root, &missing);
         if wants.is_empty() {
@@ -213,7 +215,8 @@ pub(crate) async fn take(session: &mut dyn Session, root: Link) -> (Blocks, Vec<
 /// The next blocks to request.
 fn wants(blocks: &Blocks, root: Link, missing: &[Cid]) -> Vec<Want> {
     let mut wants: Vec<Want> = Vec::new();
-    let (mut file, mut offset) = (Arc::<str>::from(""), 0);
+    let mut file = Arc::<str>::from("");
+    let mut offset = 0;
     let walked = walk(blocks, root, WalkLimits::default(), &mut |visit| {
         match visit {
             Visit::File { path, .. } => (file, offset) = (Arc::from(path), 0),

@@ -124,10 +124,8 @@ fn update(call: &Call) -> Result {
     }
     let is_plain =
         from_markdown(&call.snapshot()?.profile(call.node.account())?.bio.value).is_some();
-    let (mut attacher, fields) = (
-        Attacher::new(call.node.home(), call.node.now())?,
-        call.params.objects("fields_attributes"),
-    );
+    let mut attacher = Attacher::new(call.node.home(), call.node.now())?;
+    let fields = call.params.objects("fields_attributes");
     let links = fields.iter().filter_map(|one| {
         Some(Link {
             label: (*one.get("name")?).to_owned(),

@@ -67,7 +67,8 @@ fn recipient(call: &Call) -> Result<Account> {
             "A direct message must mention exactly one OurSpace account, as @0x…, and no other @name; use OurSpace for groups",
         )
     };
-    let (text, mut all) = (call.status_text().unwrap_or_default(), BTreeSet::new());
+    let text = call.status_text().unwrap_or_default();
+    let mut all = BTreeSet::new();
     for (at, _) in text
         .match_indices('@')
         .filter(|(at, _)| opens_mark(text[..*at].chars().next_back()))
@@ -107,7 +108,9 @@ fn recipient(call: &Call) -> Result<Account> {
 
 pub(super) fn send(call: &Call) -> Result {
     needs_messages(call)?;
-    let (with, key, mut sent) = (recipient(call)?, call.key()?, lock(&call.sent));
+    let with = recipient(call)?;
+    let key = call.key()?;
+    let mut sent = lock(&call.sent);
     let id = match sent.iter().find(|(known, _)| Some(*known) == key) {
         Some((_, id)) => id.clone(),
         None => deliver(call, with)?,
@@ -127,12 +130,10 @@ pub(super) fn send(call: &Call) -> Result {
 
 /// Sends each file and then the text as a message, and returns the ID of the last one.
 fn deliver(call: &Call, with: Account) -> Result<String> {
-    let (to, text, uploads, mut ids) = (
-        call.node.addressee(&with.to_string())?,
-        text(call),
-        media::attached(call)?,
-        Vec::new(),
-    );
+    let to = call.node.addressee(&with.to_string())?;
+    let text = text(call);
+    let uploads = media::attached(call)?;
+    let mut ids = Vec::new();
     if call.params.get("poll.options").is_some() {
         return Err(Error::refused("A direct message cannot have a poll"));
     }
@@ -193,11 +194,10 @@ pub(super) fn context(call: &Call, with: Account, message: &MessageView) -> Resu
             parse_id(&message.id).ok_or_else(Error::not_found)?,
             CONTEXT,
         )?;
-        let (mut messages, mut all) = (
+        let mut messages =
             view.snapshot
-                .messages(message.contact, end, 2 * CONTEXT, &ChatStatus::default())?,
-            Vec::<entities::Status>::new(),
-        );
+                .messages(message.contact, end, 2 * CONTEXT, &ChatStatus::default())?;
+        let mut all = Vec::<entities::Status>::new();
         let parts = messages
             .iter()
             .map(|one| view.earlier_parts(with, one))

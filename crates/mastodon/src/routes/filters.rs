@@ -91,7 +91,8 @@ fn muted_words(call: &Call) -> Result<BTreeMap<String, Option<Millis>>> {
 }
 
 fn all(call: &Call) -> Result<BTreeMap<String, AppFilter>> {
-    let (mut all, muted) = (APP_FILTERS.get(call.node.home())?, muted_words(call)?);
+    let mut all = APP_FILTERS.get(call.node.home())?;
+    let muted = muted_words(call)?;
     for (_, words) in all.values_mut() {
         words.retain(|word| muted.contains_key(word));
     }
@@ -157,7 +158,8 @@ fn show_word(call: &Call, word: &str) -> Result {
 
 /// Replaces or deletes a filter. A word is muted for as long as any filter has it.
 fn replace(call: &Call, old: &str, new: Option<Titled>) -> Result<()> {
-    let (mut stored, mut filters) = (APP_FILTERS.get(call.node.home())?, all(call)?);
+    let mut stored = APP_FILTERS.get(call.node.home())?;
+    let mut filters = all(call)?;
     let (_, mut changed) = filters.remove(old).unwrap_or_default();
     stored.remove(old);
     if let Some((title, (_, words))) = &new {

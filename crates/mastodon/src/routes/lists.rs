@@ -116,10 +116,8 @@ fn containing(call: &Call) -> Result {
 }
 
 fn save(call: &Call, old: Option<&str>) -> Result {
-    let (title, mut others) = (
-        call.params.text("title").or(old).unwrap_or_default().trim(),
-        all(&call.snapshot()?)?,
-    );
+    let title = call.params.text("title").or(old).unwrap_or_default().trim();
+    let mut others = all(&call.snapshot()?)?;
     others.remove(old.unwrap_or_default());
     if others.contains_key(title)
         || others.len() >= MAX_LISTS
@@ -137,11 +135,9 @@ fn save(call: &Call, old: Option<&str>) -> Result {
 
 /// Creates, renames or deletes a list.
 fn rename(call: &Call, old: Option<&str>, new: Option<&str>) -> Result<()> {
-    let (old, new, mut names) = (
-        old.unwrap_or_default(),
-        new.map(str::to_owned),
-        APP_LISTS.get(call.node.home())?,
-    );
+    let old = old.unwrap_or_default();
+    let new = new.map(str::to_owned);
+    let mut names = APP_LISTS.get(call.node.home())?;
     names.remove(old);
     names.extend(new.clone());
     match new {
@@ -152,14 +148,13 @@ fn rename(call: &Call, old: Option<&str>, new: Option<&str>) -> Result<()> {
 }
 
 fn edit<const ADD: bool>(call: &Call) -> Result {
-    let (name, accounts) = (
-        name(call)?,
-        call.params
-            .all("account_ids")
-            .into_iter()
-            .map(|id| call.account(id))
-            .collect::<Result<Vec<_>>>()?,
-    );
+    let name = name(call)?;
+    let accounts = call
+        .params
+        .all("account_ids")
+        .into_iter()
+        .map(|id| call.account(id))
+        .collect::<Result<Vec<_>>>()?;
     let fits = call
         .node
         .change_lists(|lists| match lists.entry(name).or_default() {

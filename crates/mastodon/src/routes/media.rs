@@ -47,7 +47,8 @@ fn describe(call: &Call, id: &str, description: Option<&str>) -> Result<MediaAtt
 
 /// The uploads that a new status names.
 pub(super) fn attached(call: &Call) -> Result<Vec<Upload>> {
-    let (ids, owner) = (call.params.all("media_ids"), call.token()?.made);
+    let ids = call.params.all("media_ids");
+    let owner = call.token()?.made;
     if ids.len() > ourspace_protocol::limits::ATTACHMENTS {
         return Err(Error::refused("The post has too many files"));
     }
@@ -66,7 +67,9 @@ pub(super) fn keep_for_redraft(
     account: Account,
     item: &Item,
 ) -> Result<Vec<MediaAttachment>> {
-    let (request, token, mut all) = (Request::new(()).into_parts().0, call.token()?, Vec::new());
+    let request = Request::new(()).into_parts().0;
+    let token = call.token()?;
+    let mut all = Vec::new();
     for one in item
         .attachments
         .iter()

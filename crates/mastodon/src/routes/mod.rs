@@ -51,7 +51,8 @@ const ALL: [&[Route]; 13] = [
 pub(crate) fn find<'p>(method: &'p str, path: &'p str) -> Option<(&'static Route, &'p str)> {
     let path = path.strip_prefix("/api/").unwrap_or(path).trim_matches('/');
     ALL.into_iter().flatten().find_map(|route| {
-        let (mut parts, mut variable) = ([method].into_iter().chain(path.split('/')), "");
+        let mut parts = [method].into_iter().chain(path.split('/'));
+        let mut variable = "";
         for pattern in route.0.split([' ', '/']) {
             match parts.next()? {
                 part if pattern == "*" || pattern == "#" && part.parse::<u128>().is_ok() => {
@@ -121,10 +122,8 @@ impl Call {
 
     /// The idempotency key, bound to the token.
     fn key(&self) -> Result<Option<Key>> {
-        let (made, content) = (
-            self.token()?.made.to_be_bytes(),
-            format!("{:?}", Vec::from_iter(self.params.pairs())),
-        );
+        let made = self.token()?.made.to_be_bytes();
+        let content = format!("{:?}", Vec::from_iter(self.params.pairs()));
         Ok(self
             .headers
             .get("idempotency-key")

@@ -44,7 +44,8 @@ pub(super) const ROUTES: &[Route] = &[
 const WINDOW: usize = 400;
 
 fn page(call: &Call, range: IdRange) -> Result<Page<Notification>> {
-    let (types, excluded) = (call.params.all("types"), call.params.all("exclude_types"));
+    let types = call.params.all("types");
+    let excluded = call.params.all("exclude_types");
     let sender = call
         .params
         .get("account_id")
@@ -122,7 +123,8 @@ fn markers(call: &Call, timelines: &[&str]) -> Result {
 }
 
 fn save_markers(call: &Call) -> Result {
-    let (mut all, mut changed) = (MARKERS.get(call.node.home())?, Vec::new());
+    let mut all = MARKERS.get(call.node.home())?;
+    let mut changed = Vec::new();
     for timeline in ["home", "notifications"] {
         if let Some(id) = call.number(&format!("{timeline}.last_read_id"))? {
             let marker = all.entry(timeline.to_owned()).or_default();

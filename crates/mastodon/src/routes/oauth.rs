@@ -55,10 +55,8 @@ fn params(call: &Call) -> Result<OAuthParams> {
 }
 
 fn register(call: &Call) -> Result {
-    let (name, scopes) = (
-        call.params.get("client_name").unwrap_or_default(),
-        call.params.all("scopes").join(" "),
-    );
+    let name = call.params.get("client_name").unwrap_or_default();
+    let scopes = call.params.all("scopes").join(" ");
     let redirects = Vec::from_iter(
         call.params
             .all("redirect_uris")

@@ -103,7 +103,8 @@ fn create(call: &Call) -> Result {
             "Posts cannot be scheduled from a Mastodon app; schedule an article in OurSpace",
         ));
     }
-    let (visibility, key) = (call.visibility()?, call.key()?);
+    let visibility = call.visibility()?;
+    let key = call.key()?;
     if visibility == Some(Visibility::Direct) {
         return direct::send(call);
     }
@@ -111,11 +112,9 @@ fn create(call: &Call) -> Result {
     let id = match compose::published(call.node.home(), key)? {
         Some(id) => id,
         None => {
-            let (mut composer, uploads, mut attachments) = (
-                composer(call, visibility)?,
-                media::attached(call)?,
-                Vec::new(),
-            );
+            let mut composer = composer(call, visibility)?;
+            let uploads = media::attached(call)?;
+            let mut attachments = Vec::new();
             for upload in &uploads {
                 attachments
                     .push(upload.read(|file| {

@@ -104,11 +104,9 @@ fn window(call: &Call) -> Result<(usize, usize)> {
 }
 
 fn accounts(view: &View<'_>, exact: Option<Account>) -> Result<Vec<entities::Account>> {
-    let (text, (offset, limit), mut found) = (
-        query(view.call, "q").to_lowercase(),
-        window(view.call)?,
-        Vec::from_iter(exact),
-    );
+    let text = query(view.call, "q").to_lowercase();
+    let (offset, limit) = window(view.call)?;
+    let mut found = Vec::from_iter(exact);
     // Anyone can take an address as their display name, so an exact match stands alone.
     for account in known(view)?.into_iter().filter(|_| exact.is_none()) {
         let name = view.snapshot.profile(account)?.display_name.value
@@ -130,7 +128,9 @@ fn accounts(view: &View<'_>, exact: Option<Account>) -> Result<Vec<entities::Acc
 }
 
 fn statuses(view: &View<'_>) -> Result<Vec<Status>> {
-    let (call, text, (offset, limit)) = (view.call, query(view.call, "q"), window(view.call)?);
+    let call = view.call;
+    let text = query(view.call, "q");
+    let (offset, limit) = window(view.call)?;
     let linked = match text.parse() {
         Ok(Target::Item(account, id)) => view.stored(account, id)?,
         _ if let Some(Ok(status)) = text.rsplit_once('/').map(|(_, id)| call.status(id)) => {

@@ -82,11 +82,9 @@ fn context(call: &Call) -> Result {
     call.node
         .fetch_foreign(account, Some(item.id), Duration::from_secs(1));
     call.show(|view| {
-        let (mut ancestors, mut next, mut seen) = (
-            Vec::new(),
-            parent(&item),
-            BTreeSet::from([(account, item.id)]),
-        );
+        let mut ancestors = Vec::new();
+        let mut next = parent(&item);
+        let mut seen = BTreeSet::from([(account, item.id)]);
         while let Some((author, id)) =
             next.filter(|post| seen.len() <= MAX_ANCESTORS && seen.insert(*post))
             && let Some(above) = view.snapshot.item(author, id)?

@@ -65,7 +65,8 @@ fn public(call: &Call) -> Result {
 }
 
 fn profile(call: &Call) -> Result {
-    let (account, params) = (call.account(&call.id)?, &call.params);
+    let account = call.account(&call.id)?;
+    let params = &call.params;
     if params.flag("pinned") {
         return call.show_all(|view| {
             view.snapshot
@@ -108,7 +109,9 @@ fn list(call: &Call) -> Result {
             _ => None,
         };
         let by_date = Cursor::before(range.before.unsigned_abs() >> 16).ok();
-        let (feed, mut page, mut next) = (view.snapshot.feed(&name)?, Vec::new(), from.or(by_date));
+        let feed = view.snapshot.feed(&name)?;
+        let mut page = Vec::new();
+        let mut next = from.or(by_date);
         // `min_id` asks for the posts just above it, so the feed is read down to there.
         let size = if range.is_ascending {
             MAX_DEPTH / MAX_SCANS
@@ -137,12 +140,11 @@ fn list(call: &Call) -> Result {
 }
 
 fn tag(call: &Call) -> Result {
-    let (range, tag) = (
-        call.range(PAGE)?,
-        ourspace_protocol::feed::clean::tag(&call.id).ok_or_else(Error::not_found)?,
-    );
+    let range = call.range(PAGE)?;
+    let tag = ourspace_protocol::feed::clean::tag(&call.id).ok_or_else(Error::not_found)?;
     call.paged(call.render(|view| {
-        let (mut all, mut from) = (Vec::<(i64, Hit)>::new(), None);
+        let mut all = Vec::<(i64, Hit)>::new();
+        let mut from = None;
         for _ in 0..MAX_DEPTH / 100 {
             let hits;
             (hits, from) = view.snapshot.search(&format!("#{tag}"), from, 100)?;

@@ -44,10 +44,8 @@ struct Connection {
 
 impl Connection {
     async fn command(&mut self, params: Params) -> Result<()> {
-        let (call, is_on) = (
-            Arc::clone(&self.call),
-            params.get("type") != Some("unsubscribe"),
-        );
+        let call = Arc::clone(&self.call);
+        let is_on = params.get("type") != Some("unsubscribe");
         let new = spawn_blocking(move || Subscription::new(&call, &params)).await??;
         match self
             .subscriptions
@@ -120,11 +118,9 @@ pub(crate) async fn open(call: Call, path: &str, mut request: Parts) -> Result {
     let _permit = Arc::clone(&call.streams)
         .try_acquire_owned()
         .map_err(|_| Error::new(StatusCode::TOO_MANY_REQUESTS, "Too many open streams"))?;
-    let (mut first, stop, upgrade) = (
-        call.params.clone(),
-        call.stop.clone(),
-        WebSocketUpgrade::from_request_parts(&mut request, &()).await,
-    );
+    let mut first = call.params.clone();
+    let stop = call.stop.clone();
+    let upgrade = WebSocketUpgrade::from_request_parts(&mut request, &()).await;
     if first.get("stream").is_none() {
         first
             .add("stream", path.trim_matches('/').replace('/', ":"))
@@ -145,8 +141,8 @@ pub(crate) async fn open(call: Call, path: &str, mut request: Parts) -> Result {
     if first.get("stream").is_some() || upgrade.is_err() {
         connection.command(first).await?;
     }
-    let ((commands, received), (output, events)) =
-        (mpsc::channel(4 * MAX_SUBSCRIPTIONS), mpsc::channel(16));
+    let (commands, received) = mpsc::channel(4 * MAX_SUBSCRIPTIONS);
+    let (output, events) = mpsc::channel(16);
     tokio::spawn(stop.run_until_cancelled_owned(connection.run(received, output)));
     let Ok(upgrade) = upgrade else {
         let events = futures::stream::unfold(events, |mut events| async {

@@ -102,13 +102,12 @@ impl Subscription {
     }
 
     fn new_posts(&mut self, view: &View<'_>) -> Result<Vec<Event>> {
-        let (stream, argument) = (
-            self.name[0].as_str(),
-            self.name
-                .get(1)
-                .map(|text| text.to_lowercase())
-                .unwrap_or_default(),
-        );
+        let stream = self.name[0].as_str();
+        let argument = self
+            .name
+            .get(1)
+            .map(|text| text.to_lowercase())
+            .unwrap_or_default();
         let members = match stream {
             "list" if let Entity::List(name) = view.call.entity(&argument)? => Some(
                 Vec::from_iter(view.snapshot.lists()?.remove(&name).unwrap_or_default()),

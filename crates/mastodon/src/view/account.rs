@@ -67,20 +67,22 @@ impl View<'_> {
     }
 
     fn new_account(&self, account: Account, max_age: Millis) -> Result<entities::Account> {
-        let (profile, (acct, url)) = (self.snapshot.profile(account)?, self.handle(account)?);
+        let profile = self.snapshot.profile(account)?;
+        let (acct, url) = self.handle(account)?;
         let image = |image: &Option<Attachment>| match image {
             Some(image) => self
                 .call
                 .file_url(&format!("{account}/{}", image.file.path)),
             None => Ok(format!("{}/avatars/{account}.png", self.call.base)),
         };
-        let (avatar, header) = (image(&profile.avatar.value)?, image(&profile.banner.value)?);
+        let avatar = image(&profile.avatar.value)?;
+        let header = image(&profile.banner.value)?;
         let name = match profile.display_name.value.trim() {
             "" => self.snapshot.announced_name(account)?.unwrap_or_default(),
             name => name.to_owned(),
         };
-        let ([posts, followers, follows], now) =
-            (self.counts(account, max_age)?, self.call.node.now());
+        let [posts, followers, follows] = self.counts(account, max_age)?;
+        let now = self.call.node.now();
         let verified = self
             .snapshot
             .verified_name(account, &profile)?
@@ -122,7 +124,8 @@ impl View<'_> {
     }
 
     fn counts(&self, account: Account, max_age: Millis) -> Result<[u64; 3]> {
-        let (key, now) = ((account, self.call.token()?.friends), self.call.node.now());
+        let key = (account, self.call.token()?.friends);
+        let now = self.call.node.now();
         if let Some((_, counts)) = lock(&self.call.counts)
             .get(&key)
             .filter(|(at, _)| at.abs_diff(now) < max_age)
@@ -187,13 +190,11 @@ impl View<'_> {
             || snapshot
                 .foreign_person(account)?
                 .is_some_and(|one| one.followed);
-        let (muting, reposts) = (
-            snapshot.is_muted(account),
-            !snapshot
-                .timeline_options()?
-                .hidden_reposts
-                .contains(&account),
-        );
+        let muting = snapshot.is_muted(account);
+        let reposts = !snapshot
+            .timeline_options()?
+            .hidden_reposts
+            .contains(&account);
         Ok(Relationship {
             id: self.id(Entity::Account(account))?,
             following,

@@ -40,7 +40,8 @@ impl Call {
                 unnumbered: RefCell::default(),
                 accounts: RefCell::default(),
             };
-            let (value, unnumbered) = (render(&view), view.unnumbered.take());
+            let value = render(&view);
+            let unnumbered = view.unnumbered.take();
             if unnumbered.is_empty() {
                 return value;
             }

@@ -331,10 +331,8 @@ impl View<'_> {
         other: Account,
         message: &MessageView,
     ) -> Result<entities::Status> {
-        let (id, own) = (
-            self.message_number(other, message, false)?,
-            self.call.node.account(),
-        );
+        let id = self.message_number(other, message, false)?;
+        let own = self.call.node.account();
         let (from, to) = if message.extras.outgoing {
             (own, other)
         } else {

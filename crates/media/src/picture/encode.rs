@@ -13,7 +13,8 @@ const QUALITIES: [f32; 5] = [78.0, 62.0, 45.0, 25.0, 8.0];
 
 /// Encodes a still image at `quality` (0 to 100).
 pub(crate) fn still(pixels: &Pixels, quality: f32) -> Result<WebPMemory, MediaError> {
-    let (width, height) = (pixels.width, pixels.height);
+    let width = pixels.width;
+    let height = pixels.height;
     let encoder = match pixels.channels {
         4 => Encoder::from_rgba(&pixels.data, width, height),
         _ => Encoder::from_rgb(&pixels.data, width, height),

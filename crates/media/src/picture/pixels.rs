@@ -45,7 +45,8 @@ impl Pixels {
         }
         let scale = f64::from(side) / f64::from(longer);
         let scaled = |length: u32| ((f64::from(length) * scale).round() as u32).clamp(1, side);
-        let (width, height) = (scaled(self.width), scaled(self.height));
+        let width = scaled(self.width);
+        let height = scaled(self.height);
         self.resize(width, height, &ResizeOptions::new())
     }
 
@@ -80,7 +81,8 @@ impl Pixels {
         height: u32,
         options: &ResizeOptions,
     ) -> Result<Self, MediaError> {
-        let (channels, alpha) = (self.channels, self.alpha());
+        let channels = self.channels;
+        let alpha = self.alpha();
         let mut from = TypedImage::<P>::from_buffer(self.width, self.height, &mut self.data)
             .map_err(failed)?;
         let mut data = vec![0; width as usize * height as usize * size_of::<P>()];
@@ -177,7 +179,9 @@ impl Pixels {
         if turn == Orientation::NoTransforms {
             return Ok(self);
         }
-        let (width, height, channels) = (self.width, self.height, self.channels);
+        let width = self.width;
+        let height = self.height;
+        let channels = self.channels;
         let image = if channels == 4 {
             RgbaImage::from_raw(width, height, self.data).map(DynamicImage::ImageRgba8)
         } else {

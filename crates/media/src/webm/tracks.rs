@@ -240,7 +240,8 @@ fn comments(private: &mut [u8]) -> Result<(), MediaError> {
             }
         }
     };
-    let (first, second) = (length().ok_or_else(wrong)?, length().ok_or_else(wrong)?);
+    let first = length().ok_or_else(wrong)?;
+    let second = length().ok_or_else(wrong)?;
     let start = at + first;
     let packet = private.get_mut(start..start + second).ok_or_else(wrong)?;
     if packet.len() < 16 || !packet.starts_with(b"\x03vorbis") {

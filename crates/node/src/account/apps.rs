@@ -210,14 +210,12 @@ impl Authorization {
     }
 
     pub(crate) fn outcome(&self, ticket: &str) -> Option<Outcome> {
-        let (
-            code,
-            OAuthParams {
-                redirect_uri,
-                state,
-                ..
-            },
-        ) = (self.consent?.approve.then(|| code_of(ticket)), &self.params);
+        let code = self.consent?.approve.then(|| code_of(ticket));
+        let OAuthParams {
+            redirect_uri,
+            state,
+            ..
+        } = &self.params;
         if redirect_uri == OUT_OF_BAND {
             return Some(Outcome::Code(code));
         }

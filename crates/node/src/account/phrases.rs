@@ -43,8 +43,9 @@ fn file_key(key: &SecretKey, salt: &[u8]) -> Key {
 /// # Errors
 /// [`StoreError`].
 pub fn keep(home: &Home, key: &SecretKey, phrases: [&Mnemonic; 2]) -> Result<(), StoreError> {
-    let (salt, entropy, mut ciphertext) =
-        (random_seed()?, phrases.map(Mnemonic::entropy), Vec::new());
+    let salt = random_seed()?;
+    let entropy = phrases.map(Mnemonic::entropy);
+    let mut ciphertext = Vec::new();
     Encryptor::new(entropy[0].chain(entropy[1]), file_key(key, &salt))
         .read_to_end(&mut ciphertext)
         .map_err(StoreError::Input)?;

@@ -175,7 +175,9 @@ fn security_warnings(
     grant: &Grant,
     now: Millis,
 ) -> Result<Vec<String>, IdentityError> {
-    let (reader, own, mut warnings) = (home.store().read()?, grant.account, Vec::new());
+    let reader = home.store().read()?;
+    let own = grant.account;
+    let mut warnings = Vec::new();
     let private = reader.private()?;
     let authorized = Some(grant.issued_at).filter(|at| *at > now.saturating_add(CLOCK_SKEW));
     if let Some(last) = signed_ahead(&private.heads(own)?, grant.device, now).or(authorized) {

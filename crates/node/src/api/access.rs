@@ -21,7 +21,8 @@ impl Node {
     pub fn phone_access(&self) -> Result<PhoneView, AccessError> {
         let state = State::read(self.home().path())?;
         let listeners = self.daemon().phone_listeners();
-        let (running, listeners) = (listeners.is_some(), listeners.unwrap_or_default());
+        let running = listeners.is_some();
+        let listeners = listeners.unwrap_or_default();
         let is_served = |origin: &str| listeners.endpoints.iter().any(|one| one.url == origin);
         let logins = state
             .logins
@@ -78,7 +79,8 @@ impl Node {
     /// # Errors
     /// [`AccessError`] if nothing listens for phones.
     pub fn create_pairing(&self) -> Result<Pairing, AccessError> {
-        let (view, now) = (self.phone_access()?, self.now());
+        let view = self.phone_access()?;
+        let now = self.now();
         let mut links = match view {
             PhoneView {
                 lan: false,

@@ -55,11 +55,10 @@ impl State {
     }
 
     fn unanswered(&mut self, key: &str) -> Result<&mut Authorization, AppError> {
-        let (hash, typed) = (
-            digest(key.as_bytes()),
-            key.replace(|c: char| !c.is_alphanumeric(), "")
-                .to_uppercase(),
-        );
+        let hash = digest(key.as_bytes());
+        let typed = key
+            .replace(|c: char| !c.is_alphanumeric(), "")
+            .to_uppercase();
         self.requests
             .iter_mut()
             .find(|one| {
@@ -105,7 +104,8 @@ impl Node {
                 "redirect URIs must be absolute, have no fragment, and have at most 2,000 bytes together",
             ));
         }
-        let (id, secret) = (apps::secret()?, apps::secret()?);
+        let id = apps::secret()?;
+        let secret = apps::secret()?;
         let app = App {
             id: id.clone(),
             secret_hash: digest(secret.as_bytes()),
@@ -146,7 +146,8 @@ impl Node {
         if params.state.len() > MAX_FIELD {
             return Err(invalid("the state is longer than 2,000 bytes"));
         }
-        let (ticket, created) = (apps::secret()?, self.now());
+        let ticket = apps::secret()?;
+        let created = self.now();
         let mut user_code: String = random_seed()?[..8]
             .iter()
             .map(|byte| char::from(LETTERS[usize::from(*byte) % LETTERS.len()]))
@@ -228,7 +229,8 @@ impl Node {
         if params.code_verifier.is_empty() || !params.client_secret.is_empty() {
             self.check_app(params)?;
         }
-        let (hash, secret) = (digest(params.code.trim().as_bytes()), apps::secret()?);
+        let hash = digest(params.code.trim().as_bytes());
+        let secret = apps::secret()?;
         let challenge = if params.code_verifier.is_empty() {
             String::new()
         } else {

@@ -119,7 +119,9 @@ impl Node {
 
     /// Publishes or updates the article of a file, or saves or schedules it as the file says.
     pub fn publish_file(&self, file: &ArticleFile, destination: Destination) -> Result<Outcome> {
-        let (home, own, now) = (self.home(), self.account(), self.now());
+        let home = self.home();
+        let own = self.account();
+        let now = self.now();
         let id = sources::resolve(&home.store().read()?, own, file, destination)?;
         let base = home
             .store()
@@ -129,7 +131,8 @@ impl Node {
         // Updating a scheduled article does not publish it early.
         let due = drafts::schedule(home.store().read()?.private()?)?.remove(&id);
         let date = file.publish_at.or(file.date.max(due));
-        let (date, is_update) = (date.unwrap_or(now), base.is_some());
+        let date = date.unwrap_or(now);
+        let is_update = base.is_some();
         let draft = ArticleDraft {
             base,
             ..ArticleDraft::new(id, file.content.clone())
@@ -200,8 +203,8 @@ impl Snapshot<'_> {
     /// The drafts, the last one saved first.
     pub fn drafts(&self) -> Result<Vec<ArticleDraft>> {
         let private = self.reader.private()?;
-        let (mut all, schedule): (Vec<ArticleDraft>, _) =
-            (private.drafts()?, drafts::schedule(private)?);
+        let mut all: Vec<ArticleDraft> = private.drafts()?;
+        let schedule = drafts::schedule(private)?;
         all.iter_mut()
             .for_each(|draft| draft.scheduled = schedule.contains_key(&draft.id));
         all.sort_by_key(|draft| Reverse(draft.revision));

@@ -53,7 +53,8 @@ impl Node {
 
     /// The members of groups whose feeds are not followed yet.
     pub(super) fn new_chat_members(&self) -> Result<Vec<Account>, ourspace_store::StoreError> {
-        let (reader, mut new) = (self.home().store().read()?, Vec::new());
+        let reader = self.home().store().read()?;
+        let mut new = Vec::new();
         for account in reader.private()?.chat_members()? {
             new.extend(
                 (reader.follow(account)?.is_none() && !reader.denies_account(account)?)

@@ -184,7 +184,8 @@ impl<'n> Composer<'n> {
     /// # Errors
     /// [`FriendError`]; nothing is published then.
     pub fn publish(self, draft: Draft) -> Result<Posted, FriendError> {
-        let (node, (stage, keys)) = (self.node, self.attacher.finish_with_keys());
+        let node = self.node;
+        let (stage, keys) = self.attacher.finish_with_keys();
         let stage = (!draft.attachments.is_empty()).then_some(stage);
         let mut draft = Draft {
             relation: self.relation,

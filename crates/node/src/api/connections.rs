@@ -64,10 +64,8 @@ impl Node {
         if self.home().is_tor_only()? && !request.over_tor && !has_code {
             return Err(ForeignError::TorOnly);
         }
-        let (mut client, state) = (
-            self.anonymous_client(network)?,
-            HEXLOWER.encode(&random::<16>()?),
-        );
+        let mut client = self.anonymous_client(network)?;
+        let state = HEXLOWER.encode(&random::<16>()?);
         let mut login = Login {
             name: request.handle.clone(),
             secret: request.secret.to_string(),
@@ -114,7 +112,8 @@ impl Node {
     }
 
     fn save_connection(&self, client: Client<'_>, user: &Person) -> Result<(), ForeignError> {
-        let (network, over_tor) = (client.network, self.home().is_tor_only()?);
+        let network = client.network;
+        let over_tor = self.home().is_tor_only()?;
         self.home().write(|writer| {
             let account = people::store(writer, &Sanitizer::new(), network, user)?;
             let stored = account

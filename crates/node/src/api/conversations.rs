@@ -158,7 +158,8 @@ impl Node {
         content: (String, MessageBody),
         details: Details,
     ) -> Result<MessageId, ChatError> {
-        let (private, now) = (writer.private(), self.now());
+        let private = writer.private();
+        let now = self.now();
         if let Some(group) = Group::load(private, peer)? {
             return manage::edit((self.home(), writer), group, now, |editor| {
                 editor.send(content, details)
@@ -216,7 +217,8 @@ impl Node {
         change: MessageChange,
     ) -> Result<Option<MessageView>, ChatError> {
         self.in_conversation(peer.into(), |writer| {
-            let (private, message) = (writer.private(), find(writer.private(), peer, target)?);
+            let private = writer.private();
+            let message = find(writer.private(), peer, target)?;
             let event = match change {
                 MessageChange::React(text) => Event::React {
                     target,

@@ -52,7 +52,8 @@ impl Node {
     /// # Errors
     /// [`ReadError`].
     pub async fn answer_first_post(&self) -> Result<(), ReadError> {
-        let (accounts, since) = (DEMO_ACCOUNTS.get(self.home())?, self.now());
+        let accounts = DEMO_ACCOUNTS.get(self.home())?;
+        let since = self.now();
         let Some(&account) = accounts.first() else {
             return Ok(());
         };
@@ -99,7 +100,8 @@ impl Node {
 
     /// The notification is private, because the user's followers mirror the mailbox.
     fn notify_of_demo_reply(&self, post: ItemId, account: Account) -> Result<bool, ReadError> {
-        let (own, now) = (self.account(), self.now());
+        let own = self.account();
+        let now = self.now();
         let items = self.home().store().read()?.feed(account)?.items(
             List::Posts,
             Span {

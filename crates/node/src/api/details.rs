@@ -146,7 +146,8 @@ impl Snapshot<'_> {
     }
 
     fn own_details(&self, account: Account, item: &Item) -> Result<PostDetails, ReadError> {
-        let (profile, reactions) = (self.profile(account)?, self.reactions((account, item.id))?);
+        let profile = self.profile(account)?;
+        let reactions = self.reactions((account, item.id))?;
         let verified = self
             .verified_name(account, &profile)?
             .map(|name| name.to_string());

@@ -94,7 +94,8 @@ impl Snapshot<'_> {
         rule: &Rule,
         authors: Option<&BTreeSet<Account>>,
     ) -> Result<Vec<Hit>, ReadError> {
-        let (mut hits, share) = (Vec::new(), |parts: usize| (WINDOW / parts).max(MIN_SHARE));
+        let mut hits = Vec::new();
+        let share = |parts: usize| (WINDOW / parts).max(MIN_SHARE);
         let words = rule
             .words
             .iter()
@@ -139,7 +140,8 @@ impl Snapshot<'_> {
 
     /// Orders posts that come newest first, and applies the cap per author.
     fn rank(&self, rule: &Rule, hits: &[Hit]) -> Result<Vec<PostId>, ReadError> {
-        let (mut counts, mut scored) = (HashMap::<Account, usize>::new(), Vec::new());
+        let mut counts = HashMap::<Account, usize>::new();
+        let mut scored = Vec::new();
         hits.iter()
             .for_each(|hit| *counts.entry(hit.account).or_default() += 1);
         let followed: BTreeSet<_> = self

@@ -163,10 +163,8 @@ impl Node {
             .as_ref()
             .and_then(Feed::shared_in)
             .ok_or(FeedError::Refused("this post does not share a feed"))?;
-        let (own, stem) = (
-            self.snapshot()?.feeds()?,
-            String::from_iter(shared.name.chars().take(MAX_NAME_CHARS - 3)),
-        );
+        let own = self.snapshot()?.feeds()?;
+        let stem = String::from_iter(shared.name.chars().take(MAX_NAME_CHARS - 3));
         let mut names = [shared.name]
             .into_iter()
             .chain((2..).map(|number| format!("{} {number}", stem.trim_end())));

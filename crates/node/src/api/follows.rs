@@ -188,7 +188,8 @@ impl Node {
         options: &FollowOptions,
         fallback: impl FnOnce() -> String,
     ) -> Result<Followed, FollowsError> {
-        let (url, mut options) = (website(name), options.clone());
+        let url = website(name);
+        let mut options = options.clone();
         let bound = cache::followed(&self.home().store().read()?, name)?;
         if bound.is_none() && webfeeds::options_of(self.home(), &url)?.is_some() && !name.is_ens() {
             return self.follow(&FollowTarget::WebFeed(url), &options);
@@ -307,7 +308,8 @@ impl Node {
                     .ok_or(FollowError::Unknown(account))?,
             ));
         }
-        let (home, now) = (self.home(), self.now());
+        let home = self.home();
+        let now = self.now();
         disk::make_room(home.path(), Need::Delete);
         let followee = match target {
             FollowTarget::WebFeed(url) => {
@@ -338,7 +340,8 @@ impl Node {
 
     /// A friend who is followed publicly stays followed, quietly.
     fn unfollow_account(&self, account: Account) -> Result<(), FollowsError> {
-        let (home, now) = (self.home(), self.now());
+        let home = self.home();
+        let now = self.now();
         let is_friend = home
             .store()
             .read()?

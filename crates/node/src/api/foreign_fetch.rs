@@ -36,10 +36,8 @@ impl Node {
 
     fn fetch_thread(&self, key: (Account, ItemId)) -> Result<(), ForeignError> {
         let reader = self.home().store().read()?;
-        let (cached, copies): (_, Vec<Outgoing>) = (
-            reader.private()?.foreign_post(key)?,
-            reader.private()?.copies_of(key)?,
-        );
+        let cached = reader.private()?.foreign_post(key)?;
+        let copies: Vec<Outgoing> = reader.private()?.copies_of(key)?;
         drop(reader);
         let copies = copies
             .into_iter()
@@ -111,7 +109,8 @@ impl Node {
         wait: Duration,
         job: impl FnOnce(&Self) -> Result<(), ForeignError> + Send + 'static,
     ) -> bool {
-        let (node, owned) = (Arc::clone(self), name.to_owned());
+        let node = Arc::clone(self);
+        let owned = name.to_owned();
         let run = move || {
             if let Err(error) = job(&node) {
                 tracing::debug!(%error, "could not fetch from another network");

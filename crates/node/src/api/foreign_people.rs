@@ -236,7 +236,8 @@ impl Node {
             return Ok(());
         };
         let (mut client, person) = self.client_for(account)?;
-        let (mut result, mut interval) = (Ok(false), CLAIM_INTERVAL);
+        let mut result = Ok(false);
+        let mut interval = CLAIM_INTERVAL;
         if person.follow == Some(ForeignFollow::Quiet) {
             (result, interval) = (
                 poll::author(&mut client, &person, Purpose::Follow),

@@ -152,7 +152,8 @@ impl Snapshot<'_> {
         post: PostId,
         mut echo: Echo,
     ) -> Result<Echo, ReadError> {
-        let (private, network) = (self.reader.private()?, Network::of(post.0));
+        let private = self.reader.private()?;
+        let network = Network::of(post.0);
         if network.is_none() && post.0 != self.own {
             return Ok(echo);
         }
@@ -216,10 +217,8 @@ impl Snapshot<'_> {
         );
         let continues = outbox::parent(copy).is_some_and(|parent| parent.0 == account);
         let repeats = |original: &Item| {
-            let (whole, delay) = (
-                text::fingerprint(&text::plain(original)),
-                copy.date.saturating_sub(original.date),
-            );
+            let whole = text::fingerprint(&text::plain(original));
+            let delay = copy.date.saturating_sub(original.date);
             let is_possible =
                 original.kind != Kind::Repost && (copy.kind != Kind::Reply || continues);
             is_possible

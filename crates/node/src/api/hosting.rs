@@ -54,10 +54,8 @@ impl Node {
     pub fn add_host(&self, code: &str, contacts: bool) -> Result<(), HostError> {
         self.require_mirror(false)?;
         let code: PairingCode = code.parse()?;
-        let (mut host, mut known) = (
-            Host::new(&code, contacts),
-            client::hosts(&self.home().store().read()?)?,
-        );
+        let mut host = Host::new(&code, contacts);
+        let mut known = client::hosts(&self.home().store().read()?)?;
         known.retain(|one| !one.leaving);
         if known.iter().any(|one| one.code == host.code) {
             return Err(HostError::AlreadyPaired);
@@ -113,7 +111,8 @@ impl Node {
 
     fn change_host(&self, id: &str, change: impl FnOnce(Host) -> Host) -> Result<(), HostError> {
         self.require_mirror(false)?;
-        let (id, known) = (id.trim(), client::hosts(&self.home().store().read()?)?);
+        let id = id.trim();
+        let known = client::hosts(&self.home().store().read()?)?;
         if !known.iter().any(|host| host.peer == id && !host.leaving) {
             return Err(HostError::Unknown);
         }

@@ -127,10 +127,8 @@ impl Node {
     ) -> Result<Option<File>, Box<dyn std::error::Error>> {
         let mut client = self.anonymous_client(Network::Bluesky)?;
         client.trusted = trusted.to_vec();
-        let ((url, private), mut file) = (
-            client.locate(url)?,
-            tempfile::tempfile_in(self.home().path())?,
-        );
+        let (url, private) = client.locate(url)?;
+        let mut file = tempfile::tempfile_in(self.home().path())?;
         let ask = WebAsk {
             url: &url,
             accept: "*/*",
@@ -152,7 +150,8 @@ impl Node {
     }
 
     fn subscribe_all(&self, urls: &[String], dry_run: bool) -> Result<Report, ImportError> {
-        let (mut report, mut handles) = (Report::default(), Vec::new());
+        let mut report = Report::default();
+        let mut handles = Vec::new();
         let followed = self
             .home()
             .store()

@@ -87,7 +87,8 @@ impl Node {
             Who::Account(account) => return Ok(*account),
             Who::Name(name) => name,
         };
-        let (reader, now) = (self.home().store().read()?, self.now());
+        let reader = self.home().store().read()?;
+        let now = self.now();
         let entry = cache::get(&reader, name)?;
         let stored = entry.as_ref().and_then(|entry| entry.account(now));
         let current = stored.filter(|_| entry.is_some_and(|entry| now < entry.next_check));
@@ -166,7 +167,8 @@ impl Node {
     /// # Errors
     /// [`ReadError`].
     pub fn named_profile(&self, profile: ProfileView) -> Result<NamedProfile, ReadError> {
-        let (snapshot, account) = (self.snapshot()?, profile.account);
+        let snapshot = self.snapshot()?;
+        let account = profile.account;
         Ok(NamedProfile {
             profile,
             verified_name: snapshot.name_of(account)?,

@@ -107,7 +107,8 @@ impl Snapshot<'_> {
     ) -> Result<(Vec<Notification>, Millis), ReadError> {
         let (public, until) =
             notices::filtered_unread(&self.reader, self.own, limit, self.notifies()?)?;
-        let (is_full, mut all) = (public.len() >= limit, Vec::new());
+        let is_full = public.len() >= limit;
+        let mut all = Vec::new();
         for one in self.with_tips(public)? {
             let id = Cursor::parse(&one.view.cursor).map(|cursor| cursor.key().id);
             let notice = id.map(|id| self.reader.notice(self.own, (one.view.account, id)));
@@ -135,7 +136,8 @@ impl Snapshot<'_> {
 
     /// The senders of unanswered friend requests whose notification is unread, newest first.
     pub fn friend_requests(&self) -> Result<Vec<Account>, ReadError> {
-        let (read, mut senders) = (self.reader.setting(notices::READ)?.unwrap_or(0), Vec::new());
+        let read = self.reader.setting(notices::READ)?.unwrap_or(0);
+        let mut senders = Vec::new();
         let mut unread = self.reader.private()?.notices_since(read, MAX_EXAMINED)?;
         unread.retain(|notice| notice.reason == "friend_request");
         for (sender, _) in self
@@ -171,7 +173,8 @@ impl Snapshot<'_> {
         notices: Vec<PrivateNotice>,
         limit: usize,
     ) -> Result<Vec<PrivateNotice>, ReadError> {
-        let (notifies, mut shown) = (self.notifies()?, Vec::new());
+        let notifies = self.notifies()?;
+        let mut shown = Vec::new();
         for notice in notices {
             if shown.len() >= limit {
                 break;
@@ -200,7 +203,8 @@ impl Snapshot<'_> {
     }
 
     fn private_notification(&self, notice: &PrivateNotice) -> Result<Notification, ReadError> {
-        let ((account, id), date) = (notice.key, notice.date);
+        let (account, id) = notice.key;
+        let date = notice.date;
         let reason = REASONS
             .into_iter()
             .chain(alerts::REASONS)

@@ -84,7 +84,8 @@ impl Node {
     }
 
     pub fn assign_ids(&self, entities: &Unnumbered) -> Result<(), ReadError> {
-        let (mut entities, now) = (Vec::from_iter(entities), self.now());
+        let mut entities = Vec::from_iter(entities);
+        let now = self.now();
         entities.sort_by_key(|(_, (date, is_live))| (*is_live, *date));
         Ok(self.home().store().write(|writer| {
             writer.private().number_posts(self.account(), now)?;
@@ -137,7 +138,8 @@ impl Snapshot<'_> {
         mut range: IdRange,
         wanted: impl Fn(&Item) -> bool,
     ) -> Result<Vec<(i64, Hit)>, ReadError> {
-        let (mut page, hidden_reposts) = (Vec::new(), self.timeline_options()?.hidden_reposts);
+        let mut page = Vec::new();
+        let hidden_reposts = self.timeline_options()?.hidden_reposts;
         let is_hidden = |account, item: &Item| match authors {
             Authors::Profile(_) => self.filter.hides_on_profile(&self.reader, account, item),
             Authors::Home if self.is_left_out_of_home(account, item)? => Ok(true),

@@ -55,13 +55,13 @@ impl Node {
 
     /// Sends the notices that are due, and returns the time until the next attempt.
     pub(crate) fn send_payment_notices(&self) -> Result<Duration, FriendError> {
-        let (store, now, mut next) = (self.home().store(), self.now(), Millis::MAX);
+        let store = self.home().store();
+        let now = self.now();
+        let mut next = Millis::MAX;
         let all: Vec<Pending> = store.read()?.settings_under(PENDING)?;
         for mut pending in all {
-            let (key, age) = (
-                format!("{PENDING}{}", pending.id),
-                now.saturating_sub(pending.since),
-            );
+            let key = format!("{PENDING}{}", pending.id);
+            let age = now.saturating_sub(pending.since);
             let payment = ledger::get(&store.read()?, &pending.id).ok();
             if age > MAX_AGE
                 && (pending.retry_at > 0

@@ -136,7 +136,8 @@ impl Node {
     /// it stays pending.
     #[must_use]
     pub fn await_payment(&self, mut payment: Payment, timeout: Duration) -> Payment {
-        let (start, mut pause) = (Instant::now(), POLL.first);
+        let start = Instant::now();
+        let mut pause = POLL.first;
         loop {
             match self.refresh_payment(payment.clone(), pause == POLL.max) {
                 Ok(current) => payment = current,
@@ -158,7 +159,8 @@ impl Node {
         payment: Payment,
         resend: bool,
     ) -> Result<Payment, PayError> {
-        let (online, tip) = (self.online()?, payment.tip.clone());
+        let online = self.online()?;
+        let tip = payment.tip.clone();
         let chain = track::current_chain(online, &payment)?;
         let payment = track::refresh(online, &chain, payment, resend)?;
         if payment.tip != tip {
@@ -245,10 +247,12 @@ impl Node {
     /// # Errors
     /// [`PayError`]. If a network fails, its payments stay as they are.
     pub fn sync_payments(&self, rpc: Option<&str>) -> Result<(), PayError> {
-        let (online, chains) = (self.online()?, self.selected_chains(None, rpc)?);
+        let online = self.online()?;
+        let chains = self.selected_chains(None, rpc)?;
         tips::collect(self.home())?;
         let reader = self.home().store().read()?;
-        let (open, waiting) = (ledger::open(&reader)?, tips::unconfirmed(&reader, None)?);
+        let open = ledger::open(&reader)?;
+        let waiting = tips::unconfirmed(&reader, None)?;
         drop(reader);
         for chain in &chains {
             tips::check(online, chain, &waiting)?;
@@ -331,7 +335,8 @@ impl PublicFiles {
         let chain = chains::find(self.chains()?, request.chain.as_deref())?;
         let symbol = request.token.as_deref().unwrap_or_default();
         let asset = Asset::listed(&chain, symbol).ok_or_else(|| chain.unknown_token(symbol))?;
-        let (token, amount) = (asset.token, Units::parse(&request.amount, asset.decimals)?);
+        let token = asset.token;
+        let amount = Units::parse(&request.amount, asset.decimals)?;
         Ok((
             PaymentRequest::new(chain.id(), Transfer { to, token, amount }),
             asset.format(amount),

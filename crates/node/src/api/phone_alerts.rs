@@ -33,7 +33,8 @@ impl Node {
     /// [`HostError::Topic`].
     pub fn set_phone_alerts(&self, topic: Option<&str>) -> Result<(), HostError> {
         self.require_mirror(false)?;
-        let (topic, unread) = (topic.map(parse_topic).transpose()?, self.count_unread()?);
+        let topic = topic.map(parse_topic).transpose()?;
+        let unread = self.count_unread()?;
         self.home().write(|writer| {
             match topic {
                 Some(url) => writer.put_setting(TOPIC, &url.as_str())?,
@@ -63,10 +64,8 @@ impl Node {
 
     pub(crate) fn count_unread(&self) -> Result<u64, HostError> {
         let snapshot = self.snapshot()?;
-        let (private, mut count) = (
-            snapshot.reader.private()?,
-            snapshot.unread_count(MAX_UNREAD)? as u64,
-        );
+        let private = snapshot.reader.private()?;
+        let mut count = snapshot.unread_count(MAX_UNREAD)? as u64;
         for peer in private.unread_conversations()? {
             if let Some(contact) = private.contact(peer)?
                 && !snapshot.is_silent(peer)?

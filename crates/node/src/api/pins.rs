@@ -45,7 +45,8 @@ impl Node {
     pub fn pin(&self, id: ItemId, on: bool) -> Result<(), PublishError> {
         self.publish_with(|home, now| {
             publish(home, now, |feed| {
-                let (mut profile, mut pins) = (feed.profile()?, Vec::new());
+                let mut profile = feed.profile()?;
+                let mut pins = Vec::new();
                 let old = ids(&profile);
                 if old.contains(&id) == on {
                     return Ok(Changes::default());

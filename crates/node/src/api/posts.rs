@@ -57,7 +57,8 @@ impl Node {
         networks: &[Network],
     ) -> Result<Posted, PublishError> {
         self.add_mentions(&draft.text, &mut draft.labels.mentions);
-        let (now, export) = (self.now(), KeptExport::get(&self.home().store().read()?)?);
+        let now = self.now();
+        let export = KeptExport::get(&self.home().store().read()?)?;
         let website =
             WebsiteSettings::get(&self.home().store().read()?)?.filter(|site| !site.url.is_empty());
         let site = export
@@ -137,7 +138,8 @@ impl Node {
     /// # Errors
     /// [`PublishError`]; nothing is changed then.
     pub fn delete(&self, ids: &[ItemId]) -> Result<Published, PublishError> {
-        let (mut own, mut foreign) = (Vec::new(), Vec::new());
+        let mut own = Vec::new();
+        let mut foreign = Vec::new();
         for &id in ids {
             match outbox::author(self.home().store().read()?.private()?, id)? {
                 Some(account) => foreign.push((account, id)),

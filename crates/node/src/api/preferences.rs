@@ -70,7 +70,8 @@ fn quiet_follows(reader: &Reader<'_>, own: Account) -> Result<Values, FriendErro
             .setting::<Vec<Account>>(DEMO_SETTING)?
             .unwrap_or_default(),
     );
-    let (mut values, feeds) = (Values::new(), reader.web_feeds()?);
+    let mut values = Values::new();
+    let feeds = reader.web_feeds()?;
     let listed = if feeds.is_empty() {
         Default::default()
     } else {
@@ -146,7 +147,8 @@ fn current(reader: &Reader<'_>, own: Account) -> Result<Values, FriendError> {
 impl Node {
     /// Records the local changes for the other devices, and applies theirs.
     pub(crate) fn sync_preferences(&self) -> Result<(), FriendError> {
-        let (store, own) = (self.home().store(), self.account());
+        let store = self.home().store();
+        let own = self.account();
         let reader = store.read()?;
         let changes = preferences::changes(reader.private()?, &current(&reader, own)?, self.now())?;
         let mut inbox = preferences::inbox(reader.private()?)?;
@@ -180,7 +182,9 @@ impl Node {
     /// Kinds of later versions are ignored.
     fn apply_preference(&self, one: &Preference) -> Result<(), Box<dyn std::error::Error>> {
         let (kind, subject) = one.key.split_once('/').unwrap_or_default();
-        let (value, store, now) = (one.value.as_deref(), self.home().store(), self.now());
+        let value = one.value.as_deref();
+        let store = self.home().store();
+        let now = self.now();
         if let Some(muted) = muted(kind, subject) {
             let until = value
                 .and_then(|until| until.parse::<Millis>().ok())
@@ -205,7 +209,8 @@ impl Node {
             ("block", Some(account)) if value.is_some() => self.block(Purge::Account(account))?,
             ("block", Some(account)) => self.unblock(Purge::Account(account))?,
             ("removed-contact", Some(account)) => store.write(|writer| {
-                let (private, peer) = (writer.private(), Peer::Account(account));
+                let private = writer.private();
+                let peer = Peer::Account(account);
                 let old = private.contact(peer)?.unwrap_or(Contact::new(peer, now));
                 match (value.is_some(), old.state) {
                     (true, _) => private.put_contact(&Contact {
@@ -232,7 +237,8 @@ impl Node {
     ) -> Result<(), FriendError> {
         let is_followed = options.is_some();
         self.home().store().write(|writer| {
-            let (private, known) = (writer.private(), writer.follow(account)?);
+            let private = writer.private();
+            let known = writer.follow(account)?;
             let row = writer
                 .feed(self.account())?
                 .follows()?
@@ -280,7 +286,8 @@ impl Node {
         url: &str,
         options: Option<FollowValue>,
     ) -> Result<(), webfeeds::WebFeedError> {
-        let (home, now) = (self.home(), self.now());
+        let home = self.home();
+        let now = self.now();
         match (options, webfeeds::options_of(home, url)?) {
             (_, Some(known)) if !known.quiet || known.private => Ok(()),
             (

@@ -101,7 +101,8 @@ impl Snapshot<'_> {
         else {
             return Ok(None);
         };
-        let (ciphertext, stored) = ((cid, encrypted_size(cipher.size)), self.reader.file(cid)?);
+        let ciphertext = (cid, encrypted_size(cipher.size));
+        let stored = self.reader.file(cid)?;
         Ok(Some(EncryptedFile {
             feed,
             ciphertext,
@@ -117,7 +118,8 @@ impl Snapshot<'_> {
     }
 
     pub(super) fn private_reactions(&self, post: PostId) -> Result<Echo, ReadError> {
-        let (mut echo, mut fans) = (Echo::default(), BTreeSet::new());
+        let mut echo = Echo::default();
+        let mut fans = BTreeSet::new();
         for ((author, id), is_reply) in self.private(|private| private.reactions(post))? {
             if is_reply {
                 echo.replies += 1;
@@ -142,7 +144,8 @@ impl Snapshot<'_> {
                 .map(|row| ((row.author, row.item.id), row.item.date))
                 .collect();
             let parents = replies.iter().map(|row| {
-                let (id, date) = ((row.author, row.item.id), row.item.date);
+                let id = (row.author, row.item.id);
+                let date = row.item.date;
                 // Only an older reply can be a parent, which rules out cycles.
                 let is_older = |parent: &PostId| dates.get(parent).is_some_and(|at| *at < date);
                 let parent = match row.item.about.as_ref().map(|about| &about.target) {

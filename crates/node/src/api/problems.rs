@@ -52,8 +52,10 @@ impl Node {
     /// # Errors
     /// [`IdentityError`] if the device key or the store cannot be read.
     pub fn account_problems(&self) -> Result<Vec<AccountProblem>, IdentityError> {
-        let (own, identity) = (self.account(), Identity::load(self.home())?);
-        let (grant, reader) = (&identity.grant.get().grant, self.home().store().read()?);
+        let own = self.account();
+        let identity = Identity::load(self.home())?;
+        let grant = &identity.grant.get().grant;
+        let reader = self.home().store().read()?;
         let private = reader.private()?;
         let trust = OwnDevices::load(private, own)?;
         let devices = device_trust::devices(private, own, trust.epoch)?;

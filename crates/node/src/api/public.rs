@@ -468,7 +468,8 @@ impl Find<'_> {
 
 /// Derives a file's size from its cumulative DAG size (`tsize`), which depends only on that size.
 fn size_by(tsize: u64) -> Option<u64> {
-    let (mut least, mut most) = (0, tsize);
+    let mut least = 0;
+    let mut most = tsize;
     while least < most {
         let middle = least + (most - least) / 2;
         match tsize_of(middle) < tsize {

@@ -87,7 +87,8 @@ impl Node {
         let snapshot = self.snapshot()?;
         let newest = snapshot.item(first.0, first.1)?;
         let newest = newest.map_or(0, |item| item.date);
-        let (seen, visit) = (snapshot.newest_dates()?, snapshot.visit()?);
+        let seen = snapshot.newest_dates()?;
+        let visit = snapshot.visit()?;
         drop(snapshot);
         Ok(self.home().store().write(|writer| {
             writer.put_setting(VISIT, &visit)?;

@@ -89,10 +89,8 @@ impl Node {
             poll if poll.own_vote.is_some() => Err(PollError::Voted),
             _ => Ok(()),
         }?;
-        let (target, is_private) = (
-            Target::Item(account, id),
-            snapshot.audience(account, id)?.is_some(),
-        );
+        let target = Target::Item(account, id);
+        let is_private = snapshot.audience(account, id)?.is_some();
         drop(snapshot);
         if is_private {
             let more = BTreeMap::from([(polls::VOTE.to_owned(), choice.to_string())]);
@@ -235,7 +233,8 @@ impl Snapshot<'_> {
 
     /// About `limit` of the public posts that the user has liked last, each with the time of the like.
     pub fn liked_posts(&self, limit: usize) -> Result<Vec<(Millis, PostId)>, ReadError> {
-        let (feed, mut all) = (self.reader.feed(self.own)?, Vec::new());
+        let feed = self.reader.feed(self.own)?;
+        let mut all = Vec::new();
         let mut until = Some(ItemKey {
             date: MAX_MILLIS,
             id: ItemId([0xff; 10]),

@@ -132,7 +132,8 @@ impl Node {
     /// [`LookError`].
     pub fn preview(&self, account: Account) -> Result<PreviewView, LookError> {
         let preview = self.daemon().preview(account, Depth::Posts)?;
-        let (snapshot, mut items) = (self.snapshot()?.without_block_list_entries(), Vec::new());
+        let snapshot = self.snapshot()?.without_block_list_entries();
+        let mut items = Vec::new();
         for item in &preview.posts {
             if !snapshot.hides(account, item)? {
                 items.push(ItemView::new(account, item));
@@ -160,10 +161,8 @@ impl Snapshot<'_> {
     /// Accounts to follow, from the public follows and posts in stored feeds: at most `limit` in
     /// each group, the strongest first.
     pub fn suggested_accounts(&self, limit: usize) -> Result<Vec<SuggestedAccount>, ReadError> {
-        let (followed, talked) = (
-            self.suggestions(limit.saturating_mul(3))?,
-            self.talked_about(limit)?,
-        );
+        let followed = self.suggestions(limit.saturating_mul(3))?;
+        let talked = self.talked_about(limit)?;
         let followers = self.followers(self.own, MAX_EXAMINED)?;
         let candidates = followed.iter().map(|one| (one.account, one.friends));
         let others = followers

@@ -145,7 +145,8 @@ impl Snapshot<'_> {
         limit: usize,
         page: impl Fn(Option<C>, usize) -> Result<(Vec<Hit>, Option<C>), ReadError>,
     ) -> Result<(Vec<Hit>, Option<C>), ReadError> {
-        let (mut shown, mut skipped) = (Vec::new(), 0);
+        let mut shown = Vec::new();
+        let mut skipped = 0;
         loop {
             let (hits, next) = page(from, limit - shown.len())?;
             for hit in hits {
@@ -168,8 +169,10 @@ impl Snapshot<'_> {
         query: AccountQuery,
         wanted: impl Fn(&Item) -> bool,
     ) -> Result<Timeline, ReadError> {
-        let (account, mut last) = (query.account, query.before);
-        let (mut hits, mut skipped) = (Vec::new(), 0);
+        let account = query.account;
+        let mut last = query.before;
+        let mut hits = Vec::new();
+        let mut skipped = 0;
         loop {
             let mut batch = self.reader.timeline(account, last, BATCH)?;
             let private =

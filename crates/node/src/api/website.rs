@@ -78,7 +78,8 @@ impl WebsiteFiles {
     /// # Errors
     /// [`FindError`].
     pub fn find(&self, home: &Home, path: &str, preview: bool) -> Result<Option<Found>, FindError> {
-        let (own, reader) = (home.account()?, home.store().read()?);
+        let own = home.account()?;
+        let reader = home.store().read()?;
         let Some(settings) =
             WebsiteSettings::get(&reader)?.or_else(|| preview.then(WebsiteSettings::default))
         else {
@@ -119,7 +120,8 @@ impl Node {
 
     /// Shows the current version of a reply on the website, or takes it off.
     pub fn show_on_website(&self, (author, id): PostId, on: bool) -> Result<()> {
-        let (reply, mut chosen) = (Target::Item(author, id), WebsiteSettings::default());
+        let reply = Target::Item(author, id);
+        let mut chosen = WebsiteSettings::default();
         if on {
             let snapshot = self.snapshot()?;
             chosen.replies.extend(

@@ -104,10 +104,8 @@ impl Node {
 
     /// Redates what was signed ahead, once peers agree with the clock.
     fn correct_dates(&self) -> Result<(), FriendError> {
-        let (now, heads) = (
-            self.now(),
-            self.home().store().read()?.heads(self.account())?,
-        );
+        let now = self.now();
+        let heads = self.home().store().read()?.heads(self.account())?;
         let is_ahead = heads
             .iter()
             .any(|head| head.record().timestamp > now + CLOCK_SKEW)
@@ -125,7 +123,8 @@ impl Node {
     }
 
     fn exchange_claims(&self, memory: &mut Memory) -> Result<(), MoveError> {
-        let (home, own) = (self.home(), self.account());
+        let home = self.home();
+        let own = self.account();
         if home
             .store()
             .read()?
@@ -137,7 +136,8 @@ impl Node {
                 .write(|writer| writer.private().stamp_commitments(seen))?;
         }
         let told = moves::claims(&home.store().read()?, own)?;
-        let (mut before, mut verified) = (std::mem::take(&mut memory.claims), 0);
+        let mut before = std::mem::take(&mut memory.claims);
+        let mut verified = 0;
         for bytes in self.daemon().exchange_successions(told) {
             let claim = match before.remove(&bytes) {
                 Some(claim) => claim,
@@ -166,7 +166,8 @@ impl Node {
     }
 
     fn follow_moves(&self) -> Result<(), MoveError> {
-        let (home, reader) = (self.home(), self.home().store().read()?);
+        let home = self.home();
+        let reader = self.home().store().read()?;
         if successors::all(reader.private()?)?.is_empty()
             && crate::identity::recover::kept_in(&reader)?.is_none()
         {
@@ -192,7 +193,9 @@ impl Node {
     }
 
     fn review_devices(&self, memory: &mut Memory) -> Result<(), FriendError> {
-        let (home, own, now) = (self.home(), self.account(), self.now());
+        let home = self.home();
+        let own = self.account();
+        let now = self.now();
         let times = (now, self.daemon().peer_time());
         if device_trust::is_due(home.store().read()?.private()?, own, times)? {
             let this = device_key_of(home)?.address();
@@ -204,10 +207,8 @@ impl Node {
             }))?;
         }
         let reader = home.store().read()?;
-        let (generation, epoch) = (
-            Some(reader.private()?.generation()?),
-            reader.heads(own)?.epoch(),
-        );
+        let generation = Some(reader.private()?.generation()?);
+        let epoch = reader.heads(own)?.epoch();
         // The review skips accounts with unread carriers, and reading them need not change the generation.
         let is_final = reader.private()?.carriers(CarrierState::Due, 1)?.is_empty();
         drop(reader);

@@ -61,7 +61,8 @@ impl Node {
     /// On a mirror: alerts for each offline device when a notice reaches its user's mailbox.
     fn alert_users(&self, triggers: &mut Triggers) -> Result<Duration, HostError> {
         let NodeAddresses { connected, .. } = self.host_call(HostCall::Addresses)?;
-        let (reader, mut current) = (self.home().store().read()?, BTreeMap::new());
+        let reader = self.home().store().read()?;
+        let mut current = BTreeMap::new();
         for user in server::users(&reader)? {
             for device in user.devices.into_values() {
                 if let Some(url) = device.alerts
@@ -73,7 +74,8 @@ impl Node {
             }
         }
         triggers.retain(|key, _| current.contains_key(key));
-        let (settled, mut recheck) = (self.now().saturating_sub(DISCONNECT_DELAY), Duration::MAX);
+        let settled = self.now().saturating_sub(DISCONNECT_DELAY);
+        let mut recheck = Duration::MAX;
         for (key, is_offline) in current {
             let last = reader.last_notice(key.0)?.unwrap_or(0);
             let trigger = triggers.entry(key).or_insert(Trigger::since(settled));

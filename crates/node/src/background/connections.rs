@@ -76,7 +76,8 @@ impl Node {
 
     pub(super) async fn watch_connections(self: &Arc<Self>) {
         let mut watcher = self.home().changes().watch_store(MIN_INTERVAL);
-        let (mut schedules, mut tasks) = (HashMap::<Job, Schedule>::new(), JoinSet::new());
+        let mut schedules = HashMap::<Job, Schedule>::new();
+        let mut tasks = JoinSet::new();
         loop {
             for (job, delay) in self.run_job(Self::foreign_jobs).await.unwrap_or_default() {
                 let schedule = schedules.entry(job).or_default();
@@ -86,7 +87,8 @@ impl Node {
                 if !delay.is_zero() {
                     watcher.wake_in(delay);
                 } else if !schedule.running {
-                    let (node, before) = (Arc::clone(self), *schedule);
+                    let node = Arc::clone(self);
+                    let before = *schedule;
                     schedule.running = true;
                     tasks.spawn_blocking(move || (job, node.run_foreign_job(job, before)));
                 }
@@ -109,7 +111,9 @@ impl Node {
 
     /// The jobs that have work, each with the time until it is due.
     fn foreign_jobs(&self) -> Result<Vec<(Job, Duration)>, ForeignError> {
-        let (reader, now, mut jobs) = (self.home().store().read()?, self.now(), Vec::new());
+        let reader = self.home().store().read()?;
+        let now = self.now();
+        let mut jobs = Vec::new();
         let private = reader.private()?;
         let mut add = |job, due: Option<Millis>| {
             let delay = due.map(|due| due.saturating_sub(now));
@@ -192,10 +196,8 @@ impl Node {
         schedule: &mut Schedule,
     ) -> Result<(), ForeignError> {
         let reads_follows = schedule.polls >= schedule.follows_at;
-        let (reads_all, is_even) = (
-            schedule.polls == 0 || schedule.is_viewed,
-            schedule.polls.is_multiple_of(2),
-        );
+        let reads_all = schedule.polls == 0 || schedule.is_viewed;
+        let is_even = schedule.polls.is_multiple_of(2);
         // A Nostr timeline is made from the follows. Elsewhere they can wait for the posts.
         let follows_first = client.network == Network::Nostr;
         if reads_follows && follows_first {

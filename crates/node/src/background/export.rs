@@ -34,7 +34,8 @@ impl Node {
                 })
             };
             if let Some(version) = version.filter(|version| !is_done(version)) {
-                let (kept, stop) = (version.0.clone(), stop.clone());
+                let kept = version.0.clone();
+                let stop = stop.clone();
                 self.run_job(move |node| node.export_again(&kept, &stop))
                     .await;
                 last = Some((version, Instant::now()));

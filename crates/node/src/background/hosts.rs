@@ -44,7 +44,8 @@ impl Node {
     /// Runs one loop for each mirror, so that an unreachable one delays no other.
     pub(super) async fn watch_hosts(self: &Arc<Self>) {
         let mut watcher = self.home().changes().watch_store(MIN_INTERVAL);
-        let (mut loops, mut running) = (FuturesUnordered::new(), BTreeMap::new());
+        let mut loops = FuturesUnordered::new();
+        let mut running = BTreeMap::new();
         loop {
             let hosts = self
                 .run_job(|node| client::hosts(&node.home().store().read()?))
@@ -70,7 +71,8 @@ impl Node {
 
     /// Returns the mirror's peer ID once it is forgotten.
     async fn watch_host(self: &Arc<Self>, peer: String) -> String {
-        let (mut watcher, mut last) = (self.home().changes().watch_all(MIN_INTERVAL), None);
+        let mut watcher = self.home().changes().watch_all(MIN_INTERVAL);
+        let mut last = None;
         loop {
             let id = peer.clone();
             match self.run_job(move |node| node.sync_host(&id, last)).await {
@@ -85,7 +87,8 @@ impl Node {
 
     /// Sends the current request if it has changed or is due again.
     fn sync_host(&self, peer: &str, last: Option<Attempt>) -> Result<Option<Attempt>, HostError> {
-        let (reader, own) = (self.home().store().read()?, self.account());
+        let reader = self.home().store().read()?;
+        let own = self.account();
         let Some(host) = client::hosts(&reader)?
             .into_iter()
             .find(|one| one.peer == peer)

@@ -59,7 +59,8 @@ impl Node {
             Account, Alerts, Backups, Connections, Drafts, Export, Friends, Hosts, Names, Payments,
             Website,
         };
-        let (node, mut tasks) = (Arc::new(self), JoinSet::new());
+        let node = Arc::new(self);
+        let mut tasks = JoinSet::new();
         let stop = stop.child_token();
         let _cancel = stop.clone().drop_guard();
         for check in [
@@ -75,7 +76,8 @@ impl Node {
             Drafts,
             Website,
         ] {
-            let (node, stop) = (Arc::clone(&node), stop.clone());
+            let node = Arc::clone(&node);
+            let stop = stop.clone();
             tasks.spawn(async move {
                 while tokio::spawn(Arc::clone(&node).run_check(check, stop.clone()))
                     .await

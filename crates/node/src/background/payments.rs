@@ -35,7 +35,8 @@ impl Node {
         // A payment that was just made is still tracked by its command or page.
         let watcher = self.home().changes().watch_store(PAYMENT_INTERVAL);
         let mut watcher = watcher.with_debounce(PAYMENT_INTERVAL / 2);
-        let (mut has_notices, mut checked_old) = (true, None::<Instant>);
+        let mut has_notices = true;
+        let mut checked_old = None::<Instant>;
         loop {
             let round = PaymentRound {
                 is_first: checked_old.is_none(),
@@ -68,11 +69,13 @@ impl Node {
         if round.has_notices {
             tips::collect(self.home())?;
         }
-        let (online, reader) = (self.online()?, self.home().store().read()?);
+        let online = self.online()?;
+        let reader = self.home().store().read()?;
         if !chains::in_use(&reader)? {
             return Ok(Duration::MAX);
         }
-        let (open, chains) = (ledger::open(&reader)?, chains::all(&reader)?);
+        let open = ledger::open(&reader)?;
+        let chains = chains::all(&reader)?;
         let mut due = tips::unconfirmed(&reader, None)?;
         drop(reader);
         due.retain(|one| chains.iter().any(|chain| chain.id() == one.tip.chain_id));
@@ -82,10 +85,8 @@ impl Node {
         due.retain(|tip| tip.next_check <= online.now);
         let mut changed = false;
         for payment in open {
-            let (status, age) = (
-                payment.progress.status,
-                online.now.saturating_sub(payment.progress.since),
-            );
+            let status = payment.progress.status;
+            let age = online.now.saturating_sub(payment.progress.since);
             let is_recent = status == Status::Pending && age < RECENT;
             delay = delay.min(if is_recent {
                 PAYMENT_INTERVAL

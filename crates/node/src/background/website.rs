@@ -18,7 +18,8 @@ const RETRY: Duration = Duration::from_secs(60);
 
 impl Node {
     pub(super) async fn watch_website(self: &Arc<Self>, stop: &CancellationToken) {
-        let (mut watcher, mut written) = (self.home().changes().watch_store(MIN_INTERVAL), None);
+        let mut watcher = self.home().changes().watch_store(MIN_INTERVAL);
+        let mut written = None;
         loop {
             let stop = stop.clone();
             match self

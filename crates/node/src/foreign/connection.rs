@@ -113,7 +113,8 @@ impl Client<'_> {
         &mut self,
         run: impl FnOnce(Online<'_>, &dyn Social, Call<'_>) -> Result<Result<T, SocialError>, Offline>,
     ) -> Result<T> {
-        let (store, network) = (self.online.home.store(), self.network);
+        let store = self.online.home.store();
+        let network = self.network;
         let is_cached = &|id: &str| {
             matches!(
                 store

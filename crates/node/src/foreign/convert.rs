@@ -90,7 +90,8 @@ fn add_card(item: &mut Item, preview: &LinkPreview, files: &mut Files) -> Option
 
 /// A post's content. The caller sets the item's ID, date and target.
 pub(crate) fn item(sanitizer: &Sanitizer, post: &Post) -> (Item, Files) {
-    let (mut item, mut files) = (Item::new(ItemId([0; 10]), 0, ""), Files::new());
+    let mut item = Item::new(ItemId([0; 10]), 0, "");
+    let mut files = Files::new();
     if !matches!(post.kind(), Kind::Like | Kind::Repost) {
         item = sanitizer.item(post);
         item.attachments = post

@@ -41,7 +41,8 @@ pub(crate) fn run(client: &mut Client<'_>, clock: impl Fn() -> Millis) -> Result
     let store = client.online.home.store();
     let queue: Vec<Outgoing> = store.read()?.private()?.pending_copies(client.account())?;
     // Failures postpone everything to one time, so that the order survives an outage.
-    let (mut retry_at, mut is_blocked) = (None::<Millis>, false);
+    let mut retry_at = None::<Millis>;
+    let mut is_blocked = false;
     for copy in queue {
         client.online.now = clock();
         let mut delivery = Delivery {
@@ -101,7 +102,8 @@ struct Delivery<'d, 'c> {
 
 impl Delivery<'_, '_> {
     fn run(&mut self) -> Result<()> {
-        let ((account, id), reader) = (self.copy.item, self.client.online.home.store().read()?);
+        let (account, id) = self.copy.item;
+        let reader = self.client.online.home.store().read()?;
         let item = reader.item(account, id)?;
         // A feed that is being rebuilt lacks items that were never deleted.
         self.is_deleted = item.is_none() && reader.feed(account)?.tombstone(id)?.is_some();
@@ -191,7 +193,8 @@ impl Delivery<'_, '_> {
 
     /// Plans the item's newest version, and edits the parts that have been sent.
     fn replan(&mut self, item: &Item) -> Result<()> {
-        let (state, network) = (&self.copy.state, self.client.network);
+        let state = &self.copy.state;
+        let network = self.client.network;
         let sent = state
             .parts
             .iter()
@@ -281,10 +284,8 @@ impl Delivery<'_, '_> {
         let cid = forms::media_cid(&file.path)
             .and_then(|cid| cid.parse().ok())
             .ok_or_else(missing)?;
-        let (stored, mut bytes) = (
-            self.client.online.home.store().read()?.file(cid)?,
-            Vec::new(),
-        );
+        let stored = self.client.online.home.store().read()?.file(cid)?;
+        let mut bytes = Vec::new();
         stored
             .ok_or_else(missing)?
             .read_to_end(&mut bytes)
@@ -328,13 +329,11 @@ impl Delivery<'_, '_> {
         let Some(at) = self.copy.state.parts.iter().position(is_open) else {
             return Ok(());
         };
-        let (post, earlier) = (
-            self.post(at),
-            self.copy.state.parts[at]
-                .attempted
-                .clone()
-                .unwrap_or_default(),
-        );
+        let post = self.post(at);
+        let earlier = self.copy.state.parts[at]
+            .attempted
+            .clone()
+            .unwrap_or_default();
         let found = if self.is_reaction() {
             // Reactions cannot be listed, but they can be repeated.
             match self.client.publish(&post) {
@@ -358,13 +357,12 @@ impl Delivery<'_, '_> {
 
     /// The user's newest posts with a part's text, parent and files, unless they are other copies.
     fn lookalikes(&mut self, at: usize) -> Result<Vec<Post>> {
-        let (user, wanted) = (self.client.session.user.clone(), self.post(at));
+        let user = self.client.session.user.clone();
+        let wanted = self.post(at);
         let page = self.client.read(Query::Author(&user))?;
-        let (reader, sanitizer, mut found) = (
-            self.client.online.home.store().read()?,
-            Sanitizer::new(),
-            Vec::new(),
-        );
+        let reader = self.client.online.home.store().read()?;
+        let sanitizer = Sanitizer::new();
+        let mut found = Vec::new();
         for post in page.posts {
             let is_same = post.author.reference.id == user.id
                 && post.text.is_some()
@@ -411,15 +409,13 @@ impl Delivery<'_, '_> {
 
     /// Deletes the parts from this index on, and tries all of them even if one fails.
     fn delete_from(&mut self, first: usize) -> Result<()> {
-        let (
-            Progress {
-                kind,
-                target,
-                parts,
-                ..
-            },
-            mut result,
-        ) = (&mut self.copy.state, Ok(()));
+        let Progress {
+            kind,
+            target,
+            parts,
+            ..
+        } = &mut self.copy.state;
+        let mut result = Ok(());
         for post in parts
             .iter()
             .skip(first)

@@ -38,7 +38,8 @@ pub(crate) fn folder(home: &Home) -> PathBuf {
 }
 
 pub(crate) fn open(path: &Path) -> Option<RemoteFile> {
-    let (file, mut head) = (File::open(path).ok()?, Vec::new());
+    let file = File::open(path).ok()?;
+    let mut head = Vec::new();
     (&file).take(8192).read_to_end(&mut head).ok()?;
     Some(RemoteFile::Ready(
         file,
@@ -48,7 +49,8 @@ pub(crate) fn open(path: &Path) -> Option<RemoteFile> {
 
 pub(crate) fn download(client: &mut Client<'_>, url: &str, to: &Path) -> io::Result<()> {
     let (url, private) = client.locate(url).map_err(io::Error::other)?;
-    let (online, folder) = (client.online, folder(client.online.home));
+    let online = client.online;
+    let folder = folder(client.online.home);
     fs::create_dir_all(&folder)?;
     if Home::free(&folder)? < 2 * MAX_BYTES {
         return Err(io::ErrorKind::StorageFull.into());
@@ -99,7 +101,8 @@ pub(crate) fn list(folder: &Path) -> Vec<(SystemTime, u64, PathBuf)> {
 
 /// Deletes the oldest files beyond a total size.
 pub(crate) fn trim(folder: &Path, limit: u64) {
-    let (mut files, mut total) = (list(folder), 0);
+    let mut files = list(folder);
+    let mut total = 0;
     files.sort_unstable();
     for (_, size, path) in files.into_iter().rev() {
         total += size;

@@ -39,7 +39,8 @@ impl Handle {
         let nostr = text
             .trim_start_matches("nostr:")
             .trim_start_matches("https://njump.me/");
-        let (bare, has_at) = (text.trim_start_matches('@'), text.starts_with('@'));
+        let bare = text.trim_start_matches('@');
+        let has_at = text.starts_with('@');
         let is_key = |text: &str| {
             (text.starts_with("npub1") || text.starts_with("nprofile1")) && !text.contains('.')
         };

@@ -55,7 +55,8 @@ pub(crate) fn store(client: &Client<'_>, mut page: Page, purpose: Purpose) -> Re
     page.posts
         .retain(|post| canonical(&post.reference).len() <= REFERENCE_BYTES);
     limit_notifications(&mut page.posts);
-    let (sanitizer, own) = (&Sanitizer::new(), client.online.home.account()?);
+    let sanitizer = &Sanitizer::new();
+    let own = client.online.home.account()?;
     let posts: Vec<_> = in_order(&page.posts)
         .into_iter()
         .map(|(post, rank)| (post, rank, convert::item(sanitizer, post)))
@@ -110,7 +111,8 @@ fn in_order(posts: &[Post]) -> Vec<(&Post, Millis)> {
         .iter()
         .map(|post| (post.reference.id.as_str(), post))
         .collect();
-    let (mut ranks, mut sorted) = (HashMap::<&str, Millis>::new(), Vec::new());
+    let mut ranks = HashMap::<&str, Millis>::new();
+    let mut sorted = Vec::new();
     for post in posts {
         let chain = std::iter::successors(Some(post), |one| {
             by_id.get(one.relation.as_ref()?.id.as_str()).copied()
@@ -155,7 +157,8 @@ impl Ingest<'_> {
     }
 
     fn post(&mut self, post: &Post, rank: Millis, (mut item, files): (Item, Files)) -> Result<()> {
-        let (private, remote) = (self.writer.private(), &post.reference.id);
+        let private = self.writer.private();
+        let remote = &post.reference.id;
         // What the user sent from here is shown as they wrote it.
         if let Some(key) = private.item_of_remote_id(remote)?
             && (key.0 == self.own || private.has_copies(key)?)
@@ -254,7 +257,8 @@ impl Ingest<'_> {
         rank: Millis,
         size: u64,
     ) -> Result<()> {
-        let (private, now) = (self.writer.private(), self.client.online.now);
+        let private = self.writer.private();
+        let now = self.client.online.now;
         let old = private.foreign_post((author, item.id))?.unwrap_or_default();
         let is_timeline = post.role == Role::Timeline;
         let rank = if self.purpose == Purpose::View {
@@ -295,11 +299,9 @@ impl Ingest<'_> {
     }
 
     fn events(&mut self, page: &Page) -> Result<()> {
-        let (private, network, now) = (
-            self.writer.private(),
-            self.client.network,
-            self.client.online.now,
-        );
+        let private = self.writer.private();
+        let network = self.client.network;
+        let now = self.client.online.now;
         for remote in &page.notified {
             if let Some(key) = private.item_of_remote_id(remote)?
                 && let Some(item) = self.item(key)?

@@ -139,10 +139,8 @@ pub(crate) fn respond(
     stage: Option<Stage<'_>>,
     now: Millis,
 ) -> Result<(PostId, bool)> {
-    let (sender, key) = (
-        Connection::required(writer.private(), network)?.account(),
-        draft.key,
-    );
+    let sender = Connection::required(writer.private(), network)?.account();
+    let key = draft.key;
     if let Some(id) = compose::published_in(writer, key)? {
         return Ok(((sender, id), false));
     }

@@ -78,7 +78,8 @@ pub(crate) fn store(
     };
     let mut feed = writer.feed(account)?;
     let old = feed.profile()?;
-    let (mut profile, mut files) = (old.clone(), Files::new());
+    let mut profile = old.clone();
+    let mut files = Files::new();
     if let Some(name) = &person.name {
         profile.display_name.value = clean::line(name, 200).unwrap_or_default();
         profile.avatar.value = person

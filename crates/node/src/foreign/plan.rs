@@ -132,7 +132,8 @@ impl Destination<'_> {
             .get(CARD)
             .and_then(|card| Card::read(card)?.picture);
         let is_image = |(file, _): &(File, String)| file.mime.starts_with("image/");
-        let (mut parts, mut note) = (Vec::<Part>::new(), None);
+        let mut parts = Vec::<Part>::new();
+        let mut note = None;
         for attachment in item
             .attachments
             .iter()

@@ -54,7 +54,8 @@ pub(crate) fn home(
             .collect(),
         _ => Vec::new(),
     };
-    let (since, mut cursor) = (*newest, None);
+    let since = *newest;
+    let mut cursor = None;
     for _ in 0..MAX_PAGES {
         let mut page = client.read(Query::Home {
             follows: &follows,
@@ -92,10 +93,13 @@ pub(crate) fn follows(client: &mut Client<'_>) -> Result<()> {
         .into_iter()
         .map(|(account, _)| account)
         .collect();
-    let (home, sanitizer, mut seen, mut cursor) =
-        (client.online.home, Sanitizer::new(), BTreeSet::new(), None);
+    let home = client.online.home;
+    let sanitizer = Sanitizer::new();
+    let mut seen = BTreeSet::new();
+    let mut cursor = None;
     for _ in 0..MAX_FOLLOW_PAGES {
-        let (page, count) = (client.read(Query::Follows(cursor.as_deref()))?, seen.len());
+        let page = client.read(Query::Follows(cursor.as_deref()))?;
+        let count = seen.len();
         home.write(|writer| -> Result<()> {
             Connection::required(writer.private(), client.network)?;
             for person in &page.people {

@@ -14,7 +14,8 @@ pub(crate) fn plain(item: &Item) -> String {
         .as_ref()
         .map(|title| format!("{title}\n\n"))
         .unwrap_or_default();
-    let (mut link, mut lists) = (None, Vec::new());
+    let mut link = None;
+    let mut lists = Vec::new();
     for (tag, text) in html.split('<').filter_map(|piece| piece.split_once('>')) {
         let attribute = |name: &str| {
             tag.split(name)
@@ -95,7 +96,8 @@ pub(crate) fn length(text: &str) -> usize {
 
 /// Splits a text into parts of at most `limit`, preferably after a paragraph or a sentence.
 pub(crate) fn split(text: &str, limit: usize) -> Vec<&str> {
-    let (mut parts, mut rest) = (Vec::new(), text.trim());
+    let mut parts = Vec::new();
+    let mut rest = text.trim();
     while !rest.is_empty() {
         let (part, after) = rest.split_at(first_part(rest, limit));
         parts.push(part.trim_end());

@@ -155,7 +155,8 @@ mod tests {
             "it polls without a monitor"
         );
         changes.set_monitored();
-        let (mut store, mut all) = (changes.watch_store(SHORT), changes.watch_all(SHORT));
+        let mut store = changes.watch_store(SHORT);
+        let mut all = changes.watch_all(SHORT);
         changes.notify_network();
         assert!(wakes(&mut all).await && sleeps(&mut store).await);
         changes.notify();
@@ -167,7 +168,8 @@ mod tests {
 
     #[tokio::test]
     async fn canceled_waits_lose_no_change_and_keep_the_minimum_interval() {
-        let (changes, start) = (Changes::default(), Instant::now());
+        let changes = Changes::default();
+        let start = Instant::now();
         changes.set_monitored();
         let mut watcher = changes.watch_store(DEBOUNCE * 3);
         changes.notify();

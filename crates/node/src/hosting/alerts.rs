@@ -87,7 +87,9 @@ mod tests {
 
     #[test]
     fn alerts_are_rate_limited_and_retried() {
-        let (mut trigger, start, mut sent) = (Trigger::since(3), Instant::now(), Vec::new());
+        let mut trigger = Trigger::since(3);
+        let start = Instant::now();
+        let mut sent = Vec::new();
         for (seconds, level) in [
             (0, 3),
             (1, 4),

@@ -64,7 +64,8 @@ pub(crate) fn update(
 /// # Errors
 /// [`StoreError`].
 pub fn mirror_addresses(home: &Home) -> Result<Vec<String>, StoreError> {
-    let (mut hosts, is_tor_only) = (hosts(&home.store().read()?)?, home.is_tor_only()?);
+    let mut hosts = hosts(&home.store().read()?)?;
+    let is_tor_only = home.is_tor_only()?;
     hosts.retain(|host| !is_tor_only && !host.leaving && host.failure != Some(Refusal::NotPaired));
     hosts.sort_by_key(|host| host.failure.is_some());
     let mut all: Vec<_> = hosts
@@ -154,7 +155,8 @@ impl Host {
 
     /// Compares the last response with the store, so a new post counts before the daemon has seen it.
     pub(crate) fn view(&self, reader: &Reader<'_>, own: Account) -> Result<HostView, StoreError> {
-        let ((request, skipped), response) = (self.request(reader, own)?, &self.response);
+        let (request, skipped) = self.request(reader, own)?;
+        let response = &self.response;
         let media = reader.media(own)?;
         let lacks_media = response.files < media.files_here || response.used < media.bytes_here;
         let state = match self.failure {

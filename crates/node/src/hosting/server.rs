@@ -159,7 +159,8 @@ pub(crate) fn create_code(
     quota: Option<u64>,
     now: Millis,
 ) -> Result<([u8; 16], Millis), HostError> {
-    let (secret, expires) = (random()?, now + CODE_LIFETIME);
+    let secret = random()?;
+    let expires = now + CODE_LIFETIME;
     let mut codes: Vec<UnusedCode> = writer.setting(CODES)?.unwrap_or_default();
     codes.insert(
         0,
@@ -181,7 +182,8 @@ fn pair(
     secret: [u8; 16],
     now: Millis,
 ) -> Result<User, HostError> {
-    let (known, code) = (writer.setting::<User>(&key(account))?, sha256(&secret));
+    let known = writer.setting::<User>(&key(account))?;
+    let code = sha256(&secret);
     let mut codes: Vec<UnusedCode> = writer.setting(CODES)?.unwrap_or_default();
     let Some(at) = codes
         .iter()
@@ -306,8 +308,10 @@ fn save(writer: &Writer<'_>, user: &User, (own, now): (Account, Millis)) -> Resu
 
 /// What the mirror has of a user's feed.
 pub(crate) fn report(home: &Home, account: Account, root: &str) -> Result<Response, HostError> {
-    let (reader, mut response) = (home.store().read()?, Response::default());
-    let (media, trees) = (reader.media(account)?, reader.trees(account)?);
+    let reader = home.store().read()?;
+    let mut response = Response::default();
+    let media = reader.media(account)?;
+    let trees = reader.trees(account)?;
     response.has_root = trees
         .iter()
         .any(|tree| tree.state != TreeState::Refused && tree.root.cid.to_string() == root);
@@ -334,7 +338,8 @@ fn is_full(home: &Home, reader: &Reader<'_>, account: Account) -> Result<bool, R
 pub(crate) fn status(home: &Home, node: Option<&NodeAddresses>) -> Result<MirrorStatus, ReadError> {
     let reader = home.store().read()?;
     let view = |user: User| {
-        let (media, devices) = (reader.media(user.account)?, user.devices.values());
+        let media = reader.media(user.account)?;
+        let devices = user.devices.values();
         Ok(HostedUser {
             account: user.account,
             display_name: reader.feed(user.account)?.profile()?.display_name.value,

@@ -42,7 +42,8 @@ pub(crate) fn raise(
     (reason, account): (&str, Account),
     now: Millis,
 ) -> Result<(), StoreError> {
-    let (private, name) = (writer.private(), format!("alerts/{reason}/{account}"));
+    let private = writer.private();
+    let name = format!("alerts/{reason}/{account}");
     if let Some(last) = writer.setting(&name)? {
         private.delete_notice((account, last))?;
     }

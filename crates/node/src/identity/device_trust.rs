@@ -94,7 +94,8 @@ impl Trust {
 
 /// The account's highest epoch, by its records, grants and keys.
 pub(crate) fn epoch(private: Private<'_>, own: Account) -> Result<u64, StoreError> {
-    let (grants, keys) = (private.grants(own)?, private.recipients_of(own)?);
+    let grants = private.grants(own)?;
+    let keys = private.recipients_of(own)?;
     let epochs = grants
         .iter()
         .map(|one| one.get().grant.epoch)
@@ -140,10 +141,8 @@ pub(crate) fn stayed(heads: &Heads, grant: &Grant) -> bool {
 pub(crate) fn begin(writer: &Writer<'_>, own: Account, this: Account) -> Result<(), StoreError> {
     let private = writer.private();
     let mut trust = private.setting(SETTING)?.unwrap_or(Trust::new(this));
-    let (before, epoch) = (
-        std::mem::replace(&mut trust.this, this),
-        epoch(private, own)?,
-    );
+    let before = std::mem::replace(&mut trust.this, this);
+    let epoch = epoch(private, own)?;
     // Earlier releases shared everything with every device.
     let is_upgrade = private.setting::<Trust>(SETTING)?.is_none();
     for device in devices(private, own, epoch)?.into_keys() {
@@ -191,8 +190,10 @@ fn reviewed(
     let Some(old) = private.setting::<Trust>(SETTING)? else {
         return Ok(None);
     };
-    let (mut new, epoch) = (old.clone(), epoch(private, own)?);
-    let (seen, agreed) = (now.max(peers.unwrap_or(0)), now.min(peers.unwrap_or(0)));
+    let mut new = old.clone();
+    let epoch = epoch(private, own)?;
+    let seen = now.max(peers.unwrap_or(0));
+    let agreed = now.min(peers.unwrap_or(0));
     for (device, grant) in devices(private, own, epoch)? {
         if device == old.this || old.entry(device, epoch).is_some() {
             continue;
@@ -306,12 +307,14 @@ pub(crate) fn merge(
     let Some(mut trust) = writer.setting::<Trust>(SETTING)? else {
         return Ok(());
     };
-    let (current, this) = (epoch(writer.private(), own)?, trust.this);
+    let current = epoch(writer.private(), own)?;
+    let this = trust.this;
     for one in approvals
         .iter()
         .filter(|one| one.epoch == current && one.device != this)
     {
-        let (old, state) = (trust.entry(one.device, current), state_of(one.approved));
+        let old = trust.entry(one.device, current);
+        let state = state_of(one.approved);
         if old.is_none() && one.approved {
             alerts::raise(writer, own, (alerts::NEW_DEVICE, own), now)?;
         }

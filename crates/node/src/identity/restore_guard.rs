@@ -56,7 +56,8 @@ pub(crate) fn forget(writer: &Writer<'_>) -> Result<(), StoreError> {
 /// # Errors
 /// [`IdentityError`] if the device key or the database cannot be read.
 pub fn is_up_to_date(home: &Home) -> Result<(), IdentityError> {
-    let (account, device) = (home.account()?, device_key_of(home)?.address());
+    let account = home.account()?;
+    let device = device_key_of(home)?.address();
     Ok(home.store().write(|writer| {
         if behind_in(writer)? == Some(Behind::Own) {
             note_unread(writer, account, device)?;

@@ -163,7 +163,8 @@ pub(crate) fn search(home: &Home, account: Account, now: Millis) -> Result<(), R
 
 /// Applies a claim, and returns whether that changed anything. It only reads if it does not.
 pub(crate) fn learn(home: &Home, claim: &Claim, now: Millis) -> Result<bool, ReadError> {
-    let (own, reader) = (home.account()?, home.store().read()?);
+    let own = home.account()?;
+    let reader = home.store().read()?;
     let private = reader.private()?;
     if claim.successor != own && private.commitment(claim.account)?.is_none() {
         return Ok(false);
@@ -173,7 +174,8 @@ pub(crate) fn learn(home: &Home, claim: &Claim, now: Millis) -> Result<bool, Rea
     }
     drop(reader);
     home.write(|writer| {
-        let (private, account) = (writer.private(), claim.account);
+        let private = writer.private();
+        let account = claim.account;
         let old = get(private, account)?;
         let Some(mut new) = with_claim(private, own, claim, now)? else {
             return Ok(false);
@@ -230,7 +232,8 @@ fn with_claim(
     claim: &Claim,
     now: Millis,
 ) -> Result<Option<Move>, StoreError> {
-    let (account, is_own) = (claim.account, claim.successor == own);
+    let account = claim.account;
+    let is_own = claim.successor == own;
     let old = get(private, account)?;
     let is_same = |one: &Claim| one.commitment == claim.commitment;
     if old
@@ -240,7 +243,8 @@ fn with_claim(
     {
         return Ok(None);
     }
-    let (pinned, heads) = (private.commitment(account)?, private.heads(account)?);
+    let pinned = private.commitment(account)?;
+    let heads = private.heads(account)?;
     let grants = heads.iter().filter_map(|head| head.get().grant.as_ref());
     let claim = claim.proven_by(pinned.iter().map(|one| &one.grant).chain(grants));
     let opens = pinned

@@ -74,7 +74,8 @@ pub(crate) fn unlock(
     account_key: &SecretKey,
     epoch: u64,
 ) -> Result<(), StoreError> {
-    let (private, own) = (writer.private(), account_key.address());
+    let private = writer.private();
+    let own = account_key.address();
     if payload(private, epoch)?.is_some() {
         return Ok(());
     }

@@ -117,7 +117,8 @@ impl CallClient {
     #[must_use]
     pub fn new() -> (Self, CallFrames) {
         static NEXT: AtomicU64 = AtomicU64::new(0);
-        let (audio, video) = (mpsc::channel(AUDIO_QUEUE), mpsc::channel(VIDEO_QUEUE));
+        let audio = mpsc::channel(AUDIO_QUEUE);
+        let video = mpsc::channel(VIDEO_QUEUE);
         let id = NEXT.fetch_add(1, Ordering::Relaxed);
         (
             Self {

@@ -48,7 +48,8 @@ impl Calls {
 
     fn begin(&mut self, contact: Peer, state: CallState, keys: BTreeSet<ToxKey>, now: Millis) {
         (self.keys, self.outgoing, self.answered) = (keys, state == CallState::Calling, None);
-        let (remote, quality) = (Tracks::default(), Quality::BEST);
+        let remote = Tracks::default();
+        let quality = Quality::BEST;
         self.view = Some(CallView {
             id: now,
             contact,

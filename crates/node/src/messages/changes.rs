@@ -51,7 +51,9 @@ pub(super) fn apply(
     peer: Peer,
     id: MessageId,
 ) -> Result<(), StoreError> {
-    let (private, mut seen, mut erased) = (writer.private(), HashSet::new(), Vec::new());
+    let private = writer.private();
+    let mut seen = HashSet::new();
+    let mut erased = Vec::new();
     for one in private.message_events(peer, id)? {
         let Some(event) = &one.details.event else {
             continue;
@@ -68,10 +70,8 @@ pub(super) fn apply(
         let Some(target) = private.message(peer, id)? else {
             continue;
         };
-        let (is_theirs, is_shown) = (
-            author(private, own, &target)? == Peer::Account(one.author),
-            !target.text.is_empty(),
-        );
+        let is_theirs = author(private, own, &target)? == Peer::Account(one.author);
+        let is_shown = !target.text.is_empty();
         match event {
             Event::React { .. } => {}
             Event::Delete { .. } if is_theirs => erased.extend(is_shown.then_some(target.number)),

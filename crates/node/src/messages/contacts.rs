@@ -46,7 +46,8 @@ pub(crate) fn mutual(private: Private<'_>, own: Account) -> Result<BTreeSet<Acco
 /// Brings the contacts in line with follows, friends and blocks. True if any has changed.
 pub(crate) fn refresh(home: &Home, own: Account, now: Millis) -> Result<bool, StoreError> {
     let reader = home.store().read()?;
-    let (private, mut changes) = (reader.private()?, Vec::new());
+    let private = reader.private()?;
+    let mut changes = Vec::new();
     let mut mutual = mutual(private, own)?;
     for one in private.contacts()? {
         let Peer::Account(account) = one.peer else {
@@ -125,7 +126,8 @@ pub(crate) fn add(
     if old.state.is_active() && id.is_none_or(|id| old.tox_id == Some(id)) {
         return Ok(());
     }
-    let (state, confirmed) = (ContactState::Added, old.state == ContactState::Incoming);
+    let state = ContactState::Added;
+    let confirmed = old.state == ContactState::Incoming;
     Ok(private.put_contact(&Contact {
         state,
         confirmed,
@@ -180,7 +182,8 @@ pub(super) fn request(
     (key, text): (ToxKey, &str),
     now: Millis,
 ) -> Result<Option<Peer>, StoreError> {
-    let (private, signed) = (writer.private(), signer(key, text, now));
+    let private = writer.private();
+    let signed = signer(key, text, now);
     let peer = signed.map_or(Peer::Tox(key), |(device, _)| Peer::Account(device.account));
     let claims = private
         .tox_devices()?

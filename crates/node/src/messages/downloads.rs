@@ -174,7 +174,8 @@ impl Downloads {
                 let id = message_id(sha256(
                     &[&id[..], &file.size.to_be_bytes(), file.name.as_bytes()].concat(),
                 ));
-                let (private, old) = (writer.private(), writer.private().message(peer, id)?);
+                let private = writer.private();
+                let old = writer.private().message(peer, id)?;
                 if old.as_ref().is_some_and(|old| {
                     matches!(state(old), Some(FileState::Offered | FileState::Wanted))
                 }) {
@@ -229,7 +230,8 @@ impl Downloads {
         self.storing.retain(|_, (_, job)| !job.is_finished());
         let home = Arc::clone(&self.home);
         let reader = home.store().read()?;
-        let (private, mut changes) = (reader.private()?, Vec::new());
+        let private = reader.private()?;
+        let mut changes = Vec::new();
         self.offers.retain(|transfer, Offer { message, received }| {
             let current = private.message(message.peer, message.id).ok().flatten();
             let stays = match current.as_ref().and_then(state) {
@@ -242,7 +244,8 @@ impl Downloads {
             }
             stays
         });
-        let (wanted, mut missing) = (private.wanted_files(BATCH)?, Vec::new());
+        let wanted = private.wanted_files(BATCH)?;
+        let mut missing = Vec::new();
         let has_changed = self.sweep(wanted.iter().map(|one| one.number).collect());
         for message in wanted {
             if self.storing.contains_key(&message.number) {
@@ -339,11 +342,9 @@ impl Downloads {
         if self.storing.len() >= MAX_STORING {
             return;
         }
-        let (home, number, path) = (
-            Arc::clone(&self.home),
-            message.number,
-            self.path(message.number),
-        );
+        let home = Arc::clone(&self.home);
+        let number = message.number;
+        let path = self.path(message.number);
         let copy = message.clone();
         let job = thread::spawn(move || {
             if let Err(error) = files::store(&home, &message, &path) {

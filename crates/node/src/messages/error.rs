@@ -64,7 +64,8 @@ impl From<StoreError> for MessageError {
 
 impl From<std::io::Error> for MessageError {
     fn from(source: std::io::Error) -> Self {
-        let (doing, path) = ("read or write", "the file of a message".into());
+        let doing = "read or write";
+        let path = "the file of a message".into();
         StoreError::File {
             doing,
             path,

@@ -88,7 +88,8 @@ pub(super) fn insert(
     message: &StoredMessage,
     details: Option<(Account, &Details)>,
 ) -> Result<Option<i64>, StoreError> {
-    let (private, peer) = (writer.private(), message.peer);
+    let private = writer.private();
+    let peer = message.peer;
     let Some(number) = store(private, message, now)? else {
         return Ok(None);
     };
@@ -121,10 +122,8 @@ pub(crate) fn send(
     now: Millis,
 ) -> Result<MessageId, StoreError> {
     let private = writer.private();
-    let (mut message, (version, seconds)) = (
-        next(private, peer, content, now)?,
-        Conversation::load(private, peer)?.shared.timer,
-    );
+    let mut message = next(private, peer, content, now)?;
+    let (version, seconds) = Conversation::load(private, peer)?.shared.timer;
     // An event comes after those that it replaces.
     match (&details.event, details.target()) {
         (None, _) => details.timer = (seconds > 0).then_some(seconds),
@@ -160,10 +159,8 @@ pub(super) fn receive_text(
     let Ok(text) = checked(text) else {
         return Ok(());
     };
-    let (message, status) = (
-        next(private, Peer::Tox(key), (text, MessageBody::Text), now)?,
-        Delivery::Delivered,
-    );
+    let message = next(private, Peer::Tox(key), (text, MessageBody::Text), now)?;
+    let status = Delivery::Delivered;
     store(
         private,
         &StoredMessage {
@@ -252,10 +249,8 @@ pub(super) fn accept(
     (one, details): (&DirectMessage, Option<&Details>),
     via_tox: bool,
 ) -> Result<bool, StoreError> {
-    let (outgoing, is_event) = (
-        one.from == own,
-        details.is_some_and(|one| one.event.is_some()),
-    );
+    let outgoing = one.from == own;
+    let is_event = details.is_some_and(|one| one.event.is_some());
     let (peer, status) = if outgoing {
         (Peer::Account(one.to), Delivery::Sent)
     } else {
@@ -318,10 +313,8 @@ pub(super) fn receive(
             .iter()
             .find(|(id, _)| *id == one.id)
             .map(|(_, details)| details);
-        let (peer, is_new) = (
-            Peer::Account(peer),
-            accept(writer, (own, now), (one, details), via_tox)?,
-        );
+        let peer = Peer::Account(peer);
+        let is_new = accept(writer, (own, now), (one, details), via_tox)?;
         let is_removed = private
             .contact(peer)?
             .is_some_and(|one| one.state == ContactState::Removed);

@@ -29,7 +29,9 @@ pub(super) fn read(home: &Home, here: Here) -> Result<bool, MessageError> {
     {
         any = true;
         home.store().write(|writer| {
-            let (private, keys, mut all) = (writer.private(), Prekeys::load(home)?, Vec::new());
+            let private = writer.private();
+            let keys = Prekeys::load(home)?;
+            let mut all = Vec::new();
             for id in private.carriers(CarrierState::Chat, BATCH)? {
                 let item = private.carrier(id)?;
                 let payload = item
@@ -70,7 +72,8 @@ fn carrier(
     id: PostId,
     payload: &[u8],
 ) -> Outcome {
-    let (private, account) = (writer.private(), id.0);
+    let private = writer.private();
+    let account = id.0;
     if Type::of(payload) == Some(Type::ToxDevice) {
         return Ok(match ToxDevice::verify(payload) {
             Ok(device) if device.account == account => private
@@ -96,7 +99,8 @@ fn outbox(
     id: PostId,
     payload: &[u8],
 ) -> Outcome {
-    let (private, account) = (writer.private(), id.0);
+    let private = writer.private();
+    let account = id.0;
     let pairs = [
         keys.pair_keys(private, account)?,
         private.pair_keys(account)?,
@@ -108,14 +112,13 @@ fn outbox(
             Ok(opened) => opened,
             Err(error) => return Ok(Err(error)),
         };
-    let (is_locked, mut is_early, mut acks) =
-        (opened.is_empty() && payload.len() > 1, false, Vec::new());
+    let is_locked = opened.is_empty() && payload.len() > 1;
+    let mut is_early = false;
+    let mut acks = Vec::new();
     for (message, signer) in opened {
-        let (sender, batch, more) = (
-            (account, signer),
-            message.chat.unwrap_or_default(),
-            message.more,
-        );
+        let sender = (account, signer);
+        let batch = message.chat.unwrap_or_default();
+        let more = message.more;
         match here.talks_to(private, account)? {
             true => acks.extend(history::receive(
                 writer,

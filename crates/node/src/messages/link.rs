@@ -134,10 +134,8 @@ impl Link {
         id: ToxId,
         here: Here,
     ) -> Result<(), MessageError> {
-        let (private, name) = (
-            reader.private()?,
-            contacts::name(&read::name(reader, here.own)?),
-        );
+        let private = reader.private()?;
+        let name = contacts::name(&read::name(reader, here.own)?);
         let signed = ToxDevice::sign(id, identity.grant.get(), &identity.device, here.now)
             .map_err(FriendError::from)?;
         let introduction = format!("{REQUEST_PREFIX}{} {name}", BASE64_NOPAD.encode(&signed));
@@ -214,7 +212,8 @@ impl Link {
         private: Private<'_>,
         here: Here,
     ) -> Result<Vec<(ToxKey, StoredMessage)>, StoreError> {
-        let (waiting, mut batches) = (private.outbox_recipients()?, Vec::new());
+        let waiting = private.outbox_recipients()?;
+        let mut batches = Vec::new();
         for (key, connection) in &mut self.connections {
             let mut before = std::mem::take(&mut connection.in_flight);
             let routes = self.routes.get(key).into_iter().flatten();

@@ -114,7 +114,8 @@ impl Messenger {
     #[must_use]
     pub fn new() -> (Self, Inputs) {
         let (inputs, receiver) = mpsc::sync_channel(INPUT_CAPACITY);
-        let (status, changes) = (Mutex::default(), watch::Sender::new(()));
+        let status = Mutex::default();
+        let changes = watch::Sender::new(());
         (
             Self {
                 inputs: inputs.into(),

@@ -79,10 +79,9 @@ pub(super) fn rotate(home: &Home, here: Here) -> Result<bool, MessageError> {
     else {
         return Ok(false);
     };
-    let (keys, published) = (
-        Prekeys::load(home)?,
-        prekey::verify(&session::published_prekey(private, here.own, here.device)?).ok(),
-    );
+    let keys = Prekeys::load(home)?;
+    let published =
+        prekey::verify(&session::published_prekey(private, here.own, here.device)?).ok();
     let is_current = keys
         .newest()
         .zip(published.as_ref())
@@ -116,7 +115,8 @@ pub(super) fn rotate(home: &Home, here: Here) -> Result<bool, MessageError> {
 pub(super) fn publish_tox_id(home: &Home, id: ToxId, now: Millis) -> Result<bool, MessageError> {
     let (_, published) = session::run(home, now, None, |session| {
         session.publish_device_key()?;
-        let (grant, device) = (session.identity.grant.get(), &session.identity.device);
+        let grant = session.identity.grant.get();
+        let device = &session.identity.device;
         let known = session.private.tox_devices_of(session.own)?;
         let old = known.iter().find(|one| one.device == session.device());
         if old.is_some_and(|old| {
@@ -206,7 +206,8 @@ pub(super) fn backfill(home: &Home, here: Here) -> Result<(), StoreError> {
 /// Stops waiting for devices that have been away for a month. A message that no device of its
 /// recipient has stays queued.
 pub(super) fn expire(home: &Home, here: Here) -> Result<(), StoreError> {
-    let (reader, mut expired) = (home.store().read()?, Vec::new());
+    let reader = home.store().read()?;
+    let mut expired = Vec::new();
     for recipient in reader.private()?.outbox_recipients()? {
         for one in reader.private()?.pending_messages(recipient, None)? {
             let is_optional = recipient == Peer::Account(here.own) || !one.receipts.is_empty();

@@ -133,7 +133,8 @@ fn due(
         .into_iter()
         .filter_map(Peer::account)
     {
-        let (peer, setting) = (Peer::Account(to), format!("{SENT}{to}"));
+        let peer = Peer::Account(to);
+        let setting = format!("{SENT}{to}");
         if !contacts::is_unanswered(private, &contacts::get(private, peer, now)?)? {
             continue;
         }
@@ -153,10 +154,8 @@ fn due(
             .iter()
             .filter(|(_, one)| one.by == own && !one.joined)
         {
-            let (contact, setting) = (
-                contacts::get(private, Peer::Account(to), now)?,
-                format!("{SENT}{to}/{}/{}", group.id.peer(), member.round),
-            );
+            let contact = contacts::get(private, Peer::Account(to), now)?;
+            let setting = format!("{SENT}{to}/{}/{}", group.id.peer(), member.round);
             if (!contact.state.is_active() || contacts::is_unanswered(private, &contact)?)
                 && is_due(private, to, &setting, now)?
             {
@@ -185,7 +184,8 @@ pub(super) fn send(home: &Home, own: Account, now: Millis) -> Result<bool, Messa
         return Ok(false);
     }
     session::run(home, now, None, |session| {
-        let (writer, private) = (session.writer, session.private);
+        let writer = session.writer;
+        let private = session.private;
         session.publish_device_key()?;
         for (to, setting, request) in due(private, own, now)? {
             let mut shown = None;
@@ -301,7 +301,8 @@ fn invite(
     id: GroupId,
     invitation: Invitation,
 ) -> Result<bool, StoreError> {
-    let (private, known) = (writer.private(), Group::load(writer.private(), id.peer())?);
+    let private = writer.private();
+    let known = Group::load(writer.private(), id.peer())?;
     if invitation.name.is_empty()
         || known.is_none() && private.contact(id.peer())?.is_some()
         || !Group::may_invite(private, own, invitation.from)?

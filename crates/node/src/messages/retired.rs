@@ -80,7 +80,8 @@ fn old_outboxes(
     own: Account,
     now: Millis,
 ) -> Result<Vec<ItemId>, StoreError> {
-    let (epoch, mut old) = (device_trust::epoch(private, own)?, Vec::new());
+    let epoch = device_trust::epoch(private, own)?;
+    let mut old = Vec::new();
     let grants = private.grants(own)?;
     for grant in grants
         .iter()

@@ -245,7 +245,8 @@ impl Service<'_> {
     }
 
     fn sync(&mut self) -> Result<(), MessageError> {
-        let (home, here) = (self.home, self.here);
+        let home = self.home;
+        let here = self.here;
         self.link.expire_typing(here.now);
         if here.now >= self.due.next_expiry {
             (self.due.next_expiry, self.due.configured) = (here.now + EXPIRY_INTERVAL, None);
@@ -299,7 +300,8 @@ impl Service<'_> {
 
     /// Runs the timers of messages, maintains groups, sends requests and rotates the prekey.
     fn upkeep(&mut self) -> Result<(), MessageError> {
-        let (home, Here { own, now, .. }) = (self.home, self.here);
+        let home = self.home;
+        let Here { own, now, .. } = self.here;
         let has_fired = self.due.next_timer.take_if(|at| *at <= now).is_some();
         if now < self.due.next_upkeep && !has_fired {
             return Ok(());
@@ -331,10 +333,8 @@ impl Service<'_> {
             (self.due.last_input.0, self.due.awake_until) = (now, now + ACTIVE);
             self.changed();
         }
-        let (generation, signing_time) = (
-            Some(home.store().read()?.private()?.generation()?),
-            self.host.signing_time(),
-        );
+        let generation = Some(home.store().read()?.private()?.generation()?);
+        let signing_time = self.host.signing_time();
         if self.due.rotated != generation
             && outbox::rotate(
                 home,
@@ -392,7 +392,8 @@ impl Service<'_> {
                 .map(|(id, bytes)| (view::id_text(id), bytes))
                 .collect();
         }
-        let (transfers, call) = (self.progress.clone(), self.calls.view.clone());
+        let transfers = self.progress.clone();
+        let call = self.calls.view.clone();
         self.messenger.set_status(&ChatStatus {
             transfers,
             call,
@@ -410,11 +411,10 @@ impl Service<'_> {
     }
 
     fn publish(&mut self) -> Result<(), MessageError> {
-        let (now, reader) = (self.here.now, self.home.store().read()?);
-        let (generation, was_blocked) = (
-            reader.private()?.generation()?,
-            reader.setting(view::BLOCKED)?.unwrap_or(false),
-        );
+        let now = self.here.now;
+        let reader = self.home.store().read()?;
+        let generation = reader.private()?.generation()?;
+        let was_blocked = reader.setting(view::BLOCKED)?.unwrap_or(false);
         drop(reader);
         if self.due.last_input.1 != generation || self.due.last_input.0 + IDLE_INTERVAL <= now {
             self.due.last_input = (now, generation);

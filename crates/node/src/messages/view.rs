@@ -102,7 +102,9 @@ impl MessageView {
         message: StoredMessage,
         status: &ChatStatus,
     ) -> Result<Self, StoreError> {
-        let (id, mut file, mut call) = (id_text(message.id), None, None);
+        let id = id_text(message.id);
+        let mut file = None;
+        let mut call = None;
         match &message.body {
             MessageBody::Text => {}
             MessageBody::Call(record) => call = Some(*record),
@@ -237,7 +239,8 @@ pub(crate) fn contact(
     one: Contact,
     status: &ChatStatus,
 ) -> Result<ContactView, ReadError> {
-    let (private, id) = (reader.private()?, one.peer);
+    let private = reader.private()?;
+    let id = one.peer;
     let changes = match id.account() {
         Some(account) => AccountChanges {
             moved: successors::suspension(private, account)?.is_some(),
@@ -245,10 +248,8 @@ pub(crate) fn contact(
         },
         None => AccountChanges::default(),
     };
-    let (details, expired) = (
-        ConversationDetails::new(reader, (own, now), &one)?,
-        private.expired_messages(now)?,
-    );
+    let details = ConversationDetails::new(reader, (own, now), &one)?;
+    let expired = private.expired_messages(now)?;
     Ok(ContactView {
         id,
         changes,

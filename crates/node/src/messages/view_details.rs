@@ -106,13 +106,11 @@ impl MessageExtras {
         (own, now): (Account, Millis),
         message: &StoredMessage,
     ) -> Result<Self, StoreError> {
-        let (mut extras, mut reactions) = (
-            Self {
-                outgoing: message.outgoing,
-                ..Self::default()
-            },
-            BTreeMap::<_, Vec<_>>::new(),
-        );
+        let mut extras = Self {
+            outgoing: message.outgoing,
+            ..Self::default()
+        };
+        let mut reactions = BTreeMap::<_, Vec<_>>::new();
         for one in private.message_events(message.peer, message.id)? {
             match one.details.event {
                 Some(Event::React { emoji, .. }) if !emoji.is_empty() => reactions
@@ -163,11 +161,11 @@ impl ConversationDetails {
         (own, now): (Account, Millis),
         contact: &Contact,
     ) -> Result<Self, ReadError> {
-        let (private, peer, mut old_devices) = (reader.private()?, contact.peer, Vec::new());
-        let (state, group) = (
-            Conversation::load(private, peer)?.shared,
-            Group::load(private, peer)?,
-        );
+        let private = reader.private()?;
+        let peer = contact.peer;
+        let mut old_devices = Vec::new();
+        let state = Conversation::load(private, peer)?.shared;
+        let group = Group::load(private, peer)?;
         for account in peer.account().into_iter().flat_map(|other| [other, own]) {
             old_devices.extend((readers::count(private, account, now)?.1 > 0).then_some(account));
         }

@@ -63,7 +63,8 @@ async fn of_chain(online: Online<'_>, chain: &Chain, own: Account) -> ChainBalan
         .await;
     let mut error = held.as_ref().err().map(ToString::to_string);
     let tokens = chain.tokens.iter().cloned().map(Asset::from);
-    let (assets, mut balances) = ([Asset::native(chain)].into_iter().chain(tokens), Vec::new());
+    let assets = [Asset::native(chain)].into_iter().chain(tokens);
+    let mut balances = Vec::new();
     for (asset, units) in assets.zip(held.unwrap_or_default()) {
         match units {
             Some(units) => balances.push(Balance {

@@ -249,7 +249,8 @@ fn built_in() -> Vec<Chain> {
             address,
             decimals: 6,
         });
-        let (url, chain_id) = ((*url).to_owned(), *chain_id);
+        let url = (*url).to_owned();
+        let chain_id = *chain_id;
         Chain {
             name: (*name).to_owned(),
             tokens: usdc.into_iter().collect(),

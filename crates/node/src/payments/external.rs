@@ -67,7 +67,8 @@ pub(crate) fn attach(
             (progress.status, progress.since) = (Status::Pending, online.now);
             (progress.tx_hash, progress.error, progress.attempts) = (Some(hash), None, None);
             if let Some((chain, asset)) = elsewhere {
-                let (used, asked) = (&chain.name, &payment.chain.name);
+                let used = &chain.name;
+                let asked = &payment.chain.name;
                 progress.error = Some(format!("the wallet paid on {used} instead of {asked}"));
                 (payment.chain, payment.asset, payment.own_endpoint) = (chain, asset, false);
             }

@@ -309,9 +309,11 @@ impl Payment {
     /// # Errors
     /// [`PayError::Funds`], [`PayError::FeeFunds`].
     pub fn check_funds(&self) -> Result<(), PayError> {
-        let (estimate, chain) = (&self.quote.estimate, self.chain.name.clone());
+        let estimate = &self.quote.estimate;
+        let chain = self.chain.name.clone();
         if estimate.balance < self.amount {
-            let (have, need) = (self.asset.format(estimate.balance), self.amount_text());
+            let have = self.asset.format(estimate.balance);
+            let need = self.amount_text();
             return Err(PayError::Funds { have, need, chain });
         }
         if estimate.native_balance < self.native_total() {

@@ -99,7 +99,8 @@ pub(crate) fn prepare(
     let asset = asset_of(online, &chain, &payee.token(request.token.as_deref()))?;
     let amount = Units::parse(&request.amount, asset.decimals)?;
     let (recipient, risk) = recipient_of(online, payee, &chain, request.rpc.is_some())?;
-    let (to, token) = (recipient.account, asset.token);
+    let to = recipient.account;
+    let token = asset.token;
     let transfer = Transfer { to, token, amount };
     check_consistency(
         (&chain, &asset),
@@ -280,7 +281,8 @@ fn quote(
     transfer: Transfer,
     (name, risk): (Option<&Name>, Option<Warning>),
 ) -> Result<Quote, PayError> {
-    let (own, to) = (online.home.account()?, transfer.to);
+    let own = online.home.account()?;
+    let to = transfer.to;
     let estimate = online.call(online.ethereum().estimate(&chain.endpoint, own, transfer))?;
     let elsewhere = networks::is_contract_elsewhere(online, chain, to)?;
     let reader = online.home.store().read()?;

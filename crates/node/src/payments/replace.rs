@@ -40,10 +40,8 @@ fn plan(
     id: &str,
     kind: Replacement,
 ) -> Result<(Payment, UnsignedTx), PayError> {
-    let (own, stored) = (
-        online.home.account()?,
-        ledger::get(&online.home.store().read()?, id)?,
-    );
+    let own = online.home.account()?;
+    let stored = ledger::get(&online.home.store().read()?, id)?;
     let chain = track::current_chain(online, &stored)?;
     let payment = track::refresh(online, &chain, stored.clone(), false).unwrap_or(stored);
     let progress = &payment.progress;

@@ -134,11 +134,13 @@ pub(crate) fn all(reader: &Reader<'_>) -> Result<Vec<Received>, StoreError> {
 
 /// Stores the tips among the notices that have arrived since the last call. True if there were any.
 pub(crate) fn collect(home: &Home) -> Result<bool, PayError> {
-    let (own, mut any) = (home.account()?, false);
+    let own = home.account()?;
+    let mut any = false;
     loop {
         let reader = home.store().read()?;
         let notices = reader.notices_since(own, reader.setting(COLLECTED)?.unwrap_or(0), BATCH)?;
-        let (mut item_reader, mut found) = (ItemReader::new(&reader), Vec::new());
+        let mut item_reader = ItemReader::new(&reader);
+        let mut found = Vec::new();
         for notice in notices
             .iter()
             .filter(|one| matches!(one.reason, Some((Reason::Like, _))))
@@ -200,7 +202,8 @@ fn notify(
     payment: &Received,
     now: Millis,
 ) -> Result<(), StoreError> {
-    let (key, reason) = ((payment.from, payment.like), PAYMENT.to_owned());
+    let key = (payment.from, payment.like);
+    let reason = PAYMENT.to_owned();
     writer.private().delete_notice(key)?;
     match payment.status {
         Status::Invalid => Ok(()),
@@ -252,7 +255,8 @@ pub(crate) fn check(
     chain: &Chain,
     tips: &[Received],
 ) -> Result<bool, PayError> {
-    let (own, mut changed) = (online.home.account()?, false);
+    let own = online.home.account()?;
+    let mut changed = false;
     for tip in tips
         .iter()
         .filter(|tip| tip.tip.chain_id == chain.id())

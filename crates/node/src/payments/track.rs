@@ -58,7 +58,8 @@ fn broadcast(
     let Some(signed) = &payment.progress.signed else {
         return Ok(payment.clone());
     };
-    let (ethereum, at) = (online.ethereum(), &chain.endpoint);
+    let ethereum = online.ethereum();
+    let at = &chain.endpoint;
     match online.call(ethereum.broadcast(at, signed)) {
         Err(error @ (ChainError::Rejected(_) | ChainError::NonceUsed(_))) => {
             let unknown = state_of(online, chain, payment)?.is_none();

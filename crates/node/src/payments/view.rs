@@ -158,8 +158,9 @@ impl PaymentView {
     /// A payment of the account `own`.
     #[must_use]
     pub fn sent(own: Account, payment: &Payment) -> Self {
-        let (progress, recipient, tip) =
-            (&payment.progress, &payment.recipient, payment.tip.as_ref());
+        let progress = &payment.progress;
+        let recipient = &payment.recipient;
+        let tip = payment.tip.as_ref();
         let canceling = progress.is_replaceable() && progress.is_canceling();
         let canceling = canceling.then(|| "the cancellation is not confirmed yet".to_owned());
         let error = progress.error.clone().or(canceling);
@@ -192,7 +193,8 @@ impl PaymentView {
         own: Account,
         received: &Received,
     ) -> Result<Self, ReadError> {
-        let (chain_id, tip) = (received.tip.chain_id, &received.tip);
+        let chain_id = received.tip.chain_id;
+        let tip = &received.tip;
         let listed = chains::all(reader)?
             .into_iter()
             .find(|chain| chain.id() == chain_id);

@@ -55,7 +55,8 @@ impl StarterPack {
     #[must_use]
     pub fn of(account: Account, item: &Item) -> Option<Self> {
         item.more.get(MARKER)?;
-        let (mut members, mut description) = (Vec::<Member>::new(), Vec::new());
+        let mut members = Vec::<Member>::new();
+        let mut description = Vec::new();
         for line in item.text.lines() {
             match Member::parse(line).filter(|_| members.len() < MAX_MEMBERS) {
                 Some(member) if members.iter().any(|known| known.account == member.account) => {}

@@ -296,7 +296,8 @@ impl<'h> Attacher<'h> {
     }
 
     fn stream(&mut self, mut copy: File, stream: &Stream) -> Result<Attachment, AttachError> {
-        let (media, pixels) = (stream.clean.media, stream.clean.pixels);
+        let media = stream.clean.media;
+        let pixels = stream.clean.pixels;
         let file = self.keep(&mut copy, (media.mime, media.extension), pixels)?;
         let mut attachment = Attachment::new(file, "");
         attachment.duration = stream.clean.duration.filter(|ms| *ms > 0);

@@ -38,7 +38,8 @@ pub(crate) fn end_at_punctuation(text: &str) -> Cow<'_, str> {
 
 /// The first URL of each word that punctuation follows, with that character.
 fn candidates(text: &str) -> Vec<(Range<usize>, char)> {
-    let (mut found, mut offset) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut offset = 0;
     if text.is_ascii() {
         return found;
     }

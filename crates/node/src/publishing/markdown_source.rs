@@ -24,7 +24,8 @@ fn rewrite(
     options.extension.autolink = true;
     options.extension.strikethrough = true;
     options.extension.cjk_friendly_emphasis = true;
-    let (arena, budget) = (Arena::new(), Cell::new(64 + text.len() / 16));
+    let arena = Arena::new();
+    let budget = Cell::new(64 + text.len() / 16);
     let is_exhausted = || budget.replace(budget.get().saturating_sub(1)) == 0;
     // Without its colon, a footnote is not taken for a link definition.
     let masked: String = text
@@ -53,7 +54,8 @@ fn rewrite(
         }
     }
     replacements.sort_by_key(|(range, _)| (range.start, range.end));
-    let (mut out, mut done) = (String::new(), 0);
+    let mut out = String::new();
+    let mut done = 0;
     for (range, new) in replacements {
         if let Some(kept) = text.get(done..range.start) {
             out.extend([kept, &new]);
@@ -126,16 +128,12 @@ pub(crate) fn keep_literals(text: &str) -> String {
 
 /// The opening and closing marks of an emphasis that was probably not meant as one.
 fn accidental_marks(text: &str, range: Range<usize>) -> Option<[Range<usize>; 2]> {
-    let (before, source, after) = (
-        &text[..range.start],
-        &text[range.clone()],
-        &text[range.end..],
-    );
+    let before = &text[..range.start];
+    let source = &text[range.clone()];
+    let after = &text[range.end..];
     let mark = source.chars().next().filter(|mark| "*_~".contains(*mark))?;
-    let (before, after) = (
-        before.trim_end_matches(mark),
-        after.trim_start_matches(mark),
-    );
+    let before = before.trim_end_matches(mark);
+    let after = after.trim_start_matches(mark);
     let opens_in_word =
         before.ends_with(|c: char| c.is_ascii_alphanumeric() || "/)^\\".contains(c));
     let closes_in_word =
@@ -148,10 +146,8 @@ fn accidental_marks(text: &str, range: Range<usize>) -> Option<[Range<usize>; 2]
         && source
             .bytes()
             .all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
-    let (start, end) = (
-        range.end - source.trim_start_matches(mark).len(),
-        range.start + source.trim_end_matches(mark).len(),
-    );
+    let start = range.end - source.trim_start_matches(mark).len();
+    let end = range.start + source.trim_end_matches(mark).len();
     // An escaped mark before the closing ones is text.
     let end = end + usize::from(text[..end].ends_with('\\'));
     (opens_in_word || closes_in_word || is_identifier)
@@ -201,7 +197,8 @@ pub(crate) fn without_comments(text: &str) -> String {
             .then_some(range),
         )
     });
-    let (mut out, mut done) = (String::new(), 0);
+    let mut out = String::new();
+    let mut done = 0;
     for (at, _) in text.match_indices(['<', '[']) {
         let is_code = code
             .get(code.partition_point(|range| range.end <= at))

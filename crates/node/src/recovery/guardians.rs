@@ -151,7 +151,8 @@ pub struct Release {
 ourspace_store::redacted_debug!(Release);
 
 pub(crate) fn list(reader: &Reader<'_>) -> Result<Guardians, ReadError> {
-    let (private, mut all) = (reader.private()?, Guardians::default());
+    let private = reader.private()?;
+    let mut all = Guardians::default();
     if let Some(Chosen {
         set,
         threshold,
@@ -160,10 +161,8 @@ pub(crate) fn list(reader: &Reader<'_>) -> Result<Guardians, ReadError> {
     {
         all.threshold = Some(threshold);
         for account in guardians {
-            let (report, display_name) = (
-                guarded::report(private, account)?,
-                read::name(reader, account)?,
-            );
+            let report = guarded::report(private, account)?;
+            let display_name = read::name(reader, account)?;
             all.guardians.push(Guardian {
                 account,
                 display_name,
@@ -173,10 +172,8 @@ pub(crate) fn list(reader: &Reader<'_>) -> Result<Guardians, ReadError> {
         }
     }
     for one in guarded::all(private)? {
-        let (account, release_after) = (
-            one.account,
-            one.release.map(|at| rfc3339(at + RELEASE_DELAY)),
-        );
+        let account = one.account;
+        let release_after = one.release.map(|at| rfc3339(at + RELEASE_DELAY));
         all.guarding.push(Guarding {
             account,
             display_name: read::name(reader, account)?,
@@ -193,16 +190,15 @@ pub(crate) fn set(
     (guardians, threshold): (&[Account], u8),
     phrase: &Mnemonic,
 ) -> Result<(), GuardianError> {
-    let (own, reader) = (home.account()?, home.store().read()?);
+    let own = home.account()?;
+    let reader = home.store().read()?;
     let count = guardians.iter().collect::<BTreeSet<_>>().len();
     if count != guardians.len() || count > MAX_GUARDIANS || !(2..=count).contains(&threshold.into())
     {
         return Err(GuardianError::Threshold);
     }
-    let (private, commitment) = (
-        reader.private()?,
-        Successor::of(&phrase.account_key()?).hash(),
-    );
+    let private = reader.private()?;
+    let commitment = Successor::of(&phrase.account_key()?).hash();
     let roster = Roster::load(private, own)?;
     for &account in guardians {
         if !roster.reads(account, AudienceId::FRIENDS)
@@ -235,7 +231,8 @@ pub(crate) fn set(
             }
         }
         for some in entries.chunks(MAX_ENTRIES) {
-            let (payload, id) = (share::seal(some, &mut session.rng)?, session.new_id(true));
+            let payload = share::seal(some, &mut session.rng)?;
+            let id = session.new_id(true);
             session.add(id, payload)?;
         }
         let chosen = shares.first().map(|share| Chosen {

@@ -75,7 +75,8 @@ fn future_grants(
 /// was ahead. The caller vouches for the clock.
 pub(crate) fn run(home: &Home, now: Millis, key: Option<&SecretKey>) -> Result<bool, FriendError> {
     let mut identity = Identity::load(home)?;
-    let (own, device) = (identity.account, identity.device.address());
+    let own = identity.account;
+    let device = identity.device.address();
     home.write(|writer| {
         let has_regranted = match key {
             Some(key) => regrant(writer, &mut identity, key, now)?,
@@ -141,8 +142,11 @@ fn republish(
     heads: &Heads,
     now: Millis,
 ) -> Result<Cid, FriendError> {
-    let (own, device, mut rng) = (identity.account, identity.device.address(), rng()?);
-    let (mut all, mut authored) = (whole(&writer.feed(own)?)?, writer.authored()?);
+    let own = identity.account;
+    let device = identity.device.address();
+    let mut rng = rng()?;
+    let mut all = whole(&writer.feed(own)?)?;
+    let mut authored = writer.authored()?;
     let mut dates = Dates::new();
     each_date(&mut all, &mut |date| {
         dates.extend((*date > now).then_some((*date, 0)))
@@ -238,7 +242,8 @@ fn redate(
     (dates, now): (&Dates, Millis),
     rng: &mut Rng,
 ) -> Result<(), FriendError> {
-    let (own, keys) = (identity.account, private.audience_keys(identity.account)?);
+    let own = identity.account;
+    let keys = private.audience_keys(identity.account)?;
     let mut shift = |date: &mut Millis| *date = dates.get(date).copied().unwrap_or(*date).min(now);
     let is_ahead = |item: &Item| item.written() > now && is_encrypted_post(item);
     let encrypted: Vec<Item> = changes

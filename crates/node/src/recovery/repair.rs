@@ -156,13 +156,11 @@ pub fn rebuild(
     tor_only: Option<bool>,
     now: Millis,
 ) -> Result<Repaired, RepairError> {
-    let (salvage, mut report) = (
-        Salvage::begin(path)?,
-        Repaired {
-            database: Database::Rebuilt,
-            ..Repaired::default()
-        },
-    );
+    let salvage = Salvage::begin(path)?;
+    let mut report = Repaired {
+        database: Database::Rebuilt,
+        ..Repaired::default()
+    };
     if !path.join(READY).exists() {
         let new = path.join(BUILDING);
         if new.exists() {
@@ -231,9 +229,8 @@ fn resume(
         keystore::open(&key_path, password)?;
     }
     let changes = Salvage::clear_feeds(new, own)?;
-    let (home, is_lost) = (Home::of_store(Store::open(new)?), |table: &str| {
-        damaged.iter().any(|one| one == table)
-    });
+    let home = Home::of_store(Store::open(new)?);
+    let is_lost = |table: &str| damaged.iter().any(|one| one == table);
     let tor_only =
         home.is_tor_only()? || is_lost("setting") && tor_only.ok_or(RepairError::TorUnknown)?;
     home.store().write(|writer| {
@@ -273,7 +270,8 @@ fn resume(
 
 /// Moves the damaged data aside and the new data in. It can be repeated after an interruption.
 fn swap(path: &Path) -> Result<PathBuf, RepairError> {
-    let (new, saved) = (path.join(READY), new_folder(path)?);
+    let new = path.join(READY);
+    let saved = new_folder(path)?;
     fs::create_dir(saved.join("keys"))?;
     if new.join(DATABASE).exists() {
         for name in REPLACED.into_iter().rev() {

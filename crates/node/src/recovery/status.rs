@@ -105,7 +105,8 @@ pub fn status(home: &Home, now: Millis) -> Result<Status, IdentityError> {
     let own = home.account()?;
     let reader = home.store().read()?;
     let counts = reader.counts(own)?;
-    let (kept, info) = (reader.kept()?, reader.info()?);
+    let kept = reader.kept()?;
+    let info = reader.info()?;
     let heads = reader.heads(own)?;
     let timestamp = heads.newest().map(|head| head.record().timestamp);
     let mut warnings = Vec::new();

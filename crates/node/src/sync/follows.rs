@@ -361,7 +361,8 @@ fn list(
     let announced = rows.iter().map(|(account, ..)| writer.told_name(*account));
     let announced = announced.collect::<Result<Vec<_>, _>>()?;
     let change = |feed: &Feed<'_>| {
-        let (mut current, mut follows) = (feed.follows()?, Follows::new());
+        let mut current = feed.follows()?;
+        let mut follows = Follows::new();
         for (&(account, following, title), announced) in rows.iter().zip(announced) {
             let who = Followee::Account(account);
             let old = current.remove(&who);

@@ -94,7 +94,8 @@ async fn succeeds(mut child: Child) -> bool {
 }
 
 async fn serve(listener: &Listener, path: &str, link: &str) -> io::Result<()> {
-    let (server, mut requests) = (listener.local_addr()?, FuturesUnordered::new());
+    let server = listener.local_addr()?;
+    let mut requests = FuturesUnordered::new();
     loop {
         tokio::select! {
             accepted = listener.accept() => {

@@ -75,7 +75,8 @@ pub(crate) fn counted(count: u64, what: &str) -> String {
 /// The items, with their polls, pins and reply limits written into their texts.
 pub(crate) fn readable(all: &[PostDetails]) -> Vec<PostView> {
     let readable = |details: &PostDetails| {
-        let (mut post, mut text) = (details.post.clone(), details.text.clone());
+        let mut post = details.post.clone();
+        let mut text = details.text.clone();
         if let Some(poll) = &details.poll {
             for (number, option) in (1..).zip(&poll.options) {
                 let mark = if poll.own_vote == Some(number) {
@@ -156,7 +157,8 @@ fn brief(shown: &PostView) -> String {
     let whole = item(shown);
     match whole.match_indices('\n').nth(LINES) {
         Some((end, _)) => {
-            let (begins, uri) = (whole.get(..end).unwrap_or_default(), &shown.uri);
+            let begins = whole.get(..end).unwrap_or_default();
+            let uri = &shown.uri;
             format!("{begins}\n  … (full post: `ourspace show {uri}`)")
         }
         None => whole,

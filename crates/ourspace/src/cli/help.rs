@@ -97,7 +97,8 @@ pub(crate) fn of_program(program: Command, arguments: &[OsString]) -> Option<Sty
         return None;
     }
     let styles = program.get_styles();
-    let (header, literal) = (*styles.get_header(), *styles.get_literal());
+    let header = *styles.get_header();
+    let literal = *styles.get_literal();
     let mut template = "{about-with-newline}\n{usage-heading} {usage} [COMMAND]\n".to_owned();
     for (heading, names) in GROUPS {
         template.push_str(&format!("\n{header}{heading}:{header:#}\n"));

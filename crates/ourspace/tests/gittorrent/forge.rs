@@ -47,7 +47,8 @@ pub(crate) fn zlib(data: &[u8]) -> Vec<u8> {
         let a = (a + u32::from(*byte)) % 65_521;
         (a, (a + b) % 65_521)
     };
-    let ((a, b), length) = (data.iter().fold((1, 0), step), data.len() as u16);
+    let (a, b) = data.iter().fold((1, 0), step);
+    let length = data.len() as u16;
     let (length, inverse) = (length.to_le_bytes(), (!length).to_le_bytes());
     [
         &[0x78, 1, 1][..],
@@ -61,7 +62,8 @@ pub(crate) fn zlib(data: &[u8]) -> Vec<u8> {
 
 impl Forge {
     pub(crate) fn new() -> Self {
-        let (key, mut state) = (author(), MemoryState::new());
+        let key = author();
+        let mut state = MemoryState::new();
         let paths = merge(&mut state, key.address(), &Changes::default(), Budget::OWN).unwrap();
         let paths: Vec<_> = paths
             .iter()
@@ -150,10 +152,8 @@ impl Forge {
     pub(crate) fn serve_as(&self, manifest: &Manifest, key: &TestKey) -> FakeSeeder {
         let Ok::<_, Infallible>(manifest) =
             manifest.sign(&self.record, None, |hash| Ok(key.sign(hash)));
-        let (listener, entries) = (
-            TcpListener::bind("127.0.0.1:0").unwrap(),
-            self.entries.clone(),
-        );
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let entries = self.entries.clone();
         let address = listener.local_addr().unwrap();
         let answer = move |mut stream: TcpStream| {
             let mut head = [0; 24];

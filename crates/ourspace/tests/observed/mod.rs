@@ -48,10 +48,8 @@ pub(crate) fn befriend(one: &Node, other: &Node) {
 /// A node of a program, with its input and output recorded in the file `trace` of its folder.
 pub(crate) fn traced(program: &Path, scripts: &Path) -> Node {
     let script = scripts.join(fs::read_dir(scripts).unwrap().count().to_string());
-    let (program, trace) = (
-        program.display(),
-        "strace -D -f -qq -xx -s 4000000 -o trace",
-    );
+    let program = program.display();
+    let trace = "strace -D -f -qq -xx -s 4000000 -o trace";
     let text = format!(
         "#!/bin/sh\n[ \"$1\" = run ] && exec {trace} -e {CALLS} '{program}' \"$@\"\nexec '{program}' \"$@\"\n"
     );
@@ -126,12 +124,15 @@ pub(crate) fn befriend_through(holder: &Node, ada: &mut Node, bea: &mut Node) {
 /// last must be the current version.
 pub(crate) fn friends_and_followers(programs: &[&Path]) {
     let scripts = tempfile::tempdir().unwrap();
-    let (mut ada, mut bea, cy) = (Node::new(), Node::new(), Node::new());
+    let mut ada = Node::new();
+    let mut bea = Node::new();
+    let cy = Node::new();
     let mut followers: Vec<Node> = programs
         .iter()
         .map(|one| traced(one, scripts.path()))
         .collect();
-    let (private, public) = (served::sound(), crate::nodes::sound(1));
+    let private = served::sound();
+    let public = crate::nodes::sound(1);
     fs::write(ada.shell.folder().join("private.wav"), &private).unwrap();
     fs::write(ada.shell.folder().join("public.wav"), &public).unwrap();
     ada.post(&[PUBLIC, "--media", "public.wav"]);

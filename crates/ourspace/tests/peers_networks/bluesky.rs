@@ -80,7 +80,8 @@ fn an_account_is_read_anonymously_and_its_export_is_imported() {
         server.call("post", json!({"text": "Second part", "reply": "Harbor"}));
         server.call("post", json!({"text": "CANARY"}));
         server.call("delete", "CANARY");
-        let (bob, car) = (server.node(), server.path("repo.car"));
+        let bob = server.node();
+        let car = server.path("repo.car");
         server.call("export", &*car);
         assert!(
             bob.shell

@@ -70,10 +70,8 @@ fn count(server: &Server, request: &str) -> usize {
 #[test]
 fn hostile_html_stays_text_and_private_addresses_are_not_fetched() {
     with("mock", |server| {
-        let (ada, lan) = (
-            connected(server),
-            TcpListener::bind("127.0.0.2:8080").unwrap(),
-        );
+        let ada = connected(server);
+        let lan = TcpListener::bind("127.0.0.2:8080").unwrap();
         lan.set_nonblocking(true).unwrap();
         let html = "Hostile<script>alert(1)</script><a href='javascript:alert(1)'>x</a><img src=http://127.0.0.2:8080/ onerror=alert(1)>";
         let urls = [
@@ -115,15 +113,18 @@ fn hostile_html_stays_text_and_private_addresses_are_not_fetched() {
 #[test]
 fn a_private_mention_needs_the_friends_scope_and_cannot_be_shared() {
     with("mock", |server| {
-        let (ada, mut post) = (connected(server), status("1", "CANARY"));
+        let ada = connected(server);
+        let mut post = status("1", "CANARY");
         post["visibility"] = json!("direct");
         let mention = json!({"type": "mention", "created_at": post["created_at"], "account": post["account"], "status": post});
         respond(
             server,
             json!({"home": {"body": [post]}, "notifications": {"body": [mention]}}),
         );
-        let (post, app) = (reads(&ada, "CANARY"), Guest::enter(&ada.app));
-        let (author, id) = (text(&post["account"]), text(&post["id"]));
+        let post = reads(&ada, "CANARY");
+        let app = Guest::enter(&ada.app);
+        let author = text(&post["account"]);
+        let id = text(&post["id"]);
         assert!(
             ada.shell
                 .run(&["repost", id])
@@ -169,7 +170,8 @@ fn a_private_mention_needs_the_friends_scope_and_cannot_be_shared() {
 #[test]
 fn rate_limits_refusals_and_revoked_logins_hold_the_queue() {
     with("mock", |server| {
-        let (ada, post) = (connected(server), "POST /api/v1/statuses");
+        let ada = connected(server);
+        let post = "POST /api/v1/statuses";
         let reports = |words: &str| {
             until(words, || {
                 ada.shell.run(&["connections"]).ok().contains(words)
@@ -237,7 +239,8 @@ fn the_cache_stays_within_its_limit_and_keeps_bookmarks() {
             server,
             json!({"home": {"body": [status("kept", "Bookmarked"), status("old", "Evicted")]}}),
         );
-        let (post, app) = (reads(&ada, "Bookmarked"), Guest::enter(&ada.app));
+        let post = reads(&ada, "Bookmarked");
+        let app = Guest::enter(&ada.app);
         app.send(
             "/do/bookmark",
             &[("item", &text(&post["uri"]).replace("ourspace:", ""))],

@@ -28,7 +28,8 @@ fn a_crash_or_a_restore_leaves_one_copy() {
 fn a_name_is_followed_anonymously_and_mutes_and_lists_apply() {
     with("nostr", |server| {
         let reader = scenarios::anonymous_follow(server, "bob@localhost:8002");
-        let (app, post) = (Guest::enter(&reader.app), reads(&reader, "Harbor"));
+        let app = Guest::enter(&reader.app);
+        let post = reads(&reader, "Harbor");
         let bob = text(&post["account"]);
         app.send("/lists", &[("account", bob), ("new", "sea")]);
         assert!(app.page("/?list=sea").contains("Harbor"));
@@ -55,7 +56,8 @@ fn a_name_is_followed_anonymously_and_mutes_and_lists_apply() {
 #[test]
 fn linked_accounts_are_verified_both_ways_and_a_cross_post_shows_once() {
     with("nostr", |server| {
-        let (ada, cy) = (server.ada(), server.node());
+        let ada = server.ada();
+        let cy = server.node();
         let state = ada.shell.json(&["connections", "link", "nostr"]);
         server.call("claim", format!("ourspace:{}", ada.account));
         server.call("post", json!({"text": "Hello both"}));
@@ -147,7 +149,8 @@ fn no_key_or_follow_list_is_lost_or_revealed() {
                 .contains("IP address")
         );
         assert_eq!(server.call("requests", ()), json!([]));
-        let (app, imported) = (Guest::enter(&ada.app), server.call("newKey", ()));
+        let app = Guest::enter(&ada.app);
+        let imported = server.call("newKey", ());
         let admin = Program::new(&app, &[("name", "admin"), ("writes", "1"), ("admin", "1")]);
         let plain = Program::new(&app, &[("name", "plain"), ("writes", "1")]);
         assert_eq!(

@@ -214,7 +214,8 @@ pub(super) fn crashes(server: &Server) {
         until("the retry", || is_sent(&ada));
         (!was_killed, result)
     };
-    let (photo, mut posts) = (server.path("photo.png"), Vec::new());
+    let photo = server.path("photo.png");
+    let mut posts = Vec::new();
     for step in 1..30 {
         // Equal posts must not be mistaken for each other either.
         let (is_done, post) = survives(
@@ -266,7 +267,8 @@ pub(super) fn anonymous_follow(server: &Server, handle: &str) -> Node {
         reader.shell.json(&["follow", handle, "--private"])["quiet"],
         true
     );
-    let (post, quote) = (reads(&reader, "Harbor"), reads(&reader, "Look at this"));
+    let post = reads(&reader, "Harbor");
+    let quote = reads(&reader, "Look at this");
     assert!(server.network() == "mastodon" || quote["about"]["target"] == post["uri"]);
     let app = Guest::enter(&reader.app);
     until("the photo", || app.get(&file_url(&post)).status == 200);

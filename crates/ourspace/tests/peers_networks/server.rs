@@ -61,10 +61,8 @@ pub(super) fn with(script: &str, test: impl FnOnce(&Server)) {
 impl Server {
     /// Starts the servers in the calling thread's network namespace.
     pub(super) fn start(script: &str) -> Self {
-        let (folder, servers) = (
-            tempfile::tempdir().unwrap(),
-            env::var_os("OURSPACE_SERVERS"),
-        );
+        let folder = tempfile::tempdir().unwrap();
+        let servers = env::var_os("OURSPACE_SERVERS");
         assert!(
             servers.is_some() || ["nostr", "mock"].contains(&script),
             "run `cargo xtask test peers_networks`"

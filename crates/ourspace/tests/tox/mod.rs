@@ -36,7 +36,8 @@ impl Network {
     /// Starts toxic with a new profile. It uses the TCP relay only, so it broadcasts nothing,
     /// and it does not download a list of nodes.
     pub(crate) fn toxic(&self) -> Toxic<'_> {
-        let (folder, ToxBootstrap { port, key, .. }) = (self.0.folder.path(), &self.0);
+        let folder = self.0.folder.path();
+        let ToxBootstrap { port, key, .. } = &self.0;
         let nodes = format!(
             r#"{{"last_scan":2100000000,"nodes":[{{"ipv4":"127.0.0.1","ipv6":"-","port":{port},"public_key":"{key}","last_ping":2100000000}}]}}"#
         );
@@ -61,7 +62,8 @@ pub(crate) struct Toxic<'a>(&'a ToxBootstrap);
 
 impl Toxic<'_> {
     pub(crate) fn tmux(&self, arguments: &[&str]) -> String {
-        let (mut tmux, folder) = (Command::new("tmux"), self.0.folder.path());
+        let mut tmux = Command::new("tmux");
+        let folder = self.0.folder.path();
         tmux.env_clear()
             .env("PATH", std::env::var_os("PATH").unwrap());
         tmux.env("HOME", folder)

@@ -355,7 +355,8 @@ mod tests {
 
     #[test]
     fn failed_probe_is_retried_on_another_server_with_backoff() {
-        let (mut now, mut all) = (Instant::now(), Candidates::default());
+        let mut now = Instant::now();
+        let mut all = Candidates::default();
         all.seen(&address(), now);
         assert!(all.due(now).is_empty(), "nobody to ask");
         all.serves(server(1));
@@ -379,7 +380,8 @@ mod tests {
 
     #[test]
     fn address_is_unconfirmed_after_two_failures_or_an_ip_change() {
-        let (now, mut all) = (Instant::now(), Candidates::default());
+        let now = Instant::now();
+        let mut all = Candidates::default();
         all.serves(server(1));
         all.confirmed(&address(), now);
         let now = now + RECHECK_INTERVAL;
@@ -402,7 +404,8 @@ mod tests {
 
     #[test]
     fn rejected_or_aborted_probes_are_inconclusive() {
-        let (now, mut all) = (Instant::now(), Candidates::default());
+        let now = Instant::now();
+        let mut all = Candidates::default();
         all.seen(&address(), now);
         all.serves(server(1));
         let (asked, _) = one(&mut all, now);
@@ -427,7 +430,8 @@ mod tests {
 
     #[test]
     fn only_plausible_own_addresses_are_probed() {
-        let (now, mut all) = (Instant::now(), Candidates::default());
+        let now = Instant::now();
+        let mut all = Candidates::default();
         let home = |number: u8| Server {
             ip: Some(IpAddr::from([192, 168, 1, number])),
             ..server(number)

@@ -127,7 +127,8 @@ impl ConnectionHandler for DialRequests {
                 self.asking.push(asking.boxed());
             }
             ConnectionEvent::DialUpgradeError(DialUpgradeError { info, .. }) => {
-                let (nonce, works) = (info.nonce, None);
+                let nonce = info.nonce;
+                let works = None;
                 self.events.push_back(HandlerEvent::Answer { nonce, works });
             }
             _ => {}

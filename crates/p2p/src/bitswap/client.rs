@@ -329,7 +329,8 @@ impl<P: Copy + Ord + Hash> Client<P> {
         let mut blocks: HashMap<Cid, (Block, usize)> = HashMap::new();
         let mut wanted: BTreeMap<Id, Vec<(Cid, usize)>> = BTreeMap::new();
         for block in received.blocks {
-            let (cid, size) = (block.cid(), block.bytes().len());
+            let cid = block.cid();
+            let size = block.bytes().len();
             let remote = self.peers.get_mut(&peer);
             let asker = remote.and_then(|remote| remote.asked.got(&cid));
             let wanting = self.sessions.iter().filter(|(_, one)| one.wants(&cid));

@@ -116,7 +116,8 @@ impl EntryStore {
 
     /// Stores an entry from a peer, on disk too, before it is acknowledged.
     fn accept(&mut self, sender: PeerId, record: &Record) -> Option<()> {
-        let (key, now) = (record.key.as_ref().try_into().ok()?, (self.clock)());
+        let key = record.key.as_ref().try_into().ok()?;
+        let now = (self.clock)();
         self.budgets.take_one(now).then_some(())?;
         let mut source = DefaultHasher::new();
         (self.own, self.budgets.network(&sender).ok_or(sender)).hash(&mut source);

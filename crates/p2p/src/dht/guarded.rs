@@ -209,7 +209,8 @@ mod tests {
 
     #[test]
     fn peer_id_suffix_is_stripped_but_relay_id_is_kept() {
-        let (node_id, relay) = (PeerId::random(), PeerId::random());
+        let node_id = PeerId::random();
+        let relay = PeerId::random();
         let direct = "/ip4/192.0.2.1/udp/4001/quic-v1";
         let relayed = format!("/ip4/192.0.2.2/tcp/4001/p2p/{relay}/p2p-circuit");
         let whole = |address: &str| format!("{address}/p2p/{node_id}").parse();

@@ -93,8 +93,10 @@ mod tests {
     #[test]
     fn flooding_peer_does_not_consume_other_peers_budgets() {
         let mut budgets = Budgets::default();
-        let (flood, honest) = (PeerId::random(), PeerId::random());
-        let (mut flooded, mut worked) = (0, 0);
+        let flood = PeerId::random();
+        let honest = PeerId::random();
+        let mut flooded = 0;
+        let mut worked = 0;
         for second in 0..60 {
             flooded += taken(&mut budgets, flood, 10_000, second * 1000);
             worked += taken(&mut budgets, honest, 8, second * 1000);

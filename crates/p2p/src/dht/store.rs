@@ -132,7 +132,8 @@ impl RowStore {
 
     /// Accepts an entry, persisting it before it is acknowledged.
     pub(crate) fn take(&mut self, key: Key, value: &[u8]) -> std::result::Result<Put, RowRefusal> {
-        let (own, row) = (position(&self.own), key_position(&key));
+        let own = position(&self.own);
+        let row = key_position(&key);
         let nearer = density::nearer(&own, &row, &self.known, self.spacing);
         let situation = Situation {
             now: (self.clock)(),
@@ -245,7 +246,8 @@ mod tests {
     fn honest_entries_are_accepted_during_a_flood() {
         let clock: Clock = Arc::new(|| NOW);
         let mut store = RowStore::new(PeerId::random(), Room::default(), None, clock);
-        let (flood, honest) = (PeerId::random(), PeerId::random());
+        let flood = PeerId::random();
+        let honest = PeerId::random();
         let spam = row(&TestKey::named("spam"));
         let mut taken = 0;
         for number in 0..5_000_u32 {

@@ -95,7 +95,8 @@ impl Task {
     /// Peers with work in progress. Any peer can cause that, so each kind is capped at a third of
     /// the limit, preferring the highest-ranked and then the oldest.
     fn in_use(&self, worth: &BTreeMap<PeerId, u64>, now: Millis) -> BTreeSet<PeerId> {
-        let (bitswap, leases) = (&self.swarm.behaviour().bitswap, &self.leases);
+        let bitswap = &self.swarm.behaviour().bitswap;
+        let leases = &self.leases;
         let kinds: [Kind<'_>; 5] = [
             &|id, _| bitswap.needs(id),
             &|id, _| bitswap.serves(id),
@@ -138,8 +139,10 @@ impl Task {
         worth: &BTreeMap<PeerId, u64>,
         now: Millis,
     ) -> impl Iterator<Item = PeerId> + use<> {
-        let (crowded, branches) = (self.crowded().is_some(), self.gossip.branches());
-        let (mut all, mut friends) = (Vec::new(), Vec::new());
+        let crowded = self.crowded().is_some();
+        let branches = self.gossip.branches();
+        let mut all = Vec::new();
+        let mut friends = Vec::new();
         for (id, peer) in self.peers.iter().filter(|(id, _)| !spared.contains(id)) {
             let age = now.saturating_sub(peer.since);
             let early = age < if peer.speaks { GRACE } else { FOREIGN_GRACE };

@@ -143,7 +143,8 @@ impl Gossip {
             }));
         }
         for member in self.members(account) {
-            let (peer, accounts) = (member.to_string(), vec![account]);
+            let peer = member.to_string();
+            let accounts = vec![account];
             out.push(Action::Tell(Event::Met { peer, accounts }));
         }
         out
@@ -200,7 +201,8 @@ impl Gossip {
         let interests = self.push.interests();
         let parts = interests.chunks(limits::TOPICS_AT_ONCE);
         out.extend(parts.map(|part| {
-            let (joined, left) = (part.to_vec(), Vec::new());
+            let joined = part.to_vec();
+            let left = Vec::new();
             send(peer, &Message::Interests { joined, left })
         }));
         out
@@ -208,7 +210,9 @@ impl Gossip {
 
     /// The first message on each connection.
     fn greet(&self, peer: PeerId, now: Millis) -> Action {
-        let (clock, agent, run) = (now, AGENT.to_owned(), self.run);
+        let clock = now;
+        let agent = AGENT.to_owned();
+        let run = self.run;
         send(peer, &Message::Hello { clock, agent, run })
     }
 
@@ -405,7 +409,8 @@ impl Gossip {
         let Some(requested) = requested else {
             return vec![Action::Count("answers_unasked")];
         };
-        let (accounts, found) = (requested.accounts.clone(), requested.found.clone());
+        let accounts = requested.accounts.clone();
+        let found = requested.found.clone();
         if last {
             self.questions.remove(&id);
         }
@@ -446,7 +451,8 @@ impl Gossip {
     fn recall(&self, peer: PeerId, account: Account, short: Short) -> Option<Action> {
         let mut heads = self.heads.get(&account)?.iter();
         let head = heads.find(|head| Short::of(&head.digest()) == short)?;
-        let (record, delta) = (head.get().to_bytes(), None);
+        let record = head.get().to_bytes();
+        let delta = None;
         Some(send(peer, &Message::News { record, delta }))
     }
 

@@ -246,7 +246,8 @@ impl Task {
         let Some(said) = self.ipfs.offers.held(due, held, now) else {
             return;
         };
-        let (account, own) = (due.0, self.ipfs.offers.is_own(due.0));
+        let account = due.0;
+        let own = self.ipfs.offers.is_own(due.0);
         if let (Some(before), Some(ipfs)) = (said.before, self.swarm.behaviour_mut().ipfs.as_mut())
         {
             ipfs.stop_providing(&dht::ipfs::key(&before));
@@ -329,7 +330,8 @@ impl Task {
             }
             // Kademlia also reports success when it has reached nobody.
             kad::QueryResult::StartProviding(result) => {
-                let (stored, now) = (result.is_ok() && answered, self.now());
+                let stored = result.is_ok() && answered;
+                let now = self.now();
                 self.ipfs.announcements.ended(id, stored, now);
                 let outcome = if stored {
                     "ipfs_provided"
@@ -420,7 +422,8 @@ impl Task {
             Some(_) => IDLE_IN_QUERY,
             None => IDLE,
         };
-        let (relays, again) = (self.relays_in_use(), &self.reconnect);
+        let relays = self.relays_in_use();
+        let again = &self.reconnect;
         let unused = self.peers.iter().filter(|(id, peer)| {
             let fetching = behaviour.bitswap.needs(id) || behaviour.bitswap.serves(id);
             let needed = peer.speaks || fetching || peer.carried > 0 || relays.contains(id);

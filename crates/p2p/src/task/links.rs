@@ -87,7 +87,8 @@ impl Task {
             (true, false) => Quality::Relayed,
             (true, true) => Quality::Limited,
         };
-        let (remote, reach) = (endpoint.get_remote_address(), &mut self.reach);
+        let remote = endpoint.get_remote_address();
+        let reach = &mut self.reach;
         let ip = dial_filter::ip(remote).filter(|_| quality == Quality::Direct);
         if ip.is_some() {
             reach.neighbours.connected(peer, remote);

@@ -147,7 +147,8 @@ impl Task {
             if let Some(announcement) =
                 newest.and_then(|record| Announcement::of(record, None).ok())
             {
-                let (announcement, from) = (Arc::new(announcement), "here".to_owned());
+                let announcement = Arc::new(announcement);
+                let from = "here".to_owned();
                 self.tell(Event::News {
                     news: announcement,
                     from,

@@ -123,7 +123,8 @@ impl Task {
         let Some(onion) = onion(to.get_remote_address()) else {
             return;
         };
-        let (onions, swarm) = (&mut self.reach.onions, &self.swarm);
+        let onions = &mut self.reach.onions;
+        let swarm = &self.swarm;
         if onions.known.len() >= KNOWN {
             onions.known.retain(|_, peer| swarm.is_connected(peer));
         }

@@ -25,7 +25,8 @@ impl Task {
         if !self.ipfs.is_public() || self.ipfs.is_searchable() && is_reachable {
             return;
         }
-        let (requests, is_recent) = (&mut self.peer_requests, |at: &Millis| now < at + INTERVAL);
+        let requests = &mut self.peer_requests;
+        let is_recent = |at: &Millis| now < at + INTERVAL;
         requests.retain(|peer, at| is_recent(at) || self.peers.speaks(peer));
         let allowed =
             MAX_REQUESTS.saturating_sub(requests.values().filter(|at| is_recent(at)).count());

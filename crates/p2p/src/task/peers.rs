@@ -322,9 +322,11 @@ mod tests {
 
     #[test]
     fn a_new_ip_address_replaces_one_whose_connection_is_still_open() {
-        let (mut peers, peer) = (Peers::default(), PeerId::random());
+        let mut peers = Peers::default();
+        let peer = PeerId::random();
         let relay = "/ip4/11.1.0.1/tcp/1/p2p-circuit";
-        let (old, new) = ("/ip4/11.5.0.1/tcp/1", "/ip4/11.5.0.2/tcp/1");
+        let old = "/ip4/11.5.0.1/tcp/1";
+        let new = "/ip4/11.5.0.2/tcp/1";
         for (dialed, expected) in [(relay, relay), (old, old), (relay, old), (new, new)] {
             let endpoint = ConnectedPoint::Dialer {
                 address: dialed.parse().unwrap(),

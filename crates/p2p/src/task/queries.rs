@@ -290,7 +290,8 @@ impl Queries {
         let Some(looking) = self.looking.remove(&query) else {
             return Vec::new();
         };
-        let (account, holders) = (looking.machine.account(), looking.machine.holders());
+        let account = looking.machine.account();
+        let holders = looking.machine.holders();
         let key = rows::key_of(account);
         let mut heard = Vec::new();
         // Skip the put if there is no record, or the first record would be delayed ten minutes.

@@ -21,7 +21,8 @@ impl Task {
     pub(super) fn identified(&mut self, peer: PeerId, link: ConnectionId, info: &identify::Info) {
         let now = self.now();
         let usable = self.usable_addresses(peer, &info.listen_addrs);
-        let (mut new_relay, mut dialled) = (false, None);
+        let mut new_relay = false;
+        let mut dialled = None;
         let mut away = false;
         if let Some(known) = self.peers.get_mut(&peer) {
             if let Some(ip) = self.reach.links.remote(link) {
@@ -206,7 +207,8 @@ mod tests {
 
     #[test]
     fn dht_drops_addresses_a_peer_no_longer_advertises() {
-        let (own, other) = (peer(), peer());
+        let own = peer();
+        let other = peer();
         let mut dht = kad::Behaviour::new(own, MemoryStore::new(own));
         let known = |dht: &mut kad::Behaviour<MemoryStore>| -> Vec<Multiaddr> {
             let bucket = dht.kbucket(other).unwrap();

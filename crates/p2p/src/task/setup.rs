@@ -115,7 +115,8 @@ impl Task {
             memory,
         };
         for address in addresses(&config.peers)? {
-            let (address, now) = (task.reach.onions.dialable(address), task.now());
+            let address = task.reach.onions.dialable(address);
+            let now = task.now();
             task.reconnect.name(&address, now);
             task.begin_with(address);
         }

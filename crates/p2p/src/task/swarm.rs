@@ -63,7 +63,8 @@ impl Task {
                 num_established,
                 cause,
             } => {
-                let (why, now) = ("it closed the connection", self.now());
+                let why = "it closed the connection";
+                let now = self.now();
                 self.ipfs.bootstrap.dial_failed(connection_id, why, now);
                 self.reach.links.remove(connection_id);
                 if num_established == 0 {
@@ -80,7 +81,8 @@ impl Task {
                 peer_id,
                 error,
             } => {
-                let (why, now) = (cause(&error), self.now());
+                let why = cause(&error);
+                let now = self.now();
                 tracing::trace!(?peer_id, why, "dial failed");
                 self.ipfs.bootstrap.dial_failed(connection_id, &why, now);
                 self.ipfs.searches.dial_ended(connection_id, now);
@@ -253,7 +255,8 @@ impl Task {
             self.hear(heard);
         }
         let store = self.swarm.behaviour_mut().rows.store_mut();
-        let (refused, over) = (store.take_refused(), store.take_over_budget());
+        let refused = store.take_refused();
+        let over = store.take_over_budget();
         if over > 0 {
             self.count("rows_over_budget", over);
         }

@@ -151,7 +151,8 @@ pub(crate) async fn put(stream: &mut SubstreamBox, message: &Message) -> std::io
 /// Reads a message.
 pub(crate) async fn take(stream: &mut SubstreamBox) -> Message {
     let read = async {
-        let (mut length, mut shift) = (0usize, 0);
+        let mut length = 0usize;
+        let mut shift = 0;
         loop {
             let mut byte = [0];
             stream.read_exact(&mut byte).await.unwrap();

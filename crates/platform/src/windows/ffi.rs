@@ -68,17 +68,18 @@ impl Drop for Local {
 
 fn user_sid() -> io::Result<String> {
     // A SID has at most 68 bytes.
-    let (mut token, mut user, mut length, mut text) = (null_mut(), [0_u64; 16], 0, null_mut());
+    let mut token = null_mut();
+    let mut user = [0_u64; 16];
+    let mut length = 0;
+    let mut text = null_mut();
     unsafe {
         check(OpenProcessToken(
             GetCurrentProcess(),
             TOKEN_QUERY,
             &mut token,
         ))?;
-        let (_token, size) = (
-            OwnedHandle::from_raw_handle(token),
-            size_of_val(&user) as u32,
-        );
+        let _token = OwnedHandle::from_raw_handle(token);
+        let size = size_of_val(&user) as u32;
         check(GetTokenInformation(
             token,
             TokenUser,
@@ -116,7 +117,8 @@ fn private_descriptor() -> io::Result<Local> {
 
 pub(super) fn restrict_to_user(path: &Path) -> io::Result<()> {
     // A canonical path may exceed 260 characters.
-    let (path, descriptor) = (wide(path.canonicalize()?), private_descriptor()?);
+    let path = wide(path.canonicalize()?);
+    let descriptor = private_descriptor()?;
     check(unsafe { SetFileSecurityW(path.as_ptr(), DACL_SECURITY_INFORMATION, descriptor.0) })
 }
 
@@ -188,6 +190,7 @@ pub fn lower_thread_priority() -> io::Result<()> {
 }
 
 pub(super) fn show_error(text: &str) {
-    let (text, title) = (wide(text), wide("OurSpace"));
+    let text = wide(text);
+    let title = wide("OurSpace");
     unsafe { MessageBoxW(null_mut(), text.as_ptr(), title.as_ptr(), MB_ICONERROR) };
 }

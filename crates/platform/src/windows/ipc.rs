@@ -43,7 +43,8 @@ impl Listener {
     /// Listens at a path, replacing what a killed process has left there.
     pub fn bind(path: &Path) -> io::Result<Self> {
         let id = getrandom::u64().map_err(|error| io::Error::other(error.to_string()))?;
-        let (name, mut file) = (pipe_name(id), File::create(path)?);
+        let name = pipe_name(id);
+        let mut file = File::create(path)?;
         let next = Mutex::new(ffi::private_pipe(&name, true)?);
         file.write_all(&id.to_le_bytes())?;
         lock::wait(&file)?;
@@ -68,7 +69,8 @@ fn pipe_name(id: u64) -> String {
 }
 
 fn resolve(path: &Path) -> io::Result<String> {
-    let (mut file, mut id) = (File::open(path)?, [0; 8]);
+    let mut file = File::open(path)?;
+    let mut id = [0; 8];
     match lock::is_held(&file) {
         true => file
             .read_exact(&mut id)

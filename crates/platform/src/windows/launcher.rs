@@ -50,7 +50,9 @@ fn run_once(command: &mut Command) -> io::Result<()> {
 fn supervise(name: &str) -> io::Result<()> {
     let path = service::path(name)?;
     let service: Autostart = serde_json::from_slice(&fs::read(&path)?)?;
-    let (log, mut command, mut failures) = (path.with_extension("log"), ourspace()?, 0);
+    let log = path.with_extension("log");
+    let mut command = ourspace()?;
+    let mut failures = 0;
     command
         .args(service.command.iter().skip(1))
         .envs(service.environment)

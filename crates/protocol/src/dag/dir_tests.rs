@@ -303,7 +303,8 @@ fn invalid_changes_are_rejected() {
 
 #[test]
 fn files_and_directories_can_replace_each_other() {
-    let (one, two) = (Some(file(1)), Some(file(2)));
+    let one = Some(file(1));
+    let two = Some(file(2));
     let mut blocks = Blocks::new();
     let start = apply(9000, &mut blocks, None, &[("a", one), ("a-b", one)]).unwrap();
     let changes = [("a", None), ("a-b", two), ("a/x", two), ("a/y/z", one)];

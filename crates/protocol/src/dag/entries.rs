@@ -98,7 +98,8 @@ pub fn find(
     name: &str,
 ) -> Result<Option<Link>, DagError> {
     let hash = murmur64(name.as_bytes());
-    let (mut cid, mut place) = (directory, ShardPos::ROOT);
+    let mut cid = directory;
+    let mut place = ShardPos::ROOT;
     loop {
         let block = load_node(source, cid)?;
         let slots = match Directory::decode(&block, place)? {

@@ -310,7 +310,8 @@ pub fn tsize_of(size: u64) -> u64 {
 /// Like [`tsize_of`], with a custom layout.
 #[must_use]
 pub fn tsize_by(layout: Layout, size: u64) -> u64 {
-    let (chunk, links) = (layout.chunk as u64, layout.links as u64);
+    let chunk = layout.chunk as u64;
+    let links = layout.links as u64;
     // A layer is `full` parts of the same (size, tsize) and perhaps a smaller last one.
     let mut part = (chunk, chunk);
     let mut full = size / chunk;

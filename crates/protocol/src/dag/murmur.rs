@@ -33,7 +33,8 @@ fn word(bytes: &[u8]) -> u64 {
 /// The hash of `bytes`. Its most significant byte chooses the slot at the root of a
 /// sharded directory, the next byte the slot one level down, and so on.
 pub(super) fn murmur64(bytes: &[u8]) -> u64 {
-    let (mut h1, mut h2) = (0u64, 0u64);
+    let mut h1 = 0u64;
+    let mut h2 = 0u64;
     let (blocks, tail) = bytes.as_chunks::<16>();
     for block in blocks {
         let (low, high) = block.split_at(8);

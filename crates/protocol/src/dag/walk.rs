@@ -120,7 +120,8 @@ impl Walker<'_, '_> {
     fn entry(&mut self, link: Link, depth: usize) -> Result<(), Halt> {
         spend(&mut self.limits.entries, link.cid, "entry count")?;
         if link.cid.codec() == Codec::Raw {
-            let (cid, size) = (link.cid, link.tsize);
+            let cid = link.cid;
+            let size = link.tsize;
             self.tell_file(link, size)?;
             return self.tell(Visit::Leaf { cid, size });
         }

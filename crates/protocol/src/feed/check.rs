@@ -109,11 +109,9 @@ pub fn profile(profile: &Profile) -> Checked {
 }
 
 fn profile_lists(profile: &Profile) -> Checked {
-    let (links, payments, names) = (
-        &profile.links.value,
-        &profile.payments.value,
-        &profile.names.value,
-    );
+    let links = &profile.links.value;
+    let payments = &profile.payments.value;
+    let names = &profile.names.value;
     count("links", links.len(), limits::PROFILE_LIST)?;
     for link in links {
         forms::line("label", &link.label, limits::LINE_BYTES)?;

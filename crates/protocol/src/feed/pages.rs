@@ -49,7 +49,8 @@ impl Entry for Tombstone {
 /// Splits an ascending run into pages and returns the start index of each.
 pub fn cut<E: Entry>(run: &[E]) -> Vec<usize> {
     let mut starts = Vec::new();
-    let (mut count, mut weight) = (0, 0);
+    let mut count = 0;
+    let mut weight = 0;
     let mut ended = true;
     for (at, entry) in run.iter().enumerate() {
         let full = count == limits::PAGE_ITEMS || weight + entry.weight() > limits::PAGE_WEIGHT;

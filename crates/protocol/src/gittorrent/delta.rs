@@ -20,7 +20,8 @@ pub fn encode(base: &[u8], target: &[u8]) -> Vec<u8> {
     let mut delta = Vec::new();
     write_size(&mut delta, base.len());
     write_size(&mut delta, target.len());
-    let (mut written, mut at) = (0, 0);
+    let mut written = 0;
+    let mut at = 0;
     while let Some(block) = target.get(at..at + BLOCK) {
         let Some(&found) = blocks.get(block) else {
             at += 1;

@@ -215,7 +215,8 @@ fn authorized_signer(record: &Verified<SignedRecord>, grant: &[u8]) -> Option<Ac
         return Some(record.signer());
     }
     let verified = verify_grant(grant, &mut KnownGrants::new()).ok()?;
-    let (grant, record) = (&verified.get().grant, record.record());
+    let grant = &verified.get().grant;
+    let record = record.record();
     let same = (grant.account, grant.epoch) == (record.account, record.epoch);
     (same && record.timestamp <= grant.expires_at).then_some(grant.device)
 }
@@ -223,7 +224,8 @@ fn authorized_signer(record: &Verified<SignedRecord>, grant: &[u8]) -> Option<Ac
 fn decode(body: &[u8]) -> Result<(&[u8], &[u8], Manifest), CborError> {
     let mut reader = Reader::new(body);
     reader.version_1(7)?;
-    let (record, grant) = (reader.bytes()?, reader.bytes()?);
+    let record = reader.bytes()?;
+    let grant = reader.bytes()?;
     let mut manifest = Manifest {
         started: reader.uint()?,
         deletions: reader.uint()?,

@@ -94,7 +94,9 @@ impl Request {
     /// [`CborError`], also for a request of a later version.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, CborError> {
         let mut reader = Reader::new(bytes);
-        let (fields, number, subject) = (reader.array(5)?, reader.uint()?, reader.bytes()?);
+        let fields = reader.array(5)?;
+        let number = reader.uint()?;
+        let subject = reader.bytes()?;
         let account = subject.try_into().map(Account).or(Err(CborError::Size));
         let request = match (number, fields) {
             (1, 2) => Self::Manifest(account?),

@@ -86,7 +86,9 @@ impl Torrent {
     /// The magnet link, with peers to try besides those in the DHT.
     #[must_use]
     pub fn magnet(&self, peers: &[SocketAddr]) -> String {
-        let (infohash, name, size) = (self.infohash(), &self.name, self.size);
+        let infohash = self.infohash();
+        let name = &self.name;
+        let size = self.size;
         let peers: String = peers.iter().map(|peer| format!("&x.pe={peer}")).collect();
         format!("magnet:?xt=urn:btih:{infohash}&dn={name}&xl={size}{peers}")
     }

@@ -75,7 +75,8 @@ impl Spacing {
             .collect();
         far.sort_unstable();
         let crowded = |(at, far): &(usize, &Key)| {
-            let (there, expected) = (at + 1, self.expected(far));
+            let there = at + 1;
+            let expected = self.expected(far);
             let few = there >= MIN_SAMPLE && expected * 4.0 < there as f64;
             few || (there >= LARGE_SAMPLE && expected * 2.0 < there as f64)
         };

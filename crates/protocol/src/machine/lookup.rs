@@ -87,7 +87,8 @@ impl<P: Copy + Ord> Lookup<P> {
         known: &mut KnownGrants,
     ) -> Result<Vec<Verified<SignedRecord>>, RowRefusal> {
         let mut theirs = Heads::new();
-        let (mut new, mut refused) = (Vec::new(), None);
+        let mut new = Vec::new();
+        let mut refused = None;
         for bytes in rows::decode(value)? {
             // Most peers return the same record; verify it only once.
             let here = self

@@ -52,7 +52,9 @@ impl Tip {
     #[must_use]
     pub fn to_more(&self) -> BTreeMap<String, String> {
         let token = self.token.map(|token| format!(":{token}"));
-        let (chain, hash, amount) = (self.chain_id, self.tx_hash, self.amount);
+        let chain = self.chain_id;
+        let hash = self.tx_hash;
+        let amount = self.amount;
         let claim = format!("{chain}:{hash}:{amount}{}", token.unwrap_or_default());
         let proof = self.proof.clone().map(|proof| (PROOF.to_owned(), proof));
         proof

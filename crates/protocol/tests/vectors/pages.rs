@@ -36,7 +36,8 @@ fn ids(ends: bool) -> impl Iterator<Item = ItemId> {
 
 /// Minimum-weight entries with distinct dates; those at `ends` end a page.
 fn run(count: usize, ends: &[usize]) -> Vec<(Millis, ItemId, usize)> {
-    let (mut ending, mut plain) = (ids(true), ids(false));
+    let mut ending = ids(true);
+    let mut plain = ids(false);
     let entry = |at: usize| {
         let id = if ends.contains(&at) {
             ending.next()
@@ -117,7 +118,8 @@ fn by_count() -> Vec<Case> {
 
 fn by_weight() -> Vec<Case> {
     let most = limits::PAGE_WEIGHT;
-    let (right, more) = ([most / 2, most / 2, 256], [most / 2, most / 2 + 1, 256]);
+    let right = [most / 2, most / 2, 256];
+    let more = [most / 2, most / 2 + 1, 256];
     let several = [100_000, 100_000, 90_000, 7_000, 100_000];
     let most = "Exactly the greatest weight.";
     vec![

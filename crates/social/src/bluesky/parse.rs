@@ -49,7 +49,8 @@ pub(super) fn profile(view: &Value) -> Person {
 }
 
 pub(super) fn reference(view: &Value, record: &Value) -> PostRef {
-    let (id, root) = (string(&view["uri"]), &record["reply"]["root"]);
+    let id = string(&view["uri"]);
+    let root = &record["reply"]["root"];
     let root = if root.is_object() { root } else { view };
     PostRef {
         id: id.to_owned(),
@@ -140,10 +141,8 @@ impl Parser {
             &record["reply"]["parent"],
             &record["reply"]["root"],
         );
-        let (quote, mut text) = (
-            relation(Kind::Quote, quoted, &Value::Null),
-            bluesky_text(record),
-        );
+        let quote = relation(Kind::Quote, quoted, &Value::Null);
+        let mut text = bluesky_text(record);
         if let (Some(_), Some(quote)) = (&reply, &quote) {
             text.extend(["\n\n", &quote.url]);
         }
@@ -201,7 +200,8 @@ impl Parser {
         for entry in array(&response["feed"]).iter().take(MAX_ENTRIES) {
             self.post(&entry["reply"]["root"], Role::Context);
             self.post(&entry["reply"]["parent"], Role::Context);
-            let (by, reposted) = (&entry["reason"]["by"], date(&entry["reason"]["indexedAt"]));
+            let by = &entry["reason"]["by"];
+            let reposted = date(&entry["reason"]["indexedAt"]);
             let role = if reposted.is_some() {
                 Role::Context
             } else {

@@ -79,11 +79,9 @@ async fn notifications(client: &mut Client<'_>, parser: &mut Parser) -> Result<(
         else {
             continue;
         };
-        let (author, record, uri) = (
-            parse::profile(&entry["author"]),
-            &entry["record"],
-            string(&entry["uri"]),
-        );
+        let author = parse::profile(&entry["author"]);
+        let record = &entry["record"];
+        let uri = string(&entry["uri"]);
         match string(&entry["reason"]) {
             "follow" => parser.page.followers.push((author, date)),
             reason @ ("like" | "repost") => {

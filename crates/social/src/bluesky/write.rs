@@ -50,10 +50,8 @@ pub(crate) async fn publish(client: &mut Client<'_>, post: &NewPost) -> Result<P
         Kind::Like => json!({"$type": "app.bsky.feed.like", "subject": target.map(strong)}),
         Kind::Repost => json!({"$type": "app.bsky.feed.repost", "subject": target.map(strong)}),
         _ => {
-            let (facets, embed) = (
-                facets(client, &post.text).await?,
-                embed(client, &post.files).await?,
-            );
+            let facets = facets(client, &post.text).await?;
+            let embed = embed(client, &post.files).await?;
             let hides_media = post.warning.is_some() && !post.files.is_empty();
             let label = json!({"$type": "com.atproto.label.defs#selfLabels", "values": [{"val": "graphic-media"}]});
             without_nulls(json!({

@@ -96,7 +96,8 @@ pub(crate) async fn blob_url(client: &Client<'_>, did: &str, cid: &str) -> Resul
 
 /// Exchanges an app password for tokens. The password is not kept.
 pub(crate) async fn sign_in(client: &mut Client<'_>, login: &Login) -> Result<SignIn> {
-    let (password, mut name) = (login.secret.trim(), login.name.to_lowercase());
+    let password = login.secret.trim();
+    let mut name = login.name.to_lowercase();
     // The app's "copy handle" adds invisible direction marks.
     name.retain(|c| c.is_ascii_graphic());
     if !password.split('-').map(str::len).eq([4; 4]) {

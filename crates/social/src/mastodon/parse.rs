@@ -99,10 +99,8 @@ impl Parser {
     }
 
     pub(super) fn status(&mut self, status: &Value, role: Role) -> Option<PostRef> {
-        let (date, author) = (
-            date(&status["created_at"])?,
-            self.person(&status["account"]),
-        );
+        let date = date(&status["created_at"])?;
+        let author = self.person(&status["account"]);
         if array(&status["filtered"])
             .iter()
             .any(|one| one["filter"]["filter_action"] == "hide")
@@ -198,7 +196,8 @@ impl Parser {
     }
 
     pub(super) fn notification(&mut self, entry: &Value) -> Option<()> {
-        let (date, author) = (date(&entry["created_at"])?, self.person(&entry["account"]));
+        let date = date(&entry["created_at"])?;
+        let author = self.person(&entry["account"]);
         let kind = match string(&entry["type"]) {
             "mention" | "quote" => {
                 return self.status(&entry["status"], Role::Notification).map(drop);

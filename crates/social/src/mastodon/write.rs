@@ -29,10 +29,8 @@ async fn status_url(client: &Client<'_>, post: &PostRef) -> Result<String> {
     if is_home(client, &post.id) {
         return Ok(post.id.clone());
     }
-    let (parser, found) = (
-        Parser::new(client, client.server()),
-        search(client, "statuses", &post.url).await?,
-    );
+    let parser = Parser::new(client, client.server());
+    let found = search(client, "statuses", &post.url).await?;
     let mut found = found.iter().filter_map(|status| parser.reference(status));
     Ok(found
         .find(|one| one.url == post.url)

@@ -88,10 +88,8 @@ async fn home(
     since: u64,
     cursor: Option<&str>,
 ) -> Result<Page> {
-    let (others, user) = (
-        outboxes(relays::own(client), follows),
-        client.session.user.id.clone(),
-    );
+    let others = outboxes(relays::own(client), follows);
+    let user = client.session.user.id.clone();
     let authors: Vec<_> = follows.iter().map(|one| &one.id).chain([&user]).collect();
     let mut events = Vec::new();
     for authors in authors.chunks(AUTHORS) {
@@ -168,7 +166,8 @@ async fn complete(
     role: Role,
 ) -> Page {
     events.truncate(MAX_ENTRIES);
-    let (mut page, is_cached) = (Page::default(), client.is_cached);
+    let mut page = Page::default();
+    let is_cached = client.is_cached;
     for deletion in events.extract_if(.., |event| event.kind == DELETION) {
         page.deleted.extend(
             deletion

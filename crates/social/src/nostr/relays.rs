@@ -82,16 +82,15 @@ async fn broadcast(
         .cloned()
         .collect();
     silent.retain(|relay| !client.dead_relays.contains(relay));
-    let (shared, mut pending) = (&*client, FuturesUnordered::new());
+    let shared = &*client;
+    let mut pending = FuturesUnordered::new();
     for relay in silent.clone() {
         pending.push(async move { (exchange(shared, &relay, message).await, relay) });
     }
     let slowdown = if client.config.tor_only { 5 } else { 1 };
-    let (mut deadline, mut events, mut error) = (
-        Instant::now() + TIMEOUT * slowdown,
-        None::<Vec<Event>>,
-        None,
-    );
+    let mut deadline = Instant::now() + TIMEOUT * slowdown;
+    let mut events = None::<Vec<Event>>;
+    let mut error = None;
     while let Ok(Some((result, relay))) = timeout_at(deadline, pending.next()).await {
         if !matches!(result, Err(SocialError::Unavailable(..))) {
             silent.remove(&relay);
@@ -126,7 +125,8 @@ async fn exchange(client: &Client<'_>, relay: &str, message: &Value) -> Result<V
         return Err(broken());
     }
     let filters = array(message).get(2..).unwrap_or_default();
-    let (mut events, mut bytes) = (Vec::new(), 0);
+    let mut events = Vec::new();
+    let mut bytes = 0;
     for _ in 0..MAX_MESSAGES {
         let Some(text) = socket.receive().await.filter(|_| bytes < MAX_BYTES) else {
             break;

@@ -28,7 +28,8 @@ use crate::{
 /// The kind and the tags of a response to a post. They have no relay hints, which could differ
 /// between attempts.
 fn response(kind: Kind, target: &PostRef) -> (u32, Vec<Tag>) {
-    let (id, data) = (target.id.as_str(), &target.data);
+    let id = target.id.as_str();
+    let data = &target.data;
     let mut tags = vec![
         tag(&["e", id]),
         tag(&["p", string(&data["author"])]),
@@ -112,7 +113,8 @@ async fn upload(client: &Client<'_>, file: &Upload) -> Result<String> {
         .media_server
         .as_ref()
         .ok_or_else(|| refused("no media server is set"))?;
-    let (hash, now) = (HEXLOWER.encode(&sha256(&file.bytes)), client.now / 1000);
+    let hash = HEXLOWER.encode(&sha256(&file.bytes));
+    let now = client.now / 1000;
     let tags = vec![
         tag(&["t", "upload"]),
         tag(&["x", &hash]),

@@ -155,7 +155,8 @@ pub(crate) fn open(
 }
 
 fn columns(row: &rusqlite::Row<'_>) -> Result<(i64, u64, u64), rusqlite::Error> {
-    let (start, size): (i64, i64) = (row.get(1)?, row.get(2)?);
+    let start: i64 = row.get(1)?;
+    let size: i64 = row.get(2)?;
     Ok((row.get(0)?, start.unsigned_abs(), size.unsigned_abs()))
 }
 
@@ -221,7 +222,8 @@ pub(crate) fn block_if(
          FROM block JOIN volume ON number = volume WHERE digest = ?",
     )?;
     let mut rows = find.query([cid.digest()])?;
-    let (mut gone, mut damaged) = (false, false);
+    let mut gone = false;
+    let mut damaged = false;
     // If one copy is corrupt, another may be intact.
     while let Some(row) = rows.next()? {
         let (number, start, length) = columns(row)?;

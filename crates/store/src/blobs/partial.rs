@@ -34,7 +34,8 @@ impl PartialFile {
     #[must_use]
     pub fn all(home: &Path) -> Vec<Self> {
         let read = |entry: fs::DirEntry| {
-            let (name, found) = (entry.file_name(), entry.metadata().ok()?);
+            let name = entry.file_name();
+            let found = entry.metadata().ok()?;
             let (account, cid) = name.to_str()?.split_once('.')?;
             Some(Self {
                 account: account.parse().ok()?,
@@ -69,7 +70,8 @@ fn lock(file: &File) -> bool {
 
 /// Opens or creates the file of a download, and locks it.
 pub(crate) fn open(home: &Path, account: Account, cid: Cid) -> Result<(File, PathBuf), StoreError> {
-    let (folder, mut options) = (folder(home), private_file());
+    let folder = folder(home);
+    let mut options = private_file();
     let made = create_private_dir(&folder);
     made.map_err(StoreError::file("create", &folder))?;
     let path = folder.join(format!("{account}.{cid}"));

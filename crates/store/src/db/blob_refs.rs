@@ -243,7 +243,8 @@ fn put_small(
             tally.died(old, length);
             touched.insert(old);
         }
-        let (start, length) = (int(place.start), int(place.length));
+        let start = int(place.start);
+        let length = int(place.length);
         put.execute(params![digest, place.number, start, length])?;
         tally.came(place.number);
     }
@@ -264,12 +265,14 @@ fn put_large(conn: &Connection, file: &Whole) -> Result<(), StoreError> {
     let mut start = 0;
     for digest in &file.pieces {
         let length = chunk.min(file.dag.size - start);
-        let (from, length) = (int(start), int(length));
+        let from = int(start);
+        let length = int(length);
         put.execute(params![digest, file.number, from, length, None::<Vec<u8>>])?;
         start += chunk;
     }
     for node in &file.nodes {
-        let (cid, bytes) = (node.cid(), node.bytes());
+        let cid = node.cid();
+        let bytes = node.bytes();
         let length = int(bytes.len() as u64);
         put.execute(params![cid.digest(), file.number, 0, length, bytes])?;
     }

@@ -123,7 +123,8 @@ fn rows(conn: &Connection, number: i64) -> Result<Vec<Row>, StoreError> {
     let mut find =
         conn.prepare("SELECT digest, start, length FROM block WHERE volume = ? ORDER BY start")?;
     let rows = find.query_map([number], |row| {
-        let (start, length): (i64, i64) = (row.get(1)?, row.get(2)?);
+        let start: i64 = row.get(1)?;
+        let length: i64 = row.get(2)?;
         Ok((row.get(0)?, start.unsigned_abs(), length.unsigned_abs()))
     })?;
     Ok(rows.collect::<Result<_, _>>()?)

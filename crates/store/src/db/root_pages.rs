@@ -62,7 +62,8 @@ pub(crate) fn restore(
             .write_all_at(&leaf, HEADER_BYTES as u64)
     };
     empty_schema().map_err(StoreError::file("write", copy))?;
-    let (conn, model) = (Connection::open(copy)?, Connection::open(intact)?);
+    let conn = Connection::open(copy)?;
+    let model = Connection::open(intact)?;
     conn.execute_batch("PRAGMA writable_schema = ON")?;
     let define = |table: &str, root: u32| {
         let find = "SELECT sql FROM sqlite_schema WHERE name = ?";

@@ -180,7 +180,8 @@ impl Writer<'_> {
             "INSERT INTO mirror (account, root, tsize, state) VALUES (?1, ?2, ?3, ?4)
              ON CONFLICT DO UPDATE SET state = ?4",
         )?;
-        let (number, cid) = (self.number(account)?, root.cid.to_bytes());
+        let number = self.number(account)?;
+        let cid = root.cid.to_bytes();
         put.execute(params![number, cid, int(root.tsize), state.number()])?;
         Ok(())
     }
@@ -190,7 +191,8 @@ impl Writer<'_> {
     /// # Errors
     /// [`StoreError`] on a database error.
     pub fn reopen_trees(&self) -> Result<(), StoreError> {
-        let (open, whole) = (TreeState::Sources.number(), TreeState::Whole.number());
+        let open = TreeState::Sources.number();
+        let whole = TreeState::Whole.number();
         self.conn
             .execute("UPDATE mirror SET state = ? WHERE state = ?", [open, whole])?;
         Ok(())

@@ -101,7 +101,8 @@ pub(crate) fn commitment(
     if let Some(pinned) = commitments::get(conn, account)? {
         return Ok(Some(pinned));
     }
-    let (heads, own) = (heads(conn, account, known)?, grants(conn, account, known)?);
+    let heads = heads(conn, account, known)?;
+    let own = grants(conn, account, known)?;
     let signed = heads.iter().filter_map(|head| head.get().grant.clone());
     let all = signed.chain(own.iter().map(|grant| grant.get().clone()));
     Ok(commitments::of_grants(all.collect()))

@@ -29,7 +29,8 @@ pub struct Answer {
 }
 
 fn answer_of(row: &Row<'_>) -> Result<Option<Answer>, rusqlite::Error> {
-    let (reason, date): (String, i64) = (row.get(2)?, row.get(3)?);
+    let reason: String = row.get(2)?;
+    let date: i64 = row.get(3)?;
     let by = (Account(row.get(0)?), ItemId(row.get(1)?));
     Ok(Reason::by_name(&reason).map(|reason| Answer {
         by,

@@ -170,10 +170,8 @@ impl Reader<'_> {
     ) -> Result<Timeline, StoreError> {
         let view = self.view()?;
         let from = from.unwrap_or(Cursor::NEWEST);
-        let (date, label) = (
-            instant(from.key.date)?,
-            instant(from.key.date / LABEL_MILLIS)?,
-        );
+        let date = instant(from.key.date)?;
+        let label = instant(from.key.date / LABEL_MILLIS)?;
         let mut find = view.conn.prepare_cached(
             "SELECT date, id, source, address FROM post CROSS JOIN account ON number = account
              WHERE label <= ?1 AND label = date / 256 AND (address = ?2

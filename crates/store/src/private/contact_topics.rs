@@ -146,11 +146,9 @@ impl Private<'_> {
 
     /// Changes a topic, unless it has been deleted.
     pub fn update_contact_topic(&self, topic: &ContactTopic) -> Result<(), StoreError> {
-        let (key, issued, due) = (
-            topic.key.as_ref(),
-            instant(topic.issued)?,
-            instant(topic.due)?,
-        );
+        let key = topic.key.as_ref();
+        let issued = instant(topic.issued)?;
+        let due = instant(topic.due)?;
         self.execute(
             "UPDATE contact_topic SET key = ?, issued = ?, held = ?, pending = ?, due = ?
              WHERE own = ? AND other = ?",
@@ -213,16 +211,15 @@ impl Private<'_> {
         topic: &ContactTopic,
         claims: &[ContactClaim],
     ) -> Result<(), StoreError> {
-        let (own, other) = (&topic.own, &topic.other);
+        let own = &topic.own;
+        let other = &topic.other;
         self.execute(
             "DELETE FROM contact_claim WHERE own = ? AND other = ?",
             [own, other],
         )?;
         for claim in claims {
-            let (issued, account) = (
-                instant(claim.issued)?,
-                claim.account.map(|account| account.0),
-            );
+            let issued = instant(claim.issued)?;
+            let account = claim.account.map(|account| account.0);
             let sql = "INSERT INTO contact_claim VALUES (?, ?, ?, ?, ?)";
             self.execute(sql, params![own, other, claim.owner.0, issued, account])?;
         }
@@ -247,7 +244,8 @@ impl Private<'_> {
 
     /// Adds or changes a withdrawal.
     pub fn put_withdrawal(&self, one: &Withdrawal) -> Result<(), StoreError> {
-        let (issued, due) = (instant(one.issued)?, instant(one.due)?);
+        let issued = instant(one.issued)?;
+        let due = instant(one.due)?;
         let sql = "INSERT OR REPLACE INTO contact_withdrawal VALUES (?, ?, ?, ?, ?)";
         self.execute(
             sql,

@@ -145,7 +145,8 @@ impl Private<'_> {
     /// Stores a contact. An account's carriers are processed while it is active.
     pub fn put_contact(&self, one: &Contact) -> Result<(), StoreError> {
         let old = self.contact(one.peer)?;
-        let (id, since) = (one.tox_id.map(|id| *id.as_bytes()), instant(one.since)?);
+        let id = one.tox_id.map(|id| *id.as_bytes());
+        let since = instant(one.since)?;
         self.execute(
             "INSERT OR REPLACE INTO contact VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
             params![
@@ -194,7 +195,8 @@ impl Private<'_> {
 
     /// Stores a Tox ID. False if it is of an ended epoch.
     pub fn put_tox_device(&self, one: &ToxDevice) -> Result<bool, StoreError> {
-        let (account, known) = (one.account, self.tox_devices_of(one.account)?);
+        let account = one.account;
+        let known = self.tox_devices_of(one.account)?;
         let keys = self
             .recipients_of(account)?
             .into_iter()
@@ -209,11 +211,9 @@ impl Private<'_> {
             return Ok(true);
         }
         recipients::revoke(self.view.conn, account, one.epoch)?;
-        let (epoch, expires, created) = (
-            instant(one.epoch)?,
-            instant(one.expires)?,
-            instant(one.created)?,
-        );
+        let epoch = instant(one.epoch)?;
+        let expires = instant(one.expires)?;
+        let created = instant(one.created)?;
         self.execute(
             "INSERT OR REPLACE INTO tox_device VALUES (?, ?, ?, ?, ?, ?)",
             params![

@@ -72,7 +72,8 @@ impl Private<'_> {
             path, cid, cipher, ..
         } in files
         {
-            let (size, cid) = (instant(cipher.size)?, cid.to_bytes());
+            let size = instant(cipher.size)?;
+            let cid = cid.to_bytes();
             self.execute(
                 "INSERT OR REPLACE INTO private_file VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
                 params![

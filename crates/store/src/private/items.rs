@@ -57,7 +57,8 @@ pub struct Relay {
 }
 
 fn item_of(row: &Row<'_>) -> Result<PrivateItem, StoreError> {
-    let (written, proof) = (uint(row, 7)?, row.get::<_, Option<String>>(9)?);
+    let written = uint(row, 7)?;
+    let proof = row.get::<_, Option<String>>(9)?;
     let proof = proof.map(|json| serde_json::from_str(&json)).transpose();
     Ok(PrivateItem {
         author: Account(row.get(0)?),
@@ -195,7 +196,8 @@ impl Private<'_> {
 
     /// Stores an item instead of any other version of it.
     pub fn put_item(&self, one: &PrivateItem) -> Result<(), StoreError> {
-        let (conn, item) = (self.view.conn, &one.item);
+        let conn = self.view.conn;
+        let item = &one.item;
         self.unindex((one.author, item.id))?;
         let label = free_label(conn, item.key())?;
         let target = match item.about.as_ref().map(|about| &about.target) {

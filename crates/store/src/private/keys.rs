@@ -147,7 +147,8 @@ impl Private<'_> {
             return Ok(());
         }
         recipients::revoke(self.view.conn, key.account, key.epoch)?;
-        let (epoch, expires) = (instant(key.epoch)?, instant(key.expires)?);
+        let epoch = instant(key.epoch)?;
+        let expires = instant(key.expires)?;
         // A renewal keeps the key, so what was sent to it need not be sent again.
         self.execute(
             "INSERT INTO device_key VALUES (?1, ?2, ?3, ?4, ?5, NULL, NULL, ?6) ON CONFLICT DO UPDATE
@@ -207,7 +208,8 @@ impl Private<'_> {
     pub fn put_audience_key(&self, one: &AudienceKey) -> Result<bool, StoreError> {
         let sql = "INSERT OR IGNORE INTO audience_key SELECT ?1, ?2, ?3, ?4
                    WHERE (SELECT count(*) FROM audience_key WHERE address = ?1) < ?5";
-        let (created, limit) = (instant(one.created)?, instant(MAX_AUDIENCE_KEYS)?);
+        let created = instant(one.created)?;
+        let limit = instant(MAX_AUDIENCE_KEYS)?;
         let values = params![one.owner.0, one.key.0, one.audience.0, created, limit];
         Ok(self.execute(sql, values)? > 0)
     }
@@ -231,7 +233,8 @@ impl Private<'_> {
         audience: AudienceId,
         one: &SendingKey,
     ) -> Result<(), StoreError> {
-        let (generation, expires) = (instant(one.generation)?, instant(one.expires)?);
+        let generation = instant(one.generation)?;
+        let expires = instant(one.expires)?;
         self.execute(
             "INSERT OR REPLACE INTO sending_key VALUES (?, ?, ?, ?, ?)",
             params![audience.0, one.key.0, one.recipients, generation, expires],

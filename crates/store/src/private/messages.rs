@@ -172,7 +172,8 @@ impl Private<'_> {
     pub fn put_message(&self, one: &StoredMessage) -> Result<Option<i64>, StoreError> {
         let sql = "INSERT OR IGNORE INTO message (peer, id, outgoing, date, via_tox, status, text)
                    VALUES (?, ?, ?, ?, ?, ?, ?)";
-        let (peer, date) = (one.peer.as_bytes(), instant(one.date)?);
+        let peer = one.peer.as_bytes();
+        let date = instant(one.date)?;
         let values = params![
             peer,
             one.id.0,

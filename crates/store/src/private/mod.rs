@@ -59,7 +59,8 @@ impl Reader<'_> {
     /// # Errors
     /// [`StoreError`] on a database error.
     pub fn private(&self) -> Result<Private<'_>, StoreError> {
-        let (view, shared) = (self.view()?, self.shared);
+        let view = self.view()?;
+        let shared = self.shared;
         Ok(Private { view, shared })
     }
 }
@@ -68,7 +69,8 @@ impl Writer<'_> {
     /// The private tables.
     #[must_use]
     pub fn private(&self) -> Private<'_> {
-        let (view, shared) = (self.view(), self.shared);
+        let view = self.view();
+        let shared = self.shared;
         Private { view, shared }
     }
 }

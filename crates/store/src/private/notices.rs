@@ -40,8 +40,10 @@ fn notice_of(row: &Row<'_>) -> Result<PrivateNotice, StoreError> {
 impl Private<'_> {
     /// Stores a notification, unless the item has had one. No two arrive at the same time.
     pub fn put_notice(&self, own: Account, one: &PrivateNotice) -> Result<(), StoreError> {
-        let ((sender, item), about) = (one.key, one.about.map(|id| id.0));
-        let (date, came) = (instant(one.date)?, instant(one.came)?);
+        let (sender, item) = one.key;
+        let about = one.about.map(|id| id.0);
+        let date = instant(one.date)?;
+        let came = instant(one.came)?;
         self.execute(
             "INSERT OR IGNORE INTO private_notice VALUES (?, ?, ?, ?, ?, max(?,
                (SELECT coalesce(max(came), 0) + 1 FROM private_notice),

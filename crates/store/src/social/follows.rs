@@ -55,7 +55,8 @@ const COLUMNS: &str = "address, quiet, text_only, pinned, quota, since, read";
 
 fn follow_of(row: &Row<'_>) -> Result<Follow, rusqlite::Error> {
     let quota: Option<i64> = row.get(4)?;
-    let (since, read): (i64, i64) = (row.get(5)?, row.get(6)?);
+    let since: i64 = row.get(5)?;
+    let read: i64 = row.get(6)?;
     Ok(Follow {
         account: Account(row.get(0)?),
         quiet: row.get(1)?,

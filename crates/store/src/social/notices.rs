@@ -63,8 +63,10 @@ const KEPT: &str = "sender, item, mark, date, gone, written, standing, origin, \
 
 fn entry_of(row: &Row<'_>) -> Result<(Key, Entry), rusqlite::Error> {
     let key = (Account(row.get(0)?), ItemId(row.get(1)?));
-    let (date, written): (i64, i64) = (row.get(3)?, row.get(5)?);
-    let (standing, origin): (i64, i64) = (row.get(6)?, row.get(7)?);
+    let date: i64 = row.get(3)?;
+    let written: i64 = row.get(5)?;
+    let standing: i64 = row.get(6)?;
+    let origin: i64 = row.get(7)?;
     let entry = Entry {
         mark: Short(row.get(2)?),
         date: date.unsigned_abs(),

@@ -48,7 +48,8 @@ pub(crate) fn add(conn: &Connection, account: i64, item: &Item) -> Result<(), St
                AND NOT EXISTS (SELECT 1 FROM contact WHERE peer = account.address), ?5, ?6)
              FROM account WHERE number = ?1",
         )?;
-        let (ignored, due) = (CarrierState::Ignored as i64, CarrierState::Due as i64);
+        let ignored = CarrierState::Ignored as i64;
+        let due = CarrierState::Due as i64;
         put.execute(params![
             account,
             item.id.0,
@@ -88,7 +89,8 @@ fn count_files(
         conn.prepare_cached("DELETE FROM file_use WHERE digest = ? AND account = ? AND uses <= 0")?;
     let files = carrier::files(item);
     for file in &files {
-        let (digest, path) = (file.cid.digest(), format!("detached/{}", file.cid));
+        let digest = file.cid.digest();
+        let path = format!("detached/{}", file.cid);
         count.execute(params![digest, account, path, instant(file.size)?, by])?;
         unused.execute(params![digest, account])?;
     }

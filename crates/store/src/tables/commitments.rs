@@ -87,7 +87,8 @@ pub(crate) fn of_grants(mut grants: Vec<SignedGrant>) -> Option<Commitment> {
 pub(crate) fn put(conn: &Connection, one: &Commitment) -> Result<(), StoreError> {
     let mut put =
         conn.prepare_cached("INSERT OR REPLACE INTO commitment VALUES (?, ?, ?, ?, ?)")?;
-    let (account, seen) = (one.grant.grant.account, super::columns::instant(one.seen)?);
+    let account = one.grant.grant.account;
+    let seen = super::columns::instant(one.seen)?;
     put.execute(params![
         account.0,
         one.hash,

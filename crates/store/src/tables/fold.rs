@@ -104,7 +104,8 @@ impl<'t> Tokens<'t> {
                 bigrams: Vec::new(),
             };
         }
-        let (mut words, mut bigrams) = (String::with_capacity(text.len()), Vec::new());
+        let mut words = String::with_capacity(text.len());
+        let mut bigrams = Vec::new();
         let is_part = |c: char| c.is_letter() || c.is_mark() || c.is_number();
         for word in fold(text)
             .split(|c| !is_part(c))

@@ -50,7 +50,8 @@ pub(crate) fn add(conn: &Connection, account: i64, item: &Item) -> Result<(), St
             "INSERT OR IGNORE INTO answer (target, item, account, id, reason, date)
              VALUES (?, ?, ?, ?, ?, ?)",
         )?;
-        let (by, date) = (item.id.0, instant(item.date)?);
+        let by = item.id.0;
+        let date = instant(item.date)?;
         put.execute(params![target.0, id.0, account, by, reason.name(), date])?;
     }
     Ok(())

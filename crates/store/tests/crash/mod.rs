@@ -113,7 +113,8 @@ fn killed_at_random() {
     let kills = env::var("OURSPACE_SOAK_KILLS").map_or(50, |kills| kills.parse().unwrap());
     let mut random = Random::new(u64::from(std::process::id()));
     println!("seed {}", std::process::id());
-    let (mut changes, mut in_time) = (0, 0);
+    let mut changes = 0;
+    let mut in_time = 0;
     let mut left = kills;
     while left > 0 {
         // Start a fresh store periodically, to keep the checks fast.

@@ -176,7 +176,8 @@ fn item(n: u64, dag: FileDag) -> Item {
 }
 
 fn signed(n: u64, root: Cid) -> Verified<SignedRecord> {
-    let (wallet, device) = (author(n), TestKey::named("device"));
+    let wallet = author(n);
+    let device = TestKey::named("device");
     let draft = Record {
         timestamp: NOW - 1_000_000 + n,
         root,

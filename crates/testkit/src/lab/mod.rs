@@ -75,7 +75,8 @@ impl Lab {
     pub fn host(&mut self, nat: Nat) -> Result<Host> {
         ensure!(self.hosts < HOSTS, "a lab has at most {HOSTS} hosts");
         self.hosts += 1;
-        let (lab, at) = (self.number, self.hosts);
+        let lab = self.number;
+        let at = self.hosts;
         // One subnet per host, in a range that counts as public but is not announced on the
         // internet. No traffic leaves the machine in any case.
         let address = Ipv4Addr::new(11, u8::try_from(at)?, 0, 1);

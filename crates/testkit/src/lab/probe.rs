@@ -53,7 +53,8 @@ impl Host {
     /// If no packet gets out.
     pub fn probe(&self, first: &Self, second: &Self) -> Result<Probed> {
         let inside = self.socket()?;
-        let (written_to, beside) = (first.socket()?, first.socket()?);
+        let written_to = first.socket()?;
+        let beside = first.socket()?;
         let stranger = second.socket()?;
         let mapped = seen(&inside, first.address(), &written_to)?;
         let enters = if enters(&stranger, mapped, &inside)? {

@@ -43,7 +43,8 @@ impl Anvil {
     /// # Errors
     /// If the peers are not installed, or it does not start.
     pub fn start(cache: &Path, options: &[&str]) -> Result<Self> {
-        let (peers, folder) = (peers()?, tempfile::tempdir()?);
+        let peers = peers()?;
+        let folder = tempfile::tempdir()?;
         let arch = if cfg!(target_arch = "aarch64") {
             "arm64"
         } else {

@@ -35,10 +35,8 @@ impl ToxBootstrap {
     /// # Errors
     /// If it is not installed, or does not start within a minute.
     pub fn start() -> Result<Self> {
-        let (folder, port) = (
-            TempDir::new()?,
-            TcpListener::bind("127.0.0.1:0")?.local_addr()?.port(),
-        );
+        let folder = TempDir::new()?;
+        let port = TcpListener::bind("127.0.0.1:0")?.local_addr()?.port();
         let config = format!(
             "port = {port}\nkeys_file_path = \"keys\"\npid_file_path = \"pid\"\nenable_ipv6 = false\n\
              enable_lan_discovery = false\nenable_tcp_relay = true\ntcp_relay_ports = [{port}]\nbootstrap_nodes = ()\n"

@@ -151,7 +151,8 @@ async fn accept(mut requests: impl Stream<Item = RendRequest> + Unpin, sockets: 
 }
 
 async fn serve_circuit(streams: impl Stream<Item = StreamRequest>, limits: &Limits) {
-    let (mut streams, mut open) = (pin!(streams), JoinSet::new());
+    let mut streams = pin!(streams);
+    let mut open = JoinSet::new();
     let mut used = Instant::now();
     loop {
         tokio::select! {

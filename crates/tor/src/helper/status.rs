@@ -41,7 +41,8 @@ pub(super) async fn report(
     mut wrong_clock: watch::Receiver<Option<String>>,
     status: &watch::Sender<TorStatus>,
 ) -> io::Result<()> {
-    let (mut events, mut output) = (client.bootstrap_events(), tokio::io::stdout());
+    let mut events = client.bootstrap_events();
+    let mut output = tokio::io::stdout();
     let started = Instant::now();
     let timeout = if bridges {
         BRIDGE_TIMEOUT

@@ -77,7 +77,8 @@ impl Net {
 
     /// Announces some ports under a key at every node, each as if by another client.
     pub(crate) async fn announce_all(&self, key: Key, ports: Vec<u16>) {
-        let (nodes, bind) = (self.nodes.clone(), self.bind);
+        let nodes = self.nodes.clone();
+        let bind = self.bind;
         let announced = tokio::task::spawn_blocking(move || {
             let socket = UdpSocket::bind((bind, 0)).unwrap();
             socket

@@ -160,7 +160,8 @@ callbacks! {
         push(Callback::Av(friend, AvCallback::Loss));
     }
     on_audio(friend: u32, pcm: *const i16, count: usize, channels: u8, rate: u32) {
-        let (format, length) = (Format::Audio { channels, rate }, count * usize::from(channels));
+        let format = Format::Audio { channels, rate };
+        let length = count * usize::from(channels);
         if format.allows(2 * length) {
             let samples = unsafe { slice::from_raw_parts(pcm, length) };
             let data = samples.iter().flat_map(|sample| sample.to_le_bytes()).collect();
@@ -175,13 +176,12 @@ callbacks! {
 
 /// Copies three planes, each with its stride, unless the picture is too large.
 unsafe fn picture(width: u16, height: u16, planes: [(Bytes, i32); 3]) -> Option<Frame> {
-    let (format, bytes) = (
-        Format::Video { width, height },
-        usize::from(width) * usize::from(height) * 3 / 2,
-    );
+    let format = Format::Video { width, height };
+    let bytes = usize::from(width) * usize::from(height) * 3 / 2;
     let mut data = format.allows(bytes).then(|| Vec::with_capacity(bytes))?;
     for ((plane, stride), divisor) in planes.into_iter().zip([1, 2, 2]) {
-        let (stride, length) = (usize::try_from(stride).ok()?, usize::from(width / divisor));
+        let stride = usize::try_from(stride).ok()?;
+        let length = usize::from(width / divisor);
         if plane.is_null() || stride < length {
             return None;
         }

@@ -14,7 +14,8 @@ const FILE_RESUME: c_int = 0;
 // SAFETY (all methods): as for the other methods of `Instance`.
 impl Instance<'_> {
     pub(crate) fn offer_file(&self, friend: u32, id: &TransferId, file: &FileOffer) -> Option<u32> {
-        let (name, mut error) = (file.name.as_bytes(), 0);
+        let name = file.name.as_bytes();
+        let mut error = 0;
         let number = unsafe {
             (self.api.tox_file_send)(
                 self.tox(),

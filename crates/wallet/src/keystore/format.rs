@@ -147,7 +147,9 @@ impl KdfParams {
         }
         match name {
             "scrypt" => {
-                let (n, r, p) = (need(self.n, "n")?, need(self.r, "r")?, need(self.p, "p")?);
+                let n = need(self.n, "n")?;
+                let r = need(self.r, "r")?;
+                let p = need(self.p, "p")?;
                 Ok(Kdf::scrypt(n, r, p)?)
             }
             "pbkdf2" if self.prf.as_deref() == Some("hmac-sha256") => {
@@ -169,7 +171,8 @@ fn malformed(what: String) -> KeystoreError {
 
 /// Reports the position of a JSON error. Omits serde's message, which quotes the content.
 fn explain(error: &serde_json::Error) -> KeystoreError {
-    let (line, column) = (error.line(), error.column());
+    let line = error.line();
+    let column = error.column();
     malformed(match error.classify() {
         serde_json::error::Category::Data => {
             format!("a field is missing or has the wrong type near line {line}, column {column}")

@@ -97,11 +97,9 @@ impl KeystoreError {
 /// # Errors
 /// [`KeystoreError::Random`] if the system RNG fails.
 pub fn encrypt(key: &SecretKey, password: &str) -> Result<Vec<u8>, KeystoreError> {
-    let (salt, iv, id) = (
-        random::bytes::<32>()?,
-        random::bytes::<16>()?,
-        random::bytes::<16>()?,
-    );
+    let salt = random::bytes::<32>()?;
+    let iv = random::bytes::<16>()?;
+    let id = random::bytes::<16>()?;
     let kdf = Kdf::for_password(password);
     let derived = kdf.derive(password, salt.as_slice())?;
     let mut ciphertext = *key.expose();

@@ -45,7 +45,8 @@ fn secret_of(key: &SecretKey) -> String {
 fn quick(password: &str) -> Value {
     let key = SecretKey::from_bytes(&[0x5a; 32]).unwrap();
     let kdf = Kdf::pbkdf2(2).unwrap();
-    let (salt, iv) = (vec![1; 32], [2; 16]);
+    let salt = vec![1; 32];
+    let iv = [2; 16];
     let derived = kdf.derive(password, &salt).unwrap();
     let mut ciphertext = *key.expose();
     apply_cipher(&derived, &iv, &mut ciphertext);

@@ -118,7 +118,8 @@ fn autostart(call: &ApiCall) -> Result<&Autostart, Problem> {
 }
 
 fn switch(call: &ApiCall) -> Result<Answer, Problem> {
-    let (node, Switch { lan, tor }) = (node(call)?, call.object()?);
+    let node = node(call)?;
+    let Switch { lan, tor } = call.object()?;
     Answer::of(&node.set_phone_access(lan, tor)?)
 }
 
@@ -128,7 +129,8 @@ fn revoke(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn change_password(call: &ApiCall) -> Result<Answer, Problem> {
-    let (node, PasswordChange { current, new }) = (node(call)?, call.object()?);
+    let node = node(call)?;
+    let PasswordChange { current, new } = call.object()?;
     node.change_password(&current, &new, call.session.browser.channel)?;
     Ok(Answer::done())
 }

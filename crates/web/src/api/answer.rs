@@ -191,7 +191,8 @@ pub(super) async fn answer(call: ApiCall, route: &'static Route) -> Response {
 
 /// Converts rejections that precede the handler, such as an oversized body, to problem details.
 pub(super) async fn explained(response: Response) -> Response {
-    let (status, kind) = (response.status(), response.headers().get(CONTENT_TYPE));
+    let status = response.status();
+    let kind = response.headers().get(CONTENT_TYPE);
     let plain = kind.is_some_and(|kind| kind.as_bytes().starts_with(b"text/plain"));
     if !plain
         || !matches!(

@@ -104,17 +104,15 @@ pub(super) struct AppsChange {
 }
 
 fn create(call: &ApiCall) -> Result<Answer, Problem> {
-    let (
-        node,
-        NewToken {
-            name,
-            write,
-            friends,
-            messages,
-            address_book,
-            admin,
-        },
-    ) = (node(call)?, call.sent()?);
+    let node = node(call)?;
+    let NewToken {
+        name,
+        write,
+        friends,
+        messages,
+        address_book,
+        admin,
+    } = call.sent()?;
     Ok(Answer::of(&node.create_token(
         &name,
         (
@@ -140,13 +138,11 @@ fn revoke(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn switch(call: &ApiCall) -> Result<Answer, Problem> {
-    let (
-        node,
-        AppsChange {
-            enabled,
-            external_url,
-        },
-    ) = (node(call)?, call.sent()?);
+    let node = node(call)?;
+    let AppsChange {
+        enabled,
+        external_url,
+    } = call.sent()?;
     node.set_mastodon_api(enabled, external_url.as_deref())?;
     Answer::of(&node.settled_mastodon_api()?)
 }

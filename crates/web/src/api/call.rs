@@ -66,7 +66,8 @@ pub(super) async fn socket(
 }
 
 async fn run(socket: WebSocket, app: &Arc<AppState>, is_valid: impl Fn() -> bool) {
-    let ((mut output, input), (client, frames)) = (socket.split(), CallClient::new());
+    let (mut output, input) = socket.split();
+    let (client, frames) = CallClient::new();
     let (report, errors) = mpsc::channel(4);
     let revoked = async {
         while is_valid() {
@@ -107,7 +108,8 @@ async fn read(
                 let Ok(action) = serde_json::from_str(&text) else {
                     return (close_code::INVALID, "malformed action");
                 };
-                let (app, client) = (Arc::clone(app), client.clone());
+                let app = Arc::clone(app);
+                let client = client.clone();
                 let control = move || {
                     app.node
                         .daemon()
@@ -132,7 +134,8 @@ async fn write(
     (client, mut frames): (&CallClient, CallFrames),
     mut errors: mpsc::Receiver<CallError>,
 ) -> Result<(), axum::Error> {
-    let (mut changes, mut last) = (messenger.subscribe(), Value::Null);
+    let mut changes = messenger.subscribe();
+    let mut last = Value::Null;
     changes.mark_changed();
     loop {
         let message = tokio::select! {

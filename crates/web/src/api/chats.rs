@@ -156,7 +156,8 @@ fn change(call: &ApiCall, change: ChatChange) -> Result<Answer, Problem> {
 }
 
 fn update(call: &ApiCall) -> Result<Answer, Problem> {
-    let (id, Update { name, picture }) = (id(call)?, call.object()?);
+    let id = id(call)?;
+    let Update { name, picture } = call.object()?;
     let picture = picture
         .map(|text| BASE64.decode(text.as_bytes()))
         .transpose()

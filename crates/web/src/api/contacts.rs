@@ -157,7 +157,8 @@ fn status(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn be_findable(call: &ApiCall) -> Result<Answer, Problem> {
-    let (node, sent): (_, Findable) = (node(call)?, call.object()?);
+    let node = node(call)?;
+    let sent: Findable = call.object()?;
     node.be_findable(
         &identifier(call, region(sent.region.as_deref())?)?,
         sent.anyone,
@@ -175,7 +176,8 @@ fn book(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn import(call: &ApiCall) -> Result<Answer, Problem> {
-    let (node, sent): (_, BookFile) = (node(call)?, call.object()?);
+    let node = node(call)?;
+    let sent: BookFile = call.object()?;
     let file = BASE64
         .decode(sent.data.as_bytes())
         .map_err(|_| Problem::unreadable("`data` is not Base64"))?;
@@ -202,7 +204,8 @@ fn matches(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn look_up(call: &ApiCall) -> Result<Answer, Problem> {
-    let (node, sent): (_, Lookup) = (node(call)?, call.object()?);
+    let node = node(call)?;
+    let sent: Lookup = call.object()?;
     Answer::of(
         &node.find_contact(&node.identifier(&sent.identifier, region(sent.region.as_deref())?)?)?,
     )

@@ -36,7 +36,8 @@ pub(super) async fn page() -> Response {
 }
 
 fn document() -> Value {
-    let (mut paths, schemas) = (Map::new(), api_schemas().generate("#/components/schemas/"));
+    let mut paths = Map::new();
+    let schemas = api_schemas().generate("#/components/schemas/");
     for route in routes() {
         let path = paths.entry(route.path).or_insert_with(|| json!({}));
         path[route.method.to_lowercase()] = operation(route, &schemas);

@@ -123,7 +123,8 @@ fn create(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn save(call: &ApiCall) -> Result<Answer, Problem> {
-    let (node, Saved { revision, content }) = (node(call)?, call.object()?);
+    let node = node(call)?;
+    let Saved { revision, content } = call.object()?;
     Answer::of(&node.save_draft(Some(call.id()?), revision, content)?)
 }
 
@@ -133,7 +134,8 @@ fn delete(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn add_image(call: &ApiCall) -> Result<Answer, Problem> {
-    let (node, mut uploads) = (node(call)?, Vec::new());
+    let node = node(call)?;
+    let mut uploads = Vec::new();
     let name = node.add_draft_image(
         call.id()?,
         call.object::<File>()?.open(node.home(), &mut uploads)?,
@@ -143,7 +145,8 @@ fn add_image(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn schedule(call: &ApiCall) -> Result<Answer, Problem> {
-    let (node, Schedule { publish_at }) = (node(call)?, call.object()?);
+    let node = node(call)?;
+    let Schedule { publish_at } = call.object()?;
     let at = publish_at.map(|at| {
         parse_rfc3339(&at)
             .ok_or_else(|| Problem::unreadable("`publish_at` must be an RFC 3339 timestamp"))

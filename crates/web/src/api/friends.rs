@@ -120,7 +120,8 @@ fn list(call: &ApiCall) -> Result<Answer, Problem> {
 
 fn add(call: &ApiCall) -> Result<Answer, Problem> {
     call.needs_friends()?;
-    let (node, Request { whom, history }) = (&call.app.node, call.object()?);
+    let node = &call.app.node;
+    let Request { whom, history } = call.object()?;
     let account = node.friend_target(&whom.parse()?)?;
     node.add_friends(&[account], history)?;
     Ok(Answer::of(

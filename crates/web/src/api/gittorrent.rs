@@ -83,7 +83,8 @@ fn switch(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn magnets(call: &ApiCall) -> Result<Answer, Problem> {
-    let (Wanted { account, post }, node) = (call.object()?, &call.app.node);
+    let Wanted { account, post } = call.object()?;
+    let node = &call.app.node;
     Answer::of(
         &node
             .magnets(account.unwrap_or(node.account()), post)

@@ -129,13 +129,15 @@ fn status(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn add(call: &ApiCall) -> Result<Answer, Problem> {
-    let (node, NewHost { code, contacts }) = (node(call)?, call.object()?);
+    let node = node(call)?;
+    let NewHost { code, contacts } = call.object()?;
     node.add_host(&code, contacts)?;
     status(call).map(Answer::made)
 }
 
 fn change(call: &ApiCall) -> Result<Answer, Problem> {
-    let (node, Change { contacts }) = (node(call)?, call.object()?);
+    let node = node(call)?;
+    let Change { contacts } = call.object()?;
     node.set_host_contacts(
         call.path.get("mirror").ok_or_else(Problem::absent)?,
         contacts,
@@ -149,12 +151,14 @@ fn remove(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn pair(call: &ApiCall) -> Result<Answer, Problem> {
-    let (node, Quota { quota }) = (node(call)?, call.object()?);
+    let node = node(call)?;
+    let Quota { quota } = call.object()?;
     Answer::of(&node.create_host_pairing(Some(quota))?).map(Answer::made)
 }
 
 fn set_quota(call: &ApiCall) -> Result<Answer, Problem> {
-    let (node, Quota { quota }) = (node(call)?, call.object()?);
+    let node = node(call)?;
+    let Quota { quota } = call.object()?;
     node.set_user_quota(call.account()?, quota)?;
     status(call)
 }
@@ -169,7 +173,8 @@ fn alerts(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn set_alerts(call: &ApiCall) -> Result<Answer, Problem> {
-    let (node, Topic { url }) = (node(call)?, call.object()?);
+    let node = node(call)?;
+    let Topic { url } = call.object()?;
     node.set_phone_alerts(url.as_deref())?;
     alerts(call)
 }

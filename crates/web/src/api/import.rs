@@ -32,7 +32,9 @@ pub(super) struct Sent {
 }
 
 fn import(call: &ApiCall) -> Result<Answer, Problem> {
-    let (node, Sent { file, choices }, mut uploads) = (node(call)?, call.object()?, Vec::new());
+    let node = node(call)?;
+    let Sent { file, choices } = call.object()?;
+    let mut uploads = Vec::new();
     let mut file = file.open(node.home(), &mut uploads)?;
     let options = Options {
         dry_run: !choices.confirmed,

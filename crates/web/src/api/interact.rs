@@ -102,7 +102,8 @@ fn pin<const ON: bool>(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn pinned(call: &ApiCall) -> Result<Answer, Problem> {
-    let (account, snapshot) = (call.account()?, call.snapshot()?);
+    let account = call.account()?;
+    let snapshot = call.snapshot()?;
     let items: Result<Vec<_>, _> = snapshot
         .pinned(account)?
         .iter()

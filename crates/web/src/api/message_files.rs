@@ -78,10 +78,8 @@ async fn read(
 ) -> Response {
     let read = spawn_blocking(move || {
         needs_messages(access)?;
-        let (peer, id) = (
-            app.node.addressee(&contact)?.peer,
-            parse_id(&id).ok_or_else(Problem::absent)?,
-        );
+        let peer = app.node.addressee(&contact)?.peer;
+        let id = parse_id(&id).ok_or_else(Problem::absent)?;
         Ok(files::of_message(
             app.node.snapshot()?.message_file(peer, id)?,
             &request,

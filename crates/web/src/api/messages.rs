@@ -248,7 +248,8 @@ fn add(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn get(call: &ApiCall) -> Result<Answer, Problem> {
-    let (peer, status) = (call.addressee()?.peer, call.app.node.daemon().chat_status());
+    let peer = call.addressee()?.peer;
+    let status = call.app.node.daemon().chat_status();
     Answer::of(&call.snapshot()?.contact(peer, &status)?)
 }
 
@@ -282,10 +283,8 @@ fn remove(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn list(call: &ApiCall) -> Result<Answer, Problem> {
-    let (peer, before) = (
-        call.addressee()?.peer,
-        message_id(call.query.get("before"))?,
-    );
+    let peer = call.addressee()?.peer;
+    let before = message_id(call.query.get("before"))?;
     let before = match message_id(call.query.get("around"))? {
         Some(id) => call
             .snapshot()?
@@ -301,7 +300,8 @@ fn list(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn send(call: &ApiCall) -> Result<Answer, Problem> {
-    let (to, NewMessage { text, reply_to }) = (call.addressee()?, call.object()?);
+    let to = call.addressee()?;
+    let NewMessage { text, reply_to } = call.object()?;
     Ok(Answer::of(
         &call
             .app
@@ -312,10 +312,8 @@ fn send(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn delete(call: &ApiCall) -> Result<Answer, Problem> {
-    let (peer, only) = (
-        call.addressee()?.peer,
-        message_id(call.path.get("message_id"))?,
-    );
+    let peer = call.addressee()?.peer;
+    let only = message_id(call.path.get("message_id"))?;
     call.app.node.delete_messages(peer, only)?;
     Ok(Answer::done())
 }

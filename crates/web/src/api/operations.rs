@@ -50,7 +50,8 @@ pub(super) fn id(method: &str, path: &str) -> String {
         "patch" => "update",
         other => other,
     };
-    let (mut words, mut segments) = (vec![verb], path.split('/').skip(1).peekable());
+    let mut words = vec![verb];
+    let mut segments = path.split('/').skip(1).peekable();
     while let Some(segment) = segments.next() {
         let is_one = segments
             .peek()

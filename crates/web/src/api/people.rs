@@ -103,7 +103,8 @@ pub(super) struct Treatment {
 }
 
 pub(super) fn treat(call: &ApiCall) -> Result<Answer, Problem> {
-    let (node, account) = (&call.app.node, call.account()?);
+    let node = &call.app.node;
+    let account = call.account()?;
     let wanted: Treatment = call.sent()?;
     if account == node.account() {
         return Err(Problem::refused("you cannot moderate your own account"));

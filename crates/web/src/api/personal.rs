@@ -125,7 +125,8 @@ fn attach(
 
 pub(super) fn edit(call: &ApiCall) -> Result<Answer, Problem> {
     let change: Change = call.sent()?;
-    let (home, now) = (call.app.node.home(), call.app.node.now());
+    let home = call.app.node.home();
+    let now = call.app.node.now();
     let mut attacher = Attacher::new(home, now)?;
     let mut used = Vec::new();
     let mut taken = |picture: Option<Option<File>>, wide| -> Result<_, Problem> {
@@ -178,7 +179,8 @@ pub(super) fn bookmarks(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 pub(super) fn bookmark(call: &ApiCall) -> Result<Answer, Problem> {
-    let (account, id) = (call.account()?, call.id()?);
+    let account = call.account()?;
+    let id = call.id()?;
     call.view(account, id)?;
     call.app.node.bookmark((account, id), true)?;
     Ok(Answer::done())
@@ -207,7 +209,8 @@ pub(super) fn mute(call: &ApiCall) -> Result<Answer, Problem> {
         let at = ourspace_node::publishing::import::parse_date(text);
         at.ok_or_else(|| Problem::unreadable("`until` must be an RFC 3339 timestamp"))
     });
-    let (muted, until) = (target(&form)?, until.transpose()?);
+    let muted = target(&form)?;
+    let until = until.transpose()?;
     call.app.node.mute(&muted, until)?;
     Ok(Answer::done())
 }

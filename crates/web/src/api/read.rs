@@ -98,7 +98,8 @@ pub(super) fn page(items: &[PostDetails], next: Option<String>) -> Result<Answer
 }
 
 pub(super) fn timeline(call: &ApiCall) -> Result<Answer, Problem> {
-    let (before, limit) = (call.before()?, call.limit()?);
+    let before = call.before()?;
+    let limit = call.limit()?;
     let snapshot = call.snapshot()?;
     posts(&snapshot, &snapshot.home_timeline(before, limit)?)
 }
@@ -155,7 +156,8 @@ pub(super) fn search(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 pub(super) fn notifications(call: &ApiCall) -> Result<Answer, Problem> {
-    let (before, limit) = (call.before()?, call.limit()?);
+    let before = call.before()?;
+    let limit = call.limit()?;
     let snapshot = call.snapshot()?;
     Answer::of(&snapshot.notification_details(snapshot.notifications(before, limit)?)?)
 }

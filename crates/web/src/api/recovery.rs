@@ -242,7 +242,9 @@ fn decide(call: &ApiCall) -> Result<Answer, Problem> {
             "this API token has no access to messages",
         ));
     }
-    let (node, old, Decision { action, to }) = (&call.app.node, call.account()?, call.object()?);
+    let node = &call.app.node;
+    let old = call.account()?;
+    let Decision { action, to } = call.object()?;
     let decided = match action {
         Action::Accept => node.accept_move(old, to).map(drop),
         _ => node.undo_move(old, action == Action::Trust),
@@ -257,7 +259,8 @@ fn unreadable(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn import(call: &ApiCall) -> Result<Answer, Problem> {
-    let (node, Import { until }) = (node(call)?, call.sent()?);
+    let node = node(call)?;
+    let Import { until } = call.sent()?;
     let until = until
         .map(|date| parse_date(&date).ok_or_else(|| Problem::refused("`until` is not a date")));
     Answer::of(
@@ -268,7 +271,8 @@ fn import(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn approve(call: &ApiCall) -> Result<Answer, Problem> {
-    let (node, Approval { approved }) = (node(call)?, call.object()?);
+    let node = node(call)?;
+    let Approval { approved } = call.object()?;
     node.approve_device(call.account()?, approved)
         .map_err(Problem::refused)?;
     Answer::of(&devices::list(node.home(), node.now()).map_err(Problem::failed)?)
@@ -281,7 +285,8 @@ fn vault(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn set_vault(call: &ApiCall) -> Result<Answer, Problem> {
-    let (node, VaultSwitch { enabled, password }) = (node(call)?, call.object()?);
+    let node = node(call)?;
+    let VaultSwitch { enabled, password } = call.object()?;
     let key = password.map(|password| node.unlock(&password, call.session.browser.channel));
     node.set_vault(enabled, key.transpose()?.as_ref())?;
     vault(call)
@@ -292,7 +297,8 @@ fn guardians(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn set_guardians(call: &ApiCall) -> Result<Answer, Problem> {
-    let (node, choice): (_, Choice) = (node(call)?, call.object()?);
+    let node = node(call)?;
+    let choice: Choice = call.object()?;
     let phrase = Mnemonic::parse(&choice.phrase)
         .map_err(|_| Problem::refused("invalid successor phrase"))?;
     node.set_guardians(&choice.guardians, choice.threshold, &phrase)
@@ -301,7 +307,8 @@ fn set_guardians(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn release(call: &ApiCall) -> Result<Answer, Problem> {
-    let (node, Release { in_person }) = (node(call)?, call.sent()?);
+    let node = node(call)?;
+    let Release { in_person } = call.sent()?;
     Answer::of(
         &node
             .release_share(call.account()?, in_person)
@@ -321,15 +328,13 @@ fn backups(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn schedule(call: &ApiCall) -> Result<Answer, Problem> {
-    let (
-        node,
-        Schedule {
-            folder,
-            keep,
-            media,
-            password,
-        },
-    ) = (node(call)?, call.object()?);
+    let node = node(call)?;
+    let Schedule {
+        folder,
+        keep,
+        media,
+        password,
+    } = call.object()?;
     let mut options = ScheduleOptions::new(folder);
     (options.keep, options.media) = (keep.unwrap_or(options.keep), media.unwrap_or(options.media));
     if call.session.browser.channel != ourspace_node::account::access::Channel::Loopback {
@@ -351,7 +356,8 @@ fn stop_backups(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn repair(call: &ApiCall) -> Result<Answer, Problem> {
-    let (node, RepairOptions { clock, password }) = (node(call)?, call.sent()?);
+    let node = node(call)?;
+    let RepairOptions { clock, password } = call.sent()?;
     let key = password
         .map(|password| node.unlock(&password, call.session.browser.channel))
         .transpose()?;

@@ -66,7 +66,8 @@ fn storage(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn limit(call: &ApiCall) -> Result<Answer, Problem> {
-    let (node, StorageChange { quota, paused }) = (admin::node(call)?, call.sent()?);
+    let node = admin::node(call)?;
+    let StorageChange { quota, paused } = call.sent()?;
     quota
         .map_or(Ok(()), |bytes| node.set_storage_limit(bytes))
         .map_err(Problem::refused)?;

@@ -159,7 +159,8 @@ async fn append(
             let why = format!("an upload chunk must have the content type `{PATCH_TYPE}`");
             return Err(Problem::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, why));
         }
-        let (at, upload) = (number(&headers, &OFFSET)?, find(&app, &id)?);
+        let at = number(&headers, &OFFSET)?;
+        let upload = find(&app, &id)?;
         let here = upload.append(at, body).await?;
         if here == upload.length {
             usable(&upload)?;

@@ -267,7 +267,8 @@ impl Draft {
         attacher: &mut Attacher<'_>,
         warnings: &mut Vec<String>,
     ) -> Result<(Vec<Attachment>, Vec<Upload>), Problem> {
-        let (mut attachments, mut uploads) = (Vec::new(), Vec::new());
+        let mut attachments = Vec::new();
+        let mut uploads = Vec::new();
         for file in &self.files {
             let attachment = attacher.add(file.open(home, &mut uploads)?, &file.alt, false)?;
             attachments.push(attachment);
@@ -279,7 +280,8 @@ impl Draft {
 }
 
 pub(super) fn publish(call: &ApiCall) -> Result<Answer, Problem> {
-    let (home, key) = (call.app.node.home(), call.key());
+    let home = call.app.node.home();
+    let key = call.key();
     // Check for a retry first: the original request's uploads may be gone.
     if let Some(id) = compose::published(home, key)? {
         return call.shown(id);
@@ -330,7 +332,8 @@ pub(super) fn publish(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 pub(super) fn edit(call: &ApiCall) -> Result<Answer, Problem> {
-    let (id, change): (_, Change) = (call.own_id()?, call.sent()?);
+    let id = call.own_id()?;
+    let change: Change = call.sent()?;
     let edit = Edit {
         text: change.text,
         title: change.title,
@@ -357,7 +360,8 @@ pub(super) fn follow(call: &ApiCall) -> Result<Answer, Problem> {
 
 pub(super) fn follow_named(call: &ApiCall) -> Result<Answer, Problem> {
     let Named { whom, how } = call.sent()?;
-    let (node, options) = (&call.app.node, how.into());
+    let node = &call.app.node;
+    let options = how.into();
     let foreign = node
         .find_foreign(&whom, &options)?
         .map(FollowTarget::Account);

@@ -179,7 +179,8 @@ impl Auth {
     }
 
     fn cookie(&self, secret: &str) -> String {
-        let (name, seconds) = (self.cookie_name(), LOGIN_LIFETIME / 1000);
+        let name = self.cookie_name();
+        let seconds = LOGIN_LIFETIME / 1000;
         let secure = if self.hosts.channel == Channel::Lan {
             "; Secure"
         } else {

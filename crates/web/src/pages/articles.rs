@@ -143,7 +143,8 @@ async fn image(request: PageRequest, Path((id, name)): Path<(ItemId, String)>) -
 async fn preview(request: PageRequest, Path(id): Path<ItemId>) -> Response {
     request
         .answer(move |request| {
-            let (shell, snapshot) = (shell(request, "write-preview")?, request.snapshot()?);
+            let shell = shell(request, "write-preview")?;
+            let snapshot = request.snapshot()?;
             let mut draft = snapshot.draft(id)?;
             if draft.content.title.trim().is_empty() {
                 draft.content.title = request.words.t("article-untitled");
@@ -163,9 +164,8 @@ async fn preview(request: PageRequest, Path(id): Path<ItemId>) -> Response {
 }
 
 fn content(form: &Form) -> Content {
-    let (mut content, text) = (Content::default(), |name| {
-        form.text(name).replace("\r\n", "\n")
-    });
+    let mut content = Content::default();
+    let text = |name| form.text(name).replace("\r\n", "\n");
     (content.title, content.text, content.language) =
         (text("title"), text("text"), text("language"));
     (content.fields.slug, content.fields.summary) = (text("slug"), text("summary"));
@@ -231,7 +231,8 @@ fn add_images(
     draft: &mut ArticleDraft,
     markdown: &mut String,
 ) -> Result<(), PageError> {
-    let (node, mut content) = (request.node(), draft.content.clone());
+    let node = request.node();
+    let mut content = draft.content.clone();
     if let Some(file) = &form.banner {
         content.fields.cover = node.add_draft_image(draft.id, file)?;
     }

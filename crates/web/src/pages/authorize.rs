@@ -78,7 +78,8 @@ async fn ask(request: PageRequest, Query(fields): Query<Fields>) -> Response {
 async fn answer(request: PageRequest, Form(fields): Form<Fields>) -> Response {
     request
         .answer(move |request| {
-            let (mut consent, words) = (Consent::default(), request.words);
+            let mut consent = Consent::default();
+            let words = request.words;
             (consent.approve, consent.friends, consent.messages) = (
                 fields.approve.is_some(),
                 fields.friends.is_some(),

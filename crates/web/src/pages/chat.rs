@@ -262,7 +262,8 @@ async fn conversation(
 ) -> Response {
     request
         .answer(move |request| {
-            let (node, peer) = (request.node(), peer(&id)?);
+            let node = request.node();
+            let peer = peer(&id)?;
             let before = match parse_id(&fields.at) {
                 Some(id) => request.snapshot()?.message_after(peer, id, PAGE / 2)?,
                 None => parse_id(&fields.before),
@@ -272,7 +273,8 @@ async fn conversation(
             if contact.unread > 0 && before.is_none() && node.daemon().messenger().is_some() {
                 node.mark_messages_read(peer)?;
             }
-            let (snapshot, is_group) = (request.snapshot()?, contact.details.chat.is_some());
+            let snapshot = request.snapshot()?;
+            let is_group = contact.details.chat.is_some();
             let view = request.view(&snapshot)?;
             let row = Row::new(&view, contact)?;
             let messages = snapshot.messages(peer, before, PAGE, &status)?;

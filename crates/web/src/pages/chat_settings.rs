@@ -88,7 +88,8 @@ async fn settings(request: PageRequest, Path(id): Path<String>) -> Response {
     request
         .answer(move |request| {
             let snapshot = request.snapshot()?;
-            let (view, mut members) = (request.view(&snapshot)?, Vec::new());
+            let view = request.view(&snapshot)?;
+            let mut members = Vec::new();
             let row = Row::new(&view, snapshot.contact(peer(&id)?, &Default::default())?)?;
             for one in row
                 .contact
@@ -140,10 +141,8 @@ async fn new_group(request: PageRequest) -> Response {
     request
         .answer(|request| {
             let snapshot = request.snapshot()?;
-            let (view, all) = (
-                request.view(&snapshot)?,
-                snapshot.contacts(&Default::default())?,
-            );
+            let view = request.view(&snapshot)?;
+            let all = snapshot.contacts(&Default::default())?;
             let accounts = all
                 .iter()
                 .filter(|one| one.state.is_active())
@@ -203,7 +202,8 @@ async fn change(
 ) -> Response {
     request
         .answer(move |request| {
-            let (id, whom) = (peer(&id)?, || account(request, &fields.whom));
+            let id = peer(&id)?;
+            let whom = || account(request, &fields.whom);
             let change = match fields.change.as_str() {
                 "join" => ChatChange::Join,
                 "leave" => ChatChange::Leave,

@@ -249,7 +249,8 @@ fn post(request: &PageRequest, form: &Form) -> Result<Response, PageError> {
         poll(form, node.now())?,
         form.text("replies").parse().unwrap_or_default(),
     )?;
-    let (mut attachments, mut warning) = (Vec::new(), None);
+    let mut attachments = Vec::new();
+    let mut warning = None;
     for (file, alt) in &form.files {
         attachments.push(composer.attacher().add(file, alt, false)?);
         warning = warning.or(composer.attacher().warning());
@@ -289,7 +290,8 @@ fn poll_options(form: &Form) -> Vec<String> {
 }
 
 fn poll(form: &Form, now: u64) -> Result<Option<Poll>, PageError> {
-    let (options, seconds) = (poll_options(form), form.text("poll-seconds").parse().ok());
+    let options = poll_options(form);
+    let seconds = form.text("poll-seconds").parse().ok();
     Ok((!options.is_empty())
         .then(|| Poll::new(&options, seconds, now))
         .transpose()?)

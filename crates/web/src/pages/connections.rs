@@ -105,11 +105,9 @@ impl From<ForeignError> for PageError {
 }
 
 fn render(request: &PageRequest, keys: Vec<NostrKey>) -> Result<Response, PageError> {
-    let (snapshot, words, mut state) = (
-        request.snapshot()?,
-        request.words,
-        request.node().connections()?,
-    );
+    let snapshot = request.snapshot()?;
+    let words = request.words;
+    let mut state = request.node().connections()?;
     state.outbox.retain(|copy| copy.state != CopyState::Sent);
     html(&Page {
         shell: request.shell(&request.view(&snapshot)?, "settings", words.t("settings"))?,
@@ -143,10 +141,8 @@ async fn connect(
 ) -> Response {
     request
         .answer(move |request| {
-            let (mut wanted, tor_only) = (
-                ConnectRequest::default(),
-                request.snapshot()?.is_tor_only()?,
-            );
+            let mut wanted = ConnectRequest::default();
+            let tor_only = request.snapshot()?.is_tor_only()?;
             (wanted.handle, wanted.secret) = (
                 form.handle.unwrap_or_default(),
                 form.secret.unwrap_or_default(),

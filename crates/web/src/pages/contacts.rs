@@ -104,7 +104,8 @@ async fn page(request: PageRequest) -> Response {
 }
 
 fn render(request: &PageRequest, imported: Vec<String>) -> Result<Response, PageError> {
-    let (status, snapshot) = (request.node().contact_status()?, request.snapshot()?);
+    let status = request.node().contact_status()?;
+    let snapshot = request.snapshot()?;
     let view = request.view(&snapshot)?;
     html(&Page {
         shell: request.shell(&view, "people", request.words.t("contacts"))?,
@@ -127,7 +128,8 @@ async fn import(request: PageRequest, body: Multipart) -> Response {
     let form = upload::Form::read(body, request.home().path()).await;
     request
         .answer(move |request| {
-            let (mut form, mut lines) = (form?, Vec::new());
+            let mut form = form?;
+            let mut lines = Vec::new();
             let region = region(form.text("region"))?;
             if form.files.is_empty() {
                 return Err(PageError::known("contacts-not-a-book"));
@@ -251,7 +253,8 @@ async fn result(request: PageRequest) -> Response {
 async fn settings(request: PageRequest) -> Response {
     request
         .answer(|request| {
-            let (status, snapshot) = (request.node().contact_status()?, request.snapshot()?);
+            let status = request.node().contact_status()?;
+            let snapshot = request.snapshot()?;
             html(&SettingsPage {
                 shell: request.shell(
                     &request.view(&snapshot)?,

@@ -153,7 +153,9 @@ struct ConsentPage {
 pub(super) async fn ask(request: PageRequest, Form(form): Form<Fields>) -> Response {
     request
         .answer(move |request| {
-            let (home, now, device) = (request.home(), request.node().now(), form.device()?);
+            let home = request.home();
+            let now = request.node().now();
+            let device = form.device()?;
             let requests = match form.what {
                 What::Revoke => {
                     devices::may_revoke(home, (device, Keep::Newest), now)?;

@@ -106,7 +106,8 @@ async fn editor(request: PageRequest, Query(Fields { feed: name, .. }): Query<Fi
     request
         .answer(move |request| {
             let snapshot = request.snapshot()?;
-            let (view, mut sources) = (request.view(&snapshot)?, Vec::new());
+            let view = request.view(&snapshot)?;
+            let mut sources = Vec::new();
             let rule = if name.is_empty() {
                 Rule::default()
             } else {
@@ -146,8 +147,9 @@ async fn editor(request: PageRequest, Query(Fields { feed: name, .. }): Query<Fi
 async fn save(request: PageRequest, Form(fields): Form<Vec<(String, String)>>) -> Response {
     request
         .answer(move |request| {
-            let (mut name, mut rule, mut change) =
-                (String::new(), Rule::default(), FeedChange::default());
+            let mut name = String::new();
+            let mut rule = Rule::default();
+            let mut change = FeedChange::default();
             for (key, value) in fields
                 .into_iter()
                 .filter(|(_, value)| !value.trim().is_empty())

@@ -54,7 +54,8 @@ pub(super) async fn page(request: PageRequest) -> Response {
     request
         .answer(|request| {
             let snapshot = request.snapshot()?;
-            let (view, mut all) = (request.view(&snapshot)?, Vec::new());
+            let view = request.view(&snapshot)?;
+            let mut all = Vec::new();
             for one in snapshot.friends()? {
                 all.push((view.person(one.account)?, one));
             }

@@ -40,7 +40,8 @@ pub(super) struct Change {
 pub(super) async fn page(request: PageRequest) -> Response {
     request
         .answer(|request| {
-            let (snapshot, words) = (request.snapshot()?, request.words);
+            let snapshot = request.snapshot()?;
+            let words = request.words;
             let explain = |host: HostView| {
                 (
                     Explain(words).host(host.state),

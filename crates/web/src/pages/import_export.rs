@@ -191,7 +191,8 @@ fn import(
     options: Options,
     choices: Choices,
 ) -> Result<Response, PageError> {
-    let (size, words) = (file.metadata()?.len(), request.words);
+    let size = file.metadata()?.len();
+    let words = request.words;
     Ok(begin(request, move |app| {
         app.import_export.step(|_| 0, Some(size));
         let mut progress = |progress: Progress| match progress {

@@ -59,8 +59,8 @@ async fn send(request: PageRequest, Path(id): Path<String>, body: Multipart) -> 
     let upload = upload(body, request.home().path()).await;
     request
         .answer(move |request| {
-            let (to, Upload { files, options }) =
-                (request.node().addressee(&peer(&id)?.to_string())?, upload?);
+            let to = request.node().addressee(&peer(&id)?.to_string())?;
+            let Upload { files, options } = upload?;
             for (name, file) in files {
                 request.node().send_file_with(to, &name, file, options)?;
             }

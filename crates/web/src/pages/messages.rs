@@ -128,10 +128,8 @@ impl Row {
     }
 
     fn preview(&self, words: &Locale) -> String {
-        let (details, is_request) = (
-            &self.contact.details,
-            self.contact.state == ContactState::Incoming,
-        );
+        let details = &self.contact.details;
+        let is_request = self.contact.state == ContactState::Incoming;
         if details.chat.is_some() && is_request {
             return words.t("chat-invitation");
         }
@@ -222,9 +220,11 @@ pub(super) fn peer(text: &str) -> Result<Peer, PageError> {
 async fn list(request: PageRequest, Query(Fields { q, .. }): Query<Fields>) -> Response {
     request
         .answer(move |request| {
-            let (snapshot, status) = (request.snapshot()?, request.node().daemon().chat_status());
-            let (view, words, query) =
-                (request.view(&snapshot)?, request.words, q.trim().to_owned());
+            let snapshot = request.snapshot()?;
+            let status = request.node().daemon().chat_status();
+            let view = request.view(&snapshot)?;
+            let words = request.words;
+            let query = q.trim().to_owned();
             let mut contacts = Vec::new();
             if query.is_empty() {
                 contacts = snapshot.conversations(&status)?;

@@ -45,10 +45,8 @@ impl Page {
     }
 
     fn details(&self, user: &HostedUser) -> String {
-        let (words, seen) = (
-            self.words,
-            parse_rfc3339(&user.last_seen).unwrap_or(self.now),
-        );
+        let words = self.words;
+        let seen = parse_rfc3339(&user.last_seen).unwrap_or(self.now);
         let seen = match user.online {
             true => words.t("host-online"),
             false => words.x("host-seen", &words.ago(seen, self.now)),
@@ -132,7 +130,8 @@ pub(super) async fn token(request: PageRequest, Form(form): Form<TokenForm>) -> 
 }
 
 fn render(request: &PageRequest, created: Option<Created>) -> Result<Response, PageError> {
-    let (daemon, explain) = (request.node().daemon(), Explain(request.words));
+    let daemon = request.node().daemon();
+    let explain = Explain(request.words);
     let mirror = request
         .node()
         .hosting()?

@@ -36,7 +36,8 @@ pub(super) async fn page(request: PageRequest) -> Response {
     request
         .answer(|request| {
             let snapshot = request.snapshot()?;
-            let (view, mut moves) = (request.view(&snapshot)?, Vec::new());
+            let view = request.view(&snapshot)?;
+            let mut moves = Vec::new();
             for one in snapshot.moves()? {
                 moves.push((view.person(one.account)?, one));
             }

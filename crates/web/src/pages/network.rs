@@ -66,7 +66,8 @@ struct Report {
 
 impl Report {
     fn new(request: &PageRequest, connectivity: &Connectivity) -> Result<Self, PageError> {
-        let (explain, mut tor) = (Explain(request.words), request.node().tor(connectivity)?);
+        let explain = Explain(request.words);
+        let mut tor = request.node().tor(connectivity)?;
         // The page shows the address by itself, with a button.
         let url = tor.url.take();
         let gittorrent = request

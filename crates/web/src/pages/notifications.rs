@@ -101,7 +101,9 @@ pub(super) async fn alerts(request: PageRequest) -> Response {
         .answer(|request| {
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
-            let (mut all, mut alerts, mut strangers) = (Vec::new(), Vec::new(), Vec::new());
+            let mut all = Vec::new();
+            let mut alerts = Vec::new();
+            let mut strangers = Vec::new();
             for one in &snapshot.notifications(None, SHOWN)? {
                 let shown = alert(&view, one)?;
                 shown.clone().add_to(&mut all);
@@ -140,7 +142,9 @@ pub(super) async fn alerts(request: PageRequest) -> Response {
 }
 
 fn alert(view: &View<'_>, notification: &Notification) -> Result<Alert, PageError> {
-    let (one, item, tip) = (&notification.view, &notification.item, &notification.tip);
+    let one = &notification.view;
+    let item = &notification.item;
+    let tip = &notification.tip;
     let speaks = matches!(one.reason, "reply" | "quote" | "mention" | "thread");
     let mut post = None;
     if let (true, Some(item)) = (speaks, item)

@@ -53,7 +53,8 @@ pub(super) async fn change(
             if sent.password != sent.again {
                 return Err(PageError::known("password-differs"));
             }
-            let (node, browser) = (request.node(), &session.browser);
+            let node = request.node();
+            let browser = &session.browser;
             let explain = |error| PageError::of_access(error, request.words);
             node.change_password(&sent.current, &sent.password, browser.channel)
                 .map_err(explain)?;

@@ -125,7 +125,8 @@ pub(super) async fn page(
 }
 
 fn methods(request: &PageRequest, payment: &Payment) -> Result<Methods, PageError> {
-    let (chain, own) = (&payment.chain, request.own());
+    let chain = &payment.chain;
+    let own = request.own();
     let forms = request
         .node()
         .wallet_request(chain.id(), payment.transfer())?;
@@ -242,10 +243,8 @@ pub(super) async fn ask_replace(
 ) -> Response {
     request
         .answer(move |request| {
-            let (limit, cancels) = (
-                request.node().quote_replacement(&id, kind)?,
-                kind == Replacement::Cancel,
-            );
+            let limit = request.node().quote_replacement(&id, kind)?;
+            let cancels = kind == Replacement::Cancel;
             let snapshot = request.snapshot()?;
             let title = request.words.t(if cancels {
                 "pay-cancel-pending"
@@ -275,7 +274,8 @@ pub(super) async fn replace(
 ) -> Response {
     request
         .answer(move |request| {
-            let (node, key) = (request.node(), request.unlock(&sent.password)?);
+            let node = request.node();
+            let key = request.unlock(&sent.password)?;
             let payment = node.replace_payment(&id, (kind, sent.limit), &key)?;
             Ok(show(&node.await_payment(payment, BRIEF_WAIT)))
         })

@@ -41,9 +41,11 @@ struct Balances {
 pub(super) async fn page(request: PageRequest, Query(wanted): Query<Wanted>) -> Response {
     request
         .answer(move |request| {
-            let (node, mut balances) = (request.node(), None);
+            let node = request.node();
+            let mut balances = None;
             if wanted.balances.is_some() {
-                let (words, chains) = (request.words, node.wallet(None, None)?.chains);
+                let words = request.words;
+                let chains = node.wallet(None, None)?.chains;
                 node.sync_payments(None)?;
                 let part = Balances { words, chains };
                 if request.swaps {

@@ -132,12 +132,11 @@ impl Suggestions {
             .filter(|one| one.is_vouched())
             .map(|one| one.account);
         let loading = preview::fetch_profiles(request, vouched);
-        let (mut mutual, mut popular) = (Vec::new(), Vec::new());
+        let mut mutual = Vec::new();
+        let mut popular = Vec::new();
         for one in all {
-            let (mut person, why) = (
-                view.person(one.account)?,
-                Explain(view.words).suggestion(&one),
-            );
+            let mut person = view.person(one.account)?;
+            let why = Explain(view.words).suggestion(&one);
             if person.name == person.short && !one.display_name.is_empty() {
                 person.name = one.display_name;
             }

@@ -130,7 +130,8 @@ fn render(
     links: Vec<Endpoint>,
 ) -> Result<Response, PageError> {
     let phone = request.node().phone_access().map_err(PageError::refused)?;
-    let (snapshot, words) = (request.snapshot()?, request.words);
+    let snapshot = request.snapshot()?;
+    let words = request.words;
     let codes = links
         .into_iter()
         .map(|link| Qr::of(&link.url).map(|code| (link, code.svg())));

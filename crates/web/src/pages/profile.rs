@@ -296,7 +296,8 @@ fn about(
     profile: &Profile,
     tab: Tab,
 ) -> Result<About, PageError> {
-    let (snapshot, account) = (view.snapshot, person.account);
+    let snapshot = view.snapshot;
+    let account = person.account;
     let pinned = snapshot
         .pinned(account)?
         .into_iter()
@@ -350,7 +351,8 @@ fn about(
 
 /// The message that explains an empty tab.
 fn nothing(view: &View<'_>, account: Account, tab: Tab) -> Result<String, PageError> {
-    let (snapshot, words) = (view.snapshot, view.words);
+    let snapshot = view.snapshot;
+    let words = view.words;
     match tab {
         Tab::Follows => return Ok(words.t("follows-none")),
         Tab::Followers => return Ok(words.t("followers-none")),

@@ -23,12 +23,11 @@ pub(super) async fn page(
 ) -> Response {
     request
         .answer(move |request| {
-            let (post, snapshot) = (format!("{account}/{id}"), request.snapshot()?);
-            let (all, view, mut quotes) = (
-                snapshot.reactors(item(&post)?)?,
-                request.view(&snapshot)?,
-                Vec::new(),
-            );
+            let post = format!("{account}/{id}");
+            let snapshot = request.snapshot()?;
+            let all = snapshot.reactors(item(&post)?)?;
+            let view = request.view(&snapshot)?;
+            let mut quotes = Vec::new();
             for quote in &all.quotes {
                 if let Some(item) = snapshot.reply(quote.account, quote.id)? {
                     quotes.push(view.post(quote.account, &item)?);

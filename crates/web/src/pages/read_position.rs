@@ -24,7 +24,8 @@ pub(super) struct Seen {
 pub(super) async fn note(request: PageRequest, Form(seen): Form<Seen>) -> Response {
     request
         .answer(move |request| {
-            let (first, at) = (item(&seen.newest)?, item(&seen.at).ok());
+            let first = item(&seen.newest)?;
+            let at = item(&seen.at).ok();
             request.node().save_read_position(first, at)?;
             Ok(StatusCode::NO_CONTENT.into_response())
         })

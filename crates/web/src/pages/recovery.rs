@@ -178,7 +178,8 @@ async fn backups(request: PageRequest, Form(sent): Form<Fields>) -> Response {
 async fn vault(request: PageRequest, Form(sent): Form<Fields>) -> Response {
     request
         .answer(move |request| {
-            let (node, on) = (request.node(), sent.on.is_some());
+            let node = request.node();
+            let on = sent.on.is_some();
             let key = (on && node.has_password()).then(|| request.unlock(&sent.password));
             node.set_vault(on, key.transpose()?.as_ref())?;
             Ok(go(PATH))
@@ -206,7 +207,8 @@ async fn guardians(request: PageRequest, Form(sent): Form<Fields>) -> Response {
 async fn release(request: PageRequest, Form(sent): Form<Fields>) -> Response {
     request
         .answer(move |request| {
-            let (node, friend) = (request.node(), sent.account.ok_or_else(PageError::absent)?);
+            let node = request.node();
+            let friend = sent.account.ok_or_else(PageError::absent)?;
             if sent.on.is_none() {
                 node.cancel_release(friend)?;
                 return Ok(go(PATH));

@@ -295,7 +295,8 @@ impl PageRequest {
 
     /// The follows whose feed has never arrived, each with what was tried.
     pub(super) fn pending(&self) -> Vec<(Account, Vec<String>)> {
-        let (discovery, now) = (self.app.node.daemon().discovery(), self.app.node.now());
+        let discovery = self.app.node.daemon().discovery();
+        let now = self.app.node.now();
         let searches = discovery.into_iter().flat_map(Discovery::searches);
         let pending = searches.filter(|search| search.pending);
         pending

@@ -189,7 +189,8 @@ async fn take_successor(
 }
 
 fn recovery_draft(form: &mut Form, now: Millis) -> Result<Draft, PageError> {
-    let (text, named) = (form.text("list"), form.text("account").trim());
+    let text = form.text("list");
+    let named = form.text("account").trim();
     let (lost, own) = match guardians::has_codes(text) {
         true => guardians::combine(text)?,
         false => (
@@ -210,10 +211,8 @@ fn recovery_draft(form: &mut Form, now: Millis) -> Result<Draft, PageError> {
     let key = own.account_key().map_err(PageError::refused)?;
     let statement =
         recover::statement(&key, lost, now).map_err(|_| PageError::known("recover-not-lost"))?;
-    let (until, password) = (
-        parse_date(form.text("until")),
-        form.text("password").to_owned().into(),
-    );
+    let until = parse_date(form.text("until"));
+    let password = form.text("password").to_owned().into();
     if until.is_none() && !form.text("until").is_empty() {
         return Err(PageError::refused("enter the date as YYYY-MM-DD"));
     }
@@ -326,7 +325,8 @@ async fn scan_answer(
     headers: HeaderMap,
     body: Multipart,
 ) -> Response {
-    let (words, script) = (Locale::wanted(&headers), headers.contains_key(PART_HEADER));
+    let words = Locale::wanted(&headers);
+    let script = headers.contains_key(PART_HEADER);
     let form = beginning.read(body).await;
     let found = tokio::task::spawn_blocking(move || scan::code(form?));
     let why = match found.await {
@@ -353,7 +353,8 @@ async fn take_answer(
     headers: HeaderMap,
     Fields(sent): Fields<Answer>,
 ) -> Response {
-    let (joining, words) = (Arc::clone(&beginning), Locale::wanted(&headers));
+    let joining = Arc::clone(&beginning);
+    let words = Locale::wanted(&headers);
     let why = move |error| match error {
         DevicesError::Join(_) => words.t("join-answer-wrong"),
         error => error_text(error.into(), words),

@@ -156,7 +156,8 @@ fn people(view: &View<'_>, query: &str) -> Result<Vec<Person>, PageError> {
     }
     let follows = view.snapshot.follows()?.into_iter();
     let known = follows.map(|follow| follow.account).chain([view.own]);
-    let (mut found, mut seen) = (Vec::new(), HashSet::new());
+    let mut found = Vec::new();
+    let mut seen = HashSet::new();
     for account in known.chain(view.snapshot.named_strangers(STRANGERS)?) {
         if !seen.insert(account) {
             continue;

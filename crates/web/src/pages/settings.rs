@@ -138,10 +138,8 @@ impl Page {
 pub(super) async fn settings(request: PageRequest, Query(open): Query<Open>) -> Response {
     request
         .answer(move |request| {
-            let (snapshot, tab) = (
-                request.snapshot()?,
-                open.tab.as_deref().unwrap_or("profile"),
-            );
+            let snapshot = request.snapshot()?;
+            let tab = open.tab.as_deref().unwrap_or("profile");
             let view = request.view(&snapshot)?;
             let warnings = account::warnings(request.home(), request.node().now());
             html(&Page {
@@ -155,7 +153,8 @@ pub(super) async fn settings(request: PageRequest, Query(open): Query<Open>) -> 
 }
 
 fn section(request: &PageRequest, view: &View<'_>, tab: &str) -> Result<Section, PageError> {
-    let (snapshot, node) = (view.snapshot, request.node());
+    let snapshot = view.snapshot;
+    let node = request.node();
     Ok(match tab {
         "profile" => {
             let profile = Box::new(snapshot.profile(request.own())?);

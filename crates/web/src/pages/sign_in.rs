@@ -73,11 +73,13 @@ pub(super) async fn guard(State(auth): State<Auth>, request: Request, next: Next
 
 async fn authenticate(auth: Auth, request: Request, next: Next) -> Response {
     let (mut parts, body) = request.into_parts();
-    let (session, words) = (auth.session(&parts), Locale::wanted(&parts.headers));
+    let session = auth.session(&parts);
+    let words = Locale::wanted(&parts.headers);
     if let Err(refusal) = auth.check(&parts, true) {
         return safe(refuse(refusal, words));
     }
-    let (path, is_post) = (parts.uri.path().to_owned(), parts.method == Method::POST);
+    let path = parts.uri.path().to_owned();
+    let is_post = parts.method == Method::POST;
     let form = || SignIn::new(&auth, &parts, &session);
     let is_open =
         path.starts_with("/assets/") || path == "/manifest.webmanifest" || path == OAUTH_RETURN;
@@ -138,7 +140,8 @@ async fn pair(
             assets: form.assets,
         }),
         Ok(()) => {
-            let (node, browser) = (Arc::clone(node), session.browser.clone());
+            let node = Arc::clone(node);
+            let browser = session.browser.clone();
             form.attempt(session, move || node.pair(&code, &browser))
                 .await
         }
@@ -158,11 +161,9 @@ async fn by_password(
         found.unwrap_or_default().1.into_owned()
     };
     form.next = field("next");
-    let (password, node, browser) = (
-        Zeroizing::new(field("password")),
-        Arc::clone(node),
-        session.browser.clone(),
-    );
+    let password = Zeroizing::new(field("password"));
+    let node = Arc::clone(node);
+    let browser = session.browser.clone();
     form.attempt(session, move || node.sign_in(&password, &browser))
         .await
 }

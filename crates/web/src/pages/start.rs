@@ -161,10 +161,8 @@ async fn make_words(
 }
 
 fn generate(person: Newcomer, password: Zeroizing<String>) -> Result<Draft, MnemonicError> {
-    let (own, successor) = (
-        Mnemonic::generate(Length::default())?,
-        Mnemonic::generate(Length::default())?,
-    );
+    let own = Mnemonic::generate(Length::default())?;
+    let successor = Mnemonic::generate(Length::default())?;
     Ok(Draft {
         person,
         password,
@@ -257,7 +255,8 @@ async fn create(
     draft: Draft,
     keep_phrases: bool,
 ) -> Response {
-    let (making, tor_only) = (Arc::clone(&beginning), draft.person.tor_only);
+    let making = Arc::clone(&beginning);
+    let tor_only = draft.person.tor_only;
     let step = move || {
         let key = draft.own.account_key().map_err(|error| error.to_string())?;
         let successor = draft.successor.account_key();

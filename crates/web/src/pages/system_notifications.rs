@@ -31,7 +31,8 @@ pub(super) async fn unread(request: PageRequest) -> Response {
     request
         .answer(|request| {
             let snapshot = request.snapshot()?;
-            let (view, mut all) = (request.view(&snapshot)?, Vec::new());
+            let view = request.view(&snapshot)?;
+            let mut all = Vec::new();
             if snapshot.unread_conversations()? > 0 {
                 all.extend(
                     snapshot

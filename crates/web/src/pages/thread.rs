@@ -268,7 +268,8 @@ impl Ranked {
         (start, count): (usize, usize),
         folded: bool,
     ) -> Result<Answers, ReadError> {
-        let (words, end) = (view.words, start + count);
+        let words = view.words;
+        let end = start + count;
         while self.near.len() <= end && self.next(view)? {}
         if let Some(next) = self.near.get(end) {
             return Ok(Answers {
@@ -308,7 +309,8 @@ impl Ranked {
 
     /// URL of the page that starts at `next`.
     fn more(&self, next: &Branch) -> String {
-        let ((whose, which), (account, id)) = (next.key, self.asked);
+        let (whose, which) = next.key;
+        let (account, id) = self.asked;
         format!("/at/{account}/{id}?from={whose}/{which}")
     }
 

@@ -35,7 +35,8 @@ pub(crate) fn kind(path: &str) -> Kind {
         }
         // The trustless gateway specification requires `Content-Disposition: attachment`.
         _ if path.starts_with(".well-known/") || path.starts_with("ipfs/") => {
-            let (mime, shown) = ("application/vnd.ipld.raw", false);
+            let mime = "application/vnd.ipld.raw";
+            let shown = false;
             return Kind { mime, shown };
         }
         _ => return media(ending),

@@ -154,10 +154,8 @@ async fn answer(
         return reply::method_not_allowed();
     }
     let path = parts.uri.path().trim_start_matches('/').to_owned();
-    let (query, words) = (
-        parts.uri.query().unwrap_or_default().to_owned(),
-        Locale::wanted(&parts.headers),
-    );
+    let query = parts.uri.query().unwrap_or_default().to_owned();
+    let words = Locale::wanted(&parts.headers);
     let openly = hosts.are_any();
     let podcast = PodcastFiles::has(&path).then(|| base(&parts)).flatten();
     // Rendering and reading are blocking operations.

@@ -25,7 +25,8 @@ const READ_AHEAD: usize = 2;
 pub(crate) fn stored(mut file: KeptFile, cipher: Option<Cipher>, range: Range<u64>) -> Body {
     let (sender, receiver) = mpsc::channel(READ_AHEAD);
     tokio::task::spawn_blocking(move || {
-        let (cid, length) = (file.cid(), range.end - range.start);
+        let cid = file.cid();
+        let length = range.end - range.start;
         let sent = match cipher {
             Some(cipher) => send(Decryptor::new(file, cipher, range.start), length, &sender),
             None => file

@@ -37,7 +37,8 @@ impl PaymentRow {
 
 impl View<'_> {
     pub(crate) fn payment(&self, payment: PaymentView) -> Result<PaymentRow, ReadError> {
-        let (parties, is_sent) = (&payment.parties, payment.direction == "sent");
+        let parties = &payment.parties;
+        let is_sent = payment.direction == "sent";
         let warnings = payment.warnings.iter().filter(|_| !is_sent);
         Ok(PaymentRow {
             note: self.snapshot.with_note(payment.clone())?.note,

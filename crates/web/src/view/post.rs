@@ -314,7 +314,8 @@ impl View<'_> {
         };
         let card = item.more.get(CARD).and_then(|text| Card::read(text));
         let of_card = card.as_ref().and_then(|card| card.picture.as_deref());
-        let (mut media, mut card_picture) = (Vec::new(), None);
+        let mut media = Vec::new();
+        let mut card_picture = None;
         for attachment in &item.attachments {
             let one = Media::new(self.snapshot, account, attachment)?;
             if of_card == Some(&attachment.file.path) {

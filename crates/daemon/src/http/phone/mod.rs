@@ -85,7 +85,8 @@ impl PhoneServer {
 
     /// Starts and stops listeners as needed, and describes them.
     pub(crate) async fn refresh(&self) -> Listeners {
-        let (mut running, mut error) = (self.running.lock().await, None);
+        let mut running = self.running.lock().await;
+        let mut error = None;
         let switches = access::switches(self.home.path());
         let addresses = match switches.lan && !self.egress.tor_only {
             true if self.egress.local => vec![Ipv4Addr::LOCALHOST],
@@ -132,10 +133,8 @@ impl PhoneServer {
             url: format!("https://{address}"),
             fingerprint: Some(certificate.fingerprint()),
         };
-        let (listener, stop) = (
-            tls::Listener::new(tcp, certificate)?,
-            self.stop.child_token(),
-        );
+        let listener = tls::Listener::new(tcp, certificate)?;
+        let stop = self.stop.child_token();
         let router = self.router.router_at(Hosts::lan(address));
         self.tasks.spawn(ourspace_web::serve(
             listener,
@@ -150,7 +149,9 @@ impl PhoneServer {
 
     /// The service has a Tor client of its own, so it shares no guards or limits with the public one.
     fn listen_onion(&self, key: OnionKey) -> Result<(Tor, Listener)> {
-        let (address, client, stop) = (key.address(), Tor::default(), self.stop.child_token());
+        let address = key.address();
+        let client = Tor::default();
+        let stop = self.stop.child_token();
         let options = Options {
             key: Some(key),
             state: access::folder(self.home.path()).canonicalize()?.join("tor"),

@@ -59,10 +59,8 @@ impl Certificate {
         {
             return Ok(stored);
         }
-        let (key, mut params) = (
-            KeyPair::generate()?,
-            CertificateParams::new([address.to_string()])?,
-        );
+        let key = KeyPair::generate()?;
+        let mut params = CertificateParams::new([address.to_string()])?;
         params
             .distinguished_name
             .push(DnType::CommonName, "OurSpace");

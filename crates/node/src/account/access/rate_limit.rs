@@ -48,7 +48,8 @@ mod tests {
 
     #[test]
     fn a_day_of_guessing_gets_few_attempts_and_a_success_resets_the_delay() {
-        let (limit, mut attempts) = (RateLimit::default(), 0);
+        let limit = RateLimit::default();
+        let mut attempts = 0;
         let mut guess = |now| {
             drop(limit.attempt::<()>(Channel::Lan, now, || {
                 attempts += 1;

@@ -185,7 +185,8 @@ pub fn switches(home: &Path) -> Switches {
 /// The ID of the login with this secret, if it is valid and its channel is on.
 #[must_use]
 pub fn login_of(home: &Path, secret: &str, browser: &Browser, now: Millis) -> Option<String> {
-    let (state, hash) = (State::read(home).ok()?, hash(secret));
+    let state = State::read(home).ok()?;
+    let hash = hash(secret);
     let login = state
         .logins
         .iter()
@@ -221,7 +222,9 @@ mod tests {
             origin: origin.to_owned(),
             user_agent: String::new(),
         };
-        let (here, elsewhere, home) = (at("a"), at("b"), tempfile::tempdir().unwrap());
+        let here = at("a");
+        let elsewhere = at("b");
+        let home = tempfile::tempdir().unwrap();
         let (credential, code) = Credential::generate("a", 0).unwrap();
         let state = State {
             codes: vec![credential],

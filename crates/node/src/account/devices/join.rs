@@ -102,7 +102,8 @@ pub fn join(
 ) -> Result<Joined, DevicesError> {
     let device = device::load(&home.device_path()).map_err(InitError::from)?;
     let ordinary = of_tor_only(answer);
-    let (answer, tor_only) = (ordinary.as_deref().unwrap_or(answer), ordinary.is_some());
+    let answer = ordinary.as_deref().unwrap_or(answer);
+    let tor_only = ordinary.is_some();
     let grant = decode_answer(answer, &device.address())?;
     let granted = grant.get().grant.clone();
     let (expected, new) = match home.account() {

@@ -345,7 +345,8 @@ pub fn grant(
     grant: Grant,
     consent: Consent<'_>,
 ) -> Result<Verified<SignedGrant>, DevicesError> {
-    let (device, this) = (grant.device, device_key_of(home)?.address());
+    let device = grant.device;
+    let this = device_key_of(home)?.address();
     let signed = match consent {
         Consent::Key(key) => sign_grant(grant, key)?,
         Consent::Signatures(texts) => {
@@ -383,7 +384,8 @@ pub(crate) fn set_approval(
     device: Account,
     approved: bool,
 ) -> Result<(), DevicesError> {
-    let (own, this) = (home.account()?, device_key_of(home)?.address());
+    let own = home.account()?;
+    let this = device_key_of(home)?.address();
     home.write(|writer| {
         let epoch = device_trust::epoch(writer.private(), own)?;
         if device == this

@@ -105,7 +105,8 @@ fn draft(
     now: Millis,
 ) -> Result<Revocation, DevicesError> {
     let identity = Identity::load(home)?;
-    let (account, this) = (identity.account, identity.device.address());
+    let account = identity.account;
+    let this = identity.device.address();
     if device == this {
         return Err(DevicesError::ThisDevice(device));
     }
@@ -143,10 +144,8 @@ fn draft(
         locations: (heads.newest()).map_or_else(Vec::new, |head| head.record().locations.clone()),
         grant: [0; 32],
     };
-    let (successor, own) = (
-        account::commitment(&reader, account)?,
-        OwnDevices::load(reader.private()?, account)?,
-    );
+    let successor = account::commitment(&reader, account)?;
+    let own = OwnDevices::load(reader.private()?, account)?;
     let again = |device| draft_grant(account, device, successor, epoch + 1, timestamp);
     let staying = granted.by_ref().filter(|grant| {
         let others = grant.device != this && grant.device != device;
@@ -229,7 +228,8 @@ pub fn revoke(
     home.store().write(|writer| {
         keep(writer, &record, &grants, revocation.device)?;
         // The account key could grant it again, dated like the devices that stay.
-        let (device, epoch) = (revocation.device, revocation.record.epoch);
+        let device = revocation.device;
+        let epoch = revocation.record.epoch;
         device_trust::decide(
             writer,
             Approval {

@@ -181,7 +181,8 @@ pub(crate) fn save(
             "a draft can have at most {MAX_BYTES} bytes; split it"
         )));
     }
-    let (private, feed) = (writer.private(), writer.feed(own)?);
+    let private = writer.private();
+    let feed = writer.feed(own)?;
     let current = match id {
         Some(id) => match (get(private, id)?, feed.versions(id)?.first()) {
             (Some(draft), _) => Some(draft).filter(|draft| {
@@ -226,10 +227,8 @@ pub(crate) fn prepare_image(bytes: Vec<u8>) -> Result<(String, Vec<u8>)> {
 }
 
 pub(crate) fn add_image(private: Private<'_>, id: ItemId, name: &str, bytes: &[u8]) -> Result<()> {
-    let (Content { text, fields, .. }, names) = (
-        get(private, id)?.ok_or(ArticleError::NotFound)?.content,
-        private.draft_images(id)?,
-    );
+    let Content { text, fields, .. } = get(private, id)?.ok_or(ArticleError::NotFound)?.content;
+    let names = private.draft_images(id)?;
     if names.len() >= MAX_IMAGES {
         let unused = names
             .iter()

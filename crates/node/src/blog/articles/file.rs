@@ -66,13 +66,11 @@ fn invalid(why: impl Into<String>) -> ArticleError {
 
 /// A file's canonical path and content.
 fn read(path: &Path, limit: u64) -> Result<(PathBuf, Vec<u8>)> {
-    let (failed, mut bytes) = (
-        |source| AttachError::Read {
-            path: path.to_owned(),
-            source,
-        },
-        Vec::new(),
-    );
+    let failed = |source| AttachError::Read {
+        path: path.to_owned(),
+        source,
+    };
+    let mut bytes = Vec::new();
     attach::open(path)?
         .take(limit + 1)
         .read_to_end(&mut bytes)
@@ -211,7 +209,8 @@ impl ArticleFile {
             path,
             ..Self::parse(&bytes)?
         };
-        let (Content { text, fields, .. }, mut failure) = (file.content.clone(), Ok(()));
+        let Content { text, fields, .. } = file.content.clone();
+        let mut failure = Ok(());
         if !fields.cover.is_empty() {
             file.content.fields.cover = file.add_image(&fields.cover)?.unwrap_or_default();
         }

@@ -55,10 +55,8 @@ pub(super) fn highlight(language: &str, code: &str) -> Option<String> {
         .split('\n')
         .map(|line| (line.len() <= LINE_BYTES).then(|| line.chars().map(narrow).collect()));
     let lines: Vec<String> = lines.collect::<Option<_>>()?;
-    let (cache, language) = (
-        || CACHE.lock().unwrap_or_else(PoisonError::into_inner),
-        language.to_lowercase(),
-    );
+    let cache = || CACHE.lock().unwrap_or_else(PoisonError::into_inner);
+    let language = language.to_lowercase();
     let cached = cache().remove(&language);
     let mut highlighter = cached.or_else(|| synoptic::from_extension(extension(&language), 1))?;
     highlighter.run(&lines);

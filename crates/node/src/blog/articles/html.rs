@@ -50,7 +50,8 @@ fn headings(mut html: String) -> String {
             &html,
             (&format!("<h{old}>"), &format!("</h{old}>")),
             |inner| {
-                let (slug, mut id) = (slugify(&plain_text_of_html(inner)), String::new());
+                let slug = slugify(&plain_text_of_html(inner));
+                let mut id = String::new();
                 push_href(&mut id, &slug);
                 let suffix = if used.insert(slug) {
                     format!(" id=\"h-{id}\"")
@@ -66,7 +67,8 @@ fn headings(mut html: String) -> String {
 
 /// Moves the paragraphs that start with `[^label]:` to a list, in the order of their references.
 fn footnotes(html: &str) -> String {
-    let (mut notes, mut labels) = (HashMap::new(), Vec::new());
+    let mut notes = HashMap::new();
+    let mut labels = Vec::new();
     let body = replace(html, ("<p>[^", "</p>"), |inner| {
         let (label, note) = inner
             .split_once("]:")
@@ -78,12 +80,15 @@ fn footnotes(html: &str) -> String {
     if notes.is_empty() {
         return body;
     }
-    let (mut out, mut list, mut literal_depth) = (String::new(), Vec::new(), 0);
+    let mut out = String::new();
+    let mut list = Vec::new();
+    let mut literal_depth = 0;
     for piece in body.split_inclusive('>') {
         let (text, tag) = piece.split_at(piece.find('<').unwrap_or(piece.len()));
         out += &replace(text, ("[^", "]"), |label| {
             let (number, note) = notes.get_mut(label).filter(|_| literal_depth == 0)?;
-            let (is_first, n) = (number.is_none(), *number.get_or_insert(list.len() + 1));
+            let is_first = number.is_none();
+            let n = *number.get_or_insert(list.len() + 1);
             list.extend(is_first.then(|| format!("<li id=\"fn-{n}\">{note} <a href=\"#fnref-{n}\" role=\"doc-backlink\">↑{n}</a></li>")));
             let id = if is_first {
                 format!(" id=\"fnref-{n}\"")

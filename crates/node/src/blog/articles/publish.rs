@@ -74,7 +74,8 @@ pub(crate) fn build(
     date: Millis,
     mut attach: impl FnMut(&str) -> Result<Attachment>,
 ) -> Result<Item> {
-    let (mut attachments, mut paths) = (Vec::<Attachment>::new(), Vec::<(String, String)>::new());
+    let mut attachments = Vec::<Attachment>::new();
+    let mut paths = Vec::<(String, String)>::new();
     let mut path_of = |name: &str, alt: &str| {
         if let Some((_, path)) = paths.iter().find(|(known, _)| known == name) {
             return Ok(path.clone());
@@ -169,7 +170,8 @@ pub(crate) fn prepare<'h>(
     date: Millis,
     image: impl Fn(&str) -> Result<Option<Vec<u8>>>,
 ) -> Result<Prepared<'h>> {
-    let (reader, mut content) = (home.store().read()?, draft.content.clone());
+    let reader = home.store().read()?;
+    let mut content = draft.content.clone();
     clean::line(&content.title, usize::MAX).ok_or(ArticleError::Untitled)?;
     let old = reader.item(own, draft.id)?;
     let old_slug = old
@@ -249,15 +251,15 @@ impl Prepared<'_> {
         now: Millis,
         first: impl FnOnce(&Writer<'_>) -> Result<()>,
     ) -> Result<Posted> {
-        let (
-            Self {
-                mut item,
-                old,
-                stage,
-            },
-            identity,
-        ) = (self, Identity::load(home).map_err(PublishError::from)?);
-        let (account, id, is_changed) = (identity.account, item.id, old.as_ref() != Some(&item));
+        let Self {
+            mut item,
+            old,
+            stage,
+        } = self;
+        let identity = Identity::load(home).map_err(PublishError::from)?;
+        let account = identity.account;
+        let id = item.id;
+        let is_changed = old.as_ref() != Some(&item);
         if let Some(old) = &old {
             (item.edits, item.written) = (
                 old.edits.saturating_add(1),

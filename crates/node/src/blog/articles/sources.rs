@@ -69,10 +69,8 @@ pub(crate) fn remember(
     revision: Option<Millis>,
     digest: Option<String>,
 ) -> Result<()> {
-    let (mut all, path): (Sources, _) = (
-        writer.setting(SETTING)?.unwrap_or_default(),
-        file.path.to_string_lossy().into_owned(),
-    );
+    let mut all: Sources = writer.setting(SETTING)?.unwrap_or_default();
+    let path = file.path.to_string_lossy().into_owned();
     all.retain(|_, source| source.path != path);
     all.insert(
         id,
@@ -237,10 +235,8 @@ pub(crate) fn resolve(
 
 /// An ID derived from the slug, so that two devices that publish one file make one article.
 fn unused_id(reader: &Reader<'_>, own: Account, slug: &str) -> Result<ItemId> {
-    let (feed, mut digest) = (
-        reader.feed(own)?,
-        sha256(format!("article {own} {slug}").as_bytes()),
-    );
+    let feed = reader.feed(own)?;
+    let mut digest = sha256(format!("article {own} {slug}").as_bytes());
     loop {
         let id = ItemId(std::array::from_fn(|at| digest[at]));
         if feed.versions(id)?.is_empty()

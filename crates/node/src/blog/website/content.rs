@@ -169,10 +169,8 @@ fn implied_fields(reader: &Reader<'_>, own: Account, item: &Item) -> Result<Arti
 
 impl Website {
     pub(crate) fn load(reader: &Reader<'_>, account: Account) -> Result<Self, ReadError> {
-        let (mut settings, profile) = (
-            WebsiteSettings::get(reader)?.unwrap_or_default(),
-            reader.feed(account)?.profile()?,
-        );
+        let mut settings = WebsiteSettings::get(reader)?.unwrap_or_default();
+        let profile = reader.feed(account)?.profile()?;
         settings.no_tips |= phrases::are_pending(reader, account)?;
         let mut site = Self {
             account,
@@ -205,7 +203,8 @@ impl Website {
     }
 
     fn read_posts(&mut self, reader: &Reader<'_>) -> Result<(), ReadError> {
-        let (mut before, mut bytes) = (None, 0);
+        let mut before = None;
+        let mut bytes = 0;
         loop {
             let page = reader.timeline(self.account, before, 256)?;
             let Some(last) = page.last().filter(|_| bytes < MAX_TEXT_BYTES) else {
@@ -283,7 +282,8 @@ impl Website {
     }
 
     fn place_lists(&mut self) {
-        let (notes, pages) = (self.notes_path(), &mut self.pages);
+        let notes = self.notes_path();
+        let pages = &mut self.pages;
         pages.extend(
             (0..self.articles.len().div_ceil(PER_PAGE).max(1))
                 .map(|page| (numbered("", page), Page::Articles(page))),

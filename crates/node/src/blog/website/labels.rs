@@ -125,10 +125,8 @@ impl Labels {
 
     /// A date in UTC.
     pub(super) fn day(&self, at: Millis) -> String {
-        let (date, month) = (
-            rfc3339(at),
-            self.months.split(' ').nth(year_month(at).1 as usize - 1),
-        );
+        let date = rfc3339(at);
+        let month = self.months.split(' ').nth(year_month(at).1 as usize - 1);
         self.date
             .replace("%d", date[8..10].trim_start_matches('0'))
             .replace("%m", month.unwrap_or_default())

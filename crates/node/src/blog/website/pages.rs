@@ -75,15 +75,13 @@ impl Website {
     /// The file at a path, which for a page is empty or ends with a slash.
     #[must_use]
     pub fn render(&self, path: &str) -> Option<String> {
-        let (view, labels) = (
-            |title| View {
-                site: self,
-                path,
-                title,
-                story: None,
-            },
-            self.labels,
-        );
+        let view = |title| View {
+            site: self,
+            path,
+            title,
+            story: None,
+        };
+        let labels = self.labels;
         let list = |title| ListPage {
             v: view(title),
             stories: Vec::new(),
@@ -122,15 +120,13 @@ impl Website {
     }
 
     fn render_single(&self, path: &str, page: &Page) -> Option<String> {
-        let (view, labels) = (
-            |title| View {
-                site: self,
-                path,
-                title,
-                story: None,
-            },
-            self.labels,
-        );
+        let view = |title| View {
+            site: self,
+            path,
+            title,
+            story: None,
+        };
+        let labels = self.labels;
         match page {
             Page::Article(at) => self.article(*at).render().ok(),
             Page::Moved(at) => MovedPage {
@@ -148,10 +144,8 @@ impl Website {
             .render()
             .ok(),
             Page::Tip => {
-                let (v, qr) = (
-                    view(labels.tip),
-                    Some(Qr::of(&format!("ethereum:{}", self.account)).ok()?.svg()),
-                );
+                let v = view(labels.tip);
+                let qr = Some(Qr::of(&format!("ethereum:{}", self.account)).ok()?.svg());
                 AddressPage { v, qr }.render().ok()
             }
             Page::Style => Some(
@@ -285,11 +279,11 @@ impl Website {
 
     /// A hash of what an article's page is made from, which is cheaper than rendering it.
     pub(super) fn input_hash(&self, at: usize, layout: u64) -> u64 {
-        let (page, mut hasher) = (self.article(at), DefaultHasher::new());
-        let (item, neighbors) = (
-            &page.story.item,
-            [page.newer, page.older].map(|story| story.map(|story| (story.title(), &story.path))),
-        );
+        let page = self.article(at);
+        let mut hasher = DefaultHasher::new();
+        let item = &page.story.item;
+        let neighbors =
+            [page.newer, page.older].map(|story| story.map(|story| (story.title(), &story.path)));
         let replies: Vec<_> = page
             .v
             .replies(item)

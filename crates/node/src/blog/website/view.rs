@@ -171,7 +171,8 @@ impl View<'_> {
             .iter()
             .filter_map(|account| self.site.names.get_key_value(account))
         {
-            let (mention, mut named) = (format!("@{account}"), "@".to_owned());
+            let mention = format!("@{account}");
+            let mut named = "@".to_owned();
             push_escaped(&mut named, name);
             html = html
                 .replace(&mention, &named)

@@ -103,14 +103,13 @@ pub(crate) fn write(
         path: to.to_owned(),
         source,
     })?;
-    let (folder, account) = (Folder::open(to)?, home.account()?);
+    let folder = Folder::open(to)?;
+    let account = home.account()?;
     let _lock = folder
         .lock()?
         .ok_or_else(|| ExportError::Busy(to.to_owned()))?;
-    let (old, site) = (
-        admit(&folder, account)?.files,
-        Website::load(&home.store().read()?, account)?,
-    );
+    let old = admit(&folder, account)?.files;
+    let site = Website::load(&home.store().read()?, account)?;
     let mut report = WebsiteReport {
         articles: site.articles.len(),
         ..WebsiteReport::default()
@@ -132,10 +131,8 @@ pub(crate) fn write(
             rendering.join(),
         )
     });
-    let (feed, rendered) = (
-        feed?,
-        rendered.unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
-    );
+    let feed = feed?;
+    let rendered = rendered.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
     (report.written, report.removed) = (feed.exported.written, feed.exported.removed);
     let mut files = BTreeMap::new();
     for (name, entry, text) in rendered {
@@ -185,7 +182,8 @@ fn render_changed(
 ) -> Vec<(String, (u64, u64), Option<String>)> {
     let layout = site.layout_hash();
     let render = |&(path, page): &(&str, &Page)| {
-        let (name, mut text) = (file_name(path), None);
+        let name = file_name(path);
+        let mut text = None;
         let hash = match page {
             Page::Article(at) => site.input_hash(*at, layout),
             _ => BuildHasherDefault::<DefaultHasher>::default()

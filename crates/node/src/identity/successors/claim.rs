@@ -34,10 +34,8 @@ impl Claim {
     /// Verifies a statement, whatever its date. A grant that does not prove it is left out.
     pub(crate) fn new(statement: &SignedSuccession, grant: Option<&SignedGrant>) -> Option<Self> {
         let succession = &statement.succession;
-        let (account, commitment) = (
-            succession.account,
-            successor_hash(&succession.successor, &succession.salt),
-        );
+        let account = succession.account;
+        let commitment = successor_hash(&succession.successor, &succession.salt);
         verify_succession(&statement.to_bytes(), &account, &commitment, MAX_MILLIS).ok()?;
         let grant = grant.filter(|one| {
             (one.grant.account, one.grant.successor_hash) == (account, commitment)

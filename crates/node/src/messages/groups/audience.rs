@@ -30,7 +30,8 @@ pub(in crate::messages) fn candidates(
     here: Here,
     group: &Group,
 ) -> Result<Vec<Reader>, StoreError> {
-    let (mut accounts, mut all) = (group.peers(), Vec::new());
+    let mut accounts = group.peers();
+    let mut all = Vec::new();
     accounts.extend(group.roster.former.keys().chain([&here.own]));
     for account in accounts {
         all.extend(devices(private, here, account)?);

@@ -39,7 +39,9 @@ fn admit(
     (from, device): Device,
     update: &Update,
 ) -> Result<Option<Group>, StoreError> {
-    let (private, own, peer) = (writer.private(), here.own, update.group.peer());
+    let private = writer.private();
+    let own = here.own;
+    let peer = update.group.peer();
     let is_banned = match from == own {
         true => OwnDevices::load(private, own)?.approval(device) == DeviceApproval::Denied,
         false => writer.denies_account(from)? || successors::suspension(private, from)?.is_some(),
@@ -84,7 +86,9 @@ pub(in crate::messages) fn receive(
             is_early: true,
         });
     };
-    let (private, own, before) = (writer.private(), here.own, group.clone());
+    let private = writer.private();
+    let own = here.own;
+    let before = group.clone();
     let mut entries: Vec<_> = update
         .entries
         .iter()
@@ -97,7 +101,8 @@ pub(in crate::messages) fn receive(
             entry.date,
         )
     });
-    let (mut result, mut new) = (Received::default(), Vec::new());
+    let mut result = Received::default();
+    let mut new = Vec::new();
     for (entry, payload) in &entries {
         let is_member = |account| group.has(account) || before.has(account);
         let is_allowed = match &entry.content.body {
@@ -193,12 +198,10 @@ pub(in crate::messages) fn missing(
     group: &Group,
     ((account, device), have): (Device, &Have),
 ) -> Result<Vec<EntryRow>, StoreError> {
-    let (mut all, reader) = (
-        Vec::new(),
-        audience::devices(private, here, account)?
-            .into_iter()
-            .find(|one| one.device == device),
-    );
+    let mut all = Vec::new();
+    let reader = audience::devices(private, here, account)?
+        .into_iter()
+        .find(|one| one.device == device);
     let Some(reader) =
         reader.filter(|_| account == here.own || group.state(here.own) == ChatState::Joined)
     else {

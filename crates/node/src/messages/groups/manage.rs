@@ -77,7 +77,8 @@ impl Editor<'_> {
     }
 
     fn sign(&mut self, body: Body, file: MessageBody) -> Result<MessageId, ChatError> {
-        let (own, Identity { grant, device, .. }) = (self.own(), &self.identity);
+        let own = self.own();
+        let Identity { grant, device, .. } = &self.identity;
         let under = self
             .group
             .roster
@@ -180,7 +181,8 @@ impl Editor<'_> {
 
     /// A picture must come from [`shrink`].
     pub(crate) fn change(&mut self, change: ChatChange) -> Result<(), ChatError> {
-        let (own, state) = (self.own(), self.group.state(self.own()));
+        let own = self.own();
+        let state = self.group.state(self.own());
         match change {
             ChatChange::Remove(account) if account == own => self.change(ChatChange::Leave),
             // A refusal that nobody has been told of can be taken back.
@@ -222,7 +224,8 @@ impl Editor<'_> {
     }
 
     fn add(&mut self, accounts: &[Account]) -> Result<(), ChatError> {
-        let (roster, mut members) = (&self.group.roster, BTreeMap::new());
+        let roster = &self.group.roster;
+        let mut members = BTreeMap::new();
         for account in accounts
             .iter()
             .copied()
@@ -291,7 +294,8 @@ impl Editor<'_> {
 
     /// An owner who is the last admin appoints the longest-standing member first.
     fn leave(&mut self) -> Result<(), ChatError> {
-        let (own, roster) = (self.own(), &self.group.roster);
+        let own = self.own();
+        let roster = &self.group.roster;
         let others = roster
             .members
             .iter()

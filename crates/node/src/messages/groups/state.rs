@@ -157,7 +157,8 @@ impl Group {
         writer: &Writer<'_>,
         (own, now): (Account, Millis),
     ) -> Result<(), StoreError> {
-        let (private, peer) = (writer.private(), self.id.peer());
+        let private = writer.private();
+        let peer = self.id.peer();
         let old = Self::load(private, peer)?.unwrap_or_default();
         if old != *self {
             writer.put_setting(&format!("{GROUP}{peer}"), self)?;
@@ -223,7 +224,8 @@ impl Group {
         (entry, payload): (&Entry, &[u8]),
         source: Source,
     ) -> Result<bool, StoreError> {
-        let (private, peer) = (writer.private(), self.id.peer());
+        let private = writer.private();
+        let peer = self.id.peer();
         if !private.put_entry(entry, payload)? {
             return Ok(false);
         }
@@ -246,7 +248,8 @@ impl Group {
             }
             return Ok(true);
         };
-        let (outgoing, via_tox) = (entry.author == own, source == Source::Tox);
+        let outgoing = entry.author == own;
+        let via_tox = source == Source::Tox;
         let (status, content) = match source {
             Source::User(body) => (Delivery::Waiting, Some((text.clone(), body))),
             _ => (

@@ -53,7 +53,8 @@ impl ChatView {
         (own, now): (Account, Millis),
         group: &Group,
     ) -> Result<Self, ReadError> {
-        let (roster, mut members) = (&group.roster, Vec::new());
+        let roster = &group.roster;
+        let mut members = Vec::new();
         for (&account, one) in &roster.members {
             members.push(ChatMember {
                 account,

@@ -171,13 +171,11 @@ impl Link {
         let Some(device) = self.device_of(key) else {
             return Ok(());
         };
-        let (mut update, mut size) = (
-            Update {
-                group: group.id,
-                ..Update::default()
-            },
-            0,
-        );
+        let mut update = Update {
+            group: group.id,
+            ..Update::default()
+        };
+        let mut size = 0;
         for one in exchange::missing(private, here, group, (device, have))? {
             size += one.size;
             update.partial = size > PACKET_BYTES;

@@ -165,13 +165,11 @@ impl Plan {
         (here, clock): (Here, Millis),
         connected: &BTreeSet<Account>,
     ) -> Result<Self, StoreError> {
-        let (mut plan, mut acks) = (
-            Self {
-                clock,
-                ..Self::default()
-            },
-            BTreeMap::from([(here.own, Vec::new())]),
-        );
+        let mut plan = Self {
+            clock,
+            ..Self::default()
+        };
+        let mut acks = BTreeMap::from([(here.own, Vec::new())]);
         for (account, id) in private.acks()? {
             acks.entry(account).or_default().push(id);
         }
@@ -246,7 +244,8 @@ impl Plan {
         (to, acks): (Account, Vec<MessageId>),
         connected: &BTreeSet<Account>,
     ) -> Result<(), StoreError> {
-        let (peer, all) = (Peer::Account(to), here.readers(private, to)?);
+        let peer = Peer::Account(to);
+        let all = here.readers(private, to)?;
         if all.is_empty() || !here.talks_to(private, to)? {
             return self.displace_all(private, here.own, to);
         }
@@ -257,10 +256,8 @@ impl Plan {
             .collect();
         acks.into_iter()
             .for_each(|id| self.add(&all, Item::new(Part::Ack(id), to, 25, here.now)));
-        let (mut pending, restricted) = (
-            private.pending_messages(peer, None)?,
-            private.messages_needing_prekey(peer)?,
-        );
+        let mut pending = private.pending_messages(peer, None)?;
+        let restricted = private.messages_needing_prekey(peer)?;
         // A device that never returns must not hold up new messages.
         pending.sort_by_key(|one| (!one.receipts.is_empty()).then_some(-one.message.number));
         for one in pending {
@@ -309,17 +306,16 @@ impl Plan {
         group: &Group,
         connected: &BTreeSet<Account>,
     ) -> Result<(), StoreError> {
-        let (mut queue, state) = (
-            private.queued_entries(group.id, (0, self.clock), MAX_ENTRIES)?,
-            group.state(here.own),
-        );
+        let mut queue = private.queued_entries(group.id, (0, self.clock), MAX_ENTRIES)?;
+        let state = group.state(here.own);
         let request = group.request.as_ref().filter(|_| {
             state == ChatState::Joined || state == ChatState::Invited && group.name().is_empty()
         });
         if queue.is_empty() && request.is_none() {
             return Ok(());
         }
-        let (candidates, peers) = (audience::candidates(private, here, group)?, group.peers());
+        let candidates = audience::candidates(private, here, group)?;
+        let peers = group.peers();
         let those = |reads: &dyn Fn(&Reader) -> bool| {
             candidates.iter().copied().filter(reads).collect::<Vec<_>>()
         };
@@ -364,11 +360,13 @@ impl Plan {
     fn truncate(&mut self, own: Account) {
         let mut channels: Vec<_> = self.channels.iter_mut().collect();
         channels.sort_by_cached_key(|(_, items)| Reverse(items.iter().map(|one| one.queued).max()));
-        let (count, mut budget) = (channels.len().min(MAX_CHANNELS), MAX_BYTES);
+        let count = channels.len().min(MAX_CHANNELS);
+        let mut budget = MAX_BYTES;
         channels[..count]
             .sort_by_cached_key(|(_, items)| items.iter().map(|one| one.size).sum::<usize>());
         for (at, (readers, items)) in channels.into_iter().enumerate() {
-            let (share, mut used) = (budget.checked_div(count.saturating_sub(at)), 0);
+            let share = budget.checked_div(count.saturating_sub(at));
+            let mut used = 0;
             items.retain(|item| {
                 let fits = share.is_some_and(|share| used <= share);
                 match &item.part {

@@ -103,20 +103,16 @@ struct Outbox<'s, 'a> {
 
 /// Brings the carriers in line with a plan. Returns the keys of the items that it has encrypted.
 pub(super) fn write(session: &mut Session<'_>, plan: &Plan) -> Result<BTreeSet<u64>, FriendError> {
-    let (device, prefix) = (
-        session.device(),
-        format!("chat.outbox/{}/", session.device()),
-    );
+    let device = session.device();
+    let prefix = format!("chat.outbox/{}/", session.device());
     let slots: BTreeMap<_, _> = session
         .private
         .settings_under::<Slot>(&prefix)?
         .into_iter()
         .map(|one| (one.number, one))
         .collect();
-    let (before, seed) = (
-        Vec::from_iter(slots.keys().copied()),
-        Prekeys::load(session.home)?.seed.ok_or(Invalid::Format)?,
-    );
+    let before = Vec::from_iter(slots.keys().copied());
+    let seed = Prekeys::load(session.home)?.seed.ok_or(Invalid::Format)?;
     let mut outbox = Outbox {
         epoch: session.identity.grant.get().grant.epoch,
         session,
@@ -125,10 +121,8 @@ pub(super) fn write(session: &mut Session<'_>, plan: &Plan) -> Result<BTreeSet<u
         seed,
     };
     outbox.drop_outdated(plan);
-    let (placed, mut published) = (
-        BTreeSet::from_iter(outbox.slots.values().flat_map(|one| one.items.clone())),
-        BTreeSet::new(),
-    );
+    let placed = BTreeSet::from_iter(outbox.slots.values().flat_map(|one| one.items.clone()));
+    let mut published = BTreeSet::new();
     for (readers, items) in &plan.channels {
         for (items, size) in outbox.split(
             items
@@ -270,15 +264,17 @@ impl Outbox<'_, '_> {
 
     /// Each reader's serial number and pair key. Those that are new are published first.
     fn pair(&mut self, readers: &[Reader]) -> Result<(BTreeMap<u64, u64>, Vec<Key>), FriendError> {
-        let (private, seed, mut unpaired) = (self.session.private, self.seed_tag(), Vec::new());
-        let (mut serials, mut keys) = (BTreeMap::new(), Vec::new());
+        let private = self.session.private;
+        let seed = self.seed_tag();
+        let mut unpaired = Vec::new();
+        let mut serials = BTreeMap::new();
+        let mut keys = Vec::new();
         for reader in readers {
-            let (tag, blocks) = (
-                reader_tag(reader),
-                self.slots
-                    .values()
-                    .filter(|one| one.items.is_empty() && one.seed == seed),
-            );
+            let tag = reader_tag(reader);
+            let blocks = self
+                .slots
+                .values()
+                .filter(|one| one.items.is_empty() && one.seed == seed);
             let Some(prekey) = reader.prekey else {
                 let mut old = private.recipients_of(reader.account)?;
                 old.retain(|one| one.device == reader.device);
@@ -320,12 +316,10 @@ impl Outbox<'_, '_> {
         items: &[&Item],
         is_small: bool,
     ) -> Result<(), FriendError> {
-        let (private, own, mut content, mut files) = (
-            self.session.private,
-            self.session.own,
-            Default::default(),
-            Vec::new(),
-        );
+        let private = self.session.private;
+        let own = self.session.own;
+        let mut content = Default::default();
+        let mut files = Vec::new();
         for item in items {
             item.pack(private, own, &mut content)?;
             // The user's own devices get files over Tox.

@@ -23,7 +23,9 @@ use crate::messages::{
 
 impl Service<'_> {
     pub(super) fn handle(&mut self, event: ToxEvent) -> Result<(), MessageError> {
-        let (link, store, Here { own, now, .. }) = (&mut self.link, self.home.store(), self.here);
+        let link = &mut self.link;
+        let store = self.home.store();
+        let Here { own, now, .. } = self.here;
         match event {
             ToxEvent::Missing => link.status.state = ToxState::Missing,
             ToxEvent::Loaded(version) => link.status.set_version(version),

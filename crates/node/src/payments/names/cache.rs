@@ -48,7 +48,8 @@ impl Entry {
 
     /// The warning if the name has left the account that it is bound to.
     pub(crate) fn moved(&self) -> Option<Warning> {
-        let (previous, account) = (self.bound?.0, self.target?.account);
+        let previous = self.bound?.0;
+        let account = self.target?.account;
         let name = self.name.clone();
         (previous != account).then_some(Warning::NameMoved {
             name,

@@ -81,11 +81,10 @@ pub(crate) fn check(
     how: Lookup<'_>,
 ) -> Result<NameCheck, LookupError> {
     let Resolved { mut steps, target } = look_up(online, name, how, false)?;
-    let (own, account) = (
-        online.home.account()?,
-        target.as_ref().ok().map(|found| found.0),
-    );
-    let (mut verified, mut warnings) = (false, Vec::new());
+    let own = online.home.account()?;
+    let account = target.as_ref().ok().map(|found| found.0);
+    let mut verified = false;
+    let mut warnings = Vec::new();
     if let Some(account) = account {
         let reader = online.home.store().read()?;
         verified = cache::is_claimed(&reader, account, name)?;

@@ -13,7 +13,9 @@ const MAX_ACCOUNTS: usize = 8;
 #[must_use]
 pub fn linked_accounts(page: &[u8]) -> Vec<Account> {
     let text = String::from_utf8_lossy(page);
-    let (mut rest, mut own, mut plain) = (text.as_ref(), Vec::new(), Vec::new());
+    let mut rest = text.as_ref();
+    let mut own = Vec::new();
+    let mut plain = Vec::new();
     for _ in 0..MAX_TAGS {
         let Some((name, attributes, after)) = next_tag(rest) else {
             break;

@@ -129,7 +129,8 @@ async fn page(online: Online<'_>, name: &Name) -> Step {
 /// A file of the domain's website, over HTTPS. `None` if it has none, or redirects to another
 /// domain, whose pages say nothing about this one.
 async fn fetch(online: Online<'_>, name: &Name, path: &str) -> Result<Option<Vec<u8>>, String> {
-    let (url, mut body) = (format!("https://{name}/{path}"), Vec::new());
+    let url = format!("https://{name}/{path}");
+    let mut body = Vec::new();
     let ask = WebAsk {
         url: &url,
         accept: "text/html, */*;q=0.5",

@@ -106,7 +106,8 @@ pub(crate) fn add_own(
     identifier: &Identifier,
     anyone: bool,
 ) -> Result<(), ContactError> {
-    let (private, identifier) = (writer.private(), identifier.uri().to_owned());
+    let private = writer.private();
+    let identifier = identifier.uri().to_owned();
     private.put_own_identifier(&OwnIdentifier { identifier, anyone })?;
     if private.own_identifiers()?.len() > MAX_OWN_IDENTIFIERS {
         return Err(ContactError::TooManyOwn);

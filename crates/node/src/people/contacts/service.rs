@@ -315,7 +315,8 @@ impl ContactService {
         &self,
         job: impl FnOnce(&Home, Millis) -> Result<T, ContactError> + Send + 'static,
     ) -> Result<T, ContactError> {
-        let (home, now) = (Arc::clone(&self.home), (self.clock)());
+        let home = Arc::clone(&self.home);
+        let now = (self.clock)();
         spawn_blocking(move || job(&home, now))
             .await
             .map_err(ContactError::other)?
@@ -405,7 +406,8 @@ fn record(
         .ok()
         .filter(|identity| now < identity.grant.get().grant.expires_at);
     let (puts, changed) = home.store().write(|writer| {
-        let (mut batch, mut puts) = (Batch::new(writer, own, now)?, Vec::new());
+        let mut batch = Batch::new(writer, own, now)?;
+        let mut puts = Vec::new();
         for (topic, lookup) in lookups {
             puts.extend(
                 batch

@@ -352,7 +352,8 @@ impl<'w> Batch<'w> {
         topic.issued = self
             .now
             .max(topic.issued.max(withdrawn.map_or(0, |old| old.issued)) + 1);
-        let (owner, location) = (signer(&owner)?, outgoing(topic).location(key));
+        let owner = signer(&owner)?;
+        let location = outgoing(topic).location(key);
         let device = (identity.grant.get(), &identity.device as _);
         let payload =
             outgoing(topic).seal(key, (owner.address(), topic.issued), device, &mut rng()?);

@@ -147,10 +147,8 @@ pub(crate) fn group(
         if reader.denies_account(*account)? {
             continue;
         }
-        let (names, shown) = (
-            reader.private()?.contact_names(identifier.uri())?,
-            identifier.to_string(),
-        );
+        let names = reader.private()?.contact_names(identifier.uri())?;
+        let shown = identifier.to_string();
         let contact = if names.is_empty() {
             shown.clone()
         } else {

@@ -34,7 +34,8 @@ pub(crate) fn last_added(
 /// Notifies the user of new devices, and returns whether there were any.
 pub(crate) fn review(home: &Home, own: Account, now: Millis) -> Result<bool, StoreError> {
     let reader = home.store().read()?;
-    let (private, mut changes) = (reader.private()?, Vec::new());
+    let private = reader.private()?;
+    let mut changes = Vec::new();
     let contacts = private
         .contacts()?
         .into_iter()

@@ -13,8 +13,9 @@ pub(crate) use crate::sync::follows::AUTOMATIC;
 /// Follows friends and the members of groups quietly, and serves their feeds. Such a follow ends with
 /// the friendship or the group, unless it holds encrypted posts that the user already has.
 pub(super) fn sync(session: &Session<'_>, roster: &Roster) -> Result<(), FriendError> {
-    let (writer, mut friends, mut members) =
-        (session.writer, session.private.added_friends()?, Vec::new());
+    let writer = session.writer;
+    let mut friends = session.private.added_friends()?;
+    let mut members = Vec::new();
     for account in session.private.chat_members()? {
         members.extend((!writer.denies_account(account)?).then_some(account));
     }

@@ -29,7 +29,8 @@ pub(super) fn receive(
         Ok(Some(opened)) => opened,
         other => return Ok(other.map(|_| CarrierState::Locked)),
     };
-    let (author, root) = (opened.author, opened.root);
+    let author = opened.author;
+    let root = opened.root;
     let id = (author, opened.post.item.id);
     let old = private.item(id)?;
     // A reply in someone else's thread counts only once its author has relayed it.
@@ -57,7 +58,8 @@ pub(super) fn receive(
             writer.tell_name(author, &proof.name, row.item.written())?;
         }
         if let Some((reason, about)) = reason(&row, own) {
-            let (reason, date) = (reason.name().to_owned(), row.item.date);
+            let reason = reason.name().to_owned();
+            let date = row.item.date;
             private.put_notice(
                 own,
                 &PrivateNotice {
@@ -91,7 +93,8 @@ fn files(post: &Post, feed: Account) -> Vec<PrivateFile> {
 
 /// Combines the copy in a carrier with what other carriers had of the same item.
 fn merge(old: Option<PrivateItem>, new: Opened<'_>, (feed, carrier): PostId) -> PrivateItem {
-    let (direct, written) = (new.author == feed, new.post.item.written());
+    let direct = new.author == feed;
+    let written = new.post.item.written();
     let mut row = PrivateItem {
         author: new.author,
         item: new.post.item,

@@ -44,7 +44,8 @@ fn remove_locally(
     now: Millis,
     job: impl FnOnce(&Writer<'_>, Account) -> Result<(), FriendError>,
 ) -> Result<(), FriendError> {
-    let (own, device) = (home.account()?, device_key_of(home)?.address());
+    let own = home.account()?;
+    let device = device_key_of(home)?.address();
     home.write(|writer| {
         receive::all(writer, own, now)?;
         job(writer, device)
@@ -169,7 +170,8 @@ pub(crate) fn transfer(
     new: Account,
 ) -> Result<(), FriendError> {
     change(home, now, |session| {
-        let (roster, mut groups) = (Roster::load(session.private, session.own)?, Vec::new());
+        let roster = Roster::load(session.private, session.own)?;
+        let mut groups = Vec::new();
         let Some(friendship) = roster.membership(old, AudienceId::FRIENDS) else {
             return Ok(());
         };
@@ -262,7 +264,8 @@ pub(crate) fn edit_group(
             }
             None => return Err(FriendError::UnknownAudience(name.to_owned())),
         };
-        let (roster, mut changed) = (Roster::load(session.private, session.own)?, Vec::new());
+        let roster = Roster::load(session.private, session.own)?;
+        let mut changed = Vec::new();
         for &account in &edit.add {
             roster
                 .membership(account, AudienceId::FRIENDS)

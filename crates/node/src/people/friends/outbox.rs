@@ -89,11 +89,10 @@ pub(super) fn send(session: &mut Session<'_>) -> Result<(), FriendError> {
 }
 
 fn tell_friend(session: &mut Session<'_>, entry: &mut Pending) -> Result<(), FriendError> {
-    let (private, account) = (session.private, entry.account);
-    let (mine, theirs) = (
-        private.membership(account, AudienceId::FRIENDS)?,
-        private.status(account)?,
-    );
+    let private = session.private;
+    let account = entry.account;
+    let mine = private.membership(account, AudienceId::FRIENDS)?;
+    let theirs = private.status(account)?;
     let status = Status {
         account: session.own,
         since: mine.as_ref().map_or(0, |mine| mine.since),

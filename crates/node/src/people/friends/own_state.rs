@@ -52,11 +52,10 @@ impl Level {
 
 /// Sends the state to the devices that are new or may now read more, and the new decisions to all.
 pub(super) fn send(session: &mut Session<'_>) -> Result<(), FriendError> {
-    let (private, own) = (session.private, session.own);
-    let (devices, is_stale) = (
-        OwnDevices::load(private, own)?,
-        stale::get(private)?.is_some(),
-    );
+    let private = session.private;
+    let own = session.own;
+    let devices = OwnDevices::load(private, own)?;
+    let is_stale = stale::get(private)?.is_some();
     for level in [Level::Removals, Level::Friends, Level::Everything] {
         let mut due = session.devices_of(own)?;
         due.retain(|one| {
@@ -156,7 +155,8 @@ pub(super) fn split<T: Clone>(
 /// Publishes the vault key of this epoch, unless the vault is off or would get a stale list. Its
 /// early date lets a decision of the user's win, even one that this device has not seen yet.
 pub(super) fn publish_vault(session: &mut Session<'_>) -> Result<(), FriendError> {
-    let (private, epoch) = (session.private, session.identity.grant.get().grant.epoch);
+    let private = session.private;
+    let epoch = session.identity.grant.get().grant.epoch;
     let is_due = !vault::is_off(private)?
         && !vault::is_published(private, session.own)?
         && stale::get(private)?.is_none()
@@ -169,7 +169,8 @@ pub(super) fn publish_vault(session: &mut Session<'_>) -> Result<(), FriendError
 
 /// Turns the vault on or off.
 pub(crate) fn set_vault(session: &mut Session<'_>, on: bool) -> Result<(), FriendError> {
-    let (private, epoch) = (session.private, session.identity.grant.get().grant.epoch);
+    let private = session.private;
+    let epoch = session.identity.grant.get().grant.epoch;
     let is_done = match on {
         true => vault::is_published(private, session.own)?,
         false => vault::is_off(private)? && !vault::is_published(private, session.own)?,

@@ -21,7 +21,8 @@ pub(crate) fn send(
     claim: &Claim,
 ) -> Result<(), FriendError> {
     session.publish_device_key()?;
-    let (from, date) = (session.own, session.now);
+    let from = session.own;
+    let date = session.now;
     let messages = vec![DirectMessage {
         id: MessageId(session.rng.bytes()),
         from,

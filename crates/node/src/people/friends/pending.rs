@@ -68,7 +68,9 @@ pub(super) fn end(
     old: &Membership,
     (device, now): (Account, Millis),
 ) -> Result<(), StoreError> {
-    let (private, account, was_added) = (writer.private(), old.account, old.active);
+    let private = writer.private();
+    let account = old.account;
+    let was_added = old.active;
     private.put_membership(&Membership {
         active: false,
         changed: now.max(old.changed + 1),

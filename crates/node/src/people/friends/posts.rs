@@ -140,7 +140,8 @@ pub(crate) fn edit(
     edit: Edit,
 ) -> Result<Posted, FriendError> {
     let posted = session::run(home, now, None, |session| {
-        let (private, own) = (session.private, session.own);
+        let private = session.private;
+        let own = session.own;
         let old = private.item((own, id))?.ok_or(FriendError::Unavailable)?;
         if let Some(new) = compose::edited(&old.item, edit, &NamedMentions::default(), now)? {
             let files = private
@@ -185,7 +186,8 @@ fn seal(
     files: FileKeys,
     readers: Readers,
 ) -> Result<(), FriendError> {
-    let (private, own) = (session.private, session.own);
+    let private = session.private;
+    let own = session.own;
     check::item(&item).map_err(PublishError::from)?;
     if post::root(own, &item).is_none() || item.files().any(|file| !files.contains_key(&file.path))
     {
@@ -207,7 +209,8 @@ fn seal(
                 return Err(FriendError::NotAFriend(friend));
             }
             let name = session.writer.feed(own)?.profile()?.display_name.value;
-            let (grant, device) = (session.identity.grant.get(), &session.identity.device);
+            let grant = session.identity.grant.get();
+            let device = &session.identity.device;
             post.proof = Some(Proof::sign(&post.item, name, grant, device)?);
             (To::Friend(friend), None)
         }

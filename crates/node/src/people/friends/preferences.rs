@@ -50,7 +50,8 @@ pub(crate) fn changes(
 ) -> Result<Option<Vec<Preference>>, StoreError> {
     let is_tracked = private.setting::<bool>(TRACKED)?.is_some();
     let earliest = if is_tracked { now } else { 1 };
-    let (mut new, mut changes) = (current.clone(), Vec::new());
+    let mut new = current.clone();
+    let mut changes = Vec::new();
     for Entry { newest, local, .. } in private.settings_under(PREFIX)? {
         let value = new.remove(&newest.key);
         if value != local {
@@ -120,7 +121,8 @@ pub(super) fn messages(private: Private<'_>) -> Result<Vec<Message>, StoreError>
 }
 
 fn pack(all: Vec<Preference>) -> Vec<Message> {
-    let (mut messages, mut size) = (Vec::<Message>::new(), MESSAGE_BYTES);
+    let mut messages = Vec::<Message>::new();
+    let mut size = MESSAGE_BYTES;
     for one in all {
         let bytes = serde_json::to_vec(&one).map_or(0, |json| json.len());
         size += bytes;
@@ -178,7 +180,8 @@ pub(crate) fn settle(
     if !is_newer(writer.private(), &newest)? {
         return Ok(());
     }
-    let (name, local) = (name(PREFIX, &newest.key), current.get(&newest.key).cloned());
+    let name = name(PREFIX, &newest.key);
+    let local = current.get(&newest.key).cloned();
     writer.put_setting(
         &name,
         &Entry {

@@ -146,10 +146,8 @@ impl Prekeys {
         payload: &[u8],
     ) -> Result<Result<bool, Invalid>, StoreError> {
         let name = format!("{PAIRS}{author}");
-        let (mut all, mut is_new) = (
-            writer.setting::<Vec<Wrapped>>(&name)?.unwrap_or_default(),
-            false,
-        );
+        let mut all = writer.setting::<Vec<Wrapped>>(&name)?.unwrap_or_default();
+        let mut is_new = false;
         all.retain(|one| self.unwrap(one).is_some());
         for secret in &self.secrets {
             let keys = match prekey::open_pairs(payload, author, own, &secret.key) {

@@ -76,7 +76,8 @@ pub(crate) fn requests(
     now: Millis,
     store_chat: impl Fn(&Writer<'_>, (Account, &str), extension::Request) -> Result<bool, StoreError>,
 ) -> Result<bool, FriendError> {
-    let (own, reader) = (home.account()?, home.store().read()?);
+    let own = home.account()?;
+    let reader = home.store().read()?;
     let since = reader.setting(REQUESTS_READ)?.unwrap_or(0);
     let notices = reader.private()?.requests(own, since, BATCH)?;
     drop(reader);
@@ -199,7 +200,8 @@ impl<'a> Receiver<'a> {
 
     /// An account that has had no vault does not get one from a device that is not approved.
     fn vault(&self, payload: &[u8]) -> Outcome {
-        let (writer, private) = (self.writer, self.writer.private());
+        let writer = self.writer;
+        let private = self.writer.private();
         device_trust::review(writer, self.own, (self.now, None))?;
         if vault::is_unknown(private)? && OwnDevices::load(private, self.own)?.has_unapproved() {
             vault::set(writer, false)?;
@@ -227,7 +229,8 @@ impl<'a> Receiver<'a> {
     }
 
     fn envelope(&mut self, id: PostId, payload: &[u8]) -> Outcome {
-        let (private, account) = (self.writer.private(), id.0);
+        let private = self.writer.private();
+        let account = id.0;
         let mut opened = envelope::open(payload, &private.pair_keys(account)?, id);
         let from_vault = account == self.own && matches!(opened, Ok(None));
         if from_vault {
@@ -254,7 +257,8 @@ impl<'a> Receiver<'a> {
         signer: Account,
         from_vault: bool,
     ) -> Result<(), StoreError> {
-        let (writer, here) = (self.writer, (self.own, self.now));
+        let writer = self.writer;
+        let here = (self.own, self.now);
         for one in &message.preferences {
             preferences::receive(writer, signer, one)?;
         }
@@ -320,7 +324,8 @@ impl<'a> Receiver<'a> {
         message: Message,
         signer: Account,
     ) -> Result<(), StoreError> {
-        let (private, is_own) = (self.writer.private(), from == self.own);
+        let private = self.writer.private();
+        let is_own = from == self.own;
         for key in message
             .keys
             .iter()
@@ -379,7 +384,8 @@ impl<'a> Receiver<'a> {
 
     /// Applies a status, and returns whether it is new.
     fn status(&self, status: &Status) -> Result<bool, StoreError> {
-        let (private, account) = (self.writer.private(), status.account);
+        let private = self.writer.private();
+        let account = status.account;
         if account == self.own
             || private
                 .status(account)?
@@ -395,7 +401,8 @@ impl<'a> Receiver<'a> {
             && (before == Some(FriendState::Friends) || status.ack == mine.since)
         {
             // Every device computes the same version, which a later request still replaces.
-            let (changed, ended) = (mine.changed + 1, status.since);
+            let changed = mine.changed + 1;
+            let ended = status.since;
             private.put_membership(&Membership {
                 active: false,
                 changed,
@@ -411,14 +418,16 @@ impl<'a> Receiver<'a> {
     }
 
     fn notify(&self, account: Account, state: Option<FriendState>) -> Result<(), StoreError> {
-        let (private, key) = (self.writer.private(), (account, REQUEST));
+        let private = self.writer.private();
+        let key = (account, REQUEST);
         private.delete_notice(key)?;
         let reason = match state {
             Some(FriendState::Incoming) => "friend_request",
             Some(FriendState::Friends) => "friend_accept",
             Some(FriendState::Requested) | None => return Ok(()),
         };
-        let (reason, date) = (reason.to_owned(), self.now);
+        let reason = reason.to_owned();
+        let date = self.now;
         private.put_notice(
             self.own,
             &PrivateNotice {
@@ -433,8 +442,12 @@ impl<'a> Receiver<'a> {
 
     /// Applies a request. False if it is dropped.
     fn request(&self, request: &Request) -> Result<bool, StoreError> {
-        let (status, key, name) = (&request.status, &request.key, &request.name);
-        let (writer, private, account) = (self.writer, self.writer.private(), key.account);
+        let status = &request.status;
+        let key = &request.key;
+        let name = &request.name;
+        let writer = self.writer;
+        let private = self.writer.private();
+        let account = key.account;
         let is_known = private.status(account)?.is_some() || writer.follow(account)?.is_some();
         if !requests::may_send(writer, key, self.now)?
             || !is_known && private.count_strangers()? >= MAX_INCOMING

@@ -100,7 +100,8 @@ fn relay(
     seen: &PrivateItem,
     files: FileKeys,
 ) -> Result<(), FriendError> {
-    let (private, id) = (session.private, (seen.author, seen.item.id));
+    let private = session.private;
+    let id = (seen.author, seen.item.id);
     let (Some(row), Some(root)) = (
         private.item(id)?.filter(|row| row == seen),
         private.item(seen.root)?,

@@ -209,7 +209,8 @@ pub(super) fn may_send(
     key: &DeviceKey,
     now: Millis,
 ) -> Result<bool, StoreError> {
-    let (private, from) = (writer.private(), key.account);
+    let private = writer.private();
+    let from = key.account;
     Ok(!writer.denies_account(from)?
         && successors::suspension(private, from)?.is_none()
         && key.expires >= now

@@ -103,10 +103,8 @@ impl Access {
 
 impl Roster {
     pub(crate) fn load(private: Private<'_>, own: Account) -> Result<Self, StoreError> {
-        let (memberships, statuses) = (
-            private.memberships()?.into_iter(),
-            private.statuses()?.into_iter(),
-        );
+        let memberships = private.memberships()?.into_iter();
+        let statuses = private.statuses()?.into_iter();
         Ok(Self {
             memberships: memberships
                 .map(|one| ((one.account, one.audience), one))
@@ -222,7 +220,8 @@ fn trusted_devices(
     private: Private<'_>,
     own: Account,
 ) -> Result<Option<BTreeSet<Account>>, StoreError> {
-    let (devices, needs_approval) = (OwnDevices::load(private, own)?, vault::is_off(private)?);
+    let devices = OwnDevices::load(private, own)?;
+    let needs_approval = vault::is_off(private)?;
     if devices.epoch == 0 && !needs_approval && !devices.has_unapproved() {
         return Ok(None);
     }

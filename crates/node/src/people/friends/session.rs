@@ -49,7 +49,8 @@ pub(crate) fn run<T>(
     job: impl FnOnce(&mut Session<'_>) -> Result<T, FriendError>,
 ) -> Result<(T, Option<Published>), FriendError> {
     let identity = Identity::load(home)?;
-    let (own, rng) = (identity.account, rng()?);
+    let own = identity.account;
+    let rng = rng()?;
     home.write(|writer| {
         // A backup may list friends who have been removed since.
         if restore_guard::behind_in(writer)?.is_some() {
@@ -127,7 +128,8 @@ impl Session<'_> {
 
     /// Rotates this device's prekey if that is due, publishes it if it is new, and returns its payload.
     pub(crate) fn prekey(&mut self) -> Result<Vec<u8>, FriendError> {
-        let (id, grant) = (self.fixed_id("prekey"), self.identity.grant.get());
+        let id = self.fixed_id("prekey");
+        let grant = self.identity.grant.get();
         if let Some(added) = self
             .changes
             .items
@@ -137,10 +139,8 @@ impl Session<'_> {
         {
             return Ok(added.payload);
         }
-        let (payload, old) = (
-            published_prekey(self.private, self.own, self.device())?,
-            Prekeys::load(self.home)?,
-        );
+        let payload = published_prekey(self.private, self.own, self.device())?;
+        let old = Prekeys::load(self.home)?;
         let published = prekey::verify(&payload).ok();
         let keys = old.rotated(
             published.as_ref(),
@@ -174,7 +174,8 @@ impl Session<'_> {
     /// Publishes this device's prekey, and its key unless that was done under its current grant.
     pub(crate) fn publish_device_key(&mut self) -> Result<(), FriendError> {
         self.prekey()?;
-        let (device, grant) = (self.device(), &self.identity.grant.get().grant);
+        let device = self.device();
+        let grant = &self.identity.grant.get().grant;
         let keys = self.private.recipients_of(self.own)?;
         let old = keys.iter().find(|key| key.device == device);
         let secret = match self.private.secret_key(device, grant.epoch)? {
@@ -208,7 +209,8 @@ impl Session<'_> {
 
     /// The payload of this device's published key.
     pub(crate) fn device_key(&self) -> Result<Vec<u8>, FriendError> {
-        let (device, epoch) = (self.device(), self.identity.grant.get().grant.epoch);
+        let device = self.device();
+        let epoch = self.identity.grant.get().grant.epoch;
         let keys = self.private.recipients_of(self.own)?;
         let key = keys.iter().find(|key| key.device == device);
         let known = self.private.secret_key(device, epoch)?.zip(key);
@@ -230,7 +232,8 @@ impl Session<'_> {
         self.pair(to)?;
         for some in to.chunks(envelope::MAX_SLOTS) {
             let pairs: Vec<Key> = some.iter().filter_map(|one| one.pair.clone()).collect();
-            let (id, device) = (self.new_id(pairs.len() > 64), &self.identity.device);
+            let id = self.new_id(pairs.len() > 64);
+            let device = &self.identity.device;
             let payload = envelope::seal(message, &pairs, (self.own, id), device, &mut self.rng)?;
             self.add(id, payload)?;
         }

@@ -96,7 +96,8 @@ pub(super) fn everything(session: &mut Session<'_>) -> Result<(), FriendError> {
 
 /// Sends each friend's device the earlier keys that it may have, when it is new or its access has changed.
 fn backfill(session: &mut Session<'_>, roster: &Roster) -> Result<(), FriendError> {
-    let (private, own) = (session.private, session.own);
+    let private = session.private;
+    let own = session.own;
     let keys = private.audience_keys(own)?;
     let mut by_keys: BTreeMap<Vec<usize>, Vec<Recipient>> = BTreeMap::new();
 
@@ -147,8 +148,10 @@ pub(super) fn current_key(session: &mut Session<'_>, to: To) -> Result<Key, Frie
         To::Audience(audience) => audience,
         To::Friend(friend) => AudienceId::direct(friend),
     };
-    let (private, owner) = (session.private, session.own);
-    let (last, generation) = (private.sending_key(audience)?, private.generation()?);
+    let private = session.private;
+    let owner = session.own;
+    let last = private.sending_key(audience)?;
+    let generation = private.generation()?;
     if let Some(last) = &last
         && last.generation == generation
         && last.expires >= session.now
@@ -201,7 +204,8 @@ fn readers(
     roster: &Roster,
     audience: AudienceId,
 ) -> Result<Vec<Recipient>, FriendError> {
-    let (own, mut readers) = (OwnDevices::load(session.private, session.own)?, Vec::new());
+    let own = OwnDevices::load(session.private, session.own)?;
+    let mut readers = Vec::new();
     for one in session.private.recipients()? {
         if one.expires < session.now {
             // It misses this key, so it needs the earlier ones again once it is renewed.

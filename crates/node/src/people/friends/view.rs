@@ -112,7 +112,8 @@ pub(crate) fn friends(
     only: Option<Account>,
 ) -> Result<Vec<FriendView>, ReadError> {
     let private = reader.private()?;
-    let (roster, mut all) = (Roster::load(private, own)?, Vec::new());
+    let roster = Roster::load(private, own)?;
+    let mut all = Vec::new();
     for (account, state) in roster.accounts() {
         if only.is_some_and(|only| only != account) || reader.denies_account(account)? {
             continue;

@@ -128,7 +128,9 @@ impl Cache {
 
 /// The entries of an account's list, newest first.
 fn entries(reader: &Reader<'_>, by: Account) -> Result<Vec<(Subject, ItemId, String)>, StoreError> {
-    let (mut entries, mut before, mut searched) = (Vec::new(), None, 0);
+    let mut entries = Vec::new();
+    let mut before = None;
+    let mut searched = 0;
     while searched < MAX_POSTS {
         let items = reader.timeline(by, before, PAGE)?;
         let Some(last) = items.last() else {
@@ -195,7 +197,8 @@ impl BlockLists {
             let reason = subjects
                 .iter()
                 .find_map(|subject| list.entries.get(subject))?;
-            let (by, reason) = (list.by, reason.clone());
+            let by = list.by;
+            let reason = reason.clone();
             Some(Listing { by, reason })
         })
     }

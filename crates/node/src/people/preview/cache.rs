@@ -156,7 +156,8 @@ impl Previews {
     /// Starts a fetch, unless a recent one covers it. Call it only when the user asks: peers and
     /// web hosts learn that this node is interested in the account.
     pub fn request(self: &Arc<Self>, account: Account, depth: Depth) {
-        let (now, mut entries) = ((self.clock)(), self.entries());
+        let now = (self.clock)();
+        let mut entries = self.entries();
         if entries
             .get(&account)
             .is_some_and(|entry| entry.satisfies(depth, now))
@@ -364,7 +365,8 @@ impl Previews {
             (Heads::new(), Vec::new()),
             (self.clock)(),
         );
-        let (mut heads, mut deadline) = (Heads::new(), Instant::now() + self.sources.timeout / 2);
+        let mut heads = Heads::new();
+        let mut deadline = Instant::now() + self.sources.timeout / 2;
         while let Ok(Some(result)) = timeout_at(deadline, results.recv()).await {
             if let ResolverKind::Found(found) = result {
                 heads.insert(found.record);

@@ -151,12 +151,10 @@ impl Tree {
         path: &str,
         read: impl Fn(Sources<'_, LinkedFiles<'_>>) -> Read<T, DagError> + Sync,
     ) -> Result<T, PreviewError> {
-        let (
-            cid,
-            Record {
-                account, timestamp, ..
-            },
-        ) = (self.find(path).await?, self.record.clone());
+        let cid = self.find(path).await?;
+        let Record {
+            account, timestamp, ..
+        } = self.record.clone();
         let parse = |blocks: &Blocks| {
             let files = LinkedFiles::new(blocks, [(path.to_owned(), cid)]);
             match needed(path, read(Sources::signed(&files, account, timestamp))) {

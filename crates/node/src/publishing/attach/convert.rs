@@ -70,7 +70,8 @@ pub fn decodable(bytes: Vec<u8>) -> Result<Vec<u8>, MediaError> {
     let Some(heif) = Heif::of(&bytes) else {
         return Ok(bytes);
     };
-    let (size, limit) = (bytes.len() as u64, PICTURE_BYTES);
+    let size = bytes.len() as u64;
+    let limit = PICTURE_BYTES;
     if size > limit {
         let what = "picture";
         return Err(MediaError::TooLarge { what, size, limit });
@@ -148,7 +149,8 @@ fn run(command: &mut Command, timeout: Duration) -> io::Result<()> {
     command
         .env_remove("OURSPACE_PASSWORD")
         .stderr(Stdio::null());
-    let (mut child, started) = (command.spawn()?, Instant::now());
+    let mut child = command.spawn()?;
+    let started = Instant::now();
     while child.try_wait()?.is_none() {
         if started.elapsed() >= timeout {
             child.kill()?;

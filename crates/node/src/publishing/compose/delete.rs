@@ -32,7 +32,8 @@ pub fn delete(home: &Home, now: Millis, ids: &[ItemId]) -> Result<Published, Pub
     let identity = Identity::load(home)?;
     home.store().write(|writer| {
         let feed = writer.feed(identity.account)?;
-        let (mut told, mut rest) = (Vec::new(), Vec::new());
+        let mut told = Vec::new();
+        let mut rest = Vec::new();
         for &id in ids.iter().collect::<BTreeSet<_>>() {
             let item = newest(&feed, id)?;
             let apart = ids.len() > MAX_NOTIFIED && !notice::concerned(&item).is_empty();

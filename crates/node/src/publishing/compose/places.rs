@@ -60,7 +60,8 @@ pub(crate) fn set_location(
     static UPDATING: Mutex<()> = Mutex::new(());
     let _updating = UPDATING.lock().unwrap_or_else(PoisonError::into_inner);
     let reader = home.store().read()?;
-    let (old, new): (Option<String>, _) = (reader.setting(setting)?, new.map(str::to_owned));
+    let old: Option<String> = reader.setting(setting)?;
+    let new = new.map(str::to_owned);
     if old.is_none() && new.is_none() {
         return Ok(false);
     }

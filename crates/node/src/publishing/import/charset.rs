@@ -94,7 +94,8 @@ impl Charset {
     }
 
     fn choose(&mut self, sample: &[u8]) -> Mode {
-        let (mut valid, mut invalid) = (0, 0);
+        let mut valid = 0;
+        let mut invalid = 0;
         for chunk in sample.utf8_chunks() {
             valid += chunk.valid().chars().filter(|c| !c.is_ascii()).count();
             invalid += usize::from(!chunk.invalid().is_empty());

@@ -125,7 +125,8 @@ impl<'b> Collector<'b> {
         if let Some(url) = self.config.url {
             draft.resolve(url);
         }
-        let (base, folders) = (draft.base.clone(), std::mem::take(&mut draft.folders));
+        let base = draft.base.clone();
+        let folders = std::mem::take(&mut draft.folders);
         let Gathered {
             ready,
             tally,

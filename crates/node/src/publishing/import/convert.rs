@@ -329,7 +329,8 @@ pub(super) fn link(item: &mut Item, media: &Media) -> bool {
     write!(text, "{mark}[{name}]({})", destination(&url)).ok();
     if let Some(duration) = media.duration {
         let seconds = duration / 1000;
-        let (hours, minutes) = (seconds / 3600, seconds / 60 % 60);
+        let hours = seconds / 3600;
+        let minutes = seconds / 60 % 60;
         let time = match hours {
             0 => format!(" ({minutes}:{:02})", seconds % 60),
             _ => format!(" ({hours}:{minutes:02}:{:02})", seconds % 60),

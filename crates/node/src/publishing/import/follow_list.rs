@@ -32,7 +32,8 @@ pub(crate) fn is_meant(file: &[u8]) -> bool {
 /// The handles, each once and with a leading `@`.
 pub(super) fn read(input: impl BufRead) -> Result<Vec<String>, ImportError> {
     let text = std::io::read_to_string(input).map_err(ImportError::Read)?;
-    let (mut column, mut handles) = (None, BTreeSet::new());
+    let mut column = None;
+    let mut handles = BTreeSet::new();
     for line in text.split(['\r', '\n']) {
         if cells(line).any(|cell| cell == "hide notifications") {
             return Err(ImportError::NotAFeed(

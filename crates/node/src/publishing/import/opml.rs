@@ -20,7 +20,9 @@ pub(super) fn read(input: impl BufRead) -> Result<Vec<String>, ImportError> {
     let text = plain::without_sections(&text, "<!--", "-->");
     let lower = text.to_ascii_lowercase();
     let end = lower.rfind("</opml").ok_or(ImportError::Truncated)?;
-    let (mut urls, mut seen, mut read) = (Vec::new(), HashSet::new(), 0);
+    let mut urls = Vec::new();
+    let mut seen = HashSet::new();
+    let mut read = 0;
     for (at, name) in lower[..end].match_indices("xmlurl") {
         let Some(url) = (at >= read)
             .then(|| value(&text[at + name.len()..]))

@@ -198,7 +198,8 @@ fn escape_false_tags(html: &str) -> (Cow<'_, str>, bool) {
     }
     let name = |text| tag_name(text).to_ascii_lowercase();
     let closed: HashSet<String> = html.split("</").skip(1).map(name).collect();
-    let (mut out, mut has_tags) = (String::new(), false);
+    let mut out = String::new();
+    let mut has_tags = false;
     let mut pieces = html.split('<');
     out.push_str(pieces.next().unwrap_or_default());
     for piece in pieces {

@@ -139,7 +139,8 @@ impl Vault {
             Holder::Zip { names, .. } => names.keys().cloned().collect(),
             Holder::Tar { places, .. } => places.keys().cloned().collect(),
             Holder::Folder(root) => {
-                let (mut names, mut folders) = (Vec::new(), vec![String::new()]);
+                let mut names = Vec::new();
+                let mut folders = vec![String::new()];
                 while let Some(folder) = folders.pop().filter(|_| names.len() < FILES) {
                     for entry in std::fs::read_dir(root.join(&folder))
                         .into_iter()

@@ -163,7 +163,8 @@ pub(crate) fn take(
             });
         }
     };
-    let (sender, target) = (notice.sender(), handed.target);
+    let sender = notice.sender();
+    let target = handed.target;
     let demo: Vec<Account> = writer.setting(super::DEMO_SETTING)?.unwrap_or_default();
     if sender == target
         || demo.contains(&sender)
@@ -199,7 +200,9 @@ fn put_all(
 ) -> Result<Taken, ReadError> {
     let sender = notice.sender();
     let mut all: Option<Answer> = None;
-    let (mut new, mut rows, mut ends) = (None, 0, 0);
+    let mut new = None;
+    let mut rows = 0;
+    let mut ends = 0;
     for matter in notice.matters(mailbox.target) {
         if matter.state != State::Gone && writer.is_dead(sender, matter.item)? {
             continue;
@@ -244,10 +247,8 @@ fn is_revoked(
     memory: &NetworkStore,
     notice: &Notice,
 ) -> Result<bool, StoreError> {
-    let (sender, epoch) = (
-        notice.sender(),
-        notice.announcement().record().record().epoch,
-    );
+    let sender = notice.sender();
+    let epoch = notice.announcement().record().record().epoch;
     let row = memory.row(&rows::key_of(sender))?.unwrap_or_default();
     let told = writer.last_told(sender)?;
     // These were verified on receipt, and are used here only to reject.

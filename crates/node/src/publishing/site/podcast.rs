@@ -143,7 +143,8 @@ impl Cover {
     pub(crate) fn of(reader: &Reader<'_>, feed: &dyn FeedState) -> Result<Option<Self>, TreeError> {
         let profile = feed.profile()?;
         let make = || {
-            let (file, mut bytes) = (reader.file(avatar(&profile)?).ok()??, Vec::new());
+            let file = reader.file(avatar(&profile)?).ok()??;
+            let mut bytes = Vec::new();
             file.take(ourspace_media::PICTURE_BYTES)
                 .read_to_end(&mut bytes)
                 .ok()?;
@@ -173,7 +174,9 @@ pub(crate) fn episodes(feed: &dyn FeedState) -> Result<Vec<Item>, TreeError> {
             .iter()
             .any(|one| is_episode_path(&one.file.path))
     };
-    let (mut found, mut next, mut until) = (Vec::new(), feed.page_before(List::Posts, None)?, None);
+    let mut found = Vec::new();
+    let mut next = feed.page_before(List::Posts, None)?;
+    let mut until = None;
     while let Some(page) = next.filter(|_| found.len() < EPISODES) {
         let after = page.before();
         let items = feed.items(List::Posts, Span { after, until })?;

@@ -42,7 +42,8 @@ impl Previous {
         let (Some(record), Some(finished)) = (record, folder.stat(LIST)) else {
             return Ok(None);
         };
-        let (hasher, mut sizes) = (RandomState::new(), HashMap::new());
+        let hasher = RandomState::new();
+        let mut sizes = HashMap::new();
         let mut intact = !list::is_unfinished(folder)?;
         list::each_path(folder, &mut |path| {
             let found = intact.then(|| folder.stat(path)).flatten();
@@ -93,7 +94,8 @@ fn same_pages(old: Tree<'_>, new: Tree<'_>) -> Result<HashSet<String>, DagError>
     let is_page = |path: &str, cid: Cid| {
         cid.codec() == Codec::Raw && path.contains('/') && !path.starts_with("media/")
     };
-    let (mut before, mut same) = (HashMap::new(), HashSet::new());
+    let mut before = HashMap::new();
+    let mut same = HashSet::new();
     each_entry_outside_posts(old.0, old.1, &mut |path, cid| {
         before.extend(is_page(path, cid).then(|| (path.to_owned(), cid)));
     })?;

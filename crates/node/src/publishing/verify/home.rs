@@ -106,7 +106,8 @@ pub fn home(
 /// Whether the database is consistent, and its items make the signed feed. Files are not checked.
 pub(crate) fn has_intact_database(home: &Home) -> bool {
     let check = || {
-        let (reader, account) = (home.store().read().ok()?, home.account().ok()?);
+        let reader = home.store().read().ok()?;
+        let account = home.account().ok()?;
         reader.integrity().ok().filter(Vec::is_empty)?;
         reader.heads(account).and(reader.grants(account)).ok()?;
         let mut check = Check {
@@ -171,7 +172,8 @@ impl Check<'_> {
         let Some(root) = self.reader.root(self.account)? else {
             return Ok(sums);
         };
-        let (reader, faults) = (self.reader, &mut *self.faults);
+        let reader = self.reader;
+        let faults = &mut *self.faults;
         each_part::<Halt>(reader, root.cid, &mut |part| {
             match part {
                 Part::Block(_) => {}
@@ -207,7 +209,9 @@ impl Check<'_> {
 
     /// Reads every stored file in full, which verifies its content.
     fn files(&mut self) {
-        let (reader, faults, progress) = (self.reader, &mut *self.faults, &mut *self.progress);
+        let reader = self.reader;
+        let faults = &mut *self.faults;
+        let progress = &mut *self.progress;
         let result = reader.files::<StoreError>(|cid, size| {
             let read = match reader.file(cid) {
                 Ok(Some(mut file)) => {

@@ -105,7 +105,8 @@ impl<'s> Sources<'s> {
     pub(super) fn check_checkout(&self, faults: &mut Faults) -> Result<(), FileError> {
         let mut compared = false;
         self.with_rebuilt(faults, |store, faults| {
-            let (reader, account) = (store.read()?, self.account());
+            let reader = store.read()?;
+            let account = self.account();
             if reader.root(account)?.map(|root| root.cid) != Some(self.record.record().root) {
                 faults.add(".", "the source files do not produce the signed feed");
             }
@@ -210,7 +211,8 @@ impl<'s> Sources<'s> {
             (Some(base), Some(show)) => {
                 let cover = Cover::path(&feed.profile().map_err(TreeError::from)?);
                 let cover = cover.as_deref().filter(|path| text.contains(path));
-                let (channel, episodes) = (Channel { base, show, cover }, podcast::episodes(feed)?);
+                let channel = Channel { base, show, cover };
+                let episodes = podcast::episodes(feed)?;
                 channel.render(feed, self.account(), &episodes)? == bytes
             }
             // Release 0.1.0 wrote the live feed alone.

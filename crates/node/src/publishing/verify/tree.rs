@@ -231,7 +231,8 @@ impl<'t> Tree<'t> {
         let Found::File(file, size) = self.folder.find(path)? else {
             return Ok(false);
         };
-        let (name, tsize) = (path.rsplit('/').next().unwrap_or(path), tsize_of(size));
+        let name = path.rsplit('/').next().unwrap_or(path);
+        let tsize = tsize_of(size);
         let named = match self.named.take() {
             Some(named) => named,
             None => Named::collect(self.folder)?,
@@ -276,7 +277,8 @@ impl<'t> Tree<'t> {
 
     /// Looks for unsigned entries on disk if the entry counts differ.
     fn extras(&mut self, directory: Cid, path: &str, present: u64) -> Result<(), FileError> {
-        let (folder, blocks) = (self.folder, self.blocks);
+        let folder = self.folder;
+        let blocks = self.blocks;
         let mut count = 0;
         folder.names::<FileError>(path, &mut |name, _| {
             count += u64::from(!is_beside(path, name));
@@ -390,7 +392,8 @@ impl<'t> Tree<'t> {
 
     /// Reports unknown entries in the metadata directory.
     fn beside(&mut self) -> Result<(), FileError> {
-        let (folder, faults) = (self.folder, &mut *self.faults);
+        let folder = self.folder;
+        let faults = &mut *self.faults;
         folder.names(FOLDER, &mut |name, _| {
             if !ALLOWED_ENTRIES.contains(&name) {
                 faults.add_extra(&join(FOLDER, name));
@@ -401,7 +404,8 @@ impl<'t> Tree<'t> {
 
     /// Checks every block against the CID in its file name.
     fn check_blocks(&mut self) -> Result<(), FileError> {
-        let (folder, faults) = (self.folder, &mut *self.faults);
+        let folder = self.folder;
+        let faults = &mut *self.faults;
         folder.names(BLOCKS, &mut |name, whole| {
             let path = join(BLOCKS, name);
             let Some(cid) = Cid::from_str(name).ok().filter(|_| whole) else {

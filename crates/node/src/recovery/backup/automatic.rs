@@ -270,10 +270,8 @@ fn back_up(
         );
     }
     older.sort_unstable();
-    let (number, date) = (
-        older.last().map_or(1, |(last, _)| last.saturating_add(1)),
-        rfc3339(now),
-    );
+    let number = older.last().map_or(1, |(last, _)| last.saturating_add(1));
+    let date = rfc3339(now);
     let file = folder.join(format!(
         "{prefix}{number:04}-{}{EXTENSION}",
         date.get(..10).unwrap_or_default()

@@ -35,7 +35,8 @@ pub(crate) fn begin(
             .map(|key| key.address())
             .map_err(|error| BackupError::Archive(error.to_string()))
     };
-    let (own, before) = (home.account()?, address()?);
+    let own = home.account()?;
+    let before = address()?;
     let grant = grant_of(home, own, before)?.map(|one| one.get().grant.clone());
     let behind = match password.map_or(Ok(false), |password| allow_anew(home, password, now))? {
         true => Behind::Others,

@@ -67,7 +67,8 @@ pub(crate) fn announce(home: &Home, now: Millis) -> Result<Option<Account>, Move
     let Some(statement) = recover::kept(home)? else {
         return Ok(None);
     };
-    let (own, old) = (home.account()?, statement.succession.account);
+    let own = home.account()?;
+    let old = statement.succession.account;
     let known = successors::get(home.store().read()?.private()?, old)?;
     if !known.is_some_and(|one| one.is_own && one.is_proven())
         && let Some(claim) = Claim::new(&statement, None)
@@ -75,18 +76,14 @@ pub(crate) fn announce(home: &Home, now: Millis) -> Result<Option<Account>, Move
         successors::learn(home, &claim, now)?;
     }
     let reader = home.store().read()?;
-    let (mut profile, row) = (
-        reader.feed(own)?.profile().map_err(PublishError::from)?,
-        reader
-            .feed(own)?
-            .follows()
-            .map_err(PublishError::from)?
-            .remove(&Followee::Account(old)),
-    );
-    let (last, follow) = (
-        profile.more.get(STATEMENT).map(|one| one.written),
-        reader.follow(old)?,
-    );
+    let mut profile = reader.feed(own)?.profile().map_err(PublishError::from)?;
+    let row = reader
+        .feed(own)?
+        .follows()
+        .map_err(PublishError::from)?
+        .remove(&Followee::Account(old));
+    let last = profile.more.get(STATEMENT).map(|one| one.written);
+    let follow = reader.follow(old)?;
     drop(reader);
     // The user has ended the announcements by unfollowing.
     if last.is_some_and(|last| last + RESEND > now || follow.is_none()) {
@@ -131,10 +128,8 @@ pub(crate) fn import_due(home: &Home, now: Millis) -> Result<bool, MoveError> {
     };
     let known = successors::get(reader.private()?, old)?;
     let is_proven = known.is_some_and(|one| one.is_own && one.is_proven());
-    let (root, last) = (
-        reader.root(old)?.filter(|_| is_proven),
-        reader.setting::<LastImport>(IMPORTED)?,
-    );
+    let root = reader.root(old)?.filter(|_| is_proven);
+    let last = reader.setting::<LastImport>(IMPORTED)?;
     drop(reader);
     let Some(root) = root.map(|root| root.cid.to_string()) else {
         return Ok(false);
@@ -161,7 +156,8 @@ pub(crate) fn import(
     now: Millis,
     until: Option<Millis>,
 ) -> Result<Inherited, MoveError> {
-    let (own, reader) = (home.account()?, home.store().read()?);
+    let own = home.account()?;
+    let reader = home.store().read()?;
     let statement = recover::kept_in(&reader)?
         .ok_or(MoveError::NotRecovered)?
         .succession;
@@ -171,7 +167,8 @@ pub(crate) fn import(
         Some(until) => until,
         None => cutoff(&reader, old)?.min(statement.timestamp),
     };
-    let (source, mut counts) = (reader.feed(old)?, Inherited::default());
+    let source = reader.feed(old)?;
+    let mut counts = Inherited::default();
     publish(home, now, |feed| {
         Ok(collect(
             (&source, old),
@@ -188,10 +185,8 @@ fn cutoff(reader: &Reader<'_>, old: Account) -> Result<Millis, MoveError> {
     let claims = successors::get(reader.private()?, old)?
         .map(|one| one.claims)
         .unwrap_or_default();
-    let (heads, own) = (
-        reader.heads(old)?,
-        claims.first().map(|claim| claim.commitment),
-    );
+    let heads = reader.heads(old)?;
+    let own = claims.first().map(|claim| claim.commitment);
     let grants = heads
         .iter()
         .filter_map(|head| head.get().grant.as_ref().map(|one| &one.grant));

@@ -113,7 +113,8 @@ struct Applied {
 
 /// The moves that concern the user, newest first.
 pub(crate) fn list(reader: &Reader<'_>, own: Account) -> Result<Vec<MoveView>, ReadError> {
-    let (private, mut all) = (reader.private()?, Vec::new());
+    let private = reader.private()?;
+    let mut all = Vec::new();
     for one in successors::all(private)? {
         let account = one.account;
         let is_friend = private
@@ -143,7 +144,8 @@ pub(crate) fn list(reader: &Reader<'_>, own: Account) -> Result<Vec<MoveView>, R
 
 /// The claims to tell peers, newest first. Those of quiet follows would reveal them.
 pub(crate) fn claims(reader: &Reader<'_>, own: Account) -> Result<Vec<Vec<u8>>, StoreError> {
-    let (mut all, mut claims) = (successors::all(reader.private()?)?, Vec::new());
+    let mut all = successors::all(reader.private()?)?;
+    let mut claims = Vec::new();
     all.sort_by_key(|one| (!one.is_own, std::cmp::Reverse(one.learned)));
     for one in all.iter().filter(|one| one.is_active()) {
         if one.is_own
@@ -160,10 +162,8 @@ pub(crate) fn claims(reader: &Reader<'_>, own: Account) -> Result<Vec<Vec<u8>>, 
 
 /// Brings follows, mutes, blocks and lists in line with the moves. Returns the accounts to look up.
 pub(crate) fn apply(home: &Home, now: Millis) -> Result<Option<Vec<Account>>, MoveError> {
-    let (own, all) = (
-        home.account()?,
-        successors::all(home.store().read()?.private()?)?,
-    );
+    let own = home.account()?;
+    let all = successors::all(home.store().read()?.private()?)?;
     let mut changed: Option<Vec<Account>> = None;
     for one in all.iter().filter(|one| !one.is_own && one.account != own) {
         let name = format!("{APPLIED}{}", one.account);
@@ -185,7 +185,8 @@ pub(crate) fn apply(home: &Home, now: Millis) -> Result<Option<Vec<Account>>, Mo
 
 fn carry(home: &Home, now: Millis, old: Account, successor: Account) -> Result<(), MoveError> {
     let reader = home.store().read()?;
-    let (mutes, is_blocked) = (reader.muted(now)?, reader.denies_account(old)?);
+    let mutes = reader.muted(now)?;
+    let is_blocked = reader.denies_account(old)?;
     let is_new = reader.follow(successor)?.is_none() && !reader.denies_account(successor)?;
     drop(reader);
     let mute = |account| {
@@ -194,10 +195,8 @@ fn carry(home: &Home, now: Millis, old: Account, successor: Account) -> Result<(
             .find(|(muted, _)| *muted == Muted::Account(account))
             .map(|(_, until)| *until)
     };
-    let (options, until) = (
-        follows::options_of(home, old)?.filter(|_| is_new),
-        mute(old).filter(|_| mute(successor).is_none()),
-    );
+    let options = follows::options_of(home, old)?.filter(|_| is_new);
+    let until = mute(old).filter(|_| mute(successor).is_none());
     if let Some(options) = options {
         follows::follow(home, now, successor, options)?;
     }
@@ -224,7 +223,8 @@ fn carry(home: &Home, now: Millis, old: Account, successor: Account) -> Result<(
 }
 
 fn revert(home: &Home, now: Millis, applied: &Applied) -> Result<(), MoveError> {
-    let (successor, reader) = (applied.successor, home.store().read()?);
+    let successor = applied.successor;
+    let reader = home.store().read()?;
     // A friend or a contact is followed for that reason.
     let is_close = reader.private()?.added_friends()?.contains(&successor)
         || reader
@@ -254,10 +254,8 @@ fn revert(home: &Home, now: Millis, applied: &Applied) -> Result<(), MoveError> 
 }
 
 fn get(home: &Home, account: Account) -> Result<Move, MoveError> {
-    let (own, found) = (
-        home.account()?,
-        successors::get(home.store().read()?.private()?, account)?,
-    );
+    let own = home.account()?;
+    let found = successors::get(home.store().read()?.private()?, account)?;
     found
         .filter(|one| !one.is_own && account != own)
         .ok_or(MoveError::Unknown(account))

@@ -185,7 +185,8 @@ impl Discovery {
     }
 
     fn request(&self, account: Account, retry: bool) {
-        let (now, mut state) = ((self.0.clock)(), self.state());
+        let now = (self.0.clock)();
+        let mut state = self.state();
         state.pending.insert(account);
         state.requests.insert(account, (now, retry));
         state.requested_at = now;
@@ -273,7 +274,8 @@ impl Discovery {
             let this = self.clone();
             let directories = directories.clone();
             let update = tokio::task::spawn_blocking(move || {
-                let (busy, mut due) = (this.update(presence), Vec::new());
+                let busy = this.update(presence);
+                let mut due = Vec::new();
                 for directory in &directories {
                     let targets = this.due(&**directory, &requests).into_iter();
                     due.extend(targets.map(|target| (Arc::clone(directory), target)));
@@ -303,7 +305,8 @@ impl Discovery {
 
     /// Works out what has to be searched for; says whether a person is waiting for something.
     fn update(&self, presence: Presence) -> bool {
-        let (now, mut state) = ((self.0.clock)(), self.state());
+        let now = (self.0.clock)();
+        let mut state = self.state();
         let own = self.0.own;
         let mut needs = needs(&presence, own);
         let unknown = presence.accounts.iter().filter(|(_, one)| !one.has_record);
@@ -332,11 +335,13 @@ impl Discovery {
         directory: &dyn Directory,
         requests: &BTreeMap<Account, (Millis, bool)>,
     ) -> Vec<Target> {
-        let (method, mut requests) = (directory.method(), requests.clone());
+        let method = directory.method();
+        let mut requests = requests.clone();
         requests.retain(|account, _| directory.covers(Some(*account), true));
         let mut needs = self.state().needs.clone();
         needs.retain(|target, _| directory.covers(*target, false));
-        let (now, mut guard) = ((self.0.clock)(), self.state());
+        let now = (self.0.clock)();
+        let mut guard = self.state();
         let state = &mut *guard;
         let schedule = state.schedules.entry(method).or_default();
         schedule.update(&needs, now);
@@ -357,7 +362,9 @@ impl Discovery {
 
     async fn search(self, directory: Arc<dyn Directory>, target: Target) {
         let outcome = directory.search(target).await;
-        let (now, method, mut state) = ((self.0.clock)(), directory.method(), self.state());
+        let now = (self.0.clock)();
+        let method = directory.method();
+        let mut state = self.state();
         if let Some(schedule) = state.schedules.get_mut(&method) {
             schedule.ended(target, outcome == Outcome::Offline, now);
         }

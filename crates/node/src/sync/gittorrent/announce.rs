@@ -45,7 +45,8 @@ pub(super) async fn announce(server: &Server, swarm: &dyn Swarm) {
 /// The keys by priority: the user's history and magnet links come first.
 fn keys(server: &Server) -> impl Iterator<Item = SwarmKey> {
     let library = server.library();
-    let (mut histories, mut catalog) = (library.all(), server.torrents.catalog());
+    let mut histories = library.all();
+    let mut catalog = server.torrents.catalog();
     histories.retain(|_, kept| kept.is_public);
     let own = histories.remove_entry(&library.own);
     catalog.sort_by_key(|listed| !listed.shared);
@@ -76,7 +77,8 @@ pub(super) async fn list_recent(server: &Server) -> Result<()> {
 }
 
 fn recent(sources: &Sources) -> Result<Vec<Source>> {
-    let (mut bundles, mut files) = (Vec::new(), Vec::new());
+    let mut bundles = Vec::new();
+    let mut files = Vec::new();
     let public = sources
         .library
         .all()

@@ -111,10 +111,8 @@ impl Client {
     }
 
     async fn probe(&self, peer: SocketAddr, account: Account) -> Option<Result<Offer, Invalid>> {
-        let (request, limits) = (
-            Request::Manifest(account),
-            (MANIFEST_BYTES, MANIFEST_TIMEOUT),
-        );
+        let request = Request::Manifest(account);
+        let limits = (MANIFEST_BYTES, MANIFEST_TIMEOUT);
         let bytes = self.ask(peer, &request, limits).await.ok()?;
         let context = Context {
             now: (self.clock)(),
@@ -145,7 +143,8 @@ impl Client {
             .take(ADDRESSES);
         let probes = peers.map(|peer| self.probe(peer, account));
         let mut probes = probes.buffer_unordered(PROBES).boxed();
-        let (mut offers, mut error) = (Vec::<Offer>::new(), GitTorrentError::NoSeeder(account));
+        let mut offers = Vec::<Offer>::new();
+        let mut error = GitTorrentError::NoSeeder(account);
         let mut deadline = Instant::now() + SEARCH_TIMEOUT;
         while let Ok(Some(answer)) = timeout_at(deadline, probes.next()).await {
             match answer {

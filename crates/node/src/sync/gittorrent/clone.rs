@@ -52,7 +52,8 @@ impl ClonedHistory {
     /// # Errors
     /// Those of the disk.
     pub fn open(git_dir: &Path, account: Account) -> Result<Self> {
-        let (root, quarantine) = (git_dir.join("gittorrent"), Self::quarantine(git_dir));
+        let root = git_dir.join("gittorrent");
+        let quarantine = Self::quarantine(git_dir);
         create_folder(&root)?;
         let lock = ourspace_platform::lock::directory(&root)?;
         remove_folder(&quarantine)?;
@@ -98,7 +99,8 @@ impl ClonedHistory {
             return Ok(());
         }
         let draft = download(client, offer, self.history.clone(), &self.quarantine).await?;
-        let (folder, quarantine) = (self.folder.clone(), self.quarantine.clone());
+        let folder = self.folder.clone();
+        let quarantine = self.quarantine.clone();
         let is_extension = draft.is_extension();
         let saved = blocking(move || {
             Rebuilt::of(&draft, &quarantine)?;

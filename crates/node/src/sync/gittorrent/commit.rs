@@ -42,8 +42,10 @@ pub(super) fn commit(
     (folder, quarantine): (&Path, &Path),
     now: Millis,
 ) -> Result<Option<History>> {
-    let (account, reader) = (home.account()?, home.store().read()?);
-    let (heads, root) = (reader.heads(account)?, reader.root(account)?);
+    let account = home.account()?;
+    let reader = home.store().read()?;
+    let heads = reader.heads(account)?;
+    let root = reader.root(account)?;
     let is_current =
         |head: &&Verified<SignedRecord>| root.is_some_and(|it| it.cid == head.record().root);
     let Some(record) = heads.iter().filter(is_current).max_by_key(|it| it.order()) else {
@@ -98,7 +100,8 @@ impl Builder<'_> {
             Some(base) => base.objects(log, HISTORY_BYTES)?,
             None => Objects::new(log, Vec::new(), HISTORY_BYTES),
         };
-        let (start, before) = (objects.end(), objects.list().len());
+        let start = objects.end();
+        let before = objects.list().len();
         let empty = Checkout::new();
         let old_files = base.map_or(&empty, |base| &base.files);
         let files = self.files(&mut objects, old_files)?;
@@ -137,7 +140,8 @@ impl Builder<'_> {
 
     /// Appends the source files that have changed, and the record.
     fn files(&self, objects: &mut Objects, old: &Checkout) -> Result<Checkout> {
-        let (account, mut files) = (self.account(), Checkout::new());
+        let account = self.account();
+        let mut files = Checkout::new();
         let feed = self.reader.feed(account)?;
         let mut top: BTreeMap<_, _> = all::live(&feed, account)?.into_iter().collect();
         let record = self.record.get().to_bytes();
@@ -201,7 +205,8 @@ fn trees(files: &Checkout) -> Vec<(&str, Vec<u8>)> {
             .or_default()
             .push(Entry { name, kind, id });
     }
-    let (mut folders, mut trees) = (BTreeMap::new(), Vec::new());
+    let mut folders = BTreeMap::new();
+    let mut trees = Vec::new();
     for (path, (id, _)) in files {
         add(&mut folders, path, Kind::Blob, *id);
     }
@@ -224,7 +229,8 @@ fn level(pack: &Pack) -> u32 {
 /// hashes are not set. Levels never rise along the list, and each has under [`MERGE_FACTOR`] packs.
 fn merge(packs: &mut Vec<Pack>, mut new: Pack) -> Pack {
     loop {
-        let (newest_first, own) = (packs.iter().rev(), level(&new));
+        let newest_first = packs.iter().rev();
+        let own = level(&new);
         let lower = newest_first
             .clone()
             .take_while(|it| level(it) < own)

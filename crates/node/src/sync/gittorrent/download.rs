@@ -44,7 +44,8 @@ pub(super) async fn download(
             inline,
         };
         transfer.run().await?;
-        let (extended, manifest) = (base.clone(), offer.manifest.clone());
+        let extended = base.clone();
+        let manifest = offer.manifest.clone();
         match blocking(move || validate(extended.as_deref(), transfer.log, manifest)).await {
             // A seeder may have lied, which it cannot do with a torrent.
             Err(GitTorrentError::Mismatch) if inline => inline = false,
@@ -97,7 +98,8 @@ impl Transfer<'_> {
     }
 
     async fn entries(&self, range: Range<u64>) -> Result<()> {
-        let (Offer { manifest, seeders }, length) = (self.offer, range.end - range.start);
+        let Offer { manifest, seeders } = self.offer;
+        let length = range.end - range.start;
         let request = Request::Entries {
             account: manifest.account(),
             started: manifest.get().started,

@@ -205,12 +205,14 @@ impl Follower {
     }
 
     async fn take(self: &Arc<Self>, offer: &Offer) -> Result<bool> {
-        let (this, manifest) = (Arc::clone(self), offer.manifest.clone());
+        let this = Arc::clone(self);
+        let manifest = offer.manifest.clone();
         if !blocking(move || this.wants(&manifest)).await? {
             return Ok(false);
         }
         let _permit = self.downloads.acquire().await;
-        let (account, quarantine) = (offer.manifest.account(), self.library.quarantine()?);
+        let account = offer.manifest.account();
+        let quarantine = self.library.quarantine()?;
         let draft = download(&self.client, offer, self.library.get(account), &quarantine).await?;
         let this = Arc::clone(self);
         let applied = blocking(move || this.import(draft)).await?;
@@ -223,7 +225,8 @@ impl Follower {
 
     /// Whether to download a history now.
     fn wants(&self, manifest: &VerifiedManifest) -> Result<bool> {
-        let (account, version) = (manifest.account(), manifest.version());
+        let account = manifest.account();
+        let version = manifest.version();
         let rejected = self.feed(account, |feed| feed.rejected.clone());
         if let Some((_, why)) = rejected.filter(|(rejected, _)| rejected == manifest) {
             return Err(why.into());
@@ -241,7 +244,8 @@ impl Follower {
     /// Verifies a history against its record, and keeps it. Returns the record if the mirror was
     /// updated directly.
     fn import(&self, draft: Draft) -> Result<Option<Arc<Announcement>>> {
-        let (home, account) = (&self.library.home, draft.manifest.account());
+        let home = &self.library.home;
+        let account = draft.manifest.account();
         let now = (self.client.clock)();
         self.library.admit(&draft.manifest, &draft.files, now)?;
         let announcement = Announcement::of(draft.manifest.record().clone(), None);
@@ -308,7 +312,8 @@ impl Follower {
         let Some(kept) = self.library.get(account) else {
             return Ok(false);
         };
-        let (home, record) = (&self.library.home, kept.manifest.record());
+        let home = &self.library.home;
+        let record = kept.manifest.record();
         let heads = home.store().read()?.heads(account)?;
         let is_it = |head: &Verified<SignedRecord>| head.record().root == record.record().root;
         Ok(heads.iter().all(|head| head.order() < record.order())

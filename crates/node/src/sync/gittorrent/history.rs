@@ -177,7 +177,8 @@ impl Draft {
     /// Moves it out of quarantine, and deletes the history that it replaces.
     pub(super) fn save(self, folder: &Path, restarted: Option<Millis>) -> Result<History> {
         create_folder(folder)?;
-        let (objects, manifest) = (self.objects.into_inner(), self.manifest);
+        let objects = self.objects.into_inner();
+        let manifest = self.manifest;
         let new_name = || (HEXLOWER.encode(&sha256(manifest.as_bytes())[..8]), 0);
         let is_new = self.base.is_none();
         let (name, indexed) = self.base.unwrap_or_else(new_name);
@@ -185,7 +186,8 @@ impl Draft {
             let path = folder.join(&name).with_extension(extension);
             (File::options().write(true).create(is_new).truncate(false)).open(path)
         };
-        let (log, index) = (open("log")?, open("index")?);
+        let log = open("log")?;
+        let index = open("index")?;
         let new = objects.log.accepted_bytes()..objects.end();
         each_piece(&objects.log, new, |at, piece| log.write_all_at(piece, at))?;
         let new = objects.list().iter().skip(indexed as usize / Object::BYTES);

@@ -35,7 +35,8 @@ pub(super) struct Rebuilt {
 impl Rebuilt {
     /// Fails unless the last commit has exactly the sources of the signed tree.
     pub(super) fn of(draft: &Draft, quarantine: &Path) -> Result<Self> {
-        let (record, folder) = (draft.manifest.record(), TempDir::new_in(quarantine)?);
+        let record = draft.manifest.record();
+        let folder = TempDir::new_in(quarantine)?;
         let store = Store::open(folder.path())?;
         sources::rebuild(draft, record.record(), &store)?;
         if !is_stored(&store, draft)? {
@@ -69,7 +70,8 @@ impl From<RebuildError<Self>> for GitTorrentError {
 
 /// Whether a store has the signed tree, with the same sources as the last commit.
 pub(super) fn is_stored(store: &Store, draft: &Draft) -> Result<bool> {
-    let (reader, record) = (store.read()?, draft.manifest.record().record());
+    let reader = store.read()?;
+    let record = draft.manifest.record().record();
     let root = reader.root(record.account)?.map(|root| root.cid);
     Ok(root == Some(record.root) && listing(&reader, record.account)? == draft.listing())
 }
@@ -77,12 +79,14 @@ pub(super) fn is_stored(store: &Store, draft: &Draft) -> Result<bool> {
 /// Updates the mirror from the few files that differ from it, and says whether that gave the signed
 /// tree. Otherwise nothing changes.
 pub(super) fn apply(home: &Home, draft: &Draft) -> Result<bool> {
-    let (reader, record) = (home.store().read()?, draft.manifest.record());
+    let reader = home.store().read()?;
+    let record = draft.manifest.record();
     let account = draft.manifest.account();
     let Some(base) = reader.root(account)? else {
         return Ok(false);
     };
-    let (stored, mut changed) = (listing(&reader, account)?, draft.listing());
+    let stored = listing(&reader, account)?;
+    let mut changed = draft.listing();
     drop(reader);
     changed.retain(|path, cid| stored.get(path) != Some(cid));
     if changed.len() > CHANGED_FILES {

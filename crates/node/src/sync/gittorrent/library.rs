@@ -124,7 +124,8 @@ impl Library {
     /// Brings the user's history up to date.
     pub(super) fn commit(&self, now: Millis) -> Result<()> {
         let _committing = lock(&self.committing);
-        let (folder, quarantine) = (self.path(self.own), self.quarantine()?);
+        let folder = self.path(self.own);
+        let quarantine = self.quarantine()?;
         let old = self.get(self.own).filter(|_| History::exists(&folder));
         match commit(&self.home, old.as_deref(), (&folder, &quarantine), now)? {
             Some(new) => self.keep(&Arc::new(new), now),
@@ -159,7 +160,8 @@ impl Library {
         files: &Checkout,
         now: Millis,
     ) -> Result<bool> {
-        let (quotas, account) = (Quotas::of(&self.home)?, of.account());
+        let quotas = Quotas::of(&self.home)?;
+        let account = of.account();
         let reader = self.home.store().read()?;
         if expiry::has_expired(&reader, of, now)? {
             return Err(GitTorrentError::Withdrawn);
@@ -182,10 +184,8 @@ impl Library {
         others.retain(|other, _| ![account, self.own].contains(other));
         let used = others.values().map(|it| it.history.manifest.get().bytes());
         let free = (quotas.total / QUOTA_DIVISOR).saturating_sub(used.sum());
-        let (needed, free) = (
-            of.get().bytes(),
-            free.min(follow.quota.unwrap_or(quotas.account)),
-        );
+        let needed = of.get().bytes();
+        let free = free.min(follow.quota.unwrap_or(quotas.account));
         match needed <= free {
             true => Ok(!follow.quiet),
             false => Err(GitTorrentError::Quota { needed, free }),

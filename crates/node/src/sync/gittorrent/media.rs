@@ -78,7 +78,8 @@ impl MediaReader {
             }
             lock(&self.seeders).retain(|seeder| *seeder != open.source);
         }
-        let (seeders, request) = (lock(&self.seeders).clone(), Request::Block(want.cid));
+        let seeders = lock(&self.seeders).clone();
+        let request = Request::Block(want.cid);
         let check = |bytes| Block::check(want.cid, bytes).ok();
         let response =
             (self.follower.client).ask_any(&seeders, (&request, limits::CHUNK_BYTES), check);
@@ -88,7 +89,8 @@ impl MediaReader {
     /// The size that the signed tree gives a file, including its inner nodes.
     async fn size_limit(&mut self, path: &Arc<str>) -> Option<u64> {
         let home = Arc::clone(&self.follower.library.home);
-        let (account, path) = (self.account, Arc::clone(path));
+        let account = self.account;
+        let path = Arc::clone(path);
         let link = blocking(move || {
             let reader = home.store().read()?;
             let link = reader
@@ -106,7 +108,8 @@ impl MediaReader {
         let seeders = lock(&self.seeders).clone();
         for seeders in seeders.chunks(SEEDERS) {
             let ask = |seeder: &SocketAddr| {
-                let (client, seeder) = (self.follower.client.clone(), *seeder);
+                let client = self.follower.client.clone();
+                let seeder = *seeder;
                 let request = Request::File(self.account, path.to_string());
                 let limits = (8 + hashes_len(limit), STALL_TIMEOUT);
                 tokio::spawn(async move { (seeder, client.ask(seeder, &request, limits).await) })

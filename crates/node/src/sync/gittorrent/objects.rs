@@ -42,7 +42,8 @@ impl Object {
     pub(super) const BYTES: usize = 30;
 
     pub(super) fn to_bytes(self) -> Vec<u8> {
-        let (offset, size) = (self.offset.to_le_bytes(), self.size.to_le_bytes());
+        let offset = self.offset.to_le_bytes();
+        let size = self.size.to_le_bytes();
         [
             &self.id.0[..],
             &offset,
@@ -155,7 +156,8 @@ impl Objects {
         if let Some(cached) = self.cache.objects.get(&id) {
             return Ok(Arc::clone(cached));
         }
-        let (mut chain, mut next) = (Vec::new(), Some(id));
+        let mut chain = Vec::new();
+        let mut next = Some(id);
         while let Some(id) = next.filter(|id| !self.cache.objects.contains_key(id)) {
             let offset = self.get(id)?.offset.into();
             next = match self.header(offset, self.end)?.0 {

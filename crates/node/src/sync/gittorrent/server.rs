@@ -94,7 +94,8 @@ impl Server {
 
     /// Loads the torrent that a peer asks for, and connects the peer with the BitTorrent client.
     async fn forward(&self, mut peer: Box<dyn Stream>) -> io::Result<()> {
-        let (mut reserved, mut infohash) = ([0; 8], [0; 20]);
+        let mut reserved = [0; 8];
+        let mut infohash = [0; 20];
         timeout(REQUEST_TIMEOUT, peer.read_exact(&mut reserved)).await??;
         timeout(REQUEST_TIMEOUT, peer.read_exact(&mut infohash)).await??;
         let source = self.torrents.find(Id(infohash));
@@ -103,8 +104,8 @@ impl Server {
         let mut seeder = self.client.dial(self.torrents.seeder.address()).await?;
         let handshake = [&BITTORRENT[..], &reserved, &infohash].concat();
         seeder.write_all(&handshake).await?;
-        let ((from_peer, mut to_peer), (from_seeder, mut to_seeder)) =
-            (peer.split(), seeder.split());
+        let (from_peer, mut to_peer) = peer.split();
+        let (from_seeder, mut to_seeder) = seeder.split();
         let from_seeder = BufReader::with_capacity(BUFFER_BYTES, from_seeder);
         tokio::select! {
             copied = futures::io::copy(from_peer, &mut to_seeder) => copied.map(drop),
@@ -114,7 +115,8 @@ impl Server {
 
     async fn wait(&self, account: Account, known: Version) -> Option<Vec<u8>> {
         let _permit = self.waiting.try_acquire().ok()?;
-        let (library, mut changes) = (self.library(), self.library().subscribe());
+        let library = self.library();
+        let mut changes = self.library().subscribe();
         let newer = async {
             while library.public(account)?.manifest.version() <= known {
                 changes.changed().await.ok()?;
@@ -175,7 +177,8 @@ impl Server {
     }
 
     async fn manifest(&self, account: Account) -> Option<Vec<u8>> {
-        let (library, mut changes) = (self.library(), self.library().subscribe());
+        let library = self.library();
+        let mut changes = self.library().subscribe();
         if account == library.own {
             let heads = library.home.store().read().ok()?.heads(account).ok()?;
             let newest = heads.newest()?.order();

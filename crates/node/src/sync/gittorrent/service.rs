@@ -215,7 +215,9 @@ impl GitTorrent {
         let mut was_on = false;
         let mut watcher = self.library().home.changes().watch_store(PUBLISH_INTERVAL);
         loop {
-            let (library, now, on) = (self.library(), self.now(), self.server().is_some());
+            let library = self.library();
+            let now = self.now();
+            let on = self.server().is_some();
             let turned_off = std::mem::replace(&mut was_on, on) && !on;
             let before = library.get(library.own).map(|own| own.manifest.version());
             let step = spawn_blocking(move || {
@@ -250,7 +252,8 @@ impl GitTorrent {
 
     /// Runs a watcher for each public follow.
     async fn keep_watching(&self, connected: Connected) {
-        let (mut tasks, mut pause) = (JoinSet::new(), PRESENCE_INTERVAL.first);
+        let mut tasks = JoinSet::new();
+        let mut pause = PRESENCE_INTERVAL.first;
         let mut changes = self
             .library()
             .home
@@ -269,7 +272,8 @@ impl GitTorrent {
             };
             while tasks.try_join_next().is_some() {}
             presence.accounts.remove(&self.library().own);
-            let (seeding, mut watchers) = (self.server().is_some(), lock(&self.0.watchers));
+            let seeding = self.server().is_some();
+            let mut watchers = lock(&self.0.watchers);
             if !watchers.keys().eq(presence.accounts.keys()) {
                 watchers.retain(|account, _| presence.accounts.contains_key(account));
                 self.0.review.notify_one();
@@ -296,7 +300,8 @@ impl GitTorrent {
     async fn keep_reviewing(&self) {
         loop {
             drop(timeout(REVIEW_INTERVAL, self.0.review.notified()).await);
-            let (follower, now) = (Arc::clone(&self.0.follower), self.now());
+            let follower = Arc::clone(&self.0.follower);
+            let now = self.now();
             let started = Instant::now();
             let mut reviewed = blocking(move || {
                 follower.library.review(now)?;
@@ -352,7 +357,8 @@ impl GitTorrent {
     /// # Errors
     /// [`GitTorrentError`] of the store.
     pub fn view(&self) -> Result<GitTorrentView> {
-        let (library, port) = (self.library(), self.server().map(|server| server.port));
+        let library = self.library();
+        let port = self.server().map(|server| server.port);
         let mut view = GitTorrentView::stored(&library.home)?;
         view.url = view.url.or(port.map(|_| gittorrent::url(library.own)));
         (view.port, view.problem) = (port, lock(&self.0.problem).clone());
@@ -393,11 +399,9 @@ impl GitTorrent {
         post: Option<ItemId>,
         hosts: &[IpAddr],
     ) -> Result<Vec<Magnet>> {
-        let (server, library, now) = (
-            self.server().ok_or(GitTorrentError::Off)?,
-            self.library(),
-            self.now(),
-        );
+        let server = self.server().ok_or(GitTorrentError::Off)?;
+        let library = self.library();
+        let now = self.now();
         let sources = blocking(move || sources(&library, account, post, now)).await?;
         let peers: Vec<SocketAddr> = hosts.iter().map(|ip| (*ip, server.port).into()).collect();
         let mut magnets = Vec::new();

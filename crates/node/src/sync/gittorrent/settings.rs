@@ -92,7 +92,8 @@ impl GitTorrentView {
     /// # Errors
     /// [`GitTorrentError`] of the store.
     pub fn stored(home: &Home) -> Result<Self> {
-        let (available, account) = (!home.is_tor_only()?, home.account()?);
+        let available = !home.is_tor_only()?;
+        let account = home.account()?;
         let enabled = available && home.store().read()?.setting(ENABLED)?.unwrap_or(false);
         Ok(Self {
             available,

@@ -65,7 +65,8 @@ impl Source {
 
     /// A whole history, as a git bundle.
     pub(super) fn bundle(of: &VerifiedManifest) -> Self {
-        let (account, manifest) = (of.account(), of.get());
+        let account = of.account();
+        let manifest = of.get();
         Self::Entries {
             account,
             started: manifest.started,

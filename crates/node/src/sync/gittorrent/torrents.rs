@@ -106,7 +106,8 @@ impl Torrents {
 
     async fn open(&self, source: &Source) -> Result<(Torrent, Arc<dyn Content>)> {
         let _permit = self.hashing.acquire().await;
-        let (sources, source) = (Arc::clone(&self.sources), source.clone());
+        let sources = Arc::clone(&self.sources);
+        let source = source.clone();
         blocking(move || sources.open(&source)).await
     }
 
@@ -131,7 +132,8 @@ impl Torrents {
     /// Adds a source to the catalog, and returns its torrent.
     pub(super) async fn list(self: &Arc<Self>, source: Source, shared: bool) -> Result<Torrent> {
         let (torrent, _) = self.open(&source).await?;
-        let (this, infohash) = (Arc::clone(self), torrent.infohash());
+        let this = Arc::clone(self);
+        let infohash = torrent.infohash();
         let new = Listed {
             infohash,
             source,

@@ -27,7 +27,8 @@ pub(super) fn validate(
     log: Log,
     manifest: VerifiedManifest,
 ) -> Result<Draft> {
-    let (new, end) = (manifest.get(), manifest.get().bytes());
+    let new = manifest.get();
+    let end = manifest.get().bytes();
     let old = base.map(|base| base.manifest.get());
     for (start, pack) in new.placed() {
         let is_known = old.is_some_and(|old| old.placed().any(|it| it == (start, pack)));
@@ -62,10 +63,8 @@ pub(super) fn validate(
 /// # Errors
 /// [`GitTorrentError::Invalid`], or those of a temporary file.
 pub fn last_commit(entries: &[u8], account: Account) -> Result<Option<Id>> {
-    let (log, end) = (
-        Log::EMPTY.extended(&std::env::temp_dir())?,
-        entries.len() as u64,
-    );
+    let log = Log::EMPTY.extended(&std::env::temp_dir())?;
+    let end = entries.len() as u64;
     log.write_at(0, entries)?;
     Walk::new(Objects::new(log, Vec::new(), end)).commits(account, end, None)
 }

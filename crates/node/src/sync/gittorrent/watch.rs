@@ -40,7 +40,8 @@ pub(super) async fn watch(
     account: Account,
     mut conditions: watch::Receiver<Conditions>,
 ) {
-    let (mut backoff, mut notifier) = (BACKOFF.first, None);
+    let mut backoff = BACKOFF.first;
+    let mut notifier = None;
     while conditions.has_changed().is_ok() {
         let is_needed = conditions.borrow_and_update().need_gittorrent();
         if !is_needed || follower.is_listed(account) == Some(false) {

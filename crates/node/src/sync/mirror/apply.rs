@@ -86,7 +86,8 @@ pub fn apply(
         let early = match account == own {
             true => Vec::new(),
             false => {
-                let (heads, trees) = (writer.heads(account)?, writer.trees(account)?);
+                let heads = writer.heads(account)?;
+                let trees = writer.trees(account)?;
                 if !changes.items.is_empty() && is_beside(&heads, &trees, record.record().root) {
                     // Preserve the other device's tree so it can still be served as signed.
                     keep_before(writer, account, &changes.items)?;
@@ -106,7 +107,8 @@ pub(crate) fn apply_changes(
     base: Cid,
     changes: Changes,
 ) -> Result<bool, MirrorError> {
-    let (own, account) = (home.account()?, record.record().account);
+    let own = home.account()?;
+    let account = record.record().account;
     let delta = Delta {
         base: Some(base),
         changes,

@@ -112,7 +112,8 @@ pub fn commit(home: &Home, batches: Vec<Batch>) -> Result<(), MirrorError> {
 
 /// Stores one batch within a larger transaction.
 pub(super) fn commit_one(writer: &Writer<'_>, batch: Batch) -> Result<(), MirrorError> {
-    let (account, whole) = (batch.account(), batch.is_last());
+    let account = batch.account();
+    let whole = batch.is_last();
     take_in(writer, batch)?;
     match whole {
         true => Ok(writer.feed_is_renewed(account)?),

@@ -217,7 +217,8 @@ impl<'h> Fetcher<'h> {
         if account != own && since.is_none() {
             return Err(MirrorError::NotFollowed(account));
         }
-        let (trees, root) = (reader.trees(account)?, record.record().root);
+        let trees = reader.trees(account)?;
+        let root = record.record().root;
         let old = reader.root(account)?;
         let outdated = reader.outdated(account)?.is_some();
         let known = old.is_some_and(|old| old.cid == root);
@@ -288,7 +289,8 @@ impl<'h> Fetcher<'h> {
     /// # Errors
     /// [`MirrorError::Store`].
     pub fn rescue(&mut self) -> Result<(), MirrorError> {
-        let (home, account) = (self.pool.home(), self.account());
+        let home = self.pool.home();
+        let account = self.account();
         let nodes = mem::take(&mut self.batch.nodes);
         self.pool.refresh();
         home.store().write(|writer| {
@@ -403,7 +405,8 @@ impl<'h> Fetcher<'h> {
             self.plan_file(&mut plan, (name, top.get(name)), before.get(name))?;
         }
         for (folder, newest_first) in [(TOMBSTONES, false), (ARCHIVE, true), (REACTIONS, true)] {
-            let (new, old) = (top.get(folder), before.get(folder));
+            let new = top.get(folder);
+            let old = before.get(folder);
             if new.map(|new| new.cid) == old.map(|old| old.cid) {
                 continue;
             }

@@ -257,7 +257,8 @@ impl<'h> MediaFetcher<'h, '_> {
         session: &mut dyn Session,
     ) -> Result<(), MirrorError> {
         self.go_on(come)?;
-        let (mut open, mut wants) = (HashMap::new(), Vec::new());
+        let mut open = HashMap::new();
+        let mut wants = Vec::new();
         for (file, cid, date) in files {
             if !self.admit(file.size, 0, *date)? {
                 continue;

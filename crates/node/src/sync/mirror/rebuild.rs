@@ -95,7 +95,8 @@ fn tree(feed: &dyn FeedState, account: Account) -> Result<Option<(Link, Vec<Bloc
         .iter()
         .map(|(path, link)| (path.as_str(), *link))
         .collect();
-    let (nothing, mut blocks) = (HashMap::<Cid, Vec<u8>>::new(), Vec::new());
+    let nothing = HashMap::<Cid, Vec<u8>>::new();
+    let mut blocks = Vec::new();
     let root = update_tree(&nothing, None, &changes, &mut |block| blocks.push(block));
     Ok(root.ok().map(|root| (root, blocks)))
 }

@@ -135,7 +135,8 @@ pub(super) fn promote(
     if root == Some(tree.root.cid) && !trees.iter().any(|tree| stale(&tree)) {
         return Ok(());
     }
-    let (root, state) = (tree.root, tree.state);
+    let root = tree.root;
+    let state = tree.state;
     writer.adopt_tree(account, root, &[], &roots)?;
     writer.put_tree_state(account, root, state)
 }

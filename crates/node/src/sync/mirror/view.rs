@@ -94,12 +94,14 @@ pub fn mirrors(home: &Home) -> Result<MirrorsView, ReadError> {
     let reader = home.store().read()?;
     let quotas = Quotas::of(home)?;
     let mut accounts = Vec::new();
-    let (own, mut named) = (home.account()?, reader.locations()?);
+    let own = home.account()?;
+    let mut named = reader.locations()?;
     for follow in reader.follows()? {
         let account = follow.account;
         let trees = reader.trees(account)?;
         let is_whole = |tree: &Tree| tree.state == TreeState::Whole;
-        let (heads, wanted) = (reader.heads(account)?, wanted_in(&reader, account)?);
+        let heads = reader.heads(account)?;
+        let wanted = wanted_in(&reader, account)?;
         let media = reader.media(account)?;
         let mirrored = reader.root(account)?.is_some();
         // An invite link's onion address is only one way among others, and many have Tor off.

@@ -91,13 +91,12 @@ impl BusyGuard {
     }
 
     async fn poll(&self, parts: Adapters) -> Result<(), WebFeedError> {
-        let (account, feeds) = (self.account, &self.feeds);
+        let account = self.account;
+        let feeds = &self.feeds;
         let response = feeds.asked.acquire().await;
-        let (home, web, now) = (
-            Arc::clone(&parts.home),
-            Arc::clone(&parts.web),
-            (parts.clock)(),
-        );
+        let home = Arc::clone(&parts.home);
+        let web = Arc::clone(&parts.web);
+        let now = (parts.clock)();
         let polled =
             beside(async move { webfeeds::poll(&home, web.as_ref(), (account, now)).await });
         let Some(polled) = polled.await.transpose()? else {

@@ -81,7 +81,8 @@ impl Work {
                 let announced = Arc::new(Notify::new());
                 self.tried.insert(account, (retry, Arc::clone(&announced)));
                 let run = Box::pin(tools(account, announced).run(account, part));
-                let (handle, stop) = (Handle::current(), stop.clone());
+                let handle = Handle::current();
+                let stop = stop.clone();
                 // A video download can take hours, so allow cancellation. Received data is kept.
                 let run = async move { stop.run_until_cancelled(run).await };
                 line.running.spawn_blocking(move || {

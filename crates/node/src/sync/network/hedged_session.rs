@@ -257,7 +257,9 @@ mod tests {
 
     #[tokio::test]
     async fn stalled_source_fails_over_and_loses_priority() {
-        let (one, two, nowhere) = (block(1), block(2), block(3));
+        let one = block(1);
+        let two = block(2);
+        let nowhere = block(3);
         let (silent, of_silent) = session(&[], true);
         let (other, of_other) = session(&[one.clone(), two.clone()], false);
         let mut chain = HedgedSession::new(vec![silent, other]);

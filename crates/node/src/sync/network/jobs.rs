@@ -126,7 +126,8 @@ impl Queue {
         let waiting = self.waiting.iter();
         let due = waiting.filter(|(account, retry)| retry.at <= now && !busy(account));
         let (account, retry) = due.min_by_key(|(_, retry)| retry.at)?;
-        let (account, retry) = (*account, *retry);
+        let account = *account;
+        let retry = *retry;
         self.waiting.remove(&account);
         Some((account, retry))
     }
@@ -257,7 +258,8 @@ impl Tools {
     ) -> Option<Result<bool, MirrorError>> {
         let moved = AtomicU64::new(0);
         let mut tree = pin!(self.tree(head, own, &moved));
-        let (mut late, mut seen) = (false, 0);
+        let mut late = false;
+        let mut seen = 0;
         loop {
             tokio::select! {
                 came = &mut tree => return Some(came),
@@ -351,7 +353,8 @@ impl Tools {
         let mut media = pin!(self.media(account));
         let mut lacks_trees = !mirror::wanted(&self.home, account)?.is_empty();
         let backoff = Backoff::new(BACKOFF.first, Duration::MAX);
-        let (mut tried, mut pause) = (Instant::now(), backoff.first);
+        let mut tried = Instant::now();
+        let mut pause = backoff.first;
         loop {
             tokio::select! {
                 missing = &mut media => {
@@ -426,7 +429,9 @@ mod tests {
 
     #[test]
     fn scheduling_an_account_again_does_not_starve_it() {
-        let (mut queue, first, second) = (Queue::default(), Account([9; 20]), Account([1; 20]));
+        let mut queue = Queue::default();
+        let first = Account([9; 20]);
+        let second = Account([1; 20]);
         for (account, now) in [(first, 1), (second, 2), (first, 3)] {
             queue.push(account, now);
         }

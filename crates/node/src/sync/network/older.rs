@@ -47,8 +47,10 @@ pub(super) async fn offered(
         now,
         highest_epoch: heads.epoch(),
     };
-    let (mut lookup, until) = (swarm.resolve(account, &[]), Instant::now() + LOOKUP_TIMEOUT);
-    let (mut offers, mut grants) = (BTreeMap::new(), KnownGrants::new());
+    let mut lookup = swarm.resolve(account, &[]);
+    let until = Instant::now() + LOOKUP_TIMEOUT;
+    let mut offers = BTreeMap::new();
+    let mut grants = KnownGrants::new();
     for _ in 0..HEARD {
         let Ok(Some(candidate)) = timeout_at(until, lookup.next()).await else {
             break;

@@ -138,7 +138,8 @@ impl Rounds {
         let Some(inputs) = self.inputs.upgrade() else {
             return;
         };
-        let (ways, home) = (parts.ways.clone(), Arc::clone(&parts.home));
+        let ways = parts.ways.clone();
+        let home = Arc::clone(&parts.home);
         tokio::spawn(async move {
             let mut resolved = resolve(&ways, account, (known, all), now);
             let listen = async {
@@ -217,8 +218,10 @@ impl Rounds {
             self.evict_at = now + EVICT_INTERVAL;
         }
         let home = Arc::clone(&parts.home);
-        let (kept, inputs) = (Arc::clone(&self.kept), self.inputs.upgrade());
-        let (free_at, mirrors) = (Arc::clone(&self.free_at), Arc::clone(&parts.mirrors));
+        let kept = Arc::clone(&self.kept);
+        let inputs = self.inputs.upgrade();
+        let free_at = Arc::clone(&self.free_at);
+        let mirrors = Arc::clone(&parts.mirrors);
         tokio::task::spawn_blocking(move || {
             if free_at.load(Ordering::Relaxed) <= now
                 && let Err(error) = home.store().free_space()

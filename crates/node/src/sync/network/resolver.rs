@@ -115,7 +115,8 @@ async fn run(
     for way in ways {
         let source = way.name();
         let mut lookup = way.resolve(judge.account, locations);
-        let (found, asked) = (found.clone(), locations.join(", "));
+        let found = found.clone();
+        let asked = locations.join(", ");
         tasks.spawn(async move {
             let why = loop {
                 match tokio::time::timeout(RESOLVER_TIMEOUT, lookup.next()).await {

@@ -69,11 +69,9 @@ impl RestoreSync {
     /// Whether the search is over. Publishing resumes after a timeout, but the search goes on until a
     /// mirror has answered.
     pub(super) async fn is_over(&mut self, parts: &Adapters) -> bool {
-        let (home, mirrors, peers) = (
-            Arc::clone(&parts.home),
-            Arc::clone(&parts.mirrors),
-            Arc::clone(&parts.peers),
-        );
+        let home = Arc::clone(&parts.home);
+        let mirrors = Arc::clone(&parts.mirrors);
+        let peers = Arc::clone(&parts.peers);
         let since = |at: Option<Instant>, least| at.is_some_and(|at| at.elapsed() >= least);
         let heard = since(self.met, RECORD_TIMEOUT);
         let waited = heard || since(self.connected, MIRROR_TIMEOUT);

@@ -191,7 +191,8 @@ impl Runtime {
     /// Applies announcements in arrival order, within each account's rate limit.
     async fn admit(&mut self, batch: &[Arc<Announcement>]) {
         for some in batch.chunk_by(announcements::go_together) {
-            let (now, mut admitted) = (self.now(), Vec::new());
+            let now = self.now();
+            let mut admitted = Vec::new();
             for one in some {
                 match self.shares.admits(one.record(), now) {
                     true => admitted.push(Arc::clone(one)),
@@ -279,10 +280,8 @@ impl Runtime {
 
     /// Records whether a peer has the user's newest posts.
     async fn update_replication(&mut self) {
-        let (home, mirrors) = (
-            Arc::clone(&self.parts.home),
-            Arc::clone(&self.parts.mirrors),
-        );
+        let home = Arc::clone(&self.parts.home);
+        let mirrors = Arc::clone(&self.parts.mirrors);
         let now = self.now();
         let update_replication = move || replication_status::look(&home, &*mirrors, now);
         match tokio::task::spawn_blocking(update_replication).await {
@@ -321,7 +320,8 @@ impl Runtime {
     /// Picks up follows and posts that commands have changed.
     async fn reload(&mut self) -> Result<(), HomeError> {
         let home = Arc::clone(&self.parts.home);
-        let (seen, now) = (self.rounds.seen, self.now());
+        let seen = self.rounds.seen;
+        let now = self.now();
         let looked = tokio::task::spawn_blocking(move || local_state::read(&home, seen, now)).await;
         let Ok(looked) = looked else {
             return Ok(());
@@ -392,7 +392,9 @@ impl Runtime {
 
     fn begin_jobs(&mut self, stop: &CancellationToken) {
         let now = self.now();
-        let (parts, rounds, events) = (&self.parts, &self.rounds, &self.events);
+        let parts = &self.parts;
+        let rounds = &self.rounds;
+        let events = &self.events;
         self.work.begin(now, stop, |account, announced| Tools {
             home: Arc::clone(&parts.home),
             transports: parts.transports.clone(),

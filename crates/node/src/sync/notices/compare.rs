@@ -113,7 +113,8 @@ fn notices(
         if let Some(kept) = reader.notice(target, key)?
             && sent.insert(sha256(&kept.record))
         {
-            let (record, delta) = (kept.record, kept.delta);
+            let record = kept.record;
+            let delta = kept.delta;
             out.push(Mail::Notice {
                 target,
                 record,

@@ -231,7 +231,8 @@ impl NoticeService {
 
     /// Sends messages within each peer's rate limit. The next reconciliation covers the rest.
     async fn send(&mut self, all: Vec<(String, Mail)>) {
-        let (now, own) = (self.now(), self.mailer.own());
+        let now = self.now();
+        let own = self.mailer.own();
         for (peer, mail) in all {
             if peer != own && self.outgoing.may(&peer, &mail, now) {
                 self.mailer.send(peer, mail).await;

@@ -65,7 +65,8 @@ pub fn notifications(
     before: Option<Cursor>,
     limit: usize,
 ) -> Result<Vec<NotificationView>, ReadError> {
-    let (own, all) = (home.account()?, |_: &str, _| Ok(true));
+    let own = home.account()?;
+    let all = |_: &str, _| Ok(true);
     filtered(&home.store().read()?, own, (before, limit), all)
 }
 
@@ -101,7 +102,8 @@ pub(crate) fn filtered_unread(
     shown: impl Fn(&str, (Account, ItemId)) -> Result<bool, ReadError>,
 ) -> Result<(Vec<NotificationView>, Millis), ReadError> {
     let read: Millis = reader.setting(READ)?.unwrap_or(0);
-    let (mut found, mut last) = (Vec::new(), read);
+    let mut found = Vec::new();
+    let mut last = read;
     while found.len() < limit {
         let batch = reader.notices_since(own, last, limit - found.len())?;
         let Some(newest) = batch.last() else {
@@ -114,7 +116,8 @@ pub(crate) fn filtered_unread(
 }
 
 fn cursor(kept: &KeptNotice) -> Cursor {
-    let ((account, id), date) = (kept.key, kept.entry.date);
+    let (account, id) = kept.key;
+    let date = kept.entry.date;
     Cursor::new(account, ItemKey { date, id })
 }
 
@@ -124,7 +127,8 @@ fn cursor(kept: &KeptNotice) -> Cursor {
 /// # Errors
 /// [`ReadError`].
 pub fn unread(home: &Home, limit: usize) -> Result<(Vec<NotificationView>, Millis), ReadError> {
-    let (own, all) = (home.account()?, |_: &str, _| Ok(true));
+    let own = home.account()?;
+    let all = |_: &str, _| Ok(true);
     filtered_unread(&home.store().read()?, own, limit, all)
 }
 

@@ -54,7 +54,8 @@ pub(super) fn redacted(text: &str) -> String {
 /// The URL of a feed's file, with the feed's login if both have the same origin.
 pub(super) fn with_login_of(feed: &str, file: &str) -> String {
     let merged = || {
-        let (feed, mut url) = (Url::parse(feed).ok()?, Url::parse(file).ok()?);
+        let feed = Url::parse(feed).ok()?;
+        let mut url = Url::parse(file).ok()?;
         (feed.origin() == url.origin() && url.username().is_empty()).then_some(())?;
         url.set_username(feed.username()).ok()?;
         url.set_password(feed.password()).ok()?;

@@ -107,7 +107,8 @@ async fn fetch(
 /// Extracts a page's card and image URL.
 fn read(page: &[u8], url: &str) -> Option<(Card, Option<String>)> {
     let text = String::from_utf8_lossy(page);
-    let (mut title, mut description) = (String::new(), String::new());
+    let mut title = String::new();
+    let mut description = String::new();
     let mut picture = None;
     let mut rest = text.as_ref();
     for _ in 0..TAGS {

@@ -106,7 +106,8 @@ pub fn options_of(home: &Home, url: &str) -> Result<Option<WebFeedOptions<'stati
     let account = address::account(&url);
     let quiet = listed(home, &Followee::Feed(url))?.is_none();
     let reader = home.store().read()?;
-    let (feed, follow) = (reader.web_feed(account)?, reader.follow(account)?);
+    let feed = reader.web_feed(account)?;
+    let follow = reader.follow(account)?;
     Ok(feed.zip(follow).map(|(feed, follow)| WebFeedOptions {
         quiet,
         text_only: follow.text_only,

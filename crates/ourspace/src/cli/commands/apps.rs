@@ -61,7 +61,8 @@ pub(super) fn run(arguments: Arguments, context: &Context) -> Result<(), Failure
             friends,
             messages,
         }) => {
-            let (app, mut consent) = (node.authorization(&code)?, Consent::default());
+            let app = node.authorization(&code)?;
+            let mut consent = Consent::default();
             (consent.approve, consent.friends, consent.messages) = (true, friends, messages);
             context.node()?.authorize(&code, consent)?;
             return context.output.done(

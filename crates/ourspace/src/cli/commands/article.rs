@@ -107,7 +107,8 @@ pub(crate) fn run(command: Command, context: &Context) -> Outcome {
 }
 
 fn publish_file(arguments: &Arguments, context: &Context) -> Result<(), Failure> {
-    let (mut file, now) = (ArticleFile::read(&arguments.file)?, context.now()?);
+    let mut file = ArticleFile::read(&arguments.file)?;
+    let now = context.now()?;
     if arguments.at.is_some_and(|at| at <= now) {
         return Err(ArticleError::Past.into());
     }
@@ -166,7 +167,8 @@ fn act(action: &Action, context: &Context) -> Result<(), Failure> {
             "that is not the ID of one draft; `ourspace drafts` lists them",
         ));
     };
-    let (id, output) = (draft.id, context.output);
+    let id = draft.id;
+    let output = context.output;
     let at = match action {
         Action::Show(_) => {
             return output.answer(

@@ -86,7 +86,9 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     }
     let node = context.read_only_node()?;
     let snapshot = node.snapshot()?;
-    let (audiences, friends, mut lines) = (snapshot.audiences()?, snapshot.friends()?, Vec::new());
+    let audiences = snapshot.audiences()?;
+    let friends = snapshot.friends()?;
+    let mut lines = Vec::new();
     for audience in &audiences {
         let count = counted(audience.members.len() as u64, "member");
         lines.push(format!("{} ({count})", harmless(&audience.name)));

@@ -32,7 +32,8 @@ pub(crate) struct Arguments {
 
 /// Shows them. It fails only if no network answers.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    let (node, NetworkArgs { chain, rpc }) = (context.read_only_node()?, &arguments.network);
+    let node = context.read_only_node()?;
+    let NetworkArgs { chain, rpc } = &arguments.network;
     let is_pending = node.has_pending_phrases()?;
     if let Some(path) = &arguments.qr {
         if is_pending {

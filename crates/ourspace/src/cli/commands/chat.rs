@@ -132,7 +132,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             return Ok(ExitCode::SUCCESS);
         }
         Some(Action::Create { name, who }) => {
-            let (members, node) = (accounts(who)?, context.signing_node()?);
+            let members = accounts(who)?;
+            let node = context.signing_node()?;
             let chat = node.create_chat(name, &members)?;
             message::explain(context, &node)?;
             return show(context, &chat);
@@ -159,7 +160,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             (id, ChatChange::Picture(image))
         }
     };
-    let (id, node) = (find(&reader, id)?, context.signing_node()?);
+    let id = find(&reader, id)?;
+    let node = context.signing_node()?;
     let chat = node.change_chat(id, vec![change])?;
     message::explain(context, &node)?;
     show(context, &chat)

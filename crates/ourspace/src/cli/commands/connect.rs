@@ -204,7 +204,8 @@ fn secret(what: &str) -> Result<Zeroizing<String>, Failure> {
 
 fn connect(arguments: Connect, node: &Node, context: &Context) -> Result<(), Failure> {
     arguments.check(node, context)?;
-    let (network, mut request) = (arguments.network, ConnectRequest::default());
+    let network = arguments.network;
+    let mut request = ConnectRequest::default();
     request.handle = match &arguments.handle {
         Some(handle) => handle.or_stdin("the handle")?.to_string(),
         None if network == Network::Nostr

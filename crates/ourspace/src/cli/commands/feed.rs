@@ -137,7 +137,8 @@ impl NewRule {
 }
 
 pub(super) fn run(arguments: Arguments, context: &Context) -> Result<(), Failure> {
-    let (reader, mut change) = (context.read_only_node()?, FeedChange::default());
+    let reader = context.read_only_node()?;
+    let mut change = FeedChange::default();
     let name;
     match arguments.action.unwrap_or(Action::List) {
         Action::Set(rule) => (name, change.rule) = (rule.name.clone(), Some(rule.parse(context)?)),

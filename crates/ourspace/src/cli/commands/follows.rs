@@ -49,16 +49,15 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         super::peers::node(context)?.one(&Request::Retry { account })?;
         context.output.say(format!("searching for {account} again"));
     }
-    let (connectivity, now) = (
-        control::network(&context.home)?.connectivity,
-        context.now()?,
-    );
+    let connectivity = control::network(&context.home)?.connectivity;
+    let now = context.now()?;
     let answer = Follows {
         accounts: connectivity.annotate(follows::list_all(&home)?),
         feeds: webfeeds::list_all(&home)?,
         elsewhere: context.read_only_node()?.snapshot()?.foreign_follows()?,
     };
-    let (node, mut lines) = (context.read_only_node()?, Vec::new());
+    let node = context.read_only_node()?;
+    let mut lines = Vec::new();
     let snapshot = node.snapshot()?;
     for status in &answer.accounts {
         let account = status.follow.account;

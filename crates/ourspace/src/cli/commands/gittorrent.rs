@@ -49,7 +49,8 @@ enum Action {
 }
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    let (node, explain) = (context.read_only_node()?, Explain::english());
+    let node = context.read_only_node()?;
+    let explain = Explain::english();
     let status =
         || Ok::<_, Failure>(node.gittorrent(&control::network(&context.home)?.connectivity)?);
     match &arguments.action {

@@ -161,7 +161,8 @@ fn wait(node: &Node, context: &Context) -> Result<HostingView, Failure> {
         node.recheck_hosts()?;
         context.notify_daemon()?;
     }
-    let (mut progress, mut since) = (0, Instant::now());
+    let mut progress = 0;
+    let mut since = Instant::now();
     loop {
         let view = node.hosting()?;
         if view.safe_to_close {

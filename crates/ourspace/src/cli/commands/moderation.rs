@@ -132,7 +132,8 @@ pub(super) fn run(command: Command, context: &Context) -> Result<(), Failure> {
 }
 
 fn block_lists(arguments: BlockList, context: &Context) -> Result<(), Failure> {
-    let (reader, on) = (context.read_only_node()?, !arguments.undo);
+    let reader = context.read_only_node()?;
+    let on = !arguments.undo;
     if let Some(account) = context.optional_account(arguments.subscribe.as_ref())? {
         if on && reader.snapshot()?.follow(account)?.is_none() {
             return Err(Failure::refused(
@@ -154,7 +155,8 @@ fn block_lists(arguments: BlockList, context: &Context) -> Result<(), Failure> {
         None => {}
     }
     let snapshot = reader.snapshot()?;
-    let (subscribed, exempt) = (snapshot.subscriptions()?, snapshot.exemptions()?);
+    let subscribed = snapshot.subscriptions()?;
+    let exempt = snapshot.exemptions()?;
     let parts = [("subscribed", &subscribed), ("exempt", &exempt)]
         .map(|(heading, all)| list(heading, all.iter().map(ToString::to_string)));
     context.output.answer(

@@ -72,10 +72,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             ))
         }
         Some(action @ (Action::Undo(old) | Action::Trust(old))) => {
-            let (old, trust) = (
-                context.account_of(&old.account)?,
-                matches!(action, Action::Trust(_)),
-            );
+            let old = context.account_of(&old.account)?;
+            let trust = matches!(action, Action::Trust(_));
             context.signing_node()?.undo_move(old, trust)?;
             Some(match trust {
                 true => format!("{old} gets your friends-only posts and messages again"),

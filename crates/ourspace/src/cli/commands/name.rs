@@ -98,7 +98,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 }
 
 fn describe(check: &NameCheck) -> String {
-    let (name, mut text) = (check.name.display(), String::new());
+    let name = check.name.display();
+    let mut text = String::new();
     for step in &check.steps {
         let source = match step.source {
             Source::Dns => "DNS",

@@ -50,7 +50,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         [] => "no notifications yet; replies, likes, mentions and new followers appear here"
             .to_owned(),
         all => {
-            let (snapshot, mut lines) = (node.snapshot()?, Vec::new());
+            let snapshot = node.snapshot()?;
+            let mut lines = Vec::new();
             for one in all {
                 let person = snapshot.foreign_person(one.view.account)?;
                 lines.push(text(

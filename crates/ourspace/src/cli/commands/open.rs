@@ -41,7 +41,8 @@ pub(super) struct Answer {
 }
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    let (home, has_options) = (&context.home, !arguments.run.options.is_empty());
+    let home = &context.home;
+    let has_options = !arguments.run.options.is_empty();
     let service = arguments.run.service(context)?;
     let started = launch::link(home).is_none();
     if !started && has_options {

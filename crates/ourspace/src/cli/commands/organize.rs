@@ -81,7 +81,8 @@ pub(super) fn run(command: Command, context: &Context) -> Result<(), Failure> {
                     .node()?
                     .bookmark(item_ref::item(node.home(), post)?, add.is_some())?;
             }
-            let (snapshot, mut hits) = (node.snapshot()?, Vec::new());
+            let snapshot = node.snapshot()?;
+            let mut hits = Vec::new();
             for mark in snapshot.bookmarks(None, limit)? {
                 hits.extend(snapshot.item(mark.account, mark.id)?.map(|item| Hit {
                     account: mark.account,
@@ -124,11 +125,9 @@ fn lists(arguments: &ListArguments, context: &Context) -> Result<(), Failure> {
             .map(|who| context.account_of(who))
             .collect::<Result<Vec<_>, _>>()
     };
-    let (node, added, removed) = (
-        context.read_only_node()?,
-        accounts(&arguments.add)?,
-        accounts(&arguments.remove)?,
-    );
+    let node = context.read_only_node()?;
+    let added = accounts(&arguments.add)?;
+    let removed = accounts(&arguments.remove)?;
     if let Some(name) = arguments.name.as_deref().map(str::trim) {
         match node.snapshot()?.list_timeline(
             name,

@@ -163,7 +163,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     }
     let payment = node.await_payment(payment, Duration::from_secs(arguments.sending.wait.into()));
     let view = PaymentView::sent(node.account(), &payment);
-    let (status, mut text) = (view.status, describe(&view));
+    let status = view.status;
+    let mut text = describe(&view);
     if status == Status::Pending {
         text.push_str("\nIt is not confirmed yet. Don't send it again; check, speed up or cancel it with `ourspace payments`.");
     }
@@ -252,7 +253,8 @@ fn link(arguments: &Arguments, node: &Node, context: &Context) -> Outcome {
 
 /// What the user confirms.
 fn summary(payment: &Payment) -> String {
-    let (recipient, mut text) = (&payment.recipient, String::new());
+    let recipient = &payment.recipient;
+    let mut text = String::new();
     let unverified = |warning: &Warning| matches!(warning, Warning::UnverifiedName { .. });
     let name =
         recipient

@@ -97,7 +97,8 @@ fn replace(arguments: &Arguments, node: &Node, id: &str, context: &Context) -> R
         true => (Replacement::Cancel, "Cancel"),
         false => (Replacement::SpeedUp, "Speed up"),
     };
-    let (limit, payment) = (node.quote_replacement(id, kind)?, node.stored_payment(id)?);
+    let limit = node.quote_replacement(id, kind)?;
+    let payment = node.stored_payment(id)?;
     let question = format!(
         "{action} the payment of {} to {}, for a fee of up to {}?",
         payment.amount_text(),
@@ -152,7 +153,8 @@ pub(super) fn tipped(tip: &PaymentView) -> String {
 
 /// A payment in a few lines.
 pub(super) fn describe(view: &PaymentView) -> String {
-    let (parties, transaction) = (&view.parties, &view.transaction);
+    let parties = &view.parties;
+    let transaction = &view.transaction;
     let (preposition, other) = match view.direction {
         "sent" => ("to", parties.to),
         _ => ("from", parties.from),
@@ -167,7 +169,8 @@ pub(super) fn describe(view: &PaymentView) -> String {
     if !name.is_empty() {
         push(&mut text, format_args!(" ({name})"));
     }
-    let (chain, currency) = (&view.value.chain, &view.value.currency);
+    let chain = &view.value.chain;
+    let currency = &view.value.currency;
     push(
         &mut text,
         format_args!("\n  on {chain}, {}", local_date(&view.date)),

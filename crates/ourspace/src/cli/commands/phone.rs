@@ -87,7 +87,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 
 fn pair(node: &Node, mut file: Option<&Path>, context: &Context) -> Outcome {
     file.map(qr::check).transpose()?;
-    let (pairing, mut lines) = (node.create_pairing()?, Vec::new());
+    let pairing = node.create_pairing()?;
+    let mut lines = Vec::new();
     for link in &pairing.links {
         lines.push(qr::show(&link.url, file.take())? + &link.url);
         lines.push(match &link.fingerprint {
@@ -130,7 +131,8 @@ fn describe(view: &PhoneView) -> String {
             .map(|_| "\nSigned-in browsers:".to_owned()),
     );
     for login in &view.logins {
-        let (channel, since) = (label(login.channel), local_date(&login.created));
+        let channel = label(login.channel);
+        let since = local_date(&login.created);
         lines.push(format!(
             "  {}  {}  {channel}  {since}",
             login.id, login.name

@@ -32,7 +32,8 @@ pub(super) struct Answer<'a> {
 }
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    let (node, mut phrases) = (context.read_only_node()?, None);
+    let node = context.read_only_node()?;
+    let mut phrases = None;
     if node.has_pending_phrases()? {
         let password = arguments.password.existing(context, "Account password: ")?;
         phrases = node.pending_phrases(&node.unlock(&password, Channel::Loopback)?)?;

@@ -247,7 +247,8 @@ fn publish(
     }
     let labels = arguments.labels.resolve(context)?;
     let node = context.signing_node()?;
-    let (home, now) = (node.home(), node.now());
+    let home = node.home();
+    let now = node.now();
     let there = match (&relation.like, &relation.repost) {
         (Some(_), _) => "already liked:",
         (_, Some(_)) => "already reposted:",

@@ -123,10 +123,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             .map(|text| context.target_of(text, Among::Follows))
             .transpose()
     };
-    let (follow, unfollow) = (
-        target(&arguments.follow.follow)?,
-        target(&arguments.follow.unfollow)?,
-    );
+    let follow = target(&arguments.follow.follow)?;
+    let unfollow = target(&arguments.follow.unfollow)?;
     if !arguments.names_something() {
         let profile = own_profile(&context.read_only_node()?)?;
         context.output.answer(&profile, describe(&profile))?;
@@ -136,7 +134,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     parse::fits("bio", arguments.bio.as_ref(), limits::BIO_BYTES)?;
     drop(context.open_reader()?);
     let node = context.signing_node()?;
-    let (home, now) = (node.home(), node.now());
+    let home = node.home();
+    let now = node.now();
     if arguments.edits() {
         change(&node, arguments)?;
     }

@@ -98,7 +98,8 @@ fn published_schemas_match_the_types() {
     let mut paths = BTreeSet::new();
     for (name, mut schema) in catalog.documents() {
         schema.sort_all_objects();
-        let (path, text) = (folder.join(format!("{name}.json")), format!("{schema:#}\n"));
+        let path = folder.join(format!("{name}.json"));
+        let text = format!("{schema:#}\n");
         if env::var_os("OURSPACE_UPDATE_SCHEMAS").is_some() {
             fs::write(&path, &text).unwrap();
         }

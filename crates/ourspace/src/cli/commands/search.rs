@@ -34,7 +34,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             "the search query is empty: enter a word or a #tag",
         ));
     }
-    let (node, query) = (context.read_only_node()?, arguments.words.join(" "));
+    let node = context.read_only_node()?;
+    let query = arguments.words.join(" ");
     let (hits, _) = node.snapshot()?.search(&query, None, arguments.limit)?;
     let details = node.snapshot()?.page_details(&hits)?;
     let items = format::readable(&details);

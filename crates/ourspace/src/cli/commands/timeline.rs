@@ -35,7 +35,8 @@ pub(crate) struct Arguments {
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
-    let (own, limit) = (node.account(), arguments.limit);
+    let own = node.account();
+    let limit = arguments.limit;
     let before = match &arguments.before {
         Some(before) => Some(position(&node, before)?),
         None => None,

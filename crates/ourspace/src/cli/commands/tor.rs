@@ -51,7 +51,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 
 /// Prints the progress and problems of a running node's Tor client, for ever.
 pub(super) async fn show_progress(context: &Context, switch: &TorSwitch) {
-    let (mut changes, mut shown) = (switch.egress.tor.subscribe(), None);
+    let mut changes = switch.egress.tor.subscribe();
+    let mut shown = None;
     loop {
         let status = changes.borrow_and_update().status.clone();
         let step = Some((

@@ -33,7 +33,8 @@ enum Switch {
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     if let Some(switch) = arguments.switch {
-        let (node, on) = (context.read_only_node()?, switch == Switch::On);
+        let node = context.read_only_node()?;
+        let on = switch == Switch::On;
         let password = (on && node.has_password())
             .then(|| arguments.password.existing(context, "Account password: "));
         let key = password

@@ -87,7 +87,8 @@ fn read_css(path: &str) -> Result<String, Failure> {
 }
 
 pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
-    let (node, mut change) = (context.read_only_node()?, WebsiteChange::default());
+    let node = context.read_only_node()?;
+    let mut change = WebsiteChange::default();
     (change.title, change.url, change.theme) = (arguments.title, arguments.url, arguments.theme);
     change.css = arguments.css.as_deref().map(read_css).transpose()?;
     change.no_tips = parse::switch(arguments.no_tips, arguments.tips);

@@ -92,10 +92,8 @@ impl Helper {
 
     /// Finds the newest commit.
     fn list(&mut self) -> Result<Id, Failure> {
-        let (account, git_dir) = (
-            self.remote.account,
-            self.git_dir.clone().unwrap_or_default(),
-        );
+        let account = self.remote.account;
+        let git_dir = self.git_dir.clone().unwrap_or_default();
         let search = Search::new(&self.context.home, ClonedHistory::quarantine(&git_dir))?;
         let offer = self.runtime.block_on(search.newest(&self.remote))?;
         let head = match ClonedHistory::exists(&git_dir) && self.git_dir.is_some() {

@@ -112,7 +112,8 @@ impl Search {
 
     /// The newest history on offer. Seeders in the URL replace the search.
     pub(super) async fn newest(&self, remote: &Remote) -> Result<Offer, Failure> {
-        let (account, home) = (remote.account, self.home.clone());
+        let account = remote.account;
+        let home = self.home.clone();
         let start = || {
             Found::start(|tasks, found| {
                 tasks.spawn(self.directories.clone().on_mainline(account, found.clone()));

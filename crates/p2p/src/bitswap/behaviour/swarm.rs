@@ -49,7 +49,8 @@ impl Behaviour {
         let all = &mut links.connections;
         let better = |one: &&Link| (one.relayed, one.limited) < (relayed, limited);
         all.insert(all.iter().filter(better).count(), link);
-        let (needed, first) = (links.needed, links.connections.len() == 1);
+        let needed = links.needed;
+        let first = links.connections.len() == 1;
         self.review_limit(peer, was_limited);
         if first {
             self.tell_client(client::Input::Up(peer));

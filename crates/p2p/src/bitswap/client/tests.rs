@@ -149,7 +149,8 @@ fn media_waits_until_a_limited_circuit_is_replaced() {
         let sends = |effect: &&Effect<u8>| matches!(effect, Effect::Send(..));
         effects.iter().filter(sends).count()
     };
-    let (text, media) = (1, 2);
+    let text = 1;
+    let media = 2;
     for input in [
         Input::Limited(7, true),
         Input::Up(7),

@@ -170,7 +170,8 @@ fn peers_are_served_fairly_during_a_flood() {
     // The flooder is there first and wants everything, over and over.
     world.give(Input::Wants(1, want(&cids), false));
     world.give(Input::Wants(2, want(&cids[..40]), false));
-    let (mut flooder, mut honest) = (0, 0);
+    let mut flooder = 0;
+    let mut honest = 0;
     while honest < 40 {
         let before = (flooder, honest);
         flooder += world.drain(1).iter().map(|m| m.blocks.len()).sum::<usize>();

@@ -391,7 +391,8 @@ fn prioritized_blocks_arrive_first() {
     world.give(Input::Want(cids(100)));
     world.run(2_000);
     world.give(Input::Hurry(vec![cid(90), cid(91), cid(500)]));
-    let (since, before) = (world.now, world.got.len());
+    let since = world.now;
+    let before = world.got.len();
     world.run(3_600_000);
     for hurried in [90, 91, 500].map(cid) {
         let (when, _) = world.got.iter().find(|(_, got)| *got == hurried).unwrap();

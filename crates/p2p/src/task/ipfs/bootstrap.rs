@@ -233,7 +233,8 @@ mod tests {
 
     #[test]
     fn the_standard_list_is_used_only_when_no_remembered_peer_answers() {
-        let (known, standard) = (peer(1), peer(2));
+        let known = peer(1);
+        let standard = peer(2);
         let new = || Bootstrap::new(Vec::new(), vec![known.1.clone()], vec![standard.1.clone()]);
         let dial = ConnectionId::new_unchecked(1);
         let mut answers = new();
@@ -252,7 +253,8 @@ mod tests {
     #[test]
     fn dead_peers_are_retried_with_backoff() {
         let mut bootstrap = Bootstrap::new(vec![peer(1).1], Vec::new(), Vec::new());
-        let (mut rounds, dial) = (0, ConnectionId::new_unchecked(1));
+        let mut rounds = 0;
+        let dial = ConnectionId::new_unchecked(1);
         while let Some(now) = bootstrap.wake().filter(|at| *at < 3_600_000) {
             let due = bootstrap.due(now).remove(0);
             bootstrap.dials.insert(dial, due);

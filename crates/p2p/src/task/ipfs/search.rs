@@ -346,7 +346,8 @@ mod tests {
 
     #[test]
     fn background_walks_have_a_budget() {
-        let (mut searches, start) = (Searches::default(), 1_700_000_000_000);
+        let mut searches = Searches::default();
+        let start = 1_700_000_000_000;
         let mut allowed = |now| (0..100).filter(|_| searches.may_walk(now)).count();
         assert_eq!(allowed(start), 20);
         assert_eq!(allowed(start + WALK_INTERVAL - 1), 0);

@@ -148,9 +148,11 @@ pub fn media_path(value: &str) -> Checked {
 #[must_use]
 pub fn media_cid(path: &str) -> Option<&str> {
     let rest = path.strip_prefix("media/")?;
-    let (date, file) = (rest.get(..8)?, rest.get(8..)?);
+    let date = rest.get(..8)?;
+    let file = rest.get(8..)?;
     let digits = |text: &str| text.bytes().all(|b| b.is_ascii_digit());
-    let (year, month) = (date.get(..4)?, date.get(5..7)?);
+    let year = date.get(..4)?;
+    let month = date.get(5..7)?;
     let right = digits(year)
         && ("1970"..="9998").contains(&year)
         && digits(month)

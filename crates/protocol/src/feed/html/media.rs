@@ -114,11 +114,9 @@ fn average_colour(thumbhash: &str) -> Option<String> {
     };
     let bits = i32::from(*a) | i32::from(*b) << 8 | i32::from(*c) << 16;
     // In 378ths: lightness l, yellow-blue p, red-green q.
-    let (l, p, q) = (
-        bits & 63,
-        2 * (bits >> 6 & 63) - 63,
-        2 * (bits >> 12 & 63) - 63,
-    );
+    let l = bits & 63;
+    let p = 2 * (bits >> 6 & 63) - 63;
+    let q = 2 * (bits >> 12 & 63) - 63;
     let blue = 6 * l - 4 * p;
     let red = 9 * l - blue / 2 + 3 * q;
     let green = red - 6 * q;
@@ -187,7 +185,9 @@ fn push_caption(out: &mut String, attachment: &Attachment) {
 fn push_duration(out: &mut String, ms: u64) {
     use crate::feed::{parts::seconds, text::push_padded};
     let all = seconds(ms);
-    let (hours, minutes, seconds) = (all / 3_600, all / 60 % 60, all % 60);
+    let hours = all / 3_600;
+    let minutes = all / 60 % 60;
+    let seconds = all % 60;
     if hours > 0 {
         push_number(out, hours);
         out.push(':');

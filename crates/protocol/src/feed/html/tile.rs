@@ -70,8 +70,11 @@ pub(super) fn push_banner(out: &mut String, account: &Account) {
 }
 
 fn push_tile(out: &mut String, colours: &Colours, byte: u8, (column, row): (usize, usize)) {
-    let (x, y) = (20 * column as u64, 20 * row as u64);
-    let (shape, turn, colour) = (byte & 7, byte >> 3 & 3, byte >> 5 & 3);
+    let x = 20 * column as u64;
+    let y = 20 * row as u64;
+    let shape = byte & 7;
+    let turn = byte >> 3 & 3;
+    let colour = byte >> 5 & 3;
     out.push_str("<g transform=\"translate(");
     push_number(out, x);
     out.push(' ');

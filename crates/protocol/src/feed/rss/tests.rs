@@ -14,7 +14,8 @@ use crate::{
 /// Element names with their text, in order; fails on XML that is not well formed.
 fn elements(xml: &[u8]) -> Vec<(String, String)> {
     let mut reader = Reader::from_reader(xml);
-    let (mut all, mut open): (Vec<(String, String)>, Vec<usize>) = (Vec::new(), Vec::new());
+    let mut all: Vec<(String, String)> = Vec::new();
+    let mut open: Vec<usize> = Vec::new();
     let mut buffer = Vec::new();
     loop {
         let event = reader.read_event_into(&mut buffer).unwrap();

@@ -30,7 +30,8 @@ impl<G: Ord + Copy, O: Ord + Copy> Share<G, O> {
 
     /// Excludes `number` notices from the size of `group`.
     pub(super) fn favour(&mut self, group: G, number: usize) {
-        let (rank, favoured) = (self.rank(group), Some((group, number)));
+        let rank = self.rank(group);
+        let favoured = Some((group, number));
         if self.favoured != favoured {
             self.favoured = favoured;
             self.rerank(group, rank);

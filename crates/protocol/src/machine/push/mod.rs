@@ -291,10 +291,8 @@ impl<P: Copy + Ord> Push<P> {
         now: Millis,
         out: &mut Out<P>,
     ) {
-        let (topic, from) = (
-            Topic::of(announcement.record().record().account),
-            Some(from),
-        );
+        let topic = Topic::of(announcement.record().record().account);
+        let from = Some(from);
         self.recent.put(announcement);
         let eager = self.topics.eager(topic, from);
         if !self.topics.may_pass(topic, now) {
@@ -453,7 +451,8 @@ impl<P: Copy + Ord> Push<P> {
             let at = wait.tries % wait.peers.len();
             wait.tries += 1;
             wait.at = now + GRAFT_TIMEOUT * 3;
-            let (peer, topic) = (wait.peers[at], wait.topic);
+            let peer = wait.peers[at];
+            let topic = wait.topic;
             if self.topics.make_eager(peer, topic) {
                 out.graft(peer, topic, Some(short));
             }

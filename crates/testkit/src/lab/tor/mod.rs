@@ -43,7 +43,8 @@ impl TorNetwork {
     pub fn start() -> Result<Self> {
         space::sweep()?;
         let number = LABS.fetch_add(1, Ordering::Relaxed);
-        let (hub, folder) = (Space::new(&format!("{number}-hub"))?, tempfile::tempdir()?);
+        let hub = Space::new(&format!("{number}-hub"))?;
+        let folder = tempfile::tempdir()?;
         hub.within(|| fs::write("/proc/sys/net/ipv4/ip_forward", "1"))??;
         for scope in ["all", "default"] {
             hub.within(|| fs::write(format!("/proc/sys/net/ipv4/conf/{scope}/rp_filter"), "0"))??;

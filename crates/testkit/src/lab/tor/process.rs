@@ -62,7 +62,8 @@ impl StockTor {
         let folder = data_folder()?;
         let mut torrc = format!("{network}SocksPort 127.0.0.1:9050\n");
         if !service.is_empty() {
-            let (path, service) = (folder.path().display(), service.join("\n"));
+            let path = folder.path().display();
+            let service = service.join("\n");
             torrc += &format!("Log [rend]info file {path}/service.log\n");
             torrc += &format!("HiddenServiceDir {path}/service\n{service}\n");
         }

@@ -181,7 +181,8 @@ fn settle(relays: &[StockTor]) -> Result<()> {
 
 /// Gives relay number `at` its address and its keys.
 fn keys(hub: &Space, at: u8) -> Result<(Identity, TempDir)> {
-    let (address, name) = (Ipv4Addr::new(12, at, 0, 1), format!("relay{at}"));
+    let address = Ipv4Addr::new(12, at, 0, 1);
+    let name = format!("relay{at}");
     hub.ip(&["addr", "add", &address.to_string(), "dev", "lo"])?;
     let folder = data_folder()?;
     let mut tor = hub.command("tor".as_ref());

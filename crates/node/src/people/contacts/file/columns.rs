@@ -136,7 +136,8 @@ impl Layout {
             };
             cells().filter(|cell| test(cell)).count() * 2 > cells().count()
         };
-        let (has_emails, has_phones) = (self.has(Column::Email), self.has(Column::Phone));
+        let has_emails = self.has(Column::Email);
+        let has_phones = self.has(Column::Phone);
         // Under an unknown header, plain digits are more likely an ID or an amount.
         let is_plain =
             |cell: &str| !cell.starts_with('0') && cell.bytes().all(|byte| byte.is_ascii_digit());

@@ -80,7 +80,8 @@ impl AddressBookFile {
             return Err(FileError::TooLarge);
         }
         let bytes = text::ascii_compatible(bytes)?;
-        let (mut decoder, mut cards) = (Decoder::new(&bytes, region), Cards::default());
+        let mut decoder = Decoder::new(&bytes, region);
+        let mut cards = Cards::default();
         match vcard::is_meant(&bytes) {
             true => vcard::read(&bytes, &mut decoder, &mut cards)?,
             false if is_ldif(&bytes) || follow_list::is_meant(&bytes) => {

@@ -56,9 +56,11 @@ pub(super) fn read(text: &str, cards: &mut Cards) -> Result<(), FileError> {
 /// would silently take the rows in it for text.
 fn check_quotes(text: &[u8], separator: u8) -> Result<(), FileError> {
     let is_boundary = |byte: &u8| [separator, b'\r', b'\n'].contains(byte);
-    let (mut rest, mut line) = (text.trim_ascii_end(), 1);
+    let mut rest = text.trim_ascii_end();
+    let mut line = 1;
     while !rest.is_empty() {
-        let (mut quoted, opens) = (false, rest.starts_with(b"\""));
+        let mut quoted = false;
+        let opens = rest.starts_with(b"\"");
         let end = rest.iter().position(|byte| {
             quoted ^= opens && *byte == b'"';
             !quoted && is_boundary(byte)
@@ -145,7 +147,8 @@ fn card(layout: &Layout, row: &Row) -> Card {
         .filter_map(of)
         .collect();
     let joined = (!parts.is_empty()).then(|| parts.join(" "));
-    let (mut values, mut is_fax) = (Vec::new(), false);
+    let mut values = Vec::new();
+    let mut is_fax = false;
     for (column, cell) in cells() {
         if matches!(column, Column::Email | Column::Phone) && !is_fax {
             let code = of(Column::CountryCode)

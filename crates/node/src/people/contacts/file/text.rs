@@ -100,10 +100,8 @@ impl<'f> Decoder<'f> {
 }
 
 fn guess(file: &[u8], region: Option<Region>) -> &'static Encoding {
-    let (mut detector, mut left) = (
-        EncodingDetector::new(Iso2022JpDetection::Deny),
-        SAMPLE_BYTES,
-    );
+    let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
+    let mut left = SAMPLE_BYTES;
     for line in file
         .split_inclusive(|byte| *byte == b'\n')
         .filter(|line| !line.is_ascii())

@@ -45,7 +45,8 @@ pub(super) fn read(
     decoder: &mut Decoder<'_>,
     cards: &mut Cards,
 ) -> Result<(), FileError> {
-    let (mut lines, mut open) = (lines(bytes).peekable(), Open::default());
+    let mut lines = lines(bytes).peekable();
+    let mut open = Open::default();
     while let Some((number, line)) = unfold(&mut lines) {
         let Some(property) = Property::parse(&line) else {
             continue;
@@ -185,7 +186,9 @@ impl<'l> Property<'l> {
             .and_then(Result::ok)
             .unwrap_or_else(|| self.value.to_vec());
         let text = decoder.decode(&bytes, self.charset()?);
-        let (mut parts, mut part, mut characters) = (Vec::new(), String::new(), text.chars());
+        let mut parts = Vec::new();
+        let mut part = String::new();
+        let mut characters = text.chars();
         while let Some(character) = characters.next() {
             match character {
                 ';' => parts.push(mem::take(&mut part)),

@@ -64,11 +64,10 @@ fn media(did: &str, entry: &Value) -> Option<Media> {
 }
 
 fn draft(did: &str, key: &str, record: &Value) -> Draft {
-    let (embed, mut text) = (&record["embed"], bluesky_text(record));
-    let (reply, quote) = (
-        reference(&record["reply"]["parent"]),
-        reference(&embed["record"]).or_else(|| reference(&embed["record"]["record"])),
-    );
+    let embed = &record["embed"];
+    let mut text = bluesky_text(record);
+    let reply = reference(&record["reply"]["parent"]);
+    let quote = reference(&embed["record"]).or_else(|| reference(&embed["record"]["record"]));
     let embed = embed.get("media").unwrap_or(embed);
     let also_quoted = quote
         .clone()

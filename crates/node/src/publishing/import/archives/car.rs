@@ -67,7 +67,8 @@ fn decode(bytes: &[u8]) -> Result<Value, ImportError> {
 
 /// The next length-prefixed section.
 fn section(input: &mut impl BufRead) -> Result<Vec<u8>, ImportError> {
-    let (mut length, mut bytes) = (0, Vec::new());
+    let mut length = 0;
+    let mut bytes = Vec::new();
     for shift in [0, 7, 14, 21, 28] {
         let mut byte = [0];
         input
@@ -92,7 +93,9 @@ fn section(input: &mut impl BufRead) -> Result<Vec<u8>, ImportError> {
 
 impl Repository {
     pub(super) fn read(mut input: impl BufRead) -> Result<Self, ImportError> {
-        let (header, mut blocks, mut total) = (decode(&section(&mut input)?)?, HashMap::new(), 0);
+        let header = decode(&section(&mut input)?)?;
+        let mut blocks = HashMap::new();
+        let mut total = 0;
         while !input.fill_buf().map_err(ImportError::Read)?.is_empty() {
             let bytes = section(&mut input)?;
             let block = bytes
@@ -111,9 +114,11 @@ impl Repository {
         let mut take =
             |link: &Value| decode(&blocks.remove(string(link)).ok_or(ImportError::Truncated)?);
         let commit = take(&header["roots"][0])?;
-        let (mut records, mut pending) = (Vec::new(), vec![commit["data"].clone()]);
+        let mut records = Vec::new();
+        let mut pending = vec![commit["data"].clone()];
         while let Some(link) = pending.pop() {
-            let (node, mut key) = (take(&link)?, String::new());
+            let node = take(&link)?;
+            let mut key = String::new();
             let children = array(&node["e"])
                 .iter()
                 .map(|entry| &entry["t"])

@@ -38,7 +38,9 @@ impl FrontMatter {
 
     /// Reads events, so that aliases are never expanded.
     fn read_yaml(&mut self, text: &str) -> Option<()> {
-        let (mut parser, mut depth, mut key) = (Parser::new_from_str(text), 0, None::<String>);
+        let mut parser = Parser::new_from_str(text);
+        let mut depth = 0;
+        let mut key = None::<String>;
         loop {
             let value = match parser.next_token().ok()?.0 {
                 Event::StreamEnd => return Some(()),

@@ -100,10 +100,8 @@ pub(super) fn read(file: &File, collector: &mut Collector<'_>) -> Result<(), Imp
             format!("https://{site}")
         }
     });
-    let (mut tags, folders) = (
-        tags(&tables),
-        image_folders(collector.gathered.vault.as_mut()),
-    );
+    let mut tags = tags(&tables);
+    let folders = image_folders(collector.gathered.vault.as_mut());
     for post in tables.posts {
         let excluded = match (post.status.as_deref(), post.visibility.as_deref()) {
             (Some("published"), Some("public")) if is_private => {

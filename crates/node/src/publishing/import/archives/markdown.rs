@@ -95,7 +95,8 @@ fn hides_by_default(names: &[String], collector: &Collector<'_>) -> Result<bool,
 }
 
 pub(super) fn read(names: &[String], collector: &mut Collector<'_>) -> Result<(), ImportError> {
-    let (now, mut private_folders) = (collector.config().now, Vec::new());
+    let now = collector.config().now;
+    let mut private_folders = Vec::new();
     for name in names
         .iter()
         .filter(|name| ["_index.md", "index.md"].contains(&split(name).1))
@@ -113,7 +114,8 @@ pub(super) fn read(names: &[String], collector: &mut Collector<'_>) -> Result<()
         .clone()
         .any(|name| is_in(name, &["content", "_posts"]));
     for name in posts.filter(|name| !is_site || is_content(name)) {
-        let (text, shown) = (text(collector, name)?, name.escape_debug());
+        let text = text(collector, name)?;
+        let shown = name.escape_debug();
         let Some((fields, body)) = FrontMatter::split(&text) else {
             collector.count(None);
             collector.gathered.tally.warn(format!(

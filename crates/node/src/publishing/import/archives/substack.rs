@@ -37,7 +37,8 @@ pub(super) fn read(names: &[String], collector: &mut Collector<'_>) -> Result<()
     let Some(index) = names.iter().find(|name| is_index(name)) else {
         return Ok(());
     };
-    let (folder, table) = (split(index).0, text(collector, index)?);
+    let folder = split(index).0;
+    let table = text(collector, index)?;
     let mut reader = rows(&table)?;
     let damaged = |error: csv::Error| ImportError::Syntax {
         at: "posts.csv".to_owned(),
@@ -54,7 +55,8 @@ pub(super) fn read(names: &[String], collector: &mut Collector<'_>) -> Result<()
                 .unwrap_or_default()
                 .1
         };
-        let (id, published) = (cell("post_id"), dates::parse(cell("post_date")));
+        let id = cell("post_id");
+        let published = dates::parse(cell("post_date"));
         let excluded = match cell("audience").to_lowercase().as_str() {
             _ if id.is_empty() => continue,
             _ if !cell("is_published").eq_ignore_ascii_case("true")

@@ -69,10 +69,8 @@ pub(super) fn read(names: &[String], collector: &mut Collector<'_>) -> Result<()
         archive.load(name, collector)?;
     }
     // A first pass finds the threads below withheld tweets, which share their audience.
-    let (tweets, mut replies) = (
-        names.iter().filter(|name| has_tweets(name)),
-        BTreeMap::new(),
-    );
+    let tweets = names.iter().filter(|name| has_tweets(name));
+    let mut replies = BTreeMap::new();
     for name in tweets.clone() {
         each(collector, name, |_, entry| {
             let tweet = entry.get("tweet").unwrap_or(entry);
@@ -175,7 +173,8 @@ impl<'n> Archive<'n> {
             return Ok(());
         };
         each(collector, name, |_, entry| {
-            let (change, note) = (&entry["protectedHistory"], &entry["noteTweet"]);
+            let change = &entry["protectedHistory"];
+            let note = &entry["noteTweet"];
             let why = if kind == "deleted-tweet" {
                 Excluded::NotAPost
             } else {
@@ -205,7 +204,8 @@ impl<'n> Archive<'n> {
 
     /// Records a tweet's audience and versions, and returns its ID.
     fn classify(&mut self, tweet: &Value) -> Option<u64> {
-        let (own, date) = (id(&tweet["id_str"])?, date(tweet));
+        let own = id(&tweet["id_str"])?;
+        let date = date(tweet);
         let before = self
             .protected
             .range(..=date.unwrap_or(0))
@@ -234,10 +234,9 @@ impl<'n> Archive<'n> {
     }
 
     fn draft(&self, tweet: &Value) -> Option<Draft> {
-        let (own, short) = (
-            id(&tweet["id_str"])?,
-            optional(&tweet["full_text"]).unwrap_or_else(|| string(&tweet["text"]).to_owned()),
-        );
+        let own = id(&tweet["id_str"])?;
+        let short =
+            optional(&tweet["full_text"]).unwrap_or_else(|| string(&tweet["text"]).to_owned());
         let excluded = self.private.get(&own).copied();
         let is_replaced = versions(tweet)
             .last()

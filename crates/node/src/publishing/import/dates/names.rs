@@ -10,7 +10,8 @@ type Names = Vec<(String, usize)>;
 macro_rules! names {
     ($($locale:ident)*) => {
         LazyLock::new(|| {
-            let (mut months, mut weekdays) = (Names::new(), Names::new());
+            let mut months = Names::new();
+            let mut weekdays = Names::new();
             $({
                 use locales::$locale::LC_TIME as time;
                 for list in [time::MON, time::ABMON, time::ALT_MON.unwrap_or_default()] {

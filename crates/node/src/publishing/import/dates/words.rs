@@ -113,7 +113,8 @@ impl<'t> Fields<'t> {
         let Some(b) = number(second) else {
             return parts.into_iter().try_for_each(|part| self.add(part));
         };
-        let (a, c) = (number(first)?, number(third)?);
+        let a = number(first)?;
+        let c = number(third)?;
         let date = match (first.len(), third.len()) {
             (4, 1..=2) => [a, b, c],
             // Only with dots does the day always come first.

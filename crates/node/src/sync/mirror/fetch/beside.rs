@@ -85,7 +85,8 @@ impl Fetcher<'_> {
         if self.taking != Taking::Beside {
             return Ok(());
         }
-        let (account, mut blocks) = (self.account(), Vec::new());
+        let account = self.account();
+        let mut blocks = Vec::new();
         self.pool.with(|reader| -> Result<(), MirrorError> {
             let feed = reader.feed(account)?;
             for id in posts {

@@ -155,7 +155,9 @@ impl NoticeService {
         if answer != Answer::Kept {
             return Ok(());
         }
-        let (target, marks, mirror) = (name.0, sent.marks.clone(), mirror_id(&peer));
+        let target = name.0;
+        let marks = sent.marks.clone();
+        let mirror = mirror_id(&peer);
         self.note(move |writer| {
             let mut marks = marks.iter();
             marks.try_for_each(|mark| writer.handed(target, *mark, &mirror))

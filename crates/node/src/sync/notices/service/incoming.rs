@@ -230,7 +230,8 @@ impl Work {
             let mut mailbox = book::OpenMailbox::open(writer, target)?;
             let mut taken = Vec::with_capacity(notices.len());
             for (_, handed) in &notices {
-                let (stores, by) = ((writer, &*self.state.memory), (&mut *known, self.now));
+                let stores = (writer, &*self.state.memory);
+                let by = (&mut *known, self.now);
                 let one = book::take(stores, own, handed, &mut mailbox, by)?;
                 let bytes = one.rows * (handed.record.len() + handed.delta.len());
                 self.state.came.fetch_add(bytes as u64, Ordering::Relaxed);

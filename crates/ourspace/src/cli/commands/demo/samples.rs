@@ -117,7 +117,8 @@ fn create(
     key: &SecretKey,
     accounts: &[Account],
 ) -> Result<(Home, Vec<ItemId>), Failure> {
-    let (home, mut ids) = (account::begin(path)?, Vec::new());
+    let home = account::begin(path)?;
+    let mut ids = Vec::new();
     account::disposable(&home, key, now())?;
     let mut profile = ProfileEdit {
         display_name: Some(sample.name.clone()),
@@ -125,10 +126,8 @@ fn create(
         ..ProfileEdit::default()
     };
     for post in &sample.posts {
-        let (mut draft, mut attacher) = (
-            draft(&post.text, post.minutes_ago),
-            Attacher::new(&home, now())?,
-        );
+        let mut draft = draft(&post.text, post.minutes_ago);
+        let mut attacher = Attacher::new(&home, now())?;
         if let Some((_, bytes)) = PICTURES
             .iter()
             .find(|(name, _)| Some(*name) == post.media.as_deref())

@@ -117,7 +117,8 @@ fn waiting(context: &Context) -> Result<Home, Failure> {
 }
 
 fn show(request: &Request, qr: &Qr, context: &Context) -> Result<(), Failure> {
-    let (device, code) = (request.device(), request.encode());
+    let device = request.device();
+    let code = request.encode();
     let mut text = String::new();
     if io::stdout().is_terminal() {
         text.push_str(&qr.terminal());

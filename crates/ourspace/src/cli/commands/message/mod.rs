@@ -53,7 +53,8 @@ pub(crate) struct Arguments {
 
 /// Runs the subcommand.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    let (reader, output) = (context.read_only_node()?, &context.output);
+    let reader = context.read_only_node()?;
+    let output = &context.output;
     let addressee = |who: &str| addressee(context, &reader, who);
     let peer = |who: &str| addressee(who).map(|to| to.peer);
     match &arguments.action {
@@ -116,7 +117,8 @@ fn contacts(context: &Context, node: &Node) -> Result<(), Failure> {
 }
 
 fn list(context: &Context, node: &Node, peer: Peer, options: &action::List) -> Result<(), Failure> {
-    let (snapshot, status) = (node.snapshot()?, node.daemon().chat_status());
+    let snapshot = node.snapshot()?;
+    let status = node.daemon().chat_status();
     let before = match options.around {
         Some(id) => snapshot.message_after(peer, id, options.limit.div_ceil(2))?,
         None => options.before,
@@ -145,7 +147,8 @@ fn change(
 }
 
 fn settings(context: &Context, peer: Peer, options: &action::Settings) -> Result<(), Failure> {
-    let (node, mut change) = (context.node()?, ConversationChange::default());
+    let node = context.node()?;
+    let mut change = ConversationChange::default();
     change.muted = (options.mute || options.unmute).then_some(options.mute);
     (change.timer, change.draft) = (options.timer, options.draft.clone());
     node.change_conversation(peer, &change)?;
@@ -197,13 +200,12 @@ fn send(
 }
 
 fn send_file(context: &Context, to: Addressee, given: &action::SendFile) -> Result<(), Failure> {
-    let (path, mut options) = (&given.file, FileOptions::default());
+    let path = &given.file;
+    let mut options = FileOptions::default();
     (options.original, options.voice, options.reply_to) =
         (given.original, given.voice, given.reply_to);
-    let (file, name) = (
-        attach::open(path)?,
-        path.file_name().unwrap_or_default().to_string_lossy(),
-    );
+    let file = attach::open(path)?;
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
     let node = context.signing_node()?;
     let sent = node.send_file_with(to, &name, file, options)?;
     context.output.done(

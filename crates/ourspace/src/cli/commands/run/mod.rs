@@ -168,10 +168,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         };
         print(context, &answer)?;
     }
-    let (restarts, app_port) = (
-        node.runtime().block_on(wait(&node, context)),
-        node.app_port(),
-    );
+    let restarts = node.runtime().block_on(wait(&node, context));
+    let app_port = node.app_port();
     // A second Ctrl-C skips the wait for peers.
     node.stop_by(tokio::signal::ctrl_c());
     match restarts && !signaled.is_cancelled() {
