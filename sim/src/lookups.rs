@@ -84,7 +84,7 @@ impl World {
 
     fn begin(&mut self, by: Id, key: Key, row: Option<Key>, goal: Goal) -> u64 {
         let target = keys::place(&keys::of_row(&key));
-        let mut query = Query::new((by, target, row), goal, self.rules.replicas);
+        let mut query = Query::new(by, target, row, goal, self.rules.replicas);
         let nearest = self.node(by).table.nearest(target, self.rules.replicas);
         query.begin(&nearest, self.now());
         self.open.next += 1;
@@ -166,7 +166,8 @@ impl World {
             && let position = keys::of_row(&self.accounts.authors[*author as usize].row)
             && spacing.holds(self.rules.replicas, &self.node(id).key, &position)
         {
-            self.store(query.by, (*author, Arc::clone(row)), vec![id]);
+            let row = Arc::clone(row);
+            self.store(query.by, *author, &row, vec![id]);
         }
     }
 
@@ -259,11 +260,11 @@ impl World {
                 looking.empty.retain(|id| nearest.contains(id));
                 let answered = looking.machine.answered();
                 let answered = answered.chain(looking.empty.iter().copied()).collect();
-                self.widen((by, looking.author), answered, Purpose::Look(looking));
+                self.widen(by, looking.author, answered, Purpose::Look(looking));
             }
             Goal::Put(author, row) => {
                 self.tally.lookup(Why::Put, questions);
-                self.widen((by, author), nearest, Purpose::Put(author, row));
+                self.widen(by, author, nearest, Purpose::Put(author, row));
             }
             Goal::Probe(key) => {
                 self.tally.lookup(Why::Probe, questions);
@@ -279,7 +280,7 @@ impl World {
     }
 
     /// Starts a region search if the nodes closest to an entry form a Sybil cluster.
-    fn widen(&mut self, (by, author): (Id, u32), nearest: Vec<Id>, purpose: Purpose) {
+    fn widen(&mut self, by: Id, author: u32, nearest: Vec<Id>, purpose: Purpose) {
         let place = keys::of_row(&self.accounts.authors[author as usize].row);
         let places: Vec<Key> = nearest.iter().map(|id| self.node(*id).key).collect();
         let spacing = self.node(by).machines.density.spacing();
@@ -288,7 +289,7 @@ impl World {
             self.done(by, purpose, nearest);
             return;
         };
-        self.forget(by, &place, (spacing, far));
+        self.forget(by, &place, spacing, far);
         let aims = spacing.aims(&place, self.rules.replicas, &mut self.dice);
         self.tally.regions += 1;
         self.open.next += 1;
@@ -312,7 +313,7 @@ impl World {
     }
 
     /// Removes the nodes closest to a key from the routing table, as in production.
-    fn forget(&mut self, by: Id, position: &Key, (spacing, far): (Spacing, Key)) {
+    fn forget(&mut self, by: Id, position: &Key, spacing: Spacing, far: Key) {
         let quarter = self.rules.replicas / 4;
         let known: Vec<Id> = self.node(by).table.ids().collect();
         for id in known {
@@ -385,18 +386,17 @@ impl World {
     /// Acts on a completed lookup.
     fn done(&mut self, by: Id, purpose: Purpose, nodes: Vec<Id>) {
         match purpose {
-            Purpose::Put(author, row) => self.store(by, (author, row), nodes),
+            Purpose::Put(author, row) => self.store(by, author, &row, nodes),
             Purpose::Look(looking) => self.looked(by, &looking),
         }
     }
 
-    fn store(&mut self, by: Id, (author, row): (u32, Arc<[u8]>), nodes: Vec<Id>) {
+    fn store(&mut self, by: Id, author: u32, row: &Arc<[u8]>, nodes: Vec<Id>) {
         for id in nodes {
             self.tally.stores += 1;
             self.tally.store_bytes += row.len() as u64 + 60 + 2 * AROUND;
             let at = self.now() + self.trip(by, id) / 2;
-            self.queue
-                .at(at, Event::Store(id, author, Arc::clone(&row)));
+            self.queue.at(at, Event::Store(id, author, Arc::clone(row)));
         }
     }
 
@@ -409,7 +409,7 @@ impl World {
             empty.retain(|id| spacing.holds(replicas, &self.node(*id).key, &position));
         }
         if let Some((row, nodes)) = looking.machine.repair(empty) {
-            self.store(by, (author, row.into()), nodes);
+            self.store(by, author, &row.into(), nodes);
         }
         let newest = looking.machine.heads().newest();
         let newest = newest.map(|record| record.record().timestamp);

@@ -64,7 +64,7 @@ pub struct Spread {
 impl Swarm {
     /// Creates a swarm of `nodes` nodes with mean degree `degree`.
     #[must_use]
-    pub fn new((nodes, degree): (usize, usize), delay: Delay, account: Account, seed: u64) -> Self {
+    pub fn new(nodes: usize, degree: usize, delay: Delay, account: Account, seed: u64) -> Self {
         let mut swarm = Self {
             nodes: (0..nodes as u64)
                 .map(|at| Push::new(at * 77 + seed))

@@ -133,7 +133,7 @@ pub struct Query<G> {
 impl<G> Query<G> {
     /// Creates a lookup that has not started yet.
     #[must_use]
-    pub fn new((by, target, row): (Id, Place, Option<Key>), goal: G, replicas: usize) -> Self {
+    pub fn new(by: Id, target: Place, row: Option<Key>, goal: G, replicas: usize) -> Self {
         Self {
             by,
             target,
@@ -242,7 +242,7 @@ mod tests {
     fn query_finds_the_closest_nodes() {
         let places: Vec<(Place, Id)> = (1..200_u32).map(|id| (Place::from(id) << 80, id)).collect();
         let named: Vec<(Place, Id)> = places.iter().take(20).copied().collect();
-        let mut query = Query::new((0, 0, None), (), 20);
+        let mut query = Query::new(0, 0, None, (), 20);
         let far: Vec<(Place, Id)> = places.iter().rev().take(20).copied().collect();
         query.begin(&far, 5);
         let mut requested = Vec::new();

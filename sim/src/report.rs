@@ -138,8 +138,8 @@ impl Reports {
             ..Rules::real()
         };
         let degree = real.degree.round() as usize;
-        let model = scenario::honest((nodes, 60), degree, fixed);
-        let (spread, _) = scenario::news((nodes, degree), by.slowed(fixed.delay))?;
+        let model = scenario::honest(nodes, 60, degree, fixed);
+        let (spread, _) = scenario::news(nodes, degree, by.slowed(fixed.delay))?;
         let pairs = [
             (real.questions, model.questions.mean()),
             (real.first.at(0.5), model.first.at(0.5)),
@@ -199,7 +199,7 @@ impl Reports {
             (64, fixed),
             (64, Delay::Between(10, 90)),
         ] {
-            all.push(scenario::news((nodes, degree), by.slowed(delay))?);
+            all.push(scenario::news(nodes, degree, by.slowed(delay))?);
         }
         let mut line = |what: &str, value: &dyn Fn(&(Spread, f64)) -> String| {
             report.line(what, &all.iter().map(value).collect::<Vec<_>>());
@@ -242,23 +242,23 @@ impl Reports {
         let tried = [
             (
                 "a tenth hostile, silent",
-                scenario::tenth_hostile((nodes, 200), old(false, true)),
+                scenario::tenth_hostile(nodes, 200, old(false, true)),
             ),
             (
                 "a tenth hostile, tell the old",
-                scenario::tenth_hostile((nodes, 200), old(true, true)),
+                scenario::tenth_hostile(nodes, 200, old(true, true)),
             ),
             (
                 "40 nearest hostile, silent",
-                scenario::crowded((nodes, 10), old(false, true)),
+                scenario::crowded(nodes, 10, old(false, true)),
             ),
             (
                 "40 nearest hostile, tell the old",
-                scenario::crowded((nodes, 10), old(true, true)),
+                scenario::crowded(nodes, 10, old(true, true)),
             ),
             (
                 "the last, without regions",
-                scenario::crowded((nodes, 10), old(true, false)),
+                scenario::crowded(nodes, 10, old(true, false)),
             ),
         ];
         let title = format!("Hostile nodes in a network of {nodes}, links of 10 to 90 ms one way");

@@ -88,7 +88,7 @@ pub struct Lived {
 /// `follows` follows.
 #[must_use]
 pub fn live(online: usize, follows: usize, hours: u64, rules: Rules) -> Lived {
-    let mut world = World::new((online * 2, online * 2), rules, 1);
+    let mut world = World::new(online * 2, online * 2, rules, 1);
     world.follow(follows);
     world.begin_life();
     world.run(BEGIN + HOUR);
@@ -120,7 +120,7 @@ pub fn live(online: usize, follows: usize, hours: u64, rules: Rules) -> Lived {
 /// A static network of `nodes` honest nodes and as many authors. Each node has ten follows and
 /// `links` connections.
 fn still(nodes: usize, links: usize, rules: Rules) -> World {
-    let mut world = World::new((nodes, nodes), rules, 2);
+    let mut world = World::new(nodes, nodes, rules, 2);
     world.follow(10);
     for id in 0..world.nodes.len() as Id {
         world.refresh(id);
@@ -180,7 +180,7 @@ fn put_and_look(world: &mut World, authors: &[u32], readers: usize) -> Lookups {
 
 /// Lookups in an honest network without churn.
 #[must_use]
-pub fn honest((nodes, authors): (usize, usize), links: usize, rules: Rules) -> Lookups {
+pub fn honest(nodes: usize, authors: usize, links: usize, rules: Rules) -> Lookups {
     let mut world = still(nodes, links, rules);
     let authors = chosen(&world, authors);
     put_and_look(&mut world, &authors, 10)
@@ -188,7 +188,7 @@ pub fn honest((nodes, authors): (usize, usize), links: usize, rules: Rules) -> L
 
 /// Lookups in a network where 10% of nodes are hostile from the start.
 #[must_use]
-pub fn tenth_hostile((nodes, authors): (usize, usize), rules: Rules) -> Lookups {
+pub fn tenth_hostile(nodes: usize, authors: usize, rules: Rules) -> Lookups {
     let mut world = still(nodes, 100, rules);
     for id in (0..nodes as Id).filter(|id| id % 10 == 3) {
         world.node_mut(id).kind = Kind::Hostile;
@@ -200,8 +200,8 @@ pub fn tenth_hostile((nodes, authors): (usize, usize), rules: Rules) -> Lookups 
 
 /// Lookups of DHT entries whose 40 closest nodes are all hostile.
 #[must_use]
-pub fn crowded((nodes, authors): (usize, usize), rules: Rules) -> Lookups {
-    let mut world = World::new((nodes, nodes), rules, 3);
+pub fn crowded(nodes: usize, authors: usize, rules: Rules) -> Lookups {
+    let mut world = World::new(nodes, nodes, rules, 3);
     world.follow(10);
     let authors = chosen(&world, authors);
     for author in authors.iter().map(|author| u64::from(*author)) {
@@ -233,10 +233,10 @@ pub fn crowded((nodes, authors): (usize, usize), rules: Rules) -> Lookups {
 ///
 /// # Errors
 /// If a record fails verification.
-pub fn news((nodes, degree): (usize, usize), delay: Delay) -> Result<(Spread, f64)> {
+pub fn news(nodes: usize, degree: usize, delay: Delay) -> Result<(Spread, f64)> {
     let accounts = Accounts::new(1);
     let account = accounts.authors[0].account;
-    let mut swarm = Swarm::new((nodes, degree), delay, account, 5);
+    let mut swarm = Swarm::new(nodes, degree, delay, account, 5);
     swarm.run(30_000);
     let before = swarm.sent().bytes;
     swarm.run(60_000);

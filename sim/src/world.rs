@@ -143,7 +143,7 @@ pub struct World {
 impl World {
     /// Creates a network of `nodes` nodes and `authors` authors in its initial state.
     #[must_use]
-    pub fn new((nodes, authors): (usize, usize), rules: Rules, seed: u64) -> Self {
+    pub fn new(nodes: usize, authors: usize, rules: Rules, seed: u64) -> Self {
         let number = |at: usize| at as u64 + seed * 1_000_000;
         let nodes = (0..nodes).map(|at| Node::new(number(at), rules.replicas));
         let mut world = Self {

@@ -35,14 +35,14 @@ fn records_are_found_under_churn() {
 #[test]
 fn lookups_succeed_with_ten_percent_hostile_nodes() {
     for old in [false, true] {
-        let found = scenario::tenth_hostile((400, 20), rules(old, true));
+        let found = scenario::tenth_hostile(400, 20, rules(old, true));
         assert!(is_share(0.99, found.newest, found.all), "{old}: {found:?}");
     }
 }
 
 #[test]
 fn forty_sybils_eclipse_an_entry_only_without_region_search() {
-    let tried = |regions| -> Lookups { scenario::crowded((600, 1), rules(true, regions)) };
+    let tried = |regions| -> Lookups { scenario::crowded(600, 1, rules(true, regions)) };
     let with = tried(true);
     assert!(is_share(0.99, with.newest, with.all), "{with:?}");
     let without = tried(false);
@@ -51,7 +51,7 @@ fn forty_sybils_eclipse_an_entry_only_without_region_search() {
 
 #[test]
 fn announcement_reaches_each_swarm_member_about_once() {
-    let (spread, _) = scenario::news((300, 20), Delay::Fixed(50)).unwrap();
+    let (spread, _) = scenario::news(300, 20, Delay::Fixed(50)).unwrap();
     assert_eq!(spread.reached, 299);
     assert!(spread.after.at(0.99) <= 500.0);
     assert!(spread.sent.copies <= 299 * 105 / 100);

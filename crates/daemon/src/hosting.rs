@@ -41,7 +41,8 @@ const ALERT_LIMITS: Limits = Limits {
 
 /// The service of a mirror-only node, which answers its users.
 pub(crate) async fn serve(
-    (node, parts): (Arc<Node>, Arc<Parts>),
+    node: Arc<Node>,
+    parts: Arc<Parts>,
     stop: CancellationToken,
 ) -> Result<()> {
     let mut requests = parts.node.serve_hosting().await;

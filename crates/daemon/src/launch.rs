@@ -81,7 +81,7 @@ impl Launch {
         if let Some((home, _)) = &opened {
             if options.new_link {
                 new_key()?.replace(home)?;
-                ourspace_node::account::access::sign_out_all(path)?;
+                account::access::sign_out_all(path)?;
             }
             key = key.of(home)?;
         }

@@ -33,12 +33,12 @@ pub(crate) async fn deliver_recent(home: &Home, node: &Node, inputs: &mpsc::Send
     }
     tracing::info!("delivering recent posts before shutdown");
     tokio::select! {
-        () = all(home, (node, inputs), since) => {}
+        () = all(home, node, inputs, since) => {}
         () = tokio::time::sleep(MAX_DELAY) => tracing::info!("delivery to some peers timed out"),
     }
 }
 
-async fn all(home: &Home, (node, inputs): (&Node, &mpsc::Sender<Input>), since: Millis) {
+async fn all(home: &Home, node: &Node, inputs: &mpsc::Sender<Input>, since: Millis) {
     // A command may have just published something.
     drop(inputs.send(Input::Changed).await);
     while has_outbox(home).unwrap_or(false) {

@@ -73,7 +73,7 @@ pub(crate) fn assemble(
     let network_store = Arc::new(NetworkStore::open(home.path())?);
     restore_peers(home, &network_store)?;
     let config = config(&network, &network_store, &served)?;
-    let (node, network_events, mut task) = listen((home.path(), &network), &network_store, config)?;
+    let (node, network_events, mut task) = listen(home.path(), &network, &network_store, config)?;
     task.persist_contact_entries(Arc::new(ContactEntryStore(Arc::clone(&network_store))));
     let transfers = Arc::new(Transfers::default());
     let own = home.account()?;
@@ -84,7 +84,7 @@ pub(crate) fn assemble(
         Arc::clone(&network_store),
     )?;
     let gittorrent = (!tor.egress.tor_only)
-        .then(|| GitTorrentSwitch::new((home, &served), &node, &mainline, options.gittorrent()))
+        .then(|| GitTorrentSwitch::new(home, &served, &node, &mainline, options.gittorrent()))
         .transpose()?;
     let adapters = adapters(home, &node, &tor.egress, &transfers, gittorrent.as_ref())?;
     let (sync, inputs, events) = Runtime::new(adapters.clone())?;
@@ -198,7 +198,8 @@ fn adapters(
 
 /// At the home's port, or at any that is free.
 fn listen(
-    (home, options): (&std::path::Path, &NetworkOptions),
+    home: &std::path::Path,
+    options: &NetworkOptions,
     network_store: &NetworkStore,
     config: impl Fn(Vec<String>) -> Config,
 ) -> Result<(Node, mpsc::Receiver<Event>, Task)> {

@@ -23,7 +23,8 @@ pub const MEMORY_KIB: u32 = 256 * 1024;
 /// See [`MEMORY_KIB`].
 pub const PASSES: u32 = 3;
 
-const CLAIM: (u8, &[u8]) = (1, b"ourspace/contact-claim/1");
+const CLAIM_TYPE: u8 = 1;
+const CLAIM_LABEL: &[u8] = b"ourspace/contact-claim/1";
 const SALT_BYTES: usize = 16;
 const PLAINTEXT_BYTES: usize = PAYLOAD_BYTES - SALT_BYTES - TAG_BYTES;
 
@@ -103,7 +104,15 @@ impl Topic<'_> {
         device: (&SignedGrant, &dyn Signer),
         rng: &mut Rng,
     ) -> Result<[u8; PAYLOAD_BYTES], Invalid> {
-        let claim = device::sign(CLAIM, &self.binding(key, owner), device, issued)?;
+        let (grant, signer) = device;
+        let claim = device::sign(
+            CLAIM_TYPE,
+            CLAIM_LABEL,
+            &self.binding(key, owner),
+            grant,
+            signer,
+            issued,
+        )?;
         let length = u16::try_from(claim.len()).map_err(|_| Invalid::Format)?;
         let mut data = [&length.to_be_bytes()[..], &claim].concat();
         data.resize(PLAINTEXT_BYTES.max(data.len()), 0);
@@ -120,7 +129,12 @@ impl Topic<'_> {
         entry_key(key, salt).open(0, &[], &mut data)?;
         let (length, rest) = data.split_first_chunk().ok_or(Invalid::Format)?;
         let claim = rest.get(..usize::from(u16::from_be_bytes(*length)));
-        let signed = device::verify(CLAIM, claim.ok_or(Invalid::Format)?, |_| true)?;
+        let signed = device::verify(
+            CLAIM_TYPE,
+            CLAIM_LABEL,
+            claim.ok_or(Invalid::Format)?,
+            |_| true,
+        )?;
         let is_bound = signed.public == self.binding(key, entry.owner)
             && signed.created == entry.issued
             && signed.created <= signed.expires;

@@ -49,9 +49,11 @@ impl DeviceKey {
         created: Millis,
     ) -> Result<Vec<u8>, Invalid> {
         sign(
-            (Type::DeviceKey as u8, LABEL),
+            Type::DeviceKey as u8,
+            LABEL,
             &public_key(secret)?,
-            (grant, device),
+            grant,
+            device,
             created,
         )
     }
@@ -65,7 +67,7 @@ impl DeviceKey {
     /// Verifies a payload. The caller checks the account, the epoch and the expiry.
     pub fn verify(payload: &[u8]) -> Result<Self, Invalid> {
         let is_key = |public: &[u8]| <XWing as Kem>::PublicKey::from_bytes(public).is_ok();
-        verify((Type::DeviceKey as u8, LABEL), payload, is_key)
+        verify(Type::DeviceKey as u8, LABEL, payload, is_key)
     }
 }
 
@@ -95,9 +97,11 @@ impl ToxDevice {
         created: Millis,
     ) -> Result<Vec<u8>, Invalid> {
         sign(
-            (Type::ToxDevice as u8, TOX_LABEL),
+            Type::ToxDevice as u8,
+            TOX_LABEL,
             id.as_bytes(),
-            (grant, device),
+            grant,
+            device,
             created,
         )
     }
@@ -105,7 +109,7 @@ impl ToxDevice {
     /// Verifies a payload. The caller checks the account, the epoch and the expiry.
     pub fn verify(payload: &[u8]) -> Result<Self, Invalid> {
         let is_id = |id: &[u8]| ToxId::from_bytes(id).is_ok();
-        let signed = verify((Type::ToxDevice as u8, TOX_LABEL), payload, is_id)?;
+        let signed = verify(Type::ToxDevice as u8, TOX_LABEL, payload, is_id)?;
         Ok(Self {
             account: signed.account,
             device: signed.device,
@@ -119,9 +123,11 @@ impl ToxDevice {
 
 /// A statement of a device about `public`, with its grant, behind the byte `kind`.
 pub(crate) fn sign(
-    (kind, label): (u8, &[u8]),
+    kind: u8,
+    label: &[u8],
     public: &[u8],
-    (grant, device): (&SignedGrant, &dyn Signer),
+    grant: &SignedGrant,
+    device: &dyn Signer,
     created: Millis,
 ) -> Result<Vec<u8>, Invalid> {
     let grant = grant.to_bytes();
@@ -137,7 +143,8 @@ pub(crate) fn sign(
 }
 
 pub(crate) fn verify(
-    (kind, label): (u8, &[u8]),
+    kind: u8,
+    label: &[u8],
     payload: &[u8],
     is_valid: impl Fn(&[u8]) -> bool,
 ) -> Result<DeviceKey, Invalid> {

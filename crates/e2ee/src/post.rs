@@ -139,7 +139,7 @@ impl Post {
         let salt: [u8; 16] = rng.bytes();
         let mut body = serde_json::to_vec(self).map_err(|_| Invalid::Content)?;
         encoding::pad(&mut body);
-        let aad = aad(account, id, (date, written));
+        let aad = aad(account, id, date, written);
         content_key([current, thread], &salt).seal(0, &aad, &mut body)?;
         let first = tags(current, &salt);
         let second = tags(thread, &salt);
@@ -193,7 +193,7 @@ pub fn open<'k>(
         return Ok(None);
     };
     let mut body = body.to_vec();
-    let aad = aad(account, item.id, (item.date, item.written()));
+    let aad = aad(account, item.id, item.date, item.written());
     content_key([&current.key, &key.key], salt).open(0, &aad, &mut body)?;
     let post: Post = serde_json::from_slice(&body).map_err(|_| Invalid::Content)?;
     if check::item(&post.item).is_err() || post.detached() != carrier.files {
@@ -264,7 +264,7 @@ fn content_key([current, thread]: [&Key; 2], salt: &[u8]) -> Key {
     Key(current.derive(&[KEY, salt, &thread.0]))
 }
 
-fn aad(account: Account, id: ItemId, (date, written): (Millis, Millis)) -> Vec<u8> {
+fn aad(account: Account, id: ItemId, date: Millis, written: Millis) -> Vec<u8> {
     [
         &account.0[..],
         &id.0,

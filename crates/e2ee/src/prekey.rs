@@ -22,12 +22,20 @@ pub fn sign(
     serial: u64,
     signer: (&SignedGrant, &dyn Signer),
 ) -> Result<Vec<u8>, Invalid> {
-    device::sign((TYPE, LABEL), &device::public_key(secret)?, signer, serial)
+    let (grant, signer) = signer;
+    device::sign(
+        TYPE,
+        LABEL,
+        &device::public_key(secret)?,
+        grant,
+        signer,
+        serial,
+    )
 }
 
 /// Verifies a payload, whose serial number is returned as `created`. The caller checks the account.
 pub fn verify(payload: &[u8]) -> Result<DeviceKey, Invalid> {
-    device::verify((TYPE, LABEL), payload, |public| {
+    device::verify(TYPE, LABEL, payload, |public| {
         <XWing as Kem>::PublicKey::from_bytes(public).is_ok()
     })
 }

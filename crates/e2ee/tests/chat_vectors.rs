@@ -21,7 +21,7 @@ use crate::{
 
 const SALT: MessageId = MessageId([5; 16]);
 
-fn vector((name, verdict): (&str, &str), input: &Value, result: Result<Value, Invalid>) -> Value {
+fn vector(name: &str, verdict: &str, input: &Value, result: Result<Value, Invalid>) -> Value {
     assert_eq!(
         result
             .as_ref()
@@ -44,7 +44,7 @@ fn keys(all: &mut Vec<Value>) {
     let signed = prekey::sign(&ada.secret, 3, (&ada.grant, &ada.device)).unwrap();
     let mut relabeled = device::DeviceKey::sign(&ada.secret, &ada.grant, &ada.device, 3).unwrap();
     relabeled[0] = prekey::TYPE;
-    for (about, payload) in [
+    for ((name, verdict), payload) in [
         (("prekey", "valid"), signed.clone()),
         (("truncated prekey", "format"), signed[..99].to_vec()),
         (("changed prekey", "signature"), tampered(signed)),
@@ -52,7 +52,8 @@ fn keys(all: &mut Vec<Value>) {
     ] {
         let result = prekey::verify(&payload).map(|key| json!({ "account": key.account, "device": key.device, "serial": key.created, "public_key": Hex(key.public) }));
         all.push(vector(
-            about,
+            name,
+            verdict,
             &json!({ "kind": "prekey", "bytes": Hex(payload) }),
             result,
         ));
@@ -75,7 +76,8 @@ fn keys(all: &mut Vec<Value>) {
         assert_eq!(opened.len(), count);
         let input = json!({ "kind": "chat_pair_keys", "bytes": Hex(block.clone()), "account": author, "reader": bea.account, "secret_key": hex(&bea.secret) });
         all.push(vector(
-            (name, "valid"),
+            name,
+            "valid",
             &input,
             Ok(json!({ "pair_keys": opened })),
         ));
@@ -83,7 +85,7 @@ fn keys(all: &mut Vec<Value>) {
 }
 
 fn extensions(all: &mut Vec<Value>) {
-    for (about, details) in [
+    for ((name, verdict), details) in [
         (
             ("reply with a timer", "valid"),
             json!({ "reply_to": SALT, "timer": 30 }),
@@ -106,7 +108,8 @@ fn extensions(all: &mut Vec<Value>) {
             .ok()
             .filter(Extension::is_valid);
         all.push(vector(
-            about,
+            name,
+            verdict,
             &json!({ "kind": "extension", "more": more }),
             parsed.map(|_| json!({})).ok_or(Invalid::Content),
         ));
@@ -141,7 +144,7 @@ fn entries(all: &mut Vec<Value>) {
         grant: ada.grant.clone(),
         ..person("bea")
     };
-    for (about, by, body) in [
+    for ((name, verdict), by, body) in [
         (("creation", "valid"), &ada, create.clone()),
         (("creation of another's group", "content"), &bea, create),
         (("message", "valid"), &bea, message("Grüße!", None)),
@@ -172,7 +175,8 @@ fn entries(all: &mut Vec<Value>) {
         let payload = sign(by, 0, None, body);
         let result = Entry::verify(&payload).map(|one| json!({ "id": one.id, "author": one.author, "device": one.device, "date": one.date, "content": one.content }));
         all.push(vector(
-            about,
+            name,
+            verdict,
             &json!({ "kind": "entry", "bytes": Hex(payload) }),
             result,
         ));
@@ -208,7 +212,7 @@ impl History<'_> {
         let decoded = json!({ "owner": roster.owner, "members": Vec::from_iter(members), "name": roster.name.map(|one| one.1) });
         let input =
             json!({ "kind": "roster", "entries": Vec::from_iter(self.0.iter().cloned().map(Hex)) });
-        self.1.push(vector((name, "valid"), &input, Ok(decoded)));
+        self.1.push(vector(name, "valid", &input, Ok(decoded)));
     }
 }
 

@@ -26,8 +26,10 @@ fn payload(topic: Topic<'_>, key: &Key, by: &Person) -> [u8; PAYLOAD_BYTES] {
 /// The vector of a reader that looks for `ADA`.
 fn vector(
     name: &str,
-    (topic, key): (Topic<'_>, &Key),
-    (owner, issued): (&str, u64),
+    topic: Topic<'_>,
+    key: &Key,
+    owner: &str,
+    issued: u64,
     payload: [u8; PAYLOAD_BYTES],
 ) -> Value {
     let location = topic.location(key);
@@ -53,36 +55,61 @@ fn only_the_claim_of_the_right_side_owner_and_device_opens() {
     let public = Topic::Public(ADA);
     let pair_key = hasher.key(Topic::Pair(BEA, ADA)).unwrap();
     let public_key = hasher.key(public).unwrap();
-    let of_pair = (pair, &pair_key);
-    let owner = ("owner", NOW);
     let valid = payload(pair, &pair_key, &ada);
     let impostor = Person {
         device: person("Mallory").device,
         ..person("Ada")
     };
     let all = [
-        vector("a pair's entry", of_pair, owner, valid),
+        vector("a pair's entry", pair, &pair_key, "owner", NOW, valid),
         vector(
             "a public entry",
-            (public, &public_key),
-            owner,
+            public,
+            &public_key,
+            "owner",
+            NOW,
             payload(public, &public_key, &ada),
         ),
         vector(
             "the reader's own side",
-            of_pair,
-            owner,
+            pair,
+            &pair_key,
+            "owner",
+            NOW,
             payload(Topic::Pair(BEA, ADA), &pair_key, &ada),
         ),
-        vector("copied by another owner", of_pair, ("thief", NOW), valid),
-        vector("copied to another date", of_pair, ("owner", NOW + 1), valid),
+        vector(
+            "copied by another owner",
+            pair,
+            &pair_key,
+            "thief",
+            NOW,
+            valid,
+        ),
+        vector(
+            "copied to another date",
+            pair,
+            &pair_key,
+            "owner",
+            NOW + 1,
+            valid,
+        ),
         vector(
             "a device without the grant",
-            of_pair,
-            owner,
+            pair,
+            &pair_key,
+            "owner",
+            NOW,
             payload(pair, &pair_key, &impostor),
         ),
-        vector("a withdrawal", of_pair, ("owner", NOW + 1), rng().bytes()),
+        vector(
+            "a withdrawal",
+            pair,
+            &pair_key,
+            "owner",
+            NOW + 1,
+            rng().bytes(),
+        ),
     ];
     for (at, one) in all.iter().enumerate() {
         assert_eq!(

@@ -37,12 +37,7 @@ fn hex(bytes: &[u8]) -> Hex {
 }
 
 impl Vectors {
-    fn add(
-        &mut self,
-        (name, verdict): (&str, &str),
-        input: &Value,
-        judged: Result<Value, Invalid>,
-    ) {
+    fn add(&mut self, name: &str, verdict: &str, input: &Value, judged: Result<Value, Invalid>) {
         let found = judged.as_ref().map_or_else(
             |error| format!("{error:?}").to_lowercase(),
             |_| "valid".to_owned(),
@@ -92,7 +87,7 @@ impl Vectors {
             signature,
         };
         let full = succession::claim(&statement, Some(&grant));
-        for (name, bytes) in [
+        for ((name, verdict), bytes) in [
             (("claim", "valid"), full.clone()),
             (
                 ("claim without a grant", "valid"),
@@ -108,6 +103,7 @@ impl Vectors {
             });
             self.add(
                 name,
+                verdict,
                 &json!({ "kind": "claim", "bytes": hex(&bytes) }),
                 read,
             );
@@ -121,13 +117,14 @@ impl Vectors {
             let secret = vault::secret(&root, epoch);
             let decoded = json!({ "root": hex(&root.0), "secret_key": hex(&secret.0), "public_key": hex(&public_key(&secret).unwrap()) });
             self.add(
-                (&format!("vault key of epoch {epoch}"), "valid"),
+                &format!("vault key of epoch {epoch}"),
+                "valid",
                 &json!({ "kind": "vault_key", "phrase": PHRASE, "epoch": epoch }),
                 Ok(decoded),
             );
         }
         let on = vault::sign(&vault::secret(&root, 1), 1, key).unwrap();
-        for (name, account, payload) in [
+        for ((name, verdict), account, payload) in [
             (("vault that is on", "valid"), account, &on[..]),
             (("vault that is off", "valid"), account, &[vault::TYPE]),
             (
@@ -141,6 +138,7 @@ impl Vectors {
                 .map(|key| json!({ "epoch": key.map(|key| key.epoch) }));
             self.add(
                 name,
+                verdict,
                 &json!({ "kind": "vault", "account": account, "payload": hex(payload) }),
                 read,
             );
@@ -160,7 +158,7 @@ impl Vectors {
         )
         .unwrap();
         let codes: Vec<String> = shares.iter().map(Share::code).collect();
-        for (name, codes) in [
+        for ((name, verdict), codes) in [
             (
                 ("the first two codes", "valid"),
                 [codes[0].clone(), codes[1].clone()],
@@ -179,7 +177,12 @@ impl Vectors {
                 assert_eq!(*share::combine(&[&all[0], &all[1]]).unwrap(), phrase.entropy());
                 json!({ "account": all[0].account, "threshold": all[0].threshold, "commitment": hex(&commitment), "phrase": PHRASE })
             });
-            self.add(name, &json!({ "kind": "codes", "codes": codes }), combined);
+            self.add(
+                name,
+                verdict,
+                &json!({ "kind": "codes", "codes": codes }),
+                combined,
+            );
         }
         let sealed = share::seal(
             &[(&shares[0], bea.account, public_key(&bea.secret).unwrap())],
@@ -198,7 +201,7 @@ impl Vectors {
             .unwrap();
             assert_eq!(opened.len(), count);
             let input = json!({ "kind": "shares", "account": account, "reader": bea.account, "secret_key": hex(&bea.secret.0), "payload": hex(&sealed) });
-            self.add((name, "valid"), &input, Ok(json!({ "codes": opened })));
+            self.add(name, "valid", &input, Ok(json!({ "codes": opened })));
         }
     }
 
@@ -209,7 +212,7 @@ impl Vectors {
         let sign = |by: &TestKey| {
             ToxDevice::sign(ToxId::from_bytes(&bytes).unwrap(), &ada.grant, by, NOW).unwrap()
         };
-        for (name, payload) in [
+        for ((name, verdict), payload) in [
             (("Tox ID", "valid"), sign(&ada.device)),
             (
                 ("Tox ID signed by another device", "signature"),
@@ -219,6 +222,7 @@ impl Vectors {
             let read = ToxDevice::verify(&payload).map(|one| json!({ "account": one.account, "device": one.device, "created": one.created, "id": one.id }));
             self.add(
                 name,
+                verdict,
                 &json!({ "kind": "tox_id", "payload": hex(&payload) }),
                 read,
             );
@@ -241,7 +245,7 @@ impl Vectors {
         let full = pack(batch.clone());
         let mut empty = batch.clone();
         empty.messages[0].text.clear();
-        for (name, payload) in [
+        for ((name, verdict), payload) in [
             (("outbox", "valid"), full.clone()),
             (("empty outbox", "valid"), chat::pack(&[])),
             (("truncated outbox", "format"), full[..100].to_vec()),
@@ -258,6 +262,7 @@ impl Vectors {
             let input = json!({ "kind": "outbox", "account": ada.account, "id": ID, "pair_key": hex(&pair[0].0), "payload": hex(&payload) });
             self.add(
                 name,
+                verdict,
                 &input,
                 read.map(|batches| json!({ "batches": batches })),
             );
@@ -305,7 +310,7 @@ fn the_message_vectors_are_current() {
         ..Packet::new(from)
     })
     .unwrap();
-    for (name, text) in [
+    for ((name, verdict), text) in [
         (("packet", "valid"), packet.clone()),
         (
             ("packet with an unknown field", "valid"),
@@ -316,11 +321,17 @@ fn the_message_vectors_are_current() {
         let read = serde_json::from_str::<Packet>(&text)
             .map(|one| json!(one))
             .map_err(|_| Invalid::Format);
-        vectors.add(name, &json!({ "kind": "packet", "text": text }), read);
+        vectors.add(
+            name,
+            verdict,
+            &json!({ "kind": "packet", "text": text }),
+            read,
+        );
     }
     let order = json!({ "texts": ["first 👋", "second", "third"] });
     vectors.add(
-        ("a date in the future keeps its place", "valid"),
+        "a date in the future keeps its place",
+        "valid",
         &json!({ "kind": "order", "now": NOW, "messages": batch.messages }),
         Ok(order),
     );

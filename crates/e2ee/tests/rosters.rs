@@ -15,7 +15,8 @@ fn account(number: u64) -> Account {
 
 fn push(
     log: &mut Vec<SignedOperation>,
-    (author, under): (Account, Option<MessageId>),
+    author: Account,
+    under: Option<MessageId>,
     date: u64,
     operation: Operation,
 ) {
@@ -34,7 +35,8 @@ fn history(random: &mut Random) -> Vec<SignedOperation> {
     let mut below = |limit: u64| random.number() % limit;
     push(
         &mut log,
-        (account(0), None),
+        account(0),
+        None,
         3,
         Operation::Create {
             salt: MessageId([0; 16]),
@@ -68,7 +70,8 @@ fn history(random: &mut Random) -> Vec<SignedOperation> {
         };
         push(
             &mut log,
-            (author, seen.appointment(author)),
+            author,
+            seen.appointment(author),
             below(8),
             operation,
         );
@@ -107,12 +110,13 @@ fn a_dismissed_admin_cannot_backdate_anything() {
         before
             .dismissals(admin)
             .into_iter()
-            .for_each(|one| push(&mut log, (account(0), None), 9, one));
+            .for_each(|one| push(&mut log, account(0), None, 9, one));
         let dismissed = Roster::of(&log);
         assert_eq!(dismissed.name, before.name, "seed {seed}");
         push(
             &mut log,
-            (admin, Some(under)),
+            admin,
+            Some(under),
             0,
             Operation::Add {
                 members: [(account(200), 9)].into(),
@@ -120,7 +124,8 @@ fn a_dismissed_admin_cannot_backdate_anything() {
         );
         push(
             &mut log,
-            (admin, Some(under)),
+            admin,
+            Some(under),
             0,
             Operation::Remove {
                 account: account(7),

@@ -200,7 +200,7 @@ fn find_code(photo: &Pixels, white: Option<u8>) -> Option<String> {
     let width = photo.width as usize;
     let height = photo.height as usize;
     let channels = usize::from(photo.channels);
-    qr::read((width, height), |x, y| {
+    qr::read(width, height, |x, y| {
         let at = (y * width + x) * channels;
         let colours = photo.data.get(at..at + 3).unwrap_or(&[255; 3]);
         let sum: u32 = colours.iter().map(|colour| u32::from(*colour)).sum();

@@ -115,7 +115,8 @@ impl Qr {
 
 /// Decodes the first code found in an image. `grey` returns each pixel's brightness.
 pub(crate) fn read(
-    (width, height): (usize, usize),
+    width: usize,
+    height: usize,
     grey: impl Fn(usize, usize) -> u8,
 ) -> Option<String> {
     let mut prepared = PreparedImage::prepare_from_greyscale(width, height, grey);

@@ -154,7 +154,7 @@ fn a_removed_friend_keeps_old_posts_and_reads_nothing_newer() {
     );
     assert_eq!(cy.snapshot().unwrap().friend_stats().unwrap().invalid, 0);
     assert_eq!(bea.replies(old), ["from the author", "from a friend"]);
-    let late = cy.try_write((None, Relation::Reply(target(old))), "late", &[]);
+    let late = cy.try_write(None, Relation::Reply(target(old)), "late", &[]);
     assert!(matches!(late, Err(FriendError::NotAFriend(_))), "{late:?}");
 
     // Adding the friend again does not open the posts in between.
@@ -317,7 +317,7 @@ fn nothing_about_an_encrypted_post_is_published_in_the_clear() {
             "too long to encrypt",
         ),
     ] {
-        let refused = bea.try_write((audience, relation), text, &[]).unwrap_err();
+        let refused = bea.try_write(audience, relation, text, &[]).unwrap_err();
         assert!(refused.to_string().contains(error), "{refused}");
     }
     // Programs written before audiences call this.

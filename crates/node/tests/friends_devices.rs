@@ -248,8 +248,7 @@ fn a_restored_backup_reads_old_posts_and_learns_of_later_removals() {
     let restored = User::of(Setup { folder, home });
     assert_eq!(restored.texts(), ["old", "from Bea"]);
     assert_eq!(restored.attachment(old), Some(sound));
-    let kind = (Some("friends"), Default::default());
-    let early = restored.try_write(kind, "too early", &[]);
+    let early = restored.try_write(Some("friends"), Default::default(), "too early", &[]);
     let is_behind = matches!(early, Err(FriendError::Publish(PublishError::Behind)));
     assert!(is_behind, "{early:?}");
 

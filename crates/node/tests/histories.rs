@@ -153,7 +153,7 @@ impl World {
     fn post(&mut self, is_public: bool) {
         let text = format!("post {}", self.posts.len());
         let audience = (!is_public).then_some("friends");
-        let Ok(id) = self.owner.try_write((audience, Relation::Post), &text, &[]) else {
+        let Ok(id) = self.owner.try_write(audience, Relation::Post, &text, &[]) else {
             return;
         };
         self.posts.push((text, is_public));

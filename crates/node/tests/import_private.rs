@@ -20,7 +20,7 @@ fn imported(export: &str, dry_run: bool) -> (Report, Vec<Item>) {
 }
 
 /// Checks that only the entries with the text "public" arrive, and the counts of the rest.
-fn check(export: &str, (public, private, other): (u64, u64, u64)) {
+fn check(export: &str, public: u64, private: u64, other: u64) {
     let (report, items) = imported(export, false);
     let texts: Vec<&str> = items.iter().map(|item| item.text.as_str()).collect();
     assert_eq!(texts, vec!["public"; public as usize]);
@@ -75,7 +75,7 @@ fn wordpress_exports_of_every_version() {
         };
         let items: String = entries.into_iter().enumerate().map(item).collect();
         let export = format!("<rss {declaration}><channel>{items}</channel></rss>");
-        check(&export, (2, 9, 3));
+        check(&export, 2, 9, 3);
     }
 }
 
@@ -113,7 +113,7 @@ fn blogger_backups() {
         ("secret", kind("template")),
         ("secret", kind("comment")),
     ];
-    check(&atom(&entries), (3, 2, 3));
+    check(&atom(&entries), 3, 2, 3);
 }
 
 #[test]
@@ -133,7 +133,7 @@ fn blogger_exports_from_google_takeout() {
         ("secret", markers("COMMENT", "LIVE", "")),
         ("secret", markers("COMMENT", "SPAM_COMMENT", "")),
     ];
-    check(&atom(&entries), (2, 4, 2));
+    check(&atom(&entries), 2, 4, 2);
 }
 
 #[test]

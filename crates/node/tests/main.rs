@@ -46,5 +46,6 @@ mod site;
 mod site_half;
 mod site_newer;
 mod site_wrong;
+mod webfeed_episodes;
 mod webfeed_replies;
 mod webfeeds;

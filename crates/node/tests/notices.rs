@@ -167,11 +167,11 @@ fn start_node(
 
 /// The record and delta of a reply from an unknown account.
 fn reply(by: &str, to: (Account, ItemId)) -> (Vec<u8>, Vec<u8>) {
-    reply_in((&TestKey::named(by), 0), by, to)
+    reply_in(&TestKey::named(by), 0, by, to)
 }
 
 /// Like `reply`, with a given key and epoch.
-fn reply_in((key, epoch): (&TestKey, u64), by: &str, to: (Account, ItemId)) -> (Vec<u8>, Vec<u8>) {
+fn reply_in(key: &TestKey, epoch: u64, by: &str, to: (Account, ItemId)) -> (Vec<u8>, Vec<u8>) {
     let mut item = Item::new(ItemId::of_import(by), NOW - 70_000, format!("by {by}"));
     item.kind = Kind::Reply;
     item.about = Some(About {
@@ -363,7 +363,7 @@ async fn notices_from_known_revoked_epochs_are_ignored() {
             highest_epoch: 0,
         };
         verify(
-            &reply_in((key, 1), "", to).0,
+            &reply_in(key, 1, "", to).0,
             context,
             &mut KnownGrants::new(),
         )
@@ -373,13 +373,13 @@ async fn notices_from_known_revoked_epochs_are_ignored() {
     row.insert(revocation(&by_row));
     let memory = NetworkStore::open(home.path()).unwrap();
     memory.put(&rows::key_of(by_row.address()), &rows::encode(&row));
-    for (signer, by) in [
-        ((&by_notice, 1), "the owner"),
-        ((&by_notice, 0), "a thief"),
-        ((&by_row, 0), "another thief"),
-        ((&by_feed, 0), "an early thief"),
+    for (key, epoch, by) in [
+        (&by_notice, 1, "the owner"),
+        (&by_notice, 0, "a thief"),
+        (&by_row, 0, "another thief"),
+        (&by_feed, 0, "an early thief"),
     ] {
-        let input = envelope(reply_in(signer, by, to), to.0, 1);
+        let input = envelope(reply_in(key, epoch, by, to), to.0, 1);
         author.inputs.send(input).await.unwrap();
     }
     let shown = || -> Vec<String> {

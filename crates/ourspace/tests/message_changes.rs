@@ -56,7 +56,7 @@ fn a_first_message_reaches_an_offline_stranger_as_a_request() {
 }
 
 /// Each side with its name for the conversation.
-fn changes_reach_the_other_side((ada, hers): (&Node, &str), (bea, theirs): (&Node, &str)) {
+fn changes_reach_the_other_side(ada: &Node, hers: &str, bea: &Node, theirs: &str) {
     send(ada, hers, "zqtypo");
     show(&[bea], theirs, &["zqtypo"]);
     let id = &conversation(ada, hers, "id").remove(0);
@@ -130,14 +130,14 @@ fn a_deleted_first_message_leaves_the_request_and_the_disk() {
 fn changes_reach_a_contact() {
     let [ada, bea] = [(); 2].map(|()| owner::node());
     follow_each_other(&ada, &bea);
-    changes_reach_the_other_side((&ada, &bea.account), (&bea, &ada.account));
+    changes_reach_the_other_side(&ada, &bea.account, &bea, &ada.account);
 }
 
 #[test]
 fn changes_reach_a_group() {
     let [ada, mut bea] = [(); 2].map(|()| owner::node());
     let id = create(&[&ada, &bea]);
-    changes_reach_the_other_side((&ada, &id), (&bea, &id));
+    changes_reach_the_other_side(&ada, &id, &bea, &id);
 
     bea.stop();
     send(&ada, &id, "While offline");

@@ -20,7 +20,8 @@ struct Acknowledged {
 fn post_and_kill(
     node: &mut Node,
     acks: &mut Acknowledged,
-    (round, target): (u64, &str),
+    round: u64,
+    target: &str,
     random: &mut Random,
 ) {
     let text = format!("round {round}");
@@ -88,7 +89,8 @@ fn acknowledged_writes_survive_random_kills() {
         post_and_kill(
             &mut nodes[victim],
             &mut acks[victim],
-            (round, &target),
+            round,
+            &target,
             &mut random,
         );
         for other in [1, 2].map(|step| (victim + step) % 3) {

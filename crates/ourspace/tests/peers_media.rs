@@ -30,7 +30,7 @@ fn video(shell: &Shell, options: &str) {
     tool(shell, &format!("ffmpeg -nostdin {input} {tags} {options}"));
 }
 
-fn save(shell: &Shell, name: &str, (width, height): (u32, u32)) {
+fn save(shell: &Shell, name: &str, width: u32, height: u32) {
     let image = RgbImage::from_pixel(width, height, Rgb([0, 160, 0]));
     image.save(shell.folder().join(name)).unwrap();
 }
@@ -78,7 +78,7 @@ fn a_heic_photo_is_upright_and_loses_its_metadata() {
 #[test]
 fn avif_is_accepted_and_a_missing_decoder_is_named() {
     let mut shell = Shell::new();
-    save(&shell, "in.png", (200, 100));
+    save(&shell, "in.png", 200, 100);
     tool(&shell, "heif-enc -A in.png -o saved.avif");
     post(&shell, "saved.avif", &[]).ok();
     assert_eq!(size(&newest(&shell).0), json!([200, 100]));
@@ -175,13 +175,13 @@ fn an_mp3_that_starts_inside_a_frame_is_accepted() {
 #[test]
 fn a_screenshot_that_is_too_long_to_stay_readable_gets_a_warning() {
     let shell = Shell::new();
-    save(&shell, "long.png", (600, 4_000));
+    save(&shell, "long.png", 600, 4_000);
     assert_eq!(post(&shell, "long.png", &[]).json().get("warnings"), None);
     assert_eq!(size(&newest(&shell).0), json!([600, 4_000]));
-    save(&shell, "page.png", (1_440, 3_000));
+    save(&shell, "page.png", 1_440, 3_000);
     post(&shell, "page.png", &[]).ok();
     assert_eq!(size(&newest(&shell).0), json!([1_080, 2_250]));
-    save(&shell, "endless.png", (300, 40_000));
+    save(&shell, "endless.png", 300, 40_000);
     let posted = post(&shell, "endless.png", &[]).json();
     assert!(
         posted["warnings"][0].to_string().contains("--original"),
@@ -192,7 +192,7 @@ fn a_screenshot_that_is_too_long_to_stay_readable_gets_a_warning() {
 #[test]
 fn the_browser_converts_avif_and_shows_warnings() {
     let mut shell = Shell::new();
-    save(&shell, "in.png", (200, 100));
+    save(&shell, "in.png", 200, 100);
     tool(&shell, "heif-enc -A in.png -o saved.avif");
     video(&shell, "-c:v mpeg4 -c:a aac old.mp4");
     fs::write(shell.folder().join("phone.heic"), PORTRAIT).unwrap();

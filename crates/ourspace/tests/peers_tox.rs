@@ -101,11 +101,11 @@ fn toxic_exchanges_requests_text_files_and_calls_with_a_node() {
         conversation(&ada, &key, "from"),
         [ada.account.as_str(), &key]
     );
-    files_with_toxic(&network, &toxic, (&ada, &key));
-    calls_with_toxic(&toxic, (&ada, &key));
+    files_with_toxic(&network, &toxic, &ada, &key);
+    calls_with_toxic(&toxic, &ada, &key);
 }
 
-fn files_with_toxic(network: &Network, toxic: &Toxic<'_>, (ada, key): (&Node, &str)) {
+fn files_with_toxic(network: &Network, toxic: &Toxic<'_>, ada: &Node, key: &str) {
     let folder = network.0.folder.path();
     let bytes = noise(3_000_000);
     fs::write(folder.join("from-tom.bin"), &bytes).unwrap();
@@ -129,7 +129,7 @@ fn files_with_toxic(network: &Network, toxic: &Toxic<'_>, (ada, key): (&Node, &s
     });
 }
 
-fn calls_with_toxic(toxic: &Toxic<'_>, (ada, key): (&Node, &str)) {
+fn calls_with_toxic(toxic: &Toxic<'_>, ada: &Node, key: &str) {
     let mut socket = CallSocket::open(ada);
     socket.act("call", key);
     toxic.shows("Incoming audio call");

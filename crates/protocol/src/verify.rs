@@ -225,7 +225,8 @@ pub fn verify(
     check_signature(
         &signed.record,
         &digest,
-        (signed.scheme, signed.signature),
+        signed.scheme,
+        signed.signature,
         signed.claimed_signer(),
     )?;
     if signed.record.epoch < context.highest_epoch {
@@ -286,12 +287,7 @@ pub fn verify_succession(
     }
     let digest = succession.digest();
     let signer = succession.successor;
-    check_signature(
-        succession,
-        &digest,
-        (signed.scheme, signed.signature),
-        signer,
-    )?;
+    check_signature(succession, &digest, signed.scheme, signed.signature, signer)?;
     check_not_ahead(succession.timestamp, now)?;
     Ok(Verified {
         value: signed,
@@ -374,11 +370,11 @@ fn check_grant_signature(
     if recalled.good {
         return Ok(());
     }
-    let signature = (signed.scheme, signed.signature);
     check_signature(
         &signed.grant,
         &recalled.digest,
-        signature,
+        signed.scheme,
+        signed.signature,
         signed.grant.account,
     )
     .map_err(|refusal| match refusal {
@@ -393,7 +389,8 @@ fn check_grant_signature(
 fn check_signature<T: TypedData>(
     value: &T,
     digest: &[u8; 32],
-    (scheme, signature): (Scheme, Signature),
+    scheme: Scheme,
+    signature: Signature,
     expected: Account,
 ) -> Result<(), Refusal> {
     let signer = match scheme {

@@ -32,11 +32,7 @@ fn following(count: u16) -> Upkeep {
 
 /// Runs all tasks until `until` and returns them with their times. Lookups find all copies;
 /// searches return `named` providers.
-fn run(
-    upkeep: &mut Upkeep,
-    until: Millis,
-    (members, named): (usize, usize),
-) -> Vec<(Millis, Task)> {
+fn run(upkeep: &mut Upkeep, until: Millis, members: usize, named: usize) -> Vec<(Millis, Task)> {
     let mut done = Vec::new();
     while let Some(at) = upkeep.wake().filter(|at| *at < until) {
         let now = at.max(START);
@@ -70,19 +66,19 @@ fn is_provide(task: &Task) -> bool {
 
 #[test]
 fn no_search_runs_when_enough_members_are_connected() {
-    let done = run(&mut following(500), START + 12 * HOUR, (3, 1));
+    let done = run(&mut following(500), START + 12 * HOUR, 3, 1);
     assert_eq!(count(&done, is_search), 0);
 }
 
 #[test]
 fn node_with_a_swarm_member_searches_every_two_days() {
     let mut upkeep = following(500);
-    let done = run(&mut upkeep, START + MINUTE, (1, 2));
+    let done = run(&mut upkeep, START + MINUTE, 1, 2);
     assert!(count(&done, is_search) < 5, "all of them at the start");
-    let done = run(&mut upkeep, START + 48 * HOUR, (1, 2));
+    let done = run(&mut upkeep, START + 48 * HOUR, 1, 2);
     let searches = count(&done, is_search);
     assert!((500..620).contains(&searches), "{searches}");
-    let done = run(&mut following(500), START + 10 * 24 * HOUR, (1, 2));
+    let done = run(&mut following(500), START + 10 * 24 * HOUR, 1, 2);
     let searches = count(&done, is_search);
     assert!((2_500..3_500).contains(&searches), "{searches}");
     // Each entry is checked once a day, because the other member checks it too.
@@ -93,13 +89,13 @@ fn node_with_a_swarm_member_searches_every_two_days() {
 #[test]
 fn isolated_node_searches_early_retries_and_looks_up_the_entry() {
     let mut upkeep = following(1);
-    let done = run(&mut upkeep, START + 30 * SECOND, (0, 0));
+    let done = run(&mut upkeep, START + 30 * SECOND, 0, 0);
     let (at, _) = done.iter().find(|(_, task)| is_search(task)).unwrap();
     assert!(*at < START + 10 * SECOND, "{}", at - START);
     let (look, _) = done.iter().find(|(_, task)| is_look(task)).unwrap();
     assert!(*look >= *at || *look < START + 5 * SECOND);
     assert!(count(&done, is_search) >= 2);
-    let day = run(&mut upkeep, START + 24 * HOUR, (0, 0));
+    let day = run(&mut upkeep, START + 24 * HOUR, 0, 0);
     assert!((12..40).contains(&count(&day, is_search)), "{day:?}");
     assert!(count(&day, is_look) >= 12);
 }
@@ -108,14 +104,14 @@ fn isolated_node_searches_early_retries_and_looks_up_the_entry() {
 fn startup_delays_searches_so_known_peers_can_connect() {
     let mut upkeep = following(500);
     // No peers are connected for five seconds.
-    let alone = run(&mut upkeep, START + 5 * SECOND, (0, 0));
-    let met = run(&mut upkeep, START + HOUR, (1, 1));
+    let alone = run(&mut upkeep, START + 5 * SECOND, 0, 0);
+    let met = run(&mut upkeep, START + HOUR, 1, 1);
     let searches = count(&alone, is_search) + count(&met, is_search);
     assert!(searches < 80, "{searches}");
     // A later follow is searched for as promptly as if it were the only one.
     let later = START + HOUR;
     upkeep.join(account(900), false, later);
-    let done = run(&mut upkeep, later + 8 * SECOND, (0, 0));
+    let done = run(&mut upkeep, later + 8 * SECOND, 0, 0);
     assert!(
         done.iter()
             .any(|(_, task)| *task == Task::Search(account(900)))
@@ -126,7 +122,7 @@ fn startup_delays_searches_so_known_peers_can_connect() {
 fn lookup_finishing_during_a_put_does_not_repeat_the_put() {
     let mut upkeep = following(1);
     let puts = |upkeep: &mut Upkeep, until| {
-        let done = run(upkeep, until, (1, 1));
+        let done = run(upkeep, until, 1, 1);
         count(&done, |task| matches!(task, Task::Put(_)))
     };
     let few = (3, 20);
@@ -162,7 +158,7 @@ fn entry_lookup_is_deferred_when_providers_are_found() {
 #[test]
 fn losing_the_last_member_triggers_a_search() {
     let mut upkeep = following(20);
-    drop(run(&mut upkeep, START + HOUR, (1, 2)));
+    drop(run(&mut upkeep, START + HOUR, 1, 2));
     let now = START + HOUR;
     upkeep.mind(now, |_| 1);
     assert!(upkeep.awake(now, |_| 1).is_empty());
@@ -181,7 +177,7 @@ fn losing_the_last_member_triggers_a_search() {
 #[test]
 fn provider_records_are_published_gradually() {
     let mut upkeep = following(500);
-    let done = run(&mut upkeep, START + 36 * HOUR, (3, 1));
+    let done = run(&mut upkeep, START + 36 * HOUR, 3, 1);
     let mut said = BTreeMap::new();
     for (at, task) in &done {
         if let Task::Provide(account) = task {
@@ -202,7 +198,7 @@ fn provider_records_are_published_gradually() {
     // A later follow does not wait for that schedule.
     let later = START + 36 * HOUR;
     upkeep.join(account(900), false, later);
-    let done = run(&mut upkeep, later + 10 * SECOND, (3, 1));
+    let done = run(&mut upkeep, later + 10 * SECOND, 3, 1);
     assert_eq!(count(&done, is_provide), 1);
 }
 
@@ -215,7 +211,7 @@ fn tasks_due_while_offline_run_once_a_peer_connects() {
         upkeep.wait(now + 500);
         assert_eq!(upkeep.awake(now, |_| 0), []);
     }
-    let done = run(&mut upkeep, met + 10 * SECOND, (0, 0));
+    let done = run(&mut upkeep, met + 10 * SECOND, 0, 0);
     assert!(done.contains(&(met, Task::Put(account(0)))), "{done:?}");
     assert!(done.contains(&(met, Task::Look(account(0)))), "{done:?}");
 }
@@ -227,23 +223,23 @@ fn about_twenty_mirrors_provide_and_the_rest_take_over_on_loss() {
         for seed in 0..swarm {
             let mut upkeep = Upkeep::new(Rng::new(seed as u64));
             upkeep.join(account(1), false, START);
-            let output = count(&run(&mut upkeep, START + HOUR, (swarm - 1, 20)), is_provide);
+            let output = count(&run(&mut upkeep, START + HOUR, swarm - 1, 20), is_provide);
             at_first += output;
             // The DHT still lists twenty providers, all offline.
             upkeep.mind(START + HOUR, |_| 0);
-            let alone = run(&mut upkeep, START + HOUR + MINUTE, (0, 20));
+            let alone = run(&mut upkeep, START + HOUR + MINUTE, 0, 20);
             assert_eq!(output + count(&alone, is_provide), 1, "{seed} of {swarm}");
         }
         assert!((10..35).contains(&at_first), "{at_first} of {swarm}");
     }
-    let own = run(&mut following(1), START + MINUTE, (1_000, 20));
+    let own = run(&mut following(1), START + MINUTE, 1_000, 20);
     assert_eq!(count(&own, is_provide), 1, "an author always does");
 }
 
 #[test]
 fn stale_provider_records_do_not_suppress_providing_forever() {
     let mut upkeep = following(100);
-    let output = run(&mut upkeep, START + 30 * HOUR, (0, 20));
+    let output = run(&mut upkeep, START + 30 * HOUR, 0, 20);
     assert_eq!(count(&output, is_provide), 100);
 }
 
@@ -252,10 +248,10 @@ fn revocation_bypasses_the_put_rate_limit() {
     let mut upkeep = following(1);
     upkeep.published(account(0), START);
     let now = START + MINUTE;
-    run(&mut upkeep, now, (0, 1));
+    run(&mut upkeep, now, 0, 1);
     assert!(upkeep.published(account(0), now) > Some(now + MINUTE));
     upkeep.revoked(account(0), now);
-    let done = run(&mut upkeep, now + MINUTE, (0, 1));
+    let done = run(&mut upkeep, now + MINUTE, 0, 1);
     assert_eq!(count(&done, |task| matches!(task, Task::Put(_))), 1);
 }
 

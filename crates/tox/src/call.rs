@@ -45,7 +45,8 @@ impl Calls {
     pub(crate) fn obey(
         &mut self,
         tox: &Instance<'_>,
-        (key, friend): (ToxKey, u32),
+        key: ToxKey,
+        friend: u32,
         command: CallCommand,
     ) -> bool {
         match command {

@@ -315,8 +315,8 @@ impl<'a> Helper<'a> {
                 }
             }
             ToxCommand::Call(key, command) => {
-                let friend = self.contacts.get(&key).map(|contact| (key, contact.number));
-                if !friend.is_some_and(|friend| self.calls.obey(&self.tox, friend, command)) {
+                let friend = self.contacts.get(&key).map(|contact| contact.number);
+                if !friend.is_some_and(|friend| self.calls.obey(&self.tox, key, friend, command)) {
                     report(&ToxEvent::Call(key, CallEvent::Failed))?;
                 }
             }

@@ -65,7 +65,7 @@ impl AppRouter {
     /// the account was created; then call [`serve_app`](Self::serve_app).
     pub fn begin(&self, home: PathBuf, clock: fn() -> Millis) -> mpsc::Receiver<()> {
         let (made, told) = mpsc::channel(1);
-        let begun = beginning::Beginning::new(home, clock, (made, self.open.subscribe()));
+        let begun = beginning::Beginning::new(home, clock, made, self.open.subscribe());
         self.show(start::router(Arc::new(begun), self.auth.clone()));
         told
     }

@@ -114,7 +114,9 @@ struct Part {
 
 impl Part {
     fn new(
-        (name, about, size): (&'static str, &'static str, &'static str),
+        name: &'static str,
+        about: &'static str,
+        size: &'static str,
         pins: &[&'static str],
         put: fn(&Path) -> Result<()>,
     ) -> Result<Self> {

@@ -34,11 +34,9 @@ const LINTERS: [&str; 4] = [
 
 pub(super) fn modules() -> Result<Part> {
     Part::new(
-        (
-            "npm",
-            "npm, with Node.js 22",
-            "270 MB download, 900 MB on disk",
-        ),
+        "npm",
+        "npm, with Node.js 22",
+        "270 MB download, 900 MB on disk",
         &FILES,
         put,
     )
@@ -46,7 +44,9 @@ pub(super) fn modules() -> Result<Part> {
 
 pub(super) fn ingest() -> Result<Part> {
     Part::new(
-        ("ssb", "npm", "10 MB download, 50 MB on disk"),
+        "ssb",
+        "npm",
+        "10 MB download, 50 MB on disk",
         &INGEST,
         |folder| modules_of(&folder.join("node"), &INGEST),
     )
@@ -59,11 +59,9 @@ pub(super) fn clients() -> Result<Part> {
         ".npmrc",
     ];
     Part::new(
-        (
-            "js-clients",
-            "Mastodon clients and a generator from npm",
-            "15 MB download",
-        ),
+        "js-clients",
+        "Mastodon clients and a generator from npm",
+        "15 MB download",
         &PINS,
         |folder| modules_of(&folder.join("node"), &PINS),
     )
@@ -71,7 +69,9 @@ pub(super) fn clients() -> Result<Part> {
 
 pub(super) fn lighthouse() -> Result<Part> {
     Part::new(
-        ("lighthouse", "npm", "30 MB download, 180 MB on disk"),
+        "lighthouse",
+        "npm",
+        "30 MB download, 180 MB on disk",
         &LIGHTHOUSE,
         |folder| modules_of(&folder.join("node"), &LIGHTHOUSE),
     )
@@ -79,7 +79,9 @@ pub(super) fn lighthouse() -> Result<Part> {
 
 pub(super) fn linters() -> Result<Part> {
     Part::new(
-        ("js-linters", "ESLint and TypeScript", "10 MB download"),
+        "js-linters",
+        "ESLint and TypeScript",
+        "10 MB download",
         &LINTERS,
         |folder| modules_of(&folder.join("node"), &LINTERS),
     )

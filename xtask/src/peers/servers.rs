@@ -20,20 +20,20 @@ const SNAC: &str = "debian-snac.txt";
 pub(crate) fn lend(command: &mut Command) -> Result<()> {
     let parts = [
         Part::new(
-            ("dev-env", "Bluesky's dev-env", "500 MB on disk"),
+            "dev-env",
+            "Bluesky's dev-env",
+            "500 MB on disk",
             &DEV_ENV,
             dev_env,
         )?,
         Part::new(
-            (
-                "conda",
-                "PostgreSQL and Redis, with micromamba",
-                "200 MB on disk",
-            ),
+            "conda",
+            "PostgreSQL and Redis, with micromamba",
+            "200 MB on disk",
             &[DATABASES],
             |folder| conda::create(folder, DATABASES),
         )?,
-        Part::new(("snac", "snac from Debian", "1 MB on disk"), &[SNAC], snac)?,
+        Part::new("snac", "snac from Debian", "1 MB on disk", &[SNAC], snac)?,
     ];
     let folder = own_folder(&parts)?;
     install(&parts, &folder)?;

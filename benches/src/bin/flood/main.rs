@@ -85,7 +85,7 @@ fn main() -> Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
-    let peer = Peer::new(&path, (account, followed), &address)?;
+    let peer = Peer::new(&path, account, followed, &address)?;
     runtime.block_on(measure(&running, &peer, &flooded, kinds))?;
     running.stop()
 }
@@ -162,7 +162,7 @@ struct Peer {
 }
 
 impl Peer {
-    fn new(home: &Path, (account, followed): (Account, Cid), address: &str) -> Result<Self> {
+    fn new(home: &Path, account: Account, followed: Cid, address: &str) -> Result<Self> {
         let home = Arc::new(Home::open_reader(home)?);
         let root = home.store().read()?.root(account)?.context("no feed")?;
         let mut wants = Vec::new();

@@ -252,7 +252,7 @@ fn main() -> Result<()> {
         blocks.size / 1_000_000
     );
     println!("{TABLE}");
-    let mut ours = ours(&home, &path, (&records, &blocks))?;
+    let mut ours = ours(&home, &path, &records, &blocks)?;
     for account in &accounts[FOLLOWS..] {
         unfollow(&home, NOW, *account)?;
     }
@@ -264,7 +264,7 @@ fn main() -> Result<()> {
     }
 }
 
-fn ours(home: &Home, path: &Path, (records, blocks): (&[Vec<u8>], &Blocks)) -> Result<Figures> {
+fn ours(home: &Home, path: &Path, records: &[Vec<u8>], blocks: &Blocks) -> Result<Figures> {
     let before = (size(path)?, memory().0);
     let ((), cost) = Cost::of(|| take_in(home, records, blocks))?;
     let count = (ACCOUNTS * POSTS_EACH) as u64;

@@ -119,14 +119,14 @@ async fn run(
                     if valid {
                         got.send((at, Instant::now()))?;
                     }
-                    judge(&mut swarm, (&message_id, &propagation_source), valid);
+                    judge(&mut swarm, &message_id, &propagation_source, valid);
                 }
             }
         }
     }
 }
 
-fn judge(swarm: &mut Swarm<Behaviour>, (id, from): (&MessageId, &PeerId), valid: bool) {
+fn judge(swarm: &mut Swarm<Behaviour>, id: &MessageId, from: &PeerId, valid: bool) {
     let verdict = match valid {
         true => MessageAcceptance::Accept,
         false => MessageAcceptance::Reject,

@@ -285,11 +285,11 @@ pub(crate) fn measure() -> Result<()> {
     let begin = lab.traffic().bytes;
     thread::sleep(TRAFFIC_WINDOW * turns / 2);
     let idle = idle + lab.traffic().bytes - begin;
-    say(returned, seen, (busy as f64, idle as f64));
+    say(returned, seen, busy as f64, idle as f64);
     Ok(())
 }
 
-fn say(returned: Vec<f64>, seen: Vec<f64>, (busy, idle): (f64, f64)) {
+fn say(returned: Vec<f64>, seen: Vec<f64>, busy: f64, idle: f64) {
     let posts = POSTS as f64;
     line("publish returns, median", median(returned), "ms", None);
     let most = seen.iter().copied().fold(0.0, f64::max);

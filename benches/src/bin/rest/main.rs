@@ -87,7 +87,7 @@ fn main() -> Result<()> {
     running.stop()?;
     let published = net.order(&json!({ "do": "publish" }), TIMEOUT)?;
     let running = start(&program, &home, &own, known)?;
-    catch_up(&lab, &running, &home, (&published, &response))?;
+    catch_up(&lab, &running, &home, &published, &response)?;
     running.stop()
 }
 
@@ -212,7 +212,8 @@ fn catch_up(
     lab: &Lab,
     running: &Running,
     home: &Path,
-    (published, response): (&Value, &Value),
+    published: &Value,
+    response: &Value,
 ) -> Result<()> {
     let before = lab.traffic().bytes;
     let new = published["roots"].as_array().context("no roots")?;

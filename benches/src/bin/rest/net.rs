@@ -79,7 +79,7 @@ pub(crate) fn run(host: &str) -> Result<()> {
         new_bytes[0] += share.bytes[0];
         new_bytes[1] += share.bytes[1];
         let known: Vec<String> = first.iter().cloned().collect();
-        let (home, address) = runtime.block_on(start((number, host), known, share))?;
+        let (home, address) = runtime.block_on(start(number, host, known, share))?;
         first.get_or_insert(address);
         homes.push(home);
     }
@@ -151,7 +151,8 @@ async fn obey(homes: &[Home], order: &Value) -> Result<Value> {
 
 /// Starts a node and announces the first version of its authors' feeds.
 async fn start(
-    (number, host): (usize, &str),
+    number: usize,
+    host: &str,
     known: Vec<String>,
     share: Share,
 ) -> Result<(Home, String)> {

@@ -43,7 +43,8 @@ pub(crate) struct Control {
 
 /// Serves control requests until `stop`.
 pub(crate) async fn serve(
-    (control, listener): (Control, Arc<ipc::Listener>),
+    control: Control,
+    listener: Arc<ipc::Listener>,
     stop: CancellationToken,
 ) -> Result<()> {
     while let Some(accepted) = stop.run_until_cancelled(listener.accept()).await {

@@ -65,7 +65,8 @@ pub(crate) struct GitTorrentSwitch {
 impl GitTorrentSwitch {
     /// A switch that is off.
     pub(crate) fn new(
-        (home, served): (&Arc<Home>, &Arc<Served>),
+        home: &Arc<Home>,
+        served: &Arc<Served>,
         node: &Node,
         bootstrap: &Bootstrap,
         options: GitTorrentOptions,

@@ -68,9 +68,13 @@ pub(crate) fn all(
         // A panic can leave libp2p's state inconsistent, and every other service has a handle to it.
         Service::once("network", Network, loops.network, network),
         Service::new("tor", Network, &tor, TorService::run),
-        Service::new("control", Network, &socket, control::serve),
+        Service::new("control", Network, &socket, |(control, listener), stop| {
+            control::serve(control, listener, stop)
+        }),
         Service::new("monitor", Delivery, control, monitor::run),
-        Service::new("events", Delivery, &events, route_events),
+        Service::new("events", Delivery, &events, |(parts, events), stop| {
+            route_events(parts, events, stop)
+        }),
         Service::new("sync", Delivery, &shared(loops.sync), sync),
         Service::new("notices", Delivery, &shared(loops.notices), notices),
         Service::new("discovery", Delivery, parts, discovery),
@@ -82,7 +86,12 @@ pub(crate) fn all(
     ];
     if parts.home.is_mirror_only()? {
         let state = (Arc::clone(node), Arc::clone(parts));
-        all.push(Service::new("hosting", Producers, &state, hosting::serve));
+        all.push(Service::new(
+            "hosting",
+            Producers,
+            &state,
+            |(node, parts), stop| hosting::serve(node, parts, stop),
+        ));
         return Ok(all);
     }
     all.extend([
@@ -181,7 +190,8 @@ async fn gittorrent(parts: Arc<Parts>, stop: CancellationToken) -> Result<()> {
 
 /// Passes network events on to the other services.
 async fn route_events(
-    (parts, events): (Arc<Parts>, Shared<mpsc::Receiver<Event>>),
+    parts: Arc<Parts>,
+    events: Shared<mpsc::Receiver<Event>>,
     stop: CancellationToken,
 ) -> Result<()> {
     let mut events = events.lock().await;

@@ -28,7 +28,8 @@ pub const MAX_NAME: usize = 160;
 pub const MAX_PICTURE: usize = 12_000;
 /// Holds the longest text even if JSON escapes all of it.
 const MAX_CONTENT: usize = 17_000;
-const KIND: (u8, &[u8]) = (11, b"ourspace/group-entry/1");
+const TYPE: u8 = 11;
+const LABEL: &[u8] = b"ourspace/group-entry/1";
 
 /// The hash of a group's owner and a salt.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -146,10 +147,13 @@ impl Content {
         date: Millis,
         signer: (&SignedGrant, &dyn Signer),
     ) -> Result<Vec<u8>, Invalid> {
+        let (grant, device) = signer;
         device::sign(
-            KIND,
+            TYPE,
+            LABEL,
             &serde_json::to_vec(self).map_err(|_| Invalid::Content)?,
-            signer,
+            grant,
+            device,
             date,
         )
     }
@@ -187,7 +191,7 @@ impl Content {
 
 impl Entry {
     pub fn verify(payload: &[u8]) -> Result<Self, Invalid> {
-        let signed = device::verify(KIND, payload, |json| json.len() <= MAX_CONTENT)?;
+        let signed = device::verify(TYPE, LABEL, payload, |json| json.len() <= MAX_CONTENT)?;
         let author = signed.account;
         let device = signed.device;
         let date = signed.created;

@@ -68,7 +68,7 @@ impl Roster {
             ..Self::default()
         };
         roster.appointments.retain(|id, _| !kept.contains_key(id));
-        roster.decide(create, owner, (0, false));
+        roster.decide(create, owner, 0, false);
         for one in &sorted {
             let under = one
                 .under
@@ -101,12 +101,12 @@ impl Roster {
                     || self.owner == Some(one.author)
                     || by_admin && !self.is_admin(*account) =>
             {
-                self.decide(one, *account, (*round, true));
+                self.decide(one, *account, *round, true);
             }
             _ if !by_admin => {}
             Operation::Add { members } => members
                 .iter()
-                .for_each(|(account, round)| self.decide(one, *account, (*round, false))),
+                .for_each(|(account, round)| self.decide(one, *account, *round, false)),
             Operation::Name { name } => self.name = Some((one.id, name.clone())),
             Operation::Picture { webp } => self.picture = Some((one.id, !webp.is_empty())),
             Operation::Timer { seconds } => self.timer = Some((one.id, *seconds)),
@@ -115,7 +115,7 @@ impl Roster {
     }
 
     /// The greatest round wins, then a removal, then the earliest operation.
-    fn decide(&mut self, one: &SignedOperation, account: Account, (round, removes): (u32, bool)) {
+    fn decide(&mut self, one: &SignedOperation, account: Account, round: u32, removes: bool) {
         let added = self.members.get(&account).map(|old| (old.round, false));
         if added.or(self.former.get(&account).map(|old| (old.round, true)))
             >= Some((round, removes))

@@ -268,12 +268,7 @@ impl Plan {
     }
 
     /// Records the outcome of an overdue request.
-    fn fate_of_late(
-        &mut self,
-        (place, way): (usize, FetchMode),
-        cid: &Cid,
-        fate: Outcome,
-    ) -> Verdict {
+    fn fate_of_late(&mut self, place: usize, way: FetchMode, cid: &Cid, fate: Outcome) -> Verdict {
         self.land(place);
         if let Some(place) = self.places.get_mut(place) {
             place.late = place.late.saturating_sub(1);
@@ -281,7 +276,7 @@ impl Plan {
         if fate == Outcome::Came {
             self.cancel(cid);
         }
-        self.judge((place, way), fate, false)
+        self.judge(place, way, fate, false)
     }
 
     /// Records the outcome of a request. Ignored if the block is no longer wanted or has since been
@@ -293,7 +288,7 @@ impl Plan {
         fate: Outcome,
     ) -> Verdict {
         if self.overdue.remove(&(*cid, place, way)) {
-            return self.fate_of_late((place, way), cid, fate);
+            return self.fate_of_late(place, way, cid, fate);
         }
         let requested = self.wanted.get_mut(cid);
         let Some(wanted) = requested.filter(|wanted| wanted.flying == Some((place, way))) else {
@@ -320,10 +315,10 @@ impl Plan {
             self.queue.push_front(*cid);
         }
         self.land(place);
-        self.judge((place, way), fate, odd)
+        self.judge(place, way, fate, odd)
     }
 
-    fn judge(&mut self, (place, way): (usize, FetchMode), fate: Outcome, odd: bool) -> Verdict {
+    fn judge(&mut self, place: usize, way: FetchMode, fate: Outcome, odd: bool) -> Verdict {
         let Some(place) = self.places.get_mut(place) else {
             return Verdict::Stays;
         };

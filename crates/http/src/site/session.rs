@@ -87,7 +87,7 @@ impl WebSession {
         }
         match (way, &want.place) {
             (FetchMode::Piece, Some((path, offset))) => {
-                self.ask_file(position, want.cid, (path, *offset))
+                self.ask_file(position, want.cid, path, *offset)
             }
             _ => self.ask_block(position, want.cid),
         }
@@ -120,7 +120,7 @@ impl WebSession {
         });
     }
 
-    fn ask_file(&mut self, place: usize, cid: Cid, (path, offset): (&Arc<str>, u64)) {
+    fn ask_file(&mut self, place: usize, cid: Cid, path: &Arc<str>, offset: u64) {
         let key = (place, Arc::clone(path));
         if self
             .lines

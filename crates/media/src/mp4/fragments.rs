@@ -76,7 +76,7 @@ pub(crate) fn read(
         let mut next = fragment.at;
         for part in children(&fragment.data)? {
             if &part.kind == b"traf" {
-                next = of_track(part.data, (fragment.at, next), &mut tracks, &mut left)?;
+                next = of_track(part.data, fragment.at, next, &mut tracks, &mut left)?;
             }
         }
     }
@@ -90,7 +90,8 @@ fn short() -> MediaError {
 /// Reads a track fragment and returns the end offset of its samples.
 fn of_track(
     data: &[u8],
-    (moof, next): (u64, u64),
+    moof: u64,
+    next: u64,
     tracks: &mut BTreeMap<u32, Samples>,
     left: &mut usize,
 ) -> Result<u64, MediaError> {
@@ -128,7 +129,7 @@ fn of_track(
     }
     let mut end = base;
     for part in parts.iter().filter(|part| &part.kind == b"trun") {
-        end = run(part.data, (base, end), (defaults, track), left)?;
+        end = run(part.data, base, end, defaults, track, left)?;
     }
     Ok(end)
 }
@@ -136,8 +137,10 @@ fn of_track(
 /// Reads a run of contiguous samples and returns its end offset.
 fn run(
     data: &[u8],
-    (base, next): (u64, u64),
-    (defaults, track): (Defaults, &mut Samples),
+    base: u64,
+    next: u64,
+    defaults: Defaults,
+    track: &mut Samples,
     left: &mut usize,
 ) -> Result<u64, MediaError> {
     let mut fields = Fields { data, at: 0 };

@@ -126,7 +126,7 @@ fn fill(
     for track in tracks {
         let samples = found.remove(&track.number()).unwrap_or_default();
         let late = track.start(&samples, units).saturating_sub(first);
-        track.fill(samples, (late, units))?;
+        track.fill(samples, late, units)?;
     }
     Ok(())
 }

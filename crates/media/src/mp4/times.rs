@@ -91,7 +91,8 @@ impl Times {
 /// Returns the new list, if one is needed, and the presented duration.
 pub(crate) fn edits(
     old: Option<&[u8]>,
-    (late, whole): (u64, u64),
+    late: u64,
+    whole: u64,
     skip: impl Fn(u64) -> u64,
 ) -> Result<(Option<Vec<u8>>, u64), MediaError> {
     let mut list = match old {
@@ -165,17 +166,17 @@ mod tests {
     #[test]
     fn edit_list_ends_with_track_and_encodes_start_delay() {
         let half = |own| own / 2;
-        assert_eq!(edits(None, (0, 500), half).unwrap(), (None, 500));
+        assert_eq!(edits(None, 0, 500, half).unwrap(), (None, 500));
         let to_the_end = table(0, &[0, 40, 0x1_0000], 1);
-        let (list, shown) = edits(Some(&to_the_end), (0, 500), half).unwrap();
+        let (list, shown) = edits(Some(&to_the_end), 0, 500, half).unwrap();
         assert_eq!(entries(&list.unwrap()).unwrap(), [(480, 40, 0x1_0000)]);
         assert_eq!(shown, 480);
-        let (list, shown) = edits(None, (70, 500), half).unwrap();
+        let (list, shown) = edits(None, 70, 500, half).unwrap();
         let late = [(70, -1, 0x1_0000), (500, 0, 0x1_0000)];
         assert_eq!(
             (entries(&list.unwrap()).unwrap(), shown),
             (late.to_vec(), 570)
         );
-        assert!(edits(Some(&[0, 0, 0, 0, 0, 0, 0, 9]), (0, 1), half).is_err());
+        assert!(edits(Some(&[0, 0, 0, 0, 0, 0, 0, 9]), 0, 1, half).is_err());
     }
 }

@@ -98,13 +98,14 @@ impl<'a> Track<'a> {
     pub(crate) fn fill(
         &mut self,
         samples: Samples,
-        (late, units): (u64, u32),
+        late: u64,
+        units: u32,
     ) -> Result<(), MediaError> {
         let own = self.units();
         let duration = samples.times.duration();
         let whole = length(duration, own, units);
         let skip = |from| scaled(from, own, units);
-        let (edits, shown) = times::edits(self.edits.as_deref(), (late, whole), skip)?;
+        let (edits, shown) = times::edits(self.edits.as_deref(), late, whole, skip)?;
         self.edits = edits.map(Cow::Owned);
         let tables = samples.tables().into_iter();
         self.tables = tables
@@ -112,12 +113,12 @@ impl<'a> Track<'a> {
             .collect();
         self.chunks = samples.chunks;
         let (wide, narrow) = if self.wide_header() { (28, 0) } else { (0, 20) };
-        put_duration(&mut self.header, (wide, narrow), shown);
+        put_duration(&mut self.header, wide, narrow, shown);
         let (wide, narrow) = match self.media_header.first() {
             Some(1) => (24, 0),
             _ => (0, 16),
         };
-        put_duration(&mut self.media_header, (wide, narrow), duration);
+        put_duration(&mut self.media_header, wide, narrow, duration);
         Ok(())
     }
 
@@ -245,7 +246,7 @@ fn length(time: u64, from: u32, to: u32) -> u64 {
 
 /// Writes a duration as 64 bits at offset `wide`, or as 32 bits at `narrow`, where overflow is
 /// stored as "unknown".
-fn put_duration(header: &mut [u8], (wide, narrow): (usize, usize), duration: u64) {
+fn put_duration(header: &mut [u8], wide: usize, narrow: usize, duration: u64) {
     if wide > 0 {
         header[wide..wide + 8].copy_from_slice(&duration.to_be_bytes());
     } else {

@@ -187,7 +187,7 @@ pub fn finish(
         successor.save(&home.successor_path())?;
     }
     keystore::create(&home.keystore_path(), wallet, password)?;
-    establish(home, &prepared.identity, (Origin::Here, Some(wallet)), now)
+    establish(home, &prepared.identity, Origin::Here, Some(wallet), now)
 }
 
 /// Creates an account for the demo. Its account key is not stored, which saves the time of
@@ -197,7 +197,7 @@ pub fn finish(
 /// [`InitError`].
 pub fn disposable(home: &Home, wallet: &SecretKey, now: Millis) -> Result<Made, InitError> {
     let prepared = prepare(home, wallet, None, now)?;
-    establish(home, &prepared.identity, (Origin::Elsewhere, None), now)
+    establish(home, &prepared.identity, Origin::Elsewhere, None, now)
 }
 
 /// Completes an attempt that was interrupted after the account key was stored.
@@ -213,7 +213,7 @@ pub fn resume(home: &Home, password: &str, now: Millis) -> Result<Made, InitErro
         Err(error) => return Err(error.into()),
     };
     let prepared = prepare(home, &wallet, successor, now)?;
-    establish(home, &prepared.identity, (Origin::Here, Some(&wallet)), now)
+    establish(home, &prepared.identity, Origin::Here, Some(&wallet), now)
 }
 
 /// Creates the device key and a grant for an external wallet to sign.
@@ -270,7 +270,7 @@ pub fn finish_elsewhere(home: &Home, signature: &str, now: Millis) -> Result<Mad
     let waiting = waiting.ok_or(InitError::NothingPending)?;
     let grant = check_grant(&elsewhere::sign_grant(waiting, signature)?)?;
     let identity = identity(device, grant);
-    establish(home, &identity, (Origin::Elsewhere, None), now)
+    establish(home, &identity, Origin::Elsewhere, None, now)
 }
 
 /// The successor commitment for the account's grants.
@@ -294,7 +294,8 @@ pub(super) fn identity(device: SecretKey, grant: Verified<SignedGrant>) -> Ident
 fn establish(
     home: &Home,
     identity: &Identity,
-    (origin, wallet): (Origin, Option<&SecretKey>),
+    origin: Origin,
+    wallet: Option<&SecretKey>,
     now: Millis,
 ) -> Result<Made, InitError> {
     let published = home.store().write(|writer| {

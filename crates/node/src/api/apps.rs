@@ -254,19 +254,17 @@ impl Node {
                 .consent
                 .filter(|consent| consent.approve && matches)
                 .ok_or(BAD_GRANT)?;
-            let scopes = (
-                if request.writes() {
-                    Scope::Write
-                } else {
-                    Scope::Read
-                },
-                Scopes {
-                    friends,
-                    messages,
-                    ..Scopes::default()
-                },
-            );
-            let mut token = Token::new(&request.name, scopes, &secret, self.now());
+            let scope = if request.writes() {
+                Scope::Write
+            } else {
+                Scope::Read
+            };
+            let scopes = Scopes {
+                friends,
+                messages,
+                ..Scopes::default()
+            };
+            let mut token = Token::new(&request.name, scope, scopes, &secret, self.now());
             token.app = Some(AppGrant {
                 client: first.client_id.clone(),
                 scope: first.scope.clone(),

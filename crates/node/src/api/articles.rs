@@ -31,7 +31,7 @@ impl Node {
     ) -> Result<ArticleDraft> {
         self.home()
             .store()
-            .write(|writer| drafts::save(writer, (self.account(), self.now()), id, seen, content))
+            .write(|writer| drafts::save(writer, self.account(), self.now(), id, seen, content))
     }
 
     /// Adds an image to a draft, and returns the name by which the text or the cover refers to it.
@@ -185,7 +185,8 @@ impl Node {
             drafts::delete(writer, id)?;
             let ArticleDraft { id, revision, .. } = drafts::save(
                 writer,
-                (self.account(), self.now()),
+                self.account(),
+                self.now(),
                 Some(id),
                 None,
                 file.content.clone(),

@@ -20,7 +20,8 @@ impl Node {
         contacts::refresh(self.home(), self.account(), self.now())?;
         let id = self.change_messages(|writer| {
             manage::edit(
-                (self.home(), writer),
+                self.home(),
+                writer,
                 Group::default(),
                 self.now(),
                 |editor| editor.create(name, members),
@@ -44,7 +45,7 @@ impl Node {
         }
         self.change_messages(|writer| {
             let group = Group::load(writer.private(), id)?.ok_or(ChatError::Unknown)?;
-            manage::edit((self.home(), writer), group, self.now(), |editor| {
+            manage::edit(self.home(), writer, group, self.now(), |editor| {
                 changes.into_iter().try_for_each(|one| editor.change(one))
             })
         })?;
@@ -78,14 +79,14 @@ impl Snapshot<'_> {
         all.retain(|one| !one.name().is_empty());
         all.sort_by_cached_key(|one| one.name().to_lowercase());
         all.iter()
-            .map(|one| ChatView::new(&self.reader, (self.own, self.now), one))
+            .map(|one| ChatView::new(&self.reader, self.own, self.now, one))
             .collect()
     }
 
     /// One group.
     pub fn chat(&self, id: Peer) -> Result<ChatView, ChatError> {
         let group = Group::load(self.reader.private()?, id)?.ok_or(ChatError::Unknown)?;
-        Ok(ChatView::new(&self.reader, (self.own, self.now), &group)?)
+        Ok(ChatView::new(&self.reader, self.own, self.now, &group)?)
     }
 
     /// The latest invitation, departure or removal of each person in a group, with its date (RFC 3339), oldest first.

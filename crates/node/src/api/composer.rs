@@ -209,7 +209,7 @@ impl<'n> Composer<'n> {
         let Some(readers) = self.readers else {
             return Ok(node.cross_post(draft, stage, &self.also)?);
         };
-        let posted = posts::post(node.home(), node.now(), (draft, readers), (stage, keys))?;
+        let posted = posts::post(node.home(), node.now(), draft, readers, stage, keys)?;
         node.daemon().wake(Wake::Changed);
         Ok(posted)
     }

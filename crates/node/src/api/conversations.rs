@@ -65,7 +65,8 @@ impl Node {
     ) -> Result<MessageView, ChatError> {
         self.queue(
             to,
-            (history::checked(text)?, MessageBody::Text),
+            history::checked(text)?,
+            MessageBody::Text,
             Details {
                 reply_to,
                 ..Details::default()
@@ -96,7 +97,8 @@ impl Node {
         let name = extension.map_or_else(|| name.to_owned(), |new| format!("{stem}.{new}"));
         self.queue(
             to,
-            (files::name(&name), body),
+            files::name(&name),
+            body,
             Details {
                 reply_to,
                 voice,
@@ -109,7 +111,8 @@ impl Node {
     fn queue(
         &self,
         to: Addressee,
-        content: (String, MessageBody),
+        text: String,
+        body: MessageBody,
         details: Details,
         stage: Option<Stage<'_>>,
     ) -> Result<MessageView, ChatError> {
@@ -126,11 +129,12 @@ impl Node {
             let message = find(
                 private,
                 to.peer,
-                self.store_own(writer, to.peer, content, details)?,
+                self.store_own(writer, to.peer, text, body, details)?,
             )?;
             Ok(MessageView::new(
                 private,
-                (self.account(), self.now()),
+                self.account(),
+                self.now(),
                 message,
                 &ChatStatus::default(),
             )?)
@@ -155,14 +159,15 @@ impl Node {
         &self,
         writer: &Writer<'_>,
         peer: Peer,
-        content: (String, MessageBody),
+        text: String,
+        body: MessageBody,
         details: Details,
     ) -> Result<MessageId, ChatError> {
         let private = writer.private();
         let now = self.now();
         if let Some(group) = Group::load(private, peer)? {
-            return manage::edit((self.home(), writer), group, now, |editor| {
-                editor.send(content, details)
+            return manage::edit(self.home(), writer, group, now, |editor| {
+                editor.send(text, body, details)
             });
         }
         if let Some(event) = &details.event {
@@ -177,8 +182,10 @@ impl Node {
         }
         Ok(history::send(
             writer,
-            (self.account(), peer),
-            content,
+            self.account(),
+            peer,
+            text,
+            body,
             details,
             now,
         )?)
@@ -199,7 +206,8 @@ impl Node {
         self.store_own(
             writer,
             peer,
-            (String::new(), MessageBody::Text),
+            String::new(),
+            MessageBody::Text,
             Details {
                 event: Some(event),
                 timer,
@@ -244,7 +252,8 @@ impl Node {
                 .map(|one| {
                     MessageView::new(
                         private,
-                        (self.account(), self.now()),
+                        self.account(),
+                        self.now(),
                         one,
                         &ChatStatus::default(),
                     )
@@ -284,7 +293,7 @@ impl Node {
             }
             match (seconds, Group::load(writer.private(), peer)?) {
                 (Some(seconds), Some(group)) => {
-                    manage::edit((self.home(), writer), group, now, |editor| {
+                    manage::edit(self.home(), writer, group, now, |editor| {
                         editor.set_timer(seconds)
                     })
                 }

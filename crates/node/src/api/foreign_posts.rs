@@ -49,9 +49,9 @@ impl Node {
             ForeignError::refused("that post was deleted, or is no longer cached")
         })?;
         let published = self.unchanged_feed()?;
-        let ((account, id), changed) = self.home().write(|writer| {
-            outbox::respond(writer, (network, &parent), draft, stage, self.now())
-        })?;
+        let ((account, id), changed) = self
+            .home()
+            .write(|writer| outbox::respond(writer, network, &parent, draft, stage, self.now()))?;
         self.foreign_changed();
         Ok(Posted {
             account,

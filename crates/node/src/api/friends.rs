@@ -61,9 +61,10 @@ impl Node {
     /// daemon calls this after every change; it only reads if there is nothing to do.
     pub fn sync_friends(&self) -> Result<(), FriendError> {
         self.decrypt()?;
-        let here = (self.account(), self.now());
-        while receive::requests(self.home(), here.1, |writer, from, request| {
-            crate::messages::requests::receive(writer, here, from, request)
+        let own = self.account();
+        let now = self.now();
+        while receive::requests(self.home(), now, |writer, from, name, request| {
+            crate::messages::requests::receive(writer, own, now, from, name, request)
         })? {
             if let Some(messenger) = self.daemon().messenger() {
                 messenger.notify();

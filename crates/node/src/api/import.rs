@@ -99,7 +99,7 @@ impl Node {
             result?.ok_or_else(|| "the server no longer has this file".to_owned())
         };
         let read = |home: &_, now| {
-            import::import_or_list(home, now, source, (options, choices, &download), progress)
+            import::import_or_list(home, now, source, options, choices, &download, progress)
         };
         let contents = match options.dry_run {
             true => read(self.home(), self.now()),

@@ -83,7 +83,7 @@ impl Node {
     ) -> Result<(), MessageError> {
         let messenger = self.daemon().messenger();
         messenger.map_or(Ok(()), |messenger| {
-            service::run(self.home(), self, (messenger, inputs), tox)
+            service::run(self.home(), self, messenger, inputs, tox)
         })
     }
 
@@ -176,7 +176,8 @@ impl Node {
             }
             Ok(MessageView::new(
                 private,
-                (self.account(), self.now()),
+                self.account(),
+                self.now(),
                 find()?,
                 &ChatStatus::default(),
             )?)
@@ -259,7 +260,7 @@ impl Node {
             contacts::refresh(self.home(), self.account(), self.now())?;
         }
         let value = self.change_messages(|writer| {
-            contacts::add(writer, (to.peer, to.tox_id), self.now())?;
+            contacts::add(writer, to.peer, to.tox_id, self.now())?;
             job(writer)
         })?;
         if let Some(account) = to.peer.account().filter(|_| is_new) {
@@ -309,7 +310,7 @@ impl Snapshot<'_> {
     pub fn conversations(&self, status: &ChatStatus) -> Result<Vec<ContactView>, ReadError> {
         let mut all = Vec::new();
         for one in self.reader.private()?.contacts()? {
-            let view = view::contact(&self.reader, (self.own, self.now), one, status)?;
+            let view = view::contact(&self.reader, self.own, self.now, one, status)?;
             let is_listed = view.state.is_active()
                 || view.state == ContactState::Incoming
                 || view
@@ -335,7 +336,8 @@ impl Snapshot<'_> {
         let contact = self.reader.private()?.contact(peer)?;
         view::contact(
             &self.reader,
-            (self.own, self.now),
+            self.own,
+            self.now,
             contact.unwrap_or(Contact::new(peer, 0)),
             status,
         )
@@ -370,14 +372,7 @@ impl Snapshot<'_> {
         let expired = private.expired_messages(self.now)?;
         all.into_iter()
             .filter(|one| !expired.contains(&one.number))
-            .map(|one| {
-                Ok(MessageView::new(
-                    private,
-                    (self.own, self.now),
-                    one,
-                    status,
-                )?)
-            })
+            .map(|one| Ok(MessageView::new(private, self.own, self.now, one, status)?))
             .collect()
     }
 

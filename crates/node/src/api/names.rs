@@ -207,7 +207,7 @@ impl Snapshot<'_> {
         account: Account,
         profile: &Profile,
     ) -> Result<Option<Name>, ReadError> {
-        Ok(cache::verified(&self.reader, (account, profile), self.now)?)
+        Ok(cache::verified(&self.reader, account, profile, self.now)?)
     }
 
     /// The same for the stored profile.

@@ -80,7 +80,7 @@ impl Snapshot<'_> {
         before: Option<Cursor>,
         limit: usize,
     ) -> Result<Vec<Notification>, ReadError> {
-        let public = notices::filtered(&self.reader, self.own, (before, limit), self.notifies()?)?;
+        let public = notices::filtered(&self.reader, self.own, before, limit, self.notifies()?)?;
         let private = self
             .reader
             .private()?
@@ -273,7 +273,7 @@ impl Snapshot<'_> {
     /// The tip that a like claims.
     fn tip(&self, (account, id): PostId) -> Result<Option<Received>, ReadError> {
         let like = self.item(account, id)?;
-        Ok(like.and_then(|like| Received::claimed(self.own, (account, &like), like.date)))
+        Ok(like.and_then(|like| Received::claimed(self.own, account, &like, like.date)))
     }
 
     /// Whether a notification, given by its reason and its item, is shown.

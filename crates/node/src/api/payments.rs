@@ -129,7 +129,7 @@ impl Node {
         (kind, limit): (Replacement, Units),
         key: &SecretKey,
     ) -> Result<Payment, PayError> {
-        replace::replace(self.online()?, id, (kind, limit), key)
+        replace::replace(self.online()?, id, kind, limit, key)
     }
 
     /// Polls a payment until it is no longer pending, or until the timeout. If the endpoint fails,
@@ -182,7 +182,7 @@ impl Node {
     /// # Errors
     /// [`PayError::Sent`] if a wallet was already asked, or there is a transaction.
     pub fn set_awaiting_wallet(&self, id: &str, awaiting: bool) -> Result<Payment, PayError> {
-        external::set_awaiting(self.home(), (id, self.now()), awaiting)
+        external::set_awaiting(self.home(), id, self.now(), awaiting)
     }
 
     /// Records the transaction with which another wallet made a payment. Unless the hash is the
@@ -197,7 +197,7 @@ impl Node {
         (hash, from_wallet): (TxHash, bool),
         proof: Option<&str>,
     ) -> Result<Payment, PayError> {
-        external::attach(self.online()?, id, (hash, from_wallet), proof)
+        external::attach(self.online()?, id, hash, from_wallet, proof)
     }
 
     /// Deletes a payment that has no transaction, or notes that another wallet has canceled it.

@@ -74,7 +74,8 @@ impl Node {
                     outbox::queue(
                         writer.private(),
                         *network,
-                        (self.account(), item),
+                        self.account(),
+                        item,
                         site.as_deref(),
                         now,
                     )
@@ -128,7 +129,8 @@ impl Node {
         self.published(compose::edit_mentioning(
             self.home(),
             self.now(),
-            (id, edit),
+            id,
+            edit,
             &named,
         ))
     }

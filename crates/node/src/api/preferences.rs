@@ -174,7 +174,7 @@ impl Node {
         self.notified(store.write(|writer| {
             inbox
                 .into_iter()
-                .try_for_each(|one| preferences::settle(writer, one, &values))
+                .try_for_each(|(signer, one)| preferences::settle(writer, signer, one, &values))
         }))?;
         Ok(())
     }

@@ -104,7 +104,8 @@ impl Node {
         self.notified(guardians::set(
             self.home(),
             self.now(),
-            (guardians, threshold),
+            guardians,
+            threshold,
             phrase,
         ))
     }

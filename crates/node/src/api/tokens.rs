@@ -95,7 +95,8 @@ ourspace_store::redacted_debug!(TokenView);
 impl Token {
     pub(super) fn new(
         name: &str,
-        (scope, scopes): (Scope, Scopes),
+        scope: Scope,
+        scopes: Scopes,
         secret: &str,
         made: Millis,
     ) -> Self {
@@ -208,7 +209,7 @@ impl Node {
         (scope, scopes): (Scope, Scopes),
         secret: &str,
     ) -> Result<(), HomeError> {
-        let token = Token::new(name, (scope, scopes), secret, self.now());
+        let token = Token::new(name, scope, scopes, secret, self.now());
         Ok(self
             .home()
             .store()
@@ -222,10 +223,10 @@ impl Node {
     pub fn create_token(
         &self,
         name: &str,
-        scopes: (Scope, Scopes),
+        (scope, scopes): (Scope, Scopes),
     ) -> Result<TokenView, apps::AppError> {
         let secret = apps::secret()?;
-        let token = Token::new(&apps::name(name)?, scopes, &secret, self.now());
+        let token = Token::new(&apps::name(name)?, scope, scopes, &secret, self.now());
         Ok(TokenView {
             token: Some(secret),
             ..self

@@ -211,7 +211,7 @@ impl Ingest<'_> {
         }
         private.put_remote_id(remote, key, post.counts)?;
         let size = canonical(&(&item, &files, &post.reference)).len() as u64;
-        self.index(post, (author, &item), rank, size)?;
+        self.index(post, author, &item, rank, size)?;
         if post.role == Role::Notification {
             self.notify_of(author, &item)?;
         }
@@ -253,7 +253,8 @@ impl Ingest<'_> {
     fn index(
         &mut self,
         post: &Post,
-        (author, item): (Account, &Item),
+        author: Account,
+        item: &Item,
         rank: Millis,
         size: u64,
     ) -> Result<()> {

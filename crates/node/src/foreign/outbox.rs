@@ -105,7 +105,8 @@ pub(crate) fn quoted_url(
 pub(crate) fn queue(
     private: Private<'_>,
     network: Network,
-    (author, item): (Account, &Item),
+    author: Account,
+    item: &Item,
     site: Option<&str>,
     now: Millis,
 ) -> Result<()> {
@@ -134,7 +135,8 @@ pub(crate) fn queue(
 /// Stores and queues a reply, like or repost under the connected account. Returns whether it is new.
 pub(crate) fn respond(
     writer: &Writer<'_>,
-    (network, parent): (Network, &Item),
+    network: Network,
+    parent: &Item,
     draft: Draft,
     stage: Option<Stage<'_>>,
     now: Millis,
@@ -171,7 +173,7 @@ pub(crate) fn respond(
         item.more.insert(RESTRICTED.to_owned(), audience.clone());
     }
     check::item(&item).map_err(PublishError::from)?;
-    queue(writer.private(), network, (sender, &item), None, now)?;
+    queue(writer.private(), network, sender, &item, None, now)?;
     if let Some(stage) = stage {
         writer.keep(stage)?;
     }

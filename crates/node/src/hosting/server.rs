@@ -241,7 +241,7 @@ pub(crate) fn handle(
             Some(secret) => pair(writer, account, secret, now)?,
             None => writer.setting(&key(account))?.ok_or(Refusal::NotPaired)?,
         };
-        save(writer, &updated(user, epoch)?, (home.account()?, now))?;
+        save(writer, &updated(user, epoch)?, home.account()?, now)?;
         Ok(true)
     })
 }
@@ -260,7 +260,7 @@ pub(crate) fn set_quota(
             Some(quota) => user.quota = quota,
             None => user.devices.clear(),
         }
-        save(writer, &user, (own, now))?;
+        save(writer, &user, own, now)?;
         Ok(writer.reopen_trees()?)
     })
 }
@@ -269,7 +269,7 @@ pub(crate) fn set_quota(
 ///
 /// Users' feeds are pinned and announced. The others are served like a friend's, without provider
 /// records, which would tell everybody whom the users know.
-fn save(writer: &Writer<'_>, user: &User, (own, now): (Account, Millis)) -> Result<(), StoreError> {
+fn save(writer: &Writer<'_>, user: &User, own: Account, now: Millis) -> Result<(), StoreError> {
     match user.devices.is_empty() {
         true => writer.remove_setting(&key(user.account))?,
         false => writer.put_setting(&key(user.account), user)?,

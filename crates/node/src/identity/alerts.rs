@@ -39,7 +39,8 @@ pub(crate) const REASONS: [&str; 9] = [
 pub(crate) fn raise(
     writer: &Writer<'_>,
     own: Account,
-    (reason, account): (&str, Account),
+    reason: &str,
+    account: Account,
     now: Millis,
 ) -> Result<(), StoreError> {
     let private = writer.private();

@@ -261,7 +261,7 @@ pub(crate) fn review(
         .iter()
         .any(|one| one.state == DeviceApproval::Pending && !was_known(one))
     {
-        alerts::raise(writer, own, (alerts::NEW_DEVICE, own), now)?;
+        alerts::raise(writer, own, alerts::NEW_DEVICE, own, now)?;
     }
     new.store(writer)
 }
@@ -301,7 +301,8 @@ fn state_of(approved: bool) -> DeviceApproval {
 /// Applies the decisions that an approved device reports. An objection beats an approval.
 pub(crate) fn merge(
     writer: &Writer<'_>,
-    (own, now): (Account, Millis),
+    own: Account,
+    now: Millis,
     approvals: &[Approval],
 ) -> Result<(), StoreError> {
     let Some(mut trust) = writer.setting::<Trust>(SETTING)? else {
@@ -316,7 +317,7 @@ pub(crate) fn merge(
         let old = trust.entry(one.device, current);
         let state = state_of(one.approved);
         if old.is_none() && one.approved {
-            alerts::raise(writer, own, (alerts::NEW_DEVICE, own), now)?;
+            alerts::raise(writer, own, alerts::NEW_DEVICE, own, now)?;
         }
         if old.is_none_or(|old| old.state < state) {
             trust.put(Entry {

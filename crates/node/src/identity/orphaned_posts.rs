@@ -56,7 +56,8 @@ pub fn left_out(home: &Home) -> Vec<PathBuf> {
 /// [`AsideError`]; no directory is created.
 pub(crate) fn put_aside(
     home: &Home,
-    (account, epoch): (Account, u64),
+    account: Account,
+    epoch: u64,
     left: Vec<Item>,
 ) -> Result<(), AsideError> {
     if left.is_empty() {

@@ -198,7 +198,7 @@ pub(crate) fn learn(home: &Home, claim: &Claim, now: Millis) -> Result<bool, Rea
             _ => alerts::MOVE_CONFLICT,
         };
         if is_new && !new.is_own && (account == own || writer.follow(account)?.is_some()) {
-            alerts::raise(writer, own, (reason, account), now)?;
+            alerts::raise(writer, own, reason, account, now)?;
         }
         Ok(true)
     })

@@ -105,14 +105,15 @@ pub(crate) fn set(writer: &Writer<'_>, on: bool) -> Result<(), StoreError> {
 /// each device waits for the user to do the same on it.
 pub(crate) fn receive(
     writer: &Writer<'_>,
-    (own, now): (Account, Millis),
+    own: Account,
+    now: Millis,
     payload: &[u8],
 ) -> Result<Result<(), Invalid>, StoreError> {
     let private = writer.private();
     match vault::verify(own, payload) {
         Ok(Some(key)) => {
             if is_off(private)? && !is_published(private, own)? {
-                alerts::raise(writer, own, (alerts::VAULT_ON, own), now)?;
+                alerts::raise(writer, own, alerts::VAULT_ON, own, now)?;
             }
             writer.put_setting(SEEN, &true)?;
             private.put_device_key(&key)?;

@@ -286,7 +286,8 @@ impl Calls {
                 let new = history::next(
                     writer.private(),
                     *peer,
-                    (text.to_owned(), MessageBody::Call(*call)),
+                    text.to_owned(),
+                    MessageBody::Call(*call),
                     now,
                 )?;
                 writer.private().put_message(&StoredMessage {

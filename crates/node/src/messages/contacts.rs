@@ -97,7 +97,8 @@ pub(super) fn get(private: Private<'_>, peer: Peer, now: Millis) -> Result<Conta
 /// quietly, because its feed has its Tox IDs and its offline messages.
 pub(crate) fn add(
     writer: &Writer<'_>,
-    (peer, id): (Peer, Option<ToxId>),
+    peer: Peer,
+    id: Option<ToxId>,
     now: Millis,
 ) -> Result<(), MessageError> {
     let private = writer.private();
@@ -179,7 +180,8 @@ fn signer(key: ToxKey, text: &str, now: Millis) -> Option<(ToxDevice, &str)> {
 pub(super) fn request(
     writer: &Writer<'_>,
     own: Account,
-    (key, text): (ToxKey, &str),
+    key: ToxKey,
+    text: &str,
     now: Millis,
 ) -> Result<Option<Peer>, StoreError> {
     let private = writer.private();
@@ -228,7 +230,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let home = Home::open_or_make(folder.path()).unwrap();
         let stored = home.store().write(|writer| {
-            let send = |number| request(writer, Account([1; 20]), (ToxKey([number; 32]), "hi"), 5);
+            let send = |number| request(writer, Account([1; 20]), ToxKey([number; 32]), "hi", 5);
             let mut stored = (0..=255).map(send).collect::<Result<Vec<_>, _>>()?;
             // Declining one makes room for one more, but not for the declined sender.
             remove(writer.private(), Peer::Tox(ToxKey([0; 32]))).unwrap();

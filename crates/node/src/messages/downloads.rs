@@ -69,7 +69,7 @@ fn set_state(home: &Home, number: i64, state: FileState) -> Result<(), StoreErro
 fn is_source(private: Private<'_>, here: Here, account: Account, message: &StoredMessage) -> bool {
     !files::is_foreign(message)
         && (account == here.own
-            || takes_part(private, account, (message.peer, message.date)).unwrap_or(false))
+            || takes_part(private, account, message.peer, message.date).unwrap_or(false))
 }
 
 fn cancel(link: &Link, (key, id): Transfer) {
@@ -181,12 +181,8 @@ impl Downloads {
                 }) {
                     return Ok(old);
                 }
-                let new = history::next(
-                    private,
-                    peer,
-                    files::incoming(private, peer, (&file.name, file.size), None)?,
-                    here.now,
-                )?;
+                let (text, body) = files::incoming(private, peer, &file.name, file.size, None)?;
+                let new = history::next(private, peer, text, body, here.now)?;
                 let new = StoredMessage {
                     id: old.map_or(id, |_| new.id),
                     outgoing: false,
@@ -266,7 +262,7 @@ impl Downloads {
                 changes.push((message.number, FileState::Failed));
             }
         }
-        self.request(link, (private, here), &missing);
+        self.request(link, private, here, &missing);
         drop(reader);
         changes
             .iter()
@@ -360,7 +356,8 @@ impl Downloads {
     fn request(
         &mut self,
         link: &Link,
-        (private, here): (Private<'_>, Here),
+        private: Private<'_>,
+        here: Here,
         missing: &[StoredMessage],
     ) {
         if missing.is_empty() || here.now < self.next_request {

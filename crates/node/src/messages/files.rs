@@ -62,7 +62,8 @@ pub(crate) fn name(given: &str) -> String {
 pub(super) fn incoming(
     private: Private<'_>,
     peer: Peer,
-    (given, size): (&str, u64),
+    given: &str,
+    size: u64,
     secret: Option<FileKey>,
 ) -> Result<(String, MessageBody), StoreError> {
     let state = match size <= SMALL_FILE && private.unread_file_bytes(peer)? + size <= MAX_UNREAD {

@@ -42,7 +42,8 @@ pub(super) type Device = (Account, Account);
 pub(super) fn next(
     private: Private<'_>,
     peer: Peer,
-    (text, body): (String, MessageBody),
+    text: String,
+    body: MessageBody,
     now: Millis,
 ) -> Result<StoredMessage, StoreError> {
     let last = private.messages(peer, None, 1)?.pop();
@@ -84,7 +85,8 @@ pub(crate) fn checked(text: &str) -> Result<String, MessageError> {
 /// Like [`store`], with its author and details, and applies the events that concern it.
 pub(super) fn insert(
     writer: &Writer<'_>,
-    (own, now): (Account, Millis),
+    own: Account,
+    now: Millis,
     message: &StoredMessage,
     details: Option<(Account, &Details)>,
 ) -> Result<Option<i64>, StoreError> {
@@ -116,13 +118,15 @@ pub(super) fn insert(
 /// Stores a message or an event of the user's, and queues it for the peer and the user's other devices.
 pub(crate) fn send(
     writer: &Writer<'_>,
-    (own, peer): (Account, Peer),
-    content: (String, MessageBody),
+    own: Account,
+    peer: Peer,
+    text: String,
+    body: MessageBody,
     mut details: Details,
     now: Millis,
 ) -> Result<MessageId, StoreError> {
     let private = writer.private();
-    let mut message = next(private, peer, content, now)?;
+    let mut message = next(private, peer, text, body, now)?;
     let (version, seconds) = Conversation::load(private, peer)?.shared.timer;
     // An event comes after those that it replaces.
     match (&details.event, details.target()) {
@@ -137,7 +141,8 @@ pub(crate) fn send(
     }
     if let Some(number) = insert(
         writer,
-        (own, now),
+        own,
+        now,
         &message,
         (details != Details::default()).then_some((own, &details)),
     )? {
@@ -159,7 +164,7 @@ pub(super) fn receive_text(
     let Ok(text) = checked(text) else {
         return Ok(());
     };
-    let message = next(private, Peer::Tox(key), (text, MessageBody::Text), now)?;
+    let message = next(private, Peer::Tox(key), text, MessageBody::Text, now)?;
     let status = Delivery::Delivered;
     store(
         private,
@@ -204,7 +209,8 @@ pub(super) fn pack(
     private: Private<'_>,
     own: Account,
     message: &StoredMessage,
-    (batch, more): (&mut Batch, &mut Extension),
+    batch: &mut Batch,
+    more: &mut Extension,
 ) -> Result<(), StoreError> {
     let list = if message.text.is_empty() {
         &mut more.events
@@ -224,7 +230,8 @@ pub(super) fn pack(
 pub(super) fn content(
     private: Private<'_>,
     peer: Peer,
-    (text, file): (&str, Option<&SharedFile>),
+    text: &str,
+    file: Option<&SharedFile>,
     is_event: bool,
 ) -> Result<Option<(String, MessageBody)>, StoreError> {
     Ok(match (checked(text), file) {
@@ -235,7 +242,8 @@ pub(super) fn content(
         (Ok(text), Some(file)) => Some(files::incoming(
             private,
             peer,
-            (&text, file.size),
+            &text,
+            file.size,
             Some(file.secret.clone()),
         )?),
         (Ok(text), None) => Some((text, MessageBody::Text)),
@@ -245,8 +253,10 @@ pub(super) fn content(
 /// Stores a direct message whose sender may send it, and returns whether it is new.
 pub(super) fn accept(
     writer: &Writer<'_>,
-    (own, now): (Account, Millis),
-    (one, details): (&DirectMessage, Option<&Details>),
+    own: Account,
+    now: Millis,
+    one: &DirectMessage,
+    details: Option<&Details>,
     via_tox: bool,
 ) -> Result<bool, StoreError> {
     let outgoing = one.from == own;
@@ -259,7 +269,8 @@ pub(super) fn accept(
     let Some((text, body)) = content(
         writer.private(),
         peer,
-        (&one.text, one.file.as_ref()),
+        &one.text,
+        one.file.as_ref(),
         is_event,
     )?
     else {
@@ -278,7 +289,8 @@ pub(super) fn accept(
     };
     Ok(insert(
         writer,
-        (own, now),
+        own,
+        now,
         &message,
         details.map(|details| (one.from, details)),
     )?
@@ -288,9 +300,11 @@ pub(super) fn accept(
 /// Applies a batch from a device of a contact or of the user. Returns the IDs to acknowledge.
 pub(super) fn receive(
     writer: &Writer<'_>,
-    (own, now): (Account, Millis),
+    own: Account,
+    now: Millis,
     sender: Device,
-    (batch, more): (&Batch, &Extension),
+    batch: &Batch,
+    more: &Extension,
     via_tox: bool,
 ) -> Result<Vec<MessageId>, MessageError> {
     let private = writer.private();
@@ -314,20 +328,20 @@ pub(super) fn receive(
             .find(|(id, _)| *id == one.id)
             .map(|(_, details)| details);
         let peer = Peer::Account(peer);
-        let is_new = accept(writer, (own, now), (one, details), via_tox)?;
+        let is_new = accept(writer, own, now, one, details, via_tox)?;
         let is_removed = private
             .contact(peer)?
             .is_some_and(|one| one.state == ContactState::Removed);
         // Another of the user's devices has a conversation with this account.
         if is_new && sender.0 == own && !is_removed && !has_moved {
-            contacts::add(writer, (peer, None), now)?;
+            contacts::add(writer, peer, None, now)?;
         }
     }
     for (peer, state) in more.conversations.iter().filter(|_| is_approved) {
         conversation::merge(writer, *peer, *state)?;
     }
     for id in &batch.acks {
-        acknowledged(private, (own, now), sender, *id, via_tox)?;
+        acknowledged(private, own, now, sender, *id, via_tox)?;
     }
     Ok(batch
         .messages
@@ -339,7 +353,8 @@ pub(super) fn receive(
 
 fn acknowledged(
     private: Private<'_>,
-    (own, now): (Account, Millis),
+    own: Account,
+    now: Millis,
     by: Device,
     id: MessageId,
     via_tox: bool,

@@ -52,7 +52,7 @@ pub(super) fn read(home: &Home, here: Here) -> Result<bool, MessageError> {
                 private.set_state(
                     id,
                     Some(
-                        carrier(writer, (here, &keys), id, &payload)?
+                        carrier(writer, here, &keys, id, &payload)?
                             .unwrap_or(CarrierState::Invalid),
                     ),
                 )?;
@@ -66,12 +66,7 @@ pub(super) fn read(home: &Home, here: Here) -> Result<bool, MessageError> {
 /// The new state of a carrier, or the reason to drop it.
 type Outcome = Result<Result<CarrierState, Invalid>, MessageError>;
 
-fn carrier(
-    writer: &Writer<'_>,
-    (here, keys): (Here, &Prekeys),
-    id: PostId,
-    payload: &[u8],
-) -> Outcome {
+fn carrier(writer: &Writer<'_>, here: Here, keys: &Prekeys, id: PostId, payload: &[u8]) -> Outcome {
     let private = writer.private();
     let account = id.0;
     if Type::of(payload) == Some(Type::ToxDevice) {
@@ -83,22 +78,17 @@ fn carrier(
         });
     }
     if payload.first() == Some(&prekey::PAIRS_TYPE) {
-        let has_new = keys.receive(writer, (account, here.own), payload)?;
+        let has_new = keys.receive(writer, account, here.own, payload)?;
         if has_new == Ok(true) {
             private.requeue(account, CarrierState::OtherReaders)?;
         }
         private.put_acks(id, &[])?;
         return Ok(has_new.map(|_| CarrierState::Done));
     }
-    outbox(writer, (here, keys), id, payload)
+    outbox(writer, here, keys, id, payload)
 }
 
-fn outbox(
-    writer: &Writer<'_>,
-    (here, keys): (Here, &Prekeys),
-    id: PostId,
-    payload: &[u8],
-) -> Outcome {
+fn outbox(writer: &Writer<'_>, here: Here, keys: &Prekeys, id: PostId, payload: &[u8]) -> Outcome {
     let private = writer.private();
     let account = id.0;
     let pairs = [
@@ -121,11 +111,7 @@ fn outbox(
         let more = message.more;
         match here.talks_to(private, account)? {
             true => acks.extend(history::receive(
-                writer,
-                (here.own, here.now),
-                sender,
-                (&batch, &more),
-                false,
+                writer, here.own, here.now, sender, &batch, &more, false,
             )?),
             false => is_early |= batch != Batch::default() || !more.events.is_empty(),
         }

@@ -94,7 +94,7 @@ impl Link {
         }
     }
 
-    pub(super) fn send_batch(&self, key: ToxKey, own: Account, (chat, more): (Batch, Extension)) {
+    pub(super) fn send_batch(&self, key: ToxKey, own: Account, chat: Batch, more: Extension) {
         self.send_packet(
             key,
             &ExtendedPacket {
@@ -250,8 +250,8 @@ impl Link {
             match message.peer.account() {
                 Some(_) => {
                     let (mut batch, mut more) = Default::default();
-                    history::pack(private, here.own, &message, (&mut batch, &mut more))?;
-                    self.send_batch(key, here.own, (batch, more));
+                    history::pack(private, here.own, &message, &mut batch, &mut more)?;
+                    self.send_batch(key, here.own, batch, more);
                 }
                 None if message.body.file().is_some() => offers.push((key, message)),
                 None => self.send(ToxCommand::Text(key, message.number, message.text)),

@@ -48,11 +48,12 @@ const UPGRADED: &str = "chat.upgraded";
 /// devices that Tox reaches. `here` has the time to sign with, and `clock` is the uncorrected one.
 pub(super) fn publish(
     home: &Home,
-    (here, clock): (Here, Millis),
+    here: Here,
+    clock: Millis,
     connected: &BTreeSet<Account>,
 ) -> Result<bool, MessageError> {
     let reader = home.store().read()?;
-    if Plan::new(reader.private()?, (here, clock), connected)?.fingerprint
+    if Plan::new(reader.private()?, here, clock, connected)?.fingerprint
         == reader.setting(PUBLISHED)?.flatten()
     {
         return Ok(false);
@@ -60,7 +61,7 @@ pub(super) fn publish(
     drop(reader);
     session::run(home, here.now, None, |session| {
         session.publish_device_key()?;
-        let plan = Plan::new(session.private, (here, clock), connected)?;
+        let plan = Plan::new(session.private, here, clock, connected)?;
         session.writer.put_setting(PUBLISHED, &plan.fingerprint)?;
         let published = slots::write(session, &plan)?;
         Ok(plan.record_delivery(session.private, here.own, &published)?)
@@ -89,7 +90,8 @@ pub(super) fn rotate(home: &Home, here: Here) -> Result<bool, MessageError> {
         && keys
             == keys.rotated(
                 published.as_ref(),
-                (this.epoch, here.now),
+                this.epoch,
+                here.now,
                 &mut attach::rng()?,
             );
     let is_upgraded = private.setting::<bool>(UPGRADED)?.is_some();

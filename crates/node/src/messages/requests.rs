@@ -207,8 +207,10 @@ pub(super) fn send(home: &Home, own: Account, now: Millis) -> Result<bool, Messa
             let heads = private.heads(to)?;
             let notice = requests::seal(
                 &message,
-                (to, &heads),
-                (&session.identity.device, now),
+                to,
+                &heads,
+                &session.identity.device,
+                now,
                 &mut session.rng,
             )?;
             mailbox::note(writer, notice, mailbox::Concerned::new(), now)?;
@@ -236,8 +238,10 @@ pub(super) fn send(home: &Home, own: Account, now: Millis) -> Result<bool, Messa
 /// Stores a request from an account with a display name. False if it is dropped.
 pub(crate) fn receive(
     writer: &Writer<'_>,
-    (own, now): (Account, Millis),
-    (from, name): (Account, &str),
+    own: Account,
+    now: Millis,
+    from: Account,
+    name: &str,
     request: Request,
 ) -> Result<bool, StoreError> {
     let private = writer.private();
@@ -278,12 +282,12 @@ pub(crate) fn receive(
                 ..contact
             })?;
             if complete {
-                history::accept(writer, (own, now), (&message, None), false)?;
+                history::accept(writer, own, now, &message, None, false)?;
             }
         }
         Request::Invitation { group, name, round } => {
             let name = clean::line(&name, MAX_NAME).unwrap_or_default();
-            if !invite(writer, (own, now), group, Invitation { from, round, name })? {
+            if !invite(writer, own, now, group, Invitation { from, round, name })? {
                 return Ok(false);
             }
         }
@@ -297,7 +301,8 @@ pub(crate) fn receive(
 /// Stores an invitation, unless it is known or answered. False if it is over the limits.
 fn invite(
     writer: &Writer<'_>,
-    (own, now): (Account, Millis),
+    own: Account,
+    now: Millis,
     id: GroupId,
     invitation: Invitation,
 ) -> Result<bool, StoreError> {
@@ -317,7 +322,7 @@ fn invite(
     let last = answered.max(group.invitation.as_ref().map(|old| old.round));
     if !group.has(own) && last < Some(invitation.round) {
         (group.invitation, group.accepted) = (Some(invitation), None);
-        group.save(writer, (own, now))?;
+        group.save(writer, own, now)?;
     }
     Ok(true)
 }

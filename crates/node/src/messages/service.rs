@@ -104,7 +104,8 @@ struct Schedule {
 pub(crate) fn run(
     home: &Arc<Home>,
     host: &dyn Host,
-    (messenger, inputs): (&Messenger, Inputs),
+    messenger: &Messenger,
+    inputs: Inputs,
     tox: Option<Box<dyn Tox>>,
 ) -> Result<(), MessageError> {
     let mut link = Link::default();
@@ -424,13 +425,11 @@ impl Service<'_> {
         }
         let result = outbox::publish(
             self.home,
-            (
-                Here {
-                    now: self.host.signing_time(),
-                    ..self.here
-                },
-                now,
-            ),
+            Here {
+                now: self.host.signing_time(),
+                ..self.here
+            },
+            now,
             &self.link.connected_devices(),
         );
         if result.is_err() != was_blocked {

@@ -59,7 +59,8 @@ impl Uploads {
         &mut self,
         link: &Link,
         private: Private<'_>,
-        (key, own): (ToxKey, Account),
+        key: ToxKey,
+        own: Account,
         wanted: &[MessageId],
     ) -> Result<(), StoreError> {
         let Some((account, _)) = link.device_of(key) else {
@@ -67,7 +68,7 @@ impl Uploads {
         };
         for id in wanted.iter().take(MAX_WANTED) {
             for message in private.messages_with_id(*id)? {
-                if (account == own || takes_part(private, account, (message.peer, message.date))?)
+                if (account == own || takes_part(private, account, message.peer, message.date)?)
                     && self.0.keys().filter(|(other, _)| *other == key).count() < MAX_REQUESTED
                     && message
                         .body
@@ -89,7 +90,8 @@ impl Uploads {
         &mut self,
         home: &Home,
         link: &Link,
-        (key, id): (ToxKey, TransferId),
+        key: ToxKey,
+        id: TransferId,
         event: &FileEvent,
     ) -> Result<(), MessageError> {
         let status = match (event, self.0.get_mut(&(key, id))) {

@@ -98,7 +98,8 @@ impl std::fmt::Debug for MessageView {
 impl MessageView {
     pub(crate) fn new(
         private: Private<'_>,
-        (own, now): (Account, Millis),
+        own: Account,
+        now: Millis,
         message: StoredMessage,
         status: &ChatStatus,
     ) -> Result<Self, StoreError> {
@@ -128,7 +129,7 @@ impl MessageView {
             call,
             contact: message.peer,
             from: changes::author(private, own, &message)?,
-            extras: MessageExtras::new(private, (own, now), &message)?,
+            extras: MessageExtras::new(private, own, now, &message)?,
             date: rfc3339(private.message_time(&message)?),
             waiting: waiting(private, &message, now)?,
             via: if message.via_tox { "tox" } else { "feed" },
@@ -235,7 +236,8 @@ pub struct AccountChanges {
 
 pub(crate) fn contact(
     reader: &Reader<'_>,
-    (own, now): (Account, Millis),
+    own: Account,
+    now: Millis,
     one: Contact,
     status: &ChatStatus,
 ) -> Result<ContactView, ReadError> {
@@ -248,7 +250,7 @@ pub(crate) fn contact(
         },
         None => AccountChanges::default(),
     };
-    let details = ConversationDetails::new(reader, (own, now), &one)?;
+    let details = ConversationDetails::new(reader, own, now, &one)?;
     let expired = private.expired_messages(now)?;
     Ok(ContactView {
         id,
@@ -268,7 +270,7 @@ pub(crate) fn contact(
             .messages(id, None, 1)?
             .pop()
             .filter(|last| !expired.contains(&last.number))
-            .map(|last| MessageView::new(private, (own, now), last, status))
+            .map(|last| MessageView::new(private, own, now, last, status))
             .transpose()?,
     })
 }

@@ -103,7 +103,8 @@ ourspace_store::redacted_debug!(MessageExtras, Quote, ConversationDetails);
 impl MessageExtras {
     pub(super) fn new(
         private: Private<'_>,
-        (own, now): (Account, Millis),
+        own: Account,
+        now: Millis,
         message: &StoredMessage,
     ) -> Result<Self, StoreError> {
         let mut extras = Self {
@@ -158,7 +159,8 @@ impl MessageExtras {
 impl ConversationDetails {
     pub(super) fn new(
         reader: &Reader<'_>,
-        (own, now): (Account, Millis),
+        own: Account,
+        now: Millis,
         contact: &Contact,
     ) -> Result<Self, ReadError> {
         let private = reader.private()?;
@@ -177,7 +179,7 @@ impl ConversationDetails {
             requested: contacts::is_unanswered(private, contact)?,
             old_devices,
             chat: group
-                .map(|group| ChatView::new(reader, (own, now), &group))
+                .map(|group| ChatView::new(reader, own, now, &group))
                 .transpose()?,
         })
     }

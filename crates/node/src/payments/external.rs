@@ -16,10 +16,11 @@ use crate::{home::Home, payments::chains::Chain, sync::services::Online};
 /// only once at a time, so that two windows cannot both pay.
 pub(crate) fn set_awaiting(
     home: &Home,
-    (id, now): (&str, Millis),
+    id: &str,
+    now: Millis,
     awaiting: bool,
 ) -> Result<Payment, PayError> {
-    ledger::update(home, (id, now), |payment| {
+    ledger::update(home, id, now, |payment| {
         payment.progress.status = match (payment.progress.status, awaiting) {
             (Status::Prepared, true) => Status::AwaitingWallet,
             (Status::Prepared | Status::AwaitingWallet, false) => Status::Prepared,
@@ -37,7 +38,8 @@ pub(crate) fn set_awaiting(
 pub(crate) fn attach(
     online: Online<'_>,
     id: &str,
-    (hash, from_wallet): (TxHash, bool),
+    hash: TxHash,
+    from_wallet: bool,
     proof: Option<&str>,
 ) -> Result<Payment, PayError> {
     let proof = proof.map(parse_signature).transpose()?;
@@ -56,7 +58,7 @@ pub(crate) fn attach(
         true => check_entered(online, &payment, hash)?,
         false => None,
     };
-    ledger::update(online.home, (id, online.now), |payment| {
+    ledger::update(online.home, id, online.now, |payment| {
         let progress = &mut payment.progress;
         if progress.tx_hash != Some(hash) {
             // A wallet's transaction gets another hash when the user speeds it up.
@@ -96,7 +98,7 @@ fn check_entered(
                 .transfers
                 .iter()
                 .any(|(_, found)| *found == payment.transfer());
-            match is_exact || track::may_have_paid(online, (&chain, payment), (hash, &mined))? {
+            match is_exact || track::may_have_paid(online, &chain, payment, hash, &mined)? {
                 true => Ok(None),
                 false => Err(PayError::Mismatch),
             }

@@ -71,7 +71,8 @@ pub(super) fn put(writer: &Writer<'_>, payment: &Payment, now: Millis) -> Result
 /// once, so `change` must check the state that it starts from.
 pub(super) fn update(
     home: &Home,
-    (id, now): (&str, Millis),
+    id: &str,
+    now: Millis,
     change: impl FnOnce(&mut Payment) -> Result<(), PayError>,
 ) -> Result<Payment, PayError> {
     home.write(|writer| {
@@ -139,7 +140,7 @@ pub(super) fn drop_attempt(writer: &Writer<'_>, hash: TxHash) -> Result<(), Stor
 /// Notes that the user has seen the outcome in `shown`.
 pub(crate) fn acknowledge(home: &Home, shown: &Payment, now: Millis) -> Result<(), PayError> {
     if shown.progress.unseen.is_some() {
-        update(home, (&shown.id, now), |payment| {
+        update(home, &shown.id, now, |payment| {
             payment.progress.unseen = None;
             Ok(())
         })?;

@@ -103,7 +103,8 @@ pub(crate) fn prepare(
     let token = asset.token;
     let transfer = Transfer { to, token, amount };
     check_consistency(
-        (&chain, &asset),
+        &chain,
+        &asset,
         payee,
         transfer,
         post.map(|(author, _)| author),
@@ -122,7 +123,7 @@ pub(crate) fn prepare(
         .rfind(|old| old.progress.status == Status::Prepared);
     Ok(Payment {
         id: unsent.map_or_else(|| ledger::new_id(online.now), |old| old.id.clone()),
-        quote: quote(online, &chain, transfer, (recipient.name.as_ref(), risk))?,
+        quote: quote(online, &chain, transfer, recipient.name.as_ref(), risk)?,
         recipient,
         chain,
         own_endpoint: request.rpc.is_some(),
@@ -148,9 +149,9 @@ pub(crate) fn requote(online: Online<'_>, payment: Payment) -> Result<Payment, P
     let chain = track::current_chain(online, &payment)?;
     let mut earlier = payment.quote.warnings.iter();
     let risk = earlier.find(|one| matches!(one, Warning::NoAddressOnChain { .. }));
-    let name = (payment.recipient.name.as_ref(), risk.cloned());
-    let fresh = quote(online, &chain, payment.transfer(), name)?;
-    ledger::update(online.home, (&payment.id, online.now), |payment| {
+    let name = payment.recipient.name.as_ref();
+    let fresh = quote(online, &chain, payment.transfer(), name, risk.cloned())?;
+    ledger::update(online.home, &payment.id, online.now, |payment| {
         if payment.progress.status == Status::Prepared {
             payment.quote = fresh;
         }
@@ -199,7 +200,7 @@ fn recipient_of(
     let profile = reader.feed(account)?.profile().map_err(ReadError::from)?;
     let recipient = Recipient {
         account,
-        name: typed.or(cache::verified(&reader, (account, &profile), online.now)?),
+        name: typed.or(cache::verified(&reader, account, &profile, online.now)?),
         display_name: read::name(&reader, account)?,
     };
     Ok((recipient, risk))
@@ -232,7 +233,8 @@ fn check_recipient(online: Online<'_>, account: Account) -> Result<(), PayError>
 }
 
 fn check_consistency(
-    (chain, asset): (&Chain, &Asset),
+    chain: &Chain,
+    asset: &Asset,
     payee: &Payee,
     transfer: Transfer,
     author: Option<Account>,
@@ -279,7 +281,8 @@ fn quote(
     online: Online<'_>,
     chain: &Chain,
     transfer: Transfer,
-    (name, risk): (Option<&Name>, Option<Warning>),
+    name: Option<&Name>,
+    risk: Option<Warning>,
 ) -> Result<Quote, PayError> {
     let own = online.home.account()?;
     let to = transfer.to;

@@ -106,7 +106,8 @@ pub(crate) fn fee_limit(
 pub(crate) fn replace(
     online: Online<'_>,
     id: &str,
-    (kind, limit): (Replacement, Units),
+    kind: Replacement,
+    limit: Units,
     key: &SecretKey,
 ) -> Result<Payment, PayError> {
     if key.address() != online.home.account()? {
@@ -117,7 +118,7 @@ pub(crate) fn replace(
         return Err(PayError::Stale);
     }
     let signed = online.ethereum().sign(&unsigned, key)?;
-    let new = ledger::update(online.home, (id, online.now), |payment| {
+    let new = ledger::update(online.home, id, online.now, |payment| {
         let progress = &mut payment.progress;
         if !progress.is_replaceable() || progress.tx_hash != old.progress.tx_hash {
             return Err(PayError::NotReplaceable);
@@ -140,7 +141,7 @@ pub(crate) fn replace(
     let Err(error @ (ChainError::Rejected(_) | ChainError::NonceUsed(_))) = sent else {
         return Ok(new);
     };
-    ledger::update(online.home, (id, online.now), |payment| {
+    ledger::update(online.home, id, online.now, |payment| {
         let progress = &mut payment.progress;
         if progress.is_replaceable() && progress.tx_hash == Some(signed.hash) {
             (progress.tx_hash, progress.signed) = (old.progress.tx_hash, old.progress.signed);

@@ -60,11 +60,7 @@ pub(crate) struct Received {
 
 impl Received {
     /// The unchecked claim of an item, if it tips a post of `own`.
-    pub(crate) fn claimed(
-        own: Account,
-        (from, item): (Account, &Item),
-        date: Millis,
-    ) -> Option<Self> {
+    pub(crate) fn claimed(own: Account, from: Account, item: &Item, date: Millis) -> Option<Self> {
         let Target::Item(author, post) = item.about.as_ref()?.target else {
             return None;
         };
@@ -146,7 +142,7 @@ pub(crate) fn collect(home: &Home) -> Result<bool, PayError> {
             .filter(|one| matches!(one.reason, Some((Reason::Like, _))))
         {
             if let Some(item) = item_reader.item(notice)?.flatten() {
-                found.extend(Received::claimed(own, (notice.key.0, &item), notice.came));
+                found.extend(Received::claimed(own, notice.key.0, &item, notice.came));
             }
         }
         drop(reader);
@@ -166,7 +162,8 @@ pub(crate) fn collect(home: &Home) -> Result<bool, PayError> {
 /// Stores the claim of a payment. It is announced once it is confirmed, or at once if the node checks nothing.
 pub(crate) fn add_payment(
     writer: &Writer<'_>,
-    (own, from): (Account, Account),
+    own: Account,
+    from: Account,
     Claim { tip, note }: Claim,
     date: Millis,
 ) -> Result<(), StoreError> {

@@ -82,7 +82,7 @@ fn give_up(
     status: Status,
     why: &str,
 ) -> Result<Payment, PayError> {
-    ledger::update(online.home, (&payment.id, online.now), |payment| {
+    ledger::update(online.home, &payment.id, online.now, |payment| {
         if payment.progress.status == Status::Pending {
             (payment.progress.status, payment.progress.since) = (status, online.now);
             payment.progress.error = Some(why.to_owned());
@@ -125,7 +125,7 @@ pub(crate) fn refresh(
     let age = online.now.saturating_sub(payment.progress.since);
     match (state_of(online, chain, &payment)?, payment.progress.status) {
         (Some((hash, TxState::Mined(mined))), _) => {
-            announce(online, settle(online, (chain, &payment), (hash, &mined))?)
+            announce(online, settle(online, chain, &payment, hash, &mined)?)
         }
         (None, Status::Pending) if age > DAY => {
             let why = match payment.progress.signed {
@@ -146,7 +146,7 @@ pub(crate) fn refresh(
         }
         // Storing it again takes it out of the index.
         _ if !payment.is_open(online.now) => {
-            ledger::update(online.home, (&payment.id, online.now), |_| Ok(()))
+            ledger::update(online.home, &payment.id, online.now, |_| Ok(()))
         }
         _ => Ok(payment),
     }
@@ -168,8 +168,10 @@ pub(crate) fn refresh_chain(online: Online<'_>, chain: &Chain) -> Result<(), Pay
 /// EIP-7702) send the native currency in an inner call.
 pub(super) fn may_have_paid(
     online: Online<'_>,
-    (chain, payment): (&Chain, &Payment),
-    (hash, mined): (TxHash, &Mined),
+    chain: &Chain,
+    payment: &Payment,
+    hash: TxHash,
+    mined: &Mined,
 ) -> Result<bool, PayError> {
     let mut transfers = mined.transfers.iter();
     Ok(mined.success
@@ -181,11 +183,13 @@ pub(super) fn may_have_paid(
 
 fn settle(
     online: Online<'_>,
-    (chain, payment): (&Chain, &Payment),
-    (hash, mined): (TxHash, &Mined),
+    chain: &Chain,
+    payment: &Payment,
+    hash: TxHash,
+    mined: &Mined,
 ) -> Result<Payment, PayError> {
     let wanted = payment.transfer();
-    let unchecked = may_have_paid(online, (chain, payment), (hash, mined))?;
+    let unchecked = may_have_paid(online, chain, payment, hash, mined)?;
     let exact = mined.transfers.iter().find(|(_, found)| *found == wanted);
     // A token may keep a fee, or report failure without reverting. A contract wallet's native
     // transfer is not visible at all.
@@ -198,7 +202,7 @@ fn settle(
         (true, false) => Some("the token reported no transfer; the fee was paid"),
         (true, true) => None,
     };
-    ledger::update(online.home, (&payment.id, online.now), |payment| {
+    ledger::update(online.home, &payment.id, online.now, |payment| {
         let progress = &mut payment.progress;
         if progress.fee.is_some() || !progress.hashes().any(|one| one == hash) {
             return Ok(());
@@ -255,7 +259,7 @@ fn announce(online: Online<'_>, payment: Payment) -> Result<Payment, PayError> {
             return Ok(payment);
         }
     }
-    ledger::update(online.home, (&payment.id, online.now), |payment| {
+    ledger::update(online.home, &payment.id, online.now, |payment| {
         // A proof may have arrived meanwhile.
         if let Some(plan) = payment
             .tip

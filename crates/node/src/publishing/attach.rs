@@ -276,7 +276,8 @@ impl<'h> Attacher<'h> {
         let pixels = Some((encoded.width, encoded.height));
         self.keep(
             &mut encoded.bytes.as_slice(),
-            (encoded.mime, encoded.extension),
+            encoded.mime,
+            encoded.extension,
             pixels,
         )
     }
@@ -298,7 +299,7 @@ impl<'h> Attacher<'h> {
     fn stream(&mut self, mut copy: File, stream: &Stream) -> Result<Attachment, AttachError> {
         let media = stream.clean.media;
         let pixels = stream.clean.pixels;
-        let file = self.keep(&mut copy, (media.mime, media.extension), pixels)?;
+        let file = self.keep(&mut copy, media.mime, media.extension, pixels)?;
         let mut attachment = Attachment::new(file, "");
         attachment.duration = stream.clean.duration.filter(|ms| *ms > 0);
         Ok(attachment)
@@ -307,7 +308,8 @@ impl<'h> Attacher<'h> {
     fn keep(
         &mut self,
         input: &mut dyn Read,
-        (mime, extension): (&str, &str),
+        mime: &str,
+        extension: &str,
         pixels: Option<(u32, u32)>,
     ) -> Result<FeedFile, AttachError> {
         let (name, size) = match &mut self.keys {

@@ -288,11 +288,11 @@ impl Work<'_> {
         check::bounded(&changes, timestamp)?;
         let name = writer.feed(self.identity.account)?.profile()?.display_name;
         let delta = self.delta(&heads, changes, name);
-        let record = self.record(&heads, (parents, timestamp), delta.as_deref())?;
+        let record = self.record(&heads, parents, timestamp, delta.as_deref())?;
         writer.put_record(&record)?;
         writer.put_outgoing(&record, delta.as_deref())?;
         let concerned = std::mem::take(&mut self.concerned);
-        self.tell_others(writer, (&record, delta.as_ref()), concerned)?;
+        self.tell_others(writer, &record, delta.as_ref(), concerned)?;
         tracing::debug!(
             root = %self.root.cid,
             timestamp,
@@ -310,7 +310,8 @@ impl Work<'_> {
     fn tell_others(
         &self,
         writer: &Writer<'_>,
-        (record, delta): (&Verified<SignedRecord>, Option<&Vec<u8>>),
+        record: &Verified<SignedRecord>,
+        delta: Option<&Vec<u8>>,
         concerned: mailbox::Concerned,
     ) -> Result<(), StoreError> {
         // Cannot fail: the record was built from this delta.
@@ -426,7 +427,8 @@ impl Work<'_> {
     fn record(
         &self,
         heads: &Heads,
-        (parents, timestamp): (Vec<[u8; 32]>, Millis),
+        parents: Vec<[u8; 32]>,
+        timestamp: Millis,
         delta: Option<&[u8]>,
     ) -> Result<Verified<SignedRecord>, PublishError> {
         let Identity {

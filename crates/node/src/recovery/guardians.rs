@@ -187,7 +187,8 @@ pub(crate) fn list(reader: &Reader<'_>) -> Result<Guardians, ReadError> {
 pub(crate) fn set(
     home: &Home,
     now: Millis,
-    (guardians, threshold): (&[Account], u8),
+    guardians: &[Account],
+    threshold: u8,
     phrase: &Mnemonic,
 ) -> Result<(), GuardianError> {
     let own = home.account()?;

@@ -155,7 +155,7 @@ fn republish(
         *new = now - at;
     }
     for changes in [&mut all, &mut authored] {
-        redate(writer.private(), identity, changes, (&dates, now), &mut rng)?;
+        redate(writer.private(), identity, changes, &dates, now, &mut rng)?;
     }
     let replaced = heads.iter().find(|head| head.signer() == device);
     writer.renew_feed(own)?;
@@ -239,7 +239,8 @@ fn redate(
     private: Private<'_>,
     identity: &Identity,
     changes: &mut Changes,
-    (dates, now): (&Dates, Millis),
+    dates: &Dates,
+    now: Millis,
     rng: &mut Rng,
 ) -> Result<(), FriendError> {
     let own = identity.account;

@@ -180,7 +180,8 @@ pub fn rebuild(
             resume(
                 &new,
                 &report.damaged_tables,
-                (password, tor_only.or((!has_tor).then_some(false))),
+                password,
+                tor_only.or((!has_tor).then_some(false)),
                 now,
             )?;
         }
@@ -214,7 +215,8 @@ fn copy_folder(
 fn resume(
     new: &Path,
     damaged: &[String],
-    (password, tor_only): (Option<&str>, Option<bool>),
+    password: Option<&str>,
+    tor_only: Option<bool>,
     now: Millis,
 ) -> Result<(), RepairError> {
     let key_path = new.join("keys/account.json");
@@ -246,7 +248,7 @@ fn resume(
     let has_keys = !["secret_key", "pair_key", "membership", "setting"]
         .into_iter()
         .any(is_lost);
-    republish::begin(&home, password, (now, has_keys))?;
+    republish::begin(&home, password, now, has_keys)?;
     if is_blank {
         let grants = home.store().read()?.grants(own)?;
         let grant = &grants.first().ok_or(RepairError::NoAccount)?.get().grant;
@@ -262,7 +264,7 @@ fn resume(
     let is_new_device = crate::identity::restore_guard::behind(&home)?
         == Some(crate::identity::restore_guard::Behind::Others);
     if !is_new_device || publish_after(&home, when, None, |_| Ok(changes.clone())).is_err() {
-        orphaned_posts::put_aside(&home, (own, now), changes.items)
+        orphaned_posts::put_aside(&home, own, now, changes.items)
             .map_err(|error| RepairError::Posts(error.to_string()))?;
     }
     Ok(())

@@ -75,7 +75,8 @@ impl User {
 
     pub(crate) fn try_write(
         &self,
-        (audience, relation): (Option<&str>, Relation),
+        audience: Option<&str>,
+        relation: Relation,
         text: &str,
         files: &[&[u8]],
     ) -> Result<PostId, FriendError> {
@@ -92,13 +93,13 @@ impl User {
     }
 
     pub(crate) fn write(&self, audience: &str, text: &str, files: &[&[u8]]) -> PostId {
-        let kind = (Some(audience), Relation::Post);
-        self.try_write(kind, text, files).unwrap()
+        self.try_write(Some(audience), Relation::Post, text, files)
+            .unwrap()
     }
 
     pub(crate) fn reply(&self, to: PostId, text: &str, files: &[&[u8]]) -> PostId {
-        let kind = (None, Relation::Reply(target(to)));
-        self.try_write(kind, text, files).unwrap()
+        self.try_write(None, Relation::Reply(target(to)), text, files)
+            .unwrap()
     }
 
     pub(crate) fn rewrite(&self, (_, id): PostId, text: &str) {

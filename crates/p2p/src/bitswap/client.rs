@@ -236,7 +236,7 @@ impl<P: Copy + Ord + Hash> Client<P> {
     }
 
     fn tell(&mut self, id: Id, input: session::Input<P>, now: Time, effects: &mut Vec<Effect<P>>) {
-        self.tell_with(id, input, (now, &mut HashMap::new()), effects);
+        self.tell_with(id, input, now, &mut HashMap::new(), effects);
     }
 
     fn tell_all(
@@ -257,7 +257,8 @@ impl<P: Copy + Ord + Hash> Client<P> {
         &mut self,
         id: Id,
         input: session::Input<P>,
-        (now, blocks): (Time, &mut HashMap<Cid, (Block, usize)>),
+        now: Time,
+        blocks: &mut HashMap<Cid, (Block, usize)>,
         effects: &mut Vec<Effect<P>>,
     ) {
         let Some(session) = self.sessions.get_mut(&id) else {
@@ -269,7 +270,7 @@ impl<P: Copy + Ord + Hash> Client<P> {
             match effect {
                 session::Effect::Ask(peer, cid, urgent) => {
                     let again = lost.contains(&(peer, cid));
-                    self.ask(id, peer, (cid, urgent, again));
+                    self.ask(id, peer, cid, urgent, again);
                 }
                 session::Effect::TakeBack(peer, cid) => {
                     lost.insert((peer, cid));
@@ -290,7 +291,7 @@ impl<P: Copy + Ord + Hash> Client<P> {
         }
     }
 
-    fn ask(&mut self, id: Id, peer: P, (cid, urgent, again): (Cid, bool, bool)) {
+    fn ask(&mut self, id: Id, peer: P, cid: Cid, urgent: bool, again: bool) {
         let Some(remote) = self.peers.get_mut(&peer) else {
             return;
         };
@@ -350,7 +351,7 @@ impl<P: Copy + Ord + Hash> Client<P> {
         }
         for (id, list) in wanted {
             let input = session::Input::Blocks(peer, list);
-            self.tell_with(id, input, (now, &mut blocks), effects);
+            self.tell_with(id, input, now, &mut blocks, effects);
         }
         if !received.presences.is_empty() {
             if let Some(remote) = self.peers.get_mut(&peer) {

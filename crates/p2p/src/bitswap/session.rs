@@ -209,12 +209,12 @@ impl<P: Copy + Ord> Session<P> {
             Input::Lied(peer) => self.out(peer, Link::Barred, &mut effects),
             Input::Blocks(peer, blocks) => {
                 for (cid, bytes) in blocks {
-                    self.block(peer, cid, (bytes, now), &mut effects);
+                    self.block(peer, cid, bytes, now, &mut effects);
                 }
             }
             Input::Presences(peer, presences) => {
                 for (cid, here) in presences {
-                    self.presence(peer, cid, (here, now));
+                    self.presence(peer, cid, here, now);
                 }
             }
             Input::Heard(peer) => {
@@ -314,13 +314,7 @@ impl<P: Copy + Ord> Session<P> {
         }
     }
 
-    fn block(
-        &mut self,
-        peer: P,
-        cid: Cid,
-        (bytes, now): (usize, Time),
-        effects: &mut Vec<Effect<P>>,
-    ) {
+    fn block(&mut self, peer: P, cid: Cid, bytes: usize, now: Time, effects: &mut Vec<Effect<P>>) {
         let wanted = self.wants.contains_key(&cid);
         if let Some((provider, chances)) = self.providers.get_mut(&peer) {
             provider.gave(&cid, bytes, now);
@@ -339,7 +333,7 @@ impl<P: Copy + Ord> Session<P> {
         effects.push(Effect::Got(cid));
     }
 
-    fn presence(&mut self, peer: P, cid: Cid, (here, now): (bool, Time)) {
+    fn presence(&mut self, peer: P, cid: Cid, here: bool, now: Time) {
         let Some((provider, _)) = self.providers.get_mut(&peer) else {
             return;
         };

@@ -218,7 +218,7 @@ impl Gossip {
 
     /// Handles a greeting. A changed run ID means that the peer restarted, so it has lost its state
     /// and its older connections are dead.
-    fn hello(&mut self, peer: PeerId, (clock, run): (Millis, u64), now: Millis) -> Vec<Action> {
+    fn hello(&mut self, peer: PeerId, clock: Millis, run: u64, now: Millis) -> Vec<Action> {
         let mut out = vec![Action::Clock(peer, clock)];
         let before = self.runs.insert(peer, run);
         if before.is_some_and(|before| before != run) {
@@ -346,7 +346,7 @@ impl Gossip {
             Err(_) => return vec![Action::Fault(peer, "messages_malformed")],
         };
         match message {
-            Message::Hello { clock, run, .. } => self.hello(peer, (clock, run), now),
+            Message::Hello { clock, run, .. } => self.hello(peer, clock, run, now),
             Message::Interests { joined, left } => {
                 let met = self.met(peer, &joined);
                 let mut out = self.input(Input::Interests { peer, joined, left }, now);
@@ -360,10 +360,8 @@ impl Gossip {
             Message::Graft(entries) => self.input(Input::Graft { peer, entries }, now),
             Message::Prune(topics) => self.input(Input::Prune { peer, topics }, now),
             Message::Sum(sum) => self.input(Input::Sum { peer, sum }, now),
-            Message::Ask { id, accounts } => self.answer((peer, id), &accounts, rows),
-            Message::Told { id, records, last } => {
-                self.on_response((peer, id), &records, last, now)
-            }
+            Message::Ask { id, accounts } => self.answer(peer, id, &accounts, rows),
+            Message::Told { id, records, last } => self.on_response(peer, id, &records, last, now),
             Message::Mail(mail) => vec![Action::Mail(peer, mail)],
         }
     }
@@ -397,7 +395,8 @@ impl Gossip {
 
     fn on_response(
         &mut self,
-        (peer, id): (PeerId, u64),
+        peer: PeerId,
+        id: u64,
         records: &[Vec<u8>],
         last: bool,
         now: Millis,
@@ -445,15 +444,6 @@ impl Gossip {
             out.extend(self.learnt(&record, peer, now));
         }
         out
-    }
-
-    /// Sends a head that a peer requested by hash. Its delta is no longer available.
-    fn recall(&self, peer: PeerId, account: Account, short: Short) -> Option<Action> {
-        let mut heads = self.heads.get(&account)?.iter();
-        let head = heads.find(|head| Short::of(&head.digest()) == short)?;
-        let record = head.get().to_bytes();
-        let delta = None;
-        Some(send(peer, &Message::News { record, delta }))
     }
 
     fn input(&mut self, input: Input<PeerId>, now: Millis) -> Vec<Action> {

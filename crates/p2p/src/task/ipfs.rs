@@ -377,7 +377,8 @@ impl Task {
     /// A peer has listed its protocols and addresses; `dialled` is where this node reached it.
     pub(super) fn ipfs_identified(
         &mut self,
-        (peer, connection): (PeerId, ConnectionId),
+        peer: PeerId,
+        connection: ConnectionId,
         info: &identify::Info,
         dialled: Option<&Multiaddr>,
     ) {

@@ -106,7 +106,7 @@ impl Task {
         let connected = self.peers.iter().filter(|(_, peer)| peer.speaks);
         let connected = connected.map(|(id, _)| *id).collect();
         let rows = &mut self.swarm.behaviour_mut().rows;
-        self.queries.put(rows, (account, heads), connected, tell);
+        self.queries.put(rows, account, heads, connected, tell);
     }
 
     fn run_maintenance(&mut self, now: Millis) {

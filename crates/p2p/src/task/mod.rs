@@ -267,8 +267,8 @@ impl Task {
         members.truncate(QUERY_FANOUT);
         if members.is_empty() {
             let rows = &mut self.swarm.behaviour_mut().rows;
-            let wanted = (account, swarm::row_key(account));
-            self.queries.seek(rows, wanted, found.clone());
+            let key = swarm::row_key(account);
+            self.queries.seek(rows, account, key, found.clone());
             return self.search_ipfs(Some(account), Waiter::Records(found));
         }
         let out = self.gossip.ask(&members, account, &found);

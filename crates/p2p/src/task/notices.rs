@@ -73,8 +73,10 @@ impl Task {
             // the global limit.
             Mail::Notice { target, delta, .. } => {
                 let kept = self.gossip.heads(*target).is_some();
-                let size = (delta.len(), kept);
-                (self.peers.may_notify(&peer, size, now), "notices_too_many")
+                (
+                    self.peers.may_notify(&peer, delta.len(), kept, now),
+                    "notices_too_many",
+                )
             }
             // A response to this node's notice.
             Mail::Kept { .. } => (true, ""),

@@ -229,7 +229,8 @@ impl Peers {
     pub(super) fn may_notify(
         &mut self,
         peer: &PeerId,
-        (bytes, kept): (usize, bool),
+        bytes: usize,
+        kept: bool,
         now: Millis,
     ) -> bool {
         let Some(known) = self.connected.get(peer) else {

@@ -158,7 +158,8 @@ impl Queries {
     pub(super) fn seek(
         &mut self,
         rows: &mut Guarded,
-        (account, key): (Account, RecordKey),
+        account: Account,
+        key: RecordKey,
         found: mpsc::Sender<Candidate>,
     ) {
         let query = rows.get_providers(key);
@@ -212,12 +213,13 @@ impl Queries {
     pub(super) fn progress(
         &mut self,
         rows: &mut Guarded,
-        (query, last): (QueryId, bool),
+        query: QueryId,
+        last: bool,
         result: kad::QueryResult,
         now: Millis,
     ) -> Vec<QueryEvent> {
         match result {
-            kad::QueryResult::GetRecord(result) => self.looked(rows, (query, last), result, now),
+            kad::QueryResult::GetRecord(result) => self.looked(rows, query, last, result, now),
             kad::QueryResult::GetClosestPeers(result) => {
                 let peers = match result {
                     Ok(found) => found.peers,
@@ -241,7 +243,8 @@ impl Queries {
     fn looked(
         &mut self,
         rows: &mut Guarded,
-        (query, last): (QueryId, bool),
+        query: QueryId,
+        last: bool,
         result: kad::GetRecordResult,
         now: Millis,
     ) -> Vec<QueryEvent> {
@@ -299,9 +302,9 @@ impl Queries {
             heard.push(QueryEvent::Looked(account, holders));
         }
         let answered: Vec<PeerId> = looking.machine.answered().chain(empty.clone()).collect();
-        if let Some(crowd) = self.crowded(&key, &answered) {
+        if let Some((spacing, far)) = self.crowded(&key, &answered) {
             let purpose = Purpose::Read(account, looking.found);
-            heard.extend(self.widen(rows, crowd, Region::new(key, answered, purpose)));
+            heard.extend(self.widen(rows, spacing, far, Region::new(key, answered, purpose)));
         }
         let near = self.near(&key, empty);
         if let Some((row, peers)) = looking.machine.repair(near) {

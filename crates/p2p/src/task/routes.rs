@@ -72,8 +72,8 @@ impl Task {
         let told = worth_telling(&usable, away);
         // The dialed address may be a NAT mapping that the peer does not know about.
         let dialled = dialled.filter(|address| !is_relayed(address));
-        self.update_routes(peer, info, (&told, dialled.as_ref()));
-        self.ipfs_identified((peer, link), info, dialled.as_ref());
+        self.update_routes(peer, info, &told, dialled.as_ref());
+        self.ipfs_identified(peer, link, info, dialled.as_ref());
     }
 
     /// Adds a peer to the routing tables of the DHTs that it serves, and removes it from the others.
@@ -81,7 +81,8 @@ impl Task {
         &mut self,
         peer: PeerId,
         info: &identify::Info,
-        (told, dialled): (&[Multiaddr], Option<&Multiaddr>),
+        told: &[Multiaddr],
+        dialled: Option<&Multiaddr>,
     ) {
         if info.protocols.contains(&dht::NAME) {
             route(self.rows(), peer, told, dialled);

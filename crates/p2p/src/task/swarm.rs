@@ -251,7 +251,7 @@ impl Task {
                 self.count("queries_failures", u64::from(stats.num_failures()));
             }
             let rows = &mut self.swarm.behaviour_mut().rows;
-            let heard = self.queries.progress(rows, (id, step.last), result, now);
+            let heard = self.queries.progress(rows, id, step.last, result, now);
             self.hear(heard);
         }
         let store = self.swarm.behaviour_mut().rows.store_mut();

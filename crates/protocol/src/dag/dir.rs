@@ -44,12 +44,13 @@ pub fn update_tree(
     changes: &[Change<'_>],
     out: &mut dyn FnMut(Block),
 ) -> Result<Link, DagError> {
-    update_by(DIRECTORY_BYTES, (source, root), changes, out)
+    update_by(DIRECTORY_BYTES, source, root, changes, out)
 }
 
 fn update_by(
     most: usize,
-    (source, root): (&dyn BlockSource, Option<&Link>),
+    source: &dyn BlockSource,
+    root: Option<&Link>,
     changes: &[Change<'_>],
     out: &mut dyn FnMut(Block),
 ) -> Result<Link, DagError> {

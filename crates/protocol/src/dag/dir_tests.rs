@@ -29,9 +29,7 @@ fn apply(
     changes: &[Change<'_>],
 ) -> Result<Link, DagError> {
     let mut new = Vec::new();
-    let link = update_by(most, (&*blocks, root.as_ref()), changes, &mut |b| {
-        new.push(b)
-    })?;
+    let link = update_by(most, &*blocks, root.as_ref(), changes, &mut |b| new.push(b))?;
     blocks.extend(
         new.into_iter()
             .map(|block| (block.cid(), block.into_bytes())),

@@ -319,18 +319,18 @@ pub fn tsize_by(layout: Layout, size: u64) -> u64 {
     while full + u64::from(last.0 > 0) > 1 {
         let rest = full % links;
         last = if rest > 0 || last.0 > 0 {
-            node_over((rest, part), last)
+            node_over(rest, part, last)
         } else {
             (0, 0)
         };
-        part = node_over((links, part), (0, 0));
+        part = node_over(links, part, (0, 0));
         full /= links;
     }
     if full == 1 { part.1 } else { last.1 }
 }
 
 /// Returns (size, tsize) of the parent of `count` equal parts and `last`, if nonempty.
-fn node_over((count, part): (u64, (u64, u64)), last: (u64, u64)) -> (u64, u64) {
+fn node_over(count: u64, part: (u64, u64), last: (u64, u64)) -> (u64, u64) {
     let size = count.saturating_mul(part.0).saturating_add(last.0);
     let mut links = count * link_size(0, part.1) as u64;
     let mut data = file_head_size(size) as u64 + count * file_block_size(part.0) as u64;

@@ -121,7 +121,7 @@ fn update_shard(
             writer.put(slot.index, slot.name, slot.link)?;
         }
         let old = slots.next_if(|slot| slot.index == index);
-        match update_slot(host, old, (position, index), group)? {
+        match update_slot(host, old, position, index, group)? {
             Outcome::Empty => {}
             Outcome::Entry(name, link) => writer.put(index, &name, link)?,
             Outcome::Shard(link) => writer.put(index, "", link)?,
@@ -136,7 +136,8 @@ fn update_shard(
 fn update_slot(
     host: &mut dyn Host,
     old: Option<Slot<'_>>,
-    (place, index): (ShardPos, u8),
+    place: ShardPos,
+    index: u8,
     group: &[Pending<'_>],
 ) -> Result<Outcome, DagError> {
     if let Some(shard) = old.filter(|slot| slot.name.is_empty()) {

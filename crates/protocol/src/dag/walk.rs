@@ -131,7 +131,7 @@ impl Walker<'_, '_> {
                 drop(directory);
                 Err(DagError::Limit(link.cid, "depth").into())
             }
-            Ok(directory) => self.directory(&block, &directory, (ShardPos::ROOT, depth)),
+            Ok(directory) => self.directory(&block, &directory, ShardPos::ROOT, depth),
             Err(DagError::Kind(..)) => self.file(link, block),
             Err(error) => Err(error.into()),
         }
@@ -141,7 +141,8 @@ impl Walker<'_, '_> {
         &mut self,
         block: &Block,
         directory: &Directory<'_>,
-        (place, depth): (ShardPos, usize),
+        place: ShardPos,
+        depth: usize,
     ) -> Result<(), Halt> {
         self.tell(Visit::Node(block))?;
         match directory {
@@ -158,7 +159,7 @@ impl Walker<'_, '_> {
                     };
                     let block = self.load(slot.link.cid)?;
                     let shard = Directory::decode(&block, below)?;
-                    self.directory(&block, &shard, (below, depth))?;
+                    self.directory(&block, &shard, below, depth)?;
                 }
             }
         }

@@ -138,7 +138,7 @@ pub(crate) fn open(
     let (kind, digests) = if cid.codec() == Codec::Raw {
         (Kind::Pack, vec![*cid.digest()])
     } else {
-        (Kind::Whole, chunk_digests(conn, number, (cid, size))?)
+        (Kind::Whole, chunk_digests(conn, number, cid, size)?)
     };
     let Some(file) = open_volume(folder, VolumeId { number, kind })? else {
         return Ok(Lookup::Gone);
@@ -173,7 +173,8 @@ fn open_volume(folder: &Path, volume: VolumeId) -> Result<Option<File>, StoreErr
 fn chunk_digests(
     conn: &Connection,
     volume: i64,
-    (root, size): (Cid, u64),
+    root: Cid,
+    size: u64,
 ) -> Result<Vec<[u8; 32]>, StoreError> {
     let mut find = conn.prepare_cached("SELECT body FROM block WHERE digest = ? AND volume = ?")?;
     let wanted = usize::try_from(size.div_ceil(CHUNK)).unwrap_or(usize::MAX);

@@ -52,7 +52,7 @@ pub(crate) fn write(
     input: &mut dyn Read,
 ) -> Result<Whole, StoreError> {
     let (volume, file) = volumes.create(Kind::Whole)?;
-    let written = write_to(volumes, (volume, file), begin, input);
+    let written = write_to(volumes, volume, file, begin, input);
     if written.is_err()
         && let Err(error) = volumes.remove(volume)
     {
@@ -63,7 +63,8 @@ pub(crate) fn write(
 
 fn write_to(
     volumes: &Volumes,
-    (volume, file): (VolumeId, File),
+    volume: VolumeId,
+    file: File,
     begin: [AlignedBuf; 2],
     input: &mut dyn Read,
 ) -> Result<Whole, StoreError> {

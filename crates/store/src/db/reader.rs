@@ -148,7 +148,7 @@ impl<'s> Reader<'s> {
     ) -> Result<Vec<ItemId>, StoreError> {
         let view = self.view()?;
         match number(view.conn, account)? {
-            Some(number) => view.ids(number, (first, last), limit),
+            Some(number) => view.ids(number, first, last, limit),
             None => Ok(Vec::new()),
         }
     }
@@ -169,7 +169,7 @@ impl<'s> Reader<'s> {
     /// # Errors
     /// [`StoreError`] on a database error. Every query is valid.
     pub fn search(&self, search: &Search<'_>) -> Result<Found, StoreError> {
-        search::find(self.view()?, &self.words(), (search, false))
+        search::find(self.view()?, &self.words(), search, false)
     }
 
     /// Like [`search`](Self::search), but includes decrypted posts.
@@ -177,7 +177,7 @@ impl<'s> Reader<'s> {
     /// # Errors
     /// [`StoreError`] on a database error.
     pub fn search_with_private(&self, search: &Search<'_>) -> Result<Found, StoreError> {
-        search::find(self.view()?, &self.words(), (search, true))
+        search::find(self.view()?, &self.words(), search, true)
     }
 
     /// Counts a feed's items. The time grows with the feed: on the order of 10 ms for a million

@@ -245,7 +245,7 @@ impl Writer<'_> {
             .iter()
             .map(|block| (*block.cid().digest(), block.bytes()))
             .collect();
-        let missing = self.missing_nodes(number, shelf, (&new.cid, &fresh))?;
+        let missing = self.missing_nodes(number, shelf, &new.cid, &fresh)?;
         let old = root(self.conn, number)?;
         let before = self.pins(number)?;
         let stay = |tree: &&Tree| tree.root.cid != new.cid && others.contains(&tree.root.cid);
@@ -259,7 +259,7 @@ impl Writer<'_> {
         after.push(new.cid);
         let mut uses = Uses::new(self.conn, shelf, missing);
         let moved = uses.replace(&before, &after)?;
-        let posts = self.index(number, (old.map(|old| old.cid), new.cid), &uses, &moved)?;
+        let posts = self.index(number, old.map(|old| old.cid), new.cid, &uses, &moved)?;
         uses.write(&moved)?;
         put_root(self.conn, number, Some(new))?;
         for tree in known {
@@ -330,7 +330,8 @@ impl Writer<'_> {
         &self,
         account: i64,
         shelf: Shelf,
-        (root, fresh): (&Cid, &HashMap<Digest, &[u8]>),
+        root: &Cid,
+        fresh: &HashMap<Digest, &[u8]>,
     ) -> Result<HashMap<Digest, Vec<u8>>, StoreError> {
         let mut found: HashMap<Digest, Vec<u8>> = HashMap::new();
         let mut stack = vec![listing::top(root)];

@@ -94,7 +94,7 @@ impl Writer<'_> {
             let shelf = Shelf::of(self.conn, number)?;
             let mut uses = Uses::new(self.conn, shelf, fresh);
             let moved = uses.replace(old_cid.as_slice(), &[new.cid])?;
-            self.index(number, (old_cid, new.cid), &uses, &moved)?;
+            self.index(number, old_cid, new.cid, &uses, &moved)?;
             uses.write(&moved)?;
             self.index_pages(number, paths)?;
         }
@@ -107,7 +107,8 @@ impl Writer<'_> {
     pub(crate) fn index(
         &self,
         account: i64,
-        (old, new): (Option<Cid>, Cid),
+        old: Option<Cid>,
+        new: Cid,
         uses: &Uses<'_>,
         moved: &Moved,
     ) -> Result<Vec<ItemId>, StoreError> {

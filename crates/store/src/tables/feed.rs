@@ -148,7 +148,7 @@ impl Feed<'_> {
 
     fn replace_versions(&self, id: ItemId, versions: &[Item]) -> Result<(), StoreError> {
         let mut encoder = self.encoder()?.borrow_mut();
-        items::put_versions(self.view, &mut encoder, (self.number(), id), versions)
+        items::put_versions(self.view, &mut encoder, self.number(), id, versions)
     }
 }
 

@@ -50,7 +50,8 @@ impl View<'_> {
     fn scan(
         &self,
         sql: &str,
-        (account, span): (i64, Span),
+        account: i64,
+        span: Span,
         each: &mut dyn FnMut(&Row<'_>) -> Result<(), StoreError>,
     ) -> Result<(), StoreError> {
         let (after, until) = bounds(span)?;
@@ -81,7 +82,7 @@ impl View<'_> {
             List::Tombstones => return Ok(Vec::new()),
         };
         let mut items = Vec::new();
-        self.scan(sql, (account, span), &mut |row| {
+        self.scan(sql, account, span, &mut |row| {
             let (key, source) = key_and_source(row)?;
             items.push(self.codec.decode(self.conn, key, source)?);
             Ok(())
@@ -98,7 +99,7 @@ impl View<'_> {
         let sql = "SELECT date, id FROM tombstone WHERE account = ?1 \
              AND (date, id) > (?2, ?3) AND (date, id) <= (?4, ?5) ORDER BY date, id";
         let mut tombstones = Vec::new();
-        self.scan(sql, (account, span), &mut |row| {
+        self.scan(sql, account, span, &mut |row| {
             let key = key_at(row, 0)?;
             tombstones.push(Tombstone {
                 date: key.date,
@@ -122,7 +123,7 @@ impl View<'_> {
             list_number(list)
         );
         let mut pages = Vec::new();
-        self.scan(&sql, (account, span), &mut |row| {
+        self.scan(&sql, account, span, &mut |row| {
             pages.push(key_at(row, 0)?);
             Ok(())
         })?;
@@ -179,7 +180,8 @@ impl View<'_> {
     pub(crate) fn ids(
         &self,
         account: i64,
-        (first, last): (ItemId, ItemId),
+        first: ItemId,
+        last: ItemId,
         limit: usize,
     ) -> Result<Vec<ItemId>, StoreError> {
         let mut find = self.conn.prepare_cached(
@@ -259,7 +261,8 @@ pub(crate) const fn list_number(list: List) -> i64 {
 pub(crate) fn put_versions(
     view: View<'_>,
     encoder: &mut Encoder,
-    (account, id): (i64, ItemId),
+    account: i64,
+    id: ItemId,
     versions: &[Item],
 ) -> Result<(), StoreError> {
     let old = view.newest(account, id)?;
@@ -274,7 +277,7 @@ pub(crate) fn put_versions(
         Some((newest, older)) => (Some(newest), older),
         None => (None, versions),
     };
-    replace_newest(view, encoder, account, (old, newest))?;
+    replace_newest(view, encoder, account, old.as_ref(), newest)?;
     for (place, item) in (1i64..).zip(older) {
         let mut put = view.conn.prepare_cached(
             "INSERT INTO version (account, id, place, date, source) VALUES (?, ?, ?, ?, ?)",
@@ -294,15 +297,16 @@ fn replace_newest(
     view: View<'_>,
     encoder: &mut Encoder,
     account: i64,
-    (old, new): (Option<Newest>, Option<&Item>),
+    old: Option<&Newest>,
+    new: Option<&Item>,
 ) -> Result<(), StoreError> {
-    let kept = match &old {
+    let kept = match old {
         Some(old) => {
             replies::remove(view.conn, account, &old.item)?;
             encoder
                 .unlisted
                 .extend(super::carriers::remove(view.conn, account, &old.item)?);
-            take_out(view.conn, encoder, account, (old, new))?
+            take_out(view.conn, encoder, account, old, new)?
         }
         None => None,
     };
@@ -381,7 +385,8 @@ fn take_out(
     conn: &Connection,
     encoder: &mut Encoder,
     account: i64,
-    (old, new): (&Newest, Option<&Item>),
+    old: &Newest,
+    new: Option<&Item>,
 ) -> Result<Option<i64>, StoreError> {
     let Some(label) = old.label else {
         let mut drop =

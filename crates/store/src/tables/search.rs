@@ -124,13 +124,14 @@ struct Candidate {
 pub(crate) fn find(
     view: View<'_>,
     words: &Words,
-    (search, private): (&Search<'_>, bool),
+    search: &Search<'_>,
+    private: bool,
 ) -> Result<Found, StoreError> {
     // Try whole words first: a prefix such as "the" matches half of a large store, and those
     // matches would all be merged before the first result.
     let mut query = words.query(search.query, false)?;
     if !query.words.is_empty()
-        && candidates(view, (&query.words, private), search.account, (i64::MAX, 1))?.is_empty()
+        && candidates(view, &query.words, private, search.account, i64::MAX, 1)?.is_empty()
     {
         query = words.query(search.query, true)?;
     }
@@ -147,12 +148,7 @@ pub(crate) fn find(
     let mut before = search.from.map_or(i64::MAX, |from| from.0);
     let mut looked_at = 0;
     while found.hits.len() < search.limit && looked_at < MAX_CANDIDATES.max(search.limit) {
-        let mut some = candidates(
-            view,
-            (&query.words, private),
-            search.account,
-            (before, batch),
-        )?;
+        let mut some = candidates(view, &query.words, private, search.account, before, batch)?;
         let Some(last) = some.last() else {
             return Ok(ordered(found));
         };
@@ -212,9 +208,11 @@ fn keep_phrases(
 /// The newest posts with all of the words, before a label.
 fn candidates(
     view: View<'_>,
-    (words, private): (&str, bool),
+    words: &str,
+    private: bool,
     account: Option<Account>,
-    (before, limit): (i64, usize),
+    before: i64,
+    limit: usize,
 ) -> Result<Vec<Candidate>, StoreError> {
     // Sort inside the index; sorting after the join would look up every match.
     let labels = match words {

@@ -92,6 +92,6 @@ async fn work(launch: &Launch) -> Result<(), Option<TorStatus>> {
     };
     tokio::select! {
         result = bootstrap => result.map_err(Some),
-        _ = status::report((&client, bridges), service_state, wrong_clock, &status) => Err(None),
+        _ = status::report(&client, bridges, service_state, wrong_clock, &status) => Err(None),
     }
 }

@@ -36,7 +36,8 @@ pub(super) fn starting() -> TorStatus {
 /// Writes the status to standard output until that fails. `reachable` is `None` before the first
 /// bootstrap has ended, and then says whether the onion service, if any, is published.
 pub(super) async fn report(
-    (client, bridges): (&Client, bool),
+    client: &Client,
+    bridges: bool,
     mut reachable: watch::Receiver<Option<bool>>,
     mut wrong_clock: watch::Receiver<Option<String>>,
     status: &watch::Sender<TorStatus>,

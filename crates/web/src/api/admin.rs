@@ -14,14 +14,16 @@ use super::{
 
 pub(super) const ROUTES: &[Route] = &[
     route(
-        ("GET", "/phone"),
+        "GET",
+        "/phone",
         "Get the state of phone access, and the signed-in browsers.",
         Some("phone"),
         |asked| Answer::of(&node(asked)?.phone_access()?),
     ),
     taking(
         route(
-            ("PATCH", "/phone"),
+            "PATCH",
+            "/phone",
             "Turn phone access on or off.",
             Some("phone"),
             switch,
@@ -29,20 +31,23 @@ pub(super) const ROUTES: &[Route] = &[
         "phone_switch",
     ),
     route(
-        ("POST", "/phone/pairings"),
+        "POST",
+        "/phone/pairings",
         "Create links that sign in one browser. Earlier ones stop working.",
         Some("pairing"),
         |asked| Answer::of(&node(asked)?.create_pairing()?).map(Answer::made),
     ),
     route(
-        ("DELETE", "/logins/{login}"),
+        "DELETE",
+        "/logins/{login}",
         "Sign out a browser.",
         None,
         revoke,
     ),
     taking(
         route(
-            ("PUT", "/password"),
+            "PUT",
+            "/password",
             "Change the account password.",
             None,
             change_password,
@@ -50,24 +55,27 @@ pub(super) const ROUTES: &[Route] = &[
         "password_change",
     ),
     route(
-        ("GET", "/service"),
+        "GET",
+        "/service",
         "Get whether the node starts at login.",
         Some("service"),
         service,
     ),
     route(
-        ("PUT", "/service"),
+        "PUT",
+        "/service",
         "Start the node at login, with the options that it runs with.",
         Some("service"),
         install,
     ),
     route(
-        ("DELETE", "/service"),
+        "DELETE",
+        "/service",
         "Don't start the node at login.",
         None,
         uninstall,
     ),
-    route(("POST", "/stop"), "Shut down the node.", None, stop),
+    route("POST", "/stop", "Shut down the node.", None, stop),
 ];
 
 #[derive(Deserialize, JsonSchema)]

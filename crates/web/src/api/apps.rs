@@ -16,7 +16,8 @@ use super::{
 
 pub(super) const ROUTES: &[Route] = &[
     route(
-        ("GET", "/tokens"),
+        "GET",
+        "/tokens",
         "List API tokens and authorized apps.",
         Some("tokens"),
         |call| {
@@ -27,7 +28,8 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     taking(
         route(
-            ("POST", "/tokens"),
+            "POST",
+            "/tokens",
             "Create an API token.",
             Some("token"),
             create,
@@ -35,20 +37,23 @@ pub(super) const ROUTES: &[Route] = &[
         "new_token",
     ),
     route(
-        ("DELETE", "/tokens/{token_id}"),
+        "DELETE",
+        "/tokens/{token_id}",
         "Revoke a token or an app.",
         None,
         revoke,
     ),
     route(
-        ("GET", "/apps"),
+        "GET",
+        "/apps",
         "Get the state of the Mastodon API.",
         Some("apps"),
         |call| Answer::of(&node(call)?.mastodon_api()?),
     ),
     taking(
         route(
-            ("PATCH", "/apps"),
+            "PATCH",
+            "/apps",
             "Switch the Mastodon API, or set its external URL.",
             Some("apps"),
             switch,
@@ -57,7 +62,8 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     taking(
         route(
-            ("PUT", "/apps/requests/{user_code}"),
+            "PUT",
+            "/apps/requests/{user_code}",
             "Answer an app that waits to sign in on another device.",
             None,
             answer,

@@ -77,8 +77,8 @@ async fn run(socket: WebSocket, app: &Arc<AppState>, is_valid: impl Fn() -> bool
     let messenger = app.node.daemon().messenger();
     let (code, reason) = match messenger {
         Some(messenger) => tokio::select! {
-            close = read(input, (app, messenger), &client, report) => close,
-            _ = write(&mut output, messenger, (&client, frames), errors) => GONE,
+            close = read(input, app, messenger, &client, report) => close,
+            _ = write(&mut output, messenger, &client, frames, errors) => GONE,
             () = messenger.stopped() => GONE,
             () = revoked => (close_code::POLICY, "the API token or login was revoked"),
         },
@@ -94,7 +94,8 @@ async fn run(socket: WebSocket, app: &Arc<AppState>, is_valid: impl Fn() -> bool
 
 async fn read(
     mut input: SplitStream<WebSocket>,
-    (app, messenger): (&Arc<AppState>, &Messenger),
+    app: &Arc<AppState>,
+    messenger: &Messenger,
     client: &CallClient,
     report: mpsc::Sender<CallError>,
 ) -> Close {
@@ -131,7 +132,8 @@ async fn read(
 async fn write(
     output: &mut SplitSink<WebSocket, Message>,
     messenger: &Messenger,
-    (client, mut frames): (&CallClient, CallFrames),
+    client: &CallClient,
+    mut frames: CallFrames,
     mut errors: mpsc::Receiver<CallError>,
 ) -> Result<(), axum::Error> {
     let mut changes = messenger.subscribe();

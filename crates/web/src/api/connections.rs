@@ -13,14 +13,16 @@ use super::{
 
 pub(super) const ROUTES: &[Route] = &[
     route(
-        ("GET", "/connections"),
+        "GET",
+        "/connections",
         "List the connected accounts and what is being sent to them.",
         Some("connections"),
         status,
     ),
     taking(
         route(
-            ("POST", "/connections/{social_network}"),
+            "POST",
+            "/connections/{social_network}",
             "Connect an account. For Mastodon, open the `authorize_url` of the response, then send the code as `secret`. Needs the admin scope.",
             Some("connections"),
             connect,
@@ -29,7 +31,8 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     taking(
         route(
-            ("PATCH", "/connections/{social_network}"),
+            "PATCH",
+            "/connections/{social_network}",
             "Choose whether the account's bio and the user's profile name each other. Needs the admin scope.",
             Some("connections"),
             link,
@@ -37,19 +40,22 @@ pub(super) const ROUTES: &[Route] = &[
         "connection_change",
     ),
     route(
-        ("DELETE", "/connections/{social_network}"),
+        "DELETE",
+        "/connections/{social_network}",
         "Disconnect an account. Needs the admin scope.",
         None,
         disconnect,
     ),
     route(
-        ("POST", "/connections-refresh"),
+        "POST",
+        "/connections-refresh",
         "Read the connected accounts' timelines, notifications and follows now.",
         None,
         refresh,
     ),
     route(
-        ("POST", "/connections-retry"),
+        "POST",
+        "/connections-retry",
         "Send pending and failed items again now.",
         None,
         retry,

@@ -17,14 +17,16 @@ use super::{
 
 pub(super) const ROUTES: &[Route] = &[
     route(
-        ("GET", "/discovery"),
+        "GET",
+        "/discovery",
         "Get the identifiers by which you can be found, the size of your address book, and the progress of the search.",
         Some("contact-status"),
         status,
     ),
     taking(
         route(
-            ("PUT", "/discovery/me/{identifier}"),
+            "PUT",
+            "/discovery/me/{identifier}",
             "Be findable by an email address or phone number: by mutual contacts, or by anyone, which amounts to publishing it.",
             Some("contact-status"),
             be_findable,
@@ -32,20 +34,23 @@ pub(super) const ROUTES: &[Route] = &[
         "findable",
     ),
     route(
-        ("DELETE", "/discovery/me/{identifier}"),
+        "DELETE",
+        "/discovery/me/{identifier}",
         "Stop being findable by an email address or phone number.",
         None,
         withdraw,
     ),
     route(
-        ("GET", "/discovery/book"),
+        "GET",
+        "/discovery/book",
         "List your address book.",
         Some("address-book"),
         book,
     ),
     taking(
         route(
-            ("POST", "/discovery/book"),
+            "POST",
+            "/discovery/book",
             "Add the contacts of a vCard or CSV file to your address book.",
             Some("contact-import"),
             import,
@@ -53,32 +58,37 @@ pub(super) const ROUTES: &[Route] = &[
         "address_book_file",
     ),
     route(
-        ("DELETE", "/discovery/book"),
+        "DELETE",
+        "/discovery/book",
         "Delete your address book and its matches.",
         None,
         delete,
     ),
     route(
-        ("DELETE", "/discovery/book/{identifier}"),
+        "DELETE",
+        "/discovery/book/{identifier}",
         "Remove one email address or phone number from your address book.",
         None,
         remove,
     ),
     route(
-        ("POST", "/discovery/search"),
+        "POST",
+        "/discovery/search",
         "Start the background search for all contacts, or start it over.",
         Some("contact-status"),
         search,
     ),
     route(
-        ("GET", "/discovery/matches"),
+        "GET",
+        "/discovery/matches",
         "List the accounts that claim to be your contacts.",
         Some("contact-matches"),
         matches,
     ),
     taking(
         route(
-            ("POST", "/discovery/lookup"),
+            "POST",
+            "/discovery/lookup",
             "Search for one email address or phone number. This takes a few seconds, and stores nothing.",
             Some("contact-matches"),
             look_up,

@@ -18,14 +18,16 @@ use crate::uploads::Upload;
 
 pub(super) const ROUTES: &[Route] = &[
     route(
-        ("GET", "/drafts"),
+        "GET",
+        "/drafts",
         "List the drafts of articles. Every route for drafts needs the friends scope.",
         Some("drafts"),
         list,
     ),
     taking(
         route(
-            ("POST", "/drafts"),
+            "POST",
+            "/drafts",
             "Start a draft.",
             Some("article-draft"),
             create,
@@ -33,24 +35,27 @@ pub(super) const ROUTES: &[Route] = &[
         "article_content",
     ),
     route(
-        ("GET", "/drafts/{id}"),
+        "GET",
+        "/drafts/{id}",
         "Get a draft, or one of your articles as a draft.",
         Some("article-draft"),
         get,
     ),
     taking(
         route(
-            ("PUT", "/drafts/{id}"),
+            "PUT",
+            "/drafts/{id}",
             "Save a draft, or unpublished changes to an article.",
             Some("article-draft"),
             save,
         ),
         "article_content",
     ),
-    route(("DELETE", "/drafts/{id}"), "Delete a draft.", None, delete),
+    route("DELETE", "/drafts/{id}", "Delete a draft.", None, delete),
     taking(
         route(
-            ("POST", "/drafts/{id}/images"),
+            "POST",
+            "/drafts/{id}/images",
             "Add an image. Use its name as the `cover`, or as a destination in the text.",
             Some("draft_image"),
             add_image,
@@ -59,7 +64,8 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     taking(
         route(
-            ("PUT", "/drafts/{id}/schedule"),
+            "PUT",
+            "/drafts/{id}/schedule",
             "Schedule a draft, or cancel its schedule.",
             Some("article-draft"),
             schedule,
@@ -67,7 +73,8 @@ pub(super) const ROUTES: &[Route] = &[
         "draft_schedule",
     ),
     route(
-        ("POST", "/drafts/{id}/publish"),
+        "POST",
+        "/drafts/{id}/publish",
         "Publish a draft now.",
         Some("item"),
         publish,

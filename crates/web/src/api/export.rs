@@ -11,14 +11,16 @@ use crate::responses::ExportFolder;
 
 pub(super) const ROUTES: &[Route] = &[
     route(
-        ("GET", "/export"),
+        "GET",
+        "/export",
         "Get the folder that the node keeps up to date with a static site.",
         Some("export-folder"),
         status,
     ),
     taking(
         route(
-            ("PUT", "/export"),
+            "PUT",
+            "/export",
             "Export the feed to a folder on the node's computer, now and after each change. The folder must be new, empty or an earlier export.",
             Some("export-folder"),
             keep,
@@ -26,7 +28,8 @@ pub(super) const ROUTES: &[Route] = &[
         "export_folder",
     ),
     route(
-        ("DELETE", "/export"),
+        "DELETE",
+        "/export",
         "Stop updating the folder. Its files stay.",
         None,
         stop,

@@ -17,14 +17,16 @@ use super::{
 
 pub(super) const ROUTES: &[Route] = &[
     route(
-        ("GET", "/feeds"),
+        "GET",
+        "/feeds",
         "List your custom feeds.",
         Some("feeds"),
         |call| Answer::of(&call.snapshot()?.feeds()?),
     ),
     taking(
         route(
-            ("POST", "/feeds"),
+            "POST",
+            "/feeds",
             "Add and pin the feed that a post shares.",
             Some("feed"),
             add,
@@ -33,7 +35,8 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     asking(
         route(
-            ("GET", "/feeds/{title}"),
+            "GET",
+            "/feeds/{title}",
             "Get a feed's posts, in its order. A page can be short and still have `next`.",
             Some("page"),
             timeline,
@@ -42,28 +45,25 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     taking(
         route(
-            ("PUT", "/feeds/{title}"),
+            "PUT",
+            "/feeds/{title}",
             "Create or change a feed: from a rule, or from your own ranking of posts.",
             Some("feed"),
             |call| Answer::of(&call.app.node.put_feed(name(call), call.sent()?)?),
         ),
         "feed_change",
     ),
-    route(
-        ("DELETE", "/feeds/{title}"),
-        "Delete a feed.",
-        None,
-        |call| {
-            Ok(call
-                .app
-                .node
-                .delete_feed(name(call))
-                .map(|()| Answer::done())?)
-        },
-    ),
+    route("DELETE", "/feeds/{title}", "Delete a feed.", None, |call| {
+        Ok(call
+            .app
+            .node
+            .delete_feed(name(call))
+            .map(|()| Answer::done())?)
+    }),
     taking(
         route(
-            ("POST", "/feeds/{title}/share"),
+            "POST",
+            "/feeds/{title}/share",
             "Publish a feed's name and rule in a post.",
             Some("item"),
             share,
@@ -72,7 +72,8 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     asking(
         route(
-            ("GET", "/lists/{title}/items"),
+            "GET",
+            "/lists/{title}/items",
             "Get the posts of a list's members, newest first.",
             Some("page"),
             list_timeline,

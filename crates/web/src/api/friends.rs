@@ -13,14 +13,16 @@ use super::{
 
 pub(super) const ROUTES: &[Route] = &[
     route(
-        ("GET", "/friends"),
+        "GET",
+        "/friends",
         "List your friends and friend requests. This and the following routes need a token with access to friends.",
         Some("friend-list"),
         list,
     ),
     taking(
         route(
-            ("POST", "/friends"),
+            "POST",
+            "/friends",
             "Send a friend request, or accept one. The account is followed quietly unless you follow it already.",
             Some("friend"),
             add,
@@ -28,14 +30,16 @@ pub(super) const ROUTES: &[Route] = &[
         "friend_request",
     ),
     route(
-        ("DELETE", "/friends/{account}"),
+        "DELETE",
+        "/friends/{account}",
         "Remove a friend, cancel your request, or decline theirs.",
         None,
         remove,
     ),
     taking(
         route(
-            ("POST", "/friends-confirmation"),
+            "POST",
+            "/friends-confirmation",
             "Confirm friends and group members after a restore or a revocation.",
             None,
             confirm,
@@ -43,20 +47,23 @@ pub(super) const ROUTES: &[Route] = &[
         "friend_confirmation",
     ),
     route(
-        ("GET", "/friends-stats"),
+        "GET",
+        "/friends-stats",
         "Count the encrypted data and the friend requests that were dropped.",
         Some("friend-stats"),
         stats,
     ),
     route(
-        ("GET", "/audiences"),
+        "GET",
+        "/audiences",
         "List the audiences that you can post to: all friends, then your groups.",
         Some("audience"),
         audiences,
     ),
     taking(
         route(
-            ("PUT", "/audiences/{group}"),
+            "PUT",
+            "/audiences/{group}",
             "Create a group of friends, or add and remove members.",
             Some("audience"),
             edit_group,
@@ -64,7 +71,8 @@ pub(super) const ROUTES: &[Route] = &[
         "group_change",
     ),
     route(
-        ("DELETE", "/audiences/{group}"),
+        "DELETE",
+        "/audiences/{group}",
         "Delete a group. Its members keep its posts.",
         None,
         delete_group,

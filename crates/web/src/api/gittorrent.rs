@@ -14,14 +14,16 @@ use super::{
 
 pub(super) const ROUTES: &[Route] = &[
     route(
-        ("GET", "/gittorrent"),
+        "GET",
+        "/gittorrent",
         "Get GitTorrent's status and the histories that the node keeps.",
         Some("gittorrent"),
         status,
     ),
     taking(
         route(
-            ("PUT", "/gittorrent"),
+            "PUT",
+            "/gittorrent",
             "Turn GitTorrent on or off, now and for later runs. Outside seeders may keep deleted posts. A Tor-only node refuses to turn it on.",
             Some("gittorrent"),
             switch,
@@ -30,7 +32,8 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     taking(
         route(
-            ("POST", "/gittorrent/magnets"),
+            "POST",
+            "/gittorrent/magnets",
             "Get magnet links for a feed or a post's attachments, and announce their torrents from now on.",
             Some("magnets"),
             magnets,
@@ -38,7 +41,8 @@ pub(super) const ROUTES: &[Route] = &[
         "magnet_request",
     ),
     route(
-        ("GET", "/accounts/{account}/addresses"),
+        "GET",
+        "/accounts/{account}/addresses",
         "List a feed's IPFS, HTTP, onion and GitTorrent addresses, from its newest known record.",
         Some("addresses"),
         addresses,

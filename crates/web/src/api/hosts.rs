@@ -13,18 +13,20 @@ use super::{
 
 pub(super) const ROUTES: &[Route] = &[
     route(
-        ("GET", "/hosts"),
+        "GET",
+        "/hosts",
         "Get this device's mirrors and whether it is safe to go offline; on a mirror, its users.",
         Some("host"),
         status,
     ),
     taking(
-        route(("POST", "/hosts"), "Pair with a mirror.", Some("host"), add),
+        route("POST", "/hosts", "Pair with a mirror.", Some("host"), add),
         "new_host",
     ),
     taking(
         route(
-            ("PATCH", "/hosts/{mirror}"),
+            "PATCH",
+            "/hosts/{mirror}",
             "Choose whether a mirror is told the user's friends and contacts.",
             Some("host"),
             change,
@@ -32,14 +34,16 @@ pub(super) const ROUTES: &[Route] = &[
         "host_change",
     ),
     route(
-        ("DELETE", "/hosts/{mirror}"),
+        "DELETE",
+        "/hosts/{mirror}",
         "Stop using a mirror.",
         None,
         remove,
     ),
     taking(
         route(
-            ("POST", "/hosting/pairings"),
+            "POST",
+            "/hosting/pairings",
             "On a mirror: create a pairing code.",
             Some("host-pair"),
             pair,
@@ -48,7 +52,8 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     taking(
         route(
-            ("PATCH", "/hosting/users/{account}"),
+            "PATCH",
+            "/hosting/users/{account}",
             "On a mirror: change a user's quota.",
             Some("host"),
             set_quota,
@@ -56,20 +61,23 @@ pub(super) const ROUTES: &[Route] = &[
         "host_quota",
     ),
     route(
-        ("DELETE", "/hosting/users/{account}"),
+        "DELETE",
+        "/hosting/users/{account}",
         "On a mirror: remove a user.",
         None,
         remove_user,
     ),
     route(
-        ("GET", "/phone/alerts"),
+        "GET",
+        "/phone/alerts",
         "Get the state of phone alerts.",
         Some("phone-alerts"),
         alerts,
     ),
     taking(
         route(
-            ("PUT", "/phone/alerts"),
+            "PUT",
+            "/phone/alerts",
             "Set the ntfy topic, or turn alerts off.",
             Some("phone-alerts"),
             set_alerts,
@@ -77,7 +85,8 @@ pub(super) const ROUTES: &[Route] = &[
         "alert_topic",
     ),
     route(
-        ("POST", "/phone/alerts/test"),
+        "POST",
+        "/phone/alerts/test",
         "Send an alert now.",
         None,
         test_alert,

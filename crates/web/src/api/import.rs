@@ -15,7 +15,8 @@ use crate::uploads::Upload;
 
 pub(super) const ROUTES: &[Route] = &[taking(
     route(
-        ("POST", "/imports"),
+        "POST",
+        "/imports",
         "Preview an import, or with `confirmed` make it. Needs the admin scope.",
         Some("import"),
         import,

@@ -18,27 +18,31 @@ const LIMIT: (&str, &str) = ("limit", "The most messages, from 1 to 100 (default
 
 pub(super) const ROUTES: &[Route] = &[
     route(
-        ("GET", "/contacts"),
+        "GET",
+        "/contacts",
         "List contacts, requests and conversations. This and the following routes need a token with access to messages. \
          A contact is an address, a name, a Tox ID, or the Tox key of a known contact. For messages and settings it can be a group's ID.",
         Some("message-contacts"),
         contacts,
     ),
     route(
-        ("PUT", "/contacts/{contact}"),
+        "PUT",
+        "/contacts/{contact}",
         "Add a contact, or accept their request.",
         Some("message-contact"),
         add,
     ),
     route(
-        ("DELETE", "/contacts/{contact}"),
+        "DELETE",
+        "/contacts/{contact}",
         "Disconnect a contact or decline their request, and ignore further requests.",
         None,
         remove,
     ),
     asking(
         route(
-            ("GET", "/contacts/{contact}/messages"),
+            "GET",
+            "/contacts/{contact}/messages",
             "Get the latest messages of a conversation, oldest first.",
             Some("message-list"),
             list,
@@ -51,7 +55,8 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     taking(
         route(
-            ("POST", "/contacts/{contact}/messages"),
+            "POST",
+            "/contacts/{contact}/messages",
             "Send a message. A new contact gets a request first.",
             Some("message"),
             send,
@@ -59,26 +64,30 @@ pub(super) const ROUTES: &[Route] = &[
         "new_message",
     ),
     route(
-        ("DELETE", "/contacts/{contact}/messages"),
+        "DELETE",
+        "/contacts/{contact}/messages",
         "Delete a conversation from this device.",
         None,
         delete,
     ),
     route(
-        ("DELETE", "/contacts/{contact}/messages/{message_id}"),
+        "DELETE",
+        "/contacts/{contact}/messages/{message_id}",
         "Delete a message from this device, and cancel its delivery.",
         None,
         delete,
     ),
     route(
-        ("GET", "/contacts/{contact}"),
+        "GET",
+        "/contacts/{contact}",
         "Get the state and the settings of a conversation.",
         Some("message-contact"),
         get,
     ),
     taking(
         route(
-            ("PATCH", "/contacts/{contact}"),
+            "PATCH",
+            "/contacts/{contact}",
             "Mute a conversation, make its messages disappear, or save a draft.",
             Some("message-contact"),
             configure,
@@ -87,7 +96,8 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     taking(
         route(
-            ("PATCH", "/contacts/{contact}/messages/{message_id}"),
+            "PATCH",
+            "/contacts/{contact}/messages/{message_id}",
             "Edit your message, or set or remove your reaction to any.",
             Some("message"),
             change,
@@ -95,56 +105,58 @@ pub(super) const ROUTES: &[Route] = &[
         "message_change",
     ),
     route(
-        (
-            "DELETE",
-            "/contacts/{contact}/messages/{message_id}/everyone",
-        ),
+        "DELETE",
+        "/contacts/{contact}/messages/{message_id}/everyone",
         "Delete your message for everyone.",
         None,
         |call| apply(call, MessageChange::Delete),
     ),
     route(
-        ("POST", "/contacts/{contact}/read"),
+        "POST",
+        "/contacts/{contact}/read",
         "Mark a conversation as read.",
         None,
         mark_read,
     ),
     route(
-        ("POST", "/contacts/{contact}/typing"),
+        "POST",
+        "/contacts/{contact}/typing",
         "Tell a contact that you are typing, for four seconds.",
         None,
         typing,
     ),
     route(
-        ("PUT", "/contacts/{contact}/messages/{message_id}/download"),
+        "PUT",
+        "/contacts/{contact}/messages/{message_id}/download",
         "Download the file of a message. Small files are downloaded without this.",
         Some("message"),
         |asked| download(asked, true),
     ),
     route(
-        (
-            "DELETE",
-            "/contacts/{contact}/messages/{message_id}/download",
-        ),
+        "DELETE",
+        "/contacts/{contact}/messages/{message_id}/download",
         "Cancel the download of a message's file.",
         Some("message"),
         |asked| download(asked, false),
     ),
     route(
-        ("GET", "/call"),
+        "GET",
+        "/call",
         "Get the current or last call. To place or answer one, use the WebSocket at `/call/socket`.",
         Some("call"),
         call,
     ),
     route(
-        ("DELETE", "/call"),
+        "DELETE",
+        "/call",
         "Decline or end the current call.",
         None,
         hang_up,
     ),
     asking(
         route(
-            ("GET", "/messages"),
+            "GET",
+            "/messages",
             "Search all conversations, newest first.",
             Some("message-list"),
             search,
@@ -158,7 +170,8 @@ pub(super) const ROUTES: &[Route] = &[
         ],
     ),
     route(
-        ("GET", "/tox"),
+        "GET",
+        "/tox",
         "Get this device's Tox ID and connection.",
         Some("message-status"),
         status,

@@ -97,7 +97,8 @@ struct Route {
 
 /// A route with no request body, query parameters or headers.
 const fn route(
-    (method, path): (&'static str, &'static str),
+    method: &'static str,
+    path: &'static str,
     what: &'static str,
     gives: Option<&'static str>,
     handle: fn(&ApiCall) -> Result<Answer, Problem>,

@@ -9,7 +9,8 @@ use super::{
 };
 
 pub(super) const ROUTES: &[Route] = &[route(
-    ("GET", "/names/{domain}"),
+    "GET",
+    "/names/{domain}",
     "Look up a domain or ENS name now, and report each step. `verified` means that the account's \
      profile claims it too.",
     Some("name"),

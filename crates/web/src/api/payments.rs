@@ -20,14 +20,16 @@ use super::{
 
 pub(super) const ROUTES: &[Route] = &[
     route(
-        ("GET", "/chains"),
+        "GET",
+        "/chains",
         "List the networks and their tokens. The first is the default.",
         Some("chain"),
         chains,
     ),
     asking(
         route(
-            ("GET", "/balance"),
+            "GET",
+            "/balance",
             "Get your balances from each network's RPC endpoint.",
             Some("balance"),
             balance,
@@ -36,7 +38,8 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     asking(
         route(
-            ("GET", "/payments"),
+            "GET",
+            "/payments",
             "List your payments and received tips, newest first, after checking open ones on chain.",
             Some("payments"),
             list,
@@ -45,7 +48,8 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     taking(
         route(
-            ("POST", "/payments"),
+            "POST",
+            "/payments",
             "Prepare a payment. Nothing is signed: send the user to `confirm_path` in the app, or \
              give `request` to a wallet. If the same payment is already under way, that is returned.",
             Some("payment"),
@@ -54,20 +58,23 @@ pub(super) const ROUTES: &[Route] = &[
         "payment_draft",
     ),
     route(
-        ("GET", "/payments/{payment_id}"),
+        "GET",
+        "/payments/{payment_id}",
         "Get a payment with its current fee or status. The user can cancel or speed up a pending one at `cancel_path` or `speed_up_path` in the app.",
         Some("payment"),
         get,
     ),
     route(
-        ("DELETE", "/payments/{payment_id}"),
+        "DELETE",
+        "/payments/{payment_id}",
         "Delete a payment that was not sent, or note that another wallet canceled it.",
         None,
         discard,
     ),
     taking(
         route(
-            ("PUT", "/payments/{payment_id}/transaction"),
+            "PUT",
+            "/payments/{payment_id}/transaction",
             "Record the transaction with which another wallet made a prepared payment.",
             Some("payment"),
             attach,

@@ -111,7 +111,8 @@ fn given<'de, D: Deserializer<'de>>(sent: D) -> Result<Option<Option<File>>, D::
 fn attach(
     picture: &File,
     home: &Home,
-    (attacher, wide): (&mut Attacher<'_>, bool),
+    attacher: &mut Attacher<'_>,
+    wide: bool,
     used: &mut Vec<Upload>,
 ) -> Result<Attachment, Problem> {
     let file = picture.open(home, used)?;
@@ -134,7 +135,7 @@ pub(super) fn edit(call: &ApiCall) -> Result<Answer, Problem> {
             return Ok(None);
         };
         let attached =
-            picture.map(|picture| attach(&picture, home, (&mut attacher, wide), &mut used));
+            picture.map(|picture| attach(&picture, home, &mut attacher, wide, &mut used));
         Ok(Some(attached.transpose()?))
     };
     let edit = ProfileEdit {

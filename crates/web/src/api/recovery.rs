@@ -23,20 +23,23 @@ use crate::responses::{PhraseStatus, Vault};
 
 pub(super) const ROUTES: &[Route] = &[
     route(
-        ("GET", "/phrases"),
+        "GET",
+        "/phrases",
         "Get whether the user has yet to write down their recovery phrase.",
         Some("phrases"),
         phrases,
     ),
     route(
-        ("GET", "/moves"),
+        "GET",
+        "/moves",
         "List the accounts that have moved to a successor.",
         Some("moves"),
         moves,
     ),
     taking(
         route(
-            ("PUT", "/moves/{account}"),
+            "PUT",
+            "/moves/{account}",
             "Confirm or undo a move. This needs access to friends and messages.",
             Some("moves"),
             decide,
@@ -44,14 +47,16 @@ pub(super) const ROUTES: &[Route] = &[
         "move_decision",
     ),
     route(
-        ("GET", "/unreadable-posts"),
+        "GET",
+        "/unreadable-posts",
         "List your friends-only posts that this device cannot read. They can be deleted.",
         Some("friend-unreadable"),
         unreadable,
     ),
     taking(
         route(
-            ("POST", "/moves-import"),
+            "POST",
+            "/moves-import",
             "Import your old account's posts and follows. This and the following routes need the admin scope.",
             Some("moves-import"),
             import,
@@ -60,7 +65,8 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     taking(
         route(
-            ("PATCH", "/devices/{account}"),
+            "PATCH",
+            "/devices/{account}",
             "Approve a new device, so that it gets your messages, or deny it.",
             Some("device-list"),
             approve,
@@ -68,14 +74,16 @@ pub(super) const ROUTES: &[Route] = &[
         "device_approval",
     ),
     route(
-        ("GET", "/vault"),
+        "GET",
+        "/vault",
         "Get whether your recovery phrase brings back your friends.",
         Some("vault"),
         vault,
     ),
     taking(
         route(
-            ("PUT", "/vault"),
+            "PUT",
+            "/vault",
             "Turn the vault on or off.",
             Some("vault"),
             set_vault,
@@ -83,14 +91,16 @@ pub(super) const ROUTES: &[Route] = &[
         "vault_switch",
     ),
     route(
-        ("GET", "/guardians"),
+        "GET",
+        "/guardians",
         "List your guardians, and the friends whom you guard.",
         Some("guardians"),
         guardians,
     ),
     taking(
         route(
-            ("PUT", "/guardians"),
+            "PUT",
+            "/guardians",
             "Split your successor phrase among friends.",
             Some("guardians"),
             set_guardians,
@@ -99,7 +109,8 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     taking(
         route(
-            ("PUT", "/guardians/releases/{account}"),
+            "PUT",
+            "/guardians/releases/{account}",
             "Start to release a friend's share. Repeat it after 48 hours for the codes.",
             Some("guardians-release"),
             release,
@@ -107,20 +118,23 @@ pub(super) const ROUTES: &[Route] = &[
         "guardian_release",
     ),
     route(
-        ("DELETE", "/guardians/releases/{account}"),
+        "DELETE",
+        "/guardians/releases/{account}",
         "Cancel the release of a share.",
         None,
         cancel_release,
     ),
     route(
-        ("GET", "/backups"),
+        "GET",
+        "/backups",
         "Get the state of automatic backups.",
         Some("backups"),
         backups,
     ),
     taking(
         route(
-            ("PUT", "/backups"),
+            "PUT",
+            "/backups",
             "Back up to a folder now, and once a day.",
             Some("backups"),
             schedule,
@@ -128,14 +142,16 @@ pub(super) const ROUTES: &[Route] = &[
         "backup_schedule",
     ),
     route(
-        ("DELETE", "/backups"),
+        "DELETE",
+        "/backups",
         "Stop automatic backups.",
         None,
         stop_backups,
     ),
     taking(
         route(
-            ("POST", "/repair"),
+            "POST",
+            "/repair",
             "Check the stored files, and fetch the damaged ones again.",
             Some("repair"),
             repair,

@@ -12,14 +12,16 @@ use super::{
 
 pub(super) const ROUTES: &[Route] = &[
     route(
-        ("GET", "/settings"),
+        "GET",
+        "/settings",
         "Get the language, the theme and the hidden notifications.",
         Some("settings"),
         preferences,
     ),
     taking(
         route(
-            ("PATCH", "/settings"),
+            "PATCH",
+            "/settings",
             "Change those. Omitted fields are unchanged.",
             Some("settings"),
             change,
@@ -27,14 +29,16 @@ pub(super) const ROUTES: &[Route] = &[
         "settings_change",
     ),
     route(
-        ("GET", "/storage"),
+        "GET",
+        "/storage",
         "Get the storage that mirrored feeds use. Needs the admin scope.",
         Some("storage"),
         storage,
     ),
     taking(
         route(
-            ("PATCH", "/storage"),
+            "PATCH",
+            "/storage",
             "Limit or pause media downloads. Needs the admin scope.",
             Some("storage"),
             limit,

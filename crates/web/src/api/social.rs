@@ -45,7 +45,8 @@ const UNCHANGED: &[(&str, &str)] = &[(
 pub(super) const ROUTES: &[Route] = &[
     asking(
         route(
-            ("GET", "/timeline"),
+            "GET",
+            "/timeline",
             "Get the home timeline: your posts and those of accounts you follow, newest first.",
             Some("page"),
             read::timeline,
@@ -53,19 +54,22 @@ pub(super) const ROUTES: &[Route] = &[
         PAGE,
     ),
     route(
-        ("GET", "/items/{account}/{id}"),
+        "GET",
+        "/items/{account}/{id}",
         "Get an item.",
         Some("item"),
         read::item,
     ),
     route(
-        ("GET", "/items/{account}/{id}/thread"),
+        "GET",
+        "/items/{account}/{id}/thread",
         "Get an item's thread, as far as this node knows it.",
         Some("thread"),
         read::thread,
     ),
     route(
-        ("GET", "/accounts/{account}"),
+        "GET",
+        "/accounts/{account}",
         "Get an account's profile and follows. The profile is empty if this node has no data for \
          the account.",
         Some("profile"),
@@ -73,7 +77,8 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     asking(
         route(
-            ("GET", "/accounts/{account}/items"),
+            "GET",
+            "/accounts/{account}/items",
             "List an account's posts, newest first.",
             Some("page"),
             read::items,
@@ -82,7 +87,8 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     asking(
         route(
-            ("GET", "/search"),
+            "GET",
+            "/search",
             "Search posts, newest first. If the query is an address or an `@name`, `account` is that \
              account.",
             Some("page"),
@@ -92,7 +98,8 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     asking(
         route(
-            ("GET", "/notifications"),
+            "GET",
+            "/notifications",
             "List your notifications, newest first.",
             Some("notifications"),
             read::notifications,
@@ -100,20 +107,23 @@ pub(super) const ROUTES: &[Route] = &[
         OLDER,
     ),
     route(
-        ("POST", "/notifications/read"),
+        "POST",
+        "/notifications/read",
         "Mark all notifications as read.",
         None,
         write::read_notifications,
     ),
     route(
-        ("GET", "/follows"),
+        "GET",
+        "/follows",
         "List the accounts you follow.",
         Some("follows"),
         read::follows,
     ),
     taking(
         route(
-            ("POST", "/follows"),
+            "POST",
+            "/follows",
             "Follow by address, name, invite link, or the URL of a website or web feed.",
             Some("followed"),
             write::follow_named,
@@ -122,7 +132,8 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     taking(
         route(
-            ("PUT", "/follows/{account}"),
+            "PUT",
+            "/follows/{account}",
             "Follow an account by address, or change its follow options.",
             None,
             write::follow,
@@ -130,13 +141,15 @@ pub(super) const ROUTES: &[Route] = &[
         "wish",
     ),
     route(
-        ("DELETE", "/follows/{account}"),
+        "DELETE",
+        "/follows/{account}",
         "Unfollow an account and delete its mirrored data.",
         None,
         write::unfollow,
     ),
     route(
-        ("POST", "/follows/{account}/retry"),
+        "POST",
+        "/follows/{account}/retry",
         "Retry the search for a followed account now. `GET /follows` shows the attempts.",
         None,
         write::retry_follow,
@@ -144,7 +157,8 @@ pub(super) const ROUTES: &[Route] = &[
     heeding(
         taking(
             route(
-                ("POST", "/items"),
+                "POST",
+                "/items",
                 "Publish an item.",
                 Some("item"),
                 write::publish,
@@ -156,7 +170,8 @@ pub(super) const ROUTES: &[Route] = &[
     heeding(
         taking(
             route(
-                ("PATCH", "/items/{account}/{id}"),
+                "PATCH",
+                "/items/{account}/{id}",
                 "Edit one of your items. Omitted fields are unchanged.",
                 Some("item"),
                 write::edit,
@@ -167,7 +182,8 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     heeding(
         route(
-            ("DELETE", "/items/{account}/{id}"),
+            "DELETE",
+            "/items/{account}/{id}",
             "Delete one of your items.",
             None,
             write::delete,
@@ -177,7 +193,8 @@ pub(super) const ROUTES: &[Route] = &[
     heeding(
         taking(
             route(
-                ("PATCH", "/profile"),
+                "PATCH",
+                "/profile",
                 "Update your profile (`GET /me`). Omitted fields are unchanged; null clears a \
                  field.",
                 Some("profile"),
@@ -188,14 +205,16 @@ pub(super) const ROUTES: &[Route] = &[
         UNCHANGED,
     ),
     route(
-        ("GET", "/me"),
+        "GET",
+        "/me",
         "Get your profile.",
         Some("profile"),
         personal::profile,
     ),
     asking(
         route(
-            ("GET", "/bookmarks"),
+            "GET",
+            "/bookmarks",
             "List your bookmarks, most recently added first.",
             Some("page"),
             personal::bookmarks,
@@ -203,26 +222,30 @@ pub(super) const ROUTES: &[Route] = &[
         PAGE,
     ),
     route(
-        ("PUT", "/bookmarks/{account}/{id}"),
+        "PUT",
+        "/bookmarks/{account}/{id}",
         "Bookmark a post.",
         None,
         personal::bookmark,
     ),
     route(
-        ("DELETE", "/bookmarks/{account}/{id}"),
+        "DELETE",
+        "/bookmarks/{account}/{id}",
         "Remove a bookmark.",
         None,
         personal::unmark,
     ),
     route(
-        ("GET", "/muted"),
+        "GET",
+        "/muted",
         "List muted accounts, words and threads, and hidden posts.",
         Some("muted"),
         personal::mutes,
     ),
     taking(
         route(
-            ("POST", "/muted"),
+            "POST",
+            "/muted",
             "Mute an account, word or thread, or hide a post, indefinitely or until a given time.",
             None,
             personal::mute,
@@ -231,7 +254,8 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     taking(
         route(
-            ("POST", "/muted/end"),
+            "POST",
+            "/muted/end",
             "Unmute an account, word or thread, or unhide a post.",
             None,
             personal::unmute,
@@ -239,7 +263,8 @@ pub(super) const ROUTES: &[Route] = &[
         "silence",
     ),
     route(
-        ("GET", "/moderation"),
+        "GET",
+        "/moderation",
         "List blocked accounts, the block lists you subscribe to, and the accounts they hide and \
          why. Timelines, threads, searches and notifications leave out hidden and muted posts.",
         Some("moderation"),
@@ -247,7 +272,8 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     taking(
         route(
-            ("PATCH", "/moderation/{account}"),
+            "PATCH",
+            "/moderation/{account}",
             "Block an account, subscribe to its block list, exempt it from block lists, or add \
              it to your public block list; or undo any of these. Omitted fields are unchanged.",
             None,
@@ -257,7 +283,8 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     asking(
         route(
-            ("GET", "/suggestions"),
+            "GET",
+            "/suggestions",
             "List suggested accounts: those followed by accounts you follow, most followed first.",
             Some("suggestions"),
             people::suggestions,
@@ -265,20 +292,23 @@ pub(super) const ROUTES: &[Route] = &[
         LIMIT,
     ),
     route(
-        ("GET", "/accounts/{account}/followers"),
+        "GET",
+        "/accounts/{account}/followers",
         "List an account's public followers, as far as this node knows them.",
         Some("followers"),
         people::followers,
     ),
     route(
-        ("GET", "/lists"),
+        "GET",
+        "/lists",
         "Get your lists of followed accounts.",
         Some("lists"),
         personal::all_lists,
     ),
     taking(
         route(
-            ("PUT", "/lists"),
+            "PUT",
+            "/lists",
             "Set a list's members. A list with no members is deleted.",
             None,
             personal::put_list,
@@ -286,25 +316,29 @@ pub(super) const ROUTES: &[Route] = &[
         "list",
     ),
     route(
-        ("GET", "/devices"),
+        "GET",
+        "/devices",
         "List the account's current and former devices.",
         Some("device-list"),
         personal::all_devices,
     ),
     route(
-        ("GET", "/network"),
+        "GET",
+        "/network",
         "Get the node's network status: its addresses, connected peers and download sources.",
         Some("network"),
         personal::network,
     ),
     route(
-        ("GET", "/health"),
+        "GET",
+        "/health",
         "List the node's background services, with their state and failures.",
         Some("health"),
         personal::health,
     ),
     route(
-        ("GET", "/invite"),
+        "GET",
+        "/invite",
         "Get this account's invite link, and whether it works outside the local network.",
         Some("invite"),
         personal::invite,

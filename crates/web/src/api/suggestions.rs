@@ -21,7 +21,8 @@ const LIMIT: &[(&str, &str)] = &[("limit", "The maximum number of results in eac
 pub(super) const ROUTES: &[Route] = &[
     asking(
         route(
-            ("GET", "/people"),
+            "GET",
+            "/people",
             "List mutual friends and popular accounts, each with its reasons.",
             Some("people"),
             people,
@@ -29,14 +30,16 @@ pub(super) const ROUTES: &[Route] = &[
         LIMIT,
     ),
     route(
-        ("POST", "/accounts/{account}/preview"),
+        "POST",
+        "/accounts/{account}/preview",
         "Fetch an account's profile and newest posts without following it. Call it only when the user asks, because peers see the lookup.",
         Some("preview"),
         preview,
     ),
     asking(
         route(
-            ("GET", "/starter-packs"),
+            "GET",
+            "/starter-packs",
             "List the newest starter packs in stored feeds.",
             Some("starter-packs"),
             packs,
@@ -45,7 +48,8 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     taking(
         route(
-            ("POST", "/starter-packs"),
+            "POST",
+            "/starter-packs",
             "Publish a starter pack of accounts, or of your list with that title.",
             Some("starter-pack"),
             share,
@@ -53,13 +57,15 @@ pub(super) const ROUTES: &[Route] = &[
         "new_starter_pack",
     ),
     route(
-        ("GET", "/starter-packs/{account}/{id}"),
+        "GET",
+        "/starter-packs/{account}/{id}",
         "Get a starter pack. If its author is not followed, it is fetched like a preview.",
         Some("starter-pack"),
         |asked| Answer::of(&pack(asked)?),
     ),
     route(
-        ("POST", "/starter-packs/{account}/{id}/follow"),
+        "POST",
+        "/starter-packs/{account}/{id}/follow",
         "Follow everyone in a starter pack, except accounts that are blocked or muted.",
         Some("starter-pack-follow"),
         follow,

@@ -13,14 +13,16 @@ use super::{
 
 pub(super) const ROUTES: &[Route] = &[
     route(
-        ("GET", "/tor"),
+        "GET",
+        "/tor",
         "Get Tor's status, its bootstrap progress and the feed's onion address.",
         Some("tor"),
         status,
     ),
     taking(
         route(
-            ("PUT", "/tor"),
+            "PUT",
+            "/tor",
             "Turn Tor on or off, now and for later runs. A Tor-only node refuses to turn it off.",
             Some("tor"),
             switch,

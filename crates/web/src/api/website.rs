@@ -14,14 +14,16 @@ use super::{
 
 pub(super) const ROUTES: &[Route] = &[
     route(
-        ("GET", "/website"),
+        "GET",
+        "/website",
         "Get the website's settings.",
         Some("website"),
         get,
     ),
     taking(
         route(
-            ("PATCH", "/website"),
+            "PATCH",
+            "/website",
             "Change the website's settings.",
             Some("website"),
             change,
@@ -30,7 +32,8 @@ pub(super) const ROUTES: &[Route] = &[
     ),
     taking(
         route(
-            ("PUT", "/website/folder"),
+            "PUT",
+            "/website/folder",
             "Write the website to a folder on the node's computer, now and after each change. Needs the admin scope.",
             Some("website-publish"),
             publish,
@@ -38,37 +41,43 @@ pub(super) const ROUTES: &[Route] = &[
         "website_folder",
     ),
     route(
-        ("DELETE", "/website/folder"),
+        "DELETE",
+        "/website/folder",
         "Stop updating the folder. Its files stay. Needs the admin scope.",
         None,
         stop,
     ),
     route(
-        ("GET", "/website/server"),
+        "GET",
+        "/website/server",
         "Get the state of the public web server.",
         Some("website-server"),
         server,
     ),
     route(
-        ("PUT", "/website/server"),
+        "PUT",
+        "/website/server",
         "Serve the feed and the website to anyone who reaches this computer. Needs the admin scope.",
         Some("website-server"),
         serve::<true>,
     ),
     route(
-        ("DELETE", "/website/server"),
+        "DELETE",
+        "/website/server",
         "Turn the public web server off. Needs the admin scope.",
         Some("website-server"),
         serve::<false>,
     ),
     route(
-        ("PUT", "/website/replies/{account}/{id}"),
+        "PUT",
+        "/website/replies/{account}/{id}",
         "Show a public reply on the website.",
         None,
         reply::<true>,
     ),
     route(
-        ("DELETE", "/website/replies/{account}/{id}"),
+        "DELETE",
+        "/website/replies/{account}/{id}",
         "Remove a reply from the website.",
         None,
         reply::<false>,

@@ -94,7 +94,7 @@ pub(super) async fn act(
             "mute" | "unmute" | "block" | "unblock" | "subscribe" | "unsubscribe"
             | "show-anyway" | "show-by-advice" | "hide-reposts" | "show-reposts" => {
                 let account = sent.account.parse().map_err(|_| PageError::absent())?;
-                on_account(request.node(), (&what, sent.days), account)?;
+                on_account(request.node(), &what, sent.days, account)?;
                 Ok(go(&sent.back))
             }
             "delete" if !request.swaps && sent.sure.is_none() => {
@@ -110,14 +110,14 @@ pub(super) async fn act(
                 })
             }
             _ => {
-                let named = item(&sent.item)?;
-                let stays = on_post(request, &what, &sent, named)?;
+                let (account, id) = item(&sent.item)?;
+                let stays = on_post(request, &what, &sent, account, id)?;
                 match (request.swaps, stays) {
-                    (true, true) => again(request, named, sent.by),
+                    (true, true) => again(request, account, id, sent.by),
                     (true, false) if what == "hide" => html(&Gone {
                         words: request.words,
-                        account: named.0,
-                        id: named.1,
+                        account,
+                        id,
                     }),
                     // The page takes it out.
                     (true, false) => Ok("".into_response()),
@@ -152,7 +152,8 @@ pub(super) async fn confirm_block(request: PageRequest, Path(account): Path<Acco
 /// Mutes or blocks an account, subscribes to its block list, exempts it, or undoes one of these.
 fn on_account(
     node: &Node,
-    (what, days): (&str, Option<u64>),
+    what: &str,
+    days: Option<u64>,
     account: Account,
 ) -> Result<(), PageError> {
     match what {
@@ -177,7 +178,8 @@ fn on_post(
     request: &PageRequest,
     what: &str,
     sent: &Sent,
-    (account, id): (Account, ItemId),
+    account: Account,
+    id: ItemId,
 ) -> Result<bool, PageError> {
     let node = request.node();
     let until = until(node.now(), sent.days);
@@ -215,7 +217,8 @@ pub(super) fn until(now: Millis, days: Option<u64>) -> Option<Millis> {
 /// Renders the post's current state.
 fn again(
     request: &PageRequest,
-    (account, id): (Account, ItemId),
+    account: Account,
+    id: ItemId,
     by: Option<Account>,
 ) -> Result<Response, PageError> {
     let snapshot = request.snapshot()?;

@@ -143,7 +143,8 @@ impl Beginning {
     pub(crate) fn new(
         home: PathBuf,
         clock: fn() -> Millis,
-        (made, open): (mpsc::Sender<()>, watch::Receiver<bool>),
+        made: mpsc::Sender<()>,
+        open: watch::Receiver<bool>,
     ) -> Self {
         Self {
             home,
@@ -203,7 +204,8 @@ impl Beginning {
         &self,
         key: &SecretKey,
         successor: Option<Successor>,
-        (person, password): (&Newcomer, &str),
+        person: &Newcomer,
+        password: &str,
         unwritten: Option<[&Mnemonic; 2]>,
     ) -> Result<(), InitError> {
         let home = self.begin()?;

@@ -190,7 +190,8 @@ async fn keep(request: &PageRequest, bytes: Vec<u8>) -> Option<String> {
 fn linked(
     home: &Home,
     form: &Form,
-    (attacher, attachments): (&mut Attacher<'_>, &mut Vec<Attachment>),
+    attacher: &mut Attacher<'_>,
+    attachments: &mut Vec<Attachment>,
 ) -> BTreeMap<String, String> {
     let Some(mut card) = form.given(CARD).and_then(Card::read) else {
         return BTreeMap::new();
@@ -255,11 +256,7 @@ fn post(request: &PageRequest, form: &Form) -> Result<Response, PageError> {
         attachments.push(composer.attacher().add(file, alt, false)?);
         warning = warning.or(composer.attacher().warning());
     }
-    let more = linked(
-        request.home(),
-        form,
-        (composer.attacher(), &mut attachments),
-    );
+    let more = linked(request.home(), form, composer.attacher(), &mut attachments);
     let once = form.given("once");
     let draft = Draft {
         // Different text from the same form counts as a new post.

@@ -256,7 +256,7 @@ pub(super) async fn consent(request: PageRequest, Form(given): Form<Given>) -> R
             };
             let granted = request
                 .node()
-                .publish_with(|home, now| done((home, now), &given.form, consent))?;
+                .publish_with(|home, now| done(home, now, &given.form, consent))?;
             let this = devices::list(request.home(), request.node().now())?;
             let this = this
                 .iter()
@@ -282,7 +282,8 @@ pub(super) async fn consent(request: PageRequest, Form(given): Form<Given>) -> R
 
 /// Performs the action and returns the new grants.
 fn done(
-    (home, now): (&Home, Millis),
+    home: &Home,
+    now: Millis,
     form: &Fields,
     consent: Consent<'_>,
 ) -> Result<Vec<Verified<SignedGrant>>, PageError> {

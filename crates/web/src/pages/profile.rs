@@ -250,7 +250,7 @@ pub(super) async fn profile(
             request.fetch_foreign(account, None);
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
-            let posts = posts(&view, account, (tab, &params))?;
+            let posts = posts(&view, account, tab, &params)?;
             if request.swaps && params.before.is_some() {
                 return html(&posts);
             }
@@ -390,11 +390,7 @@ fn links(profile: &Profile) -> Vec<(String, String)> {
         .collect()
 }
 
-fn posts(
-    view: &View<'_>,
-    account: Account,
-    (tab, place): (Tab, &Params),
-) -> Result<Posts, PageError> {
+fn posts(view: &View<'_>, account: Account, tab: Tab, place: &Params) -> Result<Posts, PageError> {
     let key = |place: &Option<String>| -> Result<_, PageError> {
         let place = place.as_deref().map(|place| cursor(view.snapshot, place));
         Ok(place.transpose()?.map(|place| place.key()))

@@ -274,7 +274,7 @@ impl PageRequest {
     /// Creates a view of a snapshot.
     pub(super) fn view<'r>(&self, snapshot: &'r Snapshot<'r>) -> Result<View<'r>, PageError> {
         let now = self.app.node.now();
-        let mut view = View::new(snapshot, self.own(), (self.words, now))?;
+        let mut view = View::new(snapshot, self.own(), self.words, now)?;
         let discovery = self.app.node.daemon().discovery();
         view.relayed = discovery.map(Discovery::limited).unwrap_or_default();
         view.previews = self.app.node.daemon().previews().cloned();

@@ -112,7 +112,9 @@ async fn options_page(headers: HeaderMap) -> Response {
 
 /// Reads a restore form and runs the final setup step with it.
 async fn take(
-    (beginning, headers, body): (Arc<Beginning>, HeaderMap, Multipart),
+    beginning: Arc<Beginning>,
+    headers: HeaderMap,
+    body: Multipart,
     way: &'static str,
     step: fn(&Beginning, Form) -> Result<(), PageError>,
 ) -> Response {
@@ -155,10 +157,10 @@ async fn take_words(
         super::password::check_new(&form)?;
         let key = list.account_key().map_err(PageError::refused)?;
         let person = Newcomer::of(&mut form)?;
-        let made = beginning.make(&key, None, (&person, form.text("password")), None);
+        let made = beginning.make(&key, None, &person, form.text("password"), None);
         made.map_err(PageError::refused)
     };
-    take((beginning, headers, body), "words", step).await
+    take(beginning, headers, body, "words", step).await
 }
 
 /// Starts a recovery. It goes on like a new account, by showing both phrases.
@@ -245,7 +247,7 @@ async fn take_backup(
         let restored = backup::restore_from(beginning.home(), file, opening, &mut |_| {});
         Ok(restored.map(drop)?)
     };
-    take((beginning, headers, body), "backup", step).await
+    take(beginning, headers, body, "backup", step).await
 }
 
 async fn take_key(
@@ -260,10 +262,10 @@ async fn take_key(
         let password = form.text("password").to_owned();
         let key = keystore::decrypt(&json, &password)?;
         let person = Newcomer::of(&mut form)?;
-        let made = beginning.make(&key, None, (&person, &password), None);
+        let made = beginning.make(&key, None, &person, &password, None);
         made.map_err(PageError::refused)
     };
-    take((beginning, headers, body), "key", step).await
+    take(beginning, headers, body, "key", step).await
 }
 
 /// The confirmation code from the first device.

@@ -99,9 +99,9 @@ async fn authenticate(auth: Auth, request: Request, next: Next) -> Response {
             None => form().locked(),
         }
     } else if let (Some(code), Some(node)) = (path.strip_prefix("/pair/"), &auth.node) {
-        pair(form(), (node, &session), code.to_owned(), is_post).await
+        pair(form(), node, &session, code.to_owned(), is_post).await
     } else if let (true, "/sign-in", Some(node)) = (is_post, path.as_str(), &auth.node) {
-        by_password(form(), (node, &session), body).await
+        by_password(form(), node, &session, body).await
     } else if is_open || session.is_valid() {
         parts.extensions.insert(session);
         next.run(Request::from_parts(parts, body)).await
@@ -128,7 +128,8 @@ async fn authenticate(auth: Auth, request: Request, next: Next) -> Response {
 
 async fn pair(
     form: SignIn,
-    (node, session): (&Arc<Node>, &Session),
+    node: &Arc<Node>,
+    session: &Session,
     code: String,
     confirmed: bool,
 ) -> Response {
@@ -150,7 +151,8 @@ async fn pair(
 
 async fn by_password(
     mut form: SignIn,
-    (node, session): (&Arc<Node>, &Session),
+    node: &Arc<Node>,
+    session: &Session,
     body: Body,
 ) -> Response {
     let Ok(Ok(body)) = timeout(FORM_TIMEOUT, to_bytes(body, FORM_BYTES)).await else {

@@ -265,7 +265,8 @@ async fn create(
         let made = making.make(
             &key,
             successor,
-            (&draft.person, &draft.password),
+            &draft.person,
+            &draft.password,
             keep_phrases.then_some([&draft.own, &draft.successor]),
         );
         made.map_err(|error| error.to_string())

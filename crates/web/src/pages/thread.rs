@@ -146,7 +146,7 @@ pub(super) async fn thread(
             let from = part.from.as_deref().map(item).transpose()?;
             let start = ranked.start(&view, from)?;
             let count = part.shown.unwrap_or(0).clamp(DEFAULT_REPLIES, MAX_REPLIES);
-            let answers = ranked.part(&view, (start, count), from.is_none())?;
+            let answers = ranked.part(&view, start, count, from.is_none())?;
             if request.swaps && from.is_some() {
                 return html(&answers);
             }
@@ -265,7 +265,8 @@ impl Ranked {
     fn part(
         &mut self,
         view: &View<'_>,
-        (start, count): (usize, usize),
+        start: usize,
+        count: usize,
         folded: bool,
     ) -> Result<Answers, ReadError> {
         let words = view.words;

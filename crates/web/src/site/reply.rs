@@ -83,10 +83,15 @@ fn file(request: &Parts, resource: Resource) -> Response {
         Content::Encrypted(_, cipher) => cipher.size,
         Content::EncryptedStream(stream) => stream.size(),
     };
-    let tag = (resource.cid.to_string(), resource.immutable);
-    ranged(request, &resource.path, tag, size, |range| {
-        content(resource.content, range)
-    })
+    let tag = resource.cid.to_string();
+    ranged(
+        request,
+        &resource.path,
+        &tag,
+        resource.immutable,
+        size,
+        |range| content(resource.content, range),
+    )
 }
 
 /// The response for a media file on disk, whose type follows from `extension`.
@@ -99,7 +104,8 @@ pub fn media_file(
     ranged(
         request,
         &format!("media/file.{extension}"),
-        (name.to_owned(), false),
+        name,
+        false,
         size,
         |range| stream::on_disk(file, range),
     )
@@ -108,7 +114,8 @@ pub fn media_file(
 fn ranged(
     request: &Parts,
     path: &str,
-    (tag, immutable): (String, bool),
+    tag: &str,
+    immutable: bool,
     size: u64,
     body: impl FnOnce(Range<u64>) -> Body,
 ) -> Response {

@@ -58,7 +58,8 @@ impl<'r> View<'r> {
     pub(crate) fn new(
         snapshot: &'r Snapshot<'r>,
         own: Account,
-        (words, now): (Locale, Millis),
+        words: Locale,
+        now: Millis,
     ) -> Result<Self, ReadError> {
         Ok(Self {
             snapshot,

@@ -62,7 +62,7 @@ pub fn draft_revocation(
     (device, keep): (Account, Keep),
     now: Millis,
 ) -> Result<Revocation, DevicesError> {
-    let draft = draft(home, (device, keep), now)?;
+    let draft = draft(home, device, keep, now)?;
     if let Some(waiting) = waiting(home, device)?
         && waiting.record.epoch == draft.record.epoch
         && waiting.record.root == draft.record.root
@@ -96,12 +96,14 @@ pub fn draft_revocation(
 /// # Errors
 /// As [`draft_revocation`].
 pub fn may_revoke(home: &Home, options: (Account, Keep), now: Millis) -> Result<(), DevicesError> {
-    draft(home, options, now).map(drop)
+    let (device, keep) = options;
+    draft(home, device, keep, now).map(drop)
 }
 
 fn draft(
     home: &Home,
-    (device, keep): (Account, Keep),
+    device: Account,
+    keep: Keep,
     now: Millis,
 ) -> Result<Revocation, DevicesError> {
     let identity = Identity::load(home)?;

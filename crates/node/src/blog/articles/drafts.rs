@@ -171,7 +171,8 @@ pub(crate) fn delete(writer: &Writer<'_>, id: ItemId) -> Result<bool> {
 /// Saves a draft. If it has changed since the `seen` revision, this becomes a new draft beside it.
 pub(crate) fn save(
     writer: &Writer<'_>,
-    (own, now): (Account, Millis),
+    own: Account,
+    now: Millis,
     id: Option<ItemId>,
     seen: Option<Millis>,
     content: Content,

@@ -22,7 +22,8 @@ pub fn render(item: &Item) -> String {
 /// Replaces what lies from each `open` to the next `close`, unless `change` returns `None`.
 fn replace<'h>(
     mut html: &'h str,
-    (open, close): (&str, &str),
+    open: &str,
+    close: &str,
     mut change: impl FnMut(&'h str) -> Option<String>,
 ) -> String {
     let mut out = String::with_capacity(html.len());
@@ -48,7 +49,8 @@ fn headings(mut html: String) -> String {
     for (new, old) in (2..).zip(levels) {
         html = replace(
             &html,
-            (&format!("<h{old}>"), &format!("</h{old}>")),
+            &format!("<h{old}>"),
+            &format!("</h{old}>"),
             |inner| {
                 let slug = slugify(&plain_text_of_html(inner));
                 let mut id = String::new();
@@ -69,7 +71,7 @@ fn headings(mut html: String) -> String {
 fn footnotes(html: &str) -> String {
     let mut notes = HashMap::new();
     let mut labels = Vec::new();
-    let body = replace(html, ("<p>[^", "</p>"), |inner| {
+    let body = replace(html, "<p>[^", "</p>", |inner| {
         let (label, note) = inner
             .split_once("]:")
             .filter(|(label, _)| !label.contains(['<', ']', ' ']) && !notes.contains_key(label))?;
@@ -85,7 +87,7 @@ fn footnotes(html: &str) -> String {
     let mut literal_depth = 0;
     for piece in body.split_inclusive('>') {
         let (text, tag) = piece.split_at(piece.find('<').unwrap_or(piece.len()));
-        out += &replace(text, ("[^", "]"), |label| {
+        out += &replace(text, "[^", "]", |label| {
             let (number, note) = notes.get_mut(label).filter(|_| literal_depth == 0)?;
             let is_first = number.is_none();
             let n = *number.get_or_insert(list.len() + 1);
@@ -115,7 +117,7 @@ fn code(html: &str) -> String {
     const OPEN: &str = "<code class=\"language-";
     const MAX_BLOCKS: usize = 200;
     let mut blocks = 0..MAX_BLOCKS;
-    replace(html, (OPEN, "</code>"), |inner| {
+    replace(html, OPEN, "</code>", |inner| {
         let (language, code) = blocks.next().and(inner.split_once("\">"))?;
         let code = code
             .replace("&lt;", "<")
@@ -176,7 +178,7 @@ mod tests {
             "{html}"
         );
         assert_eq!(
-            replace(&html, ("<span", ">"), |_| Some(String::new())).replace("</span>", ""),
+            replace(&html, "<span", ">", |_| Some(String::new())).replace("</span>", ""),
             content_html(&item)
         );
     }

@@ -118,8 +118,10 @@ pub(in crate::messages) fn receive(
         if is_allowed
             && group.insert(
                 writer,
-                (own, here.now),
-                (entry, payload),
+                own,
+                here.now,
+                entry,
+                payload,
                 if via_tox { Source::Tox } else { Source::Feed },
             )?
         {
@@ -128,9 +130,9 @@ pub(in crate::messages) fn receive(
     }
     follow_up(private, here, &mut group, &new)?;
     result.has_new = !new.is_empty();
-    group.save(writer, (own, here.now))?;
+    group.save(writer, own, here.now)?;
     if let Some(have) = update.have.as_ref().filter(|_| !via_tox) {
-        supply(private, here, &group, (sender, have))?;
+        supply(private, here, &group, sender, have)?;
         result.is_early |= sender.0 == own;
     }
     Ok(result)
@@ -176,7 +178,8 @@ fn supply(
     private: Private<'_>,
     here: Here,
     group: &Group,
-    (to, have): (Device, &Have),
+    to: Device,
+    have: &Have,
 ) -> Result<(), StoreError> {
     let turn = group
         .roster
@@ -186,7 +189,7 @@ fn supply(
         .count() as u64
         + 1;
     private.unqueue_entries(group.id, to.1)?;
-    missing(private, here, group, (to, have))?
+    missing(private, here, group, to, have)?
         .iter()
         .try_for_each(|one| private.queue_entry(one.id, Some(to.1), here.now + turn * TURN))
 }
@@ -196,7 +199,8 @@ pub(in crate::messages) fn missing(
     private: Private<'_>,
     here: Here,
     group: &Group,
-    ((account, device), have): (Device, &Have),
+    (account, device): Device,
+    have: &Have,
 ) -> Result<Vec<EntryRow>, StoreError> {
     let mut all = Vec::new();
     let reader = audience::devices(private, here, account)?
@@ -223,7 +227,8 @@ pub(in crate::messages) fn missing(
 pub(in crate::messages) fn takes_part(
     private: Private<'_>,
     account: Account,
-    (peer, date): (Peer, Millis),
+    peer: Peer,
+    date: Millis,
 ) -> Result<bool, StoreError> {
     Ok(match Group::load(private, peer)? {
         Some(group) => group

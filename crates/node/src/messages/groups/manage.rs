@@ -55,7 +55,8 @@ pub(crate) struct Editor<'a> {
 
 /// Runs a job on a group, and stores the result.
 pub(crate) fn edit<T>(
-    (home, writer): (&Home, &Writer<'_>),
+    home: &Home,
+    writer: &Writer<'_>,
     group: Group,
     now: Millis,
     job: impl FnOnce(&mut Editor<'_>) -> Result<T, ChatError>,
@@ -67,7 +68,7 @@ pub(crate) fn edit<T>(
         group,
     };
     let value = job(&mut editor)?;
-    editor.group.save(writer, (editor.own(), now))?;
+    editor.group.save(writer, editor.own(), now)?;
     Ok(value)
 }
 
@@ -99,8 +100,10 @@ impl Editor<'_> {
         let entry = Entry::verify(&payload).map_err(FriendError::from)?;
         self.group.insert(
             self.writer,
-            (own, self.now),
-            (&entry, &payload),
+            own,
+            self.now,
+            &entry,
+            &payload,
             Source::User(file),
         )?;
         self.writer
@@ -155,7 +158,8 @@ impl Editor<'_> {
 
     pub(crate) fn send(
         &mut self,
-        (text, body): (String, MessageBody),
+        text: String,
+        body: MessageBody,
         details: Details,
     ) -> Result<MessageId, ChatError> {
         self.check_joined()?;
@@ -389,7 +393,7 @@ pub(crate) fn maintain(home: &Home, own: Account, now: Millis) -> Result<bool, C
     for one in &due {
         home.store().write(|writer| {
             let group = Group::load(writer.private(), one.id.peer())?.ok_or(ChatError::Unknown)?;
-            edit((home, writer), group, now, |editor| editor.maintain())
+            edit(home, writer, group, now, |editor| editor.maintain())
         })?;
     }
     Ok(!due.is_empty())

@@ -155,7 +155,8 @@ impl Group {
     pub(crate) fn save(
         &self,
         writer: &Writer<'_>,
-        (own, now): (Account, Millis),
+        own: Account,
+        now: Millis,
     ) -> Result<(), StoreError> {
         let private = writer.private();
         let peer = self.id.peer();
@@ -220,8 +221,10 @@ impl Group {
     pub(super) fn insert(
         &mut self,
         writer: &Writer<'_>,
-        (own, now): (Account, Millis),
-        (entry, payload): (&Entry, &[u8]),
+        own: Account,
+        now: Millis,
+        entry: &Entry,
+        payload: &[u8],
         source: Source,
     ) -> Result<bool, StoreError> {
         let private = writer.private();
@@ -258,12 +261,7 @@ impl Group {
                 } else {
                     Delivery::Delivered
                 },
-                history::content(
-                    private,
-                    peer,
-                    (text, file.as_ref()),
-                    details.event.is_some(),
-                )?,
+                history::content(private, peer, text, file.as_ref(), details.event.is_some())?,
             ),
         };
         if let Some((text, body)) = content {
@@ -279,7 +277,7 @@ impl Group {
                 body,
             };
             let number =
-                history::insert(writer, (own, now), &message, Some((entry.author, details)))?;
+                history::insert(writer, own, now, &message, Some((entry.author, details)))?;
             if writer.denies_account(entry.author)? {
                 changes::erase(writer, number.as_slice())?;
             }

@@ -50,7 +50,8 @@ pub struct ChatMember {
 impl ChatView {
     pub(crate) fn new(
         reader: &Reader<'_>,
-        (own, now): (Account, Millis),
+        own: Account,
+        now: Millis,
         group: &Group,
     ) -> Result<Self, ReadError> {
         let roster = &group.roster;

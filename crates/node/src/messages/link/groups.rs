@@ -78,13 +78,11 @@ impl Link {
         self.send_batch(
             key,
             own,
-            (
-                Batch::default(),
-                Extension {
-                    groups: vec![update],
-                    ..Extension::default()
-                },
-            ),
+            Batch::default(),
+            Extension {
+                groups: vec![update],
+                ..Extension::default()
+            },
         );
     }
 
@@ -166,7 +164,8 @@ impl Link {
         private: Private<'_>,
         here: Here,
         key: ToxKey,
-        (group, have): (&Group, &Have),
+        group: &Group,
+        have: &Have,
     ) -> Result<(), StoreError> {
         let Some(device) = self.device_of(key) else {
             return Ok(());
@@ -176,7 +175,7 @@ impl Link {
             ..Update::default()
         };
         let mut size = 0;
-        for one in exchange::missing(private, here, group, (device, have))? {
+        for one in exchange::missing(private, here, group, device, have)? {
             size += one.size;
             update.partial = size > PACKET_BYTES;
             if update.partial {

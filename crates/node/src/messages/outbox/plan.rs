@@ -103,7 +103,7 @@ impl Item {
     ) -> Result<(), StoreError> {
         match &self.part {
             Part::Ack(id) => batch.acks.push(*id),
-            Part::Direct(message) => history::pack(private, own, message, (batch, more))?,
+            Part::Direct(message) => history::pack(private, own, message, batch, more)?,
             Part::Conversation(peer, state) => more.conversations.push((*peer, *state)),
             Part::Entry(group, id) => match (
                 more.groups.iter_mut().find(|one| one.group == *group),
@@ -162,7 +162,8 @@ fn is_due<'r>(
 impl Plan {
     pub(super) fn new(
         private: Private<'_>,
-        (here, clock): (Here, Millis),
+        here: Here,
+        clock: Millis,
         connected: &BTreeSet<Account>,
     ) -> Result<Self, StoreError> {
         let mut plan = Self {
@@ -181,7 +182,7 @@ impl Plan {
             acks.entry(account).or_default();
         }
         for (to, acks) in acks {
-            plan.add_direct(private, here, (to, acks), connected)?;
+            plan.add_direct(private, here, to, acks, connected)?;
         }
         for group in Group::all(private)? {
             plan.add_group(private, here, &group, connected)?;
@@ -241,7 +242,8 @@ impl Plan {
         &mut self,
         private: Private<'_>,
         here: Here,
-        (to, acks): (Account, Vec<MessageId>),
+        to: Account,
+        acks: Vec<MessageId>,
         connected: &BTreeSet<Account>,
     ) -> Result<(), StoreError> {
         let peer = Peer::Account(to);

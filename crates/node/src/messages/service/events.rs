@@ -55,7 +55,7 @@ impl Service<'_> {
                 .for_each(|one| one.is_typing = is_typing),
             ToxEvent::Request(key, text) => {
                 if store
-                    .write(|writer| contacts::request(writer, own, (key, &text), now))?
+                    .write(|writer| contacts::request(writer, own, key, &text, now))?
                     .is_some()
                 {
                     self.changed();
@@ -63,7 +63,7 @@ impl Service<'_> {
             }
             ToxEvent::Text(key, text) => self.text(key, &text)?,
             ToxEvent::Packet(key, json) => self.packet(key, &json)?,
-            ToxEvent::File(key, id, event) => self.file((key, id), event)?,
+            ToxEvent::File(key, id, event) => self.file(key, id, event)?,
             ToxEvent::Call(key, event) => self.calls.handle(link, self.here, key, event),
             ToxEvent::Media(_) => {}
             ToxEvent::Receipt(key, number) => self.receipt(key, number)?,
@@ -82,16 +82,12 @@ impl Service<'_> {
         Ok(())
     }
 
-    fn file(
-        &mut self,
-        (key, id): (ToxKey, TransferId),
-        event: FileEvent,
-    ) -> Result<(), MessageError> {
+    fn file(&mut self, key: ToxKey, id: TransferId, event: FileEvent) -> Result<(), MessageError> {
         let is_block = matches!(event, FileEvent::Data(_) | FileEvent::Read(_));
         match self.uploads.has(key, id) {
             true => self
                 .uploads
-                .handle(self.home, &self.link, (key, id), &event)?,
+                .handle(self.home, &self.link, key, id, &event)?,
             false => self
                 .downloads
                 .handle(&self.link, self.here, (key, id), event)?,
@@ -131,7 +127,7 @@ impl Service<'_> {
                 .contact(Peer::Tox(key))?
                 .map(|one| one.state);
             match state == Some(ContactState::Added)
-                || contacts::request(writer, own, (key, ""), now)?.is_some()
+                || contacts::request(writer, own, key, "", now)?.is_some()
             {
                 true => history::receive_text(writer.private(), key, text, now),
                 false => Ok(()),
@@ -158,7 +154,8 @@ impl Service<'_> {
             self.uploads.request(
                 &self.link,
                 self.home.store().read()?.private()?,
-                (key, self.here.own),
+                key,
+                self.here.own,
                 &packet.want,
             )?;
         }
@@ -168,7 +165,7 @@ impl Service<'_> {
             .try_for_each(|update| self.group_update(key, update))?;
         match packet.chat == Batch::default() && more.events.is_empty() {
             true => Ok(()),
-            false => self.batch(key, packet.account, (&packet.chat, &more)),
+            false => self.batch(key, packet.account, &packet.chat, &more),
         }
     }
 
@@ -194,7 +191,7 @@ impl Service<'_> {
         }
         update.have.iter().try_for_each(|have| {
             self.link
-                .supply_entries(reader.private()?, self.here, key, (&group, have))
+                .supply_entries(reader.private()?, self.here, key, &group, have)
         })
     }
 
@@ -203,7 +200,8 @@ impl Service<'_> {
         &self,
         key: ToxKey,
         account: Account,
-        chat: (&Batch, &Extension),
+        batch: &Batch,
+        more: &Extension,
     ) -> Result<(), MessageError> {
         let route = self
             .link
@@ -212,28 +210,25 @@ impl Service<'_> {
             .find(|(peer, _)| *peer == Peer::Account(account));
         let Some(device) = route
             .and_then(|(_, device)| *device)
-            .filter(|_| chat.0.is_valid() && chat.1.is_valid())
+            .filter(|_| batch.is_valid() && more.is_valid())
         else {
             return Ok(());
         };
         let Here { own, now, .. } = self.here;
-        let acks = self
-            .home
-            .store()
-            .write(|writer| history::receive(writer, (own, now), (account, device), chat, true))?;
+        let acks = self.home.store().write(|writer| {
+            history::receive(writer, own, now, (account, device), batch, more, true)
+        })?;
         if acks.is_empty() {
             self.messenger.notify();
         } else {
             self.link.send_batch(
                 key,
                 own,
-                (
-                    Batch {
-                        messages: Vec::new(),
-                        acks,
-                    },
-                    Extension::default(),
-                ),
+                Batch {
+                    messages: Vec::new(),
+                    acks,
+                },
+                Extension::default(),
             );
             self.changed();
         }

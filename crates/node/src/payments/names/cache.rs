@@ -124,7 +124,8 @@ pub(crate) fn is_claimed(
 /// The first of a profile's names that points back to its account.
 pub(crate) fn verified(
     reader: &Reader<'_>,
-    (account, profile): (Account, &Profile),
+    account: Account,
+    profile: &Profile,
     now: Millis,
 ) -> Result<Option<Name>, StoreError> {
     for name in claims(profile) {

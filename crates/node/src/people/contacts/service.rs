@@ -145,8 +145,7 @@ impl ContactService {
         let lookups = join_all(wanted.iter().map(|topic| self.look_up(topic))).await;
         let mut found = BTreeSet::new();
         for (topic, lookup) in wanted.iter().zip(&lookups) {
-            let merge =
-                |key| topics::merge_claims((topic, key), Vec::new(), lookup, (self.clock)());
+            let merge = |key| topics::merge_claims(topic, key, Vec::new(), lookup, (self.clock)());
             let accounts = topic
                 .key
                 .iter()

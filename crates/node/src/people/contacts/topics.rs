@@ -80,7 +80,8 @@ fn newest<'l>(
 
 /// Merges the result of a lookup into the known claims of a topic.
 pub(super) fn merge_claims(
-    (topic, key): (&ContactTopic, &Key),
+    topic: &ContactTopic,
+    key: &Key,
     mut claims: Vec<ContactClaim>,
     lookup: &ContactLookup,
     now: Millis,
@@ -247,16 +248,16 @@ impl<'w> Batch<'w> {
             return Ok(None);
         };
         if !topic.other.is_empty() {
-            self.record_claims((&topic, &key), lookup)?;
+            self.record_claims(&topic, &key, lookup)?;
         }
         let mut put = None;
         if lookup.responses == 0 {
             topic.due = self.now + RETRY_DELAY;
-        } else if topic.own.is_empty() || self.is_replicated((&topic, &key), lookup)? {
+        } else if topic.own.is_empty() || self.is_replicated(&topic, &key, lookup)? {
             topic.held = !topic.own.is_empty();
             self.finish(&mut topic, self.interval);
         } else if let Some(identity) = identity {
-            put = Some(self.sign((&mut topic, &key), identity)?);
+            put = Some(self.sign(&mut topic, &key, identity)?);
         } else {
             self.finish(&mut topic, PUBLISH_RETRY_DELAY);
         }
@@ -300,12 +301,13 @@ impl<'w> Batch<'w> {
 
     fn record_claims(
         &mut self,
-        (topic, key): (&ContactTopic, &Key),
+        topic: &ContactTopic,
+        key: &Key,
         lookup: &ContactLookup,
     ) -> Result<(), ContactError> {
         let private = self.writer.private();
         let known = private.claims_of_topic(topic)?;
-        let mut claims = merge_claims((topic, key), known.clone(), lookup, self.now);
+        let mut claims = merge_claims(topic, key, known.clone(), lookup, self.now);
         claims.retain(|claim| claim.account != Some(self.own));
         if claims == known {
             return Ok(());
@@ -331,7 +333,8 @@ impl<'w> Batch<'w> {
 
     fn is_replicated(
         &self,
-        (topic, key): (&ContactTopic, &Key),
+        topic: &ContactTopic,
+        key: &Key,
         lookup: &ContactLookup,
     ) -> Result<bool, ContactError> {
         let owner = signer(&owner_key(self.writer, key)?)?.address();
@@ -344,7 +347,8 @@ impl<'w> Batch<'w> {
 
     fn sign(
         &self,
-        (topic, key): (&mut ContactTopic, &Key),
+        topic: &mut ContactTopic,
+        key: &Key,
         identity: &Identity,
     ) -> Result<Put, ContactError> {
         let owner = owner_key(self.writer, key)?;

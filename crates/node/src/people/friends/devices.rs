@@ -83,7 +83,7 @@ pub(crate) fn review(home: &Home, own: Account, now: Millis) -> Result<bool, Sto
             known.devices.truncate(MAX_KNOWN);
             writer.put_setting(&format!("{PREFIX}{account}"), known)?;
             if known.added.is_some() {
-                alerts::raise(writer, own, (alerts::FRIEND_DEVICE, *account), now)?;
+                alerts::raise(writer, own, alerts::FRIEND_DEVICE, *account, now)?;
             }
         }
         Ok(changes.iter().any(|(_, known)| known.added.is_some()))

@@ -66,7 +66,7 @@ pub(super) fn end_blocked(session: &Session<'_>) -> Result<(), FriendError> {
         if session.writer.denies_account(account)?
             && let Some(mine) = mine()?
         {
-            pending::end(session.writer, &mine, (session.device(), session.now))?;
+            pending::end(session.writer, &mine, session.device(), session.now)?;
         }
     }
     Ok(())

@@ -55,7 +55,8 @@ pub(crate) fn report(private: Private<'_>, guardian: Account) -> Result<Report, 
 /// Stores a share, and queues the acknowledgement.
 pub(super) fn store(
     writer: &Writer<'_>,
-    (own, now): (Account, Millis),
+    own: Account,
+    now: Millis,
     share: Share,
 ) -> Result<(), StoreError> {
     let account = share.account;
@@ -78,14 +79,15 @@ pub(super) fn store(
         .retain(|note| !matches!(note, Note::Stored { .. }));
     guarded.unsent.push(Note::Stored { set: share.set });
     guarded.shares.push(share);
-    alerts::raise(writer, own, (alerts::GUARDIAN, account), now)?;
+    alerts::raise(writer, own, alerts::GUARDIAN, account, now)?;
     put(writer, &guarded)
 }
 
 /// Applies a note from a friend.
 pub(super) fn receive(
     writer: &Writer<'_>,
-    (own, now): (Account, Millis),
+    own: Account,
+    now: Millis,
     from: Account,
     note: &Note,
 ) -> Result<(), StoreError> {
@@ -94,7 +96,7 @@ pub(super) fn receive(
         Note::Stored { set } => report.stored = Some(set),
         Note::Release { active } => {
             if active && !report.releasing {
-                alerts::raise(writer, own, (alerts::GUARDIAN_RELEASE, from), now)?;
+                alerts::raise(writer, own, alerts::GUARDIAN_RELEASE, from, now)?;
             }
             report.releasing = active;
         }

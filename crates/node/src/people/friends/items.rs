@@ -19,7 +19,8 @@ use ourspace_store::{
 /// old one stays.
 pub(super) fn receive(
     writer: &Writer<'_>,
-    (own, now): (Account, Millis),
+    own: Account,
+    now: Millis,
     feed: Account,
     carrier: &Item,
 ) -> Result<Result<CarrierState, Invalid>, StoreError> {

@@ -80,7 +80,7 @@ pub(crate) fn add(
                 );
             }
             let is_new = roster.membership(account, AudienceId::FRIENDS).is_none();
-            if admit(session, &roster, (account, AudienceId::FRIENDS), history)?.is_some() {
+            if admit(session, &roster, account, AudienceId::FRIENDS, history)?.is_some() {
                 pending::push(session.writer, account, is_new)?;
             }
             if roster.state(account) == Some(FriendState::Incoming) {
@@ -98,7 +98,8 @@ pub(crate) fn add(
 fn admit(
     session: &Session<'_>,
     roster: &Roster,
-    (account, audience): (Account, AudienceId),
+    account: Account,
+    audience: AudienceId,
     history: bool,
 ) -> Result<Option<Membership>, FriendError> {
     let old = session.private.membership(account, audience)?;
@@ -156,7 +157,7 @@ pub(crate) fn remove(home: &Home, now: Millis, accounts: &[Account]) -> Result<(
                 ended: 0,
                 devices: Vec::new(),
             });
-            pending::end(writer, &old, (device, now))?;
+            pending::end(writer, &old, device, now)?;
         }
         Ok(())
     })
@@ -183,7 +184,7 @@ pub(crate) fn transfer(
             .memberships_of(old)
             .filter(|one| one == &friendship || roster.is_confirmed(one))
         {
-            let Some(mut admitted) = admit(session, &roster, (new, one.audience), one.history)?
+            let Some(mut admitted) = admit(session, &roster, new, one.audience, one.history)?
             else {
                 continue;
             };
@@ -200,7 +201,7 @@ pub(crate) fn transfer(
             roster.membership(new, AudienceId::FRIENDS).is_none(),
         )?;
         session.private.delete_notice((new, REQUEST))?;
-        pending::end(session.writer, friendship, (session.device(), now))?;
+        pending::end(session.writer, friendship, session.device(), now)?;
         tell_devices(session, None, &groups)
     })
 }
@@ -223,7 +224,7 @@ pub(crate) fn confirm(
                 return Err(FriendError::NotAFriend(account));
             }
             for one in roster.memberships_of(account) {
-                changed.extend(admit(session, &roster, (account, one.audience), false)?);
+                changed.extend(admit(session, &roster, account, one.audience, false)?);
             }
         }
         tell_devices(session, None, &changed)
@@ -253,7 +254,7 @@ pub(crate) fn edit_group(
     let known = roster::group(home.store().read()?.private()?, name)?;
     if let Some(group) = known.filter(|_| edit.add.is_empty()) {
         return remove_locally(home, now, |writer, device| {
-            remove_members(writer, (group.id, &edit.remove), (device, now))
+            remove_members(writer, group.id, &edit.remove, device, now)
         });
     }
     change(home, now, |session| {
@@ -270,17 +271,19 @@ pub(crate) fn edit_group(
             roster
                 .membership(account, AudienceId::FRIENDS)
                 .ok_or(FriendError::NotAFriend(account))?;
-            changed.extend(admit(session, &roster, (account, id), edit.history)?);
+            changed.extend(admit(session, &roster, account, id, edit.history)?);
         }
-        remove_members(session.writer, (id, &edit.remove), (session.device(), now))?;
+        remove_members(session.writer, id, &edit.remove, session.device(), now)?;
         tell_devices(session, created, &changed)
     })
 }
 
 fn remove_members(
     writer: &Writer<'_>,
-    (group, accounts): (AudienceId, &[Account]),
-    (device, now): (Account, Millis),
+    group: AudienceId,
+    accounts: &[Account],
+    device: Account,
+    now: Millis,
 ) -> Result<(), FriendError> {
     for &account in accounts {
         if let Some(old) = writer

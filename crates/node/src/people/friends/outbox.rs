@@ -144,8 +144,8 @@ fn send_request(
             .value,
         ..Message::default()
     };
-    let from = (&session.identity.device, session.now);
-    let notice = requests::seal(&message, (to, &heads), from, &mut session.rng)?;
+    let device = &session.identity.device;
+    let notice = requests::seal(&message, to, &heads, device, session.now, &mut session.rng)?;
     let sender = notice.record().signer();
     mailbox::note(
         session.writer,

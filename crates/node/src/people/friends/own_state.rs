@@ -204,10 +204,11 @@ fn put_vault(
         .private
         .carrier((session.own, vault::carrier_id()))?;
     let written = old.map_or(earliest, |old| earliest.max(old.written() + 1));
-    vault::receive(session.writer, (session.own, session.now), &payload)??;
+    vault::receive(session.writer, session.own, session.now, &payload)??;
     session.put(
         vault::carrier_id(),
         &Carrier::new(payload),
-        (VAULT_DATE, written),
+        VAULT_DATE,
+        written,
     )
 }

@@ -47,8 +47,10 @@ pub(crate) fn send(
     };
     let notice = requests::seal(
         &message,
-        (to, heads),
-        (&session.identity.device, date),
+        to,
+        heads,
+        &session.identity.device,
+        date,
         &mut session.rng,
     )?;
     Ok(mailbox::note(

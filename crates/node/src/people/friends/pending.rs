@@ -66,7 +66,8 @@ pub(super) fn push(
 pub(super) fn end(
     writer: &Writer<'_>,
     old: &Membership,
-    (device, now): (Account, Millis),
+    device: Account,
+    now: Millis,
 ) -> Result<(), StoreError> {
     let private = writer.private();
     let account = old.account;

@@ -87,8 +87,10 @@ pub(crate) fn readers(
 pub(crate) fn post(
     home: &Home,
     now: Millis,
-    (draft, readers): (Draft, Readers),
-    (stage, files): (Option<Stage<'_>>, FileKeys),
+    draft: Draft,
+    readers: Readers,
+    stage: Option<Stage<'_>>,
+    files: FileKeys,
 ) -> Result<Posted, FriendError> {
     let (key, thread) = match readers {
         Readers::Audience(_) => (draft.key, None),

@@ -167,7 +167,8 @@ pub(crate) fn inbox(private: Private<'_>) -> Result<Vec<(Account, Preference)>, 
 /// Takes a version out of the inbox after it was applied, with the values that resulted.
 pub(crate) fn settle(
     writer: &Writer<'_>,
-    (signer, newest): (Account, Preference),
+    signer: Account,
+    newest: Preference,
     current: &Values,
 ) -> Result<(), StoreError> {
     let waiting = name(&format!("{INBOX}{signer}/"), &newest.key);

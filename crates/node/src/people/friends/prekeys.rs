@@ -105,7 +105,8 @@ impl Prekeys {
     pub(crate) fn rotated(
         &self,
         published: Option<&DeviceKey>,
-        (epoch, now): (u64, Millis),
+        epoch: u64,
+        now: Millis,
         rng: &mut Rng,
     ) -> Self {
         let mut next = self.clone();
@@ -142,7 +143,8 @@ impl Prekeys {
     pub(crate) fn receive(
         &self,
         writer: &Writer<'_>,
-        (author, own): (Account, Account),
+        author: Account,
+        own: Account,
         payload: &[u8],
     ) -> Result<Result<bool, Invalid>, StoreError> {
         let name = format!("{PAIRS}{author}");

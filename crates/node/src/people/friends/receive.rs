@@ -74,7 +74,7 @@ pub(crate) fn all(writer: &Writer<'_>, own: Account, now: Millis) -> Result<(), 
 pub(crate) fn requests(
     home: &Home,
     now: Millis,
-    store_chat: impl Fn(&Writer<'_>, (Account, &str), extension::Request) -> Result<bool, StoreError>,
+    store_chat: impl Fn(&Writer<'_>, Account, &str, extension::Request) -> Result<bool, StoreError>,
 ) -> Result<bool, FriendError> {
     let own = home.account()?;
     let reader = home.store().read()?;
@@ -96,11 +96,11 @@ pub(crate) fn requests(
             dropped += u64::from(!match request {
                 Ok(Opened::Request(request)) => receiver.request(&request)?,
                 Ok(Opened::Payment(key, name, claim)) => {
-                    requests::store_payment(writer, (own, now), &key, &name, claim)?
+                    requests::store_payment(writer, own, now, &key, &name, claim)?
                 }
                 Ok(Opened::Chat(key, name, request)) => {
                     requests::may_send(writer, &key, now)?
-                        && store_chat(writer, (key.account, &name), request)?
+                        && store_chat(writer, key.account, &name, request)?
                 }
                 Err(_) => false,
             });
@@ -186,7 +186,7 @@ impl<'a> Receiver<'a> {
             Some(Type::PairKeys) => return self.pair_keys(account, &payload),
             Some(Type::Envelope) => return self.envelope((account, id), &payload),
             Some(Type::Post) => {
-                return items::receive(self.writer, (self.own, self.now), account, item);
+                return items::receive(self.writer, self.own, self.now, account, item);
             }
             None if payload.first() == Some(&share::TYPE) => return self.shares(account, &payload),
             None if id == vault::carrier_id() && account == self.own => {
@@ -206,7 +206,7 @@ impl<'a> Receiver<'a> {
         if vault::is_unknown(private)? && OwnDevices::load(private, self.own)?.has_unapproved() {
             vault::set(writer, false)?;
         }
-        Ok(vault::receive(writer, (self.own, self.now), payload)?.map(|()| CarrierState::Done))
+        Ok(vault::receive(writer, self.own, self.now, payload)?.map(|()| CarrierState::Done))
     }
 
     fn pair_keys(&mut self, account: Account, payload: &[u8]) -> Outcome {
@@ -243,7 +243,7 @@ impl<'a> Receiver<'a> {
             self.own_state(&message, signer, from_vault)?;
         } else {
             for note in &message.guardian {
-                guarded::receive(self.writer, (self.own, self.now), account, note)?;
+                guarded::receive(self.writer, self.own, self.now, account, note)?;
             }
         }
         self.message(account, message, signer)?;
@@ -258,7 +258,6 @@ impl<'a> Receiver<'a> {
         from_vault: bool,
     ) -> Result<(), StoreError> {
         let writer = self.writer;
-        let here = (self.own, self.now);
         for one in &message.preferences {
             preferences::receive(writer, signer, one)?;
         }
@@ -284,10 +283,10 @@ impl<'a> Receiver<'a> {
         if is_current && own.iter().any(|one: &Approval| one.epoch == devices.epoch) {
             stale::note_complete(writer, devices.epoch)?;
         }
-        device_trust::merge(writer, here, &others)?;
+        device_trust::merge(writer, self.own, self.now, &others)?;
         for note in &message.guardian {
             if let Note::Copy { share } = note {
-                guarded::store(writer, here, share.clone())?;
+                guarded::store(writer, self.own, self.now, share.clone())?;
             }
         }
         Ok(())
@@ -312,7 +311,7 @@ impl<'a> Receiver<'a> {
                 .as_ref()
                 .is_some_and(|pinned| share.set.is_for(&pinned.hash))
             {
-                guarded::store(self.writer, (self.own, self.now), share)?;
+                guarded::store(self.writer, self.own, self.now, share)?;
             }
         }
         Ok(Ok(CarrierState::Done))

@@ -65,13 +65,15 @@ pub(crate) fn devices(heads: &Heads) -> impl Iterator<Item = &Verified<SignedRec
 /// The notice that carries a message to an account.
 pub(crate) fn seal(
     message: &Message,
-    (to, heads): (Account, &Heads),
-    (device, now): (&SecretKey, Millis),
+    to: Account,
+    heads: &Heads,
+    device: &SecretKey,
+    now: Millis,
     rng: &mut Rng,
 ) -> Result<Announcement, Invalid> {
     let sender = SecretKey::from_bytes(&rng.key().0).map_err(|_| Invalid::Format)?;
     let keys = devices(heads)
-        .filter_map(|head| shared_key(&sender, head, (sender.address(), head.signer())));
+        .filter_map(|head| shared_key(&sender, head, sender.address(), head.signer()));
     let payload = envelope::seal(
         message,
         &keys.collect::<Vec<_>>(),
@@ -125,7 +127,7 @@ pub(super) fn open(
         .and_then(Carrier::read)
         .ok_or(Invalid::Format)?;
     let record = notice.announcement().record();
-    let key = shared_key(device, record, (record.signer(), device.address()));
+    let key = shared_key(device, record, record.signer(), device.address());
     let Some((message, signer)) = envelope::open(&carrier.payload, key.as_slice(), (own, REQUEST))?
     else {
         return Ok(None);
@@ -161,7 +163,8 @@ pub(super) fn open(
 fn shared_key(
     secret: &SecretKey,
     signed: &Verified<SignedRecord>,
-    (sender, device): (Account, Account),
+    sender: Account,
+    device: Account,
 ) -> Option<Key> {
     let SignedRecord {
         record,
@@ -188,7 +191,8 @@ fn check(record: &[u8], delta: &[u8]) -> Result<Notice, Invalid> {
 /// Stores a claim for its check on chain. False if it is dropped.
 pub(super) fn store_payment(
     writer: &Writer<'_>,
-    (own, now): (Account, Millis),
+    own: Account,
+    now: Millis,
     key: &DeviceKey,
     name: &str,
     claim: Claim,
@@ -200,7 +204,7 @@ pub(super) fn store_payment(
     if !name.is_empty() {
         writer.tell_name(from, name, now)?;
     }
-    tips::add_payment(writer, (own, from), claim, now).map(|()| true)
+    tips::add_payment(writer, own, from, claim, now).map(|()| true)
 }
 
 /// Whether a key is current, and its account is neither blocked nor suspended.

@@ -63,7 +63,7 @@ pub(crate) fn run<T>(
         device_trust::review(writer, own, (now, None))?;
         if roster::is_complete(writer.private(), own)? {
             if roster::unconfirmed(writer.private(), own)? > 0 {
-                alerts::raise(writer, own, (alerts::FRIENDS_RESTORED, own), now)?;
+                alerts::raise(writer, own, alerts::FRIENDS_RESTORED, own, now)?;
             }
             stale::clear(writer)?;
         }
@@ -144,7 +144,8 @@ impl Session<'_> {
         let published = prekey::verify(&payload).ok();
         let keys = old.rotated(
             published.as_ref(),
-            (grant.grant.epoch, self.now),
+            grant.grant.epoch,
+            self.now,
             &mut self.rng,
         );
         if keys != old {
@@ -165,7 +166,7 @@ impl Session<'_> {
             .put_prekey(&prekey::verify(&carrier.payload)?, self.now)?;
         match payload.is_empty() {
             // It is read before the device key, so that no message is encrypted to that.
-            true => self.put(id, &carrier, (self.now.saturating_sub(2), self.now))?,
+            true => self.put(id, &carrier, self.now.saturating_sub(2), self.now)?,
             false => self.overwrite(id, &carrier)?,
         }
         Ok(carrier.payload)
@@ -258,7 +259,7 @@ impl Session<'_> {
             Some(old) => (old.date, self.now.max(old.written() + 1)),
             None => (self.now, self.now),
         };
-        self.put(id, carrier, (date, written))
+        self.put(id, carrier, date, written)
     }
 
     /// Publishes a carrier with these dates.
@@ -266,7 +267,8 @@ impl Session<'_> {
         &mut self,
         id: ItemId,
         carrier: &Carrier,
-        (date, written): (Millis, Millis),
+        date: Millis,
+        written: Millis,
     ) -> Result<(), FriendError> {
         let item = carrier.to_item(id, date, written);
         self.changes.items.push(item.ok_or(Invalid::Format)?);
@@ -330,6 +332,6 @@ impl Session<'_> {
     pub(crate) fn add(&mut self, id: ItemId, payload: Vec<u8>) -> Result<(), FriendError> {
         // Keys come before the post of the same change.
         let date = self.now.saturating_sub(1);
-        self.put(id, &Carrier::new(payload), (date, date))
+        self.put(id, &Carrier::new(payload), date, date)
     }
 }

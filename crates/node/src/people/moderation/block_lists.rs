@@ -216,15 +216,15 @@ pub(crate) fn exempted(reader: &Reader<'_>) -> Result<BTreeSet<Account>, StoreEr
 
 /// Subscribes to an account's list, or unsubscribes.
 pub(crate) fn subscribe(writer: &Writer<'_>, by: Account, on: bool) -> Result<(), StoreError> {
-    put(writer, SUBSCRIBED, (by, on))
+    put(writer, SUBSCRIBED, by, on)
 }
 
 /// Adds or removes an exemption.
 pub(crate) fn exempt(writer: &Writer<'_>, account: Account, on: bool) -> Result<(), StoreError> {
-    put(writer, EXEMPT, (account, on))
+    put(writer, EXEMPT, account, on)
 }
 
-fn put(writer: &Writer<'_>, name: &str, (who, is_in): (Account, bool)) -> Result<(), StoreError> {
+fn put(writer: &Writer<'_>, name: &str, who: Account, is_in: bool) -> Result<(), StoreError> {
     let mut all: BTreeSet<Account> = writer.setting(name)?.unwrap_or_default();
     match is_in {
         true => all.insert(who),

@@ -32,7 +32,7 @@ use crate::{
 /// # Errors
 /// [`PublishError`]; nothing is changed.
 pub fn edit(home: &Home, now: Millis, id: ItemId, edit: Edit) -> Result<Posted, PublishError> {
-    edit_mentioning(home, now, (id, edit), &NamedMentions::default())
+    edit_mentioning(home, now, id, edit, &NamedMentions::default())
 }
 
 /// The accounts that a post's old and new text mention by name.
@@ -46,7 +46,8 @@ pub(crate) struct NamedMentions {
 pub(crate) fn edit_mentioning(
     home: &Home,
     now: Millis,
-    (id, edit): (ItemId, Edit),
+    id: ItemId,
+    edit: Edit,
     named: &NamedMentions,
 ) -> Result<Posted, PublishError> {
     let account = home.account().map_err(IdentityError::from)?;

@@ -175,7 +175,7 @@ impl Planner<'_> {
             }
             versions.truncate(1);
         }
-        let Some((item, had)) = version(item, (&versions, files), self.now) else {
+        let Some((item, had)) = version(item, &versions, files, self.now) else {
             return Ok(None);
         };
         if let Err(error) = check::item(&item) {
@@ -259,7 +259,7 @@ fn name(item: &Item) -> String {
 type Version = (Item, Option<HashSet<String>>);
 
 /// Returns the version to add to `versions` (newest first), or `None` if it is already there.
-fn version(mut item: Item, (versions, media): (&[Item], Files), now: Millis) -> Option<Version> {
+fn version(mut item: Item, versions: &[Item], media: Files, now: Millis) -> Option<Version> {
     let Some(newest) = versions.first() else {
         return Some((item, None));
     };
@@ -319,7 +319,8 @@ fn same(a: &Item, b: &Item) -> bool {
 /// If the feed cannot be read.
 pub(super) fn unknown(
     feed: &dyn FeedState,
-    (items, signed): (Vec<Item>, bool),
+    items: Vec<Item>,
+    signed: bool,
     tally: &mut Tally,
 ) -> Result<Vec<Item>, StateError> {
     let mut new = Vec::new();

@@ -143,7 +143,9 @@ pub fn import(
         home,
         now,
         source,
-        (options, &choices, &|_| Err(String::new())),
+        options,
+        &choices,
+        &|_| Err(String::new()),
         progress,
     )? {
         Contents::Posts(report, _) => Ok(report),
@@ -164,7 +166,9 @@ pub(crate) fn import_or_list(
     home: &Home,
     now: Millis,
     source: Source<'_>,
-    (options, choices, download): (Options, &Choices, Download<'_>),
+    options: Options,
+    choices: &Choices,
+    download: Download<'_>,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<Contents, ImportError> {
     let account = home.account()?;
@@ -182,7 +186,7 @@ pub(crate) fn import_or_list(
     if let Some(urls) = gathered.subscriptions {
         return Ok(Contents::Subscriptions(urls));
     }
-    let plan = compare(home, (account, now), &mut gathered)?;
+    let plan = compare(home, account, now, &mut gathered)?;
     progress(Progress::Write((plan.posts.len() + plan.own.len()) as u64));
     let mut review = gathered.review.take();
     if let Some(review) = &mut review {
@@ -257,7 +261,8 @@ struct Plan {
 /// Compares with the current feed, which cannot change meanwhile: there is only one writer.
 fn compare(
     home: &Home,
-    (account, now): (Account, Millis),
+    account: Account,
+    now: Millis,
     gathered: &mut Gathered,
 ) -> Result<Plan, ImportError> {
     let reader = home.store().read()?;
@@ -275,8 +280,8 @@ fn compare(
     };
     planner.find_exposed(&gathered.excluded).map_err(of_state)?;
     let posts = planner.plan(ready).map_err(of_state)?;
-    let own = (own, gathered.signed.is_some());
-    let own = merge::unknown(&feed, own, &mut gathered.tally).map_err(of_state)?;
+    let is_signed = gathered.signed.is_some();
+    let own = merge::unknown(&feed, own, is_signed, &mut gathered.tally).map_err(of_state)?;
     Ok(Plan { posts, own })
 }
 
@@ -359,7 +364,8 @@ fn write(
         let profile = match persona {
             Some(persona) => {
                 let old = feed.profile().map_err(TreeError::State)?;
-                persona.onto(&old, filled.portraits, now)
+                let (avatar, banner) = filled.portraits;
+                persona.onto(&old, avatar, banner, now)
             }
             None => own_profile,
         };

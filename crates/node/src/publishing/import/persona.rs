@@ -23,7 +23,8 @@ impl Persona {
     pub(super) fn onto(
         self,
         old: &Profile,
-        (avatar, banner): (Option<Attachment>, Option<Attachment>),
+        avatar: Option<Attachment>,
+        banner: Option<Attachment>,
         now: Millis,
     ) -> Option<Profile> {
         let mut links = old.links.value.clone();

@@ -75,7 +75,11 @@ impl Tally {
         let mut warnings: Vec<String> = self.unsigned.into_iter().map(str::to_owned).collect();
         warnings.extend(self.encoding);
         warnings.extend(exposed(&self.exposed));
-        warnings.extend(self.uncertain.iter().filter_map(held_back));
+        warnings.extend(
+            self.uncertain
+                .iter()
+                .filter_map(|(why, titles)| held_back(why, titles)),
+        );
         for (count, what) in [
             (
                 self.private,
@@ -187,6 +191,6 @@ fn only_linked(count: u64) -> Option<String> {
     }
 }
 
-fn held_back((why, count): (&&str, &u64)) -> Option<String> {
+fn held_back(why: &&str, count: &u64) -> Option<String> {
     posts(*count, &format!("held back: {why}"))
 }

@@ -141,7 +141,7 @@ pub(super) fn read(vault: Vault, collector: &mut Collector<'_>) -> Result<(), Im
             });
         }
         for item in page.items {
-            take(item, &vault, (own, page.account), collector)?;
+            take(item, &vault, own, page.account, collector)?;
         }
     }
     if author == Some(own) {
@@ -159,7 +159,8 @@ pub(super) fn read(vault: Vault, collector: &mut Collector<'_>) -> Result<(), Im
 fn take(
     mut item: Item,
     vault: &Vault,
-    (own, author): (Account, Account),
+    own: Account,
+    author: Account,
     collector: &mut Collector<'_>,
 ) -> Result<(), ImportError> {
     if !collector.count(Some(item.date)) {
@@ -174,7 +175,7 @@ fn take(
         collector
             .gathered
             .ready
-            .push(Ready::whole(foreign(item, own, (author, now))));
+            .push(Ready::whole(foreign(item, own, author, now)));
         return Ok(());
     }
     let older = readable(Sources::of(vault, own).history(item.id))?;
@@ -189,7 +190,7 @@ fn take(
 
 /// Converts another account's post to one of this account. As with other sources, a future date is
 /// discarded, because no record may contain one.
-pub(crate) fn foreign(mut item: Item, own: Account, (author, now): (Account, Millis)) -> Item {
+pub(crate) fn foreign(mut item: Item, own: Account, author: Account, now: Millis) -> Item {
     if item.date > now {
         (item.date, item.written) = (UNDATED, None);
     }

@@ -65,7 +65,8 @@ pub(crate) struct Episode {
 pub(crate) fn read(
     fetched: Fetched<'_>,
     feed: &dyn FeedState,
-    (account, now): (Account, Millis),
+    account: Account,
+    now: Millis,
 ) -> Result<WebPosts, ImportError> {
     let Fetched {
         bytes,
@@ -102,7 +103,7 @@ pub(crate) fn read(
             ));
         }
     };
-    plan(collector.gathered, feed, (account, now)).map_err(of_state)
+    plan(collector.gathered, feed, account, now).map_err(of_state)
 }
 
 /// The leading bytes used to detect the format.
@@ -116,7 +117,8 @@ type Played = (String, Option<String>);
 fn plan(
     mut gathered: Gathered,
     feed: &dyn FeedState,
-    (account, now): (Account, Millis),
+    account: Account,
+    now: Millis,
 ) -> Result<WebPosts, StateError> {
     let mut ready = std::mem::take(&mut gathered.ready);
     let mut planner = Planner {

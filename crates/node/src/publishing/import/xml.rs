@@ -228,7 +228,7 @@ impl Walk {
             Field::File => {
                 let base = self.base().map(str::to_owned);
                 if let Some((_, entry)) = &mut self.entry {
-                    entry.take(field, &attributes, String::new(), (base, None));
+                    entry.take(field, &attributes, String::new(), base.as_deref(), None);
                 }
             }
             field => {
@@ -332,7 +332,7 @@ impl Walk {
         let draft = done.map(|(_, entry)| {
             let own = self.feed.address.as_deref().filter(|url| is_web(url));
             let home = self.feed.home.as_deref().or(own);
-            entry.finish((self.base(), home), self.language_here())
+            entry.finish(self.base(), home, self.language_here())
         });
         if let Some(frame) = self.frames.pop() {
             self.names.truncate(frame.name);
@@ -354,7 +354,8 @@ impl Walk {
                     capture.field,
                     &capture.attributes,
                     capture.text,
-                    (base, language),
+                    base.as_deref(),
+                    language,
                 );
             }
             None => self.of_feed(&capture),

@@ -123,7 +123,7 @@ pub(crate) fn note(
             let is_there = matches!(matter.state, State::There { .. }) || matter.item == FOLLOW;
             if is_there || before.contains(&(target, matter.item)) {
                 let entry = entry(&notice, &matter, Standing::Own);
-                mailbox.put(writer, (&notice, &matter, entry), now)?;
+                mailbox.put(writer, &notice, &matter, entry, now)?;
             }
         }
     }
@@ -140,11 +140,13 @@ pub fn unheard(home: &Home, since: Millis) -> Result<bool, HomeError> {
 
 /// Validates and stores a notice for an account whose mailbox this node holds.
 pub(crate) fn take(
-    (writer, memory): (&Writer<'_>, &NetworkStore),
+    writer: &Writer<'_>,
+    memory: &NetworkStore,
     own: Account,
     handed: &Handed,
     mailbox: &mut OpenMailbox,
-    (known, now): (&mut KnownGrants, Millis),
+    known: &mut KnownGrants,
+    now: Millis,
 ) -> Result<Taken, ReadError> {
     let context = Context {
         now,
@@ -181,7 +183,7 @@ pub(crate) fn take(
     } else {
         Standing::Stranger(handed.origin)
     };
-    let taken = put_all(writer, mailbox, (&notice, standing), now)?;
+    let taken = put_all(writer, mailbox, &notice, standing, now)?;
     if taken.new.is_some() && sender != own {
         // The sender may not be followed here, and a notice never triggers a fetch.
         if let Some(name) = notice.name() {
@@ -195,7 +197,8 @@ pub(crate) fn take(
 fn put_all(
     writer: &Writer<'_>,
     mailbox: &mut OpenMailbox,
-    (notice, standing): (&Notice, Standing),
+    notice: &Notice,
+    standing: Standing,
     now: Millis,
 ) -> Result<Taken, ReadError> {
     let sender = notice.sender();
@@ -220,7 +223,7 @@ fn put_all(
             continue;
         }
         let entry = entry(notice, &matter, standing);
-        let answer = match mailbox.put(writer, (notice, &matter, entry), now)? {
+        let answer = match mailbox.put(writer, notice, &matter, entry, now)? {
             Offered::In(_) => {
                 new = Some(notice.date());
                 rows += 1;
@@ -292,7 +295,9 @@ impl OpenMailbox {
     fn put(
         &mut self,
         writer: &Writer<'_>,
-        (notice, matter, entry): (&Notice, &Matter, Entry),
+        notice: &Notice,
+        matter: &Matter,
+        entry: Entry,
         now: Millis,
     ) -> Result<Offered, StoreError> {
         let key = (notice.sender(), matter.item);

@@ -35,7 +35,8 @@ impl Previous {
     /// Compares the export in a folder with the tree at `root`; `None` if there is no intact one.
     pub(super) fn of(
         folder: &Folder,
-        (blocks, root): (&dyn BlockSource, Cid),
+        blocks: &dyn BlockSource,
+        root: Cid,
     ) -> Result<Option<Self>, FileError> {
         let record = folder.read(RECORD, MAX_RECORD_BYTES)?;
         let record = record.and_then(|bytes| SignedRecord::from_bytes(&bytes).ok());

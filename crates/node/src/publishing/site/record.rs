@@ -29,20 +29,20 @@ pub fn record_json(record: &Verified<SignedRecord>) -> Vec<u8> {
 pub fn record_value(record: &Verified<SignedRecord>) -> Value {
     let signed = record.get();
     let grant = signed.grant.as_ref().map(|grant| {
-        let signature = (grant.scheme, &grant.signature);
-        proof(&grant.grant, signature, grant.grant.account)
+        proof(
+            &grant.grant,
+            grant.scheme,
+            &grant.signature,
+            grant.grant.account,
+        )
     });
     json!({
-        "record": proof(&signed.record, (signed.scheme, &signed.signature), record.signer()),
+        "record": proof(&signed.record, signed.scheme, &signed.signature, record.signer()),
         "grant": grant,
     })
 }
 
-fn proof<T: TypedData>(
-    value: &T,
-    (scheme, signature): (Scheme, &Signature),
-    signer: Account,
-) -> Value {
+fn proof<T: TypedData>(value: &T, scheme: Scheme, signature: &Signature, signer: Account) -> Value {
     let mut proof = Map::new();
     proof.insert("typed_data".to_owned(), value.typed_data());
     let name = match scheme {

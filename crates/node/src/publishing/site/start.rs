@@ -85,7 +85,7 @@ pub fn export_with(
     admit(&folder, account)?;
     let previous = match options.full {
         true => None,
-        false => Previous::of(&folder, (&reader, root.cid))?,
+        false => Previous::of(&folder, &reader, root.cid)?,
     };
     newer::admit(&folder, &reader, record, previous.as_ref())?;
     let mut export = Export {

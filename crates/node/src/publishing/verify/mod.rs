@@ -118,7 +118,7 @@ pub fn site(
         let state = State::of(&faults);
         return Ok(faults.report(Some(&record), state));
     }
-    let json_of_other = check_json(&folder, (&record, beside), &mut faults)?;
+    let json_of_other = check_json(&folder, &record, beside, &mut faults)?;
     check_succession(&folder, record.record().account, now, &mut faults)?;
     let mut tree = Tree::new(&folder, &mut faults, progress);
     let others = tree.check(record.record().root)?;
@@ -262,7 +262,8 @@ fn check_succession(
 /// possible because the two files are written in turn.
 fn check_json(
     folder: &Folder,
-    (record, beside): (&Verified<SignedRecord>, bool),
+    record: &Verified<SignedRecord>,
+    beside: bool,
     faults: &mut Faults,
 ) -> Result<bool, FileError> {
     if matches!(folder.find(RECORD_JSON)?, Found::Nothing) {

@@ -279,7 +279,8 @@ fn back_up(
     write(
         home,
         &file,
-        (options.media, now),
+        options.media,
+        now,
         &|mut reader, file| key.seal(&mut reader, file),
         &mut |_, _| {},
     )?;

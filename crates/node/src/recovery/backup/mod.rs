@@ -204,7 +204,7 @@ pub fn backup(
     let seal = |mut reader: &mut dyn io::Read, file: &mut File| {
         sealed::seal(&mut reader, file, options.password)
     };
-    let made = write(home, file, (options.media, options.now), &seal, progress)?;
+    let made = write(home, file, options.media, options.now, &seal, progress)?;
     // A full disk or a read-only data directory must not fail the backup.
     if home.store().is_writable() {
         automatic::note_backup(home, options.now).unwrap_or(());
@@ -218,7 +218,8 @@ type Seal<'s> = dyn Fn(&mut dyn io::Read, &mut File) -> Result<u64, SealError> +
 fn write(
     home: &Home,
     file: &Path,
-    (media, now): (bool, Millis),
+    media: bool,
+    now: Millis,
     seal: &Seal<'_>,
     progress: &mut (dyn FnMut(u64, u64) + Send),
 ) -> Result<BackedUp, BackupError> {

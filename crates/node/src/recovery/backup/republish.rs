@@ -28,7 +28,8 @@ use crate::{
 pub(crate) fn begin(
     home: &Home,
     password: Option<&str>,
-    (now, has_keys): (Millis, bool),
+    now: Millis,
+    has_keys: bool,
 ) -> Result<(), BackupError> {
     let address = || {
         device::load(&home.device_path())

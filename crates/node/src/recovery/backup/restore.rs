@@ -82,7 +82,7 @@ pub fn restore_from(
         |reader| unpack(reader, &location),
     )?;
     let restored = check(&location, &manifest)?;
-    republish::begin(&restored, Some(password), (now, true))?;
+    republish::begin(&restored, Some(password), now, true)?;
     restored.store().write(suspend_tokens)?;
     drop(restored);
     sync_all(&location)?;

@@ -171,9 +171,12 @@ pub(crate) fn import(
     let mut counts = Inherited::default();
     publish(home, now, |feed| {
         Ok(collect(
-            (&source, old),
-            (feed, own),
-            (until.min(now), now),
+            &source,
+            old,
+            feed,
+            own,
+            until.min(now),
+            now,
             &mut counts,
         )?)
     })?;
@@ -201,9 +204,12 @@ fn cutoff(reader: &Reader<'_>, old: Account) -> Result<Millis, MoveError> {
 }
 
 fn collect(
-    (source, old): (&impl FeedState, Account),
-    (feed, own): (&impl FeedState, Account),
-    (until, now): (Millis, Millis),
+    source: &impl FeedState,
+    old: Account,
+    feed: &impl FeedState,
+    own: Account,
+    until: Millis,
+    now: Millis,
     counts: &mut Inherited,
 ) -> Result<Changes, StateError> {
     let mut changes = Changes::default();
@@ -223,7 +229,7 @@ fn collect(
             counts.skipped += 1;
             continue;
         };
-        let item = import::as_own(item, own, (old, now));
+        let item = import::as_own(item, own, old, now);
         if feed.versions(item.id)?.is_empty() && feed.tombstone(item.id)?.is_none() {
             changes.items.push(item);
         }

@@ -308,7 +308,7 @@ pub(crate) fn accept(
         if one.was_contact {
             match has_moved {
                 true => update(writer, new, |next| next.was_contact = true)?,
-                false => contacts::add(writer, (Peer::Account(new), None), now)?,
+                false => contacts::add(writer, Peer::Account(new), None, now)?,
             }
             writer.private().move_conversation(old, new)?;
         }
@@ -331,7 +331,7 @@ pub(crate) fn undo(home: &Home, now: Millis, old: Account, trust: bool) -> Resul
                 (state, None, true, was_contact && !trust)
         })?;
         if trust && was_contact {
-            contacts::add(writer, (Peer::Account(old), None), now)?;
+            contacts::add(writer, Peer::Account(old), None, now)?;
         }
         Ok::<_, MoveError>(())
     })?;

@@ -83,7 +83,8 @@ impl Client {
         &self,
         peer: SocketAddr,
         request: &Request,
-        (limit, wait): (usize, Duration),
+        limit: usize,
+        wait: Duration,
     ) -> io::Result<Vec<u8>> {
         let mut stream = self.dial(peer).await?;
         let exchange = async {
@@ -98,11 +99,12 @@ impl Client {
     pub(super) async fn ask_any<T>(
         &self,
         seeders: &[SocketAddr],
-        (request, limit): (&Request, usize),
+        request: &Request,
+        limit: usize,
         check: impl Fn(Vec<u8>) -> Option<T>,
     ) -> Result<T> {
         for seeder in seeders {
-            let response = self.ask(*seeder, request, (limit, STALL_TIMEOUT)).await;
+            let response = self.ask(*seeder, request, limit, STALL_TIMEOUT).await;
             if let Some(accepted) = response.ok().and_then(&check) {
                 return Ok(accepted);
             }
@@ -112,8 +114,10 @@ impl Client {
 
     async fn probe(&self, peer: SocketAddr, account: Account) -> Option<Result<Offer, Invalid>> {
         let request = Request::Manifest(account);
-        let limits = (MANIFEST_BYTES, MANIFEST_TIMEOUT);
-        let bytes = self.ask(peer, &request, limits).await.ok()?;
+        let bytes = self
+            .ask(peer, &request, MANIFEST_BYTES, MANIFEST_TIMEOUT)
+            .await
+            .ok()?;
         let context = Context {
             now: (self.clock)(),
             highest_epoch: 0,

@@ -39,7 +39,8 @@ const LEVEL_BYTES: u64 = 4096;
 pub(super) fn commit(
     home: &Home,
     old: Option<&History>,
-    (folder, quarantine): (&Path, &Path),
+    folder: &Path,
+    quarantine: &Path,
     now: Millis,
 ) -> Result<Option<History>> {
     let account = home.account()?;

@@ -107,7 +107,7 @@ impl Transfer<'_> {
             length,
         };
         let is_whole = |bytes: Vec<u8>| (bytes.len() as u64 == length).then_some(bytes);
-        let response = (self.client).ask_any(seeders, (&request, length as usize), is_whole);
+        let response = (self.client).ask_any(seeders, &request, length as usize, is_whole);
         Ok(self.log.write_at(range.start, &response.await?)?)
     }
 
@@ -119,7 +119,7 @@ impl Transfer<'_> {
             torrent.filter(|torrent| torrent.infohash() == pack.infohash)
         };
         let limit = hashes_len(pack.file_size());
-        let torrent = (self.client).ask_any(seeders, (&request, limit), is_signed);
+        let torrent = (self.client).ask_any(seeders, &request, limit, is_signed);
         let torrent = torrent.await?;
         let mut download = self.client.downloader.start(&torrent, seeders).await?;
         for offset in range.clone().step_by(PIECE_BYTES as usize) {

@@ -281,13 +281,13 @@ impl Follower {
     /// none has reported one in time, or the kept history is dropped.
     pub(super) async fn wait(&self, account: Account) -> Option<SocketAddr> {
         let request = Request::Wait(account, self.library.get(account)?.manifest.version());
-        let limits = (1, Duration::from_secs(WAIT_SECONDS) + STALL_TIMEOUT);
+        let longest_wait = Duration::from_secs(WAIT_SECONDS) + STALL_TIMEOUT;
         let seeders = self.feed(account, |feed| feed.seeders.clone());
         let free = seeders
             .into_iter()
             .filter_map(|it| Some((it, self.reserve_wait(it)?)));
         let wait = |(seeder, slot)| {
-            let response = self.client.ask(seeder, &request, limits);
+            let response = self.client.ask(seeder, &request, 1, longest_wait);
             Box::pin(response.map(move |answer| answer.map(|_| (seeder, slot))))
         };
         let waits: Vec<_> = free.take(WAITS).map(wait).collect();

@@ -127,7 +127,7 @@ impl Library {
         let folder = self.path(self.own);
         let quarantine = self.quarantine()?;
         let old = self.get(self.own).filter(|_| History::exists(&folder));
-        match commit(&self.home, old.as_deref(), (&folder, &quarantine), now)? {
+        match commit(&self.home, old.as_deref(), &folder, &quarantine, now)? {
             Some(new) => self.keep(&Arc::new(new), now),
             None => Ok(()),
         }

@@ -82,7 +82,7 @@ impl MediaReader {
         let request = Request::Block(want.cid);
         let check = |bytes| Block::check(want.cid, bytes).ok();
         let response =
-            (self.follower.client).ask_any(&seeders, (&request, limits::CHUNK_BYTES), check);
+            (self.follower.client).ask_any(&seeders, &request, limits::CHUNK_BYTES, check);
         response.await.ok()
     }
 
@@ -111,8 +111,13 @@ impl MediaReader {
                 let client = self.follower.client.clone();
                 let seeder = *seeder;
                 let request = Request::File(self.account, path.to_string());
-                let limits = (8 + hashes_len(limit), STALL_TIMEOUT);
-                tokio::spawn(async move { (seeder, client.ask(seeder, &request, limits).await) })
+                let max_bytes = 8 + hashes_len(limit);
+                tokio::spawn(async move {
+                    (
+                        seeder,
+                        client.ask(seeder, &request, max_bytes, STALL_TIMEOUT).await,
+                    )
+                })
             };
             let mut responses: FuturesUnordered<_> = seeders.iter().map(ask).collect();
             while let Some(Ok((source, response))) = responses.next().await {

@@ -197,7 +197,7 @@ impl Objects {
         if self.by_id.contains_key(&id) {
             return Err(invalid("an object appears twice"));
         }
-        self.insert((id, kind, depth), bytes, end)
+        self.insert(id, kind, depth, bytes, end)
     }
 
     /// Appends an object unless the log has it, as a delta against `base` if that saves space.
@@ -221,13 +221,15 @@ impl Objects {
         entry.write_all(data)?;
         let entry = entry.finish()?;
         self.log.write_at(self.end, &entry)?;
-        self.insert((id, kind, depth), bytes, self.end + entry.len() as u64)?;
+        self.insert(id, kind, depth, bytes, self.end + entry.len() as u64)?;
         Ok(id)
     }
 
     fn insert(
         &mut self,
-        (id, kind, depth): (Id, Kind, u8),
+        id: Id,
+        kind: Kind,
+        depth: u8,
         bytes: Vec<u8>,
         end: u64,
     ) -> Result<Object> {

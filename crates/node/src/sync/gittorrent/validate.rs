@@ -47,7 +47,7 @@ pub(super) fn validate(
     }
     let tree = Commit::parse(&objects.read(new.head)?, manifest.account())?.tree;
     let mut files = Checkout::new();
-    list(&mut objects, ("", tree), base, &mut files)?;
+    list(&mut objects, "", tree, base, &mut files)?;
     let record = Id::of(Kind::Blob, &manifest.record().get().to_bytes());
     if files.get(RECORD).map(|(id, _)| *id) != Some(record) {
         return Err(invalid(
@@ -153,14 +153,15 @@ fn packs_match(manifest: &Manifest, objects: &Objects) -> bool {
 /// Lists the files below a valid tree. Only those that `base` lacks are read for their CID.
 fn list(
     objects: &mut Objects,
-    (folder, tree): (&str, Id),
+    folder: &str,
+    tree: Id,
     base: Option<&History>,
     files: &mut Checkout,
 ) -> Result<()> {
     for entry in parse_tree(&objects.read(tree)?, folder)? {
         let path = join(folder, entry.name);
         if entry.kind == Kind::Tree {
-            list(objects, (&path, entry.id), base, files)?;
+            list(objects, &path, entry.id, base, files)?;
             continue;
         }
         let cid = match base.and_then(|base| base.files.get(&path)) {

@@ -402,7 +402,7 @@ impl<'h> Fetcher<'h> {
         }
         self.keep_ours(&top)?;
         for name in [LIVE, PROFILE] {
-            self.plan_file(&mut plan, (name, top.get(name)), before.get(name))?;
+            self.plan_file(&mut plan, name, top.get(name), before.get(name))?;
         }
         for (folder, newest_first) in [(TOMBSTONES, false), (ARCHIVE, true), (REACTIONS, true)] {
             let new = top.get(folder);
@@ -425,10 +425,10 @@ impl<'h> Fetcher<'h> {
                 jobs.reverse();
             }
             for (path, link) in jobs {
-                self.plan_file(&mut plan, (&path, Some(&link)), None)?;
+                self.plan_file(&mut plan, &path, Some(&link), None)?;
             }
         }
-        self.plan_file(&mut plan, (FOLLOWS, top.get(FOLLOWS)), before.get(FOLLOWS))?;
+        self.plan_file(&mut plan, FOLLOWS, top.get(FOLLOWS), before.get(FOLLOWS))?;
         self.spent.progress.waiting = plan.len() as u64;
         self.plan = Some(plan);
         Ok(())
@@ -437,7 +437,8 @@ impl<'h> Fetcher<'h> {
     fn plan_file(
         &mut self,
         plan: &mut VecDeque<Job>,
-        (path, new): (&str, Option<&Link>),
+        path: &str,
+        new: Option<&Link>,
         old: Option<&Link>,
     ) -> Result<(), MirrorError> {
         let Some(link) = new else {

@@ -24,11 +24,14 @@ const STEP: usize = 2;
 /// Fetches it into a stage, resuming an earlier download; false for what is no file of this size by the profile, or
 /// is denied meanwhile.
 pub(super) async fn fetch(
-    (home, stage): (&Home, &mut Stage<'_>),
-    (account, file, cid): (Account, &File, Cid),
+    home: &Home,
+    stage: &mut Stage<'_>,
+    account: Account,
+    file: &File,
+    cid: Cid,
     session: &mut dyn Session,
 ) -> Result<bool, MirrorError> {
-    let Some(pieces) = pieces((cid, file.size), session).await? else {
+    let Some(pieces) = pieces(cid, file.size, session).await? else {
         return Ok(false);
     };
     let mut incoming = stage.resume(account, cid)?;
@@ -42,8 +45,7 @@ pub(super) async fn fetch(
         tokio::task::yield_now().await;
     }
     let window = Window::new(session, &file.path, incoming.size());
-    if download((home, cid), missing, window, &mut incoming).await? && incoming.size() == file.size
-    {
+    if download(home, cid, missing, window, &mut incoming).await? && incoming.size() == file.size {
         return Ok(stage.received(incoming, cid)?);
     }
     incoming.discard();
@@ -52,7 +54,8 @@ pub(super) async fn fetch(
 
 /// Appends pieces; false if one cannot be the next, or the file is denied.
 async fn download(
-    (home, cid): (&Home, Cid),
+    home: &Home,
+    cid: Cid,
     pieces: &[(Cid, u64)],
     mut window: Window<'_>,
     incoming: &mut Incoming<'_>,

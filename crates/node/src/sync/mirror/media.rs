@@ -154,7 +154,7 @@ impl<'h> MediaFetcher<'h, '_> {
             let reader = self.home.store().read()?;
             let profile = reader.feed(self.account)?.profile()?;
             for file in profile.files() {
-                self.add(&reader, file, (Millis::MAX, &mut files))?;
+                self.add(&reader, file, Millis::MAX, &mut files)?;
             }
         }
         self.fetch(files, session).await
@@ -185,7 +185,7 @@ impl<'h> MediaFetcher<'h, '_> {
         let posts = reader.timeline(self.account, before, POSTS)?;
         for post in &posts {
             for file in post.files() {
-                self.add(&reader, file, (post.date, &mut files))?;
+                self.add(&reader, file, post.date, &mut files)?;
             }
         }
         Ok((files, posts.last().map(|last| last.key())))
@@ -195,7 +195,8 @@ impl<'h> MediaFetcher<'h, '_> {
         &mut self,
         reader: &Reader<'_>,
         file: &File,
-        (date, files): (Millis, &mut Vec<Wanted>),
+        date: Millis,
+        files: &mut Vec<Wanted>,
     ) -> Result<(), MirrorError> {
         let name = media_cid(&file.path);
         let Some(cid) = name.and_then(|cid| cid.parse::<Cid>().ok()) else {
@@ -282,7 +283,7 @@ impl<'h> MediaFetcher<'h, '_> {
             if let Some(mut bytes) = bytes.filter(|bytes| bytes.len() as u64 == size)
                 && come.stage.add(&mut bytes)?.cid == cid
             {
-                self.came((cid, size), come);
+                self.came(cid, size, come);
                 continue;
             }
             self.left = self.left.saturating_add(taken);
@@ -324,11 +325,19 @@ impl<'h> MediaFetcher<'h, '_> {
         if !self.admit(file.size, have, date)? {
             return Ok(());
         }
-        let wanted = (self.account, &file, cid);
-        match large::fetch((self.home, &mut come.stage), wanted, session).await {
+        match large::fetch(
+            self.home,
+            &mut come.stage,
+            self.account,
+            &file,
+            cid,
+            session,
+        )
+        .await
+        {
             Ok(true) => {
                 self.left = self.left.saturating_sub(file.size);
-                self.came((cid, file.size), come);
+                self.came(cid, file.size, come);
                 if come.bytes >= BATCH_BYTES {
                     self.keep(come)?;
                 }
@@ -358,7 +367,7 @@ impl<'h> MediaFetcher<'h, '_> {
         self.reservation.take_back(size);
     }
 
-    fn came(&mut self, (cid, size): (Cid, u64), come: &mut Uncommitted<'h>) {
+    fn came(&mut self, cid: Cid, size: u64, come: &mut Uncommitted<'h>) {
         come.files.push(cid);
         come.bytes += size;
         self.done.files += 1;
@@ -393,7 +402,7 @@ impl<'h> MediaFetcher<'h, '_> {
         }
         let space = match self.space.take() {
             Some(space) if space.holds(self.home)? => space,
-            _ => Space::of(self.home, self.account, self.quotas)?,
+            _ => Space::of(self.home, self.account, quota, total)?,
         };
         let space = self.space.insert(space);
         // Uncommitted files count too.
@@ -434,8 +443,9 @@ impl<'h> MediaFetcher<'h, '_> {
         self.space = None;
         if self.over > 0 {
             self.over = 0;
-            let used = evict_to_quota(self.home, self.account, self.quotas)?;
-            self.left = self.quotas.0.saturating_sub(used);
+            let (quota, total) = self.quotas;
+            let used = evict_to_quota(self.home, self.account, quota, total)?;
+            self.left = quota.saturating_sub(used);
         }
         (self.watch)(self.done);
         Ok(())

@@ -82,7 +82,7 @@ pub async fn merge(
         }
         if outdated.is_some() {
             let identity = identity.map_err(PublishError::from)?;
-            let published = start_over(home, writer, (&identity, now), (head, whole))?;
+            let published = start_over(home, writer, &identity, now, head, whole)?;
             return Ok(match published.changed {
                 true => Merged::Published(published.root),
                 false => Merged::Taken,

@@ -47,7 +47,8 @@ impl Past {
         &mut self,
         home: &Home,
         own: Account,
-        (reader, cid): (Reader<'_>, &Cid),
+        reader: Reader<'_>,
+        cid: &Cid,
     ) -> Result<(), StoreError> {
         let known = self.all.iter().any(|one| one.root == *cid);
         if known || reader.root(own)?.is_none_or(|root| root.cid != *cid) {
@@ -80,7 +81,8 @@ impl Past {
     pub(super) fn find<T, E: From<StoreError>>(
         &mut self,
         home: &Home,
-        (own, now): (Account, &Reader<'_>),
+        own: Account,
+        now: &Reader<'_>,
         find: impl Fn(&Reader<'_>) -> Result<Option<T>, E>,
     ) -> Result<Option<T>, E> {
         if self.all.is_empty() {

@@ -14,7 +14,8 @@ use super::{
 /// Returns a file's chunks and their sizes in order, or `None` if its nodes do not match the UnixFS
 /// profile for this size.
 pub(crate) async fn pieces(
-    (root, size): (Cid, u64),
+    root: Cid,
+    size: u64,
     session: &mut dyn Session,
 ) -> Result<Option<Vec<(Cid, u64)>>, MirrorError> {
     let most = size.div_ceil(limits::CHUNK_BYTES as u64);

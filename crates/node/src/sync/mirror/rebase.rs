@@ -39,8 +39,10 @@ use crate::{
 pub(super) fn start_over(
     home: &Home,
     writer: &Writer<'_>,
-    (identity, now): (&Identity, Millis),
-    (head, whole): (&Verified<SignedRecord>, Batch),
+    identity: &Identity,
+    now: Millis,
+    head: &Verified<SignedRecord>,
+    whole: Batch,
 ) -> Result<Published, MirrorError> {
     let own = identity.account;
     let before = posts(writer, identity)?;
@@ -67,7 +69,7 @@ pub(super) fn start_over(
             left.extend(versions);
         }
     }
-    put_aside(home, (own, head.record().epoch), left).map_err(|error| match error {
+    put_aside(home, own, head.record().epoch, left).map_err(|error| match error {
         AsideError::Store(error) => MirrorError::Store(error),
         AsideError::Tree(error) => MirrorError::Feed(error),
     })?;

@@ -146,7 +146,7 @@ impl Served {
         }
         if let Some(bytes) = self.kept(&reader, cid)? {
             if cid.codec() == Codec::DagPb {
-                self.past().note(&self.home, self.own, (reader, cid))?;
+                self.past().note(&self.home, self.own, reader, cid)?;
             }
             return Ok(Some(bytes));
         }
@@ -159,7 +159,7 @@ impl Served {
         if let Some(bytes) = self.made(&reader, cid, |_| true)? {
             return Ok(Some(bytes));
         }
-        self.past().find(&self.home, (self.own, &reader), |before| {
+        self.past().find(&self.home, self.own, &reader, |before| {
             match before.open_node(cid)? {
                 Some(bytes) => Ok(Some(bytes)),
                 None => self.made(before, cid, |account| account == self.own),

@@ -132,7 +132,8 @@ impl Space {
     pub(crate) fn of(
         home: &Home,
         account: Account,
-        (quota, total): (u64, u64),
+        quota: u64,
+        total: u64,
     ) -> Result<Self, MirrorError> {
         let reader = home.store().read()?;
         let own = media_of(&reader, account)?.into_iter();
@@ -190,7 +191,8 @@ pub(super) fn for_all(total: u64) -> u64 {
 pub(crate) fn evict_to_quota(
     home: &Home,
     account: Account,
-    (quota, total): (u64, u64),
+    quota: u64,
+    total: u64,
 ) -> Result<u64, MirrorError> {
     let left = cut(home, account, quota)?;
     let total = total.min(Quotas::of(home)?.total);

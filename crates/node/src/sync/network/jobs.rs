@@ -235,7 +235,7 @@ impl Tools {
             return Ok(false);
         }
         let heads = self.home.store().read()?.heads(account)?;
-        for record in older::offered(&self.ways, (account, &heads), self.now).await {
+        for record in older::offered(&self.ways, account, &heads, self.now).await {
             let mut session = self.session(account, Part::Trees, &[]);
             match mirror::fetch(&self.home, &record, &mut session, &mut |_| {}).await {
                 Ok(fetched) => return Ok(fetched != Fetched::Here),
@@ -306,7 +306,7 @@ impl Tools {
                 let fetching = mirror::fetch(&self.home, head, &mut session, &mut watch);
                 let fetched = fetching.await;
                 let missing = matches!(fetched, Err(MirrorError::Missing(_)));
-                self.say(head.record().account, (session.trouble(), missing))?;
+                self.say(head.record().account, session.trouble(), missing)?;
                 if missing && mirror::rebuild(&self.home, head, MAX_FALLBACK_POSTS)? {
                     return Ok(true);
                 }
@@ -320,7 +320,8 @@ impl Tools {
     fn say(
         &self,
         account: Account,
-        (trouble, missing): (Option<String>, bool),
+        trouble: Option<String>,
+        missing: bool,
     ) -> Result<(), MirrorError> {
         if self.hints.is_empty() && trouble.is_none() {
             return Ok(());
@@ -413,7 +414,7 @@ impl Tools {
         let trouble = session.trouble();
         // If no request was made, nothing was learned about the hosts.
         if trouble.is_some() || media.as_ref().is_ok_and(|media| missing || media.files > 0) {
-            self.say(account, (trouble, missing))?;
+            self.say(account, trouble, missing)?;
         }
         match media {
             // Resuming rechecks all feeds.

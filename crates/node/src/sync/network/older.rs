@@ -37,7 +37,8 @@ pub(super) fn here(
 /// Returns the older records that mirrors offer in place of these heads, newest first.
 pub(super) async fn offered(
     ways: &[Arc<dyn Resolver>],
-    (account, heads): (Account, &Heads),
+    account: Account,
+    heads: &Heads,
     now: Millis,
 ) -> Vec<Verified<SignedRecord>> {
     let Some(swarm) = ways.iter().find(|way| way.name() == SWARM) else {

@@ -121,7 +121,8 @@ impl Rounds {
     pub(super) fn find(
         &mut self,
         parts: &Adapters,
-        (account, locations): (Account, Vec<String>),
+        account: Account,
+        locations: Vec<String>,
         now: Millis,
     ) {
         let known = parts.home.store().read();
@@ -193,13 +194,13 @@ impl Rounds {
             *account
         });
         if let Some(account) = quiet {
-            self.find(parts, (account, Vec::new()), now);
+            self.find(parts, account, Vec::new(), now);
         }
         let due = self.named.iter_mut().find(|(_, (_, at))| *at <= now);
         if let Some((account, (_, at))) = due {
             *at = now + HINT_INTERVAL / 2 + self.rng.below(HINT_INTERVAL);
             let account = *account;
-            self.find(parts, (account, Vec::new()), now);
+            self.find(parts, account, Vec::new(), now);
         }
         let hosts = self.named.values().map(|(_, at)| at);
         watcher.wake_at(self.quiet.values().chain(hosts).min().copied(), now);

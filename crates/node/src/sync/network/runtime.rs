@@ -295,7 +295,7 @@ impl Runtime {
 
     fn find(&mut self, account: Account, locations: Vec<String>) {
         self.rounds
-            .find(&self.parts, (account, locations), self.now());
+            .find(&self.parts, account, locations, self.now());
         self.work.push(account, self.now());
     }
 

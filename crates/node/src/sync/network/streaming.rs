@@ -89,7 +89,7 @@ impl Player {
             ways.map(|way| way.open_media(Some(account), &locations))
                 .collect(),
         );
-        let Some(pieces) = mirror::pieces((cid, size), &mut session).await? else {
+        let Some(pieces) = mirror::pieces(cid, size, &mut session).await? else {
             return Ok(None);
         };
         let mut start = 0;

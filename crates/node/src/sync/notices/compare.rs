@@ -68,7 +68,8 @@ pub(super) fn marks(
 pub(super) fn exchange(
     reader: &Reader<'_>,
     target: Account,
-    (parts, theirs): (u64, &[Short]),
+    parts: u64,
+    theirs: &[Short],
     now: Millis,
 ) -> Result<Vec<Mail>, StoreError> {
     let mailbox = reader.mailbox(target)?;

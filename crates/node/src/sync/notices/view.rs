@@ -67,7 +67,7 @@ pub fn notifications(
 ) -> Result<Vec<NotificationView>, ReadError> {
     let own = home.account()?;
     let all = |_: &str, _| Ok(true);
-    filtered(&home.store().read()?, own, (before, limit), all)
+    filtered(&home.store().read()?, own, before, limit, all)
 }
 
 /// Notifications that are `shown`, given their reason and item. Mailboxes are bounded, and so is
@@ -75,7 +75,8 @@ pub fn notifications(
 pub(crate) fn filtered(
     reader: &Reader<'_>,
     own: Account,
-    (mut before, limit): (Option<Cursor>, usize),
+    mut before: Option<Cursor>,
+    limit: usize,
     shown: impl Fn(&str, (Account, ItemId)) -> Result<bool, ReadError>,
 ) -> Result<Vec<NotificationView>, ReadError> {
     let read: Millis = reader.setting(READ)?.unwrap_or(0);
@@ -85,7 +86,7 @@ pub(crate) fn filtered(
         let is_last = batch.len() < limit;
         before = batch.last().map(cursor);
         // This also drops those whose item was deleted, or whose device was revoked.
-        found.extend(views(reader, own, (batch, read), &shown)?);
+        found.extend(views(reader, own, batch, read, &shown)?);
         if is_last {
             break;
         }
@@ -110,7 +111,7 @@ pub(crate) fn filtered_unread(
             break;
         };
         last = newest.came;
-        found.extend(views(reader, own, (batch, read), &shown)?);
+        found.extend(views(reader, own, batch, read, &shown)?);
     }
     Ok((found, last))
 }
@@ -164,7 +165,8 @@ pub fn count_unread<E: From<ReadError>>(
 fn views(
     reader: &Reader<'_>,
     own: Account,
-    (all, read): (Vec<KeptNotice>, Millis),
+    all: Vec<KeptNotice>,
+    read: Millis,
     shown: &impl Fn(&str, (Account, ItemId)) -> Result<bool, ReadError>,
 ) -> Result<Vec<NotificationView>, ReadError> {
     let circle = reader.circle(&[own])?;

@@ -65,12 +65,12 @@ impl Card {
 /// Fetches a link preview; `None` if the page is unreachable or has no metadata. Hosts on private
 /// networks are blocked unless `private` is set.
 pub async fn card(web: &dyn Web, url: &str, private: bool) -> Option<Linked> {
-    let (page, whole) = fetch(web, (url, "text/html", BYTES), private).await?;
+    let (page, whole) = fetch(web, url, "text/html", BYTES, private).await?;
     // The start of a long page is enough.
     let page = Some(page).filter(|page| whole || page.len() as u64 >= BYTES / 2)?;
     let (card, picture) = read(&page, url)?;
     let picture = match picture {
-        Some(at) => fetch(web, (&at, "image/*", PICTURE), private).await,
+        Some(at) => fetch(web, &at, "image/*", PICTURE, private).await,
         None => None,
     };
     let picture = picture.filter(|(_, whole)| *whole);
@@ -83,7 +83,9 @@ pub async fn card(web: &dyn Web, url: &str, private: bool) -> Option<Linked> {
 /// Fetches a URL. Returns the body and whether it is complete.
 async fn fetch(
     web: &dyn Web,
-    (url, accept, limit): (&str, &str, u64),
+    url: &str,
+    accept: &str,
+    limit: u64,
     private: bool,
 ) -> Option<(Vec<u8>, bool)> {
     let ask = WebAsk {

@@ -41,7 +41,8 @@ pub(super) async fn fetch(
     home: &Home,
     web: &dyn Web,
     quotas: Quotas,
-    (feed, episodes): (&WebFeed, &[Episode]),
+    feed: &WebFeed,
+    episodes: &[Episode],
 ) -> Result<Fetched, WebFeedError> {
     let mut fetched = Fetched::default();
     let follow = home.store().read()?.follow(feed.account)?;
@@ -60,16 +61,16 @@ pub(super) async fn fetch(
         };
         let post = (feed.account, episode.id);
         // Check space first, or every poll would download the episode and then evict it.
-        let most = Space::of(home, feed.account, (quota, quotas.total))?.at(item.date);
+        let most = Space::of(home, feed.account, quota, quotas.total)?.at(item.date);
         // It exists three times until it is stored.
         let most = most.min(crate::home::disk::available(home.path()) / 3);
         if most == 0 || home.reservations().is_vain(post, most) {
             continue;
         }
-        match download(home, web, (feed, episode), most.min(BYTES)).await? {
+        match download(home, web, feed, episode, most.min(BYTES)).await? {
             Outcome::File(file) => {
-                let item = with_chapters(web, (feed, episode), item).await;
-                match attach(home, (feed, item), file, (quota, quotas.total))? {
+                let item = with_chapters(web, feed, episode, item).await;
+                match attach(home, feed, item, file, quota, quotas.total)? {
                     true => fetched.files += 1,
                     false => home.reservations().came_in_vain(post, most),
                 }
@@ -90,11 +91,7 @@ fn without_files(home: &Home, feed: &WebFeed, id: ItemId) -> Result<Option<Item>
 }
 
 /// Adds the episode's chapters to its post, if they are hosted in a separate file.
-async fn with_chapters(
-    web: &dyn Web,
-    (feed, episode): (&WebFeed, &Episode),
-    mut item: Item,
-) -> Item {
+async fn with_chapters(web: &dyn Web, feed: &WebFeed, episode: &Episode, mut item: Item) -> Item {
     let Some(url) = episode.chapters.as_deref() else {
         return item;
     };
@@ -132,7 +129,8 @@ enum Outcome {
 async fn download(
     home: &Home,
     web: &dyn Web,
-    (feed, episode): (&WebFeed, &Episode),
+    feed: &WebFeed,
+    episode: &Episode,
     most: u64,
 ) -> Result<Outcome, WebFeedError> {
     let failed = |error: io::Error| match error.kind() {
@@ -214,9 +212,11 @@ impl<W: io::Write> io::Write for SniffingWriter<W> {
 /// Attaches a file to its post. Returns false if it is unsupported or does not fit.
 fn attach(
     home: &Home,
-    (feed, mut item): (&WebFeed, Item),
+    feed: &WebFeed,
+    mut item: Item,
     file: File,
-    (quota, total): (u64, u64),
+    quota: u64,
+    total: u64,
 ) -> Result<bool, WebFeedError> {
     let mut attacher = Attacher::new(home, item.date)?;
     let attachment = match attacher.add_remote(file, "") {
@@ -228,7 +228,7 @@ fn attach(
         }
     };
     let bytes: u64 = attachment.files().map(|file| file.size).sum();
-    if Space::of(home, feed.account, (quota, total))?.at(item.date) < bytes {
+    if Space::of(home, feed.account, quota, total)?.at(item.date) < bytes {
         return Ok(false);
     }
     // Reserve the space until the file is stored.
@@ -240,7 +240,7 @@ fn attach(
     item.edits = item.edits.saturating_add(1);
     keep(home, feed, item, attacher.finish())?;
     drop(reservation);
-    evict_to_quota(home, feed.account, (quota, total))?;
+    evict_to_quota(home, feed.account, quota, total)?;
     Ok(true)
 }
 

@@ -88,7 +88,7 @@ pub fn follow(
     // `reconcile` would treat that unfollow as ending both.
     let since = listed.map_or(now, |written| now.max(written + 1));
     home.store()
-        .write(|writer| begin(writer, since, (&url, &at), options))?;
+        .write(|writer| begin(writer, since, &url, &at, options))?;
     if options.quiet && listed.is_some() {
         compose::unfollow(home, now, &who)?;
     }
@@ -181,7 +181,7 @@ pub fn reconcile(home: &Home, now: Millis) -> Result<bool, WebFeedError> {
             let account = address::account(&url);
             let known = writer.is_web_feed(account)?;
             if row.value.following && !known && !writer.denies_account(account)? {
-                begin(writer, now, (&url, &url), WebFeedOptions::default())?;
+                begin(writer, now, &url, &url, WebFeedOptions::default())?;
                 changed = true;
             } else if !row.value.following && known && row.written > since(writer, account)? {
                 writer.forget(account)?;
@@ -209,7 +209,8 @@ fn listed(home: &Home, who: &Followee) -> Result<Option<Millis>, WebFeedError> {
 fn begin(
     writer: &Writer<'_>,
     now: Millis,
-    (url, at): (&str, &str),
+    url: &str,
+    at: &str,
     options: WebFeedOptions<'_>,
 ) -> Result<(), WebFeedError> {
     let account = address::account(url);

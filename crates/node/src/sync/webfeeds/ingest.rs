@@ -37,13 +37,14 @@ pub(super) struct Taken {
 /// Stores new posts. The inner error means that the bytes are not a feed.
 pub(super) fn take(
     home: &Home,
-    (feed, now): (&WebFeed, Millis),
+    feed: &WebFeed,
+    now: Millis,
     fetched: Fetched<'_>,
 ) -> Result<Result<Taken, ImportError>, WebFeedError> {
     let read = {
         let reader = home.store().read()?;
         let known = reader.feed(feed.account)?;
-        web::read(fetched, &known, (feed.account, now))
+        web::read(fetched, &known, feed.account, now)
     };
     let posts = match read {
         Ok(posts) => posts,

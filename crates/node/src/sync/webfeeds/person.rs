@@ -25,7 +25,8 @@ const RECORD_BYTES: u64 = 64 * 1024;
 /// Finds a feed's account and base URL from the signed record next to it.
 pub(super) async fn whose(
     web: &dyn Web,
-    (url, feed): (&str, &[u8]),
+    url: &str,
+    feed: &[u8],
     now: Millis,
 ) -> Option<(Account, String)> {
     let says = |mark: &&[u8]| feed.windows(mark.len()).any(|part| part == *mark);
@@ -59,7 +60,8 @@ pub(super) async fn whose(
 pub(super) fn follow_instead(
     home: &Home,
     feed: &WebFeed,
-    (account, base): (Account, String),
+    account: Account,
+    base: String,
     now: Millis,
 ) -> Result<Result<(), FollowError>, WebFeedError> {
     let before = options_of(home, &feed.url)?.unwrap_or_default();

@@ -123,7 +123,7 @@ pub async fn episodes(
     quotas: Quotas,
     polled: Polled,
 ) -> Result<u64, WebFeedError> {
-    let fetched = fetch_episodes(home, web, quotas, (&polled.feed, &polled.episodes)).await?;
+    let fetched = fetch_episodes(home, web, quotas, &polled.feed, &polled.episodes).await?;
     if !fetched.failed {
         note(home, &polled.feed)?;
     }
@@ -160,7 +160,7 @@ enum Outcome {
 impl Outcome {
     /// Returns the feed's updated state.
     fn onto(self, old: WebFeed, now: Millis) -> WebFeed {
-        let whose = (old.account, now);
+        let account = old.account;
         match self {
             Self::Fine {
                 at,
@@ -171,7 +171,7 @@ impl Outcome {
                 at,
                 etag,
                 modified,
-                next: schedule::after_answer(whose, &hints),
+                next: schedule::after_answer(account, now, &hints),
                 failures: 0,
                 error: None,
                 ..old
@@ -185,8 +185,8 @@ impl Outcome {
                 let failures = old.failures.saturating_add(1);
                 WebFeed {
                     next: match Onion::of_url(&old.at) {
-                        Ok(Some(_)) => schedule::after_onion_failure(whose, failures, wait),
-                        _ => schedule::after_failure(whose, failures, wait),
+                        Ok(Some(_)) => schedule::after_onion_failure(account, now, failures, wait),
+                        _ => schedule::after_failure(account, now, failures, wait),
                     },
                     failures,
                     error: Some(why.chars().take(500).collect()),
@@ -212,7 +212,7 @@ async fn ask(
     now: Millis,
 ) -> Result<(Outcome, Option<Taken>), WebFeedError> {
     let known = (feed.etag.as_deref(), feed.modified.as_deref());
-    let (mut answer, mut body) = match fetch(web, (&feed.at, known), feed.private).await {
+    let (mut answer, mut body) = match fetch(web, &feed.at, known, feed.private).await {
         Ok(came) => came,
         Err(outcome) => return Ok((outcome, None)),
     };
@@ -227,18 +227,18 @@ async fn ask(
         return Ok((fine, None));
     }
     let at = answer.moved.clone().unwrap_or_else(|| feed.at.clone());
-    let why = match read(home, web, (feed, now), (at, &answer, &body)).await? {
+    let why = match read(home, web, feed, now, at, &answer, &body).await? {
         Ok(read) => return Ok(read),
         Err(why) => why,
     };
     let Some(at) = named(&body, &answer.url).map(|at| with_login_of(&feed.at, &at)) else {
         return Ok((Outcome::failed(&why), None));
     };
-    (answer, body) = match fetch(web, (&at, (None, None)), feed.private).await {
+    (answer, body) = match fetch(web, &at, (None, None), feed.private).await {
         Ok(came) => came,
         Err(outcome) => return Ok((outcome, None)),
     };
-    let read = read(home, web, (feed, now), (at, &answer, &body)).await?;
+    let read = read(home, web, feed, now, at, &answer, &body).await?;
     Ok(read.unwrap_or_else(|why| (Outcome::failed(&why), None)))
 }
 
@@ -246,8 +246,11 @@ async fn ask(
 async fn read(
     home: &Home,
     web: &dyn Web,
-    (feed, now): (&WebFeed, Millis),
-    (at, answer, body): (String, &WebAnswer, &[u8]),
+    feed: &WebFeed,
+    now: Millis,
+    at: String,
+    answer: &WebAnswer,
+    body: &[u8],
 ) -> Result<Result<(Outcome, Option<Taken>), ImportError>, WebFeedError> {
     let fine = |ttl| Outcome::Fine {
         at,
@@ -264,9 +267,9 @@ async fn read(
         .is_empty();
     if new
         && !feed.private
-        && let Some(person) = person::whose(web, (&answer.url, body), now).await
+        && let Some((account, base)) = person::whose(web, &answer.url, body, now).await
     {
-        let outcome = match person::follow_instead(home, feed, person, now)? {
+        let outcome = match person::follow_instead(home, feed, account, base, now)? {
             Ok(()) => fine(None),
             Err(why) => Outcome::Failed {
                 why: why.to_string(),
@@ -280,7 +283,7 @@ async fn read(
         url: &answer.url,
         charset: answer.charset.as_deref(),
     };
-    Ok(take(home, (feed, now), fetched)?.map(|taken| (fine(taken.ttl), Some(taken))))
+    Ok(take(home, feed, now, fetched)?.map(|taken| (fine(taken.ttl), Some(taken))))
 }
 
 /// The first feed that a page links to.
@@ -295,7 +298,8 @@ type Known<'k> = (Option<&'k str>, Option<&'k str>);
 /// Returns a 200 or 304 response and its body, or the failure.
 async fn fetch(
     web: &dyn Web,
-    (url, (etag, last_modified)): (&str, Known<'_>),
+    url: &str,
+    (etag, last_modified): Known<'_>,
     private: bool,
 ) -> Result<(WebAnswer, Vec<u8>), Outcome> {
     let ask = WebAsk {

@@ -18,10 +18,7 @@ const ONION_RETRIES: [u64; 3] = [5, 15, 60];
 
 /// Next poll after a success: waits for the longer of the feed's `ttl` and the HTTP cache lifetime,
 /// clamped to the limits.
-pub(super) fn after_answer(
-    (account, now): (Account, Millis),
-    hints: &[Option<Duration>],
-) -> Millis {
+pub(super) fn after_answer(account: Account, now: Millis, hints: &[Option<Duration>]) -> Millis {
     let longest = hints.iter().flatten().max().copied();
     let wait = longest
         .unwrap_or(DEFAULT_INTERVAL)
@@ -31,7 +28,8 @@ pub(super) fn after_answer(
 
 /// Next poll after `failures` consecutive failures, honoring the delay that the host requested.
 pub(super) fn after_failure(
-    (account, now): (Account, Millis),
+    account: Account,
+    now: Millis,
     failures: u32,
     options: Option<Duration>,
 ) -> Millis {
@@ -42,7 +40,8 @@ pub(super) fn after_failure(
 
 /// Like [`after_failure`], for a feed on an onion service.
 pub(super) fn after_onion_failure(
-    whose: (Account, Millis),
+    account: Account,
+    now: Millis,
     failures: u32,
     wait: Option<Duration>,
 ) -> Millis {
@@ -51,9 +50,9 @@ pub(super) fn after_onion_failure(
             let wait = Duration::from_secs(*seconds)
                 .max(wait.unwrap_or_default())
                 .min(MAX_BACKOFF);
-            whose.1.saturating_add(apart(whose.0, wait))
+            now.saturating_add(apart(account, wait))
         }
-        None => after_failure(whose, failures - ONION_RETRIES.len() as u32, wait),
+        None => after_failure(account, now, failures - ONION_RETRIES.len() as u32, wait),
     }
 }
 
@@ -76,7 +75,7 @@ mod tests {
 
     #[test]
     fn poll_interval_follows_feed_hints_within_bounds() {
-        let after = |hints: &[_]| after_answer((Account([0; 20]), 0), hints) / MINUTE;
+        let after = |hints: &[_]| after_answer(Account([0; 20]), 0, hints) / MINUTE;
         assert_eq!(after(&[]), 60);
         assert_eq!(after(&[None, minutes(120)]), 120);
         assert_eq!(after(&[minutes(240), minutes(30)]), 240);
@@ -87,7 +86,7 @@ mod tests {
     #[test]
     fn failures_back_off_exponentially() {
         let after =
-            |failures, options| after_failure((Account([0; 20]), 0), failures, options) / MINUTE;
+            |failures, options| after_failure(Account([0; 20]), 0, failures, options) / MINUTE;
         assert_eq!([1, 2, 3, 4].map(|n| after(n, None)), [15, 30, 60, 120]);
         assert_eq!(after(1, minutes(600)), 600);
         assert_eq!(after(u32::MAX, minutes(1)), 3 * 24 * 60);
@@ -97,7 +96,7 @@ mod tests {
     #[test]
     fn an_onion_service_is_retried_quickly_at_first() {
         let after =
-            |failures, wait| after_onion_failure((Account([0; 20]), 0), failures, wait) / 1_000;
+            |failures, wait| after_onion_failure(Account([0; 20]), 0, failures, wait) / 1_000;
         assert_eq!(
             [1, 2, 3, 4, 5].map(|n| after(n, None)),
             [5, 15, 60, 900, 1_800]
@@ -107,7 +106,7 @@ mod tests {
 
     #[test]
     fn poll_times_are_jittered_per_feed() {
-        let at = |byte| after_answer((Account([byte; 20]), 0), &[]);
+        let at = |byte| after_answer(Account([byte; 20]), 0, &[]);
         assert!(at(0) < at(100) && at(100) < at(255));
         assert!(at(255) < 67 * MINUTE);
     }

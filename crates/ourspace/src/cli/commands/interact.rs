@@ -86,9 +86,9 @@ pub(crate) fn run(command: Command, context: &Context) -> Outcome {
         Command::Repost(arguments) => return post::run(arguments.into(), context),
         Command::Vote { post, choice } => {
             let node = context.signing_node()?;
-            let post = item_ref::item(node.home(), &post)?;
-            node.vote(post, choice)?;
-            show(&node, post, "voted", context)?;
+            let (account, id) = item_ref::item(node.home(), &post)?;
+            node.vote((account, id), choice)?;
+            show(&node, account, id, "voted", context)?;
         }
         Command::Pin { post } => pin(&post, true, context)?,
         Command::Unpin { post } => pin(&post, false, context)?,
@@ -137,7 +137,8 @@ fn pin(post: &str, on: bool, context: &Context) -> Result<(), Failure> {
     node.pin(id, on)?;
     show(
         &node,
-        (node.account(), id),
+        node.account(),
+        id,
         if on { "pinned" } else { "unpinned" },
         context,
     )
@@ -145,7 +146,8 @@ fn pin(post: &str, on: bool, context: &Context) -> Result<(), Failure> {
 
 fn show(
     node: &Node,
-    (account, id): (Account, ItemId),
+    account: Account,
+    id: ItemId,
     verb: &str,
     context: &Context,
 ) -> Result<(), Failure> {

@@ -200,7 +200,7 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
     drop(context.open_reader()?);
     let media = arguments.media.open(context)?;
     let words = text(&arguments, context)?;
-    words.publish(context, |text| publish(arguments, (text, media), context))
+    words.publish(context, |text| publish(arguments, text, media, context))
 }
 
 /// The date that `--date` stands for in this home.
@@ -233,11 +233,7 @@ fn text(arguments: &Arguments, context: &Context) -> Result<Words, Failure> {
     Ok(words)
 }
 
-fn publish(
-    arguments: Arguments,
-    (text, media): (String, Vec<Ready>),
-    context: &Context,
-) -> Outcome {
+fn publish(arguments: Arguments, text: String, media: Vec<Ready>, context: &Context) -> Outcome {
     let empty = text.trim().is_empty() && media.is_empty() && arguments.title.is_none();
     let relation = &arguments.relation;
     if empty && relation.repost.is_none() && relation.like.is_none() {

@@ -284,8 +284,10 @@ impl Recovering<'_> {
             let grant = &prepared.identity.grant.get().grant;
             self.answer(
                 statement,
-                (grant.device, grant.expires_at),
-                (wallet.words(), next.words()),
+                grant.device,
+                grant.expires_at,
+                wallet.words(),
+                next.words(),
             )?;
         }
         recover::keep(self.home, statement)?;
@@ -308,7 +310,7 @@ impl Recovering<'_> {
             recover::keep(self.home, statement)?;
             self.write(statement)?;
         }
-        self.answer(statement, (grant.device, grant.expires_at), (None, None))?;
+        self.answer(statement, grant.device, grant.expires_at, None, None)?;
         Ok(ExitCode::SUCCESS)
     }
 
@@ -326,8 +328,10 @@ impl Recovering<'_> {
     fn answer(
         &self,
         statement: &SignedSuccession,
-        (device, expires): (Account, Millis),
-        (words, successor_words): (Option<Words>, Option<Words>),
+        device: Account,
+        expires: Millis,
+        words: Option<Words>,
+        successor_words: Option<Words>,
     ) -> Result<(), Failure> {
         let successor = statement.succession.successor;
         let value = Answer {

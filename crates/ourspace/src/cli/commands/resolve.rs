@@ -84,7 +84,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
                 Ok(())
             })?;
         }
-        None => visit((arguments, account), context, &mut take)?,
+        None => visit(arguments, account, context, &mut take)?,
     }
     // Each record found is newer than, or concurrent with, the earlier ones.
     let newest = steps
@@ -119,7 +119,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 
 /// Runs the lookup on a temporary node, for when none is running.
 fn visit(
-    (arguments, account): (&Arguments, Account),
+    arguments: &Arguments,
+    account: Account,
     context: &Context,
     take: &mut dyn FnMut(LookupStepView),
 ) -> Result<(), Failure> {

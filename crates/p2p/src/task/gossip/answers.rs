@@ -17,6 +17,15 @@ use crate::dht::RowStore;
 const RESPONSE_BYTES: usize = limits::FRAME_BYTES - 1024;
 
 impl Gossip {
+    /// Sends a head that a peer requested by hash. Its delta is no longer available.
+    pub(super) fn recall(&self, peer: PeerId, account: Account, short: Short) -> Option<Action> {
+        let mut heads = self.heads.get(&account)?.iter();
+        let head = heads.find(|head| Short::of(&head.digest()) == short)?;
+        let record = head.get().to_bytes();
+        let delta = None;
+        Some(send(peer, &Message::News { record, delta }))
+    }
+
     /// Includes this record in future responses, if its account is followed publicly.
     pub(in crate::task) fn offer_older(
         &mut self,
@@ -32,7 +41,8 @@ impl Gossip {
     /// Responds from public follows and stored DHT entries.
     pub(super) fn answer(
         &self,
-        (peer, id): (PeerId, u64),
+        peer: PeerId,
+        id: u64,
         accounts: &[(Account, Short)],
         rows: &RowStore,
     ) -> Vec<Action> {

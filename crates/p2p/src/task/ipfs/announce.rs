@@ -166,7 +166,7 @@ mod tests {
     const OWN: Subject = Subject::Account(Account([1; 20]));
 
     /// Runs until `end`, each announcement ending as `stored` says; returns their times.
-    fn run(all: &mut Announcements, (start, end): (Millis, Millis), stored: bool) -> Vec<Millis> {
+    fn run(all: &mut Announcements, start: Millis, end: Millis, stored: bool) -> Vec<Millis> {
         let id = PeerId::random();
         let mut dht = Behaviour::new(id, MemoryStore::new(id));
         let mut times = Vec::new();
@@ -188,11 +188,11 @@ mod tests {
     fn a_failure_is_retried_with_backoff_and_a_success_refreshed() {
         let mut all = Announcements::default();
         all.add(OWN, RecordKey::new(&[1]), true);
-        let failed = run(&mut all, (START, START + HOUR), false);
+        let failed = run(&mut all, START, START + HOUR, false);
         assert_eq!(failed[..3], [START, START + 5_000, START + 15_000]);
         assert!(failed.len() <= 12, "{failed:?}");
         assert_eq!(all.own_account_announced(), None);
-        let stored = run(&mut all, (START, START + 24 * HOUR), true);
+        let stored = run(&mut all, START, START + 24 * HOUR, true);
         assert_eq!(stored, [stored[0], stored[0] + REFRESH]);
         assert_eq!(all.own_account_announced(), Some(stored[1]));
     }
@@ -206,13 +206,13 @@ mod tests {
             RecordKey::new(&[2]),
             false,
         );
-        assert_eq!(run(&mut all, (START, START + MINUTE), true).len(), 2);
+        assert_eq!(run(&mut all, START, START + MINUTE, true).len(), 2);
         let mut times = Vec::new();
         for step in 6..360 {
             let now = START + step * 10_000;
             all.address_added(now);
             assert_eq!(all.own_account_announced(), None);
-            times.extend(run(&mut all, (now, now + 10_000), true));
+            times.extend(run(&mut all, now, now + 10_000, true));
         }
         assert_eq!(times[0], START + MINUTE + 1_000);
         assert!((8..=16).contains(&times.len()), "{times:?}");

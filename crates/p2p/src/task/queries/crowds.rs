@@ -57,7 +57,8 @@ impl Queries {
     pub(super) fn widen(
         &mut self,
         rows: &mut Guarded,
-        (spacing, far): (Spacing, Key),
+        spacing: Spacing,
+        far: Key,
         mut region: Region<Purpose>,
     ) -> Vec<QueryEvent> {
         let position = dht::key_position(&region.key);
@@ -90,9 +91,9 @@ impl Queries {
                 let key = putting.key;
                 peers.truncate(self.replicas);
                 match self.crowded(&key, &peers) {
-                    Some(crowd) => {
+                    Some((spacing, far)) => {
                         let region = Region::new(key, peers, Purpose::Put(putting));
-                        return self.widen(rows, crowd, region);
+                        return self.widen(rows, spacing, far, region);
                     }
                     None => self.send_row(rows, putting, peers),
                 }

@@ -61,7 +61,8 @@ impl Queries {
     pub(in crate::task) fn put(
         &mut self,
         rows: &mut Guarded,
-        (account, heads): (Account, &Heads),
+        account: Account,
+        heads: &Heads,
         connected: Vec<PeerId>,
         tell: Option<oneshot::Sender<Stored>>,
     ) {

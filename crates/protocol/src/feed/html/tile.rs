@@ -49,7 +49,7 @@ pub(super) fn push_face(out: &mut String, account: &Account) {
     let colours = Colours::of(&hash);
     out.push_str("<svg class=\"u-photo face\" viewBox=\"0 0 40 40\" aria-hidden=\"true\">");
     for (nth, byte) in hash.iter().skip(1).take(4).enumerate() {
-        push_tile(out, &colours, *byte, (nth % 2, nth / 2));
+        push_tile(out, &colours, *byte, nth % 2, nth / 2);
     }
     out.push_str("</svg>");
 }
@@ -64,12 +64,12 @@ pub(super) fn push_banner(out: &mut String, account: &Account) {
     // 36 tiles from 27 bytes; the repetition across rows is not noticeable.
     for nth in 0..36 {
         let byte = hash[5 + nth % 27].rotate_left((nth / 27) as u32);
-        push_tile(out, &colours, byte, (nth % 12, nth / 12));
+        push_tile(out, &colours, byte, nth % 12, nth / 12);
     }
     out.push_str("</svg>\n");
 }
 
-fn push_tile(out: &mut String, colours: &Colours, byte: u8, (column, row): (usize, usize)) {
+fn push_tile(out: &mut String, colours: &Colours, byte: u8, column: usize, row: usize) {
     let x = 20 * column as u64;
     let y = 20 * row as u64;
     let shape = byte & 7;

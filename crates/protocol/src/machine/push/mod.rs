@@ -263,7 +263,7 @@ impl<P: Copy + Ord> Push<P> {
         self.topics.heard(peer, topic);
         out.effects
             .push(Effect::Deliver(peer, Arc::clone(announcement)));
-        self.pass_on(announcement, (peer, told), now, out);
+        self.pass_on(announcement, peer, told, now, out);
     }
 
     /// Advertises an announcement received outside gossip, since downstream peers may also lack it.
@@ -280,14 +280,15 @@ impl<P: Copy + Ord> Push<P> {
                 return;
             }
             self.words(eager, (topic, short), now);
-            self.tell(announcement, (topic, None), LAZY, now);
+            self.tell(announcement, topic, None, LAZY, now);
         }
     }
 
     fn pass_on(
         &mut self,
         announcement: &Arc<Announcement>,
-        (from, told): (P, usize),
+        from: P,
+        told: usize,
         now: Millis,
         out: &mut Out<P>,
     ) {
@@ -307,14 +308,15 @@ impl<P: Copy + Ord> Push<P> {
             out.effects
                 .push(Effect::News(peer, Arc::clone(announcement)));
         }
-        self.tell(announcement, (topic, from), told, now);
+        self.tell(announcement, topic, from, told, now);
     }
 
     /// Queues an IHAVE for up to `told` random lazy links.
     fn tell(
         &mut self,
         announcement: &Announcement,
-        (topic, from): (Topic, Option<P>),
+        topic: Topic,
+        from: Option<P>,
         told: usize,
         now: Millis,
     ) {

@@ -86,9 +86,9 @@ impl Entry {
         field: Field,
         attributes: &Attributes,
         text: String,
-        (base, language): (Option<String>, Option<String>),
+        base: Option<&str>,
+        language: Option<String>,
     ) {
-        let base = base.as_deref();
         match field {
             Field::Title => self.title(attributes, text),
             Field::Link => self.link(attributes, &text, base),
@@ -243,7 +243,8 @@ impl Entry {
     /// The post, with the `xml:base`, home page and language of the feed around it.
     pub(super) fn finish(
         self,
-        (base, home): (Option<&str>, Option<&str>),
+        base: Option<&str>,
+        home: Option<&str>,
         language: Option<String>,
     ) -> Draft {
         let mut draft = self.draft;

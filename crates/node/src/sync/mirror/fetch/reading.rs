@@ -138,7 +138,7 @@ impl Fetcher<'_> {
         for Need { cid, path, file } in needs {
             let path = path.map(Arc::from);
             match file.filter(|file| *file != cid) {
-                Some(file) => self.parts_of(file, (0, path.as_ref()), &mut wants)?,
+                Some(file) => self.parts_of(file, 0, path.as_ref(), &mut wants)?,
                 None => wants.push(Want {
                     cid,
                     place: path
@@ -167,7 +167,8 @@ impl Fetcher<'_> {
     fn parts_of(
         &self,
         cid: Cid,
-        (start, path): (u64, Option<&Arc<str>>),
+        start: u64,
+        path: Option<&Arc<str>>,
         wants: &mut Vec<Want>,
     ) -> Result<(), MirrorError> {
         let found = self.pool.get(&cid);
@@ -186,7 +187,7 @@ impl Fetcher<'_> {
         };
         let mut start = start;
         for (cid, size) in parts {
-            self.parts_of(cid, (start, path), wants)?;
+            self.parts_of(cid, start, path, wants)?;
             start = start.saturating_add(size);
         }
         Ok(())

@@ -176,12 +176,7 @@ impl Work {
                 parts,
                 marks,
             } if keeps(&target) => {
-                return Ok(compare::exchange(
-                    &reader,
-                    target,
-                    (parts, &marks),
-                    self.now,
-                )?);
+                return Ok(compare::exchange(&reader, target, parts, &marks, self.now)?);
             }
             Mail::Wanted { target, marks } if keeps(&target) => {
                 return Ok(compare::wanted(&reader, target, &marks, self.now)?);
@@ -230,9 +225,16 @@ impl Work {
             let mut mailbox = book::OpenMailbox::open(writer, target)?;
             let mut taken = Vec::with_capacity(notices.len());
             for (_, handed) in &notices {
-                let stores = (writer, &*self.state.memory);
-                let by = (&mut *known, self.now);
-                let one = book::take(stores, own, handed, &mut mailbox, by)?;
+                let memory = &*self.state.memory;
+                let one = book::take(
+                    writer,
+                    memory,
+                    own,
+                    handed,
+                    &mut mailbox,
+                    &mut known,
+                    self.now,
+                )?;
                 let bytes = one.rows * (handed.record.len() + handed.delta.len());
                 self.state.came.fetch_add(bytes as u64, Ordering::Relaxed);
                 taken.push(one);

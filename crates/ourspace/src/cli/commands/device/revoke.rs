@@ -86,7 +86,7 @@ pub(super) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let wallet = arguments.wallet.open(&home, context)?;
     let revocation = devices::draft_revocation(&home, (device, keep), now)?;
     match wallet.consent() {
-        None => ask(arguments, (&home, &revocation), context),
+        None => ask(arguments, &home, &revocation, context),
         Some(consent) => {
             let grants = devices::revoke(&home, &revocation, consent, now)?;
             let others = grants.iter().skip(1).map(|grant| Staying {
@@ -111,11 +111,7 @@ fn answer(revocation: &Revocation) -> Answer {
 }
 
 /// Prints the signing requests.
-fn ask(
-    arguments: &Arguments,
-    (home, revocation): (&Home, &Revocation),
-    context: &Context,
-) -> Outcome {
+fn ask(arguments: &Arguments, home: &Home, revocation: &Revocation, context: &Context) -> Outcome {
     let mut texts = vec![arguments.wallet.request(&revocation.record)?];
     let mut requests = vec![Request::of(&revocation.record)];
     for grant in &revocation.grants {

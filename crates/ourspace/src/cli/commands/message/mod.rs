@@ -77,7 +77,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             let changed = context.node()?.download_file(peer(who)?, *id, !cancel)?;
             output.done(&changed, &message(&changed))?;
         }
-        Some(Action::Save { who, id, path }) => save(context, (peer(who)?, *id), path)?,
+        Some(Action::Save { who, id, path }) => save(context, peer(who)?, *id, path)?,
         Some(Action::Call { hang_up }) => call(context, &reader, *hang_up)?,
         Some(Action::List(options)) => list(context, &reader, peer(&options.who)?, options)?,
         Some(Action::Search { words }) => {
@@ -216,7 +216,7 @@ fn send_file(context: &Context, to: Addressee, given: &action::SendFile) -> Resu
 }
 
 /// Never overwrites a file, and leaves none behind if it fails.
-fn save(context: &Context, (peer, id): (Peer, MessageId), path: &Path) -> Result<(), Failure> {
+fn save(context: &Context, peer: Peer, id: MessageId, path: &Path) -> Result<(), Failure> {
     let file = context
         .read_only_node()?
         .snapshot()?
