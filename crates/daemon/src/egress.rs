@@ -1,4 +1,6 @@
 //! Decides, for every outgoing connection, between this computer's own sockets and Tor.
+//!
+//! In a Tor-only home it has no direct dialer.
 
 use std::{io, sync::Arc};
 

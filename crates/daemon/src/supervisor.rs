@@ -1,4 +1,7 @@
 //! Starts named services, restarts those that fail, and stops them in order.
+//!
+//! A restart waits 1 to 60 seconds; only `network` stays down. Services stop in three stages: those
+//! that create posts and messages, those that deliver them, and the network.
 
 use std::{
     collections::BTreeMap,

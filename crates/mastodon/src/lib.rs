@@ -2,6 +2,12 @@
 //!
 //! `server` authenticates a request and finds its handler in `routes`. Handlers call `node::api`, and
 //! `view` turns the results into Mastodon's `entities`. The web app's cookie is never accepted here.
+//!
+//! `daemon::http::mastodon` follows the API's switch, and serves `router` on its own port. Handlers
+//! read through `Call::snapshot`, which hides decrypted items from a token without the friends
+//! scope. `Call::render` assigns the numeric IDs that a response lacks
+//! (`store::private::numeric_ids`), and renders it again. OAuth is in `node::api::apps`, and its
+//! consent page in `web::pages::authorize`. See decision 0055.
 
 mod call;
 mod entities;

@@ -8,8 +8,8 @@
 //! | area | modules |
 //! |---|---|
 //! | interface | `config`, `handle`, `resolvers`, `contact_dht`, `status`, `internet`, `error` |
-//! | event loop (bootstrap, gossip, providers, reconnect backoff) | `task`, `behaviour` |
-//! | protocols | `dht`, `peer_protocol`, `bitswap`, `ranges`, `range_session`, `gittorrent`, `successions` |
+//! | event loop (bootstrap, gossip, providers, reconnects, successions) | `task`, `behaviour` |
+//! | protocols | `dht`, `peer_protocol`, `bitswap`, `ranges`, `range_session`, `gittorrent` |
 //! | transports | `transport`, `tor_transport`, `dns`, `lingering`, `latency`, `metering` |
 //! | addresses | `address`, `address_book`, `dial_filter`, `identify_filter` |
 //! | NAT traversal | `autonat`, `relay_client`, `relay_server`, `circuits` |

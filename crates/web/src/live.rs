@@ -1,4 +1,6 @@
 //! Server-sent events for live page updates.
+//!
+//! An open page receives them at `/live`, and then requests the newest posts.
 
 use std::{convert::Infallible, time::Duration};
 

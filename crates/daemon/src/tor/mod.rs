@@ -1,4 +1,8 @@
 //! Tor for the running node and for commands.
+//!
+//! `service` runs the helper process while Tor is on, and passes its inbound streams to the public
+//! site and to the Tor transport of `p2p`. `node::sync::tor` holds the mode and the key, and puts
+//! the address into the record. See decision 0044.
 
 mod command;
 mod directory;

@@ -1,4 +1,7 @@
 //! The responses to a post: votes, who liked and reposted it, and the replies that it does not allow.
+//!
+//! Votes are counted and reply limits are applied when a `Snapshot` is read. The rules are in
+//! `publishing::polls` and `publishing::reply_policy`.
 
 use std::collections::BTreeMap;
 

@@ -3,6 +3,11 @@
 //!
 //! Their posts are stored as items of placeholder accounts, which are never served. Nothing from
 //! them enters the user's feed, except a link to a public page.
+//!
+//! `background::connections` calls the networks through `seams::social::Social`. `ingest` sanitizes
+//! and stores their posts, `cache` evicts them, and `files` downloads media on demand. `outbox`
+//! queues a cross-post in the transaction that publishes it, `plan` fits it to the network's
+//! limits, and `deliver` records each attempt before making it.
 
 pub(crate) mod cache;
 pub(crate) mod connection;

@@ -2,6 +2,13 @@
 //!
 //! `server` is the state of a mirror-only node, and `client` that of a device which uses one.
 //! `api::hosting` has the entry points.
+//!
+//! A mirror-only home has a placeholder account and no keys, and its daemon leaves out the services
+//! that need them. On a user's device, `background::hosts` sends each mirror a signed list of
+//! accounts (`protocol::host`), through `daemon::hosting` and `p2p`, which does not read it.
+//! `server` turns the lists into follows, and ordinary mirroring does the rest. `client` compares
+//! the response with the store to say whether it is safe to go offline. On both sides,
+//! `background::alerts` posts to ntfy.
 
 pub(crate) mod alerts;
 mod call;

@@ -1,4 +1,17 @@
 //! The local signing identity: the device key and the grant that authorizes it.
+//!
+//! Five child modules decide what this device may sign, and who gets its keys (decision 0048):
+//!
+//! - `device_trust` tracks which of the user's devices are approved. `people::friends::own_state`
+//!   and `messages::outbox` ask it what each may read.
+//! - `successors` checks claims against the commitment that the store pinned with an account's
+//!   first grant, and suspends the account. Claims arrive in notices and from peers
+//!   (`p2p::task::successions`).
+//! - `vault` is the state of one more recipient of `people::friends::own_state` (`e2ee::vault`).
+//! - `stale` marks a friend list that may lack removals, so that `people::friends::roster` gives
+//!   its members no keys.
+//! - `restore_guard` makes a restored data directory look for newer posts before it signs with an
+//!   old key.
 
 pub(crate) mod alerts;
 pub(crate) mod device_trust;

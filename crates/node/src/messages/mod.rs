@@ -21,6 +21,16 @@
 //!
 //! A message is stored and queued before anything is sent, and stays queued until every device of
 //! its recipient has acknowledged it. Recipients drop duplicates by ID.
+//!
+//! `Node::send_message` does only the storing and queuing, so it works in any process. The daemon's
+//! `service` thread sends the queue to connected devices through `seams::Tox`, and `outbox` writes
+//! the rest into the feed. Reactions, edits and deletions are messages with an event.
+//! `people::friends::prekeys` rotates and erases the secrets that open the outbox's envelopes.
+//! Presence exists only in the daemon, and commands ask for it on the control socket.
+//!
+//! The same thread runs file transfers and call signaling. A call's frames bypass it: they go from
+//! the page's WebSocket (`web::api::call`) through `Messenger` to the Tox helper process, which
+//! encodes them.
 
 mod call_client;
 mod calls;

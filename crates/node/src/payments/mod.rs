@@ -6,6 +6,16 @@
 //! loses a payment nor repeats it.
 //!
 //! Money goes to the account's own address. No part of a feed can name another recipient.
+//!
+//! `quote` resolves the recipient and estimates the fee, `send` signs, and `track` broadcasts the
+//! transaction and follows it. `replace` cancels it or speeds it up, `networks` has the checks
+//! across chains, and `external` records what another wallet paid. `tips` collects claims from
+//! notices and checks them on chain.
+//!
+//! A command does this work, and that of `names`, with the data directory open for reading, and
+//! takes the write lock only for each change. `background::payments` and `background::names` repeat
+//! the work in the daemon. The former also tells the recipients of confirmed payments
+//! (`api::payment_notices`), in the format of a friend request.
 
 pub(crate) mod balances;
 pub mod chains;

@@ -1,4 +1,6 @@
 //! Custom feeds: a rule that is evaluated on this device, or the posts that a script has ranked.
+//!
+//! `api::feed_timelines` evaluates a rule on a `Snapshot` for each page.
 
 use ourspace_protocol::{
     account::Account,

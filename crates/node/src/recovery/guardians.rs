@@ -1,4 +1,7 @@
 //! Guardians: friends who each hold a share of the successor phrase (spec 6.6).
+//!
+//! This module splits and combines the phrase (`e2ee::share`). `people::friends::guarded` holds the
+//! shares of friends.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,5 +1,7 @@
 //! Repairs a damaged data directory. What cannot be salvaged is dropped, so that the running node
 //! fetches it again from mirrors. Nothing is deleted: the damaged data moves to `damaged-N/`.
+//!
+//! `store::salvage` rebuilds the database, with `store::db::root_pages` if the schema is lost.
 
 use std::{
     fs::{self},

@@ -1,4 +1,6 @@
 //! The connectivity report behind `doctor`, the Network page and the API.
+//!
+//! `web::Explain` turns it into text.
 
 use ourspace_protocol::{
     account::Account,

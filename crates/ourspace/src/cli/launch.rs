@@ -1,4 +1,7 @@
 //! Running the node in the background: finding it, starting it, and describing it as a service.
+//!
+//! `platform::autostart` installs the service, and `cli::browser` hands over the sign-in link.
+//! Until a data directory exists, `daemon::setup_lock` marks the running node. See decision 0047.
 
 use std::{
     env, fs,

@@ -2,6 +2,9 @@
 //!
 //! Every page works without JavaScript. With it, buttons update only the part of the page that
 //! changed.
+//!
+//! A handler reads one `Snapshot`, builds view models (`view`) and renders a template; a form calls
+//! `Node`. `sign_in` guards every page, and open streams recheck their `Session`.
 
 mod act;
 mod apps;

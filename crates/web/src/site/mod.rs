@@ -7,6 +7,10 @@
 //! The feed's tree is rendered from the store on request, so a new post appears immediately. Media
 //! is streamed from the store in chunks. The record and the blocks are served alongside the tree,
 //! as in an exported site (`spec/07-static-site.md`). Only GET and HEAD are accepted.
+//!
+//! The site has its own port and ignores the app's cookie. It also serves the website
+//! (`node::blog::website`), and a page whose scripts (`assets/reader`) verify the signature, the
+//! grant and every block before showing a post.
 
 mod kinds;
 mod pay;

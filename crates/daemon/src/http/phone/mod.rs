@@ -1,4 +1,8 @@
 //! The app's listeners for phones: HTTPS on each private address, and a private onion service.
+//!
+//! They follow the switches in `node::account::access` and the computer's addresses, and serve the
+//! same router as on loopback. The onion service runs in a second Tor helper process. Each listener
+//! attaches its `Hosts` to a request, from which `web::auth` takes the channel and origin.
 
 mod tls;
 

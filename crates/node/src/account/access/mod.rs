@@ -2,6 +2,9 @@
 //!
 //! The state is a file beside the database, so that it is in no backup: restoring one must not
 //! bring back a revoked login or open a port.
+//!
+//! Any process changes that file, `access/state.json`, under a file lock. `daemon::http::phone`
+//! follows its switches. See decision 0047.
 
 pub(crate) mod rate_limit;
 pub(crate) mod state;

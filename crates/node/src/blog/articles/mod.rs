@@ -1,4 +1,9 @@
 //! Articles: posts with a title, a slug and a cover. Drafts stay on this device.
+//!
+//! `drafts` keeps them and their images in `store::private`, and a draft is deleted in the
+//! transaction that publishes it. `background::drafts` publishes those that are due. Because the
+//! renderer is frozen, `publishing::markdown_source` rewrites text before it is signed, and `html`
+//! post-processes the output.
 
 pub(crate) mod drafts;
 mod error;

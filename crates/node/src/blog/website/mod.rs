@@ -1,6 +1,9 @@
 //! The user's website: a themed blog, made from their public posts (decision 0053).
 //!
 //! Its pages are not signed. The signed feed is an ordinary export in [`FEED`], and holds the media.
+//!
+//! Pages are rendered on demand for `web::site`, or into a folder that `background::website` keeps
+//! up to date.
 
 mod content;
 mod labels;

@@ -8,6 +8,10 @@
 //! ```
 //!
 //! A group has a row among the contacts, for its unread messages. That row is never active.
+//!
+//! A group is a set of signed entries: messages and operations. `e2ee::group::Roster` is a pure
+//! function of the operations, whatever their order. Entries travel like direct messages, with no
+//! shared key (decision 0054).
 
 pub(super) mod audience;
 pub(super) mod exchange;

@@ -11,6 +11,11 @@
 //!
 //! All state is in the store, so the work resumes after a restart. Identifiers never reach the
 //! network or the log.
+//!
+//! A command or page only changes the address book, and `topics` derives the work from it. The
+//! daemon's `ContactService` hashes one topic at a time (`e2ee::contact`), and looks up and
+//! publishes through `seams::ContactDht`. Other nodes store the entries in
+//! `protocol::machine::contact_entries`. See decision 0046.
 
 pub(crate) mod book;
 mod error;

@@ -19,6 +19,24 @@
 //!
 //! Each device creates its own audience keys when it posts, so devices never coordinate. A key is
 //! published in the same transaction as the first post that it encrypts.
+//!
+//! Keys and ciphertext travel in carriers (`protocol::carrier`), which are published, pushed and
+//! mirrored like any item. Encrypted media is outside the tree, and is fetched by CID. A post takes
+//! these steps:
+//!
+//! - `api::Composer` encrypts files as it stages them, and `posts` encrypts the item. If the
+//!   audience's members or devices have changed, `share` first makes a new audience key. `session`
+//!   commits through `publishing::publish`.
+//! - The store queues every carrier that it receives. `receive` decrypts those of the user and
+//!   their friends into `store::private`. A carrier without a key waits until its account sends
+//!   more keys.
+//! - `api::Snapshot` merges decrypted items into its results, and `web::files` decrypts media as it
+//!   serves it.
+//! - A reply or like is encrypted for the thread's author, whose node relays it.
+//!
+//! A friend request is a notice from a one-time account. Acceptances, removals and the state for
+//! the user's other devices are envelopes in the feed. The daemon calls `Node::sync_friends` after
+//! each change, to decrypt what has arrived and publish what is due.
 
 pub(crate) mod devices;
 mod error;

@@ -1,5 +1,8 @@
 //! Peer discovery: finding the nodes of followed accounts in public directories (the IPFS DHT,
 //! Mainline) when no mirror of them is connected, and recording what was tried.
+//!
+//! This module schedules the searches, and knows only the `Directory` trait. The `daemon` crate
+//! implements it for both DHTs and for onion addresses.
 
 mod schedule;
 

@@ -8,6 +8,14 @@
 //! following    follower, watch, session, media
 //! entry points service (a running node), clone (the git helper)
 //! ```
+//!
+//! `commit` appends each version's changed source files to a log of git pack entries, and signs a
+//! manifest. `server` answers the record service, and forwards BitTorrent peers to `seams::Seeder`.
+//!
+//! A reader downloads into quarantine (`download`), checks every object (`validate`), and compares
+//! the files with the record (`import`). `follower` does that for the node, and `clone` for the git
+//! helper (`ourspace::cli::git_remote`). `session` makes GitTorrent a resolver and a transport. See
+//! decision 0045.
 
 mod announce;
 mod client;

@@ -12,6 +12,17 @@
 //! every value against the format rules, and all sizes and counts are bounded. Progress is durable,
 //! so an interrupted sync resumes. This module has no sockets, clock or tasks: the caller supplies
 //! sessions and the time, and receives progress reports.
+//!
+//! Each batch of a fetch is one transaction. `reading::sources` parses the files, as it does for
+//! import, verify and export. `large` downloads into a file that survives restarts
+//! (`store::blobs::partial`, decision 0033), and `home::disk` decides how much of the disk may be
+//! filled.
+//!
+//! When an account has several devices, followers show the union of their versions, store the files
+//! that differ as signed (`signed`), and rebuild a merged tree from what they have (`rebuild`). A
+//! revocation names the feed that survives. Followers keep the older feed until that one is
+//! downloaded, and a remaining device reapplies its own changes on top (`rebase`).
+//! `identity::orphaned_posts` saves the dropped posts to a folder.
 
 mod apply;
 mod batch;

@@ -1,5 +1,9 @@
 //! Serves the blocks of stored feeds by CID: directories, media, and rendered files, which are
 //! regenerated on demand.
+//!
+//! It serves the user's feed and public mirrors. The store's index of digest prefixes (about 14
+//! bytes per post) says which file to regenerate, and the result is served only if it matches the
+//! CID.
 
 use std::{
     collections::{HashMap, VecDeque},

@@ -1,5 +1,8 @@
 //! Resolves an account by querying all resolvers concurrently, each with a timeout. The first valid
 //! record is reported immediately, and newer ones replace it.
+//!
+//! The resolvers are the account's swarm, the DHT, the web hosts in its record, and GitTorrent
+//! seeders.
 
 use std::{
     sync::Arc,

@@ -1,10 +1,14 @@
 //! Sends and receives notices, which tell an account that an item refers to it.
 //!
-//! The `service` module delivers the user's notices to the recipient's mirrors until some hold
-//! them, stores incoming notices in mailboxes, and reconciles mailboxes with other mirrors. `view`
-//! and `thread` present the results to the user.
+//! The `service` module delivers the user's notices, stores incoming ones in mailboxes, and
+//! reconciles mailboxes with other mirrors. `view` and `thread` present the results to the user. A
+//! notice never triggers a fetch.
 //!
-//! A notice never triggers a fetch.
+//! `publishing::mailbox` records the accounts to notify in the transaction that publishes the item.
+//! `NoticeService` sends the record and delta through `seams::Mailer` until three of the
+//! recipient's mirrors have them. A mirror validates the notice (`protocol::notice`), decides
+//! whether to store it (`protocol::machine::mailbox`), and forwards it while it is fresh. The
+//! recipient collects it when next online.
 
 mod compare;
 mod echo;
