@@ -20,7 +20,11 @@ use crate::{
 };
 
 /// The version and the commit of each release.
-const RELEASES: [(&str, &str); 2] = [("0.1.0", "1cd73cb"), ("0.2.0", "5c7ebe7")];
+const RELEASES: [(&str, &str); 3] = [
+    ("0.1.0", "1cd73cb"),
+    ("0.2.0", "5c7ebe7"),
+    ("0.3.0", "ddb4fe2"),
+];
 
 /// Where the tests find the released binary.
 const VARIABLE: &str = "OURSPACE_RELEASED";
@@ -31,7 +35,7 @@ const PROGRAMS: [&str; 4] = ["crates/ourspace", "benches", "sim", "fuzz"];
 /// Runs the task.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
     if arguments.len() > RELEASES.len() {
-        bail!("usage: cargo xtask compat [PROGRAM_0.1.0 [PROGRAM_0.2.0]]");
+        bail!("usage: cargo xtask compat [PROGRAM_0.1.0 [PROGRAM_0.2.0 [PROGRAM_0.3.0]]]");
     }
     for (at, (version, commit)) in RELEASES.into_iter().enumerate() {
         let cache = run::cache()?.join(format!("release-{commit}"));

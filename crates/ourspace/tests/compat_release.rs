@@ -14,7 +14,16 @@ use crate::{
 };
 
 const ARCHIVES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/releases");
-const RELEASES: [&str; 2] = ["0.1.0", "0.2.0"];
+const RELEASES: [&str; 3] = ["0.1.0", "0.2.0", "0.3.0"];
+
+/// A shell with the password of the archives, whose keys cost the full scrypt run.
+fn with_released_password() -> Shell {
+    let mut shell = Shell::empty();
+    shell
+        .env
+        .push(("OURSPACE_PASSWORD", "correct horse".into()));
+    shell
+}
 
 /// Unpacks one artefact, and returns what the release answered.
 fn unpack(shell: &Shell, release: &str, artefact: &str) -> Value {
@@ -47,7 +56,8 @@ fn unpack(shell: &Shell, release: &str, artefact: &str) -> Value {
 fn assert_extends(now: &Value, released: &Value, path: &str) {
     match released {
         Value::Object(fields) => {
-            for (name, value) in fields {
+            // Whether a poll has ended depends on today's date.
+            for (name, value) in fields.iter().filter(|(name, _)| *name != "ended") {
                 assert_extends(&now[name], value, &format!("{path}.{name}"));
             }
         }
@@ -94,7 +104,7 @@ fn a_released_home_answers_as_before_and_still_publishes() {
 }
 
 fn check_home(release: &str) {
-    let shell = Shell::empty();
+    let shell = with_released_password();
     let expected = unpack(&shell, release, "home");
     for (command, released) in entries(&expected["cli"]) {
         let words: Vec<&str> = command.split(' ').collect();
@@ -121,7 +131,7 @@ fn a_released_backup_is_restored_whole() {
 }
 
 fn check_backup(release: &str) {
-    let shell = Shell::empty();
+    let shell = with_released_password();
     let mut expected = unpack(&shell, release, "backup");
     // Restored friends wait for a mirror, in case they have been removed since.
     if let Some(unconfirmed) = expected.pointer_mut("/api/~1friends/0/unconfirmed") {
@@ -131,12 +141,22 @@ fn check_backup(release: &str) {
     shell.run(&["verify"]).ok();
     let node = Node::of(shell);
     assert_eq!(node.account, expected["account"]);
-    // The token may have been revoked since, so it works only once the user enables it.
+    // The token may have been revoked since. An older backup has it suspended, and a newer one not
+    // at all.
     assert_eq!(get(&node, &expected, "/api/v1/me").status, 401);
     let app = Guest::enter(&node.app);
     let page = app.page("/settings/apps");
-    let made = after(&page, "name=\"enable\" value=\"");
-    app.send("/tokens", &[("revoke", made), ("enable", made)]);
+    if ["0.1.0", "0.2.0"].contains(&release) {
+        let made = after(&page, "name=\"enable\" value=\"");
+        app.send("/tokens", &[("revoke", made), ("enable", made)]);
+    } else {
+        assert!(!page.contains("name=\"revoke\""), "{page}");
+        let scopes = ["friends", "messages", "address_book"].map(|scope| (scope, "1"));
+        let form = [&[("name", "test")], &scopes[..]].concat();
+        let page = app.send("/tokens", &form).text();
+        let token = page.split("<code>").nth(1).unwrap().split('<').next();
+        expected["token"] = token.unwrap().into();
+    }
     for (path, _) in entries(&expected["api"]) {
         assert_api(&node, &expected, path);
     }

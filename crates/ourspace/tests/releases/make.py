@@ -119,6 +119,27 @@ def befriend(node, other):
     cli("home", "contacts", "import", "book.vcf")
 
 
+def chat_and_blog(other):
+    friend = other.said["account"]
+    group = cli("home", "chat", "create", "Family", friend)["id"]
+    until(lambda: cli("friend", "chat", "list"))
+    cli("friend", "chat", "join", group)
+    until(lambda: all(one["joined"] for one in cli("home", "chat", "show", group)["members"]))
+    cli("home", "message", "send", group, "Hello all")
+    until(lambda: cli("friend", "message", "list", group))
+    cli("friend", "message", "react", group, cli("friend", "message", "list", group)[-1]["id"], "👍")
+    cli("friend", "message", "send", group, "Hello group")
+    until(lambda: "Hello group" in json.dumps(cli("home", "message", "list", group)))
+    poll = cli("friend", "post", "Lunch?", "--poll", "Pizza", "--poll", "Sushi")["id"]
+    until(lambda: len(cli("home", "timeline", "--account", friend)) == 4)
+    cli("home", "vote", f"ourspace:{friend}/{poll}", "2")
+    Path("draft.md").write_text("---\ntitle: Barn owls\n---\nNot *yet* public.\n")
+    cli("home", "article", "draft.md", "--draft")
+    cli("home", "website", "--title", "Owl notes", "--theme", "magazine")
+    cli("home", "feed", "set", "Owls", "--word", "owls")
+    return group
+
+
 def pay(own, friend):
     with subprocess.Popen([ANVIL, "--port", "0"], stdout=subprocess.PIPE, text=True) as anvil:
         try:
@@ -133,7 +154,7 @@ def pay(own, friend):
             anvil.kill()
 
 
-def record(node, friend, first):
+def record(node, friend, first, group):
     own = node.said["account"]
     form = "application/x-www-form-urlencoded"
     page = node.send("POST", "/tokens", b"name=test&friends=1&messages=1&address_book=1", form).decode()
@@ -143,6 +164,8 @@ def record(node, friend, first):
     commands += ["friend list", "audience", f"message list {friend}", "payments", "contacts list"]
     paths += ["/friends", "/audiences", "/contacts", f"/contacts/{friend}/messages"]
     paths += ["/payments", "/chains", "/discovery/book"]
+    commands += ["chat list", f"message list {group}", "drafts", "feed list", "feed show Owls"]
+    paths += ["/chats", f"/contacts/{group}/messages", "/drafts", "/feeds", "/website"]
     media = {}
     for item in cli("home", "timeline"):
         for attachment in item.get("attachments", []):
@@ -164,8 +187,9 @@ def main():
     with Node("home") as node, Node("friend") as other:
         socialize(node, other, first, theirs)
         befriend(node, other)
+        group = chat_and_blog(other)
         pay(node.said["account"], other.said["account"])
-        expected = record(node, other.said["account"], first)
+        expected = record(node, other.said["account"], first, group)
     cli("home", "export", "site")
     cli("home", "backup", "backup")
     Path("expected.json").write_text(json.dumps(expected, indent=1))

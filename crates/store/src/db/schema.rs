@@ -53,8 +53,8 @@ const ADDED: [&str; 8] = [
     include_str!("../../migrations/0020_chats.sql"),
     include_str!("../../migrations/0021_numeric_ids.sql"),
 ];
-/// The layouts of releases 0.1.0 and 0.2.0. They can be read without the rest of [`ADDED`].
-pub(crate) const RELEASED: [i64; 2] = [13, 16];
+/// The layouts of releases 0.1.0, 0.2.0 and 0.3.0. They can be read without the rest of [`ADDED`].
+pub(crate) const RELEASED: [i64; 3] = [13, 16, 21];
 
 /// SQLite application ID ("OuSp"), by which tools identify the file.
 const APPLICATION: i64 = 0x4f75_5370;
