@@ -158,12 +158,19 @@ struct ErrorPage {
     back: Option<String>,
 }
 
+type Handler = Box<dyn FnOnce(&PageRequest) -> Result<Response, PageError> + Send>;
+
 impl PageRequest {
     /// Responds with the result of `make`, which may block on disk I/O.
-    pub(super) async fn answer(
-        mut self,
+    pub(super) fn answer(
+        self,
         make: impl FnOnce(&Self) -> Result<Response, PageError> + Send + 'static,
-    ) -> Response {
+    ) -> impl Future<Output = Response> {
+        self.answer_boxed(Box::new(make))
+    }
+
+    /// Not generic, so that Tokio's task is compiled once instead of once per page.
+    async fn answer_boxed(mut self, make: Handler) -> Response {
         let made = tokio::task::spawn_blocking(move || {
             if let Some(words) = self.chosen_words() {
                 self.words = words;
