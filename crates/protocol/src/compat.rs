@@ -1,4 +1,4 @@
-//! Public paths of release 0.1.0 that have been renamed. They keep old programs compiling, and
+//! Public paths of earlier releases that have been renamed. They keep old programs compiling, and
 //! nothing in this crate uses them.
 
 pub(crate) mod machine {

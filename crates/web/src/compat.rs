@@ -1,4 +1,4 @@
-//! Public items of release 0.1.0 that have been replaced. Nothing in this crate uses them.
+//! Public items of earlier releases that have been replaced. Nothing in this crate uses them.
 
 use std::sync::Arc;
 
