@@ -23,14 +23,20 @@ pub fn build() -> Result<PathBuf> {
     let cargo = env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let mut cargo = Command::new(cargo);
     cargo.args(["build", "--quiet", "-p", "ourspace"]);
-    if !cfg!(debug_assertions) {
+    let own = env::current_exe()?;
+    if own
+        .parent()
+        .is_some_and(|folder| folder.ends_with("release"))
+    {
         cargo.arg("--release");
+    }
+    if cfg!(feature = "jemalloc") {
+        cargo.args(["--features", "jemalloc"]);
     }
     let built = cargo
         .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(".."))
         .status()?;
     ensure!(built.success(), "the program is not built");
-    let own = env::current_exe()?;
     Ok(own.with_file_name("ourspace"))
 }
 

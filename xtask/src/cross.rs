@@ -46,6 +46,8 @@ pub(crate) fn cargo(subcommand: &str, target: &str) -> Result<Command> {
     cargo.args([
         subcommand,
         "--locked",
+        "--features",
+        "ourspace/jemalloc",
         "-p",
         "ourspace",
         "-p",

@@ -44,7 +44,8 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
     let out = run::target_dir()?.join("packages");
     let packages = match arguments {
         [] => {
-            succeed(run::cargo().args(["build", "--release", "--locked"]))?;
+            let build = ["build", "--release", "--locked", "--features", "jemalloc"];
+            succeed(run::cargo().args(build))?;
             package(&run::target_dir()?.join("release"), None, &out)?
         }
         [flag, target] if flag == "--target" => for_target(target, &out)?,

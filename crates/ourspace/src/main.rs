@@ -24,7 +24,7 @@ use crate::{
 
 /// Uses jemalloc because, after an initial sync of many feeds, glibc's allocator holds a third more
 /// memory than is in use.
-#[cfg(all(target_os = "linux", target_env = "gnu"))]
+#[cfg(all(feature = "jemalloc", target_os = "linux", target_env = "gnu"))]
 #[global_allocator]
 static MEMORY: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 

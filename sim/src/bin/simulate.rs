@@ -10,7 +10,7 @@ use anyhow::Result;
 use ourspace_sim::report::{Plan, Reports};
 
 /// The real nodes use the production allocator.
-#[cfg(all(target_os = "linux", target_env = "gnu"))]
+#[cfg(all(feature = "jemalloc", target_os = "linux", target_env = "gnu"))]
 #[global_allocator]
 static MEMORY: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 

@@ -7,8 +7,8 @@ use cargo_metadata::Metadata;
 
 use super::Complaints;
 
-/// Only the main binary has features, so that build options are decided in one place.
-const WITH_FEATURES: &str = "ourspace";
+/// Only programs have features, so that a library is the same in every build.
+const WITH_FEATURES: [&str; 3] = ["ourspace", "ourspace-bench", "ourspace-sim"];
 
 /// The crates that call C code, and therefore have their own copy of the lints.
 const WITH_UNSAFE_CODE: [&str; 2] = ["ourspace-tox", "ourspace-platform"];
@@ -27,9 +27,9 @@ pub(super) fn check(metadata: &Metadata) -> Result<Complaints> {
         let manifest = fs::read_to_string(&package.manifest_path)
             .with_context(|| format!("cannot read {}", package.manifest_path))?;
         complaints.extend(check_text(&package.name, &manifest));
-        if !package.features.is_empty() && package.name.as_str() != WITH_FEATURES {
+        if !package.features.is_empty() && !WITH_FEATURES.contains(&package.name.as_str()) {
             complaints.push(format!(
-                "{}: has features, only {WITH_FEATURES} may",
+                "{}: has features, which only programs may",
                 package.name
             ));
         }

@@ -14,6 +14,7 @@ mod packages;
 mod paths;
 mod reach;
 mod shape;
+mod shared_build;
 mod source;
 mod tests_linked;
 mod words;
@@ -53,6 +54,7 @@ fn complaints() -> Result<Complaints> {
     let mut all = edges::check(&metadata);
     all.extend(packages::check(&metadata)?);
     all.extend(manifests::check(&metadata)?);
+    all.extend(shared_build::check()?);
     all.extend(words::check(&tree));
     all.extend(docs::check(&tree));
     all.extend(tests_linked::check(&tree.texts));
