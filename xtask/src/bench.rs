@@ -1,4 +1,5 @@
-//! `cargo xtask bench`: runs all benchmarks, or the named ones.
+//! `cargo xtask bench`: runs all benchmarks, or the named ones. They measure the release build, or
+//! with `--dev` the one that `cargo run` makes.
 //!
 //! A benchmark is a binary of `ourspace-bench` or `ourspace-sim`. It prints its results next to a
 //! limit or a third-party baseline, and fails if it misses a limit.
@@ -9,7 +10,7 @@ use anyhow::{Result, ensure};
 use cargo_metadata::{Metadata, MetadataCommand};
 
 use crate::{
-    peers::{Peers, beside},
+    peers::{Peers, Tier, beside, debian},
     run,
 };
 
@@ -22,12 +23,21 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
         .current_dir(run::root())
         .no_deps()
         .exec()?;
-    let benches = chosen(&benches(&metadata), arguments)?;
-    let peers = Peers::install()?;
+    let (profile, names) = match arguments {
+        [option, names @ ..] if option == "--dev" => ("dev", names),
+        names => ("release", names),
+    };
+    let benches = chosen(&benches(&metadata), names)?;
+    debian::require(debian::BENCHMARKS)?;
+    let peers = Peers::install(Tier::Full)?;
     for (package, name) in &benches {
         println!("\n== {name}");
         let mut cargo = run::cargo();
-        cargo.args(["run", "--quiet", "--release", "-p", package, "--bin", name]);
+        cargo.args(["run", "--quiet", "--profile", profile]);
+        cargo.args(["-p", package, "--bin", name]);
+        if profile == "release" {
+            cargo.args(["--features", "jemalloc"]);
+        }
         peers.lend(&mut cargo)?;
         beside::lend(name, &mut cargo)?;
         run::succeed(&mut cargo)?;

@@ -24,7 +24,7 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
     for (name, step) in STEPS {
         timed(name, step)?;
     }
-    timed("test", || test::run(&[]))
+    timed("test", || test::run(&["--overflow-checks".to_owned()]))
 }
 
 fn timed<T>(name: &str, step: impl FnOnce() -> Result<T>) -> Result<T> {

@@ -15,6 +15,8 @@ mod compat;
 mod cross;
 mod dist;
 mod fuzz;
+mod host;
+mod junit;
 mod nextest;
 mod peers;
 #[cfg(test)]
@@ -91,8 +93,8 @@ const TASKS: &[Task] = &[
     },
     Task {
         name: "bench",
-        arguments: "[NAME...]",
-        about: "run the benches beside the peers they compare with",
+        arguments: "[--dev] [NAME...]",
+        about: "run the benches beside their peers (--dev: on the build of `cargo run`)",
         run: bench::run,
     },
     Task {

@@ -8,14 +8,16 @@ use std::{
 
 use anyhow::{Context as _, Result, bail};
 
-use crate::run;
+use crate::{
+    junit::{self, Counts},
+    run,
+};
 
 /// The version to build if none is installed, for machines with only Rust and a C compiler.
 const VERSION: &str = "0.9.143";
 
-/// Tests that need third-party programs are in modules called `peers_*`.
-pub(crate) const WITHOUT_PEERS: &str = "not test(/^peers_/)";
-const ONLY_PEERS: &str = "test(/^peers_/)";
+/// How many of the slowest tests are printed after a run.
+const SLOWEST: usize = 20;
 
 /// An installed nextest.
 pub(crate) struct Nextest {
@@ -71,46 +73,31 @@ impl Nextest {
         run
     }
 
-    /// How many tests there are in a profile that need third-party programs.
-    pub(crate) fn count_peers(&self, profile: &str) -> Result<u64> {
+    /// Lists the tests of a profile, for [`listed`].
+    pub(crate) fn list(&self, profile: &str) -> Command {
         let mut list = self.command("list", profile);
-        list.args(["--message-format", "json", "-E", ONLY_PEERS]);
-        let listed: serde_json::Value = serde_json::from_str(&run::output(&mut list)?)?;
-        count_matching(&listed).context("cargo nextest list gave another form than expected")
+        list.args(["--message-format", "json"]);
+        list
     }
 }
 
-fn count_matching(listed: &serde_json::Value) -> Option<u64> {
-    let mut count = 0;
-    for suite in listed["rust-suites"].as_object()?.values() {
-        let Some(tests) = suite["testcases"].as_object() else {
-            continue;
-        };
-        let matching = tests
-            .values()
-            .filter(|test| test["filter-match"]["status"] == "matches");
-        count += u64::try_from(matching.count()).ok()?;
-    }
-    Some(count)
+/// The names of the tests that a [`Nextest::list`] command selects.
+pub(crate) fn listed(list: &mut Command) -> Result<Vec<String>> {
+    let listed = serde_json::from_str(&run::output(list)?)?;
+    matching(&listed).context("cargo nextest list gave another form than expected")
 }
 
-/// How many tests passed and failed.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Counts {
-    pub(crate) passed: u64,
-    pub(crate) failed: u64,
+fn matching(listed: &serde_json::Value) -> Option<Vec<String>> {
+    let suites = listed["rust-suites"].as_object()?.values();
+    let tests = suites
+        .filter_map(|suite| suite["testcases"].as_object())
+        .flatten();
+    let matching = tests.filter(|(_, test)| test["filter-match"]["status"] == "matches");
+    Some(matching.map(|(name, _)| name.clone()).collect())
 }
 
-impl Counts {
-    pub(crate) const fn add(self, other: Self) -> Self {
-        Self {
-            passed: self.passed + other.passed,
-            failed: self.failed + other.failed,
-        }
-    }
-}
-
-/// Runs tests and reads the JUnit report configured in `.config/nextest.toml`.
+/// Runs tests, prints the slowest ones, and counts them from the report that `.config/nextest.toml`
+/// configures.
 pub(crate) fn run_counted(command: &mut Command, profile: &str) -> Result<Counts> {
     // Below the workspace root, wherever cargo builds.
     let report = run::root().join(format!("target/nextest/{profile}/junit.xml"));
@@ -121,7 +108,11 @@ pub(crate) fn run_counted(command: &mut Command, profile: &str) -> Result<Counts
     let Ok(text) = fs::read_to_string(&report) else {
         bail!("no test ran: cargo nextest ended with {status}");
     };
-    agree(counts(&text)?, status)
+    println!(
+        "The slowest tests:\n{}",
+        junit::slowest(&text, SLOWEST).join("\n")
+    );
+    agree(junit::counts(&text)?, status)
 }
 
 /// Checks that the report is consistent with the exit status.
@@ -135,46 +126,12 @@ fn agree(counts: Counts, status: ExitStatus) -> Result<Counts> {
     Ok(counts)
 }
 
-/// Reads the counts off the report's root element.
-fn counts(report: &str) -> Result<Counts> {
-    let start = report
-        .find("<testsuites ")
-        .context("no <testsuites> in the report")?;
-    let root = report[start..].split('>').next().unwrap_or_default();
-    let number = |name: &str| -> Result<u64> {
-        let (_, rest) = root
-            .split_once(&format!(" {name}=\""))
-            .with_context(|| format!("no {name} in {root}"))?;
-        let digits = rest.split('"').next().unwrap_or_default();
-        digits.parse().with_context(|| format!("{name} in {root}"))
-    };
-    let failed = number("failures")? + number("errors")?;
-    let passed = number("tests")?
-        .checked_sub(failed)
-        .with_context(|| format!("more failures than tests in {root}"))?;
-    Ok(Counts { passed, failed })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn counts_are_parsed_from_the_junit_report() {
-        let report = r#"<?xml version="1.0" encoding="UTF-8"?>
-            <testsuites name="nextest-run" tests="21" failures="2" errors="1" uuid="x">
-            <testsuite name="a" tests="20" disabled="0" errors="0" failures="0">"#;
-        let expected = Counts {
-            passed: 18,
-            failed: 3,
-        };
-        assert_eq!(counts(report).unwrap(), expected);
-        assert!(counts("<testsuites tests=\"1\">").is_err());
-        assert!(counts("").is_err());
-    }
-
-    #[test]
-    fn matching_tests_in_a_listing_are_counted() {
+    fn matching_tests_in_a_listing_are_named() {
         let listed = serde_json::json!({"rust-suites": {
             "a": {"testcases": {
                 "one": {"filter-match": {"status": "matches"}},
@@ -183,7 +140,7 @@ mod tests {
             "b": {"status": "skipped", "testcases": {}},
             "c": {"testcases": {"three": {"filter-match": {"status": "matches"}}}},
         }});
-        assert_eq!(count_matching(&listed), Some(2));
-        assert_eq!(count_matching(&serde_json::json!({})), None);
+        assert_eq!(matching(&listed).unwrap(), ["one", "three"]);
+        assert_eq!(matching(&serde_json::json!({})), None);
     }
 }

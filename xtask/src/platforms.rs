@@ -9,7 +9,7 @@ use crate::{
     cross::{self, LINUX_ARM64, LINUX_X64, MACOS, WINDOWS},
     dist,
     nextest::{self, Nextest},
-    peers::{Peers, conda, debian},
+    peers::{Peers, Tier, conda, debian},
     run::{self, command, succeed},
 };
 
@@ -47,7 +47,7 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
             _ => dist::for_target(LINUX_X64, &out)?.remove(0),
         };
         let mut tests = Nextest::find_or_build()?.run("platforms");
-        Peers::install()?.lend(&mut tests)?;
+        Peers::install(Tier::Full)?.lend(&mut tests)?;
         tests
             .args(["-E", &format!("test(/^platform_\\w+::{step}_/)")])
             .env("OURSPACE_SUBJECT", subject);

@@ -71,6 +71,42 @@ pub(crate) fn output(command: &mut Command) -> Result<String> {
     String::from_utf8(output.stdout).context("its output is not text")
 }
 
+/// Runs an installer without showing its output. On failure, the error is the one line of it that
+/// names the cause.
+pub(crate) fn quietly(command: &mut Command) -> Result<()> {
+    let output = command
+        .output()
+        .with_context(|| format!("cannot start {}", words(command)))?;
+    if !output.status.success() {
+        let text = [output.stderr, output.stdout].join(&b'\n');
+        let text = String::from_utf8_lossy(&text);
+        let program = Path::new(command.get_program())
+            .file_name()
+            .unwrap_or_default();
+        match cause(&text) {
+            Some(line) => bail!("{}: {line}", program.display()),
+            None => bail!("{} failed: {}", words(command), output.status),
+        }
+    }
+    Ok(())
+}
+
+/// The first line that tells of a failed connection, or else of any error, or else the last.
+fn cause(output: &str) -> Option<&str> {
+    let lines = || {
+        output
+            .lines()
+            .map(str::trim)
+            .filter(|line| !line.is_empty())
+    };
+    let with = |words: &[&str]| {
+        lines().find(|line| words.iter().any(|word| line.to_lowercase().contains(word)))
+    };
+    with(&["connect", "resolv", "timed out", "failed to fetch"])
+        .or_else(|| with(&["error", "critical"]))
+        .or_else(|| lines().next_back())
+}
+
 /// Formats the program and its first arguments as a command line.
 fn words(command: &Command) -> String {
     let mut words = vec![command.get_program()];
@@ -97,4 +133,30 @@ pub(crate) fn cache() -> Result<PathBuf> {
             .join(".cache"),
     };
     Ok(folder.join("ourspace"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn failure(script: &str) -> String {
+        let error = quietly(command("sh").args(["-c", script])).unwrap_err();
+        format!("{error:#}")
+    }
+
+    #[test]
+    fn a_failed_installer_is_reported_in_one_line() {
+        quietly(command("sh").args(["-c", "echo error >&2"])).unwrap();
+        assert_eq!(
+            failure(
+                "printf 'error code 7\\nerror connect ECONNREFUSED\\nsee the log\\n' >&2; exit 1"
+            ),
+            "sh: error connect ECONNREFUSED"
+        );
+        assert_eq!(
+            failure("echo collecting; echo 'ERROR: no version 9'; echo bye; exit 1"),
+            "sh: ERROR: no version 9"
+        );
+        assert_eq!(failure("echo one; echo two; exit 1"), "sh: two");
+    }
 }

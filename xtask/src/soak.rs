@@ -5,7 +5,12 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 
-use crate::{nextest::Nextest, no_arguments, peers::Peers, run};
+use crate::{
+    nextest::Nextest,
+    no_arguments,
+    peers::{Peers, Tier},
+    run,
+};
 
 /// Which tests, and the variable that makes it do more.
 const SOAKS: [(&str, (&str, &str)); 3] = [
@@ -17,7 +22,7 @@ const SOAKS: [(&str, (&str, &str)); 3] = [
 /// Runs the task.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
     no_arguments(arguments)?;
-    let peers = Peers::install()?;
+    let peers = Peers::install(Tier::Full)?;
     for (which, (variable, value)) in SOAKS {
         let mut tests = Nextest::find_or_build()?.run("soak");
         tests

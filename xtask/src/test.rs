@@ -1,23 +1,34 @@
-//! `cargo xtask test`: installs the third-party peers, then runs the tests and doctests.
+//! `cargo xtask test`: builds the tests while it installs the third-party peers, then runs the tests
+//! and doctests.
 //!
 //! `--quick` and `--full` choose a profile in `.config/nextest.toml`. A filter selects among
 //! all tests.
 //!
 //! Ends with a line `N passed, N failed`. Exit codes: 0 all passed, 1 some failed,
-//! 3 all passed but those that need peers did not run.
+//! 3 all that ran passed, but some were left out.
 
 use std::{
     io::{BufRead as _, BufReader, Write as _},
     process::{Command, ExitCode, Stdio},
+    thread,
 };
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result, bail, ensure};
 
 use crate::{
-    nextest::{self, Counts, Nextest},
-    peers::Peers,
+    host,
+    junit::Counts,
+    nextest::{self, Nextest},
+    peers::{Peers, Tier, debian, servers},
     run,
 };
+
+/// Tests that need third-party programs are in modules called `peers_*`.
+const NEED_PEERS: &str = "test(/^peers_/)";
+/// Tests that make network namespaces or change their user.
+const NEED_ROOT: &str = "test(/^peers_(gittorrent_lab|hosting|internet|lab|launch|networks::tor|phone|ports|systemd|tor[a-z_]*|upnp)::/)";
+/// Tests that need the servers of other networks.
+const NEED_SERVERS: &str = "test(/^peers_networks::(bluesky|mastodon)::/)";
 
 /// Some tests did not run, and all that ran passed.
 const INCOMPLETE: u8 = 3;
@@ -28,6 +39,16 @@ struct Call {
     /// The nextest profile.
     profile: &'static str,
     filters: Vec<String>,
+    /// Whether arithmetic overflow panics in the workspace's crates, which builds those again.
+    checks_overflow: bool,
+}
+
+/// Tests that this run leaves out.
+#[derive(Debug, PartialEq, Eq)]
+struct Omission {
+    filterset: &'static str,
+    /// Completes "Left out 3 tests that".
+    reason: String,
 }
 
 fn parse(arguments: &[String]) -> Result<Call> {
@@ -35,6 +56,7 @@ fn parse(arguments: &[String]) -> Result<Call> {
         peers: true,
         profile: "default",
         filters: Vec::new(),
+        checks_overflow: false,
     };
     for argument in arguments {
         match argument.as_str() {
@@ -43,9 +65,12 @@ fn parse(arguments: &[String]) -> Result<Call> {
                 bail!("give only one of --quick and --full")
             }
             "--quick" => (call.profile, call.peers) = ("quick", false),
-            "--full" => call.profile = "full",
+            "--full" => (call.profile, call.checks_overflow) = ("full", true),
+            "--overflow-checks" => call.checks_overflow = true,
             option if option.starts_with('-') => {
-                bail!("unknown option {option}; the options are --quick, --full and --no-peers")
+                bail!(
+                    "unknown option {option}; the options are --quick, --full, --no-peers and --overflow-checks"
+                )
             }
             filter => call.filters.push(filter.to_owned()),
         }
@@ -56,74 +81,132 @@ fn parse(arguments: &[String]) -> Result<Call> {
     Ok(call)
 }
 
+impl Call {
+    /// Selects the build, and unsets the user's data directory and password.
+    fn configure<'c>(&self, command: &'c mut Command) -> &'c mut Command {
+        if self.checks_overflow {
+            command.env("CARGO_PROFILE_DEV_OVERFLOW_CHECKS", "true");
+        }
+        for name in ["OURSPACE_HOME", "OURSPACE_PASSWORD", "OURSPACE_PEERS"] {
+            command.env_remove(name);
+        }
+        command
+    }
+
+    fn tier(&self) -> Tier {
+        match self.profile {
+            "full" => Tier::Full,
+            _ => Tier::Default,
+        }
+    }
+
+    /// How many of this run's tests match a filterset.
+    fn count(&self, nextest: &Nextest, filterset: &str) -> Result<usize> {
+        let mut list = nextest.list(self.profile);
+        list.args(["-E", filterset]).args(&self.filters);
+        Ok(nextest::listed(self.configure(&mut list))?.len())
+    }
+}
+
+/// What cannot run, given why Debian's packages cannot be had, if so.
+fn omission(wants_peers: bool, obstacle: Option<String>, is_root: bool) -> Option<Omission> {
+    let (filterset, reason) = match obstacle {
+        _ if !wants_peers => (NEED_PEERS, "need third-party programs".to_owned()),
+        Some(why) => (NEED_PEERS, format!("need third-party programs: {why}")),
+        None if is_root => return None,
+        None => (
+            NEED_ROOT,
+            "need root, to make network namespaces".to_owned(),
+        ),
+    };
+    Some(Omission { filterset, reason })
+}
+
 /// Runs the task.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
     let call = parse(arguments)?;
-    let peers = call.peers.then(Peers::install).transpose()?;
+    host::require_c_compiler()?;
+    host::require_space()?;
+    // A full disk shows as a crashed linker or a broken download.
+    test(&call).or_else(|error| host::require_space().and(Err(error)))
+}
+
+fn test(call: &Call) -> Result<ExitCode> {
+    let obstacle = debian::obstacle(call.tier())?;
+    let omission = omission(call.peers, obstacle, host::is_root()?);
+    let has_peers = omission
+        .as_ref()
+        .is_none_or(|one| one.filterset != NEED_PEERS);
     let nextest = Nextest::find_or_build()?;
+    // What a filter needs is known only once the tests are built.
+    let mut peers = thread::scope(|scope| {
+        let is_needed = has_peers && call.filters.is_empty();
+        let install = scope.spawn(move || is_needed.then(|| Peers::install(call.tier())));
+        let built = build(call);
+        let installed = install.join().ok().context("the installation panicked")?;
+        built.and(installed.transpose())
+    })?;
+    if has_peers && peers.is_none() && call.count(&nextest, NEED_PEERS)? > 0 {
+        peers = Some(Peers::install(call.tier())?);
+    }
     let mut tests = nextest.run(call.profile);
-    tests.args(&call.filters);
-    prepare(&mut tests, peers.as_ref())?;
-    let needs_servers = |filter: &String| {
-        ["bluesky", "mastodon", "networks"]
-            .iter()
-            .any(|name| filter.contains(name))
-    };
-    if call.peers
-        && call.profile == "full"
-        && (call.filters.is_empty() || call.filters.iter().any(needs_servers))
-    {
-        crate::peers::servers::lend(&mut tests)?;
+    call.configure(&mut tests).args(&call.filters);
+    if let Some(peers) = &peers {
+        peers.lend(&mut tests)?;
+        if call.count(&nextest, NEED_SERVERS)? > 0 {
+            servers::lend(&mut tests)?;
+        }
     }
-    let mut counts = nextest::run_counted(&mut tests, call.profile)?;
+    let mut left_out = 0;
+    if let Some(omission) = &omission {
+        tests.args(["-E", &format!("not {}", omission.filterset)]);
+        left_out = call.count(&nextest, omission.filterset)?;
+    }
+    let mut counts = Counts::default();
+    if left_out == 0 || left_out < call.count(&nextest, "all()")? {
+        counts = nextest::run_counted(&mut tests, call.profile)?;
+    }
     if call.filters.is_empty() && call.profile != "quick" {
-        counts = counts.add(run_examples(peers.as_ref())?);
+        counts = counts.add(run_doctests(call)?);
     }
-    let not_run = match peers {
-        Some(_) => 0,
-        None => nextest.count_peers(call.profile)?,
-    };
-    if not_run > 0 {
-        println!("{not_run} tests that need third-party programs did not run");
+    if counts.failed > 0
+        && let Err(full) = host::require_space()
+    {
+        println!("{full}");
+    }
+    if let Some(omission) = omission.filter(|_| left_out > 0) {
+        println!("Left out {left_out} tests that {}", omission.reason);
     }
     println!("{} passed, {} failed", counts.passed, counts.failed);
-    Ok(verdict(counts, not_run))
+    Ok(ExitCode::from(exit_code(counts, left_out)))
 }
 
-fn verdict(counts: Counts, not_run: u64) -> ExitCode {
-    ExitCode::from(exit_code(counts, not_run))
+/// Downloads the crates that only tests need, and builds the tests.
+fn build(call: &Call) -> Result<()> {
+    let mut fetch = run::cargo();
+    run::quietly(fetch.args(["fetch", "--target", "host-tuple"]))
+        .context("cannot download the crates")?;
+    let mut cargo = run::cargo();
+    cargo.args(["build", "--workspace", "--tests"]);
+    let status = call.configure(&mut cargo).status()?;
+    ensure!(status.success(), "the tests do not build; see above");
+    Ok(())
 }
 
-const fn exit_code(counts: Counts, not_run: u64) -> u8 {
-    match (counts.failed, not_run) {
+const fn exit_code(counts: Counts, left_out: usize) -> u8 {
+    match (counts.failed, left_out) {
         (0, 0) => 0,
         (0, _) => INCOMPLETE,
         _ => 1,
     }
 }
 
-/// Unsets the user's data directory and password, and provides the peers or skips their tests.
-fn prepare(tests: &mut Command, peers: Option<&Peers>) -> Result<()> {
-    for name in ["OURSPACE_HOME", "OURSPACE_PASSWORD", "OURSPACE_PEERS"] {
-        tests.env_remove(name);
-    }
-    match peers {
-        Some(peers) => peers.lend(tests),
-        None => {
-            tests.args(["-E", nextest::WITHOUT_PEERS]);
-            Ok(())
-        }
-    }
-}
-
 /// Runs the doctests, which nextest does not.
-fn run_examples(peers: Option<&Peers>) -> Result<Counts> {
+fn run_doctests(call: &Call) -> Result<Counts> {
     let mut cargo = run::cargo();
     cargo.args(["test", "--quiet", "--workspace", "--doc", "--no-fail-fast"]);
-    if let Some(peers) = peers {
-        peers.lend(&mut cargo)?;
-    }
-    let mut child = cargo
+    let mut child = call
+        .configure(&mut cargo)
         .stdout(Stdio::piped())
         .spawn()
         .context("cannot start cargo test --doc")?;
@@ -179,6 +262,16 @@ mod tests {
         assert_eq!(chosen("--full").unwrap(), ("full", true));
         assert_eq!(chosen("sybils").unwrap(), ("full", true));
         assert!(chosen("--quick --full").is_err());
+    }
+
+    #[test]
+    fn only_what_cannot_run_is_left_out() {
+        assert_eq!(omission(true, None, true), None);
+        assert_eq!(omission(true, None, false).unwrap().filterset, NEED_ROOT);
+        assert_eq!(omission(false, None, true).unwrap().filterset, NEED_PEERS);
+        let lacking = omission(true, Some("tor is missing".to_owned()), false).unwrap();
+        assert_eq!(lacking.filterset, NEED_PEERS);
+        assert!(lacking.reason.ends_with(": tor is missing"));
     }
 
     #[test]

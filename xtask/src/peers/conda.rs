@@ -25,8 +25,13 @@ pub(super) fn kubo() -> Result<Option<PathBuf>> {
         println!("  no micromamba on PATH: the lab uses Kubo 0.22");
         return Ok(None);
     }
-    let about = ("conda", "Kubo from conda-forge", "110 MB on disk");
-    let parts = [Part::new(about, &[PIN], |folder| create(folder, PIN))?];
+    let parts = [Part::new(
+        "conda",
+        "Kubo from conda-forge",
+        "110 MB on disk",
+        &[PIN],
+        |folder| create(folder, PIN),
+    )?];
     let folder = own_folder(&parts)?;
     if let Err(error) = install(&parts, &folder) {
         println!("  {error:#}: the lab uses Kubo 0.22");
@@ -38,16 +43,21 @@ pub(super) fn kubo() -> Result<Option<PathBuf>> {
 
 /// Installs cargo-deny, and returns its program.
 pub(crate) fn cargo_deny() -> Result<PathBuf> {
-    let about = ("conda", "cargo-deny", "30 MB on disk");
-    let parts = [Part::new(about, &[DENY_PIN], |folder| {
-        if run::find("micromamba").is_some() {
-            return create(folder, DENY_PIN);
-        }
-        let package = fs::read_to_string(pin(DENY_PIN))?.replace("==", "@");
-        let mut cargo = run::cargo();
-        cargo.args(["install", "--quiet", "--locked", package.trim(), "--root"]);
-        run::succeed(cargo.arg(folder.join("conda")))
-    })?];
+    let parts = [Part::new(
+        "conda",
+        "cargo-deny",
+        "30 MB on disk",
+        &[DENY_PIN],
+        |folder| {
+            if run::find("micromamba").is_some() {
+                return create(folder, DENY_PIN);
+            }
+            let package = fs::read_to_string(pin(DENY_PIN))?.replace("==", "@");
+            let mut cargo = run::cargo();
+            cargo.args(["install", "--quiet", "--locked", package.trim(), "--root"]);
+            run::succeed(cargo.arg(folder.join("conda")))
+        },
+    )?];
     let folder = own_folder(&parts)?;
     install(&parts, &folder)?;
     Ok(folder.join("conda/bin/cargo-deny"))
@@ -56,12 +66,13 @@ pub(crate) fn cargo_deny() -> Result<PathBuf> {
 /// Installs actionlint and the ntfy server, and returns their folder.
 pub(crate) fn platform_tools() -> Result<PathBuf> {
     const PIN: &str = "conda-platforms.txt";
-    let about = (
+    let parts = [Part::new(
         "conda",
         "actionlint and ntfy, with micromamba",
         "100 MB on disk",
-    );
-    let parts = [Part::new(about, &[PIN], |folder| create(folder, PIN))?];
+        &[PIN],
+        |folder| create(folder, PIN),
+    )?];
     let folder = own_folder(&parts)?;
     install(&parts, &folder)?;
     Ok(folder.join("conda/bin"))
@@ -82,5 +93,5 @@ pub(super) fn create(folder: &Path, packages: &str) -> Result<()> {
         "conda-forge",
         "-p",
     ]);
-    run::succeed(create.arg(prefix).arg("--file").arg(pin(packages)))
+    run::quietly(create.arg(prefix).arg("--file").arg(pin(packages)))
 }

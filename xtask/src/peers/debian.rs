@@ -3,9 +3,10 @@
 
 use std::{path::Path, process::Command};
 
-use anyhow::{Result, bail};
+use anyhow::{Context as _, Result, bail};
 
-use crate::run;
+use super::Tier;
+use crate::{host, run};
 
 /// Download size and disk usage of a fresh install.
 pub(super) const SIZE: &str = "330 MB download, 1.1 GB on disk";
@@ -37,13 +38,10 @@ pub(super) const fn program(
 }
 
 const PACKAGES: &[Package] = &[
-    program("age", "1.1", "age"),
     program("aria2", "1.36", "aria2c"),
     program("caddy", "2.6", "caddy"),
     program("chromium", "130", "chromium"),
     program("curl", "7.74", "curl"),
-    program("desktop-file-utils", "0.26", "desktop-file-validate"),
-    program("dpkg-dev", "1.20", "dpkg-shlibdeps"),
     program("dnsmasq-base", "2.85", "dnsmasq"),
     program("faketime", "0.9", "faketime"),
     program("ffmpeg", "5.1", "ffmpeg"),
@@ -54,7 +52,6 @@ const PACKAGES: &[Package] = &[
     program("iputils-ping", "20211215", "ping"),
     program("libheif-examples", "1.15", "heif-enc"),
     program("libimage-exiftool-perl", "12.57", "exiftool"),
-    program("libxml2-utils", "2.9", "xmllint"),
     program("newsboat", "2.21", "newsboat"),
     program("nftables", "1.0", "nft"),
     program("nodejs", "18", "node"),
@@ -62,14 +59,12 @@ const PACKAGES: &[Package] = &[
     program("procps", "3.3", "pkill"),
     program("python3", "3.11", "python3"),
     program("strace", "6", "strace"),
-    program("systemd", "247", "systemctl"),
     program("tinyproxy-bin", "1.11", "tinyproxy"),
     program("tmux", "3", "tmux"),
     program("tor", "0.4.8", "tor"),
     // These depend on libtoxcore2.
     program("toxcore-utils", "0.2.18", "tox-bootstrapd"),
     program("toxic", "0.11", "toxic"),
-    program("xz-utils", "5", "xz"),
     program("xsltproc", "1.1", "xsltproc"),
     Package {
         name: "python3-venv",
@@ -86,6 +81,19 @@ const PACKAGES: &[Package] = &[
         least: "2",
         sign: Sign::File("/usr/share/fonts/truetype/noto/NotoColorEmoji.ttf"),
     },
+];
+
+/// What only the tests of `--full` need.
+const FULL: &[Package] = &[
+    program("desktop-file-utils", "0.26", "desktop-file-validate"),
+    program("dpkg-dev", "1.20", "dpkg-shlibdeps"),
+    program("systemd", "247", "systemctl"),
+    program("xz-utils", "5", "xz"),
+];
+
+/// What only benchmarks need.
+pub(crate) const BENCHMARKS: &[Package] = &[
+    program("age", "1.1", "age"),
     Package {
         name: "fortunes",
         least: "1",
@@ -130,31 +138,55 @@ impl Package {
     }
 }
 
+/// The packages of a tier's tests.
+fn packages(tier: Tier) -> impl Iterator<Item = &'static Package> + Clone {
+    let more = if tier == Tier::Full { FULL } else { &[] };
+    PACKAGES.iter().chain(more)
+}
+
 /// Installs the packages of the tests.
-pub(super) fn install() -> Result<()> {
-    require(PACKAGES)?;
+pub(super) fn install(tier: Tier) -> Result<()> {
+    require(packages(tier))?;
     refuse_old()
 }
 
+/// Why the packages of the tests cannot be installed, and what to do; `None` if they can, or are.
+pub(crate) fn obstacle(tier: Tier) -> Result<Option<String>> {
+    obstacle_to(&absent(packages(tier)))
+}
+
+fn obstacle_to(absent: &[&str]) -> Result<Option<String>> {
+    let names = absent.join(" ");
+    Ok(if absent.is_empty() {
+        None
+    } else if run::find("apt-get").is_none() {
+        Some(format!("install what Debian calls {names}"))
+    } else if !host::is_root()? {
+        let install = format!("apt-get install -y --no-install-recommends {names}");
+        Some(format!(
+            "installing them needs root; run `sudo sh -c 'apt-get update && {install}'` once"
+        ))
+    } else {
+        None
+    })
+}
+
 /// Installs missing packages, or fails with their names and installation instructions.
-pub(crate) fn require(packages: &[Package]) -> Result<()> {
-    let absent = absent(packages);
+pub(crate) fn require<'p>(packages: impl IntoIterator<Item = &'p Package> + Clone) -> Result<()> {
+    let absent = absent(packages.clone());
     if absent.is_empty() {
         return Ok(());
     }
+    if let Some(obstacle) = obstacle_to(&absent)? {
+        bail!("programs are missing: {obstacle}");
+    }
     let names = absent.join(" ");
-    let line = format!("apt-get update && apt-get install -y --no-install-recommends {names}");
-    if run::find("apt-get").is_none() {
-        bail!("absent: {names} (these are Debian's names: install them as your system does)");
-    }
-    if !is_root()? {
-        bail!("absent: {names}\nrun this once, then try again:\n\n  sudo sh -c '{line}'\n");
-    }
     println!("installing from Debian: {names}");
-    run::succeed(apt().args(["-qq", "update"]))?;
+    run::quietly(apt().args(["-qq", "update"]))
+        .context("cannot download Debian's package lists")?;
     let mut install = apt();
     install.args(["-qq", "install", "-y", "--no-install-recommends"]);
-    run::succeed(install.args(&absent))?;
+    run::quietly(install.args(&absent)).context("cannot install Debian's packages")?;
     let absent = self::absent(packages);
     if !absent.is_empty() {
         bail!("installed, but still absent: {}", absent.join(" "));
@@ -168,20 +200,16 @@ fn apt() -> Command {
     apt
 }
 
-fn absent(packages: &[Package]) -> Vec<&'static str> {
-    let absent = packages.iter().filter(|package| !package.is_there());
+fn absent<'p>(packages: impl IntoIterator<Item = &'p Package>) -> Vec<&'static str> {
+    let absent = packages.into_iter().filter(|package| !package.is_there());
     absent.map(|package| package.name).collect()
-}
-
-fn is_root() -> Result<bool> {
-    Ok(run::output(run::command("id").arg("-u"))?.trim() == "0")
 }
 
 /// Names and versions of the packages according to dpkg. Empty without dpkg.
 fn installed() -> Vec<(String, String)> {
     let mut ask = run::command("dpkg-query");
     ask.args(["-W", "-f", "${Package} ${Version}\n"])
-        .args(PACKAGES.iter().map(|package| package.name));
+        .args(packages(Tier::Full).map(|package| package.name));
     // dpkg-query fails if a package is unknown, but still lists the others.
     let Ok(output) = ask.output() else {
         return Vec::new();
@@ -195,7 +223,7 @@ fn installed() -> Vec<(String, String)> {
 }
 
 /// Lists the packages with their installed versions.
-pub(super) fn versions() -> String {
+pub(super) fn versions(tier: Tier) -> String {
     let installed = installed();
     let version = |package: &Package| {
         let found = installed.iter().find(|(name, _)| name == package.name);
@@ -204,7 +232,7 @@ pub(super) fn versions() -> String {
             |(name, version)| format!("{name} {version}"),
         )
     };
-    PACKAGES.iter().map(version).collect::<Vec<_>>().join(", ")
+    packages(tier).map(version).collect::<Vec<_>>().join(", ")
 }
 
 fn refuse_old() -> Result<()> {
@@ -216,7 +244,7 @@ fn refuse_old() -> Result<()> {
 }
 
 fn too_old(installed: &[(String, String)]) -> Vec<String> {
-    let pairs = PACKAGES.iter().filter_map(|package| {
+    let pairs = packages(Tier::Full).filter_map(|package| {
         let found = installed.iter().find(|(name, _)| name == package.name)?;
         (numbers(&found.1) < numbers(package.least))
             .then(|| format!("{} {} (at least {})", found.0, found.1, package.least))

@@ -28,17 +28,26 @@ use crate::{no_arguments, run};
 const VARIABLE: &str = "OURSPACE_PEERS";
 /// The same for the API clients.
 const CLIENTS: &str = "OURSPACE_CLIENTS";
+/// The parts that the default tests do not use.
+const ONLY_FULL: [&str; 1] = ["api"];
 
 /// `cargo xtask peers`.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
     no_arguments(arguments)?;
-    let peers = Peers::install()?;
+    let peers = Peers::install(Tier::Full)?;
     if let Some(kubo) = &peers.kubo {
         println!("{}={}", conda::VARIABLE, kubo.display());
     }
     println!("{CLIENTS}={}", peers.clients.display());
     println!("{VARIABLE}={}", peers.folder.display());
     Ok(ExitCode::SUCCESS)
+}
+
+/// The tests that peers are installed for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Tier {
+    Default,
+    Full,
 }
 
 /// The folder with everything that the tests need.
@@ -52,11 +61,12 @@ pub(crate) struct Peers {
 impl Peers {
     /// Prints the requirements and installs any that are missing. Takes well under a second if all
     /// are present.
-    pub(crate) fn install() -> Result<Self> {
-        let parts = parts()?;
+    pub(crate) fn install(tier: Tier) -> Result<Self> {
+        let mut parts = parts()?;
         let folder = folder(&parts)?;
-        print_needs(&parts, &folder);
-        debian::install()?;
+        parts.retain(|part| tier == Tier::Full || !ONLY_FULL.contains(&part.name));
+        print_needs(tier, &parts, &folder);
+        debian::install(tier)?;
         install(&parts, &folder)?;
         let kubo = conda::kubo()?;
         let parts = [pypi::clients()?, npm::clients()?];
@@ -210,9 +220,9 @@ fn lock(folder: &Path) -> Result<File> {
     Ok(file)
 }
 
-fn print_needs(parts: &[Part], folder: &Path) {
+fn print_needs(tier: Tier, parts: &[Part], folder: &Path) {
     println!("The tests compare with other people's programs:");
-    println!("  Debian ({}): {}", debian::SIZE, debian::versions());
+    println!("  Debian ({}): {}", debian::SIZE, debian::versions(tier));
     for part in parts {
         println!("  {} ({}): {}", part.about, part.size, part.versions());
     }

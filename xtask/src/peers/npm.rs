@@ -94,7 +94,7 @@ pub(super) fn modules_of(node: &Path, files: &[&str]) -> Result<()> {
         let copied = Path::new(name).file_name().unwrap_or_default();
         fs::copy(pin(name), node.join(copied))?;
     }
-    run::succeed(run::command("npm").arg("ci").current_dir(node))
+    run::quietly(run::command("npm").arg("ci").current_dir(node))
 }
 
 fn put(folder: &Path) -> Result<()> {

@@ -134,7 +134,7 @@ fn environment(folder: &Path, name: &str, pins: &str) -> Result<()> {
     let python = folder.join(name).join("bin/python");
     if !python.exists() {
         let mut make = run::command("python3");
-        run::succeed(make.args(["-m", "venv"]).arg(folder.join(name)))?;
+        run::quietly(make.args(["-m", "venv"]).arg(folder.join(name)))?;
     }
     let mut pip = run::command(python);
     pip.args([
@@ -146,7 +146,7 @@ fn environment(folder: &Path, name: &str, pins: &str) -> Result<()> {
     ]);
     // Unlisted transitive dependencies would not be pinned.
     pip.arg("--no-deps");
-    run::succeed(pip.arg("--requirement").arg(pin(pins)))
+    run::quietly(pip.arg("--requirement").arg(pin(pins)))
 }
 
 /// Downloads the source packages of `KIND.txt` and unpacks them as `KIND/NAME`.
@@ -171,13 +171,13 @@ fn unpack(folder: &Path, kind: &str) -> Result<()> {
     .arg(&work)
     .arg("--requirement")
     .arg(pin(&format!("{kind}.txt")));
-    run::succeed(&mut pip)?;
+    run::quietly(&mut pip)?;
     for name in fs::read_dir(&work)? {
         let archive = name?.path();
         let is_zip = archive.extension().is_some_and(|ending| ending == "zip");
         let module = if is_zip { "zipfile" } else { "tarfile" };
         let mut python = run::command(folder.join("venv/bin/python"));
-        run::succeed(python.args(["-m", module, "-e"]).arg(&archive).arg(&work))?;
+        run::quietly(python.args(["-m", module, "-e"]).arg(&archive).arg(&work))?;
         fs::remove_file(&archive)?;
     }
     fs::create_dir(&whole)?;

@@ -50,7 +50,7 @@ fn dev_env(into: &Path) -> Result<()> {
         .arg(modules.join("node-gyp/bin/node-gyp.js"))
         .args(["rebuild", "--release", "--silent", "--nodedir"])
         .arg(node);
-    run::succeed(
+    run::quietly(
         build
             .envs([("CFLAGS", "-O0"), ("CXXFLAGS", "-O0")])
             .current_dir(modules.join("better-sqlite3")),
@@ -91,9 +91,9 @@ fn snac(into: &Path) -> Result<()> {
             apt.arg("-o")
                 .arg(format!("Dir::{option}={}", work.join(name).display()));
         }
-        run::succeed(apt.arg("-qq").args(action).current_dir(&work))?;
+        run::quietly(apt.arg("-qq").args(action).current_dir(&work))?;
     }
-    run::succeed(
+    run::quietly(
         run::command("sh")
             .args(["-c", "dpkg -x ./*.deb ../snac"])
             .current_dir(&work),
