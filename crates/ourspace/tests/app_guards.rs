@@ -157,3 +157,14 @@ fn new_link_flag_rotates_login_code() {
     let codes = [code(&[]), code(&["--new-link"]), code(&[])];
     assert!(codes[0] != codes[1] && codes[1] == codes[2]);
 }
+
+#[test]
+fn a_refusal_that_leaves_the_body_unread_announces_the_end_of_the_connection() {
+    let node = crate::nodes::Node::in_process(Shell::new());
+    let link = url::Url::parse(&node.app).unwrap();
+    let host = link.authority();
+    let head = format!("POST /tokens HTTP/1.1\r\nHost: {host}\r\nContent-Length: 6\r\n\r\n");
+    let reply = send(host, head.as_bytes());
+    assert!((400..500).contains(&reply.status), "{}", reply.status);
+    has(&reply, &[("connection", "close")]);
+}

@@ -2,8 +2,17 @@
 
 use std::{pin::pin, sync::Arc, time::Duration};
 
-use axum::{Router, body::Body, http::Request, serve::Listener};
-use hyper::{body::Incoming, server::conn::http1, service::service_fn};
+use axum::{
+    Router,
+    body::Body,
+    http::{HeaderValue, Request, header::CONNECTION},
+    serve::Listener,
+};
+use hyper::{
+    body::{Body as _, Incoming},
+    server::conn::http1,
+    service::service_fn,
+};
 use hyper_util::{
     rt::{TokioIo, TokioTimer},
     service::TowerToHyperService,
@@ -65,9 +74,16 @@ where
     let router = TowerToHyperService::new(router);
     let service = service_fn(|request: Request<Incoming>| {
         let turn = slot.turn();
+        let has_body = !request.body().is_end_stream();
         let answer = hyper::service::Service::call(&router, request);
         async move {
-            let response = answer.await?;
+            let mut response = answer.await?;
+            // A refusal may leave the body unread, and hyper then closes the connection. A client
+            // that is not told would send its next request into it.
+            if has_body && response.status().is_client_error() {
+                let close = HeaderValue::from_static("close");
+                response.headers_mut().insert(CONNECTION, close);
+            }
             let body = |body| Body::new(Answered::new(body, turn));
             Ok::<_, std::convert::Infallible>(response.map(body))
         }
