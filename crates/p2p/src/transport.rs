@@ -13,8 +13,9 @@ use libp2p::{
     },
     identity::Keypair,
     multiaddr::Protocol,
-    noise, quic, relay, tcp,
+    quic, relay, tcp,
 };
+use ourspace_noise::Noise;
 use socket2::{SockRef, TcpKeepalive};
 
 use crate::{
@@ -94,7 +95,7 @@ pub(crate) fn build(
     config: &Config,
     tor: Option<&TorOptions>,
 ) -> Result<Built, NodeError> {
-    let noise = noise::Config::new(key).map_err(|error| NodeError::Key(error.to_string()))?;
+    let noise = Noise::new(key).map_err(|error| NodeError::Key(error.to_string()))?;
     let (relay, relay_behaviour) = relay::client::new(key.public().to_peer_id());
     let relayed = Meter::default();
     let memory = Meter::default();
@@ -137,7 +138,7 @@ pub(crate) fn build(
 }
 
 /// Adds encryption and multiplexing to a transport of byte streams.
-fn upgraded<T>(transport: T, noise: noise::Config, timeout: Duration) -> Stack
+fn upgraded<T>(transport: T, noise: Noise, timeout: Duration) -> Stack
 where
     T: Transport + Send + Unpin + 'static,
     T::Output: AsyncRead + AsyncWrite + Send + Unpin,

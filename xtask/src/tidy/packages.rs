@@ -96,7 +96,8 @@ const OWNERS: &[(&[&str], &[&str])] = &[
     ),
     (&["libloading"], &["ourspace-tox"]),
     (&["tokio-tun"], &["ourspace-testkit"]),
-    (&["libp2p", "prost"], &["ourspace-p2p"]),
+    (&["libp2p"], &["ourspace-p2p", "ourspace-noise"]),
+    (&["prost"], &["ourspace-p2p"]),
     (&["hickory-resolver"], &["ourspace-p2p", "ourspace-dns"]),
     (
         &[

@@ -15,7 +15,7 @@ use futures::{
     io::{BufReader, Cursor},
     stream::{self, BoxStream},
 };
-use prost::bytes::Bytes;
+use prost::bytes::BytesMut;
 use tokio::sync::Semaphore;
 
 use super::message::{MESSAGE_BYTES, Message, MessageError};
@@ -116,7 +116,7 @@ where
         true => gate.large.acquire().await.ok(),
         false => None,
     };
-    let mut bytes = vec![0; length.min(SMALL)];
+    let mut bytes = BytesMut::zeroed(length.min(SMALL));
     fill(reader, &mut bytes, 0, gate).await?;
     if length > SMALL {
         // After this much data, trust the declared length. A zeroed allocation of the full size
@@ -124,8 +124,7 @@ where
         bytes.resize(length, 0);
         fill(reader, &mut bytes, SMALL, gate).await?;
     }
-    let message =
-        Message::decode(Bytes::from(bytes)).map_err(|why| Broken::Message(why, length))?;
+    let message = Message::decode(bytes.freeze()).map_err(|why| Broken::Message(why, length))?;
     Ok(Some((message, length)))
 }
 

@@ -8,6 +8,7 @@ use std::{
 
 use futures::{AsyncRead, AsyncWrite, io::Cursor};
 use ourspace_protocol::limits;
+use prost::bytes::{Buf as _, BytesMut};
 
 /// Bytes per read.
 const CHUNK: usize = 8 * 1024;
@@ -15,17 +16,14 @@ const CHUNK: usize = 8 * 1024;
 #[derive(Debug)]
 pub(super) struct FrameReader<S> {
     stream: S,
-    buffer: Vec<u8>,
-    /// Bytes of the buffer already consumed.
-    used: usize,
+    buffer: BytesMut,
 }
 
 impl<S: AsyncRead + Unpin> FrameReader<S> {
     pub(super) fn new(stream: S) -> Self {
         Self {
             stream,
-            buffer: Vec::new(),
-            used: 0,
+            buffer: BytesMut::new(),
         }
     }
 
@@ -35,8 +33,6 @@ impl<S: AsyncRead + Unpin> FrameReader<S> {
             if let Some(frame) = self.take()? {
                 return Poll::Ready(Ok(Some(frame)));
             }
-            self.buffer.drain(..self.used);
-            self.used = 0;
             let filled = self.buffer.len();
             self.buffer.resize(filled + CHUNK, 0);
             let read = Pin::new(&mut self.stream).poll_read(cx, &mut self.buffer[filled..]);
@@ -66,15 +62,14 @@ impl<S: AsyncRead + Unpin> FrameReader<S> {
 
     /// Takes a complete frame from the buffer.
     fn take(&mut self) -> io::Result<Option<Vec<u8>>> {
-        let rest = &self.buffer[self.used..];
-        let Some((len, head)) = length(rest)? else {
+        let Some((len, head)) = length(&self.buffer)? else {
             return Ok(None);
         };
-        let Some(frame) = rest.get(head..head + len) else {
+        let Some(frame) = self.buffer.get(head..head + len) else {
             return Ok(None);
         };
         let frame = frame.to_vec();
-        self.used += head + len;
+        self.buffer.advance(head + len);
         Ok(Some(frame))
     }
 }

@@ -134,7 +134,16 @@ impl Task {
     }
 
     /// Runs until `stop` is canceled or all handles are dropped.
-    pub async fn run(mut self, stop: CancellationToken) {
+    pub async fn run(self, stop: CancellationToken) {
+        self.boxed_loop(stop).await;
+    }
+
+    /// Compiles the loop in this crate. Otherwise every crate that awaits it compiles the whole swarm.
+    fn boxed_loop(self, stop: CancellationToken) -> futures::future::BoxFuture<'static, ()> {
+        Box::pin(self.event_loop(stop))
+    }
+
+    async fn event_loop(mut self, stop: CancellationToken) {
         use futures::StreamExt as _;
         let mut awake = Instant::now();
         loop {
