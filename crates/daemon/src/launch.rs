@@ -228,6 +228,9 @@ impl Launch {
         supervisor.start(services::http("feed", feed, pages));
         let (node, control) = if is_writable {
             home.changes().set_monitored();
+            if let Some(delay) = self.options.max_service_delay {
+                home.changes().limit_delay(delay);
+            }
             let (parts, loops) = wiring::assemble(&home, served, &self.options)?;
             if let Some(switch) = &parts.uplink.gittorrent {
                 switch

@@ -1,6 +1,6 @@
 //! The options of a node, and what they mean for each adapter.
 
-use std::path::PathBuf;
+use std::{path::PathBuf, time::Duration};
 
 use anyhow::{anyhow, ensure};
 use ourspace_node::home::autostart::Autostart;
@@ -70,6 +70,9 @@ pub struct Options {
     pub gittorrent: bool,
     /// The port for GitTorrent.
     pub gittorrent_port: Option<u16>,
+    /// How soon background services must react to a change, for tests. By default each batches its
+    /// work, for up to a minute. `ourspace run` has no such flag.
+    pub max_service_delay: Option<Duration>,
 }
 
 impl Default for Options {
@@ -99,6 +102,7 @@ impl Default for Options {
             tor: false,
             gittorrent: false,
             gittorrent_port: None,
+            max_service_delay: None,
         }
     }
 }

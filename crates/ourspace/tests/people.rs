@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use crate::{
     chain::{STRANGER, list, text},
-    contacts::{joined, refuses},
+    contacts::{connect, joined, refuses},
     gittorrent::{import, post_photo},
     messages::without_tox,
     nodes::{Node, until},
@@ -18,7 +18,8 @@ const JSON: &str = "Content-Type: application/json\r\n";
 const WORDS: &str = "zqwordsthatstayinmemory";
 
 fn named(hub: &Node, name: &str) -> Node {
-    let node = joined(hub);
+    let node = Node::in_process(Shell::new());
+    connect(&node, hub);
     node.shell.run(&["profile", "--name", name]).ok();
     node
 }

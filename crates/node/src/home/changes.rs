@@ -2,7 +2,7 @@
 
 use std::{
     sync::{
-        Arc,
+        Arc, OnceLock,
         atomic::{AtomicBool, Ordering},
     },
     time::Duration,
@@ -25,6 +25,7 @@ pub struct Changes {
     store: watch::Sender<()>,
     all: watch::Sender<()>,
     is_monitored: Arc<AtomicBool>,
+    max_delay: Arc<OnceLock<Duration>>,
 }
 
 impl Changes {
@@ -43,6 +44,12 @@ impl Changes {
     /// Without that, watchers poll at their minimum interval.
     pub fn set_monitored(&self) {
         self.is_monitored.store(true, Ordering::Relaxed);
+    }
+
+    /// Makes later watchers wake within `delay` of a change, whatever their minimum interval. Only the
+    /// first call counts.
+    pub fn limit_delay(&self, delay: Duration) {
+        self.max_delay.get_or_init(|| delay);
     }
 
     pub(crate) fn is_monitored(&self) -> bool {
@@ -72,6 +79,7 @@ impl Changes {
             min_interval,
             max_interval,
             debounce: DEBOUNCE,
+            max_delay: self.max_delay.get().copied(),
             earliest: Instant::now() + min_interval,
             deadline: Instant::now() + max_interval,
         }
@@ -86,6 +94,7 @@ pub struct Watcher {
     min_interval: Duration,
     max_interval: Duration,
     debounce: Duration,
+    max_delay: Option<Duration>,
     earliest: Instant,
     deadline: Instant,
 }
@@ -119,8 +128,14 @@ impl Watcher {
     /// Waits for a change or the deadline. It is cancel safe.
     pub async fn wait(&mut self) {
         tokio::select! {
-            () = sleep_until(self.deadline) => {}
-            Ok(()) = self.changes.changed() => self.wake_in(self.debounce),
+            () = sleep_until(self.deadline.max(self.earliest)) => {}
+            Ok(()) = self.changes.changed() => {
+                self.wake_in(self.debounce);
+                if let Some(delay) = self.max_delay {
+                    self.wake_in(delay);
+                    self.earliest = self.earliest.min(Instant::now() + delay);
+                }
+            }
         }
         sleep_until(self.deadline.max(self.earliest)).await;
         self.changes.mark_unchanged();
@@ -164,6 +179,18 @@ mod tests {
         assert!(wakes(&mut store).await && sleeps(&mut store).await);
         store.wake_in(SHORT);
         assert!(wakes(&mut store).await && sleeps(&mut store).await);
+    }
+
+    #[tokio::test]
+    async fn a_limited_delay_hastens_changes_but_not_retries() {
+        let changes = Changes::default();
+        changes.set_monitored();
+        changes.limit_delay(SHORT);
+        let mut watcher = changes.watch_store(MAX_SLEEP).with_debounce(MAX_SLEEP);
+        watcher.retry_if(true);
+        assert!(sleeps(&mut watcher).await);
+        changes.notify();
+        assert!(wakes(&mut watcher).await && sleeps(&mut watcher).await);
     }
 
     #[tokio::test]

@@ -78,6 +78,7 @@ impl Node {
         );
         let mut options = Options::local();
         options.program = env!("CARGO_BIN_EXE_ourspace").into();
+        options.max_service_delay = Some(Duration::from_millis(500));
         let daemon = ourspace_daemon::start(self.shell.home(), options).unwrap();
         self.account = daemon.node().account().to_string();
         self.listen = daemon.listen_addresses().remove(0);
