@@ -1,6 +1,11 @@
 //! An idle node sleeps, and still notices every change.
 
-use std::{fs, process::Command, thread, time::Duration};
+use std::{
+    fs,
+    process::Command,
+    thread,
+    time::{Duration, Instant},
+};
 
 use ourspace_node::{
     Home,
@@ -55,6 +60,13 @@ fn a_revoked_device_retries_its_messages_with_backoff() {
         .ok();
     catches_up(&revoked, &ada, "Revoked");
     revoked.kill();
+    assert!(
+        revoked
+            .shell
+            .run(&["whoami"])
+            .ok()
+            .contains("no: this device was revoked")
+    );
     drop(ada);
     revoked
         .shell
@@ -80,7 +92,9 @@ fn doctor_reports_a_suspended_node() {
     let ada = without_tox(Shell::new());
     let sent = Command::new("kill").args(["-STOP", &ada.pid()]).status();
     assert!(sent.unwrap().success());
+    let start = Instant::now();
     let report = ada.shell.run(&["doctor"]).out;
+    assert!(start.elapsed() < Duration::from_secs(60));
     assert!(
         report.contains("not responding") && report.contains("is readable"),
         "{report}"

@@ -141,7 +141,7 @@ pub fn network(home: &Path) -> Result<NetworkView> {
 /// Notifies the running node, if any, of a change. Errors are ignored, because the node soon
 /// detects changes itself.
 pub fn changed(home: &Path) {
-    if let Ok(Some(mut client)) = Client::connect(home)
+    if let Ok(Some(mut client)) = Client::with_timeout(home, PING_TIMEOUT)
         && client.one(&Request::Changed).is_err()
     {
         tracing::debug!("could not notify the node; it will detect the change itself");

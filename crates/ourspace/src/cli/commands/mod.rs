@@ -361,13 +361,17 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
         Command::Verify(arguments) => arguments.is_of_a_folder(),
         _ => false,
     };
+    // It changes nothing, and must not wait for a node that it found unresponsive.
+    let is_diagnosis = matches!(command, Command::Doctor(_));
     let done = dispatch(command, context)?;
     // The change is made, and the daemon also detects it by itself, so this is not a failure.
     if let Err(failure) = context.notify_daemon() {
         tracing::debug!(error = failure.text(), "could not notify the node");
     }
     // For jobs on the whole data directory, such as an import.
-    control::changed(&context.home);
+    if !is_diagnosis {
+        control::changed(&context.home);
+    }
     if !told {
         warn(context);
     }

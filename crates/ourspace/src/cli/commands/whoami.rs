@@ -1,7 +1,6 @@
 //! `ourspace whoami`: shows the user's account address and device.
 
 use std::{
-    fmt::Write as _,
     io::{self, IsTerminal as _},
     path::PathBuf,
     process::ExitCode,
@@ -11,7 +10,10 @@ use clap::Args;
 use ourspace_daemon::{control, invite_link};
 use ourspace_media::Qr;
 use ourspace_node::{
-    account::{self, WalletPlace, Whoami},
+    account::{
+        self, WalletPlace, Whoami,
+        devices::{self, DeviceState},
+    },
     identity::recover,
 };
 use schemars::JsonSchema;
@@ -83,7 +85,9 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     if io::stdout().is_terminal() {
         text.push_str(&qr.terminal());
     }
-    text.push_str(&describe(&whoami));
+    let devices = devices::list(&home, context.now()?)?;
+    let this = devices.iter().find(|device| device.this);
+    text.push_str(&describe(&whoami, this.map(|device| device.state)));
     push(&mut text, format_args!("\ninvite link  {link}"));
     context.output.answer(&Answer { whoami, link }, text)?;
     if let Some(path) = &arguments.link_qr {
@@ -102,7 +106,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 }
 
 /// Formats the text output.
-fn describe(whoami: &Whoami) -> String {
+fn describe(whoami: &Whoami, state: Option<DeviceState>) -> String {
     let mut text = format!(
         "account      {}\nfingerprint  {}\ndevice       {}\n",
         whoami.account, whoami.fingerprint, whoami.device
@@ -111,12 +115,15 @@ fn describe(whoami: &Whoami) -> String {
         WalletPlace::Here => "on this computer, encrypted with your password",
         WalletPlace::Elsewhere => "external",
     };
-    // Writing to a `String` cannot fail.
-    write!(
-        text,
-        "wallet       {wallet}\nauthorized   until {}",
-        whoami.grant.expires
-    )
-    .unwrap_or(());
+    let expires = &whoami.grant.expires;
+    let authorized = match state {
+        Some(DeviceState::Revoked) => "no: this device was revoked".to_owned(),
+        Some(DeviceState::Expired) => format!("no: expired {expires}"),
+        Some(DeviceState::Valid) | None => format!("until {expires}"),
+    };
+    push(
+        &mut text,
+        format_args!("wallet       {wallet}\nauthorized   {authorized}"),
+    );
     text
 }
