@@ -1,25 +1,13 @@
 // Two people call each other, and one sends a photo. Prints {complaints} from axe and page errors.
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { complaints, inspect, job } from './tests/peers/common.mjs'
 
-const job = JSON.parse(process.argv.at(-1))
 const { TONE_HZ, median, open } = await import(job.pages)
-const AXE = readFileSync(join(job.modules, 'axe-core/axe.min.js'), 'utf8')
 const [ada, bea] = [await open(job.modules, job.ada.app), await open(job.modules, job.bea.app, ['microphone'])]
-const complaints = []
 for (const page of [ada, bea]) page.on('pageerror', (error) => complaints.push(error.message))
 
-async function inspect(page, name) {
-  await page.evaluate(AXE)
-  for (const width of [360, 1280]) {
-    await page.setViewportSize({ width, height: 800 })
-    const { violations } = await page.evaluate(() => window.axe.run())
-    for (const one of violations) complaints.push(`${name}: ${one.id}: ${one.nodes[0].html.slice(0, 200)}`)
-    if (job.shots) await page.screenshot({ path: join(job.shots, `calls-${name}-${width}.png`) })
-  }
-}
 const hears = (page, count) => page.waitForFunction((count) => window.seen.speaker.length >= count, count, { polling: 100 })
 // The pixels of the contact's video, scaled down.
 const picture = (page) =>

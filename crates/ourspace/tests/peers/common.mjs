@@ -7,11 +7,13 @@ export const job = JSON.parse(process.argv.at(-1))
 export const complaints = []
 export const DESKTOP = { width: 1280, height: 800 }
 export const PHONE = { width: 390, height: 844 }
+const NARROW = { width: 360, height: 900 }
 const require = createRequire(join(job.modules, 'x.js'))
 const AXE = readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8')
 
+// The headless shell takes half the CPU time of the whole browser.
 export const launch = (...args) =>
-  require('playwright-core').chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--disable-gpu', ...args] })
+  require('playwright-core').chromium.launch({ executablePath: '/usr/bin/chromium-headless-shell', args: ['--disable-gpu', ...args] })
 
 export async function open(browser, url, options) {
   const page = await (await browser.newContext({ viewport: DESKTOP, reducedMotion: 'reduce', ...options })).newPage()
@@ -21,18 +23,30 @@ export async function open(browser, url, options) {
   return page
 }
 
-// Runs axe on the page as it is, at both sizes, light and dark.
+// Runs in the page: if it is wider than its window, the first elements that stick out.
+function overflowing() {
+  if (document.documentElement.scrollWidth <= innerWidth) return null
+  const outside = [...document.querySelectorAll('body *')].filter((one) => one.getBoundingClientRect().right > innerWidth)
+  return outside.slice(0, 3).map((one) => one.outerHTML.slice(0, 200))
+}
+
+// Checks the page as it is: that it fits every width, and with axe, which is slow, on a narrow dark screen.
+// Outside the default run, axe also checks a desktop and the light theme.
 export async function inspect(page, name) {
   const before = page.viewportSize()
+  const isDefaultRun = process.env.NEXTEST_PROFILE === 'default'
   await page.evaluate(AXE)
-  for (const size of [DESKTOP, PHONE])
+  for (const size of [DESKTOP, PHONE, NARROW])
     for (const colorScheme of ['dark', 'light']) {
       await page.setViewportSize(size)
       await page.emulateMedia({ colorScheme })
       const label = `${name}-${size.width}-${colorScheme}`
-      const { violations } = await page.evaluate(() => window.axe.run())
-      complaints.push(...violations.map((one) => `${label}: ${one.id}: ${one.nodes[0].html}`))
-      if (await page.evaluate(() => document.documentElement.scrollWidth > innerWidth)) complaints.push(`${label}: too wide`)
+      const overflow = await page.evaluate(overflowing)
+      if (overflow) complaints.push(`${label}: too wide: ${overflow.join(' | ')}`)
+      if (isDefaultRun ? size === NARROW && colorScheme === 'dark' : size !== PHONE) {
+        const { violations } = await page.evaluate(() => window.axe.run())
+        complaints.push(...violations.map((one) => `${label}: ${one.id}: ${one.nodes[0].html}`))
+      }
       if (job.shots) await page.screenshot({ path: join(job.shots, `${label}.png`) })
     }
   await page.setViewportSize(before)

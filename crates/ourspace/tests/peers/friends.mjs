@@ -1,17 +1,9 @@
 // Two people become friends in Chromium, and share a post with a photo, audio and video.
 // Prints {complaints} from axe.
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
-import { join } from 'node:path'
+import { complaints, inspect, job, launch } from './tests/peers/common.mjs'
 
-const job = JSON.parse(process.argv.at(-1))
-const require = createRequire(join(job.modules, 'x.js'))
-const { chromium } = require('playwright-core')
-const AXE = readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8')
-
-const browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--disable-gpu'] })
-const complaints = []
+const browser = await launch()
 
 async function open(url) {
   const page = await (await browser.newContext({ reducedMotion: 'reduce' })).newPage()
@@ -31,18 +23,6 @@ async function arrives(page, path, text) {
     assert(Date.now() < deadline, `${text} did not arrive`)
     await page.go(path)
   } while (!(await page.getByText(text).count()))
-}
-
-async function inspect(page, name) {
-  await page.evaluate(AXE)
-  for (const [width, colorScheme] of [[360, 'dark'], [1280, 'light']]) {
-    await page.setViewportSize({ width, height: 900 })
-    await page.emulateMedia({ colorScheme })
-    const { violations } = await page.evaluate(() => window.axe.run())
-    for (const one of violations) complaints.push(`${name}: ${one.id}: ${one.nodes[0].html.slice(0, 200)}`)
-    if (await page.evaluate(() => document.documentElement.scrollWidth > innerWidth)) complaints.push(`${name}: wider than ${width}`)
-    if (job.shots) await page.screenshot({ path: join(job.shots, `friends-${name}-${width}.png`), fullPage: true })
-  }
 }
 
 async function publish(page, audience, text) {

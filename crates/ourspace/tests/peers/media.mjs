@@ -5,7 +5,7 @@ import { join } from 'node:path'
 
 const job = JSON.parse(process.argv.at(-1))
 const { chromium } = createRequire(join(job.modules, 'x.js'))('playwright-core')
-const browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--disable-gpu'] })
+const browser = await chromium.launch({ executablePath: '/usr/bin/chromium-headless-shell', args: ['--disable-gpu'] })
 try {
   const page = await browser.newPage()
   page.setDefaultTimeout(30_000)

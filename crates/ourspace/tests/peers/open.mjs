@@ -7,7 +7,7 @@ import { join } from 'node:path'
 const job = JSON.parse(process.argv.at(-1))
 const { chromium } = createRequire(join(job.modules, 'x.js'))('playwright-core')
 const complaints = []
-const browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--disable-gpu'] })
+const browser = await chromium.launch({ executablePath: '/usr/bin/chromium-headless-shell', args: ['--disable-gpu'] })
 const open = async (app) => {
   const page = await (await browser.newContext()).newPage()
   page.setDefaultTimeout(60_000)

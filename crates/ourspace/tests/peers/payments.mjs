@@ -1,18 +1,15 @@
 // Pays in Chromium: with the account key, with an injected wallet that viem backs, and by QR code, in the
 // app and on the public page. Every QR code is decoded from its pixels. Prints {complaints} from axe.
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
+import { complaints, inspect, job, launch } from './tests/peers/common.mjs'
 
-const job = JSON.parse(process.argv.at(-1))
 const require = createRequire(join(job.modules, 'x.js'))
-const { chromium } = require('playwright-core')
 const viem = require('viem')
 const { generatePrivateKey, privateKeyToAccount } = require('viem/accounts')
 const jsQR = require('jsqr')
 const eip681 = require('eth-url-parser')
-const AXE = readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8')
 
 const account = privateKeyToAccount(generatePrivateKey())
 const wallet = viem.createWalletClient({ account, transport: viem.http(job.rpc), pollingInterval: 10 }).extend(viem.publicActions)
@@ -21,8 +18,7 @@ await wallet.request({ method: 'anvil_setBalance', params: [account.address, vie
 const mint = viem.parseAbi(['function mint(address, uint256)'])
 await send({ to: job.token, data: viem.encodeFunctionData({ abi: mint, args: [account.address, 10n ** 9n] }) })
 
-const browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--disable-gpu'] })
-const complaints = []
+const browser = await launch()
 // The wallet starts on another chain. `switching` is 'reject', 'pretend' or 'accept'.
 const state = { chain: '0x1', switching: 'reject', rejects: false, asked: 0, beforeAnswer: null }
 const REJECTED = { error: { code: 4001, message: 'User rejected the request.' } }
@@ -61,18 +57,6 @@ async function open(url) {
 }
 const shows = (page, text) => page.getByText(text).first().waitFor()
 const press = (page, name) => page.getByRole('button', { name }).first().click()
-
-async function inspect(page, name) {
-  await page.evaluate(AXE)
-  for (const [width, colorScheme] of [[360, 'dark'], [1280, 'light']]) {
-    await page.setViewportSize({ width, height: 900 })
-    await page.emulateMedia({ colorScheme })
-    const { violations } = await page.evaluate(() => window.axe.run())
-    for (const one of violations) complaints.push(`${name}: ${one.id}: ${one.nodes[0].html.slice(0, 200)}`)
-    if (await page.evaluate(() => document.documentElement.scrollWidth > innerWidth)) complaints.push(`${name}: wider than ${width}`)
-    if (job.shots) await page.screenshot({ path: join(job.shots, `pay-${name}-${width}.png`), fullPage: true })
-  }
-}
 
 // The request in a QR code, read from a screenshot.
 async function scan(page, selector) {

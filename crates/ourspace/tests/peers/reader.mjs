@@ -38,7 +38,7 @@ const page = `http://127.0.0.1:${host.address().port}/.well-known/ourspace/reade
 
 const AXE = readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8')
 const barriers = []
-const browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--disable-gpu'] })
+const browser = await chromium.launch({ executablePath: '/usr/bin/chromium-headless-shell', args: ['--disable-gpu'] })
 const state = async (change) => {
   alters = change
   const tab = await browser.newPage()
