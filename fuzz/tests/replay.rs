@@ -11,9 +11,6 @@ use std::{collections::BTreeSet, fs, path::Path};
 use ourspace_fuzz::TARGETS;
 use ourspace_testkit::random::Random;
 
-/// Mutations per corpus, spread over its files.
-const MUTANTS: usize = 3000;
-
 fn corpus(name: &str) -> Vec<Vec<u8>> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("corpus")
@@ -38,10 +35,20 @@ fn every_target_replays_its_corpus() {
 
 #[test]
 fn every_target_survives_mutated_input() {
+    run_mutants(100);
+}
+
+#[test]
+fn every_target_survives_thousands_of_mutations() {
+    run_mutants(3000);
+}
+
+/// Runs `count` mutations of each corpus, spread over its files.
+fn run_mutants(count: usize) {
     for target in TARGETS {
         let inputs = corpus(target.name);
         let mut random = Random::new(1);
-        for n in 0..MUTANTS {
+        for n in 0..count {
             let mut input = inputs[n % inputs.len()].clone();
             for _ in 0..=random.below(3) {
                 random.mutate(&mut input);

@@ -1,28 +1,36 @@
-//! `cargo xtask ci`: the checks that a change must pass, fastest first.
+//! `cargo xtask ci`: the checks that a change must pass, fastest first. `--full` adds rustdoc and the
+//! long tests.
 
 use std::{process::ExitCode, time::Instant};
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, bail};
 
-use crate::{no_arguments, peers, run, scripts, test, tidy};
+use crate::{peers, run, scripts, test, tidy};
 
 /// A step's name and function.
 type Step = (&'static str, fn() -> Result<()>);
 
-const STEPS: [Step; 6] = [
+const STEPS: [Step; 5] = [
     ("format", format),
     ("tidy", tidy::tidy),
     ("deny", deny),
     ("scripts", scripts::check),
     ("lints", lints),
-    ("docs", docs),
 ];
 
 /// Runs the task, stopping at the first failed step.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
-    no_arguments(arguments)?;
+    let is_full = match arguments {
+        [] => false,
+        [option] if option == "--full" => true,
+        _ => bail!("the only option is --full"),
+    };
     for (name, step) in STEPS {
         timed(name, step)?;
+    }
+    if is_full {
+        timed("docs", docs)?;
+        return timed("test", || test::run(arguments));
     }
     timed("test", || test::run(&["--overflow-checks".to_owned()]))
 }

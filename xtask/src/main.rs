@@ -25,6 +25,7 @@ mod peers_dist;
 mod peers_linters;
 mod platforms;
 mod run;
+mod rustc_wrapper;
 mod scripts;
 mod soak;
 mod test;
@@ -51,8 +52,8 @@ const TASKS: &[Task] = &[
     },
     Task {
         name: "ci",
-        arguments: "",
-        about: "format, tidy, lints, docs, then `test`: the gate for every change",
+        arguments: "[--full]",
+        about: "format, tidy, lints, then `test`: the gate for every change (--full: docs and all tests)",
         run: ci::run,
     },
     Task {
@@ -115,6 +116,9 @@ const TASKS: &[Task] = &[
 const USAGE: u8 = 2;
 
 fn main() -> ExitCode {
+    if let Some(code) = rustc_wrapper::run() {
+        return code;
+    }
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let Some((name, rest)) = arguments.split_first() else {
         return usage();

@@ -66,9 +66,9 @@ impl Nextest {
     pub(crate) fn run(&self, profile: &str) -> Command {
         let mut run = self.command("run", profile);
         if std::env::var_os("NEXTEST_TEST_THREADS").is_none() {
-            // One more than the cores, because many tests wait for timers and other processes.
+            // Tests spend about half their time waiting for timers and other processes.
             let cores = std::thread::available_parallelism().map_or(1, usize::from);
-            run.arg(format!("--test-threads={}", cores + 1));
+            run.arg(format!("--test-threads={}", 2 * cores + 1));
         }
         run
     }

@@ -20,7 +20,7 @@ use crate::{
     junit::Counts,
     nextest::{self, Nextest},
     peers::{Peers, Tier, debian, servers},
-    run,
+    run, rustc_wrapper,
 };
 
 /// Tests that need third-party programs are in modules called `peers_*`.
@@ -188,6 +188,7 @@ fn build(call: &Call) -> Result<()> {
         .context("cannot download the crates")?;
     let mut cargo = run::cargo();
     cargo.args(["build", "--workspace", "--tests"]);
+    rustc_wrapper::apply(&mut cargo)?;
     let status = call.configure(&mut cargo).status()?;
     ensure!(status.success(), "the tests do not build; see above");
     Ok(())

@@ -38,16 +38,13 @@ pub(super) const fn program(
 }
 
 const PACKAGES: &[Package] = &[
-    program("aria2", "1.36", "aria2c"),
     program("caddy", "2.6", "caddy"),
-    program("chromium", "130", "chromium"),
+    program("chromium-headless-shell", "132", "chromium-headless-shell"),
     program("curl", "7.74", "curl"),
     program("dnsmasq-base", "2.85", "dnsmasq"),
     program("faketime", "0.9", "faketime"),
     program("ffmpeg", "5.1", "ffmpeg"),
-    program("firefox-esr", "128", "firefox-esr"),
     program("git", "2.30", "git"),
-    program("gpodder", "3.11", "gpo"),
     program("iproute2", "6", "ip"),
     program("iputils-ping", "20211215", "ping"),
     program("libheif-examples", "1.15", "heif-enc"),
@@ -85,8 +82,12 @@ const PACKAGES: &[Package] = &[
 
 /// What only the tests of `--full` need.
 const FULL: &[Package] = &[
+    program("aria2", "1.36", "aria2c"),
+    program("chromium", "130", "chromium"),
     program("desktop-file-utils", "0.26", "desktop-file-validate"),
     program("dpkg-dev", "1.20", "dpkg-shlibdeps"),
+    program("firefox-esr", "128", "firefox-esr"),
+    program("gpodder", "3.11", "gpo"),
     program("systemd", "247", "systemctl"),
     program("xz-utils", "5", "xz"),
 ];

@@ -29,7 +29,7 @@ const VARIABLE: &str = "OURSPACE_PEERS";
 /// The same for the API clients.
 const CLIENTS: &str = "OURSPACE_CLIENTS";
 /// The parts that the default tests do not use.
-const ONLY_FULL: [&str; 1] = ["api"];
+const ONLY_FULL: [&str; 3] = ["api", "feeds", "photos"];
 
 /// `cargo xtask peers`.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
