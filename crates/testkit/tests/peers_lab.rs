@@ -98,6 +98,7 @@ fn leftovers_of_a_killed_lab_are_cleaned_up() {
         .stdout
         .is_empty()
     {
+        assert_eq!(left.try_wait().unwrap(), None, "another lab cleaned up");
         std::thread::sleep(Duration::from_millis(10));
     }
     let mut lab = Lab::new(Weather::FINE).unwrap();
