@@ -37,16 +37,20 @@ impl Noise {
 
     fn respond(self, connection: Box<dyn Connection>, protocol: &'static str) -> Handshake {
         let handshake = self.0.upgrade_inbound(connection, protocol);
-        handshake.map_ok(erase).boxed()
+        handshake
+            .map_ok(|(peer, output)| erase(peer, output))
+            .boxed()
     }
 
     fn initiate(self, connection: Box<dyn Connection>, protocol: &'static str) -> Handshake {
         let handshake = self.0.upgrade_outbound(connection, protocol);
-        handshake.map_ok(erase).boxed()
+        handshake
+            .map_ok(|(peer, output)| erase(peer, output))
+            .boxed()
     }
 }
 
-fn erase((peer, connection): (PeerId, impl Connection)) -> Secured {
+fn erase(peer: PeerId, connection: impl Connection) -> Secured {
     (peer, Box::new(connection))
 }
 
