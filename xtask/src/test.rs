@@ -8,8 +8,7 @@
 //! 3 all that ran passed, but some were left out.
 
 use std::{
-    io::{BufRead as _, BufReader, Write as _},
-    process::{Command, ExitCode, Stdio},
+    process::{Command, ExitCode, Output, Stdio},
     thread,
 };
 
@@ -202,23 +201,21 @@ const fn exit_code(counts: Counts, left_out: usize) -> u8 {
     }
 }
 
-/// Runs the doctests, which nextest does not.
+/// Runs the doctests, which nextest does not. Most crates have none, so only a failure is printed.
 fn run_doctests(call: &Call) -> Result<Counts> {
     let mut cargo = run::cargo();
     cargo.args(["test", "--quiet", "--workspace", "--doc", "--no-fail-fast"]);
-    let mut child = call
+    let Output { status, stdout, .. } = call
         .configure(&mut cargo)
-        .stdout(Stdio::piped())
-        .spawn()
+        .stderr(Stdio::inherit())
+        .output()
         .context("cannot start cargo test --doc")?;
-    let mut counts = Counts::default();
-    let output = child.stdout.take().context("no output of cargo test")?;
-    for line in BufReader::new(output).lines() {
-        let line = line?;
-        counts = counts.add(counted(&line).unwrap_or_default());
-        writeln!(std::io::stdout(), "{line}")?;
+    let text = String::from_utf8_lossy(&stdout);
+    let summaries = text.lines().filter_map(counted);
+    let counts = summaries.fold(Counts::default(), Counts::add);
+    if !status.success() {
+        print!("{text}");
     }
-    let status = child.wait()?;
     if status.success() != (counts.failed == 0) {
         bail!("cargo test --doc ended with {status} after {counts:?}");
     }

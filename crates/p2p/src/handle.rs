@@ -294,7 +294,7 @@ impl Node {
             .unwrap_or_default()
     }
 
-    /// The time according to the connected peers, if there are any.
+    /// The time according to the peers, if one has been connected in the last minute.
     pub async fn peer_time(&self) -> Option<Millis> {
         self.call(Command::Time).await.ok().flatten()
     }

@@ -47,7 +47,8 @@ pub trait Daemon: Send + Sync + 'static {
     /// The current time.
     fn now(&self) -> Millis;
 
-    /// The time according to connected peers, if there are any. This method blocks briefly.
+    /// The time according to peers, if one has been connected in the last minute. This method blocks
+    /// briefly.
     fn peer_time(&self) -> Option<Millis> {
         None
     }

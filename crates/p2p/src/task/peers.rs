@@ -3,7 +3,7 @@
 use std::{
     collections::{BTreeMap, HashMap},
     net::IpAddr,
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use libp2p::{Multiaddr, PeerId, core::ConnectedPoint, multiaddr::Protocol};
@@ -16,6 +16,11 @@ use crate::{
 
 /// Maximum listen addresses considered per peer.
 const MAX_ADDRESSES: usize = 16;
+
+/// How long the clock of a disconnected peer still counts. A jump of this computer's clock looks like
+/// a resume from sleep, which replaces all connections just when the peers' time is needed. After a
+/// real sleep that time is behind, so it must not last.
+const CLOCK_GRACE: Duration = Duration::from_secs(60);
 
 /// Protocol violations after which a peer is disconnected and banned.
 const MAX_VIOLATIONS: u32 = 10;
@@ -78,7 +83,7 @@ pub(super) struct Peer {
     pub(super) relays: bool,
     pub(super) round_trip: Option<Duration>,
     /// What its clock said, and when. That does not depend on this computer's clock being right.
-    pub(super) clock: Option<(Millis, std::time::Instant)>,
+    pub(super) clock: Option<(Millis, Instant)>,
     pub(super) since: Millis,
     faults: u32,
     overflows: u32,
@@ -111,6 +116,8 @@ impl Default for RateLimits {
 pub(super) struct Peers {
     connected: BTreeMap<PeerId, Peer>,
     silenced: HashMap<PeerId, Millis>,
+    /// The clock of the peer that disconnected last, and when it did.
+    last_time: Option<(Millis, Instant)>,
     may: RateLimits,
 }
 
@@ -153,7 +160,9 @@ impl Peers {
     }
 
     pub(super) fn gone(&mut self, peer: &PeerId) {
-        self.connected.remove(peer);
+        if let Some((said, at)) = self.connected.remove(peer).and_then(|peer| peer.clock) {
+            self.last_time = Some((advanced(said, at), Instant::now()));
+        }
     }
 
     pub(super) fn get(&self, peer: &PeerId) -> Option<&Peer> {
@@ -256,17 +265,21 @@ impl Peers {
         (all.len() >= 3).then(|| middle(all) - now.cast_signed())
     }
 
-    /// The median of the peers' clocks, even if there is only one.
+    /// The median of the peers' clocks, even if there is only one. Without any, the clock of a peer
+    /// that has just disconnected.
     pub(super) fn time(&self) -> Option<Millis> {
         let all = self.clocks();
-        (!all.is_empty()).then(|| middle(all).unsigned_abs())
+        if !all.is_empty() {
+            return Some(middle(all).unsigned_abs());
+        }
+        let (said, at) = self.last_time?;
+        (at.elapsed() < CLOCK_GRACE).then(|| advanced(said, at))
     }
 
     fn clocks(&self) -> Vec<i64> {
         let clocks = self.connected.values().filter_map(|peer| {
             let (said, at) = peer.clock?;
-            let elapsed = i64::try_from(at.elapsed().as_millis()).ok()?;
-            Some((Part::of(&peer.address), said.cast_signed() + elapsed))
+            Some((Part::of(&peer.address), advanced(said, at).cast_signed()))
         });
         // Peers in one IP prefix may have a single operator, so each prefix gets one vote.
         let mut all = Vec::new();
@@ -280,6 +293,11 @@ impl Peers {
         all.extend(parts.into_values().map(middle));
         all
     }
+}
+
+/// What a clock that showed `said` at `at` shows now.
+fn advanced(said: Millis, at: Instant) -> Millis {
+    said + at.elapsed().as_millis() as Millis
 }
 
 fn middle(mut all: Vec<i64>) -> i64 {
@@ -321,6 +339,32 @@ mod tests {
 
     use super::*;
 
+    fn dialer(address: &str) -> ConnectedPoint {
+        ConnectedPoint::Dialer {
+            address: address.parse().unwrap(),
+            role_override: Endpoint::Dialer,
+            port_use: PortUse::Reuse,
+        }
+    }
+
+    #[test]
+    fn the_last_peers_time_outlasts_a_reconnect_but_not_a_long_absence() {
+        let mut peers = Peers::default();
+        let peer = PeerId::random();
+        let hour = |peers: &Peers| peers.time().map(|time| time / 3_600_000);
+        peers.connected(peer, &dialer("/ip4/11.5.0.1/tcp/1"), 0);
+        peers.get_mut(&peer).unwrap().clock = Some((5 * 3_600_000, Instant::now()));
+        peers.gone(&peer);
+        assert_eq!(hour(&peers), Some(5));
+        peers.connected(peer, &dialer("/ip4/11.5.0.1/tcp/1"), 0);
+        assert_eq!(hour(&peers), Some(5));
+        peers.get_mut(&peer).unwrap().clock = Some((9 * 3_600_000, Instant::now()));
+        assert_eq!(hour(&peers), Some(9));
+        peers.gone(&peer);
+        peers.last_time.as_mut().unwrap().1 -= CLOCK_GRACE;
+        assert_eq!(hour(&peers), None);
+    }
+
     #[test]
     fn a_new_ip_address_replaces_one_whose_connection_is_still_open() {
         let mut peers = Peers::default();
@@ -329,12 +373,7 @@ mod tests {
         let old = "/ip4/11.5.0.1/tcp/1";
         let new = "/ip4/11.5.0.2/tcp/1";
         for (dialed, expected) in [(relay, relay), (old, old), (relay, old), (new, new)] {
-            let endpoint = ConnectedPoint::Dialer {
-                address: dialed.parse().unwrap(),
-                role_override: Endpoint::Dialer,
-                port_use: PortUse::Reuse,
-            };
-            peers.connected(peer, &endpoint, 0);
+            peers.connected(peer, &dialer(dialed), 0);
             assert_eq!(peers.get(&peer).unwrap().address.to_string(), expected);
         }
     }
