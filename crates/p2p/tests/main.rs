@@ -11,6 +11,7 @@ mod bitswap;
 mod bitswap_hostile;
 mod contacts;
 mod full;
+mod hosts;
 mod net;
 mod peers_bitswap;
 mod sybils;

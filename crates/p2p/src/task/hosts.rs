@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 
 use libp2p::{
     Multiaddr, PeerId,
-    request_response::{Message, OutboundRequestId, ResponseChannel},
+    request_response::{Message, OutboundFailure, OutboundRequestId, ResponseChannel},
 };
 use tokio::{
     sync::{mpsc, oneshot},
@@ -20,11 +20,20 @@ use crate::{
 
 type Handled = (ResponseChannel<Vec<u8>>, Vec<u8>);
 
+/// A request that waits for its response.
+struct Outgoing {
+    mirror: PeerId,
+    addresses: Vec<Multiaddr>,
+    request: Vec<u8>,
+    response: oneshot::Sender<Vec<u8>>,
+    is_repeated: bool,
+}
+
 #[derive(Default)]
 pub(super) struct Hosts {
     /// The user's mirrors.
     pub(super) mirrors: BTreeSet<PeerId>,
-    sent: HashMap<OutboundRequestId, oneshot::Sender<Vec<u8>>>,
+    sent: HashMap<OutboundRequestId, Outgoing>,
     /// Set if this node is a mirror.
     server: Option<mpsc::Sender<HostRequest>>,
     pub(super) handling: JoinSet<Handled>,
@@ -48,11 +57,45 @@ impl Task {
                     .iter()
                     .for_each(|one| self.reach.neighbours.trust(one));
                 addresses.extend(reported.iter().filter_map(dialable));
-                let protocol = &mut self.swarm.behaviour_mut().hosts;
-                let id = protocol.send_request_with_addresses(&mirror, request, addresses);
-                self.hosts.sent.retain(|_, waiting| !waiting.is_closed());
-                self.hosts.sent.insert(id, response);
+                self.send_host_request(Outgoing {
+                    mirror,
+                    addresses,
+                    request,
+                    response,
+                    is_repeated: false,
+                });
             }
+        }
+    }
+
+    fn send_host_request(&mut self, outgoing: Outgoing) {
+        let protocol = &mut self.swarm.behaviour_mut().hosts;
+        let id = protocol.send_request_with_addresses(
+            &outgoing.mirror,
+            outgoing.request.clone(),
+            outgoing.addresses.clone(),
+        );
+        self.hosts.sent.retain(|_, one| !one.response.is_closed());
+        self.hosts.sent.insert(id, outgoing);
+    }
+
+    /// Repeats a request once, because its failure may say nothing about the mirror. libp2p does not dial
+    /// while another dial to the peer is pending, fails the request if that one fails, and does not move
+    /// it off a connection that closes. Requests are idempotent.
+    fn host_request_failed(&mut self, id: OutboundRequestId, error: &OutboundFailure) {
+        let Some(outgoing) = self.hosts.sent.remove(&id) else {
+            return;
+        };
+        tracing::debug!(mirror = %outgoing.mirror, %error, "a request to a mirror failed");
+        let is_final = matches!(
+            error,
+            OutboundFailure::Timeout | OutboundFailure::UnsupportedProtocols
+        );
+        if !is_final && !outgoing.is_repeated && !outgoing.response.is_closed() {
+            self.send_host_request(Outgoing {
+                is_repeated: true,
+                ..outgoing
+            });
         }
     }
 
@@ -80,11 +123,13 @@ impl Task {
                 } => {
                     if let Some(waiting) = hosts.sent.remove(&request_id) {
                         // The caller may have timed out.
-                        drop(waiting.send(response));
+                        drop(waiting.response.send(response));
                     }
                 }
             },
-            Event::OutboundFailure { request_id, .. } => drop(hosts.sent.remove(&request_id)),
+            Event::OutboundFailure {
+                request_id, error, ..
+            } => self.host_request_failed(request_id, &error),
             Event::InboundFailure { .. } | Event::ResponseSent { .. } => {}
         }
     }
