@@ -141,13 +141,20 @@ pub fn open(
     {
         return Err(BackupError::Truncated { at: 0 });
     }
-    let sealer = match header[16] {
-        STORED_KEY => BackupKey::with_salt(&header[17..], password)?.sealer(&salt),
-        _ => Sealer::new(header, password, Kdf::for_password(password))?,
+    let unlock = |kdf| {
+        let sealer = match header[16] {
+            STORED_KEY => BackupKey::with_salt(&header[17..], password, kdf)?.sealer(&salt),
+            _ => Sealer::new(header, password, kdf)?,
+        };
+        let opens = sealer.opens(CHECK_NONCE, &mut check.to_vec());
+        opens.then_some(sealer).ok_or(BackupError::WrongPassword)
     };
-    if !sealer.opens(CHECK_NONCE, &mut check.to_vec()) {
-        return Err(BackupError::WrongPassword);
-    }
+    let kdf = Kdf::for_password(password);
+    let sealer = match unlock(kdf) {
+        // The header names no cost, and older releases used the standard one for every password.
+        Err(BackupError::WrongPassword) if kdf != Kdf::STANDARD => unlock(Kdf::STANDARD),
+        result => result,
+    }?;
     open_chunks(sealed, content, &sealer)
 }
 
@@ -325,6 +332,20 @@ mod tests {
         let total = open_chunks(&mut chunks, &mut content, &SEALER)?;
         assert_eq!(total, content.len() as u64);
         Ok(content)
+    }
+
+    #[test]
+    fn a_backup_with_the_test_password_opens_at_either_cost() {
+        let password = crate::TEST_PASSWORD;
+        let header = SEALER.header.as_slice().try_into().unwrap();
+        for kdf in [Kdf::for_password(password), Kdf::STANDARD] {
+            let sealer = Sealer::new(header, password, kdf).unwrap();
+            let mut sealed = Vec::new();
+            seal_chunks(&mut content(9).as_slice(), &mut sealed, &sealer).unwrap();
+            let mut back = Vec::new();
+            open(&mut sealed.as_slice(), &mut back, password).unwrap();
+            assert_eq!(back, content(9));
+        }
     }
 
     #[test]

@@ -47,13 +47,19 @@ pub(crate) enum Kdf {
 }
 
 impl Kdf {
-    /// Parameters for new files: N 2^18, r 8, p 1, which take 256 MiB and about half a second.
-    /// Only [`TEST_PASSWORD`] gets N 2^8.
+    /// N 2^18, r 8, p 1, which take 256 MiB and about half a second.
+    pub(crate) const STANDARD: Self = Self::with_log_n(18);
+    const CHEAP: Self = Self::with_log_n(8);
+
+    const fn with_log_n(log_n: u8) -> Self {
+        Self::Scrypt { log_n, r: 8, p: 1 }
+    }
+
+    /// Parameters for new files: the standard ones, except for [`TEST_PASSWORD`].
     pub(crate) fn for_password(password: &str) -> Self {
-        Self::Scrypt {
-            log_n: if password == TEST_PASSWORD { 8 } else { 18 },
-            r: 8,
-            p: 1,
+        match password {
+            TEST_PASSWORD => Self::CHEAP,
+            _ => Self::STANDARD,
         }
     }
 

@@ -2,6 +2,8 @@
 
 use zxcvbn::{Score, zxcvbn};
 
+use crate::TEST_PASSWORD;
+
 /// The shortest acceptable password, in characters.
 pub const MIN_CHARS: usize = 8;
 
@@ -25,11 +27,25 @@ impl Strength {
         if password.chars().nth(MIN_CHARS - 1).is_none() {
             return Self::TooWeak;
         }
+        if password == TEST_PASSWORD {
+            return Self::Weak;
+        }
         match zxcvbn(password, &["ourspace"]).score() {
             Score::Zero => Self::TooWeak,
             Score::One | Score::Two => Self::Weak,
             Score::Three => Self::Fair,
             _ => Self::Strong,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_public_test_password_is_weak() {
+        assert_eq!(Strength::of(TEST_PASSWORD), Strength::Weak);
+        assert_eq!(Strength::of("insecure best password"), Strength::Strong);
     }
 }

@@ -35,11 +35,12 @@ impl BackupKey {
     /// # Errors
     /// [`BackupError::Random`], [`BackupError::Parameters`].
     pub fn new(password: &str) -> Result<Self, BackupError> {
-        Self::with_salt(random::bytes::<SALT_BYTES>()?.as_slice(), password)
+        let salt = random::bytes::<SALT_BYTES>()?;
+        Self::with_salt(salt.as_slice(), password, Kdf::for_password(password))
     }
 
-    pub(super) fn with_salt(salt: &[u8], password: &str) -> Result<Self, BackupError> {
-        let key = Kdf::for_password(password).derive(password, salt)?;
+    pub(super) fn with_salt(salt: &[u8], password: &str, kdf: Kdf) -> Result<Self, BackupError> {
+        let key = kdf.derive(password, salt)?;
         Ok(Self(Zeroizing::new([salt, &*key].concat())))
     }
 
