@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { complaints, inspect, job, launch, open } from './tests/peers/common.mjs'
 
-const browser = await launch('--use-fake-device-for-media-stream')
+const browser = await launch('--use-fake-device-for-media-stream', '--use-fake-ui-for-media-stream')
 const [ada, bea] = [await open(browser, job.ada, { permissions: ['microphone'] }), await open(browser, job.bea)]
 const press = (page, name) => page.getByRole('button', { name, exact: true }).click()
 const follow = (page, name) => page.getByRole('link', { name }).first().click()

@@ -30,11 +30,14 @@ function overflowing() {
   return outside.slice(0, 3).map((one) => one.outerHTML.slice(0, 200))
 }
 
-// Checks the page as it is: that it fits every width, and with axe, which is slow, on a narrow dark screen.
-// Outside the default run, axe also checks a desktop and the light theme.
+let inspected = 0
+
+// Checks the page as it is: that it fits every width, and with axe, on a desktop and a narrow screen in both themes.
+// Axe is slow, so in the default run it checks only the narrow screen, and alternates the theme from page to page.
 export async function inspect(page, name) {
   const before = page.viewportSize()
   const isDefaultRun = process.env.NEXTEST_PROFILE === 'default'
+  const theme = inspected++ % 2 ? 'light' : 'dark'
   await page.evaluate(AXE)
   for (const size of [DESKTOP, PHONE, NARROW])
     for (const colorScheme of ['dark', 'light']) {
@@ -43,7 +46,7 @@ export async function inspect(page, name) {
       const label = `${name}-${size.width}-${colorScheme}`
       const overflow = await page.evaluate(overflowing)
       if (overflow) complaints.push(`${label}: too wide: ${overflow.join(' | ')}`)
-      if (isDefaultRun ? size === NARROW && colorScheme === 'dark' : size !== PHONE) {
+      if (isDefaultRun ? size === NARROW && colorScheme === theme : size !== PHONE) {
         const { violations } = await page.evaluate(() => window.axe.run())
         complaints.push(...violations.map((one) => `${label}: ${one.id}: ${one.nodes[0].html}`))
       }
