@@ -46,7 +46,7 @@ struct Task {
 const TASKS: &[Task] = &[
     Task {
         name: "test",
-        arguments: "[--quick | --full] [FILTER...]",
+        arguments: "[--quick | --full] [--no-peers] [--overflow-checks] [FILTER...]",
         about: "install third-party programs and run the tests (--no-peers: only those that need none)",
         run: test::run,
     },

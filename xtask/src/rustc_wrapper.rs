@@ -12,22 +12,23 @@ use std::{
 
 use anyhow::{Context as _, Result};
 
-/// Tells this program that Cargo runs it as a wrapper.
+/// Tells this program that Cargo runs it as a wrapper. Its value is the user's own wrapper, or empty.
 const MARKER: &str = "OURSPACE_RUSTC_WRAPPER";
 
-/// Makes a Cargo command use the wrapper, unless the user has set another.
+/// Makes a Cargo command use the wrapper, in front of one that the environment names, such as sccache.
 pub(crate) fn apply(cargo: &mut Command) -> Result<()> {
-    if env::var_os("RUSTC_WRAPPER").is_none() {
-        let program = env::current_exe().context("cannot find this program")?;
-        cargo.env("RUSTC_WRAPPER", program).env(MARKER, "1");
-    }
+    let program = env::current_exe().context("cannot find this program")?;
+    let users = env::var_os("RUSTC_WRAPPER").or_else(|| env::var_os("CARGO_BUILD_RUSTC_WRAPPER"));
+    cargo
+        .env("RUSTC_WRAPPER", program)
+        .env(MARKER, users.unwrap_or_default());
     Ok(())
 }
 
 /// Runs the compiler if this program was started as its wrapper.
 pub(crate) fn run() -> Option<ExitCode> {
-    env::var_os(MARKER)?;
-    let mut arguments = env::args_os().skip(1);
+    let users = Some(env::var_os(MARKER)?).filter(|wrapper| !wrapper.is_empty());
+    let mut arguments = users.into_iter().chain(env::args_os().skip(1));
     let mut rustc = Command::new(arguments.next()?);
     match rustc
         .args(unoptimized_if_test(arguments.collect()))

@@ -42,6 +42,15 @@ struct Call {
     checks_overflow: bool,
 }
 
+/// The third-party programs of a run.
+enum Programs {
+    /// Not wanted, or not needed.
+    Unused,
+    /// They cannot be installed, for this reason.
+    Missing(String),
+    Installed(Peers),
+}
+
 /// Tests that this run leaves out.
 #[derive(Debug, PartialEq, Eq)]
 struct Omission {
@@ -92,28 +101,65 @@ impl Call {
         command
     }
 
-    fn tier(&self) -> Tier {
-        match self.profile {
-            "full" => Tier::Full,
-            _ => Tier::Default,
-        }
-    }
-
     /// How many of this run's tests match a filterset.
     fn count(&self, nextest: &Nextest, filterset: &str) -> Result<usize> {
-        let mut list = nextest.list(self.profile);
+        self.count_in(self.profile, nextest, filterset)
+    }
+
+    fn count_in(&self, profile: &str, nextest: &Nextest, filterset: &str) -> Result<usize> {
+        let mut list = nextest.list(profile);
         list.args(["-E", filterset]).args(&self.filters);
         Ok(nextest::listed(self.configure(&mut list))?.len())
     }
+
+    /// Builds the tests, and provides the third-party programs that they need.
+    fn prepare(&self, nextest: &Nextest) -> Result<Programs> {
+        if !self.peers {
+            return build(self).map(|()| Programs::Unused);
+        }
+        if self.filters.is_empty() {
+            let tier = match self.profile {
+                "full" => Tier::Full,
+                _ => Tier::Default,
+            };
+            return thread::scope(|scope| {
+                let install = scope.spawn(|| provide(tier));
+                let built = build(self);
+                built.and(install.join().ok().context("the installation panicked")?)
+            });
+        }
+        // What a filter needs is known only once the tests are built.
+        build(self)?;
+        match self.count(nextest, NEED_PEERS)? {
+            0 => Ok(Programs::Unused),
+            all if all == self.count_in("default", nextest, NEED_PEERS)? => provide(Tier::Default),
+            _ => provide(Tier::Full),
+        }
+    }
 }
 
-/// What cannot run, given why Debian's packages cannot be had, if so.
-fn omission(wants_peers: bool, obstacle: Option<String>, is_root: bool) -> Option<Omission> {
-    let (filterset, reason) = match obstacle {
-        _ if !wants_peers => (NEED_PEERS, "need third-party programs".to_owned()),
-        Some(why) => (NEED_PEERS, format!("need third-party programs: {why}")),
-        None if is_root => return None,
-        None => (
+/// Installs a tier's programs. A failure is printed at once, because the build may go on for minutes.
+fn provide(tier: Tier) -> Result<Programs> {
+    if let Some(obstacle) = debian::obstacle(tier)? {
+        return Ok(Programs::Missing(obstacle));
+    }
+    Ok(match Peers::install(tier) {
+        Ok(peers) => Programs::Installed(peers),
+        Err(error) => {
+            let cause = host::require_space().err().unwrap_or(error);
+            eprintln!("error: {cause:#}");
+            Programs::Missing(format!("{cause:#}"))
+        }
+    })
+}
+
+/// What cannot run with these programs.
+fn omission(programs: &Programs, is_root: bool) -> Option<Omission> {
+    let (filterset, reason) = match programs {
+        Programs::Unused => (NEED_PEERS, "need third-party programs".to_owned()),
+        Programs::Missing(why) => (NEED_PEERS, format!("need third-party programs: {why}")),
+        Programs::Installed(_) if is_root => return None,
+        Programs::Installed(_) => (
             NEED_ROOT,
             "need root, to make network namespaces".to_owned(),
         ),
@@ -131,26 +177,12 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
 }
 
 fn test(call: &Call) -> Result<ExitCode> {
-    let obstacle = debian::obstacle(call.tier())?;
-    let omission = omission(call.peers, obstacle, host::is_root()?);
-    let has_peers = omission
-        .as_ref()
-        .is_none_or(|one| one.filterset != NEED_PEERS);
     let nextest = Nextest::find_or_build()?;
-    // What a filter needs is known only once the tests are built.
-    let mut peers = thread::scope(|scope| {
-        let is_needed = has_peers && call.filters.is_empty();
-        let install = scope.spawn(move || is_needed.then(|| Peers::install(call.tier())));
-        let built = build(call);
-        let installed = install.join().ok().context("the installation panicked")?;
-        built.and(installed.transpose())
-    })?;
-    if has_peers && peers.is_none() && call.count(&nextest, NEED_PEERS)? > 0 {
-        peers = Some(Peers::install(call.tier())?);
-    }
+    let programs = call.prepare(&nextest)?;
+    let omission = omission(&programs, host::is_root()?);
     let mut tests = nextest.run(call.profile);
     call.configure(&mut tests).args(&call.filters);
-    if let Some(peers) = &peers {
+    if let Programs::Installed(peers) = &programs {
         peers.lend(&mut tests)?;
         if call.count(&nextest, NEED_SERVERS)? > 0 {
             servers::lend(&mut tests)?;
@@ -264,10 +296,12 @@ mod tests {
 
     #[test]
     fn only_what_cannot_run_is_left_out() {
-        assert_eq!(omission(true, None, true), None);
-        assert_eq!(omission(true, None, false).unwrap().filterset, NEED_ROOT);
-        assert_eq!(omission(false, None, true).unwrap().filterset, NEED_PEERS);
-        let lacking = omission(true, Some("tor is missing".to_owned()), false).unwrap();
+        let installed = Programs::Installed(Peers::default());
+        assert_eq!(omission(&installed, true), None);
+        assert_eq!(omission(&installed, false).unwrap().filterset, NEED_ROOT);
+        let unused = omission(&Programs::Unused, true).unwrap();
+        assert_eq!(unused.filterset, NEED_PEERS);
+        let lacking = omission(&Programs::Missing("tor is missing".to_owned()), false).unwrap();
         assert_eq!(lacking.filterset, NEED_PEERS);
         assert!(lacking.reason.ends_with(": tor is missing"));
     }

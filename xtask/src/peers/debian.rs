@@ -11,6 +11,9 @@ use crate::{host, run};
 /// Download size and disk usage of a fresh install.
 pub(super) const SIZE: &str = "330 MB download, 1.1 GB on disk";
 
+/// Where Debian puts `dnsmasq` and `nft`. Only root has it on `PATH`.
+pub(super) const SBIN: &str = "/usr/sbin";
+
 /// How to detect a package, however it was installed.
 enum Sign {
     Program(&'static str),
@@ -128,7 +131,9 @@ pub(crate) const QEMU: &[Package] = &[
 impl Package {
     fn is_there(&self) -> bool {
         match self.sign {
-            Sign::Program(name) => run::find(name).is_some(),
+            Sign::Program(name) => {
+                run::find(name).is_some() || Path::new(SBIN).join(name).is_file()
+            }
             Sign::File(path) => Path::new(path).exists(),
             Sign::PythonModules(names) => {
                 let mut python = run::command("python3");
@@ -148,7 +153,7 @@ fn packages(tier: Tier) -> impl Iterator<Item = &'static Package> + Clone {
 /// Installs the packages of the tests.
 pub(super) fn install(tier: Tier) -> Result<()> {
     require(packages(tier))?;
-    refuse_old()
+    refuse_old(tier)
 }
 
 /// Why the packages of the tests cannot be installed, and what to do; `None` if they can, or are.
@@ -236,16 +241,16 @@ pub(super) fn versions(tier: Tier) -> String {
     packages(tier).map(version).collect::<Vec<_>>().join(", ")
 }
 
-fn refuse_old() -> Result<()> {
-    let old = too_old(&installed());
+fn refuse_old(tier: Tier) -> Result<()> {
+    let old = too_old(tier, &installed());
     if !old.is_empty() {
         bail!("too old: {}", old.join(", "));
     }
     Ok(())
 }
 
-fn too_old(installed: &[(String, String)]) -> Vec<String> {
-    let pairs = packages(Tier::Full).filter_map(|package| {
+fn too_old(tier: Tier, installed: &[(String, String)]) -> Vec<String> {
+    let pairs = packages(tier).filter_map(|package| {
         let found = installed.iter().find(|(name, _)| name == package.name)?;
         (numbers(&found.1) < numbers(package.least))
             .then(|| format!("{} {} (at least {})", found.0, found.1, package.least))
@@ -280,10 +285,13 @@ mod tests {
     #[test]
     fn outdated_package_is_reported() {
         let installed = |name: &str, version: &str| vec![(name.to_owned(), version.to_owned())];
-        assert!(too_old(&installed("nodejs", "20.1")).is_empty());
+        assert!(too_old(Tier::Default, &installed("nodejs", "20.1")).is_empty());
         assert_eq!(
-            too_old(&installed("nodejs", "12.22.12~dfsg-1")),
+            too_old(Tier::Default, &installed("nodejs", "12.22.12~dfsg-1")),
             ["nodejs 12.22.12~dfsg-1 (at least 18)"]
         );
+        let firefox = installed("firefox-esr", "102.1");
+        assert!(too_old(Tier::Default, &firefox).is_empty());
+        assert_eq!(too_old(Tier::Full, &firefox).len(), 1);
     }
 }

@@ -51,6 +51,7 @@ pub(crate) enum Tier {
 }
 
 /// The folder with everything that the tests need.
+#[derive(Default)]
 pub(crate) struct Peers {
     folder: PathBuf,
     /// A current Kubo for the lab.
@@ -84,6 +85,7 @@ impl Peers {
     pub(crate) fn lend(&self, command: &mut Command) -> Result<()> {
         let mut path = vec![self.folder.join("node22/bin")];
         path.extend(env::split_paths(&env::var_os("PATH").unwrap_or_default()));
+        path.push(debian::SBIN.into());
         command
             .env(VARIABLE, &self.folder)
             .env(CLIENTS, &self.clients)
