@@ -203,15 +203,22 @@ fn new_follower_gets_older_version_when_newest_is_unavailable() {
     author.post(&["only its record is left"]);
     author.shell.run(&["publish"]).ok();
     author.kill();
+    let learn_newest_record = |node: &Node| {
+        node.follow(&whom, &bystander);
+        let home = ourspace_node::Home::open_reader(&node.shell.home()).unwrap();
+        until("the record", || {
+            !ourspace_node::sync::mirror::wanted(&home, whom.parse().unwrap())
+                .unwrap()
+                .is_empty()
+        });
+    };
+    // Before the mirror is back, so that the newcomer never takes the older record for the newest.
+    let mut newcomer = Node::new();
+    learn_newest_record(&newcomer);
+    newcomer.stop();
     mirror.start();
-    mirror.follow(&whom, &bystander);
-    let newcomer = Node::new();
-    let home = ourspace_node::Home::open_reader(&mirror.shell.home()).unwrap();
-    until("the record", || {
-        !ourspace_node::sync::mirror::wanted(&home, whom.parse().unwrap())
-            .unwrap()
-            .is_empty()
-    });
+    learn_newest_record(&mirror);
+    newcomer.start();
     newcomer.follow(&whom, &mirror);
     until("the older posts", || newcomer.texts(&whom) == ["kept"]);
     author.start();
