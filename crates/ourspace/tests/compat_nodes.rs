@@ -82,12 +82,12 @@ fn the_release_reads_polls_and_articles_and_verifies_a_websites_feed() {
     crate::articles::bench(&ada.shell);
     until("both posts", || old.texts(&ada.account).len() == 2);
     let page = crate::served::Guest::enter(&old.app).page("/");
-    for part in [
-        "○ Pizza",
-        "A bench from",
-        "[^1]: Barely.",
-        "Pines at the sawmill",
-    ] {
+    // Releases before 0.3.0 show the text that stands in for a poll and a footnote.
+    let [option, footnote] = match old.shell.run(&["--help"]).ok().contains("article") {
+        true => ["Pizza", "Barely."],
+        false => ["○ Pizza", "[^1]: Barely."],
+    };
+    for part in [option, "A bench from", footnote, "Pines at the sawmill"] {
         assert!(page.contains(part), "{part}");
     }
     ada.shell.run(&["website", "publish", "site"]).ok();
