@@ -64,6 +64,9 @@ pub(crate) struct InProcess {
     demo_accounts: Mutex<Option<DemoAccounts>>,
     /// Ensures that concurrent requests start the demo accounts only once.
     starting_demo: tokio::sync::Mutex<()>,
+    /// The peers' time when it was last asked for. Services still sign while the node stops, when the
+    /// network no longer answers.
+    last_peer_time: Mutex<Option<Millis>>,
 }
 
 impl InProcess {
@@ -78,6 +81,7 @@ impl InProcess {
             options: options.clone(),
             demo_accounts: Mutex::default(),
             starting_demo: tokio::sync::Mutex::default(),
+            last_peer_time: Mutex::default(),
         })
     }
 
@@ -108,7 +112,15 @@ impl Daemon for InProcess {
     }
 
     fn peer_time(&self) -> Option<Millis> {
-        self.wait(self.control.parts.node.peer_time()).flatten()
+        let answer = self.wait(self.control.parts.node.peer_time());
+        let mut last = self
+            .last_peer_time
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        if !self.control.stop.is_cancelled() {
+            *last = answer.flatten();
+        }
+        *last
     }
 
     fn exchange_successions(&self, own: Vec<Vec<u8>>) -> Vec<Vec<u8>> {

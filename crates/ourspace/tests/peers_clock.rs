@@ -97,6 +97,10 @@ fn a_node_whose_clock_is_ahead_acknowledges_with_its_peers_time() {
     until("the acknowledgement", || {
         conversation(&bea, &ada.account, "status") == ["delivered"]
     });
+    // The outbox is published once a second, so the last of these is signed while the node stops.
+    for text in ["1", "2", "3"] {
+        send(&ada, &bea.account, text);
+    }
     ada.stop();
     set_clock(&mut ada.shell, "+0");
     ada.post(&["Not locked"]);
