@@ -82,12 +82,17 @@ fn the_release_reads_polls_and_articles_and_verifies_a_websites_feed() {
     crate::articles::bench(&ada.shell);
     until("both posts", || old.texts(&ada.account).len() == 2);
     let page = crate::served::Guest::enter(&old.app).page("/");
-    // Releases before 0.3.0 show the text that stands in for a poll and a footnote.
-    let [option, footnote] = match old.shell.run(&["--help"]).ok().contains("article") {
-        true => ["Pizza", "Barely."],
-        false => ["○ Pizza", "[^1]: Barely."],
+    // Release 0.3.0 shows a poll and an article's card. Earlier ones show the text that stands in for them.
+    let parts: &[&str] = match old.shell.run(&["--help"]).ok().contains("article") {
+        true => &["Pizza", "A bench from"],
+        false => &[
+            "○ Pizza",
+            "A bench from",
+            "[^1]: Barely.",
+            "Pines at the sawmill",
+        ],
     };
-    for part in [option, "A bench from", footnote, "Pines at the sawmill"] {
+    for part in parts {
         assert!(page.contains(part), "{part}");
     }
     ada.shell.run(&["website", "publish", "site"]).ok();
