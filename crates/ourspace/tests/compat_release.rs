@@ -37,11 +37,12 @@ fn unpack(shell: &Shell, release: &str, artefact: &str) -> Value {
     assert!(tar.current_dir(shell.folder()).status().unwrap().success());
     let mut expected: Value =
         serde_json::from_slice(&fs::read(shell.folder().join("expected.json")).unwrap()).unwrap();
-    // A node with friends publishes by itself, also after these answers were recorded.
-    for pointer in ["/cli/profile", "/api/~1me"]
-        .into_iter()
-        .filter(|_| release != "0.1.0")
-    {
+    // A node publishes by itself once it runs, and one with friends also did after these answers were recorded.
+    let pointers = match release {
+        "0.1.0" => &["/api/~1me"][..],
+        _ => &["/api/~1me", "/cli/profile"],
+    };
+    for pointer in pointers {
         let profile = expected
             .pointer_mut(pointer)
             .unwrap()
