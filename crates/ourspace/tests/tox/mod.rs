@@ -67,6 +67,7 @@ impl Toxic<'_> {
         tmux.env_clear()
             .env("PATH", std::env::var_os("PATH").unwrap());
         tmux.env("HOME", folder)
+            .env("SHELL", "/bin/sh")
             .env("LANG", "C.UTF-8")
             .current_dir(folder);
         let output = tmux
