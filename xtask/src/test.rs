@@ -24,10 +24,10 @@ use crate::{
 
 /// Tests that need third-party programs are in modules called `peers_*`.
 const NEED_PEERS: &str = "test(/^peers_/)";
-/// Tests that make network namespaces, change their user, remount a disk or listen on port 443.
+/// Tests that make network namespaces, change their user or listen on port 443.
 const NEED_ROOT: &str = "\
     (test(/^peers_(gittorrent_lab|handles|hosting|internet|lab|launch|networks::tor|phone|ports|systemd|tor[a-z_]*|upnp)::/) \
-    | test(peers_disk::read_only_data_directory) | test(peers_names::a_website_names_an_account))";
+    | test(peers_names::a_website_names_an_account))";
 /// Tests that need the servers of other networks.
 const NEED_SERVERS: &str = "test(/^peers_networks::(bluesky|mastodon)::/)";
 
@@ -163,7 +163,7 @@ fn omission(programs: &Programs, is_root: bool) -> Option<Omission> {
         Programs::Installed(_) if is_root => return None,
         Programs::Installed(_) => (
             NEED_ROOT,
-            "need root, for network namespaces, mounts or port 443".to_owned(),
+            "need root, for network namespaces or port 443".to_owned(),
         ),
     };
     Some(Omission { filterset, reason })

@@ -136,7 +136,7 @@ fn read_only_data_directory_allows_reads_and_rejects_writes() {
     let output = on_a_disk(
         &shell,
         20_000,
-        "mount -o remount,ro disk; set +e; $OURSPACE post x < /dev/null; echo code $?; \
+        "mount -o remount,bind,ro disk; set +e; $OURSPACE post x < /dev/null; echo code $?; \
          $OURSPACE profile --name x; echo code $?; \
          $OURSPACE --home disk/new init --yes; echo code $?; ls disk; \
          $OURSPACE status; $OURSPACE timeline --json; $OURSPACE search bef; \

@@ -106,7 +106,7 @@ fn read_only_data_directory_opens_only_for_reading() {
     let cid = keep(&store, b"a small file").unwrap();
     drop(store);
     let mounted = Command::new("mount")
-        .args(["-o", "remount,ro"])
+        .args(["-o", "remount,bind,ro"])
         .arg(disk)
         .status();
     assert!(mounted.unwrap().success());
