@@ -41,6 +41,7 @@ pub(super) const fn program(
 }
 
 const PACKAGES: &[Package] = &[
+    program("aria2", "1.36", "aria2c"),
     program("caddy", "2.6", "caddy"),
     program("chromium-headless-shell", "132", "chromium-headless-shell"),
     program("curl", "7.74", "curl"),
@@ -85,7 +86,6 @@ const PACKAGES: &[Package] = &[
 
 /// What only the tests of `--full` need.
 const FULL: &[Package] = &[
-    program("aria2", "1.36", "aria2c"),
     program("chromium", "130", "chromium"),
     program("desktop-file-utils", "0.26", "desktop-file-validate"),
     program("dpkg-dev", "1.20", "dpkg-shlibdeps"),
