@@ -4,7 +4,7 @@
 //! A benchmark is a binary of `ourspace-bench` or `ourspace-sim`. It prints its results next to a
 //! limit or a third-party baseline, and fails if it misses a limit.
 
-use std::process::ExitCode;
+use std::{path::PathBuf, process::ExitCode};
 
 use anyhow::{Result, ensure};
 use cargo_metadata::{Metadata, MetadataCommand};
@@ -23,26 +23,37 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
         .current_dir(run::root())
         .no_deps()
         .exec()?;
-    let (profile, names) = match arguments {
-        [option, names @ ..] if option == "--dev" => ("dev", names),
-        names => ("release", names),
+    let (is_dev, names) = match arguments {
+        [option, names @ ..] if option == "--dev" => (true, names),
+        names => (false, names),
     };
     let benches = chosen(&benches(&metadata), names)?;
     debian::require(debian::BENCHMARKS)?;
     let peers = Peers::install(Tier::Full)?;
     for (package, name) in &benches {
         println!("\n== {name}");
-        let mut cargo = run::cargo();
-        cargo.args(["run", "--quiet", "--profile", profile]);
-        cargo.args(["-p", package, "--bin", name]);
-        if profile == "release" {
-            cargo.args(["--features", "jemalloc"]);
-        }
-        peers.lend(&mut cargo)?;
-        beside::lend(name, &mut cargo)?;
-        run::succeed(&mut cargo)?;
+        let mut bench = run::command(build(package, name, is_dev)?);
+        peers.lend(&mut bench)?;
+        beside::lend(name, &mut bench)?;
+        run::succeed(&mut bench)?;
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Builds a benchmark, and returns its path.
+fn build(package: &str, name: &str, is_dev: bool) -> Result<PathBuf> {
+    let mut cargo = run::cargo();
+    cargo.args(["build", "--quiet", "--bin", name]);
+    let folder = if is_dev {
+        // One package alone has fewer features than the program, and would share none of its build.
+        cargo.arg("--workspace");
+        "debug"
+    } else {
+        cargo.args(["--release", "-p", package, "--features", "jemalloc"]);
+        "release"
+    };
+    run::succeed(&mut cargo)?;
+    Ok(run::target_dir()?.join(folder).join(name))
 }
 
 /// The package and name of each benchmark.
