@@ -3,9 +3,9 @@
 //! Text forms: EIP-55 (`0x` and 40 hex digits whose case is a checksum), CAIP-10 (`eip155:1:0x…`)
 //! and DID (`did:pkh:eip155:1:0x…`).
 
-use std::{fmt, str::FromStr};
+use std::{array, fmt, str::FromStr};
 
-use data_encoding::HEXLOWER;
+use data_encoding::HEXLOWER_PERMISSIVE;
 
 use crate::hash::keccak256;
 
@@ -34,6 +34,17 @@ impl Account {
         Self(address)
     }
 
+    /// Reads `0x` and 40 hex digits, ignoring their case.
+    fn from_hex(text: &str) -> Result<Self, AccountError> {
+        let digits = text.strip_prefix("0x").filter(|digits| digits.len() == 40);
+        let digits = digits.ok_or(AccountError::Form)?;
+        let mut bytes = [0; 20];
+        HEXLOWER_PERMISSIVE
+            .decode_mut(digits.as_bytes(), &mut bytes)
+            .map_err(|_| AccountError::Form)?;
+        Ok(Self(bytes))
+    }
+
     /// The account as a DID: `did:pkh:eip155:1:0x…`.
     #[must_use]
     pub fn did(&self) -> String {
@@ -51,22 +62,20 @@ impl Account {
 impl fmt::Display for Account {
     /// EIP-55.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let hex = HEXLOWER.encode(&self.0);
-        let hash = HEXLOWER.encode(&keccak256(hex.as_bytes()));
-        f.write_str("0x")?;
-        for (digit, check) in hex.chars().zip(hash.chars()) {
-            let upper = check >= '8';
-            write!(
-                f,
-                "{}",
-                if upper {
-                    digit.to_ascii_uppercase()
-                } else {
-                    digit
-                }
-            )?;
+        const DIGITS: &[u8; 16] = b"0123456789abcdef";
+        let nibble = |bytes: &[u8], at: usize| match at % 2 {
+            0 => bytes[at / 2] >> 4,
+            _ => bytes[at / 2] & 0xf,
+        };
+        let mut hex: [u8; 40] = array::from_fn(|at| DIGITS[usize::from(nibble(&self.0, at))]);
+        let hash = keccak256(&hex);
+        for (at, digit) in hex.iter_mut().enumerate() {
+            if nibble(&hash, at) >= 8 {
+                digit.make_ascii_uppercase();
+            }
         }
-        Ok(())
+        f.write_str("0x")?;
+        f.write_str(str::from_utf8(&hex).map_err(|_| fmt::Error)?)
     }
 }
 
@@ -87,17 +96,10 @@ impl FromStr for Account {
             .iter()
             .find_map(|prefix| text.strip_prefix(prefix))
             .unwrap_or(text);
-        let digits = hex.strip_prefix("0x").ok_or(AccountError::Form)?;
-        if digits.len() != 40 || !digits.bytes().all(|b| b.is_ascii_hexdigit()) {
-            return Err(AccountError::Form);
-        }
-        let lower = digits.to_ascii_lowercase();
-        let bytes = HEXLOWER
-            .decode(lower.as_bytes())
-            .map_err(|_| AccountError::Form)?;
-        let account = Self(bytes.try_into().map_err(|_| AccountError::Form)?);
-        let one_case = digits == lower || digits == digits.to_ascii_uppercase();
-        if !one_case && account.to_string()[2..] != *digits {
+        let account = Self::from_hex(hex)?;
+        let has = |case: fn(&u8) -> bool| hex.as_bytes()[2..].iter().any(case);
+        let is_mixed = has(u8::is_ascii_lowercase) && has(u8::is_ascii_uppercase);
+        if is_mixed && account.to_string() != hex {
             return Err(AccountError::Checksum);
         }
         Ok(account)
@@ -114,13 +116,13 @@ impl<'de> serde::Deserialize<'de> for Account {
     /// Accepts only the EIP-55 form, since canonical JSON has one encoding per value.
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = String::deserialize(deserializer)?;
-        let account: Self = text.parse().map_err(serde::de::Error::custom)?;
-        if account.to_string() != text {
-            return Err(serde::de::Error::custom(
-                "address is not in EIP-55 checksum form",
-            ));
+        match Self::from_hex(&text) {
+            Ok(account) if account.to_string() == text => Ok(account),
+            _ => Err(match text.parse::<Self>() {
+                Ok(_) => serde::de::Error::custom("address is not in EIP-55 checksum form"),
+                Err(error) => serde::de::Error::custom(error),
+            }),
         }
-        Ok(account)
     }
 }
 

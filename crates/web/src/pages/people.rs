@@ -104,7 +104,7 @@ pub(super) async fn people(request: PageRequest) -> Response {
             }
             people.sort_by_key(|one| one.person.name.to_lowercase());
             let mut pending = Vec::new();
-            for (account, tried) in request.pending().into_iter().take(PENDING) {
+            for (account, tried) in request.pending(|_| true).take(PENDING) {
                 pending.push((view.person(account)?, tried));
             }
             let mut packs = Vec::new();

@@ -256,7 +256,7 @@ pub(super) async fn profile(
             }
             let profile = view.profile(account)?;
             let person = view.with_profile(account, &profile)?;
-            let tried = request.pending().into_iter().find(|one| one.0 == account);
+            let tried = request.pending(|one| one == account).next();
             let warnings = snapshot.warnings(account)?;
             let explain = |one| warning_text(request.words, one);
             let part = if account == request.own() { "own" } else { "" };

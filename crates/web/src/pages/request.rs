@@ -301,14 +301,16 @@ impl PageRequest {
     }
 
     /// The follows whose feed has never arrived, each with what was tried.
-    pub(super) fn pending(&self) -> Vec<(Account, Vec<String>)> {
+    pub(super) fn pending(
+        &self,
+        wanted: impl Fn(Account) -> bool,
+    ) -> impl Iterator<Item = (Account, Vec<String>)> {
         let discovery = self.app.node.daemon().discovery();
         let now = self.app.node.now();
         let searches = discovery.into_iter().flat_map(Discovery::searches);
-        let pending = searches.filter(|search| search.pending);
-        pending
-            .map(|search| (search.account, Explain(self.words).search(&search, now)))
-            .collect()
+        searches
+            .filter(move |search| search.pending && wanted(search.account))
+            .map(move |search| (search.account, Explain(self.words).search(&search, now)))
     }
 
     pub(super) fn shell(

@@ -159,13 +159,8 @@ fn people(view: &View<'_>, query: &str) -> Result<Vec<Person>, PageError> {
     let mut found = Vec::new();
     let mut seen = HashSet::new();
     for account in known.chain(view.snapshot.named_strangers(STRANGERS)?) {
-        if !seen.insert(account) {
-            continue;
-        }
-        let person = view.person(account)?;
-        let has_name = person.verified && person.short.contains(&query);
-        if (has_name || person.name.to_lowercase().contains(&query)) && found.len() < PEOPLE {
-            found.push(person);
+        if found.len() < PEOPLE && seen.insert(account) && view.name_contains(account, &query)? {
+            found.push(view.person(account)?);
         }
     }
     Ok(found)

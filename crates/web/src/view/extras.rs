@@ -3,18 +3,17 @@
 use std::collections::hash_map::Entry;
 
 use ourspace_node::{
-    api::settings::DEMO_ACCOUNTS,
     blog::articles::Article,
     publishing::{polls::PollView, reply_policy::ReplyPolicy},
     reading::read::ReadError,
 };
 use ourspace_protocol::{
     account::Account,
-    feed::model::{Item, Kind, Target},
+    feed::model::{Item, ItemId, Kind, Target},
     time::parse_rfc3339,
 };
 
-use super::{View, media::Media};
+use super::{View, cached, media::Media};
 
 /// An article in a timeline.
 #[derive(Clone, Debug)]
@@ -76,13 +75,7 @@ impl View<'_> {
     }
 
     fn on_website(&self, account: Account, item: &Item) -> Result<Option<bool>, ReadError> {
-        let root = item
-            .about
-            .as_ref()
-            .map(|about| about.thread.as_ref().unwrap_or(&about.target));
-        if item.kind != Kind::Reply
-            || !matches!(root, Some(Target::Item(author, _)) if *author == self.own)
-        {
+        if !matches!(thread_of(item), Some((author, _)) if author == self.own) {
             return Ok(None);
         }
         Ok(self
@@ -115,7 +108,7 @@ impl View<'_> {
             poll,
             on_website: self.on_website(account, item)?,
             link: self.link(account, item)?,
-            is_demo: self.snapshot.setting(&DEMO_ACCOUNTS)?.contains(&account),
+            is_demo: self.demo_accounts.contains(&account),
             time_left: match left {
                 None => String::new(),
                 Some(0) => self.words.t("poll-ended"),
@@ -123,8 +116,21 @@ impl View<'_> {
             },
             pinned: account == self.own && self.snapshot.is_pinned(account, item.id)?,
             limit,
-            may_reply: limit.is_none() && item.kind != Kind::Reply
-                || self.snapshot.may_reply((account, item.id), self.own)?,
+            may_reply: match thread_of(item).or(limit.map(|_| (account, item.id))) {
+                Some(root) => cached(&self.open_threads, root, || {
+                    self.snapshot.may_reply(root, self.own)
+                })?,
+                None => true,
+            },
         })
+    }
+}
+
+/// The first post of the thread that a reply is in.
+fn thread_of(item: &Item) -> Option<(Account, ItemId)> {
+    let about = item.about.as_ref().filter(|_| item.kind == Kind::Reply)?;
+    match about.thread.as_ref().unwrap_or(&about.target) {
+        Target::Item(account, id) => Some((*account, *id)),
+        Target::Url(_) => None,
     }
 }

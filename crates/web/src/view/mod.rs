@@ -17,15 +17,20 @@ mod starter_pack;
 use std::{
     cell::{Cell, RefCell},
     collections::HashMap,
+    hash::Hash,
     sync::Arc,
 };
 
 use ourspace_node::{
-    api::{Snapshot, WebLinks},
+    api::{Snapshot, WebLinks, settings::DEMO_ACCOUNTS},
     people::preview::Previews,
     reading::read::ReadError,
 };
-use ourspace_protocol::{account::Account, feed::model::Item, time::Millis};
+use ourspace_protocol::{
+    account::Account,
+    feed::model::{Item, ItemId, Target},
+    time::Millis,
+};
 
 pub(crate) use article::Reading;
 pub(crate) use feed::FeedCard;
@@ -45,6 +50,11 @@ pub(crate) struct View<'r> {
     pub(crate) now: Millis,
     people: RefCell<HashMap<Account, Person>>,
     web_links: RefCell<HashMap<Account, WebLinks>>,
+    /// Links to the parents of replies.
+    targets: RefCell<HashMap<Target, Named>>,
+    /// Whether the user may reply in a thread, by its first post.
+    open_threads: RefCell<HashMap<(Account, ItemId), bool>>,
+    demo_accounts: Vec<Account>,
     /// The time up to which another node has the user's posts. Only the first later post of a page
     /// is marked as not delivered.
     reached: Cell<Millis>,
@@ -68,11 +78,28 @@ impl<'r> View<'r> {
             now,
             people: RefCell::default(),
             web_links: RefCell::default(),
+            targets: RefCell::default(),
+            open_threads: RefCell::default(),
+            demo_accounts: snapshot.setting(&DEMO_ACCOUNTS)?,
             relayed: Vec::new(),
             previews: None,
             reached: Cell::new(snapshot.replicated_until()?.unwrap_or(Millis::MAX)),
         })
     }
+}
+
+/// Loads a value once per page. `load` may use the same cache.
+fn cached<K: Eq + Hash, V: Clone>(
+    cache: &RefCell<HashMap<K, V>>,
+    key: K,
+    load: impl FnOnce() -> Result<V, ReadError>,
+) -> Result<V, ReadError> {
+    if let Some(known) = cache.borrow().get(&key) {
+        return Ok(known.clone());
+    }
+    let value = load()?;
+    cache.borrow_mut().insert(key, value.clone());
+    Ok(value)
 }
 
 /// A post's text as HTML, with links for its hashtags and mentions. `name` gives an account's name.

@@ -6,7 +6,7 @@ use ourspace_node::{
 };
 use ourspace_protocol::{account::Account, feed::model::Profile};
 
-use super::{View, media::Media};
+use super::{View, cached, media::Media};
 
 /// Minimum avatar width in pixels, to look sharp on high-density screens.
 const AVATAR_WIDTH: u32 = 96;
@@ -54,13 +54,16 @@ impl View<'_> {
 
     /// Builds an account's view model from local data.
     pub(crate) fn person(&self, account: Account) -> Result<Person, ReadError> {
-        if let Some(known) = self.people.borrow().get(&account) {
-            return Ok(known.clone());
-        }
-        let profile = self.profile(account)?;
-        let person = self.with_profile(account, &profile)?;
-        self.people.borrow_mut().insert(account, person.clone());
-        Ok(person)
+        cached(&self.people, account, || {
+            self.with_profile(account, &self.profile(account)?)
+        })
+    }
+
+    /// Whether an account's name or verified name contains a lowercase text.
+    pub(crate) fn name_contains(&self, account: Account, text: &str) -> Result<bool, ReadError> {
+        let person = self.without_avatar(account, &self.profile(account)?)?;
+        Ok(person.verified && person.short.contains(text)
+            || person.name.to_lowercase().contains(text))
     }
 
     /// An account's stored profile, or else that of its cached preview.
@@ -104,6 +107,21 @@ impl View<'_> {
         account: Account,
         profile: &Profile,
     ) -> Result<Person, ReadError> {
+        let picture = profile.avatar.value.as_ref();
+        let picture = picture.map(|picture| Media::new(self.snapshot, account, picture));
+        let here = picture.transpose()?.filter(|picture| picture.here());
+        let previewed = || self.preview_image(account, profile.avatar.value.as_ref()?);
+        let face = here
+            .map(|here| here.at_least(AVATAR_WIDTH))
+            .or_else(previewed);
+        let face = face.unwrap_or_else(|| format!("/face/{account}"));
+        Ok(Person {
+            face,
+            ..self.without_avatar(account, profile)?
+        })
+    }
+
+    fn without_avatar(&self, account: Account, profile: &Profile) -> Result<Person, ReadError> {
         let foreign = self.snapshot.foreign_person(account)?;
         let web = self
             .snapshot
@@ -125,20 +143,12 @@ impl View<'_> {
             .as_ref()
             .unwrap_or(&profile.display_name.value)
             .trim();
-        let picture = profile.avatar.value.as_ref();
-        let picture = picture.map(|picture| Media::new(self.snapshot, account, picture));
-        let here = picture.transpose()?.filter(|picture| picture.here());
-        let previewed = || self.preview_image(account, profile.avatar.value.as_ref()?);
-        let face = here
-            .map(|here| here.at_least(AVATAR_WIDTH))
-            .or_else(previewed);
-        let face = face.unwrap_or_else(|| format!("/face/{account}"));
         Ok(Person {
             account,
             name: if name.is_empty() { &short } else { name }.to_owned(),
             short,
             verified: verified.is_some(),
-            face,
+            face: String::new(),
             web,
             foreign,
         })

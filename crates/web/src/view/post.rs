@@ -1,8 +1,11 @@
 //! The view model for a post.
 
-use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::{
+    hash::{DefaultHasher, Hash as _, Hasher as _},
+    sync::LazyLock,
+};
 
-use askama::Template;
+use askama::{Template, filters::Safe};
 use ourspace_node::{
     api::Snapshot,
     foreign::{CopyState, CopyView},
@@ -26,7 +29,7 @@ use ourspace_protocol::{
 };
 
 use super::{
-    Person, View,
+    Person, View, cached,
     extras::{Controls, Teaser},
     linked::{ADDRESS, linked},
     media::{Media, Shape, time},
@@ -127,9 +130,14 @@ pub(crate) struct Quoted {
 }
 
 impl Post {
-    /// The post's `ACCOUNT/ID` for links and forms. Reuse it: formatting an address costs a hash.
-    fn named(&self) -> String {
-        format!("{}/{}", self.author.account, self.id)
+    /// The author's address. Reuse it: formatting an address costs a hash.
+    fn address(&self) -> Safe<String> {
+        Safe(self.author.account.to_string())
+    }
+
+    /// The post's `ACCOUNT/ID` for links and forms. Both are letters and digits.
+    fn named(&self) -> Safe<String> {
+        Safe(format!("{}/{}", self.author.account, self.id))
     }
 
     /// A fingerprint of the post's appearance, excluding its relative time: a hash of the content,
@@ -174,8 +182,9 @@ impl Post {
         format!("{said:x}.{:x}", hasher.finish())
     }
 
-    fn icons() -> String {
-        format!("{}/icons.svg", assets::folder())
+    fn icons() -> Safe<&'static str> {
+        static URL: LazyLock<String> = LazyLock::new(|| format!("{}/icons.svg", assets::folder()));
+        Safe(&URL)
     }
 }
 
@@ -347,6 +356,10 @@ impl View<'_> {
 
     /// A link to a target: a post, labeled with its author, or a web page.
     fn named(&self, target: &Target) -> Result<Named, ReadError> {
+        cached(&self.targets, target.clone(), || self.load_named(target))
+    }
+
+    fn load_named(&self, target: &Target) -> Result<Named, ReadError> {
         Ok(match target {
             Target::Item(account, id) => {
                 let known = self.snapshot.item(*account, *id)?;
@@ -466,6 +479,9 @@ pub(super) fn html(account: Account, item: &Item) -> String {
 }
 
 pub(super) fn with_app_urls(account: Account, html: &str) -> String {
-    html.replace(PICTURE, &format!("<img src=\"/media/{account}/"))
-        .replace("href=\"ourspace:", "href=\"/at/")
+    let html = html.replace("href=\"ourspace:", "href=\"/at/");
+    match html.contains(PICTURE) {
+        true => html.replace(PICTURE, &format!("<img src=\"/media/{account}/")),
+        false => html,
+    }
 }

@@ -1,6 +1,6 @@
 //! Assembles threads from stored feeds and notices.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 
 use ourspace_protocol::{
     account::Account,
@@ -106,7 +106,7 @@ pub(crate) fn filtered_thread(
     let answers = answers(reader, root)?;
     let circle = reader.circle(&[root.0])?;
     let mut near = HashMap::from([(root.0, true)]);
-    for (whose, _) in answers.keys() {
+    for ((whose, _), _) in &answers {
         if !near.contains_key(whose) {
             near.insert(*whose, reader.is_in(&circle, *whose)?);
         }
@@ -159,38 +159,35 @@ pub fn first_of_thread(
     )
 }
 
-/// Maps each reply to its parent and date.
-type Answers = HashMap<Named, (Named, Millis)>;
+/// Each reply, with its parent and date.
+type Answers = Vec<(Named, (Named, Millis))>;
 
 /// Collects all replies below `root`. Those with a missing parent are attached to the root.
 fn answers(reader: &Reader<'_>, root: Named) -> Result<Answers, ReadError> {
-    let mut found = Answers::new();
-    let mut placed = HashSet::new();
-    for (parent, answer) in reader.answers_below(root, 2 * MAX_REPLIES)? {
+    let rows = reader.answers_below(root, 2 * MAX_REPLIES)?;
+    let mut found = HashMap::with_capacity(rows.len());
+    for (parent, answer) in rows {
         if answer.by == root {
             continue;
         }
-        let known = found.entry(answer.by).or_insert((root, answer.date));
+        let known = found.entry(answer.by).or_insert((None, answer.date));
         if answer.reason == Reason::Reply {
-            known.0 = parent;
-            placed.insert(answer.by);
+            known.0 = Some(parent);
         }
     }
-    // For replies between strangers, a notice gives only the thread, not the parent.
-    let loose = found.keys().filter(|key| !placed.contains(*key));
-    let loose: Vec<Named> = loose.copied().collect();
     let mut item_reader = ItemReader::new(reader);
-    for key in loose {
-        let about = item_reader.find(key.0, key.1)?.and_then(|item| item.about);
-        if let Some(Target::Item(account, id)) = about.map(|about| about.target)
-            && (account, id) != key
-            && found.contains_key(&(account, id))
-            && let Some(known) = found.get_mut(&key)
-        {
-            known.0 = (account, id);
+    let mut answers = Answers::with_capacity(found.len());
+    for (&key, &(mut parent, date)) in &found {
+        // For replies between strangers, a notice gives only the thread, not the parent.
+        if parent.is_none() {
+            let about = item_reader.find(key.0, key.1)?.and_then(|item| item.about);
+            if let Some(Target::Item(account, id)) = about.map(|about| about.target) {
+                parent = Some((account, id)).filter(|to| *to != key && found.contains_key(to));
+            }
         }
+        answers.push((key, (parent.unwrap_or(root), date)));
     }
-    Ok(found)
+    Ok(answers)
 }
 
 /// Orders replies depth-first. Siblings sort by date, with the `late` ones last.
@@ -202,22 +199,21 @@ pub(crate) fn in_order(root: Named, found: Answers, late: impl Fn(Named) -> bool
             .or_default()
             .push((late(key), date, key));
     }
-    for answers in below.values_mut() {
-        // Reversed, because they are popped from the end.
-        answers.sort_by_key(|(late, date, (whose, id))| {
-            std::cmp::Reverse((*late, *date, *id, *whose))
-        });
-    }
+    let mut children = |parent| {
+        let mut answers = below.remove(&parent).unwrap_or_default();
+        answers.sort_unstable_by_key(|&(late, date, (whose, id))| (late, date, id, whose));
+        answers.into_iter()
+    };
     let mut out = Vec::new();
-    let mut path = vec![root];
-    while let Some(parent) = path.last() {
-        let Some((.., key)) = below.get_mut(parent).and_then(Vec::pop) else {
+    let mut path = vec![children(root)];
+    while let Some(siblings) = path.last_mut() {
+        let Some((.., key)) = siblings.next() else {
             path.pop();
             continue;
         };
         let depth = path.len();
         out.push(Branch { depth, key });
-        path.push(key);
+        path.push(children(key));
     }
     out
 }
