@@ -1,5 +1,5 @@
 // A browser on a home of a million posts. Prints figures by their names. The argument is the job as JSON:
-// {modules, lighthouse, app, thread, posts}.
+// {modules, lighthouse, app, thread, posts, onlyRequests}.
 import { Agent, get } from 'node:http'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
@@ -33,17 +33,24 @@ const ask = (path) => new Promise((done, failed) => {
 const middle = (list) => list.sort((a, b) => a - b)[Math.floor(list.length / 2)]
 const nearWorst = (list) => list.sort((a, b) => a - b)[Math.floor(list.length * 0.95)]
 const older = (await ask('/')).body.match(/data-next href="([^"]+)"/)[1].replaceAll('&amp;', '&')
+// Let the node and the browser finish starting.
+await page.waitForTimeout(10_000)
 const words = ['snail', 'computer', 'love', 'the+moon', '%23rain']
 for (const [what, paths] of [
   ['timeline', ['/']],
   ['older posts', [older]],
   ['profile', [`/at/${job.thread.split('/')[0]}`]],
-  ['thread of 499 answers', [`/at/${job.thread}`]],
+  ['thread', [`/at/${job.thread}`]],
   ['search', words.map((word) => `/search?q=${word}`)]
 ]) {
   const took = []
   for (let n = 0; n < 200; n++) took.push((await ask(paths[n % paths.length])).took)
   figures[`${what}, 95 %`] = nearWorst(took)
+}
+if (job.onlyRequests) {
+  await browser.close()
+  console.log(JSON.stringify(figures))
+  process.exit()
 }
 
 const paints = []
@@ -145,7 +152,12 @@ await judged.goto(job.app)
 const onlyCategories = ['performance', 'accessibility', 'best-practices']
 for (const path of ['/', `/at/${job.thread.split('/')[0]}`, `/at/${job.thread}`, '/people']) {
   const runs = []
-  for (let n = 0; n < 3; n++) runs.push((await lighthouse(at(path), { onlyCategories }, undefined, judged)).lhr.categories)
+  for (let n = 0; n < 3; n++) {
+    const { lhr } = await lighthouse(at(path), { onlyCategories }, undefined, judged)
+    const failed = Object.values(lhr.audits).find((audit) => audit.errorMessage)
+    if (onlyCategories.some((what) => lhr.categories[what].score === null)) throw new Error(`${path}: ${failed?.errorMessage}`)
+    runs.push(lhr.categories)
+  }
   for (const what of onlyCategories) {
     const name = `Lighthouse, ${what}`
     figures[name] = Math.min(figures[name] ?? 100, middle(runs.map((run) => run[what].score * 100)))

@@ -1,8 +1,8 @@
 //! `cargo xtask bench`: runs all benchmarks, or the named ones. They measure the release build, or
-//! with `--dev` the one that `cargo run` makes.
+//! with `--dev` the one that `cargo run` makes. They receive the arguments after `--`.
 //!
 //! A benchmark is a binary of `ourspace-bench` or `ourspace-sim`. It prints its results next to a
-//! limit or a third-party baseline, and fails if it misses a limit.
+//! limit or a third-party baseline.
 
 use std::{path::PathBuf, process::ExitCode};
 
@@ -23,7 +23,9 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
         .current_dir(run::root())
         .no_deps()
         .exec()?;
-    let (is_dev, names) = match arguments {
+    let mut parts = arguments.splitn(2, |argument| argument == "--");
+    let (own, passed_on) = (parts.next(), parts.next());
+    let (is_dev, names) = match own.unwrap_or_default() {
         [option, names @ ..] if option == "--dev" => (true, names),
         names => (false, names),
     };
@@ -33,6 +35,7 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
     for (package, name) in &benches {
         println!("\n== {name}");
         let mut bench = run::command(build(package, name, is_dev)?);
+        bench.args(passed_on.unwrap_or_default());
         peers.lend(&mut bench)?;
         beside::lend(name, &mut bench)?;
         run::succeed(&mut bench)?;

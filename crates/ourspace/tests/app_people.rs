@@ -81,6 +81,8 @@ fn accounts_followed_by_friends_are_suggested() {
     until("the suggestion", || guest.page("/people").contains("Cara"));
     let page = guest.page(&format!("/at/{stranger}?tab=followers"));
     assert!(page.contains(&format!("/at/{}", friend.account)), "{page}");
+    let page = guest.page(&format!("/at/{}", friend.account));
+    assert!(page.contains(">1 following<"), "{page}");
     let program = Program::new(&guest, &[("name", "r")]);
     let get = |path: &str| program.json(&format!("GET /api/v1{path}"), "", "");
     let cara = json!({ "account": stranger, "friends": 1, "friend": friend.account });

@@ -225,6 +225,13 @@ fn a_reply_that_was_not_allowed_is_refused_or_dropped() {
             "{page}"
         );
     }
+    // The button of a reply follows its thread's limit.
+    let guest = Guest::enter(&bob.app);
+    let thread = |post: &str| guest.page(&post.replace("ourspace:", "/at/"));
+    let buttons = |page: &str| page.matches("data-reply title").count();
+    assert!(thread(&closed).contains("More"));
+    assert_eq!(buttons(&thread(&closed)), 0);
+    assert_eq!(buttons(&thread(&mentioned)), 2);
 }
 
 #[test]

@@ -2,7 +2,8 @@
 //! and receives browser-like requests. A real browser then scrolls through 10,000 posts.
 //!
 //! `pages --home FOLDER` stores the data directory there for reuse, since it takes minutes to
-//! build. With `--clients` after that, it measures only the Mastodon API and custom feeds.
+//! build. `--clients` measures only the Mastodon API and custom feeds, and `--requests` only the time
+//! to serve each page. `--small` fills the data directory with a tenth of the follows.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 mod clients;
@@ -51,26 +52,34 @@ fn main() -> Result<()> {
     let program = program::build()?;
     let temporary = tempfile::tempdir()?;
     let arguments: Vec<String> = env::args().collect();
+    let has = |flag: &str| arguments.iter().any(|argument| argument == flag);
     let folder = match &arguments[..] {
         [_, flag, folder, ..] if flag == "--home" => Path::new(folder),
         _ => temporary.path(),
     };
     let home = folder.join("home");
-    let thread = thread(folder, &home)?;
+    let follows = if has("--small") {
+        FOLLOWS / 10
+    } else {
+        FOLLOWS
+    };
+    let thread = thread(folder, &home, follows)?;
     println!("{TABLE}");
-    clients::measure(&program, &home)?;
-    if arguments.iter().any(|flag| flag == "--clients") {
-        return Ok(());
+    if has("--clients") {
+        return clients::measure(&program, &home);
     }
-    suggestions(&home)?;
+    if !has("--requests") {
+        clients::measure(&program, &home)?;
+        suggestions(&home)?;
+    }
     let command = Command::new(program);
     let running = Running::start(command, &home, &["--local", "--feed-port", "0"])?;
-    pages(&running, &thread)?;
+    pages(&running, &thread, has("--requests"))?;
     running.stop()
 }
 
 /// Creates the data directory if missing. Returns a thread with replies, as `ACCOUNT/ID`.
-fn thread(folder: &Path, home: &Path) -> Result<String> {
+fn thread(folder: &Path, home: &Path, follows: usize) -> Result<String> {
     let name = folder.join("thread");
     if name.exists() {
         return Ok(fs::read_to_string(name)?);
@@ -78,10 +87,10 @@ fn thread(folder: &Path, home: &Path) -> Result<String> {
     let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH)?;
     let now = Millis::try_from(since.as_millis())?;
     fs::create_dir_all(folder)?;
-    let (thread, cost) = fill(home, now)?;
+    let (thread, cost) = fill(home, follows, now)?;
     println!(
-        "{} posts by {FOLLOWS} accounts, taken in: {cost}",
-        FOLLOWS * POSTS_EACH
+        "{} posts by {follows} accounts, taken in: {cost}",
+        follows * POSTS_EACH
     );
     fs::write(name, &thread)?;
     Ok(thread)
@@ -132,7 +141,7 @@ fn followees(random: &mut Random, who: usize, written: Millis) -> Vec<(Followee,
 }
 
 /// Creates the data directory. Returns a thread with replies, as `ACCOUNT/ID`.
-fn fill(home: &Path, now: Millis) -> Result<(String, Cost)> {
+fn fill(home: &Path, follows: usize, now: Millis) -> Result<(String, Cost)> {
     let (home, _) = make_at(home, now - 1_000)?;
     let mut posts = Posts::new()?;
     let mut random = Random::new(7);
@@ -142,7 +151,7 @@ fn fill(home: &Path, now: Millis) -> Result<(String, Cost)> {
         ..AccountOptions::default()
     };
     let ((), cost) = Cost::of(|| {
-        for who in friends().into_iter().take(FOLLOWS) {
+        for who in friends().into_iter().take(follows) {
             let account = somebody(who);
             follow(&home, now, account, quiet)?;
             let mut items: Vec<Item> = (0..POSTS_EACH).map(|_| posts.next_post()).collect();
@@ -222,7 +231,7 @@ fn suggestions(home: &Path) -> Result<()> {
 }
 
 /// Requests pages like a browser, then scrolls through 10,000 posts in Chromium.
-fn pages(running: &Running, thread: &str) -> Result<()> {
+fn pages(running: &Running, thread: &str, only_requests: bool) -> Result<()> {
     let modules = |variable| -> Result<PathBuf> {
         let peers = env::var_os(variable).context("run it by `cargo xtask bench pages`")?;
         Ok(PathBuf::from(peers).join("node/node_modules"))
@@ -233,6 +242,7 @@ fn pages(running: &Running, thread: &str) -> Result<()> {
         "app": running.app,
         "thread": thread,
         "posts": 10_000,
+        "onlyRequests": only_requests,
     });
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("peers/pages.mjs");
     let done = Command::new("node")
@@ -246,12 +256,19 @@ fn pages(running: &Running, thread: &str) -> Result<()> {
         let figure = output[name].as_f64();
         figure.with_context(|| format!("no {name} in {output}"))
     };
+    for (name, most) in [
+        ("timeline, 95 %", 10.0),
+        ("older posts, 95 %", 10.0),
+        ("profile, 95 %", 10.0),
+        ("thread, 95 %", 10.0),
+        ("search, 95 %", 25.0),
+    ] {
+        line(name, figure(name)?, "ms", Some(Goal::AtMost(most)));
+    }
+    if only_requests {
+        return Ok(());
+    }
     for (name, unit, most) in [
-        ("timeline, 95 %", "ms", 10.0),
-        ("older posts, 95 %", "ms", 10.0),
-        ("profile, 95 %", "ms", 10.0),
-        ("thread of 499 answers, 95 %", "ms", 10.0),
-        ("search, 95 %", "ms", 25.0),
         ("first paint", "ms", 500.0),
         ("scripts, packed", "kB", 25.0),
         ("styles, packed", "kB", 12.0),

@@ -59,6 +59,11 @@ impl Snapshot<'_> {
         Ok(self.reader.feed(account)?.follows()?)
     }
 
+    /// The number of accounts in that list, without web feeds.
+    pub fn following_count(&self, account: Account) -> Result<u64, ReadError> {
+        Ok(self.reader.following_count(account)?)
+    }
+
     /// The known public followers of an account, at most `limit`.
     pub fn followers(&self, account: Account, limit: usize) -> Result<Vec<Account>, ReadError> {
         Ok(self.reader.followers(account, limit)?)

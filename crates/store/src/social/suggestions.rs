@@ -74,6 +74,18 @@ impl Reader<'_> {
         Ok(rows.collect::<Result<_, _>>()?)
     }
 
+    /// The number of accounts that a stored feed follows publicly.
+    ///
+    /// # Errors
+    /// [`StoreError`] on a database error.
+    pub fn following_count(&self, account: Account) -> Result<u64, StoreError> {
+        let mut find = self.conn()?.prepare_cached(
+            "SELECT count(*) FROM account JOIN edge ON follower = number WHERE address = ?",
+        )?;
+        let count: i64 = find.query_row([account.0], |row| row.get(0))?;
+        Ok(count.unsigned_abs())
+    }
+
     /// Up to `limit` of an account's public followers, according to their feeds if stored, or else
     /// their follow notices.
     ///

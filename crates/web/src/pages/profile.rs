@@ -102,7 +102,7 @@ struct About {
     banner: Option<String>,
     /// `None` if the feed is not stored.
     posts: Option<u64>,
-    following: usize,
+    following: u64,
     /// The followers that this node knows of, up to [`FOLLOWERS`].
     followers: usize,
     block_lists: BlockLists,
@@ -339,7 +339,7 @@ fn about(
             false => None,
         },
         banner: view.banner(account, profile)?,
-        following: followed(view, account)?.len(),
+        following: snapshot.following_count(account)?,
         followers: snapshot.followers(account, FOLLOWERS)?.len(),
         lists: snapshot
             .lists()?
