@@ -15,7 +15,18 @@ pub type Millis = u64;
 /// Instants after [`MAX_MILLIS`] are written as [`MAX_MILLIS`].
 #[must_use]
 pub fn rfc3339(at: Millis) -> String {
-    civil_utc(at).strftime("%Y-%m-%dT%H:%M:%S.%3fZ").to_string()
+    // Several times faster than `strftime`, and every item has a date.
+    let time = civil_utc(at);
+    format!(
+        "{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z",
+        time.year(),
+        time.month(),
+        time.day(),
+        time.hour(),
+        time.minute(),
+        time.second(),
+        time.millisecond()
+    )
 }
 
 /// Writes an instant as RFC 822 with a four-digit year, for RSS 2.0.

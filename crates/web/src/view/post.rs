@@ -130,19 +130,17 @@ pub(crate) struct Quoted {
 }
 
 impl Post {
-    /// The author's address. Reuse it: formatting an address costs a hash.
-    fn address(&self) -> Safe<String> {
-        Safe(self.author.account.to_string())
-    }
-
-    /// The post's `ACCOUNT/ID` for links and forms. Both are letters and digits.
-    fn named(&self) -> Safe<String> {
-        Safe(format!("{}/{}", self.author.account, self.id))
+    /// The author's address and the post's `ACCOUNT/ID`, which need no escaping. Reuse them:
+    /// formatting an address costs a hash.
+    fn names(&self) -> (Safe<String>, Safe<String>) {
+        let account = self.author.account.to_string();
+        let named = format!("{account}/{}", self.id);
+        (Safe(account), Safe(named))
     }
 
     /// A fingerprint of the post's appearance, excluding its relative time: a hash of the content,
     /// a dot, and a hash that also covers the buttons, which a page can replace separately.
-    fn state(&self) -> String {
+    fn state(&self) -> Safe<String> {
         let mut hasher = DefaultHasher::new();
         let quoted = self.quoted.iter().map(|quoted| &quoted.body);
         for body in quoted.chain([&self.body]) {
@@ -179,7 +177,7 @@ impl Post {
         let echo = &self.echo;
         let own = (echo.own_like.is_some(), echo.own_repost.is_some());
         (echo.replies, echo.passed_on, echo.likes, own).hash(&mut hasher);
-        format!("{said:x}.{:x}", hasher.finish())
+        Safe(format!("{said:x}.{:x}", hasher.finish()))
     }
 
     fn icons() -> Safe<&'static str> {
