@@ -1,22 +1,11 @@
 //! `cargo xtask ci`: the checks that a change must pass, fastest first. `--full` adds rustdoc and the
 //! long tests.
 
-use std::{process::ExitCode, time::Instant};
+use std::{process::ExitCode, thread, time::Instant};
 
 use anyhow::{Context as _, Result, bail};
 
 use crate::{peers, run, scripts, test, tidy};
-
-/// A step's name and function.
-type Step = (&'static str, fn() -> Result<()>);
-
-const STEPS: [Step; 5] = [
-    ("format", format),
-    ("tidy", tidy::tidy),
-    ("deny", deny),
-    ("scripts", scripts::check),
-    ("lints", lints),
-];
 
 /// Runs the task, stopping at the first failed step.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
@@ -25,14 +14,24 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
         [option] if option == "--full" => true,
         _ => bail!("the only option is --full"),
     };
-    for (name, step) in STEPS {
-        timed(name, step)?;
-    }
+    check_sources()?;
+    timed("lints", lints)?;
     if is_full {
         timed("docs", docs)?;
         return timed("test", || test::run(arguments));
     }
     timed("test", || test::run(&["--overflow-checks".to_owned()]))
+}
+
+/// The checks that compile nothing. Each uses one core, and `tidy` takes as long as the rest.
+fn check_sources() -> Result<()> {
+    thread::scope(|scope| {
+        let tidy = scope.spawn(|| timed("tidy", tidy::tidy));
+        timed("format", format)?;
+        timed("deny", deny)?;
+        timed("scripts", scripts::check)?;
+        tidy.join().ok().context("tidy panicked")?
+    })
 }
 
 fn timed<T>(name: &str, step: impl FnOnce() -> Result<T>) -> Result<T> {
