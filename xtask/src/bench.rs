@@ -24,8 +24,9 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
         .no_deps()
         .exec()?;
     let mut parts = arguments.splitn(2, |argument| argument == "--");
-    let (own, passed_on) = (parts.next(), parts.next());
-    let (is_dev, names) = match own.unwrap_or_default() {
+    let own = parts.next().unwrap_or_default();
+    let passed_on = parts.next().unwrap_or_default();
+    let (is_dev, names) = match own {
         [option, names @ ..] if option == "--dev" => (true, names),
         names => (false, names),
     };
@@ -35,7 +36,7 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
     for (package, name) in &benches {
         println!("\n== {name}");
         let mut bench = run::command(build(package, name, is_dev)?);
-        bench.args(passed_on.unwrap_or_default());
+        bench.args(passed_on);
         peers.lend(&mut bench)?;
         beside::lend(name, &mut bench)?;
         run::succeed(&mut bench)?;
