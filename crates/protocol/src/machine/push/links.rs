@@ -138,18 +138,23 @@ impl<P: Copy + Ord> Topics<P> {
         shared
     }
 
-    pub(super) fn left(&mut self, peer: P, topics: &[Topic]) {
+    /// Removes a peer's subscriptions and returns the topics that lost an eager link.
+    pub(super) fn left(&mut self, peer: P, topics: &[Topic]) -> Vec<Topic> {
         let Some(known) = self.peers.get_mut(&peer) else {
-            return;
+            return Vec::new();
         };
+        let mut broken = Vec::new();
         for topic in topics {
             if let Ok(at) = known.binary_search(topic) {
                 known.remove(at);
             }
-            if let Some(tree) = self.trees.get_mut(topic) {
-                tree.links.remove(&peer);
+            if let Some(tree) = self.trees.get_mut(topic)
+                && tree.links.remove(&peer) == Some(Link::Eager)
+            {
+                broken.push(*topic);
             }
         }
+        broken
     }
 
     pub(super) fn pruned(&mut self, peer: P, topics: &[Topic]) {
@@ -228,7 +233,7 @@ impl<P: Copy + Ord> Topics<P> {
         lazy
     }
 
-    /// Returns the author's fanout and the remaining lazy links. Promotes links until `most` are
+    /// Returns the author's fanout and all other links. Promotes lazy links until `most` are
     /// eager, and never omits an eager link, which may be a subtree's only source.
     pub(super) fn fan(&mut self, topic: Topic, most: usize) -> (Vec<P>, Vec<P>) {
         let Some(tree) = self.trees.get_mut(&topic) else {
@@ -237,7 +242,7 @@ impl<P: Copy + Ord> Topics<P> {
         let more = most.saturating_sub(tree.of(Link::Eager, None).len());
         let lazy = tree.links.values_mut().filter(|link| **link == Link::Lazy);
         lazy.take(more).for_each(|link| *link = Link::Eager);
-        (tree.of(Link::Eager, None), tree.of(Link::Lazy, None))
+        (self.eager(topic, None), self.lazy(topic, None))
     }
 
     pub(super) fn members(&self, topic: Topic) -> Vec<P> {

@@ -60,6 +60,8 @@ const TRIES: usize = 4;
 const POLL_INTERVAL: Millis = 10 * 60 * 1000;
 /// Delay before a new peer is sent its first checksum.
 const CHECKSUM_DELAY: Millis = 5_000;
+/// The same for a peer that replaces a lost link.
+const REPAIR_DELAY: Millis = 1_000;
 /// Interval between checksums, each sent to one peer.
 const CHECKSUM_INTERVAL: Millis = 60 * 1000;
 /// Maximum missing announcements tracked. One peer's IHAVEs may account for a sixteenth.
@@ -79,7 +81,7 @@ pub struct Push<P> {
     ask_at: Option<Millis>,
     /// Time of the next periodic checksum.
     sum_at: Option<Millis>,
-    /// When each new peer is due its first checksum.
+    /// When each new or newly grafted peer is due a checksum.
     first_sums: BTreeMap<P, Millis>,
     /// The last locally published announcement of each topic.
     published: BTreeMap<Topic, Short>,
@@ -170,13 +172,13 @@ impl<P: Copy + Ord> Push<P> {
                 self.gathered.remove(&peer);
                 self.first_sums.remove(&peer);
                 for topic in self.topics.gone(peer) {
-                    // Always replace the link: it may have been the only upstream.
-                    let more = self.topics.eager(topic, None).len() + 1;
-                    self.grow(topic, more.max(EAGER), &mut out);
+                    self.replace_link(topic, now, &mut out);
                 }
             }
             Input::Interests { peer, joined, left } => {
-                self.topics.left(peer, &left);
+                for topic in self.topics.left(peer, &left) {
+                    self.replace_link(topic, now, &mut out);
+                }
                 let shared = self.topics.joined(peer, &joined);
                 if !shared.is_empty() {
                     let at = now + CHECKSUM_DELAY + self.rng.below(CHECKSUM_DELAY);
@@ -207,6 +209,16 @@ impl<P: Copy + Ord> Push<P> {
     fn grow(&mut self, topic: Topic, number: usize, out: &mut Out<P>) {
         for peer in self.topics.grow(topic, number, &mut self.rng) {
             out.graft(peer, topic, None);
+        }
+    }
+
+    /// Replaces a lost eager link, which may have been the only upstream. A checksum then finds
+    /// what was lost with it.
+    fn replace_link(&mut self, topic: Topic, now: Millis, out: &mut Out<P>) {
+        let number = EAGER.max(self.topics.eager(topic, None).len() + 1);
+        for peer in self.topics.grow(topic, number, &mut self.rng) {
+            out.graft(peer, topic, None);
+            self.first_sums.entry(peer).or_insert(now + REPAIR_DELAY);
         }
     }
 

@@ -1,176 +1,19 @@
 //! Broadcast simulation in virtual time: coverage, duplicates and latency.
 
-use std::{
-    collections::{BTreeMap, BTreeSet, BinaryHeap},
-    sync::Arc,
-};
+mod world;
+
+use std::{collections::BTreeSet, sync::Arc};
 
 use ourspace_protocol::{
-    account::Account,
     announcement::Announcement,
-    machine::{
-        push::{Effect, Input, Known, Push},
-        rng::Rng,
-    },
+    machine::push::{Effect, Input, Known, Push},
     message::{Message, Topic},
     time::Millis,
     verify::{Context, KnownGrants, verify},
 };
 use ourspace_testkit::signing::{NOW, TestKey, record, sign_record};
 
-/// One-way link latency.
-const DELAY: Millis = 50;
-
-type Peer = usize;
-
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct At(std::cmp::Reverse<(Millis, u64)>);
-
-/// Simulated nodes and the messages in flight between them.
-struct World {
-    nodes: Vec<Push<Peer>>,
-    links: BTreeSet<(Peer, Peer)>,
-    queue: BinaryHeap<At>,
-    events: BTreeMap<u64, (Peer, Input<Peer>)>,
-    number: u64,
-    now: Millis,
-    /// Time at which each node first received each record.
-    got: BTreeMap<(Peer, [u8; 32]), Millis>,
-    received: u64,
-    words: u64,
-    mute: BTreeSet<Peer>,
-}
-
-impl World {
-    /// Unconnected nodes that follow `account`.
-    fn apart(number: usize, account: Account) -> Self {
-        let mut world = Self {
-            nodes: (0..number)
-                .map(|seed| Push::new(seed as u64 * 77 + 5))
-                .collect(),
-            links: BTreeSet::new(),
-            queue: BinaryHeap::new(),
-            events: BTreeMap::new(),
-            number: 0,
-            now: NOW,
-            got: BTreeMap::new(),
-            received: 0,
-            words: 0,
-            mute: BTreeSet::new(),
-        };
-        for peer in 0..number {
-            world.input(
-                peer,
-                Input::Join {
-                    account,
-                    known: Vec::new(),
-                },
-            );
-        }
-        world
-    }
-
-    fn new(number: usize, degree: usize, account: Account) -> Self {
-        let mut world = Self::apart(number, account);
-        let mut rng = Rng::new(9);
-        for peer in 0..number {
-            // A ring keeps the graph connected; the other links are random.
-            world.connect(peer, (peer + 1) % number, account);
-            for _ in 1..degree / 2 {
-                let other = usize::try_from(rng.below(number as u64)).unwrap();
-                if other != peer {
-                    world.connect(peer, other, account);
-                }
-            }
-        }
-        world
-    }
-
-    fn connect(&mut self, a: Peer, b: Peer, account: Account) {
-        if !self.links.insert((a.min(b), a.max(b))) {
-            return;
-        }
-        for (one, other) in [(a, b), (b, a)] {
-            self.input(one, Input::Connected(other));
-            let joined = vec![Topic::of(account)];
-            self.later(
-                one,
-                Input::Interests {
-                    peer: other,
-                    joined,
-                    left: Vec::new(),
-                },
-            );
-        }
-    }
-
-    fn later(&mut self, to: Peer, input: Input<Peer>) {
-        self.number += 1;
-        self.events.insert(self.number, (to, input));
-        self.queue
-            .push(At(std::cmp::Reverse((self.now + DELAY, self.number))));
-    }
-
-    fn input(&mut self, peer: Peer, input: Input<Peer>) {
-        let effects = self.nodes[peer].handle(input, self.now);
-        for effect in effects {
-            match effect {
-                Effect::Deliver(_, news) => {
-                    self.got
-                        .entry((peer, news.record().digest()))
-                        .or_insert(self.now);
-                }
-                Effect::News(..) | Effect::Send(_, Message::Have(_))
-                    if self.mute.contains(&peer) => {}
-                Effect::News(to, news) => {
-                    self.received += 1;
-                    self.later(to, Input::News { peer, news });
-                }
-                Effect::Send(to, Message::Have(entries)) => {
-                    self.words += 1;
-                    self.later(to, Input::Have { peer, entries });
-                }
-                Effect::Send(to, Message::Graft(entries)) => {
-                    self.later(to, Input::Graft { peer, entries })
-                }
-                Effect::Send(to, Message::Prune(topics)) => {
-                    self.later(to, Input::Prune { peer, topics })
-                }
-                Effect::Send(to, Message::Sum(sum)) => self.later(to, Input::Sum { peer, sum }),
-                Effect::Send(..) | Effect::Ask(..) | Effect::Recall(..) => {}
-            }
-        }
-    }
-
-    /// Advances the simulation to `until`.
-    fn run(&mut self, until: Millis) {
-        loop {
-            let arrival = self.queue.peek().map(|At(at)| at.0.0);
-            let wake = (0..self.nodes.len())
-                .filter_map(|peer| Some((self.nodes[peer].wake()?, peer)))
-                .min();
-            let next = [arrival, wake.map(|(at, _)| at)]
-                .into_iter()
-                .flatten()
-                .min();
-            let Some(next) = next.filter(|next| *next <= until) else {
-                break;
-            };
-            self.now = self.now.max(next);
-            if arrival == Some(next) {
-                let Some(At(at)) = self.queue.pop() else {
-                    break;
-                };
-                if let Some((to, input)) = self.events.remove(&at.0.1) {
-                    self.input(to, input);
-                }
-            } else if let Some((_, peer)) = wake {
-                self.input(peer, Input::Wake);
-            }
-        }
-        self.now = until;
-    }
-}
+use self::world::{DELAY, Peer, World};
 
 fn announcement(author: &TestKey, number: u64) -> Arc<Announcement> {
     let mut record = record(author);
@@ -460,4 +303,46 @@ fn lost_branch_is_replaced_regardless_of_branch_count() {
     assert!(before.len() > 10);
     node.handle(Input::Gone(*before.first().unwrap()), NOW);
     assert_eq!(node.branches().len(), before.len());
+}
+
+/// The author and two followers, of which node 2 hears from the author only through node 1.
+fn relayed(author: &TestKey) -> World {
+    let mut world = World::new(3, 2, author.address());
+    // Past the first checksums, which would repair anything.
+    world.run(NOW + 11_000);
+    for (one, peer) in [(0, 2), (2, 0)] {
+        let topics = vec![Topic::of(author.address())];
+        world.input(one, Input::Prune { peer, topics });
+    }
+    world
+}
+
+#[test]
+fn a_follower_that_pruned_the_author_does_not_depend_on_its_relay() {
+    let author = TestKey::named("author");
+    let mut world = relayed(&author);
+    world.mute.insert(1);
+    let (_, delays) = publish(&mut world, announcement(&author, 1));
+    assert!(delays[1] <= 1_000, "{delays:?}");
+}
+
+#[test]
+fn a_relay_that_unsubscribes_is_replaced_and_what_it_dropped_is_recovered() {
+    let author = TestKey::named("author");
+    let mut world = relayed(&author);
+    let dropped = announcement(&author, 1);
+    world.input(1, Input::Leave(author.address()));
+    world.mute.insert(0);
+    world.input(0, Input::Publish(Arc::clone(&dropped)));
+    world.run(world.now + 500);
+    world.mute.clear();
+    let unsubscribed = Input::Interests {
+        peer: 1,
+        joined: Vec::new(),
+        left: vec![Topic::of(author.address())],
+    };
+    world.input(2, unsubscribed);
+    assert_eq!(world.nodes[2].branches(), BTreeSet::from([0]));
+    world.run(world.now + 2_000);
+    assert!(world.got.contains_key(&(2, dropped.record().digest())));
 }
