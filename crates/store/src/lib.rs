@@ -66,6 +66,7 @@ pub use social::{
     circle::Circle,
     deny::denied_name,
     follows::Follow,
+    known_names::KnownName,
     marks::{Bookmark, Muted},
     notices::{KeptNotice, Owed},
     suggestions::Suggestion,

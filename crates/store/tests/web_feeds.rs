@@ -10,7 +10,7 @@ use ourspace_protocol::{
 use ourspace_store::{Follow, Store, StoreError, WebFeed};
 use ourspace_testkit::signing::NOW;
 
-fn feed(n: u8, next: u64) -> WebFeed {
+pub(crate) fn feed(n: u8, next: u64) -> WebFeed {
     WebFeed {
         account: Account([n; 20]),
         url: format!("https://{n}.example/feed"),
@@ -25,7 +25,7 @@ fn feed(n: u8, next: u64) -> WebFeed {
     }
 }
 
-fn follow(store: &Store, feed: &WebFeed) {
+pub(crate) fn follow(store: &Store, feed: &WebFeed) {
     let done: Result<(), StoreError> = store.write(|writer| {
         writer.put_follow(&Follow {
             quiet: true,

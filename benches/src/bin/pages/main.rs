@@ -28,7 +28,7 @@ use ourspace_node::{
 use ourspace_protocol::{
     account::Account,
     feed::{
-        model::{About, Follow, Followee, Item, Kind, Stamped, Target},
+        model::{About, Follow, Followee, Item, Kind, Profile, Stamped, Target},
         set::Changes,
         tree::gather,
     },
@@ -161,6 +161,7 @@ fn fill(home: &Path, follows: usize, now: Millis) -> Result<(String, Cost)> {
             }
             let changes = Changes {
                 items,
+                profile: Some(profile(who, now - 1_000)),
                 follows: followees(&mut random, who, now - 1_000)
                     .into_iter()
                     .collect(),
@@ -176,6 +177,15 @@ fn fill(home: &Path, follows: usize, now: Millis) -> Result<(String, Cost)> {
     })?;
     let (account, item) = first.context("nobody")?;
     Ok((format!("{account}/{}", item.id), cost))
+}
+
+fn profile(who: usize, written: Millis) -> Profile {
+    let stamped = |value| Stamped { value, written };
+    Profile {
+        display_name: stamped(format!("Person {who}")),
+        bio: stamped("Writes about many things. ".repeat(5)),
+        ..Profile::default()
+    }
 }
 
 fn answer(item: &mut Item, target: Target) {

@@ -3,12 +3,11 @@
 //! Anyone can take any display name, so a name counts only if exactly one candidate has it, and an
 //! exact match does not beat a partial one. Payments never accept display names.
 
-use std::collections::BTreeSet;
-
 use ourspace_protocol::account::Account;
+use ourspace_store::KnownName;
 
 use super::snapshot::Snapshot;
-use crate::reading::read::{self, ReadError};
+use crate::reading::read::ReadError;
 
 /// The most strangers whose names are compared.
 const MAX_STRANGERS: usize = 500;
@@ -47,6 +46,16 @@ fn list(all: &[(Account, String)]) -> String {
 }
 
 impl Snapshot<'_> {
+    /// The names to search: of follows, then of the user, then of strangers.
+    #[doc(hidden)]
+    pub fn known_names(&self, among: Among) -> Result<Vec<KnownName>, ReadError> {
+        let strangers = match among {
+            Among::Follows => 0,
+            Among::Everyone => MAX_STRANGERS,
+        };
+        Ok(self.reader.known_names(self.own, strangers)?)
+    }
+
     /// The one account whose display name contains these whole words, in any letter case, and
     /// that name.
     pub fn account_named(
@@ -55,14 +64,8 @@ impl Snapshot<'_> {
         among: Among,
     ) -> Result<(Account, String), DisplayNameError> {
         let wanted = words(text.trim().trim_start_matches('@'));
-        let follows = self.follows()?.into_iter().map(|follow| follow.account);
-        let mut candidates: BTreeSet<Account> = follows.chain([self.own]).collect();
-        if among == Among::Everyone {
-            candidates.extend(self.named_strangers(MAX_STRANGERS)?);
-        }
         let mut found = Vec::new();
-        for account in candidates {
-            let name = read::name(&self.reader, account)?;
+        for KnownName { account, name, .. } in self.known_names(among)? {
             if !wanted.is_empty()
                 && words(&name)
                     .windows(wanted.len())

@@ -1,5 +1,7 @@
 //! Thread queries: the replies and other items that refer to an item.
 
+use std::collections::{BTreeSet, VecDeque};
+
 use ourspace_protocol::{
     account::Account, feed::model::ItemId, machine::mailbox::Key, notice::Reason, time::Millis,
 };
@@ -29,10 +31,10 @@ pub struct Answer {
 }
 
 fn answer_of(row: &Row<'_>) -> Result<Option<Answer>, rusqlite::Error> {
-    let reason: String = row.get(2)?;
+    let reason = row.get_ref(2)?.as_str()?;
     let date: i64 = row.get(3)?;
     let by = (Account(row.get(0)?), ItemId(row.get(1)?));
-    Ok(Reason::by_name(&reason).map(|reason| Answer {
+    Ok(Reason::by_name(reason).map(|reason| Answer {
         by,
         reason,
         date: date.unsigned_abs(),
@@ -51,12 +53,53 @@ impl Reader<'_> {
         id: ItemId,
         limit: usize,
     ) -> Result<Vec<Answer>, StoreError> {
+        self.answers_with((account, id), "reason IS NOT NULL", limit)
+    }
+
+    /// The number of direct replies among the first `limit` references to an item. Unless those are
+    /// all replies, also up to `limit` of its likes, reposts and quotes.
+    ///
+    /// # Errors
+    /// [`StoreError`] on a database error.
+    #[doc(hidden)]
+    pub fn reply_count_and_reactions(
+        &self,
+        item: Key,
+        limit: usize,
+    ) -> Result<(u64, Vec<Answer>), StoreError> {
+        let sql = format!(
+            "SELECT count(*), count(*) FILTER (WHERE reason = 'reply') FROM (
+               SELECT reason FROM answer WHERE target = ?1 AND item = ?2
+               UNION ALL
+               SELECT reason FROM notice
+               WHERE target = ?1 AND about = ?2 AND reason IS NOT NULL AND {NOWHERE}
+               LIMIT ?3)"
+        );
+        let mut count = self.conn()?.prepare_cached(&sql)?;
+        let (account, id) = item;
+        let (all, replies): (u32, u32) = count
+            .query_row(params![account.0, id.0, int(limit as u64)], |row| {
+                row.try_into()
+            })?;
+        let reactions = match all > replies {
+            true => self.answers_with(item, "reason IN ('like', 'repost', 'quote')", limit)?,
+            false => Vec::new(),
+        };
+        Ok((replies.into(), reactions))
+    }
+
+    fn answers_with(
+        &self,
+        (account, id): Key,
+        condition: &str,
+        limit: usize,
+    ) -> Result<Vec<Answer>, StoreError> {
         let sql = format!(
             "SELECT address, id, reason, date FROM answer JOIN account ON number = account
-             WHERE target = ?1 AND item = ?2
+             WHERE target = ?1 AND item = ?2 AND {condition}
              UNION ALL
              SELECT sender, item, reason, written FROM notice
-             WHERE target = ?1 AND about = ?2 AND reason IS NOT NULL AND {NOWHERE}
+             WHERE target = ?1 AND about = ?2 AND {condition} AND {NOWHERE}
              LIMIT ?3"
         );
         let mut find = self.conn()?.prepare_cached(&sql)?;
@@ -70,33 +113,55 @@ impl Reader<'_> {
     ///
     /// # Errors
     /// [`StoreError`] on a database error.
-    pub fn answers_below(
-        &self,
-        (account, id): Key,
-        limit: usize,
-    ) -> Result<Vec<(Key, Answer)>, StoreError> {
+    pub fn answers_below(&self, root: Key, limit: usize) -> Result<Vec<(Key, Answer)>, StoreError> {
+        // Most replies are leaves, for which a recursive query would take twice as long.
+        let has_children = |by: &str, id: &str| {
+            format!(
+                "EXISTS (SELECT 1 FROM answer AS c WHERE c.target = {by} AND c.item = {id})
+                 OR EXISTS (SELECT 1 FROM notice AS c WHERE c.target = {by} AND c.about = {id})"
+            )
+        };
         let sql = format!(
-            "WITH RECURSIVE below (by, id, reason, date, target, item) AS (
-               VALUES (?1, ?2, NULL, 0, NULL, NULL)
-               UNION
-               SELECT address, answer.id, answer.reason, answer.date, answer.target, answer.item
-               FROM below CROSS JOIN answer ON answer.target = below.by AND answer.item = below.id
-               CROSS JOIN account ON number = answer.account
-               WHERE answer.reason IN ('reply', 'thread')
-               UNION
-               SELECT sender, notice.item, notice.reason, written, notice.target, notice.about
-               FROM below CROSS JOIN notice ON notice.target = below.by AND notice.about = below.id
-               WHERE notice.reason IN ('reply', 'thread') AND {NOWHERE}
-               LIMIT ?3)
-             SELECT * FROM below WHERE reason IS NOT NULL"
+            "SELECT address, id, reason, date, {} FROM answer JOIN account ON number = account
+             WHERE target = ?1 AND item = ?2 AND reason IN ('reply', 'thread')
+             UNION ALL
+             SELECT sender, item, reason, written, {} FROM notice
+             WHERE target = ?1 AND about = ?2 AND reason IN ('reply', 'thread') AND {NOWHERE}",
+            has_children("address", "answer.id"),
+            has_children("notice.sender", "notice.item"),
         );
         let mut find = self.conn()?.prepare_cached(&sql)?;
-        let limit = int(limit as u64).saturating_add(1);
-        let rows = find.query_map(params![account.0, id.0, limit], |row| {
-            let parent = (Account(row.get(4)?), ItemId(row.get(5)?));
-            Ok(answer_of(row)?.map(|answer| (parent, answer)))
-        })?;
-        let all: Vec<Option<_>> = rows.collect::<Result<_, _>>()?;
-        Ok(all.into_iter().flatten().collect())
+        let mut all = Vec::new();
+        let mut seen = BTreeSet::from([root]);
+        let mut queue = VecDeque::from([root]);
+        while let Some(parent @ (account, id)) = queue.pop_front() {
+            let mut rows = find.query(params![account.0, id.0])?;
+            while all.len() < limit
+                && let Some(row) = rows.next()?
+            {
+                let Some(answer) = answer_of(row)? else {
+                    continue;
+                };
+                if row.get(4)? && seen.insert(answer.by) {
+                    queue.push_back(answer.by);
+                }
+                all.push((parent, answer));
+            }
+        }
+        Ok(all)
+    }
+
+    /// The same with each reply once, sorted by key. A reply whose parent is not indexed has
+    /// [`Reason::Thread`].
+    ///
+    /// # Errors
+    /// [`StoreError`] on a database error.
+    #[doc(hidden)]
+    pub fn replies_below(&self, root: Key, limit: usize) -> Result<Vec<(Key, Answer)>, StoreError> {
+        let mut all = self.answers_below(root, limit)?;
+        all.retain(|(_, one)| one.by != root);
+        all.sort_unstable_by_key(|(_, one)| (one.by, one.reason != Reason::Reply));
+        all.dedup_by_key(|(_, one)| one.by);
+        Ok(all)
     }
 }

@@ -4,6 +4,7 @@ pub(crate) mod circle;
 pub(crate) mod deny;
 pub(crate) mod expiry;
 pub(crate) mod follows;
+pub(crate) mod known_names;
 pub(crate) mod marks;
 pub(crate) mod notices;
 pub(crate) mod senders;

@@ -1,11 +1,9 @@
 //! Local search: accounts by name and posts by text.
 
-use std::collections::HashSet;
-
 use askama::Template;
 use axum::{Form, extract::Query, response::Response};
 use ourspace_node::{
-    api::{DisplayNameError, SearchCursor},
+    api::{Among, DisplayNameError, SearchCursor},
     publishing::compose::leading_tag,
 };
 use ourspace_protocol::{account::Account, feed::model::Target};
@@ -21,8 +19,6 @@ use crate::view::{Person, View};
 /// Posts per page, and maximum accounts to show.
 const POSTS: usize = 20;
 const PEOPLE: usize = 12;
-/// Maximum unfollowed accounts to search by name.
-const STRANGERS: usize = 500;
 /// Maximum mention suggestions in the composer.
 const NAMES: usize = 5;
 
@@ -154,12 +150,11 @@ fn people(view: &View<'_>, query: &str) -> Result<Vec<Person>, PageError> {
     if query.is_empty() {
         return Ok(Vec::new());
     }
-    let follows = view.snapshot.follows()?.into_iter();
-    let known = follows.map(|follow| follow.account).chain([view.own]);
     let mut found = Vec::new();
-    let mut seen = HashSet::new();
-    for account in known.chain(view.snapshot.named_strangers(STRANGERS)?) {
-        if found.len() < PEOPLE && seen.insert(account) && view.name_contains(account, &query)? {
+    for known in view.snapshot.known_names(Among::Everyone)? {
+        let account = known.account;
+        let is_candidate = known.may_contain(&query) || view.preview(account).is_some();
+        if is_candidate && found.len() < PEOPLE && view.name_contains(account, &query)? {
             found.push(view.person(account)?);
         }
     }

@@ -1,6 +1,6 @@
 //! The thread page: a post with its ancestors and replies.
 
-use std::collections::HashSet;
+use std::collections::VecDeque;
 
 use askama::Template;
 use axum::{
@@ -142,7 +142,7 @@ pub(super) async fn thread(
             }
             let asks_first = requested == outline.root;
             let first = format!("/at/{whose}/{first}");
-            let mut ranked = Ranked::new(&view, requested, outline)?;
+            let mut ranked = Ranked::new(view.own, requested, outline);
             let from = part.from.as_deref().map(item).transpose()?;
             let start = ranked.start(&view, from)?;
             let count = part.shown.unwrap_or(0).clamp(DEFAULT_REPLIES, MAX_REPLIES);
@@ -175,59 +175,84 @@ struct Ranked {
     asked: Named,
     near: Vec<Branch>,
     far: Vec<Branch>,
-    /// Accounts followed by the thread's author or the user.
-    circle: Circle,
-    /// The user's follows, including quiet ones.
-    follows: HashSet<Account>,
+    /// Accounts followed by the thread's author or the user, once they are needed.
+    circle: Option<Circle>,
     /// Replies not yet classified.
     rest: std::vec::IntoIter<Branch>,
+    /// Subtrees that wait for those of the user, the thread's author and followed accounts.
+    postponed: VecDeque<Branch>,
+    /// Whether the last top-level reply of `rest` was postponed.
+    is_postponing: bool,
 }
 
-/// Partitions top-level replies by author, keeping each with its subtree.
-fn parted(all: Vec<Branch>, by: impl Fn(Account) -> bool) -> (Vec<Branch>, Vec<Branch>) {
-    let mut first = false;
-    all.into_iter().partition(|branch| {
-        first = match branch.depth {
-            1 => by(branch.key.0),
-            _ => first,
-        };
-        first
-    })
+/// Moves the user's top-level replies to the front, each with its subtree.
+fn own_first(mut all: Vec<Branch>, own: Account) -> Vec<Branch> {
+    let mut is_own = false;
+    let mut ordered = Vec::from_iter(all.extract_if(.., |branch| {
+        if branch.depth == 1 {
+            is_own = branch.key.0 == own;
+        }
+        is_own
+    }));
+    ordered.append(&mut all);
+    ordered
 }
 
 impl Ranked {
-    fn new(view: &View<'_>, asked: Named, outline: Outline) -> Result<Self, ReadError> {
-        let (own, others) = parted(outline.replies, |whose| whose == view.own);
-        let follows = view.snapshot.follows()?.into_iter();
-        let follows: HashSet<Account> = follows.map(|follow| follow.account).collect();
-        let author = outline.root.0;
-        let is_close = |whose| whose == author || follows.contains(&whose);
-        let (mut others, rest) = parted(others, is_close);
-        others.extend(rest);
-        let mut ranked = Self {
+    fn new(own: Account, asked: Named, outline: Outline) -> Self {
+        Self {
             root: outline.root,
             asked,
             near: Vec::new(),
             far: Vec::new(),
-            follows,
-            circle: view.snapshot.network_of(&[view.own, outline.root.0])?,
-            rest: own.into_iter(),
+            circle: None,
+            rest: own_first(outline.replies, own).into_iter(),
+            postponed: VecDeque::new(),
+            is_postponing: false,
+        }
+    }
+
+    /// Whether an account is the user, the thread's author or followed, even quietly.
+    fn is_close(&self, view: &View<'_>, whose: Account) -> Result<bool, ReadError> {
+        Ok(whose == view.own || whose == self.root.0 || view.snapshot.follow(whose)?.is_some())
+    }
+
+    fn is_in_circle(&mut self, view: &View<'_>, whose: Account) -> Result<bool, ReadError> {
+        let circle = match &mut self.circle {
+            Some(circle) => circle,
+            empty => empty.insert(view.snapshot.network_of(&[view.own, self.root.0])?),
         };
-        while ranked.next(view)? {}
-        ranked.rest = others.into_iter();
-        Ok(ranked)
+        view.snapshot.is_in(circle, whose)
+    }
+
+    /// Takes the next reply to classify, and whether its subtree's author is close.
+    fn pop(&mut self, view: &View<'_>) -> Result<Option<(Branch, bool)>, ReadError> {
+        while let Some(branch) = self.rest.next() {
+            if branch.depth == 1 {
+                self.is_postponing = !self.is_close(view, branch.key.0)?;
+            }
+            if !self.is_postponing {
+                return Ok(Some((branch, true)));
+            }
+            self.postponed.push_back(branch);
+        }
+        Ok(self.postponed.pop_front().map(|branch| (branch, false)))
     }
 
     /// Classifies the next reply. Returns `false` if none is left.
     fn next(&mut self, view: &View<'_>) -> Result<bool, ReadError> {
-        let Some(branch) = self.rest.next() else {
+        let Some((branch, is_top_close)) = self.pop(view)? else {
             return Ok(false);
         };
         let whose = branch.key.0;
-        let known = whose == view.own
-            || whose == self.root.0
-            || self.follows.contains(&whose) || view.snapshot.is_near_foreign(whose, &Target::Item(self.root.0, self.root.1))?
-            || view.snapshot.is_in(&self.circle, whose)?
+        let root = Target::Item(self.root.0, self.root.1);
+        let is_close = match branch.depth {
+            1 => is_top_close,
+            _ => self.is_close(view, whose)?,
+        };
+        let known = is_close
+            || view.snapshot.is_near_foreign(whose, &root)?
+            || self.is_in_circle(view, whose)?
             // The thread's author chose everyone who can reply to an encrypted post.
             || view.snapshot.audience(whose, branch.key.1)?.is_some();
         match known {

@@ -21,7 +21,7 @@ pub(crate) struct PreviewPost {
 }
 
 impl View<'_> {
-    pub(super) fn preview(&self, account: Account) -> Option<Arc<Preview>> {
+    pub(crate) fn preview(&self, account: Account) -> Option<Arc<Preview>> {
         self.previews.as_ref()?.status(account)?.preview
     }
 

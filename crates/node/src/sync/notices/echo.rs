@@ -38,13 +38,16 @@ pub fn echo(
     own: Account,
     (account, id): (Account, ItemId),
 ) -> Result<Echo, ReadError> {
-    let mut echo = Echo::default();
+    let (replies, reactions) = reader.reply_count_and_reactions((account, id), MAX_RESPONSES)?;
+    let mut echo = Echo {
+        replies,
+        ..Echo::default()
+    };
     let mut fans = BTreeSet::new();
-    for answer in reader.answers(account, id, MAX_RESPONSES)? {
+    for answer in reactions {
         let (by, answer_id) = answer.by;
         let own = (by == own).then_some(answer_id);
         match answer.reason {
-            Reason::Reply => echo.replies += 1,
             Reason::Quote => echo.passed_on += 1,
             Reason::Repost => {
                 echo.passed_on += 1;
@@ -55,7 +58,7 @@ pub fn echo(
                 echo.likes += u64::from(fans.insert(by));
                 echo.own_like = echo.own_like.or(own);
             }
-            Reason::Thread | Reason::Vote | Reason::Mention | Reason::Follow => {}
+            Reason::Reply | Reason::Thread | Reason::Vote | Reason::Mention | Reason::Follow => {}
         }
     }
     Ok(echo)

@@ -4,12 +4,15 @@ use std::collections::HashMap;
 
 use ourspace_protocol::{
     account::Account,
-    feed::model::{ItemId, Kind, Target},
+    feed::{
+        model::{ItemId, Kind, Target},
+        thread::depth_first,
+    },
     machine::mailbox::Key as Named,
     notice::Reason,
     time::Millis,
 };
-use ourspace_store::Reader;
+use ourspace_store::{Answer, Reader};
 use serde::Serialize;
 
 use crate::{
@@ -164,56 +167,30 @@ type Answers = Vec<(Named, (Named, Millis))>;
 
 /// Collects all replies below `root`. Those with a missing parent are attached to the root.
 fn answers(reader: &Reader<'_>, root: Named) -> Result<Answers, ReadError> {
-    let rows = reader.answers_below(root, 2 * MAX_REPLIES)?;
-    let mut found = HashMap::with_capacity(rows.len());
-    for (parent, answer) in rows {
-        if answer.by == root {
-            continue;
-        }
-        let known = found.entry(answer.by).or_insert((None, answer.date));
-        if answer.reason == Reason::Reply {
-            known.0 = Some(parent);
-        }
-    }
+    let rows = reader.replies_below(root, 2 * MAX_REPLIES)?;
+    let is_reply = |key| rows.binary_search_by_key(&key, |(_, one)| one.by).is_ok();
     let mut item_reader = ItemReader::new(reader);
-    let mut answers = Answers::with_capacity(found.len());
-    for (&key, &(mut parent, date)) in &found {
+    let mut answers = Answers::with_capacity(rows.len());
+    for &(mut parent, Answer { by, reason, date }) in &rows {
         // For replies between strangers, a notice gives only the thread, not the parent.
-        if parent.is_none() {
-            let about = item_reader.find(key.0, key.1)?.and_then(|item| item.about);
-            if let Some(Target::Item(account, id)) = about.map(|about| about.target) {
-                parent = Some((account, id)).filter(|to| *to != key && found.contains_key(to));
-            }
+        if reason != Reason::Reply {
+            let about = item_reader.find(by.0, by.1)?.and_then(|item| item.about);
+            parent = match about.map(|about| about.target) {
+                Some(Target::Item(account, id))
+                    if (account, id) != by && is_reply((account, id)) =>
+                {
+                    (account, id)
+                }
+                _ => root,
+            };
         }
-        answers.push((key, (parent.unwrap_or(root), date)));
+        answers.push((by, (parent, date)));
     }
     Ok(answers)
 }
 
 /// Orders replies depth-first. Siblings sort by date, with the `late` ones last.
 pub(crate) fn in_order(root: Named, found: Answers, late: impl Fn(Named) -> bool) -> Vec<Branch> {
-    let mut below: HashMap<Named, Vec<(bool, Millis, Named)>> = HashMap::new();
-    for (key, (parent, date)) in found {
-        below
-            .entry(parent)
-            .or_default()
-            .push((late(key), date, key));
-    }
-    let mut children = |parent| {
-        let mut answers = below.remove(&parent).unwrap_or_default();
-        answers.sort_unstable_by_key(|&(late, date, (whose, id))| (late, date, id, whose));
-        answers.into_iter()
-    };
-    let mut out = Vec::new();
-    let mut path = vec![children(root)];
-    while let Some(siblings) = path.last_mut() {
-        let Some((.., key)) = siblings.next() else {
-            path.pop();
-            continue;
-        };
-        let depth = path.len();
-        out.push(Branch { depth, key });
-        path.push(children(key));
-    }
-    out
+    let ordered = depth_first(root, found, &late).into_iter();
+    ordered.map(|(depth, key)| Branch { depth, key }).collect()
 }

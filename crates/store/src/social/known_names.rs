@@ -1,0 +1,77 @@
+//! The names of all known accounts in one query, for searching them.
+
+use ourspace_protocol::{account::Account, foreign::Network};
+use rusqlite::params;
+
+use crate::{db::reader::Reader, error::StoreError, social::notices::most};
+
+/// What an account is called.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KnownName {
+    /// The account.
+    pub account: Account,
+    /// The display name in its profile, or else in its notices. May be empty.
+    pub name: String,
+    /// The domain and ENS names that it claims, as a JSON array, and a web feed's URL.
+    aliases: String,
+}
+
+impl KnownName {
+    /// Whether a lowercase text may be part of a label of this account: its name, a claimed name,
+    /// or the host, handle or short address that replaces a missing name. Has false positives.
+    #[must_use]
+    pub fn may_contain(&self, text: &str) -> bool {
+        let aliases = self.aliases.to_lowercase();
+        self.name.to_lowercase().contains(text)
+            || aliases.contains(text.trim_start_matches('@'))
+            // Punycode is shown decoded.
+            || aliases.contains("xn--")
+            || self.name.trim().is_empty()
+                && (Network::of(self.account).is_some()
+                    || text.chars().all(|c| c.is_ascii_hexdigit() || "x…".contains(c)))
+    }
+}
+
+impl Reader<'_> {
+    /// The names of all follows, then of `own`, then of up to `strangers` senders of notices.
+    /// Each account is listed once.
+    ///
+    /// # Errors
+    /// [`StoreError`] on a database error.
+    #[doc(hidden)]
+    pub fn known_names(
+        &self,
+        own: Account,
+        strangers: usize,
+    ) -> Result<Vec<KnownName>, StoreError> {
+        let mut find = self.conn()?.prepare_cached(
+            "WITH known (tier, address, number) AS (
+               SELECT 0, address, number FROM follow CROSS JOIN account ON number = account
+               WHERE address != ?1
+               UNION ALL
+               SELECT 1, ?1, (SELECT number FROM account WHERE address = ?1)
+               UNION ALL
+               SELECT * FROM (
+                 SELECT 2, address, number FROM stranger LEFT JOIN account USING (address)
+                 WHERE address != ?1 AND NOT EXISTS (SELECT 1 FROM follow WHERE account = number)
+                 ORDER BY address LIMIT ?2))
+             SELECT address,
+               coalesce(nullif(source ->> '$.display_name.value', ''),
+                 (SELECT name FROM stranger WHERE stranger.address = known.address), ''),
+               concat(source -> '$.names.value', url)
+             FROM known
+             LEFT JOIN about ON about.account = number AND what = 'profile'
+             LEFT JOIN web_feed ON web_feed.account = number
+             ORDER BY tier, address",
+        )?;
+        let rows = find.query_map(params![own.0, most(strangers)], |row| {
+            Ok(KnownName {
+                account: Account(row.get(0)?),
+                name: row.get(1)?,
+                aliases: row.get(2)?,
+            })
+        })?;
+        Ok(rows.collect::<Result<_, _>>()?)
+    }
+}
