@@ -15,7 +15,6 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
         _ => bail!("the only option is --full"),
     };
     check_sources()?;
-    timed("lints", lints)?;
     if is_full {
         timed("docs", docs)?;
         return timed("test", || test::run(arguments));
@@ -23,14 +22,16 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
     timed("test", || test::run(&["--overflow-checks".to_owned()]))
 }
 
-/// The checks that compile nothing. Each uses one core, and `tidy` takes as long as the rest.
+/// The static checks. All but Clippy use one core, and so does Clippy while it checks `protocol`
+/// or `node`, which most crates wait for.
 fn check_sources() -> Result<()> {
     thread::scope(|scope| {
-        let tidy = scope.spawn(|| timed("tidy", tidy::tidy));
         timed("format", format)?;
+        let lints = scope.spawn(|| timed("lints", lints));
+        timed("tidy", tidy::tidy)?;
         timed("deny", deny)?;
         timed("scripts", scripts::check)?;
-        tidy.join().ok().context("tidy panicked")?
+        lints.join().ok().context("the lints panicked")?
     })
 }
 
@@ -57,7 +58,11 @@ fn lints() -> Result<()> {
         "clippy",
         "--quiet",
         "--workspace",
-        "--all-targets",
+        // `--all-targets` would check every benchmark twice.
+        "--lib",
+        "--bins",
+        "--tests",
+        "--examples",
         "--",
         "-D",
         "warnings",

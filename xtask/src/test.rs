@@ -195,13 +195,19 @@ fn test(call: &Call) -> Result<ExitCode> {
         tests.args(["-E", &format!("not {}", omission.filterset)]);
         left_out = call.count(&nextest, omission.filterset)?;
     }
-    let mut counts = Counts::default();
-    if left_out == 0 || left_out < call.count(&nextest, "all()")? {
-        counts = nextest::run_counted(&mut tests, call.profile)?;
-    }
-    if call.filters.is_empty() && call.profile != "quick" {
-        counts = counts.add(run_doctests(call)?);
-    }
+    let counts = thread::scope(|scope| {
+        // The first tests mostly wait, which leaves a core for the doctests.
+        let has_doctests = call.filters.is_empty() && call.profile != "quick";
+        let doctests = has_doctests.then(|| scope.spawn(|| run_doctests(call)));
+        let mut counts = Counts::default();
+        if left_out == 0 || left_out < call.count(&nextest, "all()")? {
+            counts = nextest::run_counted(&mut tests, call.profile)?;
+        }
+        if let Some(doctests) = doctests {
+            counts = counts.add(doctests.join().ok().context("the doctests panicked")??);
+        }
+        anyhow::Ok(counts)
+    })?;
     if counts.failed > 0
         && let Err(full) = host::require_space()
     {

@@ -131,7 +131,7 @@ fn suggestions_have_names_and_reasons() {
 }
 
 /// Shares a list in the app, and returns the pack. The list also has a quiet follow.
-fn share_list(ada: &Node, members: &[String]) -> Value {
+fn share_list(ada: &Node, members: &[String], later_posts: usize) -> Value {
     ada.shell.run(&["follow", STRANGER, "--quiet"]).ok();
     let guest = Guest::enter(&ada.app);
     let program = Program::new(&guest, &[("name", "test"), ("writes", "1")]);
@@ -157,8 +157,7 @@ fn share_list(ada: &Node, members: &[String]) -> Value {
     );
     assert!(!post.to_string().contains(STRANGER));
     assert!(guest.page("/people").contains(text(&packs[0]["id"])));
-    // This moves the pack off the live page, which has at most 305 posts.
-    for number in 0..310 {
+    for number in 0..later_posts {
         assert_eq!(
             call("POST /api/v1/items", json!({ "text": number.to_string() })),
             201
@@ -169,6 +168,16 @@ fn share_list(ada: &Node, members: &[String]) -> Value {
 
 #[test]
 fn a_list_is_shared_without_its_quiet_follows_and_followed_in_one_step() {
+    share_and_follow_list(5, 1);
+}
+
+#[test]
+fn a_list_of_99_is_followed_from_the_archive() {
+    // The live page has at most 305 posts.
+    share_and_follow_list(99, 310);
+}
+
+fn share_and_follow_list(size: usize, later_posts: usize) {
     let ada = Node::in_process(Shell::new());
     let bea = named(&ada, "Bea [x](y) @z #w");
     let reader = joined(&ada);
@@ -176,10 +185,12 @@ fn a_list_is_shared_without_its_quiet_follows_and_followed_in_one_step() {
     until("the name", || {
         ada.followed(&bea.account)["mirrored"] == true
     });
-    let mut members: Vec<String> = (1..=97).map(|number| format!("0x{number:040}")).collect();
+    let mut members: Vec<String> = (1..=size - 2)
+        .map(|number| format!("0x{number:040}"))
+        .collect();
     members.extend([bea.account.clone(), reader.account.clone()]);
-    let pack = share_list(&ada, &members);
-    assert_eq!(list(&pack["members"]).len(), 99);
+    let pack = share_list(&ada, &members, later_posts);
+    assert_eq!(list(&pack["members"]).len(), size);
     assert!(pack["members"].to_string().contains("Bea [x](y) z w"));
 
     // The reader does not follow Ada.
@@ -190,7 +201,7 @@ fn a_list_is_shared_without_its_quiet_follows_and_followed_in_one_step() {
     reader.shell.run(&["purge", &members[0]]).ok();
     let followed = reader.shell.json(&["pack", "follow", link]);
     schema::holds("starter-pack-follow", &followed);
-    assert_eq!(list(&followed["followed"]).len(), 97);
+    assert_eq!(list(&followed["followed"]).len(), size - 2);
     until("the notification", || {
         bea.unread()
             .iter()
@@ -202,4 +213,24 @@ fn a_list_is_shared_without_its_quiet_follows_and_followed_in_one_step() {
     );
     reader.shell.run(&["verify"]).ok();
     refuses(&ada.shell, "pack share Nothing", 1, "no list");
+}
+
+#[test]
+fn a_thread_shows_the_user_then_follows_then_strangers() {
+    let [ada, bea, stranger] = [(); 3].map(|()| Node::in_process(Shell::new()));
+    let post = format!("ourspace:{}/{}", ada.account, ada.post(&["Question"]));
+    ada.follow(&bea.account, &bea);
+    for (node, reply) in [(&stranger, "Reply 3"), (&bea, "Reply 2")] {
+        node.follow(&ada.account, &ada);
+        until("the post", || !node.texts(&ada.account).is_empty());
+        node.post(&[reply, "--reply-to", &post]);
+    }
+    ada.post(&["Reply 1", "--reply-to", &post]);
+    until("the replies", || ada.answers(&post).len() == 3);
+    let page = Guest::enter(&ada.app).page(&post.replace("ourspace:", "/at/"));
+    let parts = ["Reply 1", "Reply 2", "1 reply from outside", "Reply 3"];
+    assert!(
+        parts.map(|part| page.find(part).unwrap()).is_sorted(),
+        "{page}"
+    );
 }

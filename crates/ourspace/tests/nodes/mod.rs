@@ -269,8 +269,8 @@ pub(crate) fn within(timeout: Duration, what: &str, mut holds: impl FnMut() -> b
     while !holds() {
         assert!(begin.elapsed() < timeout, "timed out waiting for {what}");
         // Most checks start a process, so a long wait would take the CPU from the nodes.
-        let pause = begin.elapsed() / 5;
-        thread::sleep(pause.clamp(Duration::from_millis(30), Duration::from_millis(400)));
+        let pause = begin.elapsed() / 3;
+        thread::sleep(pause.clamp(Duration::from_millis(60), Duration::from_millis(400)));
     }
 }
 
