@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { inspect } from 'node:util'
 
 export const [folder, peers, servers] = process.argv.slice(2)
 export const photo = () => readFileSync(`${folder}/photo.png`)
@@ -84,7 +85,7 @@ export async function serve(about, commands) {
     try {
       console.log(JSON.stringify({ value: await { ...common, ...commands }[name](argument) }))
     } catch (error) {
-      console.log(JSON.stringify({ error: String(error.stack ?? error) }))
+      console.log(JSON.stringify({ error: inspect(error) }))
     }
   }
 }

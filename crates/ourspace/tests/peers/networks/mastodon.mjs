@@ -14,7 +14,8 @@ async function server(login, port) {
   const passwd = /password is (\S+)/.exec(execFileSync(snac, ['adduser', data, login]))[1]
   await start(port + 1000, snac, 'httpd', data)
   gate(port, port + 1000)
-  const headers = {}
+  // snac closes a connection after one response, which races with reusing it.
+  const headers = { connection: 'close' }
   const call = async (path, fields, method = fields ? 'POST' : 'GET') => {
     const form = fields instanceof FormData
     const response = await fetch(url + path, { method, body: form ? fields : JSON.stringify(fields), headers: form ? headers : { ...headers, 'content-type': 'application/json' } })
