@@ -114,7 +114,8 @@ fn extract(commit: &str, folder: &Path, paths: &[&str]) -> Result<()> {
         .context("the release is not in this clone: run `git fetch --unshallow`")?;
     run::succeed(
         run::command("tar")
-            .arg("-xf")
+            // With the commit's dates, Cargo would take another release's build for up to date.
+            .arg("-xmf")
             .arg(&archive)
             .current_dir(folder),
     )?;
