@@ -71,6 +71,10 @@ pub(crate) fn assemble(
     let tor = TorSwitch::new(Arc::clone(home), options)?;
     let network = NetworkOptions::new(options, &tor)?;
     let network_store = Arc::new(NetworkStore::open(home.path())?);
+    if home.is_copy()? {
+        // The original may still run, and peers keep only one connection to a peer ID.
+        network_store.reset_seed()?;
+    }
     restore_peers(home, &network_store)?;
     let config = config(&network, &network_store, &served)?;
     let (node, network_events, mut task) = listen(home.path(), &network, &network_store, config)?;

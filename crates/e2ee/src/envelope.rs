@@ -12,6 +12,8 @@ use crate::{Invalid, Key, Rng, Type, encoding, key::TAG_BYTES, message::Message}
 const SLOT: &[u8] = b"ourspace/slot/1";
 const SIGNATURE: &[u8] = b"ourspace/message/1";
 const REQUEST: &[u8] = b"ourspace/request/1";
+/// The type, the salt and the number of slots.
+const HEADER_BYTES: usize = 1 + 16 + 2;
 const SLOT_BYTES: usize = 8 + 32 + TAG_BYTES;
 /// The most recipients of one envelope.
 pub const MAX_SLOTS: usize = 512;
@@ -101,6 +103,27 @@ pub fn open(
     let message: Message = serde_json::from_slice(json).map_err(|_| Invalid::Content)?;
     message.check()?;
     Ok(Some((message, signer)))
+}
+
+/// The position of a pair key's slot in an envelope.
+#[doc(hidden)]
+#[must_use]
+pub fn find_slot(payload: &[u8], pair: &Key) -> Option<usize> {
+    let (header, slots) = payload.split_first_chunk::<HEADER_BYTES>()?;
+    let [_, salt @ .., _, _] = header;
+    let (tag, _) = slot_key(pair, salt);
+    slots
+        .chunks_exact(SLOT_BYTES)
+        .position(|slot| slot.starts_with(&tag))
+}
+
+/// Overwrites a slot, so that its pair key no longer opens the envelope. The slots stay sorted.
+#[doc(hidden)]
+pub fn erase_slot(payload: &mut [u8], position: usize, rng: &mut Rng) {
+    let slots = payload.get_mut(HEADER_BYTES..).unwrap_or_default();
+    if let Some(slot) = slots.chunks_exact_mut(SLOT_BYTES).nth(position) {
+        slot[4..].copy_from_slice(&rng.bytes::<{ SLOT_BYTES - 4 }>());
+    }
 }
 
 /// The key that takes the place of a pair key in a friend request, from the ECDH secret of the

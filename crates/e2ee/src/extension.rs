@@ -13,6 +13,9 @@ use crate::{
     group::{GroupId, Update},
 };
 
+/// The most messages that are named as read in one conversation.
+pub const MAX_READ: usize = 16;
+
 /// What accompanies a batch.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -28,6 +31,9 @@ pub struct Extension {
     /// Only between the user's devices.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub conversations: Vec<(Peer, Shared)>,
+    /// The latest messages that were read in those, which take the place of the `read` date.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub read: Vec<(Peer, Vec<MessageId>)>,
     /// The payload of the sender's prekey, in a notice.
     #[serde(skip_serializing_if = "Vec::is_empty", with = "encoding::base64")]
     pub prekey: Vec<u8>,
@@ -86,6 +92,7 @@ impl Extension {
             .iter()
             .all(|one| one.date <= MAX_MILLIS && one.text.is_empty() && one.file.is_none())
             && self.details.iter().all(|(_, one)| one.is_valid())
+            && self.read.iter().all(|(_, ids)| ids.len() <= MAX_READ)
             && self.conversations.iter().all(|(_, one)| is_in_range(one))
     }
 }

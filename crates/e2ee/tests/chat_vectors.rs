@@ -118,6 +118,7 @@ fn extensions(all: &mut Vec<Value>) {
 
 fn sign(by: &Person, seq: u32, under: Option<MessageId>, body: Body) -> Vec<u8> {
     let content = Content {
+        context: None,
         group: GroupId::new(person("ada").account, SALT),
         seq,
         under,

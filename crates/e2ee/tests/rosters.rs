@@ -30,7 +30,7 @@ fn push(
 }
 
 /// Six accounts act on earlier states, with few distinct dates, whether or not they may.
-fn history(random: &mut Random) -> Vec<SignedOperation> {
+fn history(random: &mut Random, has_handovers: bool) -> Vec<SignedOperation> {
     let mut log = Vec::new();
     let mut below = |limit: u64| random.number() % limit;
     push(
@@ -47,7 +47,16 @@ fn history(random: &mut Random) -> Vec<SignedOperation> {
         let author = account(below(8).saturating_sub(2));
         let other = account(below(6));
         let round = below(3) as u32;
-        let operation = match below(8) {
+        let operation = match below(if has_handovers { 10 } else { 8 }) {
+            8 => Operation::Transfer {
+                term: seen.term(),
+                account: other,
+                keep: seen.appointments.keys().copied().collect(),
+            },
+            9 => Operation::Claim {
+                term: seen.term(),
+                keep: Vec::new(),
+            },
             0 => Operation::Add {
                 members: [(other, round)].into(),
             },
@@ -83,7 +92,7 @@ fn history(random: &mut Random) -> Vec<SignedOperation> {
 fn any_order_of_operations_gives_one_roster() {
     for seed in 0..100 {
         let mut random = Random::new(seed);
-        let mut log = history(&mut random);
+        let mut log = history(&mut random, seed % 2 == 0);
         let expected = Roster::of(&log);
         assert!(expected.members.len() <= MAX_MEMBERS, "seed {seed}");
         for _ in 0..5 {
@@ -98,7 +107,7 @@ fn any_order_of_operations_gives_one_roster() {
 fn a_dismissed_admin_cannot_backdate_anything() {
     let mut tried = 0;
     for seed in 0..100 {
-        let mut log = history(&mut Random::new(seed));
+        let mut log = history(&mut Random::new(seed), false);
         let before = Roster::of(&log);
         let Some((&under, &admin)) = before
             .appointments
@@ -156,4 +165,48 @@ fn the_gaps_cover_exactly_what_the_other_device_lacks() {
             .flat_map(|(_, (first, last))| first..=last);
         assert_eq!(Vec::from_iter(gaps), Vec::from_iter(lacking), "seed {seed}");
     }
+}
+
+#[test]
+fn a_void_invitation_stays_void_when_its_author_becomes_the_owner() {
+    let mut log = Vec::new();
+    let [owner, admin, guest] = [0, 1, 2].map(account);
+    let add = |one| Operation::Add {
+        members: [(one, 1)].into(),
+    };
+    push(
+        &mut log,
+        owner,
+        None,
+        0,
+        Operation::Create {
+            salt: MessageId([0; 16]),
+        },
+    );
+    push(&mut log, owner, None, 1, add(admin));
+    push(
+        &mut log,
+        owner,
+        None,
+        2,
+        Operation::Appoint { account: admin },
+    );
+    let seen = Roster::of(&log);
+    push(&mut log, owner, None, 3, seen.dismissals(admin).remove(0));
+    push(&mut log, admin, seen.appointment(admin), 3, add(guest));
+    let keep = vec![log[2].id, log[3].id];
+    push(
+        &mut log,
+        owner,
+        None,
+        4,
+        Operation::Transfer {
+            term: 0,
+            account: admin,
+            keep,
+        },
+    );
+    let roster = Roster::of(&log);
+    assert_eq!(roster.owner, Some(admin));
+    assert_eq!(Vec::from_iter(roster.members.into_keys()), [owner, admin]);
 }

@@ -17,7 +17,7 @@ use crate::{
 };
 
 /// Another device of Ada's. The two have approved each other.
-fn second_device(first: &User) -> User {
+pub(crate) fn second_device(first: &User) -> User {
     let second = User::of(Setup::of("ada"));
     for (one, other) in [(first, &second), (&second, first)] {
         let grant = Identity::load(other.home()).unwrap().grant;
@@ -35,7 +35,7 @@ fn device(user: &User) -> Account {
 }
 
 /// Revokes a device, on the only other device of the account `name`.
-fn revoke(name: &str, owner: &User, lost: &User) {
+pub(crate) fn revoke(name: &str, owner: &User, lost: &User) {
     let home = owner.home();
     let now = owner.now();
     let wallet = TestKey::named(name);

@@ -1,5 +1,8 @@
-//! Random histories of backups, restores, revocations, removals, clock changes and a recovery. Nobody
-//! who was removed reads anything newer, and nothing that was acknowledged is lost.
+//! Random histories of backups, copies, restores, revocations, removals, timers, clock changes and a
+//! recovery. Nobody who was removed reads anything newer, nothing that was acknowledged is lost, and
+//! nothing that was canceled is sent.
+
+mod chats;
 
 use std::{
     collections::BTreeSet,
@@ -27,9 +30,10 @@ use ourspace_testkit::{random::Random, signing::DAY};
 use ourspace_wallet::{SecretKey, successor::Successor};
 
 use crate::{
+    chat::settle,
     friends_devices::can_open,
     peer::records,
-    user::{Clock, PostId, User, befriend, sync},
+    user::{Clock, PostId, User, befriend},
 };
 
 const PASSWORD: &str = ourspace_wallet::TEST_PASSWORD;
@@ -74,6 +78,9 @@ struct World {
     /// Each with whether the owner means them to be a friend.
     friends: Vec<(User, bool)>,
     backups: Vec<PathBuf>,
+    /// Copies of the owner's current data directory.
+    copies: Vec<tempfile::TempDir>,
+    chats: chats::Chats,
     /// The texts of the posts that were acknowledged, and whether each is public.
     posts: Vec<(String, bool)>,
     /// The encrypted posts, each with the friends and the lost devices that must not open it.
@@ -127,6 +134,8 @@ impl World {
         let (lost, backups, posts, secrets) = Default::default();
         Self {
             random: Random::new(seed),
+            copies: Vec::new(),
+            chats: chats::Chats::new(&owner, &friends),
             around,
             keys,
             owner,
@@ -146,7 +155,7 @@ impl World {
         let all: Vec<&User> = std::iter::once(&self.owner)
             .chain(self.friends.iter().map(|(friend, _)| friend))
             .collect();
-        sync(&all);
+        settle(&all);
         self.mirror.fetch(&self.owner, self.owner.account());
     }
 
@@ -177,6 +186,7 @@ impl World {
 
     fn back_up(&mut self) {
         self.settle();
+        let canceled = self.queue_message();
         let file = self
             .mirror
             .folder
@@ -189,6 +199,7 @@ impl World {
         };
         backup::backup(self.owner.home(), &file, options, &mut |_, _| {}).unwrap();
         self.backups.push(file);
+        self.cancel(canceled);
     }
 
     /// Loses the device, and goes on from a backup or from the recovery phrase.
@@ -200,6 +211,7 @@ impl World {
             }),
             None => from_key(&self.around, &self.keys[0], None),
         };
+        self.copies.clear();
         self.lost
             .push((std::mem::replace(&mut self.owner, new), false));
         let own = self.owner.account();
@@ -224,8 +236,8 @@ impl World {
             let draft = devices::draft(&home, device(&self.owner), true, Clock.now()).unwrap();
             devices::grant(&home, draft, Consent::Key(&self.keys[0])).unwrap();
         }
-        self.owner.fetch(&self.mirror, own);
-        restore_guard::note_synced(&home).unwrap();
+        self.owner.catch_up(&self.mirror);
+        self.chat();
         self.settle();
         self.confirm();
     }
@@ -269,7 +281,8 @@ impl World {
     fn step(&mut self, log: &mut Vec<&'static str>) {
         let steps = [
             "post", "post", "post", "public", "friend", "friend", "backup", "restore", "phrase",
-            "revoke", "revoke", "clock", "sync",
+            "revoke", "revoke", "clock", "sync", "chat", "chat", "member", "timer", "copy",
+            "return", "image",
         ];
         let step = *self.random.pick(&steps).unwrap();
         log.push(step);
@@ -279,6 +292,11 @@ impl World {
             "backup" => self.back_up(),
             "restore" | "phrase" => self.restore(step == "restore"),
             "revoke" => self.revoke(),
+            "chat" => self.chat(),
+            "member" => self.toggle_member(),
+            "timer" => self.toggle_timer(),
+            "copy" => self.copy(),
+            "return" | "image" => self.bring_back(step == "image"),
             "clock" => {
                 let days = *self.random.pick(&[-2, 1, 3]).unwrap();
                 self.around
@@ -291,6 +309,7 @@ impl World {
 
     fn check(&self) {
         self.settle();
+        self.check_chats();
         for (post, friends, devices) in &self.secrets {
             let removed = friends.iter().map(|at| &self.friends[*at].0);
             for reader in removed.chain(devices.iter().map(|at| &self.lost[*at].0)) {
@@ -338,6 +357,7 @@ impl World {
             heir.texts().into_iter().collect::<BTreeSet<_>>(),
             public.collect()
         );
+        let mut friends = Vec::new();
         for (User { node, folder }, _) in self.friends {
             let friend = User {
                 node: Node::new(Arc::clone(node.home()), self.around.clone()).unwrap(),
@@ -349,7 +369,9 @@ impl World {
                 &friend,
                 friend.write("friends", "after the move", &[])
             ));
+            friends.push(friend);
         }
+        self.chats.pass_to(&heir, &friends);
     }
 }
 
@@ -416,13 +438,34 @@ fn a_successor_that_sees_the_thiefs_claim_first_republishes_none_of_their_posts(
     assert_eq!(heir.texts(), [""; 0]);
 }
 
-#[test]
-fn more_histories_first() {
-    run(0..2);
-    run(3..5);
+macro_rules! more_histories {
+    ($($name:ident: $first:literal,)*) => {$(
+        #[test]
+        fn $name() {
+            run($first..$first + 10);
+        }
+    )*};
 }
 
-#[test]
-fn more_histories_second() {
-    run(5..9);
+more_histories! {
+    more_histories_from_0: 0,
+    more_histories_from_10: 10,
+    more_histories_from_20: 20,
+    more_histories_from_30: 30,
+    more_histories_from_40: 40,
+    more_histories_from_50: 50,
+    more_histories_from_60: 60,
+    more_histories_from_70: 70,
+    more_histories_from_80: 80,
+    more_histories_from_90: 90,
+    more_histories_from_100: 100,
+    more_histories_from_110: 110,
+    more_histories_from_120: 120,
+    more_histories_from_130: 130,
+    more_histories_from_140: 140,
+    more_histories_from_150: 150,
+    more_histories_from_160: 160,
+    more_histories_from_170: 170,
+    more_histories_from_180: 180,
+    more_histories_from_190: 190,
 }

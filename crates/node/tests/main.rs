@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "test helpers fail by panicking")]
 
 // Shared fixtures.
+mod chat;
 mod filled;
 mod follower;
 mod hosts;
@@ -15,10 +16,13 @@ mod address_books;
 mod attach;
 mod backups;
 mod compose;
+mod copies;
 mod devices;
 mod friends;
 mod friends_devices;
 mod friends_invalid;
+mod group_messages;
+mod group_owners;
 mod histories;
 mod home_checked;
 mod import;

@@ -1,6 +1,8 @@
 //! A released node and a current one follow each other. `cargo xtask compat` runs these
 //! tests, and names the released binary in `OURSPACE_RELEASED`.
 
+mod since_0_3;
+
 use std::{env, fs};
 
 use crate::{
@@ -422,58 +424,5 @@ mod since_0_2 {
                 reads(reader, &old.account, "From the new one")
             });
         }
-    }
-}
-
-/// Groups and moves, which release 0.3.0 added.
-mod since_0_3 {
-    use super::*;
-    use crate::{
-        chats,
-        messages::without_tox,
-        owner::{self, Phrases, beside, follow_of},
-        tox::send,
-    };
-
-    /// The owner creates a group, everyone writes, and the last member is removed.
-    fn share_a_group(owner: &Node, member: &Node, removed: &Node) {
-        let all = [owner, member, removed];
-        let id = &chats::create(&all);
-        let texts = ["one", "two", "three"];
-        for (at, node) in all.into_iter().enumerate() {
-            send(node, id, texts[at]);
-            chats::show(&all, id, &texts[..=at]);
-        }
-        chats::chat(owner, &["remove", id, &removed.account]);
-        chats::agree(&[owner, member]);
-        until("the removal", || {
-            chats::group(removed)["state"] == "removed"
-        });
-    }
-
-    #[test]
-    fn released_members_take_part_in_a_current_owners_group() {
-        let [one, other] = [(); 2].map(|()| without_tox(released()));
-        share_a_group(&owner::node(), &one, &other);
-    }
-
-    #[test]
-    fn current_members_take_part_in_a_released_owners_group() {
-        share_a_group(&without_tox(released()), &owner::node(), &owner::node());
-    }
-
-    #[test]
-    fn a_released_follower_follows_a_move() {
-        let (phrases, shell) = Phrases::create();
-        let mut ada = without_tox(shell);
-        let old = without_tox(released());
-        old.follow(&ada.account, &ada);
-        ada.post(&["Before the move"]);
-        until("the post", || {
-            old.texts(&ada.account) == ["Before the move"]
-        });
-        ada.kill();
-        let heir = beside(phrases.recover().1, &old);
-        until("the move", || !follow_of(&old, &heir.account).is_null());
     }
 }

@@ -43,7 +43,7 @@ fn status(node: &Node) -> Value {
     status
 }
 
-fn reaches(user: &Node, state: &str) {
+pub(crate) fn reaches(user: &Node, state: &str) {
     until(state, || status(user)["hosts"][0]["state"] == state);
 }
 
@@ -337,6 +337,31 @@ fn it_is_not_safe_while_a_message_needs_this_computer() {
         tox::last(&ann, &bob.account)["status"] == "sent"
     });
     reaches(&ann, "undelivered");
+    bob.start();
+    until("the receipt", || {
+        tox::last(&ann, &bob.account)["status"] == "delivered"
+    });
+    reaches(&ann, "undelivered");
+}
+
+#[test]
+fn the_file_of_a_message_is_kept_although_posts_fill_the_quota() {
+    let mirror = mirror();
+    let ann = user_of(&mirror);
+    let mut bob = node();
+    mirror
+        .shell
+        .run(&["host", "quota", &ann.account, "6kB"])
+        .ok();
+    post_sound(&ann, 1);
+    crate::observed::befriend(&ann, &bob);
+    bob.kill();
+    reaches(&ann, "synced");
+    tox::send_file(&ann, &bob.account, "note.bin", &[1; 4_000]);
+    until("the file", || {
+        status(&ann)["hosts"][0]["used"].as_u64() > Some(8_000)
+    });
+    reaches(&ann, "synced");
 }
 
 #[test]

@@ -45,6 +45,7 @@ mod compat_nodes;
 mod compat_release;
 mod conformance;
 mod contacts_local;
+mod copies;
 mod custom_feeds;
 mod demo;
 mod display_names;

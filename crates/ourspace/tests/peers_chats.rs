@@ -7,6 +7,7 @@ use serde_json::json;
 
 use crate::{
     chats::{agree, chat, create, group, show},
+    hosting,
     nodes::{Node, until},
     owner::{self, set_clock},
     peers_blog,
@@ -133,10 +134,16 @@ fn members_exchange_messages_and_a_large_file_over_tox() {
     let bytes = noise(17 << 20);
     send_file(&ada, id, "large.bin", &bytes);
     show(&[&bea], id, &["large.bin"]);
+    let mirror = hosting::mirror();
+    ada.shell
+        .run(&["host", "add", &hosting::code(&mirror.shell)])
+        .ok();
+    hosting::reaches(&ada, "undelivered");
     bea.shell
         .run(&["message", "download", id, &conversation(&bea, id, "id")[0]])
         .ok();
     assert!(received(&bea, id, "large.bin") == bytes);
+    hosting::reaches(&ada, "synced");
     send(&bea, id, "Thanks");
     wait("the message", || last(&ada, id)["text"] == "Thanks");
     assert_eq!(last(&ada, id)["via"], "tox");
@@ -179,4 +186,27 @@ fn videos_lose_their_location() {
             "{name}"
         );
     }
+}
+
+#[test]
+fn a_members_keys_stop_opening_a_disappearing_message_that_others_still_await() {
+    let [ada, bea, mut away] = [(); 3].map(|()| owner::node());
+    let id = &create(&[&ada, &bea, &away]);
+    away.stop();
+    ada.shell
+        .run(&["message", "settings", id, "--timer", "1s"])
+        .ok();
+    send(&ada, id, "Fleeting");
+    show(&[&bea], id, &["Fleeting"]);
+    until("the receipt", || {
+        !opens(&bea.shell, &record(&ada), "Fleeting")
+    });
+    assert!(opens(&away.shell, &record(&ada), "Fleeting"));
+    show(&[&ada], id, &[]);
+    away.start();
+    away.dial(&ada);
+    show(&[&away], id, &["Fleeting"]);
+    until("the last receipt", || {
+        !opens(&away.shell, &record(&ada), "Fleeting")
+    });
 }

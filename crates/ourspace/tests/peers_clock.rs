@@ -222,3 +222,25 @@ fn a_node_that_wakes_from_sleep_replaces_its_connections() {
     until("the end of the old connection", || from_ada.is_finished());
     catches_up(&ada, &bea, "After");
 }
+
+#[test]
+fn a_schedule_waits_until_a_peer_confirms_a_jump_of_the_clock() {
+    let [mut shell, mut other] = [(); 2].map(|()| Shell::new());
+    let due = jiff::Timestamp::now() + jiff::SignedDuration::from_hours(7 * 24);
+    fs::write(shell.folder().join("a.md"), "# Next week").unwrap();
+    shell
+        .run(&["article", "a.md", "--at", &due.to_string()])
+        .ok();
+    set_clock(&mut shell, "+30d");
+    set_clock(&mut other, "+30d");
+    let node = without_tox(shell);
+    until("the explanation", || {
+        node.shell
+            .run(&["drafts", "--json"])
+            .ok()
+            .contains("waiting for a peer")
+    });
+    assert_eq!(node.texts(&node.account), [""; 0]);
+    let _peer = owner::beside(other, &node);
+    until("the article", || node.texts(&node.account).len() == 1);
+}

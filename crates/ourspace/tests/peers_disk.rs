@@ -250,3 +250,20 @@ fn a_full_backup_folder_is_reported_and_keeps_the_last_backup() {
         "{error}"
     );
 }
+
+#[test]
+fn a_mirror_with_a_full_disk_says_so_to_its_users_and_its_operator() {
+    let mirror = Shell::empty();
+    let user = crate::owner::node();
+    mirror.run(&["init", "--mirror-only"]).ok();
+    let script = format!(
+        r#"user='--home {}'; start; await says 'host pair --json' code;
+        $OURSPACE $user host add "$($OURSPACE host pair --json | grep '"code"' | cut -d'"' -f4)";
+        $OURSPACE $user post before; $OURSPACE $user host wait;
+        dd if=/dev/zero of=disk/rest bs=1k 2>/dev/null || true; $OURSPACE $user post after;
+        await says "$user host --json" '"state": "full"'; says 'host --json' '"full": true';
+        rm disk/rest; await says "$user host --json" '"state": "synced"'; stop"#,
+        user.shell.home().display()
+    );
+    assert_succeeds(&on_a_disk(&mirror, 20_480, &[NODE, &script].concat()));
+}

@@ -223,3 +223,20 @@ fn a_payment_that_was_canceled_in_the_wallet_can_be_made_again() {
     assert_eq!(guest.send(&format!("{path}/discard"), &[]).status, 303);
     assert!(guest.page(&prepare()).contains("Confirm payment"));
 }
+
+#[test]
+fn a_copy_sends_a_pending_payment_only_after_its_review() {
+    let mut chain = Chain::start(&[]);
+    let original = Shell::new();
+    chain.join(&original);
+    chain.call("configure", json!([{ "reject": "rate limited" }]));
+    original.run(&["pay", STRANGER, "1", "--yes", "--wait", "0"]);
+    chain.call("configure", json!([{}]));
+    let node = Node::of(crate::copies::copy(&original));
+    // A quote broadcasts the pending payments of its network.
+    node.shell.run(&["pay", STRANGER, "2"]);
+    assert_eq!(chain.received(STRANGER), [""; 0]);
+    assert_eq!(node.shell.json(&["held"])["items"][0]["text"], "1 ETH");
+    node.shell.run(&["held", "send", "--all"]).ok();
+    until("the payment", || chain.received(STRANGER) == ["1 ETH"]);
+}

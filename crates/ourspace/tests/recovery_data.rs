@@ -113,6 +113,12 @@ fn a_damaged_file_is_fetched_again_by_its_author_and_by_a_follower() {
             overwrite(&entry.unwrap().path(), 500, 100);
         }
         assert!(node.shell.run(&["doctor"]).out.contains("ourspace repair"));
+        let saved = node.shell.run(&["backup", "a.backup"]);
+        assert!(
+            saved.code == 0
+                && saved.err.contains("ourspace repair")
+                && has_banner(node, "damaged data")
+        );
         let report = node.shell.json(&["repair"]);
         schema::holds("repair", &report);
         assert_eq!(
@@ -123,6 +129,7 @@ fn a_damaged_file_is_fetched_again_by_its_author_and_by_a_follower() {
             node.shell.json(&["status"])["media_files"] == 1
         });
         node.shell.run(&["verify"]).ok();
+        assert!(!has_banner(node, "damaged data"));
     }
 }
 
@@ -146,11 +153,13 @@ fn a_damaged_database_is_salvaged_and_filled_from_a_mirror() {
             "posts" => overwrite_pages(&database, "Theirs"),
             _ => fs::remove_file(&database).unwrap(),
         }
-        let output = ada.shell.run(&["verify"]);
-        assert!(
-            output.code != 0 && (output.err + &output.out).contains("ourspace repair"),
-            "{damage}"
-        );
+        for command in [&["verify"][..], &["doctor"], &["backup", damage]] {
+            let output = ada.shell.run(command);
+            assert!(
+                output.code != 0 && (output.err + &output.out).contains("ourspace repair"),
+                "{damage}: {command:?}"
+            );
+        }
         assert_eq!(ada.shell.json(&["repair"])["database"], outcome, "{damage}");
         ada.start();
         ada.dial(&bea);

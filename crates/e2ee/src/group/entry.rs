@@ -8,11 +8,14 @@ use ourspace_protocol::{
     grant::SignedGrant,
     hash::sha256,
     seams::Signer,
-    time::Millis,
+    succession::read_claim,
+    time::{MAX_MILLIS, Millis},
     tox::{Peer, ToxKey},
+    verify::{KnownGrants, verify_grant, verify_succession},
 };
 use serde::{Deserialize, Serialize};
 
+use super::context::{Context, TAG_BYTES};
 use crate::{
     Invalid,
     chat::{MAX_FILE, MAX_TEXT, MessageId, SharedFile},
@@ -84,6 +87,25 @@ pub enum Operation {
     Timer {
         seconds: u32,
     },
+    /// Ends the owner's `term`, which counts from zero. Of their appointments and dismissals, only
+    /// those in `keep` still count.
+    Transfer {
+        term: u32,
+        account: Account,
+        keep: Vec<MessageId>,
+    },
+    /// The same by the heir, once the owner has left or is retired.
+    Claim {
+        term: u32,
+        keep: Vec<MessageId>,
+    },
+    /// Removes an account that has moved to a successor. The `proof` is a claim with its grant (spec 6).
+    Retire {
+        account: Account,
+        round: u32,
+        #[serde(with = "encoding::base64")]
+        proof: Vec<u8>,
+    },
     /// One of a later version.
     #[serde(other)]
     Unknown,
@@ -119,6 +141,8 @@ pub struct Content {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub under: Option<MessageId>,
     pub body: Body,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub context: Option<Context>,
 }
 
 /// A verified entry.
@@ -127,6 +151,8 @@ pub struct Entry {
     pub id: MessageId,
     pub author: Account,
     pub device: Account,
+    /// The epoch of the device's grant.
+    pub epoch: u64,
     pub date: Millis,
     pub content: Content,
 }
@@ -171,6 +197,9 @@ impl Content {
             }
             Body::Operation(Operation::Picture { webp }) => webp.len() <= MAX_PICTURE,
             Body::Operation(Operation::Timer { seconds }) => *seconds <= MAX_TIMER,
+            Body::Operation(Operation::Retire { account, proof, .. }) => {
+                proves_move(proof, *account)
+            }
             Body::Operation(_) => true,
             Body::Message {
                 text,
@@ -185,7 +214,38 @@ impl Content {
                         .is_none_or(|file| !text.is_empty() && (1..=MAX_FILE).contains(&file.size))
             }
         };
-        is_valid.then_some(content).ok_or(Invalid::Content)
+        let has_valid_context = content.context.as_ref().is_none_or(|one| {
+            one.members.0.len() <= MAX_MEMBERS * TAG_BYTES && one.original <= Some(MAX_MILLIS)
+        });
+        (is_valid && has_valid_context)
+            .then_some(content)
+            .ok_or(Invalid::Content)
+    }
+}
+
+/// Whether a claim opens the commitment in one of the account's grants.
+fn proves_move(claim: &[u8], account: Account) -> bool {
+    let Ok((statement, Some(signed))) = read_claim(claim) else {
+        return false;
+    };
+    signed.grant.account == account
+        && verify_grant(&signed.to_bytes(), &mut KnownGrants::new()).is_ok()
+        && verify_succession(
+            &statement.to_bytes(),
+            &account,
+            &signed.grant.successor_hash,
+            MAX_MILLIS,
+        )
+        .is_ok()
+}
+
+impl Operation {
+    /// The account that it removes.
+    pub fn removed(&self) -> Option<Account> {
+        match self {
+            Self::Remove { account, .. } | Self::Retire { account, .. } => Some(*account),
+            _ => None,
+        }
     }
 }
 
@@ -209,6 +269,7 @@ impl Entry {
             id,
             author,
             device,
+            epoch: signed.epoch,
             date,
             content: Content::parse(&signed.public, author)?,
         })

@@ -8,8 +8,14 @@ use std::{
 use ourspace_protocol::{account::Account, time::Millis};
 use serde::{Deserialize, Serialize};
 
-use super::entry::{MAX_MEMBERS, Operation, SignedOperation};
+use super::{
+    context::Audience,
+    entry::{MAX_MEMBERS, Operation, SignedOperation},
+};
 use crate::chat::MessageId;
+
+/// The most owners that a group can have, one after another.
+pub const MAX_TERMS: u32 = 100;
 
 /// The operation that decides whether an account is a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -24,11 +30,12 @@ pub struct Member {
 
 /// The state of a group. It is empty until its `create` operation is known.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Roster {
     pub owner: Option<Account>,
     pub members: BTreeMap<Account, Member>,
     pub former: BTreeMap<Account, Member>,
-    /// Everyone whom an admin has ever added. More operations never shrink this set.
+    /// Everyone whom an admin has ever added.
     pub known: BTreeSet<Account>,
     /// The appointments that are not dismissed.
     pub appointments: BTreeMap<MessageId, Account>,
@@ -36,6 +43,73 @@ pub struct Roster {
     pub name: Option<(MessageId, String)>,
     pub picture: Option<(MessageId, bool)>,
     pub timer: Option<(MessageId, u32)>,
+    /// The earlier owners, oldest first.
+    pub former_owners: Vec<Account>,
+    /// The operations that have ended their terms. Each counts as an appointment of that owner.
+    pub handovers: BTreeSet<MessageId>,
+    /// An account that the previous owner has also handed the group to, at the same time.
+    pub rival: Option<Account>,
+    /// Whether the owner has claimed the group, and was not handed it.
+    pub is_claimed: bool,
+    /// The accounts that have moved to a successor.
+    pub retired: BTreeSet<Account>,
+}
+
+/// The term of a former owner.
+struct Term<'o> {
+    owner: Account,
+    /// The transfers or claims that have ended it. The first names the next owner.
+    ends: Vec<&'o SignedOperation>,
+}
+
+impl Term<'_> {
+    fn next_owners(&self) -> impl Iterator<Item = Account> {
+        self.ends.iter().map(|one| match one.operation {
+            Operation::Transfer { account, .. } => account,
+            _ => one.author,
+        })
+    }
+
+    fn keeps(&self, one: &SignedOperation) -> bool {
+        one.author == self.owner
+            && self.ends.iter().any(|end| match &end.operation {
+                Operation::Transfer { keep, .. } | Operation::Claim { keep, .. } => {
+                    keep.contains(&one.id)
+                }
+                _ => false,
+            })
+    }
+}
+
+/// All appointments, and the operations that are kept of those that are dismissed.
+#[derive(Default)]
+struct Appointments {
+    admins: BTreeMap<MessageId, Account>,
+    kept: BTreeMap<MessageId, BTreeSet<MessageId>>,
+}
+
+impl Appointments {
+    fn of(sorted: &[&SignedOperation], terms: &[Term<'_>], owner: Account) -> Self {
+        let mut all = Self::default();
+        for term in terms {
+            all.admins
+                .extend(term.ends.iter().map(|end| (end.id, term.owner)));
+        }
+        let counts =
+            |one: &SignedOperation| one.author == owner || terms.iter().any(|term| term.keeps(one));
+        for one in sorted {
+            match &one.operation {
+                Operation::Appoint { account } if counts(one) => {
+                    all.admins.extend([(one.id, *account)])
+                }
+                Operation::Dismiss { appointment, keep } if counts(one) => {
+                    all.kept.entry(*appointment).or_default().extend(keep)
+                }
+                _ => {}
+            }
+        }
+        all
+    }
 }
 
 impl Roster {
@@ -49,39 +123,101 @@ impl Roster {
         else {
             return Self::default();
         };
-        let owner = create.author;
-        let mut appointed = BTreeMap::new();
-        let mut kept = BTreeMap::<_, BTreeSet<MessageId>>::new();
-        for one in sorted.iter().filter(|one| one.author == owner) {
-            match &one.operation {
-                Operation::Appoint { account } => appointed.extend([(one.id, *account)]),
-                Operation::Dismiss { appointment, keep } => {
-                    kept.entry(*appointment).or_default().extend(keep)
-                }
-                _ => {}
+        let mut owner = create.author;
+        let mut terms = Vec::new();
+        for number in 0..MAX_TERMS - 1 {
+            let mut ends = sorted.clone();
+            ends.retain(|one| {
+                one.author == owner
+                    && matches!(one.operation, Operation::Transfer { term, .. } if term == number)
+            });
+            if ends.is_empty() {
+                ends = Self::winning_claims(&sorted, create, &terms, owner);
             }
+            let term = Term { owner, ends };
+            let Some(next) = term.next_owners().next() else {
+                break;
+            };
+            owner = next;
+            terms.push(term);
         }
+        Self::under(&sorted, create, &terms, owner)
+    }
+
+    /// The claims of the most senior claimant to the term of an owner who is gone.
+    fn winning_claims<'o>(
+        sorted: &[&'o SignedOperation],
+        create: &SignedOperation,
+        terms: &[Term<'_>],
+        owner: Account,
+    ) -> Vec<&'o SignedOperation> {
+        let is_gone = sorted.iter().any(|one| {
+            one.operation.removed() == Some(owner)
+                && (one.author == owner || matches!(one.operation, Operation::Retire { .. }))
+        });
+        let mut claims = sorted.to_vec();
+        claims.retain(|one| is_gone && matches!(one.operation, Operation::Claim { term, .. } if term as usize == terms.len()));
+        if claims.len() > 1 {
+            // The winner stays the winner after leaving.
+            let mut additions = sorted.to_vec();
+            additions.retain(|one| one.operation.removed().is_none());
+            let roster = Self::under(&additions, create, terms, owner);
+            let winner = claims
+                .iter()
+                .map(|one| one.author)
+                .min_by_key(|one| roster.rank(*one));
+            claims.retain(|one| Some(one.author) == winner);
+        }
+        claims
+    }
+
+    /// The roster with these owners.
+    fn under(
+        sorted: &[&SignedOperation],
+        create: &SignedOperation,
+        terms: &[Term<'_>],
+        owner: Account,
+    ) -> Self {
+        let Appointments { admins, kept } = Appointments::of(sorted, terms, owner);
+        let handovers: BTreeSet<_> = terms
+            .iter()
+            .flat_map(|term| &term.ends)
+            .map(|end| end.id)
+            .collect();
         let mut roster = Self {
             owner: Some(owner),
-            known: [owner].into(),
-            appointments: appointed.clone(),
+            known: [create.author].into(),
+            appointments: admins.clone(),
+            former_owners: terms.iter().map(|term| term.owner).collect(),
+            handovers: handovers.clone(),
+            is_claimed: terms
+                .last()
+                .is_some_and(|term| term.ends.iter().any(|end| end.author == owner)),
+            rival: terms
+                .last()
+                .and_then(|term| term.next_owners().find(|one| *one != owner)),
             ..Self::default()
         };
         roster.appointments.retain(|id, _| !kept.contains_key(id));
-        roster.decide(create, owner, 0, false);
-        for one in &sorted {
-            let under = one
+        roster.decide(create, create.author, 0, false);
+        for one in sorted {
+            let mut under = one
                 .under
-                .filter(|id| appointed.get(id) == Some(&one.author));
+                .iter()
+                .chain(&handovers)
+                .filter(|id| admins.get(id) == Some(&one.author))
+                .peekable();
             if let Operation::Add { members } = &one.operation
-                && (one.author == owner || under.is_some())
+                && (one.author == owner || under.peek().is_some())
             {
                 roster.known.extend(members.keys());
             }
-            let is_kept = |id| kept.get(&id).is_none_or(|keep| keep.contains(&one.id));
-            roster.apply(one, one.author == owner || under.is_some_and(is_kept));
+            let is_kept = |id| kept.get(id).is_none_or(|keep| keep.contains(&one.id));
+            // What a dismissal has voided stays void if its author becomes the owner.
+            let is_void = !terms.is_empty() && one.under.as_ref().is_some_and(|id| !is_kept(id));
+            roster.apply(one, !is_void && (one.author == owner || under.any(is_kept)));
         }
-        for one in &sorted {
+        for one in sorted {
             if let Some(member) = roster.members.get_mut(&one.author) {
                 member.joined |= member.operation == create.id
                     || one.operation
@@ -98,9 +234,13 @@ impl Roster {
         match &one.operation {
             Operation::Remove { account, round }
                 if *account == one.author
-                    || self.owner == Some(one.author)
+                    || by_admin && self.owner == Some(one.author)
                     || by_admin && !self.is_admin(*account) =>
             {
+                self.decide(one, *account, *round, true);
+            }
+            Operation::Retire { account, round, .. } => {
+                self.retired.insert(*account);
                 self.decide(one, *account, *round, true);
             }
             _ if !by_admin => {}
@@ -142,15 +282,63 @@ impl Roster {
 
     /// Concurrent additions can exceed the limit. The latest wait until someone leaves.
     fn truncate(&mut self) {
-        let mut ranked: Vec<_> = self
-            .members
-            .iter()
-            .map(|(account, one)| (Reverse(self.is_admin(*account)), one.date, *account))
-            .collect();
-        ranked.sort_unstable();
-        for (.., account) in ranked.into_iter().skip(MAX_MEMBERS) {
+        let mut ranked = Vec::from_iter(self.members.keys().copied());
+        ranked.sort_by_cached_key(|account| self.rank(*account));
+        for account in ranked.into_iter().skip(MAX_MEMBERS) {
             self.members.remove(&account);
         }
+    }
+
+    /// Admins come first, and then the longest-standing members.
+    fn rank(&self, account: Account) -> (Reverse<bool>, Millis, Account) {
+        let date = self
+            .members
+            .get(&account)
+            .map_or(Millis::MAX, |one| one.date);
+        (Reverse(self.is_admin(account)), date, account)
+    }
+
+    /// The member who takes over when the owner is gone.
+    pub fn heir(&self) -> Option<Account> {
+        let others = self
+            .members
+            .iter()
+            .filter(|(account, _)| Some(**account) != self.owner);
+        others
+            .min_by_key(|(account, one)| (!one.joined, self.rank(**account)))
+            .map(|(account, _)| *account)
+    }
+
+    pub fn is_ownerless(&self) -> bool {
+        self.owner
+            .is_some_and(|owner| self.former.contains_key(&owner))
+    }
+
+    /// The number of the owner's term.
+    pub fn term(&self) -> u32 {
+        u32::try_from(self.former_owners.len()).unwrap_or(MAX_TERMS)
+    }
+
+    /// Whether an account is the owner, or has been.
+    pub fn has_owned(&self, account: Account) -> bool {
+        self.owner == Some(account) || self.former_owners.contains(&account)
+    }
+
+    /// The operation that decides the setting which another would replace.
+    pub fn setting(&self, operation: &Operation) -> Option<MessageId> {
+        match operation {
+            Operation::Name { .. } => self.name.as_ref().map(|one| one.0),
+            Operation::Picture { .. } => self.picture.map(|one| one.0),
+            Operation::Timer { .. } => self.timer.map(|one| one.0),
+            _ => None,
+        }
+    }
+
+    pub fn audience(&self) -> Audience {
+        self.members
+            .iter()
+            .map(|(account, one)| (*account, one.round))
+            .collect()
     }
 
     pub fn is_admin(&self, account: Account) -> bool {
@@ -160,7 +348,9 @@ impl Roster {
     pub fn appointment(&self, account: Account) -> Option<MessageId> {
         self.appointments
             .iter()
-            .find(|(_, admin)| **admin == account)
+            .filter(|(_, admin)| **admin == account)
+            // Release 0.3.0 knows no handovers.
+            .min_by_key(|(id, _)| self.handovers.contains(id))
             .map(|(id, _)| *id)
     }
 

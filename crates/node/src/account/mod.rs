@@ -7,6 +7,7 @@ pub mod access;
 pub mod apps;
 pub mod devices;
 mod error;
+pub(crate) mod held;
 mod init;
 mod origin;
 mod pending;

@@ -4,6 +4,10 @@ use crate::identity::{
     device_trust::{self, DeviceApproval, OwnDevices},
     successors,
 };
+use crate::{
+    home::{DAMAGED, copies, stale},
+    identity::forks,
+};
 use ourspace_e2ee::message::AudienceId;
 use ourspace_protocol::{
     account::Account,
@@ -136,6 +140,7 @@ pub fn warnings(home: &Home, now: Millis) -> Result<Vec<String>, IdentityError> 
             "this device's authorization expires in {left}, on {ends}; {way}"
         ));
     }
+    warnings.extend(restore_warnings(home, now)?);
     warnings.extend(crate::people::friends::view::warning(
         home.store().read()?.private()?,
         account,
@@ -167,6 +172,45 @@ pub fn warnings(home: &Home, now: Millis) -> Result<Vec<String>, IdentityError> 
         ));
     }
     Ok(warnings)
+}
+
+/// What a copy, a restore or damage asks of the user.
+fn restore_warnings(home: &Home, now: Millis) -> Result<Vec<String>, IdentityError> {
+    let reader = home.store().read()?;
+    let private = reader.private()?;
+    let is_copy = copies::is_copy(home.store())?;
+    let all = [
+        (
+            is_copy,
+            "this data directory was copied or restored, and may lack your latest posts and removals. New \
+             posts stay on this computer, and friends get no keys, until your node has caught up; leave it running \
+             (`ourspace`). If you are sure that nothing is missing, run `ourspace held resume`",
+        ),
+        (
+            forks::has_rival(private, now)?,
+            "another copy of this data directory is in use, so messages may reach only one of them. Stop \
+             one; to use two computers, link the second with `ourspace device join`",
+        ),
+        (
+            !is_copy && stale::holds_group_messages(private)?,
+            "your groups may have removed members since this data directory was saved, so your messages to \
+             them wait until a member is online; if you are sure that they have not, run `ourspace held resume`",
+        ),
+        (
+            !super::held::all(private)?.is_empty(),
+            "some items were waiting to be sent when this data directory was saved, and you may have \
+             canceled them since; review them with `ourspace held`",
+        ),
+        (
+            reader.setting::<bool>(DAMAGED)?.is_some(),
+            "the last backup found damaged data, which it may contain too; run `ourspace repair`, then back up again",
+        ),
+    ];
+    Ok(all
+        .into_iter()
+        .filter(|(applies, _)| *applies)
+        .map(|(_, text)| text.to_owned())
+        .collect())
 }
 
 /// The warnings about the clock, unapproved devices and successors.

@@ -62,7 +62,7 @@ impl Node {
         }
         self.home()
             .store()
-            .write(|writer| drafts::reschedule(writer, id, at, None))
+            .write(|writer| drafts::set_schedule(writer, id, at, self.now()))
     }
 
     /// Publishes a draft, and deletes it in the same transaction.
@@ -195,7 +195,7 @@ impl Node {
                 drafts::add_image(writer.private(), id, name, bytes)?;
             }
             sources::remember(writer, id, file, Some(revision), digest)?;
-            drafts::reschedule(writer, id, at, None)
+            drafts::set_schedule(writer, id, at, self.now())
         })
     }
 }

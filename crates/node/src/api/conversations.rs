@@ -2,7 +2,10 @@
 
 use std::io::{Read, Seek};
 
-use ourspace_e2ee::details::{Details, Event, MAX_TIMER};
+use ourspace_e2ee::{
+    chat::SMALL_FILE,
+    details::{Details, Event, MAX_TIMER},
+};
 use ourspace_protocol::tox::Peer;
 use ourspace_store::{MessageBody, Private, Stage, StoredMessage, Writer};
 use schemars::JsonSchema;
@@ -131,6 +134,20 @@ impl Node {
                 to.peer,
                 self.store_own(writer, to.peer, text, body, details)?,
             )?;
+            if message
+                .body
+                .file()
+                .is_some_and(|file| file.size > SMALL_FILE)
+            {
+                let members = Group::load(private, to.peer)?.unwrap_or_default().peers();
+                for account in members
+                    .into_iter()
+                    .chain(to.peer.account())
+                    .filter(|one| *one != self.account())
+                {
+                    private.put_pending_file(message.number, account, self.now())?;
+                }
+            }
             Ok(MessageView::new(
                 private,
                 self.account(),

@@ -71,6 +71,9 @@ impl Node {
             }
             self.refresh_clients();
         }
+        if self.home().is_paused()? {
+            return Ok(());
+        }
         let members = self.new_chat_members()?;
         if share::publish_due(self.home(), self.now(), || self.safe_time())? {
             self.daemon().wake(Wake::Changed);
@@ -144,7 +147,7 @@ impl Snapshot<'_> {
 
     /// Whether the friend list may lack removals, as after a restore.
     pub fn has_stale_friends(&self) -> Result<bool, ReadError> {
-        Ok(crate::identity::stale::get(self.reader.private()?)?.is_some())
+        Ok(crate::home::stale::get(self.reader.private()?)?.is_some())
     }
 
     /// The audience of all friends, then the user's groups.

@@ -14,6 +14,7 @@ use ourspace_protocol::{
 use ourspace_store::{Contact, ContactState, FileState, StoreError, StoredMessage, Writer};
 
 use super::{FollowTarget, Node, Snapshot, Wake};
+use crate::messages::requests;
 use crate::{
     messages::{
         ChatError, ChatState, ChatStatus, ContactView, Inputs, MessageError, MessageId,
@@ -207,6 +208,8 @@ impl Node {
             if deleted.is_empty() && only.is_some() {
                 return Err(MessageError::NotFound);
             }
+            peer.account()
+                .map_or(Ok(()), |to| requests::cancel_deleted(writer, to))?;
             Ok(deleted
                 .into_iter()
                 .flatten()
@@ -230,12 +233,7 @@ impl Node {
                     .private()
                     .contact(peer)?
                     .ok_or(MessageError::NotFound)?;
-                let last = writer
-                    .private()
-                    .messages(peer, None, 1)?
-                    .pop()
-                    .map_or(0, |one| one.date);
-                conversation::change(writer, peer, self.now(), |state| state.read = last)?;
+                conversation::note_read(writer, peer, self.now())?;
                 writer.private().put_contact(&Contact { read, ..old })?;
                 Ok::<_, MessageError>(writer.private().start_timers(self.now())?)
             })?;

@@ -27,6 +27,7 @@ pub(crate) mod foreign_people;
 mod foreign_posts;
 mod friends;
 mod gittorrent;
+mod held;
 mod hosting;
 mod import;
 mod messages;
@@ -76,6 +77,7 @@ pub use details::{
 pub use display_names::{Among, DisplayNameError};
 pub use export::KeepError;
 pub use follows::{FollowOptions, Followed, FollowsError};
+pub use held::{HeldError, HeldItem, HeldItems, HeldView};
 pub use import::{Imported, ReviewedImport};
 pub use messages::{Addressee, FileOptions};
 pub use moderation::ModerationError;

@@ -4,6 +4,11 @@ use ourspace_store::Reader;
 
 use super::Node;
 use crate::{
+    account::held,
+    home::{DAMAGED, copies, stale},
+    identity::forks,
+};
+use crate::{
     account::phrases::are_pending,
     home::health::ServiceState,
     identity::{
@@ -37,6 +42,14 @@ pub enum AccountProblem {
     NoVault,
     /// The recovery phrase is not written down.
     PendingPhrases,
+    /// The data directory is a copy that has yet to catch up.
+    Copied,
+    /// Another copy of the data directory is in use.
+    CopyInUse,
+    /// Restored items wait for review.
+    HeldItems,
+    /// A backup has found damaged data.
+    Damaged,
 }
 
 impl Node {
@@ -83,6 +96,19 @@ impl Node {
             (
                 AccountProblem::DeniedDevice,
                 has_device(DeviceApproval::Denied),
+            ),
+            (
+                AccountProblem::CopyInUse,
+                forks::has_rival(private, self.now())?,
+            ),
+            (
+                AccountProblem::Copied,
+                copies::is_marked(private)? || stale::holds_group_messages(private)?,
+            ),
+            (AccountProblem::HeldItems, !held::all(private)?.is_empty()),
+            (
+                AccountProblem::Damaged,
+                reader.setting::<bool>(DAMAGED)?.is_some(),
             ),
             (AccountProblem::EarlierSuccessor, has_earlier),
             (AccountProblem::UnprovenRecovery, is_unproven),

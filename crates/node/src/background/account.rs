@@ -78,7 +78,7 @@ impl Node {
 
     /// One round. A job that fails does not hold up the others.
     fn keep_up(&self, memory: &mut Memory) -> Result<(), MoveError> {
-        if self.home().is_mirror_only()? {
+        if self.home().is_mirror_only()? || self.home().is_paused()? {
             return self.exchange_claims(memory);
         }
         let results = [

@@ -96,6 +96,13 @@ impl Node {
             return;
         };
         let work = async {
+            if matches!(
+                check,
+                BackgroundCheck::Payments | BackgroundCheck::Connections | BackgroundCheck::Drafts
+            ) {
+                // Their queues may turn out to be those of a copy.
+                self.home().changes().started().await;
+            }
             match check {
                 BackgroundCheck::Payments => self.watch_payments(events.hear()).await,
                 BackgroundCheck::Names => self.watch_names(events.hear()).await,

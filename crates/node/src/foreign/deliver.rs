@@ -16,7 +16,7 @@ use ourspace_protocol::{
     },
     foreign::{Counts, Network, Post, PostRef},
     seams::social::{Change, NewPost, Query, SocialError, Upload},
-    time::Millis,
+    time::{MAX_MILLIS, Millis},
 };
 
 use super::{
@@ -43,7 +43,14 @@ pub(crate) fn run(client: &mut Client<'_>, clock: impl Fn() -> Millis) -> Result
     // Failures postpone everything to one time, so that the order survives an outage.
     let mut retry_at = None::<Millis>;
     let mut is_blocked = false;
-    for copy in queue {
+    for mut copy in queue {
+        // A deletion needs no review.
+        if copy.state.held && store.read()?.item(copy.item.0, copy.item.1)?.is_some() {
+            if copy.due.replace(MAX_MILLIS) != copy.due {
+                store.write(|writer| writer.private().save_copy(&copy))?;
+            }
+            continue;
+        }
         client.online.now = clock();
         let mut delivery = Delivery {
             client,

@@ -46,6 +46,9 @@ pub(crate) struct Progress {
     pub(crate) error: Option<String>,
     /// What is left out.
     pub(crate) note: Option<String>,
+    /// Whether it waits for the user's review after a restore.
+    #[serde(default)]
+    pub(crate) held: bool,
 }
 
 pub(crate) type Outgoing = CopyRow<Progress>;
@@ -63,6 +66,7 @@ impl Progress {
             failures: 0,
             error: None,
             note: None,
+            held: false,
         })
     }
 }

@@ -24,6 +24,7 @@ const DEBOUNCE: Duration = Duration::from_millis(100);
 pub struct Changes {
     store: watch::Sender<()>,
     all: watch::Sender<()>,
+    is_starting: watch::Sender<bool>,
     is_monitored: Arc<AtomicBool>,
     max_delay: Arc<OnceLock<Duration>>,
 }
@@ -50,6 +51,27 @@ impl Changes {
     /// first call counts.
     pub fn limit_delay(&self, delay: Duration) {
         self.max_delay.get_or_init(|| delay);
+    }
+
+    /// Sets whether the node has yet to ask its peers for records of its own device.
+    pub(crate) fn set_starting(&self, is_starting: bool) {
+        if self.is_starting.send_replace(is_starting) {
+            self.notify();
+        }
+    }
+
+    pub(crate) fn is_starting(&self) -> bool {
+        *self.is_starting.borrow()
+    }
+
+    /// Waits until the node has asked its peers, or has found none.
+    pub(crate) async fn started(&self) {
+        drop(
+            self.is_starting
+                .subscribe()
+                .wait_for(|is_starting| !is_starting)
+                .await,
+        );
     }
 
     pub(crate) fn is_monitored(&self) -> bool {

@@ -10,10 +10,13 @@
 
 pub mod autostart;
 pub mod changes;
+pub(crate) mod copies;
 pub mod disk;
 pub mod health;
+pub(crate) mod held;
 pub(crate) mod reservation;
 pub mod running;
+pub(crate) mod stale;
 
 use std::{
     io,
@@ -37,8 +40,12 @@ pub(crate) const TOR_ONLY: &str = "tor.only";
 /// The setting of an always-on mirror, whose account is a placeholder without keys.
 pub(crate) const MIRROR_ONLY: &str = "host.only";
 
+/// The setting that is present from a backup that has found damage until the repair.
+pub(crate) const DAMAGED: &str = "node.damaged";
+
 /// The file that identifies a data directory.
 pub(crate) const DATABASE: &str = "store.db";
+const DEVICE_KEY: &str = "keys/device.json";
 
 /// Timeout for the write lock while another command writes to the same data directory.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(20);
@@ -81,7 +88,7 @@ impl Home {
         let begin = Instant::now();
         let store = Store::open_waiting(path, LOCK_TIMEOUT)?;
         tracing::debug!(home = %path.display(), took = ?begin.elapsed(), "opened the data directory for writing");
-        Ok(Self::of_store(store))
+        Self::of_store(store).checked()
     }
 
     /// Opens an existing data directory for writing.
@@ -103,7 +110,28 @@ impl Home {
         drop(Self::open_reader(path)?);
         let store = Store::open_resident(path, LOCK_TIMEOUT)?;
         tracing::debug!(home = %path.display(), "opened the data directory for a running node");
-        Ok(Self::of_store(store))
+        Self::of_store(store).checked()
+    }
+
+    /// Marks the data directory if it is a copy.
+    fn checked(self) -> Result<Self, HomeError> {
+        let account = self.store.read()?.setting(ACCOUNT)?;
+        account.map_or(Ok(()), |own| copies::check(&self.store, own))?;
+        Ok(self)
+    }
+
+    /// Whether it has come back from a copy, and has yet to catch up.
+    ///
+    /// # Errors
+    /// [`StoreError`].
+    #[doc(hidden)]
+    pub fn is_copy(&self) -> Result<bool, StoreError> {
+        copies::is_copy(&self.store)
+    }
+
+    /// Whether the node may not sign anything by itself, because it may lack some of its own history.
+    pub(crate) fn is_paused(&self) -> Result<bool, StoreError> {
+        Ok(self.changes.is_starting() || copies::is_marked(self.store.read()?.private()?)?)
     }
 
     /// Opens a data directory read-only. Works alongside a writer and on a read-only disk.

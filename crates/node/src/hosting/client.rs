@@ -1,13 +1,18 @@
 //! The mirrors that this device uses: what it asks of them, and whether they have it.
 
-use std::{collections::BTreeSet, net::SocketAddr};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    net::SocketAddr,
+};
 
 use ourspace_e2ee::chat::SMALL_FILE;
 use ourspace_protocol::{
     account::Account,
+    feed::model::ItemId,
     hash::sha256,
     host::{MAX_ACCOUNTS, PairingCode, Refusal, Request, Response},
     link::Address,
+    time::Millis,
     tox::Peer,
 };
 use ourspace_store::{Delivery, MessageBody, Pending, Reader, StoreError, Writer};
@@ -15,7 +20,9 @@ use serde::{Deserialize, Serialize};
 
 use super::{HostState, HostView, alerts};
 use crate::{
-    home::Home, messages::contacts, publishing::mailbox::DEMO_SETTING,
+    home::{Home, held::SCHEDULED_DRAFTS},
+    messages::contacts,
+    publishing::mailbox::DEMO_SETTING,
     sync::follows::friends_and_contacts,
 };
 
@@ -164,11 +171,12 @@ impl Host {
             Some(Refusal::NotPaired) => HostState::Removed,
             Some(_) => HostState::Unreachable,
             None if self.is_behind && !response.has_root => HostState::WrongClock,
+            None if response.full && !response.has_root => HostState::Full,
             None if self.answered != fingerprint(reader, own, &request)? || !response.has_root => {
                 HostState::Syncing
             }
             None if lacks_media && media.bytes_here > response.quota => HostState::OverQuota,
-            None if lacks_media && response.full => HostState::Full,
+            None if response.full => HostState::Full,
             None if lacks_media => HostState::Syncing,
             None if has_undelivered(reader, own)? => HostState::Undelivered,
             None => HostState::Synced,
@@ -195,7 +203,8 @@ impl Host {
     }
 }
 
-/// Whether a notice has reached no mailbox, or a message cannot arrive through the feed alone.
+/// Whether a notice has reached no mailbox, a message or its file cannot arrive through the feed
+/// alone, or a cross-post or a scheduled article is waiting.
 fn has_undelivered(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError> {
     let private = reader.private()?;
     let mut recipients = private.outbox_recipients()?;
@@ -223,8 +232,13 @@ fn has_undelivered(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError
             }
         }
     }
+    let schedule: BTreeMap<ItemId, Millis> = reader.setting(SCHEDULED_DRAFTS)?.unwrap_or_default();
     Ok(crate::people::friends::outbox::has_unsent(private)?
         || private.has_unsent_entry()?
+        || private.has_pending_file()?
+        || private.has_pending_copy()?
+        || !private.held_messages()?.is_empty()
+        || !schedule.is_empty()
         || reader
             .notice_recipients()?
             .iter()

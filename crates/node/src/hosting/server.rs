@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 use super::{HostError, HostedUser, MirrorStatus, NodeAddresses, alerts::parse_topic};
 use crate::{
     account,
-    home::{Home, MIRROR_ONLY, put_account},
+    home::{Home, MIRROR_ONLY, disk, put_account},
     reading::read::ReadError,
     sync::{
         mirror::{self, DiskProblem, Quotas},
@@ -231,7 +231,8 @@ pub(crate) fn handle(
     // Most requests repeat the previous one, and need no write lock.
     if request.pair.is_none() {
         let user: User = reader.setting(&key(account))?.ok_or(Refusal::NotPaired)?;
-        if updated(user.clone(), epoch)? == user {
+        // A full mirror still has to say that it is.
+        if updated(user.clone(), epoch)? == user || !request.leave && disk::is_full(home.path()) {
             return Ok(false);
         }
     }
@@ -320,7 +321,8 @@ pub(crate) fn report(home: &Home, account: Account, root: &str) -> Result<Respon
         .follow(account)?
         .and_then(|follow| follow.quota)
         .unwrap_or(0);
-    response.full = is_full(home, &reader, account)?;
+    response.full =
+        disk::is_full(home.path()) || response.has_root && is_full(home, &reader, account)?;
     Ok(response)
 }
 
@@ -359,7 +361,7 @@ pub(crate) fn status(home: &Home, node: Option<&NodeAddresses>) -> Result<Mirror
         .into_iter()
         .map(view)
         .collect::<Result<_, ReadError>>()?;
-    let mut full = false;
+    let mut full = disk::is_full(home.path());
     for user in users.iter().filter(|user| !user.over_quota) {
         full |= is_full(home, &reader, user.account)?;
     }

@@ -11,7 +11,8 @@ use ourspace_store::{CarrierState, Private, StoreError, Writer};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::identity::{alerts, stale, vault};
+use crate::home::stale;
+use crate::identity::{alerts, vault};
 
 const SETTING: &str = "devices.trust";
 /// How long a new device waits.

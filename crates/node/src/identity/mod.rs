@@ -8,17 +8,16 @@
 //!   first grant, and suspends the account. Claims arrive in notices and from peers
 //!   (`p2p::task::successions`).
 //! - `vault` is the state of one more recipient of `people::friends::own_state` (`e2ee::vault`).
-//! - `stale` marks a friend list that may lack removals, so that `people::friends::roster` gives
-//!   its members no keys.
+//! - `forks` recognizes the records that another copy of this data directory has signed.
 //! - `restore_guard` makes a restored data directory look for newer posts before it signs with an
 //!   old key.
 
 pub(crate) mod alerts;
 pub(crate) mod device_trust;
+pub(crate) mod forks;
 pub mod orphaned_posts;
 pub mod recover;
 pub mod restore_guard;
-pub(crate) mod stale;
 pub(crate) mod successors;
 pub(crate) mod vault;
 

@@ -9,7 +9,7 @@ use ourspace_store::{StoreError, Writer};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    home::Home,
+    home::{Home, copies},
     identity::{IdentityError, device_key_of},
 };
 
@@ -59,9 +59,10 @@ pub fn is_up_to_date(home: &Home) -> Result<(), IdentityError> {
     let account = home.account()?;
     let device = device_key_of(home)?.address();
     Ok(home.store().write(|writer| {
-        if behind_in(writer)? == Some(Behind::Own) {
+        if behind_in(writer)? == Some(Behind::Own) || copies::is_marked(writer.private())? {
             note_unread(writer, account, device)?;
         }
+        copies::resume(writer)?;
         forget(writer)
     })?)
 }
@@ -72,7 +73,7 @@ pub fn is_up_to_date(home: &Home) -> Result<(), IdentityError> {
 /// # Errors
 /// [`StoreError`] if the database fails.
 pub fn note_synced(home: &Home) -> Result<(), StoreError> {
-    home.store().write(crate::identity::stale::note_synced)
+    home.store().write(crate::home::stale::note_synced)
 }
 
 /// Marks this device's last record if its tree could not be fetched. The content of its parents is

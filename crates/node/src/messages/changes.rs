@@ -31,7 +31,7 @@ pub(super) fn author(
     })
 }
 
-pub(super) fn erase(writer: &Writer<'_>, numbers: &[i64]) -> Result<(), StoreError> {
+pub(crate) fn erase(writer: &Writer<'_>, numbers: &[i64]) -> Result<(), StoreError> {
     if numbers.is_empty() {
         return Ok(());
     }

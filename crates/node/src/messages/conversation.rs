@@ -1,8 +1,12 @@
 //! The draft, the mute, the timer and the read position of each conversation.
 
-use ourspace_e2ee::{extension::Shared, group::GroupId};
-use ourspace_protocol::{time::Millis, tox::Peer};
-use ourspace_store::{Private, StoreError, Writer};
+use ourspace_e2ee::{
+    chat::MessageId,
+    extension::{MAX_READ, Shared},
+    group::GroupId,
+};
+use ourspace_protocol::{limits::CLOCK_SKEW, time::Millis, tox::Peer};
+use ourspace_store::{Private, StoreError, StoredMessage, Writer};
 use serde::{Deserialize, Serialize, de::IgnoredAny};
 
 const STATE: &str = "chat.conversation/";
@@ -10,13 +14,19 @@ const DRAFT: &str = "chat.draft/";
 /// The prefix of the settings with each group's state.
 pub(super) const GROUP: &str = "chat.group/";
 
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Conversation {
     pub(crate) peer: Peer,
     pub(crate) shared: Shared,
     /// When this device last changed that.
     pub(crate) changed: Millis,
-    /// The date up to which the user's other devices have read it.
+    /// The latest messages that were read on this device.
+    #[serde(default)]
+    pub(crate) read: Vec<MessageId>,
+    /// The same on another of the user's devices.
+    #[serde(default)]
+    read_there: Vec<MessageId>,
+    /// The date up to which a device of release 0.3.0 has read it.
     read_elsewhere: Millis,
 }
 
@@ -26,12 +36,30 @@ impl Conversation {
             peer,
             shared: Shared::default(),
             changed: 0,
+            read: Vec::new(),
+            read_there: Vec::new(),
             read_elsewhere: 0,
         }))
     }
 
     pub(super) fn all(private: Private<'_>) -> Result<Vec<Self>, StoreError> {
         private.settings_under(STATE)
+    }
+
+    /// Marks what the user's other devices have read. A full list also covers the messages before it.
+    pub(super) fn apply_reads(&self, private: Private<'_>) -> Result<(), StoreError> {
+        let mut dates = Vec::new();
+        if self.read_there.len() == MAX_READ {
+            for id in &self.read_there {
+                dates.extend(private.message(self.peer, *id)?.map(|one| one.date));
+            }
+        }
+        let until = dates
+            .into_iter()
+            .min()
+            .unwrap_or(0)
+            .max(self.read_elsewhere);
+        private.read_until(self.peer, until, &self.read_there)
     }
 
     fn save(&self, writer: &Writer<'_>) -> Result<(), StoreError> {
@@ -54,25 +82,52 @@ pub(crate) fn change(
     state.save(writer)
 }
 
-/// Applies the state of another of the user's devices.
-pub(super) fn merge(writer: &Writer<'_>, peer: Peer, theirs: Shared) -> Result<(), StoreError> {
+/// Records that all messages are read, for the user's other devices.
+pub(crate) fn note_read(writer: &Writer<'_>, peer: Peer, now: Millis) -> Result<(), StoreError> {
+    let private = writer.private();
+    let mut state = Conversation::load(private, peer)?;
+    let mut read = private.last_incoming(peer, MAX_READ)?;
+    // Those that have disappeared here may still be unread there.
+    state.read.retain(|id| !read.contains(id));
+    read.append(&mut state.read);
+    read.truncate(MAX_READ);
+    let last = private.messages(peer, None, 1)?.pop();
+    state.shared.read = last.map_or(0, |one| one.date.min(now + CLOCK_SKEW));
+    Conversation {
+        read,
+        changed: now,
+        ..state
+    }
+    .save(writer)
+}
+
+/// Applies the state of another of the user's devices, and the messages that it names as read.
+pub(super) fn merge(
+    writer: &Writer<'_>,
+    peer: Peer,
+    theirs: Shared,
+    read: Option<&Vec<MessageId>>,
+) -> Result<(), StoreError> {
     let mut state = Conversation::load(writer.private(), peer)?;
     state.shared.muted = state.shared.muted.max(theirs.muted);
     state.shared.timer = state.shared.timer.max(theirs.timer);
-    state.read_elsewhere = state.read_elsewhere.max(theirs.read);
+    match read {
+        Some(read) => state.read_there.clone_from(read),
+        None => state.read_elsewhere = state.read_elsewhere.max(theirs.read),
+    }
     state.save(writer)?;
-    writer.private().read_until(peer, state.read_elsewhere)
+    state.apply_reads(writer.private())
 }
 
 /// Marks a new message as read, if another device has read it already.
 pub(super) fn note_arrival(
     private: Private<'_>,
-    peer: Peer,
-    date: Millis,
+    message: &StoredMessage,
 ) -> Result<(), StoreError> {
-    match Conversation::load(private, peer)?.read_elsewhere {
-        read if date <= read => private.read_until(peer, read),
-        _ => Ok(()),
+    let state = Conversation::load(private, message.peer)?;
+    match message.date <= state.read_elsewhere || state.read_there.contains(&message.id) {
+        true => state.apply_reads(private),
+        false => Ok(()),
     }
 }
 

@@ -68,8 +68,7 @@ fn set_state(home: &Home, number: i64, state: FileState) -> Result<(), StoreErro
 /// Whether an account's devices may have a message's file.
 fn is_source(private: Private<'_>, here: Here, account: Account, message: &StoredMessage) -> bool {
     !files::is_foreign(message)
-        && (account == here.own
-            || takes_part(private, account, message.peer, message.date).unwrap_or(false))
+        && (account == here.own || takes_part(private, account, message).unwrap_or(false))
 }
 
 fn cancel(link: &Link, (key, id): Transfer) {

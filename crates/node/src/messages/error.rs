@@ -101,8 +101,14 @@ pub enum ChatError {
     #[error("only an admin of the group can do that")]
     NotAdmin,
     /// The change needs the owner.
-    #[error("only the group's owner can appoint, dismiss or remove other admins")]
+    #[error("only the group's owner can appoint, dismiss or remove other admins, or hand it over")]
     NotOwner,
+    /// The account has not accepted its invitation.
+    #[error("{0} has not joined the group yet, and so cannot own it")]
+    OnlyInvited(Account),
+    /// Too many handovers.
+    #[error("this group has had the maximum of 100 owners; create a new one")]
+    TooManyOwners,
     /// Too many members.
     #[error("a group can have at most 50 members, including those who are invited")]
     Full,

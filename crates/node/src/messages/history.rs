@@ -30,7 +30,7 @@ use crate::{
 
 /// A date is only a place in the conversation, and is never changed. One that is further ahead of
 /// this device's clock is shown with the time of its arrival.
-const MAX_AHEAD: Millis = 5 * 60 * 1000;
+pub(super) const MAX_AHEAD: Millis = 5 * 60 * 1000;
 /// The last date that is accepted. It leaves room for the answers.
 pub(super) const MAX_DATE: Millis = MAX_MILLIS - (1 << 32);
 
@@ -111,7 +111,7 @@ pub(super) fn insert(
             .and_then(|(_, one)| one.target())
             .unwrap_or(message.id),
     )?;
-    conversation::note_arrival(private, peer, message.date)?;
+    conversation::note_arrival(private, message)?;
     Ok(Some(number))
 }
 
@@ -335,10 +335,12 @@ pub(super) fn receive(
         // Another of the user's devices has a conversation with this account.
         if is_new && sender.0 == own && !is_removed && !has_moved {
             contacts::add(writer, peer, None, now)?;
+            Conversation::load(private, peer)?.apply_reads(private)?;
         }
     }
     for (peer, state) in more.conversations.iter().filter(|_| is_approved) {
-        conversation::merge(writer, *peer, *state)?;
+        let read = more.read.iter().find(|(of, _)| of == peer);
+        conversation::merge(writer, *peer, *state, read.map(|(_, ids)| ids))?;
     }
     for id in &batch.acks {
         acknowledged(private, own, now, sender, *id, via_tox)?;
@@ -364,6 +366,7 @@ fn acknowledged(
         let number = pending.message.number;
         if by.0 != own {
             private.advance_message(number, Delivery::Delivered, via_tox)?;
+            private.release_message(&pending.message)?;
         }
         let mut lacking = private.chat_devices(by.0, now)?;
         lacking.retain(|device| *device != by.1 && !pending.receipts.contains(device));

@@ -12,7 +12,10 @@ use ourspace_protocol::carrier::Carrier;
 use ourspace_store::{CarrierState, Writer};
 
 use super::{MessageError, groups::exchange, history, readers::Here};
-use crate::{home::Home, people::friends::prekeys::Prekeys};
+use crate::{
+    home::Home,
+    people::friends::{prekeys::Prekeys, receive::VAULT},
+};
 
 /// The most carriers of one transaction.
 const BATCH: usize = 256;
@@ -91,17 +94,24 @@ fn carrier(writer: &Writer<'_>, here: Here, keys: &Prekeys, id: PostId, payload:
 fn outbox(writer: &Writer<'_>, here: Here, keys: &Prekeys, id: PostId, payload: &[u8]) -> Outcome {
     let private = writer.private();
     let account = id.0;
-    let pairs = [
+    let mut pairs = [
         keys.pair_keys(private, account)?,
         private.pair_keys(account)?,
     ]
     .concat();
+    // The user's own feed also has the operations of their groups, outside any outbox.
+    let envelopes = if account == here.own && Type::of(payload) == Some(Type::Envelope) {
+        pairs.extend(private.pair_keys(VAULT)?);
+        Ok(vec![payload])
+    } else {
+        chat::unpack(payload)
+    };
     let open = |envelope| envelope::open(envelope, &pairs, id).transpose();
-    let opened: Vec<_> =
-        match chat::unpack(payload).and_then(|all| all.into_iter().filter_map(open).collect()) {
-            Ok(opened) => opened,
-            Err(error) => return Ok(Err(error)),
-        };
+    let opened: Vec<_> = match envelopes.and_then(|all| all.into_iter().filter_map(open).collect())
+    {
+        Ok(opened) => opened,
+        Err(error) => return Ok(Err(error)),
+    };
     let is_locked = opened.is_empty() && payload.len() > 1;
     let mut is_early = false;
     let mut acks = Vec::new();

@@ -59,7 +59,7 @@ pub use error::{ChatError, MessageError};
 pub use files::OpenFile;
 pub use groups::{
     ChatChange, ChatState,
-    view::{ChatMember, ChatView},
+    view::{ChatMember, ChatView, MovedMember},
 };
 pub use messenger::{ChatStatus, Inputs, Messenger, ToxState, ToxStatus, tox_secret};
 pub use ourspace_e2ee::chat::{MAX_FILE, MAX_TEXT, MessageId};

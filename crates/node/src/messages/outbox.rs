@@ -1,6 +1,9 @@
 //! Writes this device's carriers: its Tox ID, its prekey, and the outbox with what Tox could not deliver.
 
+mod disappearing;
 mod plan;
+mod restored;
+mod seal;
 pub(super) mod slots;
 
 use std::collections::BTreeSet;
@@ -22,7 +25,7 @@ use super::{
     groups::Group,
 };
 use crate::{
-    home::Home,
+    home::{Home, held::WITHDRAW},
     identity::device_trust::{self, OwnDevices},
     people::friends::{prekeys::Prekeys, session},
     publishing::attach,
@@ -32,7 +35,7 @@ use plan::Plan;
 const DAY: Millis = 24 * 3_600_000;
 /// How long a message that one device has waits for the others.
 const RETENTION: Millis = 30 * DAY;
-/// How long a group's entry stays in the outbox.
+/// How long a group's entry stays in the outbox, and a large file counts as undelivered.
 const GROUP_RETENTION: Millis = 14 * DAY;
 /// The most messages that a new device of the user gets.
 const BACKFILL: usize = 1_000;
@@ -55,6 +58,7 @@ pub(super) fn publish(
     let reader = home.store().read()?;
     if Plan::new(reader.private()?, here, clock, connected)?.fingerprint
         == reader.setting(PUBLISHED)?.flatten()
+        && reader.setting::<Millis>(WITHDRAW)?.is_none()
     {
         return Ok(false);
     }
@@ -63,7 +67,8 @@ pub(super) fn publish(
         session.publish_device_key()?;
         let plan = Plan::new(session.private, here, clock, connected)?;
         session.writer.put_setting(PUBLISHED, &plan.fingerprint)?;
-        let published = slots::write(session, &plan)?;
+        restored::withdraw_held(session)?;
+        let published = seal::write(session, &plan)?;
         Ok(plan.record_delivery(session.private, here.own, &published)?)
     })?;
     Ok(true)
@@ -219,15 +224,18 @@ pub(super) fn expire(home: &Home, here: Here) -> Result<(), StoreError> {
             );
         }
     }
-    let has_groups = reader.private()?.last_entry()? > 0;
+    let has_more = reader.private()?.last_entry()? > 0 || reader.private()?.has_pending_file()?;
     drop(reader);
-    if expired.is_empty() && !has_groups {
+    if expired.is_empty() && !has_more {
         return Ok(());
     }
     home.store().write(|writer| {
         writer
             .private()
             .expire_entries(here.now.saturating_sub(GROUP_RETENTION))?;
+        writer
+            .private()
+            .expire_pending_files(here.now.saturating_sub(GROUP_RETENTION))?;
         expired
             .into_iter()
             .try_for_each(|(recipient, number)| writer.private().unqueue_message(recipient, number))

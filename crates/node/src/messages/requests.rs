@@ -24,13 +24,14 @@ use super::{
     history,
 };
 use crate::{
-    home::Home,
+    home::{
+        Home,
+        held::{self, SENT_REQUESTS as SENT},
+    },
     people::friends::{requests, session},
     publishing::mailbox,
 };
 
-/// The prefix of the settings that record each request.
-const SENT: &str = "chat.request/";
 /// An unanswered request is sent again before mailboxes drop it.
 const RESEND: Millis = limits::NOTICE_LIFE / 3 * 2;
 /// The longest text that fits a notice, even if JSON escapes all of it.
@@ -42,6 +43,8 @@ struct Sent {
     devices: Vec<Account>,
     /// The message that it has shown.
     message: Option<MessageId>,
+    /// The one-time account of its notice.
+    sender: Option<Account>,
 }
 
 /// Whether the recipient has a known device that has not been sent this request lately.
@@ -121,6 +124,47 @@ fn withdrawal(
     }))
 }
 
+/// Admins and the heir invite each new device of a member once, because it may have no other way to
+/// learn of the group.
+fn device_invitations(
+    private: Private<'_>,
+    own: Account,
+) -> Result<Vec<(Account, String, Request)>, StoreError> {
+    let mut all = Vec::new();
+    for group in Group::all(private)? {
+        let roster = &group.roster;
+        if group.state(own) != ChatState::Joined
+            || !roster.is_admin(own) && roster.heir() != Some(own)
+        {
+            continue;
+        }
+        for (&to, member) in roster
+            .members
+            .iter()
+            .filter(|(to, one)| one.joined && **to != own)
+        {
+            let devices = private.recipients_of(to)?.into_iter().map(|one| one.device);
+            for device in devices.filter(|one| group.held.next(*one) == 0) {
+                let setting = format!("{SENT}{to}/{}/{device}", group.id.peer());
+                if private.setting::<Sent>(&setting)?.is_none()
+                    && requests::devices(&private.heads(to)?).any(|head| head.signer() == device)
+                {
+                    all.push((
+                        to,
+                        setting,
+                        Request::Invitation {
+                            group: group.id,
+                            name: group.name().to_owned(),
+                            round: member.round,
+                        },
+                    ));
+                }
+            }
+        }
+    }
+    Ok(all)
+}
+
 /// The requests to send, each with its recipient and its setting.
 fn due(
     private: Private<'_>,
@@ -175,6 +219,7 @@ fn due(
         let mutual = contacts::mutual(private, own)?;
         all.retain(|(to, ..)| !mutual.contains(to));
     }
+    all.extend(device_invitations(private, own)?);
     Ok(all)
 }
 
@@ -213,6 +258,7 @@ pub(super) fn send(home: &Home, own: Account, now: Millis) -> Result<bool, Messa
                 now,
                 &mut session.rng,
             )?;
+            let sender = Some(notice.record().signer());
             mailbox::note(writer, notice, mailbox::Concerned::new(), now)?;
             // After a withdrawal, the next message takes its place.
             if shown.as_ref().is_some_and(|one| one.text.is_empty()) {
@@ -223,6 +269,7 @@ pub(super) fn send(home: &Home, own: Account, now: Millis) -> Result<bool, Messa
                 &setting,
                 &Sent {
                     message: shown.map(|one| one.id),
+                    sender,
                     at: now,
                     devices: requests::devices(&heads)
                         .map(|head| head.signer())
@@ -233,6 +280,21 @@ pub(super) fn send(home: &Home, own: Account, now: Millis) -> Result<bool, Messa
         Ok(())
     })?;
     Ok(true)
+}
+
+/// Stops delivering a request whose message the user has deleted.
+pub(crate) fn cancel_deleted(writer: &Writer<'_>, to: Account) -> Result<(), StoreError> {
+    let shown = writer
+        .setting::<Sent>(&format!("{SENT}{to}"))?
+        .and_then(|sent| sent.message);
+    let message = shown
+        .map(|id| writer.private().message(Peer::Account(to), id))
+        .transpose()?
+        .flatten();
+    match message.is_some_and(|one| one.text.is_empty()) {
+        true => held::cancel_request(writer, to),
+        false => Ok(()),
+    }
 }
 
 /// Stores a request from an account with a display name. False if it is dropped.

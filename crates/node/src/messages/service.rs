@@ -74,6 +74,8 @@ struct Service<'a> {
     calls: Calls,
     progress: BTreeMap<String, u64>,
     due: Schedule,
+    /// See `Home::is_paused`.
+    is_paused: bool,
 }
 
 #[derive(Default)]
@@ -133,6 +135,7 @@ pub(crate) fn run(
         calls: Calls::default(),
         progress: BTreeMap::new(),
         due: Schedule::default(),
+        is_paused: false,
         home,
         host,
         messenger,
@@ -248,6 +251,9 @@ impl Service<'_> {
     fn sync(&mut self) -> Result<(), MessageError> {
         let home = self.home;
         let here = self.here;
+        if std::mem::replace(&mut self.is_paused, home.is_paused()?) {
+            self.due.last_input.0 = here.now;
+        }
         self.link.expire_typing(here.now);
         if here.now >= self.due.next_expiry {
             (self.due.next_expiry, self.due.configured) = (here.now + EXPIRY_INTERVAL, None);
@@ -285,12 +291,18 @@ impl Service<'_> {
             self.due.configured = generation;
             self.disconnect(|_| true);
         }
+        if home.changes().is_starting() {
+            return Ok(());
+        }
         self.link.deliver_entries(reader.private()?, here)?;
         for (key, message) in self.link.deliver(reader.private()?, here)? {
             self.uploads.offer(&self.link, key, message);
         }
         drop(reader);
-        if self.link.status.state == ToxState::Online && self.due.announced != generation {
+        if self.link.status.state == ToxState::Online
+            && self.due.announced != generation
+            && !self.is_paused
+        {
             if outbox::publish_tox_id(home, id, self.host.signing_time())? {
                 self.host.published();
             }
@@ -299,7 +311,7 @@ impl Service<'_> {
         Ok(())
     }
 
-    /// Runs the timers of messages, maintains groups, sends requests and rotates the prekey.
+    /// Runs the timers of messages, and maintains groups.
     fn upkeep(&mut self) -> Result<(), MessageError> {
         let home = self.home;
         let Here { own, now, .. } = self.here;
@@ -329,11 +341,26 @@ impl Service<'_> {
                     .min();
             }
         }
-        let maintained = groups::manage::maintain(home, own, now).map_err(ChatError::into_message);
+        let maintained = match self.is_paused {
+            true => Ok(false),
+            false => groups::upkeep::maintain(home, own, now).map_err(ChatError::into_message),
+        };
+        let receipt = groups::upkeep::deadline(home.store().read()?.private()?, now)?;
+        self.due.next_timer = self.due.next_timer.into_iter().chain(receipt).min();
         if matches!(maintained, Ok(true)) || has_expired || has_fired {
             (self.due.last_input.0, self.due.awake_until) = (now, now + ACTIVE);
             self.changed();
         }
+        if !self.is_paused {
+            self.sign_due()?;
+        }
+        maintained.map(drop)
+    }
+
+    /// Rotates the prekey, sends requests and updates the groups in the vault.
+    fn sign_due(&mut self) -> Result<(), MessageError> {
+        let home = self.home;
+        let own = self.here.own;
         let generation = Some(home.store().read()?.private()?.generation()?);
         let signing_time = self.host.signing_time();
         if self.due.rotated != generation
@@ -352,7 +379,10 @@ impl Service<'_> {
             self.host.published();
             self.messenger.notify();
         }
-        maintained.map(drop)
+        if groups::vault::publish(home, own, signing_time)? {
+            self.host.published();
+        }
+        Ok(())
     }
 
     fn sync_files(&mut self) -> Result<(), MessageError> {
@@ -420,7 +450,10 @@ impl Service<'_> {
         if self.due.last_input.1 != generation || self.due.last_input.0 + IDLE_INTERVAL <= now {
             self.due.last_input = (now, generation);
         }
-        if now < self.due.next_publish || self.due.last_input.0 + ACTIVE < now && !was_blocked {
+        if self.is_paused
+            || now < self.due.next_publish
+            || self.due.last_input.0 + ACTIVE < now && !was_blocked
+        {
             return Ok(());
         }
         let result = outbox::publish(

@@ -68,7 +68,7 @@ impl Uploads {
         };
         for id in wanted.iter().take(MAX_WANTED) {
             for message in private.messages_with_id(*id)? {
-                if (account == own || takes_part(private, account, message.peer, message.date)?)
+                if (account == own || takes_part(private, account, &message)?)
                     && self.0.keys().filter(|(other, _)| *other == key).count() < MAX_REQUESTED
                     && message
                         .body
@@ -112,6 +112,15 @@ impl Uploads {
         };
         // An OurSpace device acknowledges the message itself, and may ask again.
         let ended = self.0.remove(&(key, id)).map(|upload| upload.message);
+        if let (Some(message), Some((account, _)), Delivery::Delivered) =
+            (&ended, link.device_of(key), status)
+        {
+            home.store().write(|writer| {
+                writer
+                    .private()
+                    .complete_pending_file(message.number, account)
+            })?;
+        }
         let Some(message) = ended.filter(|message| message.peer == Peer::Tox(key)) else {
             return Ok(());
         };

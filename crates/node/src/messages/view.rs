@@ -164,12 +164,12 @@ fn waiting(
     })
 }
 
-pub(super) fn id_text(id: MessageId) -> String {
+pub(crate) fn id_text(id: MessageId) -> String {
     HEXLOWER.encode(&id.0)
 }
 
 /// The name in a peer's profile, or else the one from their Tox client.
-pub(super) fn name(reader: &Reader<'_>, peer: Peer) -> Result<String, ReadError> {
+pub(crate) fn name(reader: &Reader<'_>, peer: Peer) -> Result<String, ReadError> {
     let name = peer
         .account()
         .map(|account| read::name(reader, account))

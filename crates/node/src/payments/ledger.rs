@@ -3,16 +3,18 @@
 use std::hash::{BuildHasher as _, RandomState};
 
 use ourspace_protocol::{payment::TxHash, time::Millis};
-use ourspace_store::{Reader, StoreError, Writer};
+use ourspace_store::{Private, Reader, StoreError, Writer};
 
 use super::{
     error::PayError,
     model::{DAY, Payment, Status},
 };
-use crate::home::Home;
+use crate::home::{
+    Home,
+    held::{self, OPEN_PAYMENTS as OPEN},
+};
 
 const PAYMENTS: &str = "payment/";
-const OPEN: &str = "payment.open/";
 /// The most prepared payments that are kept.
 const MAX_PREPARED: usize = 100;
 
@@ -42,14 +44,41 @@ pub(crate) fn open(reader: &Reader<'_>) -> Result<Vec<Payment>, PayError> {
     ids.iter().map(|id| get(reader, id)).collect()
 }
 
+/// The pending payments that wait for the user's review after a restore.
+pub(crate) fn held(private: Private<'_>) -> Result<Vec<Payment>, StoreError> {
+    let mut all: Vec<Payment> = Vec::new();
+    for id in held::payments(private)? {
+        all.extend(private.setting::<Payment>(&format!("{PAYMENTS}{id}"))?);
+    }
+    all.retain(|one| one.progress.status == Status::Pending && one.progress.signed.is_some());
+    Ok(all)
+}
+
+/// Stops sending a held payment for good. It is still watched, because the network may have it.
+pub(crate) fn abandon(
+    writer: &Writer<'_>,
+    mut payment: Payment,
+    now: Millis,
+) -> Result<(), StoreError> {
+    payment.progress.status = Status::Failed;
+    payment.progress.since = now;
+    payment.progress.error = Some(
+        "you discarded it after a restore; it may still be mined if the network has it".to_owned(),
+    );
+    put(writer, &payment, now)
+}
+
 /// The nonce after the account's pending transactions on a chain, which its endpoint may not know.
+/// A held one is not broadcast, so it would block every later nonce.
 pub(super) fn next_nonce(writer: &Writer<'_>, chain_id: u64) -> Result<u64, StoreError> {
+    let held = held::payments(writer.private())?;
     let mut next = 0;
     for id in writer.settings_under::<String>(OPEN)? {
         if let Some(Payment {
             chain, progress, ..
         }) = stored(writer, &id)?
             && let Some(signed) = progress.signed
+            && !held.contains(&id)
             && (chain.id(), progress.status) == (chain_id, Status::Pending)
         {
             next = next.max(signed.nonce.saturating_add(1));

@@ -135,6 +135,9 @@ pub(crate) fn replace(
         progress.since = online.now;
         Ok(())
     })?;
+    online
+        .home
+        .write(|writer| Ok::<_, PayError>(crate::home::held::release_payment(writer, id)?))?;
     let chain = track::current_chain(online, &new)?;
     let sent = online.call(online.ethereum().broadcast(&chain.endpoint, &signed));
     // After any other error it may have arrived, and is broadcast again like a payment.

@@ -1,5 +1,6 @@
 //! Follows a sent payment until it is in a block, and then announces its tip.
 
+use crate::home::{copies, held};
 use crate::identity::successors;
 use ourspace_protocol::{
     feed::model::Target,
@@ -135,11 +136,7 @@ pub(crate) fn refresh(
             give_up(online, &payment, Status::Failed, why)
         }
         (known, Status::Pending) if resend && known.as_ref().is_none_or(|one| one.0 != hash) => {
-            let moved = successors::get(
-                online.home.store().read()?.private()?,
-                payment.recipient.account,
-            )?;
-            match moved.is_some_and(|moved| moved.is_active()) && !payment.progress.cancels(hash) {
+            match is_stopped(online, &payment)? && !payment.progress.cancels(hash) {
                 true => Ok(payment),
                 false => Ok(submit(online, chain, payment, false)),
             }
@@ -150,6 +147,19 @@ pub(crate) fn refresh(
         }
         _ => Ok(payment),
     }
+}
+
+/// Whether a payment's recipient has moved, or it waits for review after a restore.
+fn is_stopped(online: Online<'_>, payment: &Payment) -> Result<bool, PayError> {
+    let store = online.home.store();
+    let reader = store.read()?;
+    let private = reader.private()?;
+    // A command may be the first to open a copy, and only for reading.
+    let is_unmarked_copy = copies::is_copy(store)? && !copies::is_marked(private)?;
+    Ok(is_unmarked_copy
+        || held::payments(private)?.contains(&payment.id)
+        || successors::get(private, payment.recipient.account)?
+            .is_some_and(|moved| moved.is_active()))
 }
 
 /// Refreshes the open payments of one chain, oldest first, so that nonces are filled in order.

@@ -290,6 +290,8 @@ impl Work<'_> {
         let delta = self.delta(&heads, changes, name);
         let record = self.record(&heads, parents, timestamp, delta.as_deref())?;
         writer.put_record(&record)?;
+        let previous = own.map_or(0, |head| head.record().timestamp);
+        writer.private().put_own_record(&record, previous)?;
         writer.put_outgoing(&record, delta.as_deref())?;
         let concerned = std::mem::take(&mut self.concerned);
         self.tell_others(writer, &record, delta.as_ref(), concerned)?;

@@ -18,7 +18,7 @@ use serde::Serialize;
 
 use crate::{
     account,
-    home::{DATABASE, Home, HomeError, TOR_ONLY, put_account},
+    home::{DAMAGED, DATABASE, Home, HomeError, TOR_ONLY, copies, put_account},
     identity::orphaned_posts,
     publishing::{
         publish::{When, publish_after},
@@ -122,26 +122,19 @@ pub fn is_damaged(path: &Path) -> Result<bool, HomeError> {
 
 /// Reads every stored file, and drops the damaged ones.
 pub(crate) fn files(home: &Home, report: &mut Repaired) -> Result<(), RepairError> {
-    let reader = home.store().read()?;
-    reader.files::<StoreError>(|cid, size| {
-        let read = reader
-            .file(cid)
-            .ok()
-            .flatten()
-            .and_then(|mut file| io::copy(&mut file, &mut io::sink()).ok());
-        report.files += 1;
-        report
-            .damaged_files
-            .extend((read != Some(size)).then_some(cid));
-        Ok(())
-    })?;
-    drop(reader);
+    let kept = verify::kept_within(home, u64::MAX)?;
+    report.files += kept.files;
+    report.damaged_files.extend(kept.damaged);
     if !report.damaged_files.is_empty() && report.saved.is_none() {
         report.saved = Some(new_folder(home.path())?);
     }
+    let is_intact = home.store().read()?.integrity()?.is_empty();
     home.write(|writer| {
         for (cid, folder) in report.damaged_files.iter().zip(report.saved.iter().cycle()) {
             writer.drop_damaged(*cid, &folder.join(cid.to_string()))?;
+        }
+        if is_intact {
+            writer.remove_setting(DAMAGED)?;
         }
         Ok(writer.reopen_trees()?)
     })
@@ -174,7 +167,7 @@ pub fn rebuild(
         })?;
         report.damaged_tables = salvage.copy(&new)?;
         let is_whole = report.damaged_tables.is_empty()
-            && Home::open(&new).is_ok_and(|home| verify::has_intact_database(&home));
+            && open_rebuilt(&new).is_ok_and(|home| verify::has_intact_database(&home));
         if is_whole {
             report.database = Database::Copied;
         } else {
@@ -195,6 +188,13 @@ pub fn rebuild(
     }
     report.saved = Some(swap(path)?);
     Ok(report)
+}
+
+/// Opens a database whose files are new, although it is no copy.
+fn open_rebuilt(path: &Path) -> Result<Home, StoreError> {
+    let store = Store::open(path)?;
+    store.write(|writer| writer.remove_setting(copies::FINGERPRINT))?;
+    Ok(Home::of_store(store))
 }
 
 fn copy_folder(

@@ -7,10 +7,10 @@
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::{Reader, StoreError, Writer};
 
-use crate::home::{Home, HomeError};
+use crate::home::{Home, HomeError, held::REACHED};
 
-/// The setting that holds the newest replicated timestamp.
-const REACHED: &str = "node.reached";
+/// Present once a mirror of the user's feed has been connected.
+const MIRRORED: &str = "node.mirrored";
 /// A message counts as delivered if the connection outlives it by this long. Broken connections
 /// take time to detect.
 const CARRIED: Millis = 35_000;
@@ -23,6 +23,11 @@ pub const UNDER_WAY: Millis = 45_000;
 /// [`StoreError`] if the database fails.
 pub fn reached(reader: &Reader<'_>) -> Result<Option<Millis>, StoreError> {
     reader.setting(REACHED)
+}
+
+/// Whether any peer may have a record of the user's.
+pub(crate) fn was_mirrored(reader: &Reader<'_>) -> Result<bool, StoreError> {
+    Ok(reached(reader)? > Some(0) || reader.setting::<bool>(MIRRORED)?.is_some())
 }
 
 fn note(home: &Home, signed: Millis) -> Result<(), StoreError> {
@@ -48,6 +53,10 @@ pub(crate) fn look(
     now: Millis,
 ) -> Result<bool, HomeError> {
     let own = home.account()?;
+    if !was_mirrored(&home.store().read()?)? && mirrors(own) > 0 {
+        home.store()
+            .write(|writer| writer.put_setting(MIRRORED, &true))?;
+    }
     let (reached, newest, posts) = {
         let reader = home.store().read()?;
         let heads = reader.heads(own)?;

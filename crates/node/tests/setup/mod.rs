@@ -61,7 +61,12 @@ impl Setup {
             put_account(writer, wallet.address())
         });
         made.unwrap();
-        Self { folder, home }
+        // As after `init`, the next command opens it again.
+        drop(home);
+        Self {
+            folder,
+            home: Home::open(&path).unwrap(),
+        }
     }
 
     pub(crate) fn account(&self) -> Account {

@@ -43,6 +43,12 @@ impl Daemon for Clock {
     }
 }
 
+impl Clock {
+    pub(crate) fn advance(millis: Millis) {
+        TIME.fetch_add(millis, Ordering::Relaxed);
+    }
+}
+
 pub(crate) struct User {
     pub(crate) node: Node,
     pub(crate) folder: tempfile::TempDir,

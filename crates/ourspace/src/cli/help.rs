@@ -78,6 +78,7 @@ const GROUPS: [(&str, &[&str]); 15] = [
             "backup",
             "backups",
             "restore",
+            "held",
             "vault",
             "guardians",
             "recover",

@@ -255,6 +255,15 @@ fn restored_queue(server: &Server, mut ada: Node) {
     let shell = Shell::empty();
     shell.run(&["restore", &server.path("backup")]).ok();
     let restored = without_tox(shell);
+    restored.post(&["After the restore", "--also", server.network()]);
+    until("the new post", || {
+        server.copies("home", "After the restore").len() == 1
+    });
+    assert_eq!(
+        restored.shell.json(&["held"])["items"][0]["text"],
+        "Backed up"
+    );
+    restored.shell.run(&["held", "send", "--all"]).ok();
     until("the restored queue", || is_sent(&restored));
     assert_eq!(server.copies("home", "Backed up").len(), 1);
 }

@@ -86,6 +86,20 @@ pub fn mode(metadata: &Metadata) -> u32 {
     metadata.mode() & 0o777
 }
 
+/// A value that changes when either of two files is replaced by a copy: one that is never written,
+/// and one that is written in place. Moving their directory within its disk keeps it.
+#[doc(hidden)]
+pub fn copy_fingerprint(unchanging: &Path, changing: &Path) -> io::Result<String> {
+    // No program can set the status change time.
+    let file = rustix::fs::stat(unchanging)?;
+    Ok(format!(
+        "{}.{}/{}",
+        file.st_ctime,
+        file.st_ctime_nsec,
+        fs::metadata(changing)?.ino()
+    ))
+}
+
 /// Whether a file can be run.
 #[must_use]
 pub fn is_program(path: &Path) -> bool {

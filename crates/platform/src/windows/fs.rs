@@ -3,7 +3,7 @@
 use std::{
     fs::{self, File, Metadata, OpenOptions},
     io::{self, Read, Write},
-    os::windows::fs::{FileExt as _, OpenOptionsExt as _},
+    os::windows::fs::{FileExt as _, MetadataExt as _, OpenOptionsExt as _},
     path::{Path, PathBuf},
     time::SystemTime,
 };
@@ -165,4 +165,11 @@ pub fn is_link_loop(error: &io::Error) -> bool {
 
 pub(crate) fn is_busy(error: &io::Error) -> bool {
     ffi::is(error, &[ERROR_ACCESS_DENIED, ERROR_SHARING_VIOLATION])
+}
+
+/// A value that changes when a file that is never written is replaced by a copy, unless that
+/// preserves its creation time. Moving its directory within its disk keeps it.
+#[doc(hidden)]
+pub fn copy_fingerprint(unchanging: &Path, _changing: &Path) -> io::Result<String> {
+    Ok(fs::metadata(unchanging)?.creation_time().to_string())
 }

@@ -91,6 +91,14 @@ impl NetworkStore {
         Ok(seed)
     }
 
+    /// Deletes the node's secret key, so that it gets a new peer ID.
+    #[doc(hidden)]
+    pub fn reset_seed(&self) -> Result<(), StoreError> {
+        self.conn()
+            .execute("DELETE FROM secret WHERE name = 'seed'", [])?;
+        Ok(())
+    }
+
     /// Records peers as seen. Each address is a multiaddr ending in a peer ID.
     ///
     /// # Errors

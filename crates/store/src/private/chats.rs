@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use ourspace_e2ee::{
     chat::MessageId,
-    group::{Body, Entry, GroupId, SignedOperation},
+    group::{Audience, Body, Entry, GroupId, SignedOperation},
 };
 use ourspace_protocol::{account::Account, time::Millis};
 use rusqlite::{Row, params};
 
-use super::{Private, json, uint};
+use super::{Private, chat_context::ENTRY_OR_EDIT, json, uint};
 use crate::{
     error::StoreError,
     social::notices::most,
@@ -17,26 +17,43 @@ use crate::{
 };
 
 const EVERYONE: Account = Account([0; 20]);
+/// The columns of an [`EntryRow`].
+const ENTRY: &str = "chat_entry.number, chat_entry.id, chat_entry.date, operation IS NOT NULL,
+    coalesce(length(payload), 0), members, is_signed";
+const CONTEXT: &str = "LEFT JOIN chat_context ON chat_context.entry = chat_entry.number";
+/// Joins an entry's message, and leaves out those that are held.
+const UNHELD: &str = "LEFT JOIN message ON message.id = chat_entry.id AND peer = chat_entry.chat
+    LEFT JOIN message_detail ON message_detail.number = message.number
+    WHERE coalesce(message.number, 0) NOT IN held_message";
 
 /// A stored entry.
 #[doc(hidden)]
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub struct EntryRow {
     pub number: i64,
     pub id: MessageId,
     pub date: Millis,
     pub is_operation: bool,
     pub size: usize,
+    /// The members who may read a message. Unless that `is_signed`, their dates decide too.
+    pub members: Option<Audience>,
+    pub is_signed: bool,
 }
 
 /// An entry for the outbox.
 #[doc(hidden)]
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub struct QueuedEntry {
     pub entry: EntryRow,
     /// The device that asked for it; `None` for all members.
     pub recipient: Option<Account>,
     pub queued: Millis,
+    pub disappears: bool,
+    /// The device that signed it, and its sequence number.
+    pub origin: (Account, u32),
+    pub is_superseded: bool,
+    /// The devices that have it, if it disappears or is superseded.
+    pub receipts: Vec<Account>,
 }
 
 fn entry_of(row: &Row<'_>) -> Result<EntryRow, StoreError> {
@@ -46,14 +63,16 @@ fn entry_of(row: &Row<'_>) -> Result<EntryRow, StoreError> {
         date: uint(row, 2)?,
         is_operation: row.get(3)?,
         size: uint(row, 4)? as usize,
+        members: row.get::<_, Option<_>>(5)?.map(Audience),
+        is_signed: row.get::<_, Option<bool>>(6)? == Some(true),
     })
 }
 
 #[doc(hidden)]
 impl Private<'_> {
-    /// Stores an entry. False if it is or was stored already. An event gets its target's date, so that
-    /// an edit reaches nobody who may not read the original.
-    pub fn put_entry(&self, one: &Entry, payload: &[u8]) -> Result<bool, StoreError> {
+    /// Stores an entry with a date. False if it is or was stored already. An event gets its target's date
+    /// and audience, so that an edit reaches nobody who may not read the original.
+    pub fn put_entry(&self, one: &Entry, date: Millis, payload: &[u8]) -> Result<bool, StoreError> {
         let target = match &one.content.body {
             Body::Message { details, .. } => details.target().map(|id| id.0),
             Body::Operation(_) => None,
@@ -66,16 +85,35 @@ impl Private<'_> {
             one.id.0,
             one.device.0,
             one.content.seq,
-            instant(one.date)?,
+            instant(date)?,
             operation,
             payload,
             target
         ];
-        Ok(self.execute(
+        let is_new = self.execute(
             "INSERT OR IGNORE INTO chat_entry VALUES (NULL, ?1, ?2, ?3, ?4,
                coalesce((SELECT date FROM chat_entry WHERE id = ?8 AND chat = ?1), ?5), ?6, ?7)",
             values,
-        )? > 0)
+        )? > 0;
+        if is_new && operation.is_none() {
+            self.put_context(self.view.conn.last_insert_rowid(), one, target)?;
+        }
+        Ok(is_new)
+    }
+
+    /// The entry with an ID, even if it is erased, or else the edit that stands in for it.
+    pub fn entry(&self, id: MessageId) -> Result<Option<EntryRow>, StoreError> {
+        let sql = format!(
+            "SELECT {ENTRY} FROM chat_entry {CONTEXT} WHERE chat_entry.number = {ENTRY_OR_EDIT}"
+        );
+        self.one(&sql, [id.0], entry_of)
+    }
+
+    /// Stores an operation again, which an earlier release did not understand.
+    pub fn replace_operation(&self, one: &SignedOperation) -> Result<(), StoreError> {
+        let sql = "UPDATE chat_entry SET operation = ? WHERE id = ?";
+        self.execute(sql, params![serde_json::to_string(one).ok(), one.id.0])
+            .map(drop)
     }
 
     /// The payload of an entry, unless it is erased.
@@ -98,8 +136,9 @@ impl Private<'_> {
             .unwrap_or(0))
     }
 
+    /// A group's operations, in the order in which they were stored.
     pub fn operations(&self, group: GroupId) -> Result<Vec<SignedOperation>, StoreError> {
-        let sql = "SELECT operation FROM chat_entry INDEXED BY chat_operation WHERE chat = ? AND operation IS NOT NULL";
+        let sql = "SELECT operation FROM chat_entry INDEXED BY chat_operation WHERE chat = ? AND operation IS NOT NULL ORDER BY number";
         self.all(sql, [group.0], |row| json(row, 0))
     }
 
@@ -112,9 +151,9 @@ impl Private<'_> {
         matches: impl Fn(&EntryRow) -> bool,
     ) -> Result<Vec<EntryRow>, StoreError> {
         let mut find = self.view.conn.prepare_cached(
-            "SELECT number, id, date, operation IS NOT NULL, length(payload) FROM chat_entry
-             WHERE chat = ? AND device = ? AND seq BETWEEN ? AND ? AND payload IS NOT NULL ORDER BY seq",
-        )?;
+            &format!("SELECT {ENTRY} FROM chat_entry {CONTEXT} {UNHELD}
+             AND chat = ? AND device = ? AND seq BETWEEN ? AND ? AND payload IS NOT NULL ORDER BY seq"),
+)?;
         let all = find.query_and_then(params![group.0, device.0, first, last], entry_of)?;
         all.filter(|row| row.as_ref().map_or(true, &matches))
             .take(limit)
@@ -149,32 +188,85 @@ impl Private<'_> {
     pub fn expire_entries(&self, before: Millis) -> Result<(), StoreError> {
         let sql = "DELETE FROM chat_queue WHERE queued < ? AND NOT EXISTS (SELECT 1 FROM chat_entry
                    JOIN message USING (id) WHERE chat_entry.number = entry AND status = 0 AND payload IS NOT NULL)";
-        self.execute(sql, [instant(before)?]).map(drop)
+        self.execute(sql, [instant(before)?])?;
+        self.execute(
+            "DELETE FROM chat_receipt WHERE entry NOT IN (SELECT entry FROM chat_queue)",
+            [],
+        )?;
+        self.erase_superseded()
+    }
+
+    /// Records that a device has a queued entry.
+    pub fn put_entry_receipt(&self, entry: i64, device: Account) -> Result<(), StoreError> {
+        self.execute(
+            "INSERT OR IGNORE INTO chat_receipt VALUES (?, ?)",
+            params![entry, device.0],
+        )
+        .map(drop)
+    }
+
+    /// Removes an entry that all its readers have from the queue.
+    pub fn complete_entry(&self, group: GroupId, entry: i64) -> Result<(), StoreError> {
+        self.execute(
+            "DELETE FROM chat_queue WHERE chat = ? AND recipient = zeroblob(20) AND entry = ?",
+            params![group.0, entry],
+        )?;
+        self.execute("DELETE FROM chat_receipt WHERE entry = ?", [entry])?;
+        self.execute(
+            "UPDATE message SET status = 1 WHERE status = 0 AND id = (SELECT id FROM chat_entry WHERE number = ?)",
+            [entry],
+        )?;
+        self.erase_superseded()
+    }
+
+    /// The IDs of an account's latest messages and events in a group.
+    pub fn latest_entries_by(
+        &self,
+        group: GroupId,
+        author: Account,
+        limit: usize,
+    ) -> Result<Vec<MessageId>, StoreError> {
+        let sql = "SELECT id FROM chat_entry CROSS JOIN message USING (id)
+                   CROSS JOIN message_detail ON message_detail.number = message.number
+                   WHERE chat = ? AND author = ? ORDER BY chat_entry.number DESC LIMIT ?";
+        self.all(sql, params![group.0, author.0, most(limit)], |row| {
+            Ok(MessageId(row.get(0)?))
+        })
     }
 
     /// The latest queued entries of a group with a number above `after`, newest first. One that has
-    /// disappeared from this device has the size 0.
+    /// disappeared from this device has the size 0. The limit applies separately to the user's disappearing
+    /// messages, so that nothing else displaces them.
     pub fn queued_entries(
         &self,
         group: GroupId,
         (after, now): (i64, Millis),
         limit: usize,
     ) -> Result<Vec<QueuedEntry>, StoreError> {
-        let sql =
-            "SELECT number, id, date, operation IS NOT NULL, coalesce(length(payload), 0), recipient, queued
-                   FROM chat_queue CROSS JOIN chat_entry ON number = entry
-                   WHERE chat_queue.chat = ? AND entry > ? AND (payload IS NOT NULL OR EXISTS
-                     (SELECT 1 FROM message JOIN message_detail USING (number) WHERE id = chat_entry.id AND expires <= ?))
-                   ORDER BY queued DESC, entry DESC LIMIT ?";
+        let sql = format!(
+            "SELECT * FROM (SELECT {ENTRY}, recipient, queued, coalesce(timer, expires) IS NOT NULL,
+               chat_entry.number IN chat_superseded,
+               (SELECT unhex(group_concat(hex(device), '')) FROM chat_receipt WHERE entry = chat_entry.number),
+               device, seq,
+               row_number() OVER (PARTITION BY coalesce(timer, expires) IS NOT NULL AND recipient = zeroblob(20)
+                                  ORDER BY queued DESC, chat_queue.entry DESC) AS place
+             FROM chat_queue CROSS JOIN chat_entry ON chat_entry.number = chat_queue.entry {CONTEXT} {UNHELD}
+             AND chat_queue.chat = ? AND chat_queue.entry > ? AND (payload IS NOT NULL OR expires <= ?))
+             WHERE place <= ? ORDER BY queued DESC, 1 DESC");
         self.all(
-            sql,
+            &sql,
             params![group.0, after, instant(now)?, most(limit)],
             |row| {
-                let recipient = Some(Account(row.get(5)?)).filter(|one| *one != EVERYONE);
+                let (devices, _) = row.get_ref(11)?.as_blob().unwrap_or_default().as_chunks();
+                let recipient = Some(Account(row.get(7)?)).filter(|one| *one != EVERYONE);
                 Ok(QueuedEntry {
                     entry: entry_of(row)?,
                     recipient,
-                    queued: uint(row, 6)?,
+                    queued: uint(row, 8)?,
+                    disappears: row.get(9)?,
+                    origin: (Account(row.get(12)?), row.get(13)?),
+                    is_superseded: row.get(10)?,
+                    receipts: devices.iter().copied().map(Account).collect(),
                 })
             },
         )

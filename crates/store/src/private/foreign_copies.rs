@@ -74,6 +74,18 @@ impl Private<'_> {
         )
     }
 
+    /// The copies that wait for the user's review after a restore. They stay in the queue.
+    pub fn held_copies<T: DeserializeOwned>(&self) -> Result<Vec<CopyRow<T>>, StoreError> {
+        self.copies(
+            "INDEXED BY foreign_copy_due WHERE due IS NOT NULL AND data ->> 'held' ORDER BY +rowid",
+            [],
+        )
+    }
+
+    pub fn has_pending_copy(&self) -> Result<bool, StoreError> {
+        self.exists("SELECT 1 FROM foreign_copy WHERE due IS NOT NULL", [])
+    }
+
     pub fn next_copy_due(&self, sender: Account) -> Result<Option<Millis>, StoreError> {
         self.one("SELECT due FROM foreign_copy WHERE sender = ? AND due IS NOT NULL ORDER BY due LIMIT 1", [sender.0], |row| uint(row, 0))
     }

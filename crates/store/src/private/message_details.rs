@@ -53,6 +53,12 @@ fn erase(conn: &Connection, numbers: &str) -> Result<(), StoreError> {
     )?.query_row([numbers], |row| row.get(0))?;
     for sql in [
         "DELETE FROM message_outbox WHERE message IN (SELECT value FROM json_each(?))",
+        "DELETE FROM held_message WHERE number IN (SELECT value FROM json_each(?))",
+        "DELETE FROM pending_file WHERE message IN (SELECT value FROM json_each(?))",
+        // An edit disappears with its target, and stays in the outbox like it.
+        "UPDATE message_detail AS edit SET expires =
+           (SELECT expires FROM message CROSS JOIN message_detail USING (number) WHERE id = edit.target)
+         WHERE number IN (SELECT value FROM json_each(?)) AND target IS NOT NULL AND timer IS NOT NULL",
         "UPDATE chat_entry SET payload = NULL WHERE operation IS NULL AND (id, +chat) IN
            (SELECT id, peer FROM message WHERE number IN (SELECT value FROM json_each(?)))",
         "UPDATE message_detail SET target = NULL, timer = NULL, details = '{}'
@@ -65,8 +71,12 @@ fn erase(conn: &Connection, numbers: &str) -> Result<(), StoreError> {
     Ok(())
 }
 
-/// Erases all disappearing messages from a copy of the database.
+/// Erases all disappearing messages and superseded entries from a copy of the database.
 pub(crate) fn erase_disappearing(copy: &Connection) -> Result<(), StoreError> {
+    copy.execute(
+        "UPDATE chat_entry SET payload = NULL WHERE number IN chat_superseded",
+        [],
+    )?;
     let sql = "SELECT json_group_array(number) FROM message_detail WHERE timer IS NOT NULL";
     erase(
         copy,
@@ -176,13 +186,28 @@ impl Private<'_> {
             .flatten())
     }
 
-    /// Marks the messages up to a date as read, in their order of arrival.
-    pub fn read_until(&self, peer: Peer, date: Millis) -> Result<(), StoreError> {
-        let sql = "UPDATE contact SET read = coalesce((SELECT coalesce(min(iif(date > ?2, number - 1, NULL)), max(number))
+    /// Marks the messages up to a date, and those with some IDs, as read, in their order of arrival.
+    pub fn read_until(
+        &self,
+        peer: Peer,
+        date: Millis,
+        ids: &[MessageId],
+    ) -> Result<(), StoreError> {
+        let ids = Vec::from_iter(ids.iter().flat_map(|id| id.0));
+        let sql = "UPDATE contact SET read = coalesce((SELECT coalesce(min(iif(date > ?2 AND NOT instr(?3, id), number - 1, NULL)), max(number))
                      FROM message WHERE peer = ?1 AND number > read AND text <> '' AND NOT outgoing), read)
                    WHERE peer = ?1";
-        self.execute(sql, params![peer.as_bytes(), instant(date)?])
+        self.execute(sql, params![peer.as_bytes(), instant(date)?, ids])
             .map(drop)
+    }
+
+    /// The IDs of a conversation's last incoming messages, newest first.
+    pub fn last_incoming(&self, peer: Peer, limit: usize) -> Result<Vec<MessageId>, StoreError> {
+        let sql = "SELECT id FROM message INDEXED BY message_date WHERE peer = ? AND text <> '' AND NOT outgoing
+                   ORDER BY date DESC, id DESC LIMIT ?";
+        self.all(sql, params![peer.as_bytes(), most(limit)], |row| {
+            Ok(MessageId(row.get(0)?))
+        })
     }
 
     /// Whether a peer has written or acknowledged a message.

@@ -69,7 +69,7 @@ pub struct Pending {
     pub receipts: Vec<Account>,
 }
 
-fn message_of(row: &Row<'_>) -> Result<StoredMessage, StoreError> {
+pub(super) fn message_of(row: &Row<'_>) -> Result<StoredMessage, StoreError> {
     Ok(StoredMessage {
         number: row.get(0)?,
         peer: peer_at(row, 1)?,
@@ -264,7 +264,7 @@ impl Private<'_> {
         })
     }
 
-    /// The outbox for a recipient, oldest first; with an ID, only that message.
+    /// The outbox for a recipient, oldest first; with an ID, only that message, even if it is held.
     pub fn pending_messages(
         &self,
         recipient: Peer,
@@ -273,7 +273,7 @@ impl Private<'_> {
         let sql = "SELECT message.*, queued, (SELECT unhex(group_concat(hex(device), '')) FROM message_receipt
                      WHERE recipient = ?1 AND message_receipt.message = number)
                    FROM message_outbox JOIN message ON number = message_outbox.message
-                   WHERE recipient = ?1 AND id = coalesce(?2, id) ORDER BY date, id";
+                   WHERE recipient = ?1 AND coalesce(id = ?2, number NOT IN held_message) ORDER BY date, id";
         self.all(
             sql,
             params![recipient.as_bytes(), only.map(|id| id.0)],

@@ -15,6 +15,7 @@ macro_rules! redacted_debug {
 
 pub(crate) mod address_book;
 mod carriers;
+mod chat_context;
 pub(crate) mod chats;
 pub(crate) mod contact_topics;
 pub(crate) mod contacts;
@@ -24,6 +25,7 @@ pub(crate) mod foreign_accounts;
 pub(crate) mod foreign_copies;
 pub(crate) mod foreign_posts;
 mod friends;
+mod held;
 pub(crate) mod items;
 pub(crate) mod keys;
 pub(crate) mod message_body;
@@ -31,6 +33,8 @@ pub(crate) mod message_details;
 pub(crate) mod messages;
 pub(crate) mod notices;
 mod numeric_ids;
+mod own_records;
+mod pending_files;
 pub(crate) mod prekeys;
 mod recovery;
 

@@ -97,6 +97,13 @@ pub(super) const ROUTES: &[Route] = &[
         Some("chat"),
         |call| change(call, ChatChange::Admin(member(call)?, false)),
     ),
+    route(
+        "PUT",
+        "/chats/{chat_id}/owner/{contact}",
+        "Hand a group over to a member.",
+        Some("chat"),
+        |call| change(call, ChatChange::Owner(member(call)?)),
+    ),
 ];
 
 #[derive(Deserialize, JsonSchema)]

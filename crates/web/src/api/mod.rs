@@ -18,6 +18,7 @@ mod feeds;
 mod follow_options;
 mod friends;
 mod gittorrent;
+mod held;
 mod hosts;
 mod import;
 mod interact;
@@ -142,6 +143,7 @@ fn routes() -> impl Iterator<Item = &'static Route> {
         .chain(friends::ROUTES)
         .chain(messages::ROUTES)
         .chain(chats::ROUTES)
+        .chain(held::ROUTES)
         .chain(tor::ROUTES)
         .chain(gittorrent::ROUTES)
         .chain(export::ROUTES)

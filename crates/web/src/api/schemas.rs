@@ -133,6 +133,8 @@ const SHARED: &[Entry] = schemas! {
     "message-status" as ToxStatus: messages::ToxStatus;
     /// Output of `ourspace mirror --json`. What is mirrored for the accounts you follow.
     "storage" as Storage: mirror::MirrorsView;
+    /// Output of `ourspace held --json`. What waits for review after a restore.
+    "held" as Held: api::HeldView;
     /// Output of `ourspace moves --json`. Accounts that have moved to a successor, newest first.
     "moves" as Moves: Vec<moves::MoveView>;
     /// Output of `ourspace moves import --json`. What was imported from your old account.
@@ -340,6 +342,8 @@ const PARAMETERS: &[Entry] = schemas! {
     "id" as ItemId: ItemId;
     "social_network" as SocialNetwork: foreign::Network;
     "target" as Target: Target;
+    /// The ID of a held item.
+    "held_id" as HeldId: String;
     /// A group's ID.
     "chat_id" as ChatId: String;
     /// An address, a name, a Tox ID, or the Tox key of a known contact.

@@ -210,6 +210,7 @@ async fn change(
                 "add" => ChatChange::Add(vec![whom()?]),
                 "remove" => ChatChange::Remove(whom()?),
                 name @ ("appoint" | "dismiss") => ChatChange::Admin(whom()?, name == "appoint"),
+                "owner" => ChatChange::Owner(whom()?),
                 "rename" => ChatChange::Rename(fields.name),
                 "no-picture" => ChatChange::Picture(Vec::new()),
                 _ => return Err(PageError::absent()),

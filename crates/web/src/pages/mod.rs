@@ -29,6 +29,7 @@ mod error;
 mod feeds;
 mod friends;
 mod handles;
+mod held;
 mod hosts;
 mod import_export;
 mod invite;
@@ -263,6 +264,7 @@ fn friends_and_groups() -> Router<Arc<AppState>> {
         .route("/friends/confirm", post(friends::confirm))
         .route("/friends/group", post(friends::group))
         .route("/moves", get(moves::page).post(moves::decide))
+        .route("/held", get(held::page).post(held::decide))
 }
 
 /// Redirects the setup pages to the app, since the account already exists.

@@ -261,6 +261,10 @@ fn banner(problem: AccountProblem) -> Option<(&'static str, &'static str)> {
         AccountProblem::ServiceDown => ("problem-service", "/network"),
         AccountProblem::BackupFailed => ("backups-failed", "/settings/recovery"),
         AccountProblem::PendingPhrases => ("problem-phrases", "/phrases"),
+        AccountProblem::Copied => ("problem-copied", "/held"),
+        AccountProblem::CopyInUse => ("problem-copy-in-use", "/devices"),
+        AccountProblem::HeldItems => ("problem-held", "/held"),
+        AccountProblem::Damaged => ("problem-damaged", "/settings/recovery"),
         AccountProblem::NoVault => ("problem-no-vault", "/settings/recovery#vault"),
         _ => return None,
     })

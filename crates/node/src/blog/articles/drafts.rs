@@ -22,14 +22,15 @@ use super::{
     fields::Article,
 };
 use crate::{
+    home::held::{self, SCHEDULED_DRAFTS},
     publishing::{
         attach::{self, AttachError},
         compose,
         reply_policy::ReplyPolicy,
     },
-    recovery::backup::SCHEDULED_DRAFTS,
 };
 
+const CONFIRMED: &str = "drafts.confirmed_times";
 /// A draft may outgrow an article, so that the excess is not lost.
 const MAX_BYTES: usize = 8 * limits::TEXT_BYTES;
 /// Up to this many images are kept, also those that the text no longer names.
@@ -124,7 +125,32 @@ pub(crate) fn schedule(
     Ok(private.setting(SCHEDULED_DRAFTS)?.unwrap_or_default())
 }
 
+/// For each scheduled draft, a time that has certainly come, whatever the clock says.
+pub(crate) fn confirmed_times(private: Private<'_>) -> Result<BTreeMap<ItemId, Millis>> {
+    Ok(private.setting(CONFIRMED)?.unwrap_or_default())
+}
+
+pub(crate) fn confirm_time(writer: &Writer<'_>, id: ItemId, time: Millis) -> Result<()> {
+    let schedule = schedule(writer.private())?;
+    let mut all = confirmed_times(writer.private())?;
+    all.retain(|id, _| schedule.contains_key(id));
+    all.insert(id, time);
+    Ok(writer.put_setting(CONFIRMED, &all)?)
+}
+
+/// Schedules a draft or cancels that for the user, who thereby confirms the clock.
+pub(crate) fn set_schedule(
+    writer: &Writer<'_>,
+    id: ItemId,
+    at: Option<Millis>,
+    now: Millis,
+) -> Result<ArticleDraft> {
+    confirm_time(writer, id, now)?;
+    reschedule(writer, id, at, None)
+}
+
 fn set_due(writer: &Writer<'_>, id: ItemId, at: Option<Millis>) -> Result<()> {
+    held::release_draft(writer, id)?;
     let mut all = schedule(writer.private())?;
     all.remove(&id);
     all.extend(at.map(|at| (id, at)));

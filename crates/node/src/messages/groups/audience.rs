@@ -39,26 +39,38 @@ pub(in crate::messages) fn candidates(
     Ok(all)
 }
 
-/// Members read all operations, and the messages since they and their device were added. A former
-/// member reads only their removal, and the earlier operations that prove it.
+/// Whether an account is a member that a message was written for.
+pub(super) fn includes(group: &Group, account: Account, entry: &EntryRow) -> bool {
+    group.roster.members.get(&account).is_some_and(|member| {
+        entry
+            .members
+            .as_ref()
+            .is_none_or(|all| all.contains(account, member.round))
+            && (entry.is_signed || entry.date >= member.date)
+    })
+}
+
+/// Members read all operations, and the messages that were written for them since their device was
+/// added. A former member reads only their removal, and the earlier operations that prove it.
 pub(in crate::messages) fn may_read(
     group: &Group,
     own: Account,
     reader: &Reader,
     entry: &EntryRow,
 ) -> bool {
-    match group.roster.members.get(&reader.account) {
-        _ if reader.account == own => true,
-        Some(member) => {
+    let account = reader.account;
+    match group.roster.former.get(&account) {
+        _ if account == own => true,
+        Some(one) => {
             entry.is_operation
-                || entry.date >= member.date
-                    && reader.prekey.is_some_and(|key| entry.number > key.after)
-        }
-        None => group.roster.former.get(&reader.account).is_some_and(|one| {
-            entry.is_operation
-                && entry.date <= one.date.min(group.last_date)
-                && one.by != reader.account
+                && Some(&entry.number) <= group.removals.get(&account)
+                && one.by != account
                 || one.operation == entry.id
-        }),
+        }
+        None if entry.is_operation => group.has(account),
+        None => {
+            includes(group, account, entry)
+                && reader.prekey.is_some_and(|key| entry.number > key.after)
+        }
     }
 }

@@ -1,24 +1,29 @@
 //! Receives entries from members, and finds those that a member lacks.
 //!
-//! Only current members are listened to. An entry of a former member or of a revoked device
-//! therefore counts exactly if a current member accepted it in time, and relays it.
+//! Only current members are listened to, and `admission` limits what they can relay.
 
+use ourspace_e2ee::details::Event;
 use ourspace_e2ee::group::{Body, Entry, Have, Operation, Update};
 use ourspace_protocol::{account::Account, time::Millis, tox::Peer};
-use ourspace_store::{EntryRow, Private, StoreError, Writer};
+use ourspace_store::{EntryRow, Private, StoreError, StoredMessage, Writer};
 
 use super::{
+    admission::Relay,
     audience,
-    state::{ChatState, Group, Invitation, Source},
+    order::{Arrival, Source},
+    state::{ChatState, Group, Invitation},
 };
 use crate::{
+    home::stale,
     identity::{
         device_trust::{DeviceApproval, OwnDevices},
         successors,
     },
-    messages::{history::Device, readers::Here},
+    messages::{conversation::Conversation, history::Device, readers::Here},
 };
 
+/// The most entries of one group in the outbox.
+pub(in crate::messages) const MAX_QUEUED: usize = 1_000;
 /// The most entries of one response.
 const MAX_SUPPLIED: usize = 500;
 /// Members respond through their feeds one after another, so that usually only one has to.
@@ -88,7 +93,12 @@ pub(in crate::messages) fn receive(
     };
     let private = writer.private();
     let own = here.own;
-    let before = group.clone();
+    let relay = Relay {
+        own,
+        sender: sender.0,
+        had_own: group.has(own),
+        had_sender: group.has(sender.0),
+    };
     let mut entries: Vec<_> = update
         .entries
         .iter()
@@ -101,41 +111,100 @@ pub(in crate::messages) fn receive(
             entry.date,
         )
     });
-    let mut result = Received::default();
-    let mut new = Vec::new();
-    for (entry, payload) in &entries {
-        let is_member = |account| group.has(account) || before.has(account);
-        let is_allowed = match &entry.content.body {
-            Body::Operation(Operation::Create { .. }) if group.roster.owner.is_none() => true,
-            _ if !group.roster.known.contains(&entry.author) => false,
-            Body::Operation(_) => {
-                private.entry_payload(entry.id)?.is_some()
-                    || !group.is_exhausted(private, entry.author)?
-            }
-            Body::Message { .. } => sender.0 == own || is_member(own) && is_member(sender.0),
-        };
-        result.is_early |= !is_allowed;
-        if is_allowed
-            && group.insert(
-                writer,
-                own,
-                here.now,
-                entry,
-                payload,
-                if via_tox { Source::Tox } else { Source::Feed },
-            )?
+    let mut unknown = Vec::new();
+    for (entry, payload) in entries {
+        if private
+            .entry(entry.id)?
+            .is_none_or(|known| known.id != entry.id)
         {
-            new.push(entry);
+            unknown.push((entry, payload));
         }
     }
-    follow_up(private, here, &mut group, &new)?;
-    result.has_new = !new.is_empty();
-    group.save(writer, own, here.now)?;
-    if let Some(have) = update.have.as_ref().filter(|_| !via_tox) {
-        supply(private, here, &group, sender, have)?;
-        result.is_early |= sender.0 == own;
+    if unknown
+        .iter()
+        .any(|(entry, _)| matches!(entry.content.body, Body::Operation(Operation::Add { .. })))
+    {
+        group.close_history(private, own)?;
     }
-    Ok(result)
+    let mut new = Vec::new();
+    let mut at = 0;
+    while let Some((entry, payload)) = unknown.get(at) {
+        if !relay.admits(private, &group, entry)? {
+            at += 1;
+            continue;
+        }
+        let source = if via_tox { Source::Tox } else { Source::Feed };
+        group.insert(
+            &Arrival {
+                writer,
+                own,
+                now: here.now,
+                entry,
+            },
+            payload,
+            source,
+        )?;
+        // An operation may admit those with earlier dates.
+        let next = if entry.operation().is_some() { 0 } else { at };
+        new.push(unknown.remove(at).0);
+        at = next;
+    }
+    follow_up(private, here, &mut group, &new)?;
+    group.save(writer, own, here.now)?;
+    if sender.0 == own && !new.is_empty() {
+        Conversation::load(private, group.id.peer())?.apply_reads(private)?;
+    }
+    let have = update.have.as_ref().filter(|_| !via_tox);
+    if let Some(have) = have {
+        note_receipts(private, here, &group, sender.1, have)?;
+        supply(private, here, &group, sender, have)?;
+    }
+    Ok(Received {
+        has_new: !new.is_empty(),
+        is_early: !unknown.is_empty() || have.is_some() && sender.0 == own,
+    })
+}
+
+/// Stops sending a device the disappearing and superseded entries that it holds.
+fn note_receipts(
+    private: Private<'_>,
+    here: Here,
+    group: &Group,
+    device: Account,
+    have: &Have,
+) -> Result<(), StoreError> {
+    let mut queue = private.queued_entries(group.id, (0, here.now), MAX_QUEUED)?;
+    queue.retain(|one| {
+        (one.disappears || one.is_superseded)
+            && one.recipient.is_none()
+            && !one.receipts.contains(&device)
+            && have.held.contains(one.origin.0, one.origin.1)
+// An older request may list the same number from a fork.
+&& one.entry.date <= have.until
+    });
+    if queue.is_empty() {
+        return Ok(());
+    }
+    let candidates = audience::candidates(private, here, group)?;
+    let mut unknown = group.peers();
+    unknown.retain(|account| {
+        *account != here.own && candidates.iter().all(|one| one.account != *account)
+    });
+    for one in queue {
+        let mut lacking = candidates
+            .iter()
+            .filter(|reader| reader.device != device && !one.receipts.contains(&reader.device));
+        let is_awaited = lacking
+            .any(|reader| audience::may_read(group, here.own, reader, &one.entry))
+            || unknown
+                .iter()
+                .any(|account| audience::includes(group, *account, &one.entry));
+        match is_awaited {
+            true => private.put_entry_receipt(one.entry.number, device)?,
+            false => private.complete_entry(group.id, one.entry.number)?,
+        }
+    }
+    Ok(())
 }
 
 /// Relays new removals, and updates the request for missing entries.
@@ -143,7 +212,7 @@ fn follow_up(
     private: Private<'_>,
     here: Here,
     group: &mut Group,
-    new: &[&Entry],
+    new: &[Entry],
 ) -> Result<(), StoreError> {
     let mut needs_request = group.request.is_none();
     for entry in new {
@@ -154,8 +223,14 @@ fn follow_up(
             .is_some_and(|seq| !group.held.contains(entry.device, seq));
         let removes = matches!(
             entry.content.body,
-            Body::Operation(Operation::Remove { .. } | Operation::Dismiss { .. })
+            Body::Operation(
+                Operation::Remove { .. } | Operation::Retire { .. } | Operation::Dismiss { .. }
+            )
         );
+        if let Body::Message { details, .. } = &entry.content.body {
+            group.owes_receipt |=
+                details.timer.is_some() || matches!(details.event, Some(Event::Edit { .. }));
+        }
         if removes {
             // Any member who hears from this device also learns of the removal.
             private.queue_entry(entry.id, None, here.now)?;
@@ -206,9 +281,8 @@ pub(in crate::messages) fn missing(
     let reader = audience::devices(private, here, account)?
         .into_iter()
         .find(|one| one.device == device);
-    let Some(reader) =
-        reader.filter(|_| account == here.own || group.state(here.own) == ChatState::Joined)
-    else {
+    let is_sending = group.state(here.own) == ChatState::Joined && !stale::affects_groups(private)?;
+    let Some(reader) = reader.filter(|_| account == here.own || is_sending) else {
         return Ok(all);
     };
     for gap in group.held.missing_in(&have.held) {
@@ -223,19 +297,16 @@ pub(in crate::messages) fn missing(
     Ok(all)
 }
 
-/// Whether an account is in a conversation, and so may exchange the file of a message of that date.
+/// Whether an account may read a message, and so exchange its file.
 pub(in crate::messages) fn takes_part(
     private: Private<'_>,
     account: Account,
-    peer: Peer,
-    date: Millis,
+    message: &StoredMessage,
 ) -> Result<bool, StoreError> {
-    Ok(match Group::load(private, peer)? {
-        Some(group) => group
-            .roster
-            .members
-            .get(&account)
-            .is_some_and(|one| one.date <= date),
-        None => peer == Peer::Account(account) && private.is_contact(peer)?,
+    Ok(match Group::load(private, message.peer)? {
+        Some(group) => private
+            .entry(message.id)?
+            .is_some_and(|entry| audience::includes(&group, account, &entry)),
+        None => message.peer == Peer::Account(account) && private.is_contact(message.peer)?,
     })
 }

@@ -4,26 +4,33 @@ use std::collections::BTreeMap;
 
 use ourspace_e2ee::{
     chat::MessageId,
-    details::Details,
-    group::{Body, Content, Entry, GroupId, MAX_MEMBERS, MAX_NAME, MAX_PICTURE, Operation},
+    details::{Details, Event},
+    group::{
+        Body, Content, Context, Entry, GroupId, MAX_MEMBERS, MAX_NAME, MAX_PICTURE, MAX_SEEN,
+        Operation,
+    },
 };
 use ourspace_protocol::{account::Account, feed::clean, time::Millis};
 use ourspace_store::{MessageBody, Writer};
 
-use super::state::{ChatState, Group, Source};
+use super::{
+    order::{Arrival, Source},
+    state::{ChatState, Group},
+};
 use crate::{
-    home::Home,
+    home::{Home, copies},
     identity::{Identity, successors},
-    messages::{ChatError, MessageError, history},
+    messages::{
+        ChatError, MessageError,
+        history::{self, MAX_AHEAD},
+    },
     people::friends::FriendError,
     publishing::attach,
 };
 
 const MAX_GROUPS: usize = 20;
-/// How often a device asks for missing entries without a cause, and an admin repeats invitations.
-const REQUEST_INTERVAL: Millis = 7 * 24 * 3_600_000;
-/// For how long removals are repeated with that.
-const REMOVAL_NOTICE: Millis = 13 * REQUEST_INTERVAL;
+/// After a restore, this device skips at least so many sequence numbers, and at most twice as many.
+const SEQ_GAP: u32 = 1 << 20;
 
 /// A change to a group.
 #[derive(Clone, Debug)]
@@ -43,13 +50,15 @@ pub enum ChatChange {
     Rename(String),
     /// Sets the picture from an image file, or removes it if there are no bytes.
     Picture(Vec<u8>),
+    /// Makes a member the owner. The user stays an admin.
+    Owner(Account),
 }
 
 /// A group within a transaction.
 pub(crate) struct Editor<'a> {
-    writer: &'a Writer<'a>,
+    pub(super) writer: &'a Writer<'a>,
     identity: Identity,
-    now: Millis,
+    pub(super) now: Millis,
     pub(crate) group: Group,
 }
 
@@ -73,46 +82,121 @@ pub(crate) fn edit<T>(
 }
 
 impl Editor<'_> {
-    fn own(&self) -> Account {
+    pub(super) fn own(&self) -> Account {
         self.identity.account
+    }
+
+    /// The other history of a restored data directory may have used the next sequence numbers.
+    fn next_seq(&mut self) -> Result<u32, ChatError> {
+        let next = self.group.held.next(self.identity.device.address());
+        let rollbacks = copies::rollbacks(self.writer.private())?;
+        if std::mem::replace(&mut self.group.rollbacks, rollbacks) == rollbacks {
+            return Ok(next);
+        }
+        Ok(next.saturating_add(SEQ_GAP + u32::from_le_bytes(attach::rng()?.bytes()) % SEQ_GAP))
+    }
+
+    /// The clock, but after whatever the entry replaces. A date that is far ahead is otherwise
+    /// followed only for release 0.3.0.
+    fn date(&self, body: &Body) -> Result<Millis, ChatError> {
+        let private = self.writer.private();
+        let group = &self.group;
+        let replaced = match body {
+            Body::Message { details, .. } if let Some(target) = details.target() => {
+                let events = private.message_events(group.id.peer(), target)?;
+                events
+                    .iter()
+                    .find(|one| one.author == self.own())
+                    .map(|one| one.date)
+            }
+            Body::Operation(operation) if let Some(id) = group.roster.setting(operation) => private
+                .operations(group.id)?
+                .iter()
+                .find(|one| one.id == id)
+                .map(|one| one.date),
+            _ => None,
+        };
+        let last = private
+            .messages(group.id.peer(), None, 1)?
+            .pop()
+            .map(|one| one.date);
+        let recent = last
+            .into_iter()
+            .chain([group.latest])
+            .filter(|date| *date < self.now + MAX_AHEAD);
+        let earlier = recent.chain(replaced).fold(group.last_date, Millis::max);
+        Ok(self.now.max(earlier.min(history::MAX_DATE) + 1))
+    }
+
+    fn context(&self, body: &Body) -> Result<Context, ChatError> {
+        let private = self.writer.private();
+        let group = &self.group;
+        let mut context = Context::default();
+        match body {
+            Body::Message { details, .. } if let Some(target) = details.target() => {
+                let original = private.edit_context(target)?.unwrap_or_default();
+                match details.event {
+                    Some(Event::Edit { .. }) => context = original,
+                    _ => context.members = original.members,
+                }
+            }
+            Body::Message { .. } => {
+                context.after = private
+                    .messages(group.id.peer(), None, 1)?
+                    .pop()
+                    .map(|one| one.id);
+                if group.has(self.own()) {
+                    context.members = group.roster.audience();
+                }
+            }
+            Body::Operation(operation) if let Some(account) = operation.removed() => {
+                let theirs = private
+                    .operations(group.id)?
+                    .into_iter()
+                    .filter(|one| one.author == account);
+                context.seen = private.latest_entries_by(group.id, account, MAX_SEEN)?;
+                context
+                    .seen
+                    .extend(theirs.rev().take(MAX_SEEN).map(|one| one.id));
+            }
+            Body::Operation(_) => {}
+        }
+        Ok(context)
     }
 
     fn sign(&mut self, body: Body, file: MessageBody) -> Result<MessageId, ChatError> {
         let own = self.own();
-        let Identity { grant, device, .. } = &self.identity;
-        let under = self
-            .group
-            .roster
-            .appointment(own)
-            .filter(|_| matches!(body, Body::Operation(_)));
+        let date = self.date(&body)?;
         let content = Content {
             group: self.group.id,
-            seq: self.group.held.next(device.address()),
-            under,
+            seq: self.next_seq()?,
+            under: self
+                .group
+                .roster
+                .appointment(own)
+                .filter(|_| matches!(body, Body::Operation(_))),
+            context: Some(self.context(&body)?),
             body,
         };
+        let Identity { grant, device, .. } = &self.identity;
         let payload = content
-            .sign(
-                self.now.max(self.group.last_date + 1),
-                (grant.get(), device),
-            )
+            .sign(date, (grant.get(), device))
             .map_err(FriendError::from)?;
-        let entry = Entry::verify(&payload).map_err(FriendError::from)?;
-        self.group.insert(
-            self.writer,
+        let entry = &Entry::verify(&payload).map_err(FriendError::from)?;
+        let arrival = Arrival {
+            writer: self.writer,
             own,
-            self.now,
-            &entry,
-            &payload,
-            Source::User(file),
-        )?;
+            now: self.now,
+            entry,
+        };
+        self.group.insert(&arrival, &payload, Source::User(file))?;
         self.writer
             .private()
             .queue_entry(entry.id, None, self.now)?;
         Ok(entry.id)
     }
 
-    fn operate(&mut self, operation: Operation) -> Result<(), ChatError> {
+    pub(super) fn operate(&mut self, operation: Operation) -> Result<(), ChatError> {
         if self.group.is_exhausted(self.writer.private(), self.own())? {
             return Err(ChatError::TooManyChanges);
         }
@@ -128,8 +212,9 @@ impl Editor<'_> {
         }
     }
 
-    fn check_admin(&self) -> Result<(), ChatError> {
+    fn check_admin(&mut self) -> Result<(), ChatError> {
         self.check_joined()?;
+        self.settle_owner()?;
         self.group
             .roster
             .is_admin(self.own())
@@ -160,9 +245,22 @@ impl Editor<'_> {
         &mut self,
         text: String,
         body: MessageBody,
-        details: Details,
+        mut details: Details,
     ) -> Result<MessageId, ChatError> {
         self.check_joined()?;
+        // An edit may have to stand in for its target.
+        if let Some(Event::Edit { target, .. }) = details.event
+            && let Some(message) = self
+                .writer
+                .private()
+                .message(self.group.id.peer(), target)?
+        {
+            details.reply_to = self
+                .writer
+                .private()
+                .details(message.number)?
+                .and_then(|one| one.details.reply_to);
+        }
         let timer =
             Some(self.group.timer()).filter(|seconds| *seconds > 0 && details.event.is_none());
         self.sign(
@@ -207,7 +305,9 @@ impl Editor<'_> {
             }
             _ if let Err(error) = self.check_admin() => Err(error),
             ChatChange::Add(accounts) => self.add(&accounts),
-            ChatChange::Remove(account) | ChatChange::Admin(account, _)
+            ChatChange::Remove(account)
+            | ChatChange::Admin(account, _)
+            | ChatChange::Owner(account)
                 if !self.group.has(account) =>
             {
                 Err(ChatError::NotAMember(account))
@@ -216,6 +316,7 @@ impl Editor<'_> {
                 .set_admin(account, false)
                 .and_then(|()| self.remove(account)),
             ChatChange::Admin(account, is_admin) => self.set_admin(account, is_admin),
+            ChatChange::Owner(account) => self.hand_over(account),
             ChatChange::Rename(name) => {
                 match clean::line(&name, usize::MAX).filter(|name| name.len() <= MAX_NAME) {
                     Some(name) if name == self.group.name() => Ok(()),
@@ -253,13 +354,15 @@ impl Editor<'_> {
             return Err(ChatError::Full);
         }
         if !members.is_empty() {
+            self.group
+                .close_history(self.writer.private(), self.own())?;
             self.operate(Operation::Add { members })?;
         }
         self.queue_operations()
     }
 
     /// A new member needs all operations to verify the invitation.
-    fn queue_operations(&self) -> Result<(), ChatError> {
+    pub(super) fn queue_operations(&self) -> Result<(), ChatError> {
         let private = self.writer.private();
         Ok(private
             .operations(self.group.id)?
@@ -267,7 +370,7 @@ impl Editor<'_> {
             .try_for_each(|one| private.queue_entry(one.id, None, self.now))?)
     }
 
-    fn remove(&mut self, account: Account) -> Result<(), ChatError> {
+    pub(super) fn remove(&mut self, account: Account) -> Result<(), ChatError> {
         let round = self
             .group
             .roster
@@ -281,7 +384,7 @@ impl Editor<'_> {
         Ok(())
     }
 
-    fn set_admin(&mut self, account: Account, is_admin: bool) -> Result<(), ChatError> {
+    pub(super) fn set_admin(&mut self, account: Account, is_admin: bool) -> Result<(), ChatError> {
         let roster = &self.group.roster;
         match is_admin {
             _ if roster.is_admin(account) == is_admin => Ok(()),
@@ -295,63 +398,6 @@ impl Editor<'_> {
                 .try_for_each(|one| self.operate(one)),
         }
     }
-
-    /// An owner who is the last admin appoints the longest-standing member first.
-    fn leave(&mut self) -> Result<(), ChatError> {
-        let own = self.own();
-        let roster = &self.group.roster;
-        let others = roster
-            .members
-            .iter()
-            .filter(|(account, _)| **account != own);
-        let heir = others
-            .min_by_key(|(account, one)| (!one.joined, !roster.is_admin(**account), one.date));
-        if let Some(account) = heir
-            .map(|(account, _)| *account)
-            .filter(|_| roster.owner == Some(own))
-        {
-            self.set_admin(account, true)?;
-        }
-        self.remove(own)
-    }
-
-    /// Does what [`is_due`] finds.
-    fn maintain(&mut self) -> Result<(), ChatError> {
-        let own = self.own();
-        if let Some(member) = self.group.roster.members.get(&own).copied() {
-            match self.group.accepted.take() {
-                Some(true) if !member.joined => self.operate(Operation::Join {
-                    round: member.round,
-                })?,
-                Some(false) => self.leave()?,
-                _ => {}
-            }
-        }
-        while let Some(admin) = departed_admin(&self.group, own) {
-            self.set_admin(admin, false)?;
-        }
-        if needs_request(&self.group, own, self.now) {
-            self.group.request_missing(self.now);
-            // Someone who was removed while away has no other way to learn of it.
-            for (account, one) in &self.group.roster.former {
-                if one.by != *account && one.date.abs_diff(self.now) < REMOVAL_NOTICE {
-                    self.writer
-                        .private()
-                        .queue_entry(one.operation, None, self.now)?;
-                }
-            }
-            if self
-                .group
-                .roster
-                .members
-                .values()
-                .any(|one| one.by == own && !one.joined)
-            {
-                self.queue_operations()?;
-            }
-        }
-        Ok(())
-    }
 }
 
 /// An image as a group's picture.
@@ -361,40 +407,4 @@ pub(crate) fn shrink(image: Vec<u8>) -> Result<Vec<u8>, ChatError> {
         webp if webp.len() <= MAX_PICTURE => Ok(webp),
         _ => ourspace_media::icon(&image, 48).map_err(ChatError::Picture),
     }
-}
-
-/// An admin who has left, if the user is the owner and so has to dismiss them.
-fn departed_admin(group: &Group, own: Account) -> Option<Account> {
-    let mut admins = group.roster.appointments.values().copied();
-    admins.find(|admin| {
-        group.roster.former.contains_key(admin) && group.roster.owner == Some(own) && group.has(own)
-    })
-}
-
-fn needs_request(group: &Group, own: Account, now: Millis) -> bool {
-    group.state(own) == ChatState::Joined
-        && group
-            .request
-            .as_ref()
-            .is_none_or(|(_, at)| at.abs_diff(now) >= REQUEST_INTERVAL)
-}
-
-fn is_due(group: &Group, own: Account, now: Millis) -> bool {
-    group.accepted.is_some() && group.has(own)
-        || departed_admin(group, own).is_some()
-        || needs_request(group, own, now)
-}
-
-/// Signs answers that were waiting for the roster, dismisses admins who have left, and asks for
-/// missing entries. True if any group has changed.
-pub(crate) fn maintain(home: &Home, own: Account, now: Millis) -> Result<bool, ChatError> {
-    let mut due = Group::all(home.store().read()?.private()?)?;
-    due.retain(|group| is_due(group, own, now));
-    for one in &due {
-        home.store().write(|writer| {
-            let group = Group::load(writer.private(), one.id.peer())?.ok_or(ChatError::Unknown)?;
-            edit(home, writer, group, now, |editor| editor.maintain())
-        })?;
-    }
-    Ok(!due.is_empty())
 }

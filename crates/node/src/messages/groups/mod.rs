@@ -3,8 +3,13 @@
 //! ```text
 //! state     a group on this device, and the storing of its entries
 //! manage    the user's messages and operations
+//! owners    handovers, and what happens when the owner leaves or moves
+//! upkeep    what a device signs or asks for without the user
+//! order     the place of each message
 //! audience  the devices that may read each entry
 //! exchange  receives entries, and supplies those that a member lacks
+//! admission the entries that are taken from a member who only relays them
+//! vault     keeps the operations in the user's own feed, for a restored device
 //! ```
 //!
 //! A group has a row among the contacts, for its unread messages. That row is never active.
@@ -13,10 +18,15 @@
 //! function of the operations, whatever their order. Entries travel like direct messages, with no
 //! shared key (decision 0054).
 
+mod admission;
 pub(super) mod audience;
 pub(super) mod exchange;
 pub(crate) mod manage;
+mod order;
+mod owners;
 mod state;
+pub(super) mod upkeep;
+pub(super) mod vault;
 pub(crate) mod view;
 
 pub use manage::ChatChange;

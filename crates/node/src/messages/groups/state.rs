@@ -1,17 +1,15 @@
 //! A group on this device.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use ourspace_e2ee::group::{Body, Entry, GroupId, Have, Held, Roster};
+use ourspace_e2ee::group::{Body, GroupId, Have, Held, Roster};
 use ourspace_protocol::{account::Account, time::Millis, tox::Peer};
-use ourspace_store::{
-    CarrierState, Contact, ContactState, Delivery, MessageBody, Private, StoreError, StoredMessage,
-    Writer,
-};
+use ourspace_store::{CarrierState, Contact, ContactState, Private, StoreError, Writer};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::messages::{changes, contacts, conversation::GROUP, history};
+use super::order::{Arrival, Source};
+use crate::messages::{contacts, conversation::GROUP, history::MAX_AHEAD};
 
 /// The most unanswered invitations, in all and from one account.
 const MAX_INVITATIONS: (usize, usize) = (20, 5);
@@ -44,13 +42,38 @@ pub(crate) struct Invitation {
     pub(crate) name: String,
 }
 
+/// How much of a group is in the user's own feed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct VaultProgress {
+    /// The epoch of the vault key that it was encrypted to, if there was one.
+    pub(super) epoch: Option<u64>,
+    /// The number of operations.
+    pub(super) count: usize,
+    /// Whether one has been stored since that a restored device must not miss.
+    pub(super) is_due: bool,
+}
+
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Group {
     pub(crate) id: GroupId,
     pub(crate) roster: Roster,
     pub(crate) held: Held,
+    /// The greatest date of an entry of release 0.3.0, which orders messages by their dates alone.
     pub(crate) last_date: Millis,
+    /// The date of the entry that was stored last.
+    pub(crate) latest: Millis,
+    /// The number of the entry with which each former member was removed.
+    pub(crate) removals: BTreeMap<Account, i64>,
+    /// Whether entries have arrived that their authors keep until this device asks again.
+    pub(crate) owes_receipt: bool,
+    /// The count of `copies::rollbacks` when this device last signed.
+    pub(crate) rollbacks: u64,
+    /// The accounts that have signed an entry with a release that knows handovers.
+    pub(crate) updated: BTreeSet<Account>,
+    pub(crate) vault: VaultProgress,
+    /// Whether the stored operations have been parsed by a release that knows handovers.
+    pub(crate) is_upgraded: bool,
     pub(crate) invitation: Option<Invitation>,
     /// The user's answer to the invitation, until it can be signed.
     pub(crate) accepted: Option<bool>,
@@ -142,13 +165,14 @@ impl Group {
     pub(crate) fn have(&self, now: Millis) -> Have {
         Have {
             held: self.held.clone(),
-            until: now.max(self.last_date),
+            until: now.max(self.last_date).max(self.latest),
         }
     }
 
     /// Asks the members, through the outbox, for the entries that this device lacks.
     pub(crate) fn request_missing(&mut self, now: Millis) {
         self.request = Some((self.have(now), now));
+        self.owes_receipt = false;
     }
 
     /// Stores the state, and updates the feeds that are read if the members have changed.
@@ -179,7 +203,10 @@ impl Group {
             state,
             ..contacts::get(private, peer, now)?
         })?;
-        if old.peers() != self.peers() || old.roster.known != self.roster.known {
+        if old.peers() != self.peers()
+            || old.roster.known != self.roster.known
+            || old.roster.appointments != self.roster.appointments
+        {
             // Their updates may have depended on these operations.
             self.peers()
                 .into_iter()
@@ -205,10 +232,10 @@ impl Group {
     ) -> Result<bool, StoreError> {
         let all = private.operations(self.id)?;
         let appointment = ourspace_e2ee::group::Operation::Appoint { account: author };
-        let was_admin = self.roster.owner == Some(author)
+        let was_admin = self.roster.has_owned(author)
             || all
                 .iter()
-                .any(|one| Some(one.author) == self.roster.owner && one.operation == appointment);
+                .any(|one| self.roster.has_owned(one.author) && one.operation == appointment);
         Ok(all.iter().filter(|one| one.author == author).count()
             >= if was_admin {
                 MAX_OPERATIONS.0
@@ -217,80 +244,88 @@ impl Group {
             })
     }
 
+    /// Fixes the audience of the messages that have none, before members are added.
+    pub(super) fn close_history(
+        &self,
+        private: Private<'_>,
+        own: Account,
+    ) -> Result<(), StoreError> {
+        match self.has(own) {
+            true => private.restrict_entries(self.id, None, &self.roster.audience()),
+            false => Ok(()),
+        }
+    }
+
     /// Stores an entry and applies it. False if it is known.
     pub(super) fn insert(
         &mut self,
-        writer: &Writer<'_>,
-        own: Account,
-        now: Millis,
-        entry: &Entry,
+        arrival: &Arrival<'_>,
         payload: &[u8],
         source: Source,
     ) -> Result<bool, StoreError> {
+        let Arrival {
+            writer,
+            own,
+            now,
+            entry,
+        } = *arrival;
         let private = writer.private();
-        let peer = self.id.peer();
-        if !private.put_entry(entry, payload)? {
+        let is_legacy = entry.content.context.is_none();
+        let is_ahead = entry.date > now + MAX_AHEAD;
+        let date = if is_ahead && !is_legacy {
+            now
+        } else {
+            entry.date
+        };
+        if !private.put_entry(entry, date, payload)? {
             return Ok(false);
         }
         self.held.insert(entry.device, entry.content.seq);
-        if entry.date < now + HORIZON {
+        self.updated.extend((!is_legacy).then_some(entry.author));
+        self.latest = entry.date;
+        if is_legacy && entry.date < now + HORIZON {
             self.last_date = self.last_date.max(entry.date);
         }
-        let Body::Message {
-            text,
-            file,
-            details,
-        } = &entry.content.body
-        else {
-            let old =
-                std::mem::replace(&mut self.roster, Roster::of(&private.operations(self.id)?));
-            if self.has(own) {
-                self.invitation = None;
-            } else if old.members.contains_key(&own) {
-                self.accepted = None;
-            }
-            return Ok(true);
-        };
-        let outgoing = entry.author == own;
-        let via_tox = source == Source::Tox;
-        let (status, content) = match source {
-            Source::User(body) => (Delivery::Waiting, Some((text.clone(), body))),
-            _ => (
-                if outgoing {
-                    Delivery::Sent
-                } else {
-                    Delivery::Delivered
-                },
-                history::content(private, peer, text, file.as_ref(), details.event.is_some())?,
-            ),
-        };
-        if let Some((text, body)) = content {
-            let message = StoredMessage {
-                number: 0,
-                peer,
-                id: entry.id,
-                outgoing,
-                date: entry.date.min(history::MAX_DATE),
-                via_tox,
-                status,
-                text,
-                body,
-            };
-            let number =
-                history::insert(writer, own, now, &message, Some((entry.author, details)))?;
-            if writer.denies_account(entry.author)? {
-                changes::erase(writer, number.as_slice())?;
-            }
+        if let Body::Operation(operation) = &entry.content.body {
+            self.vault.is_due |= entry.author == own || operation.removed().is_some();
+            return self.update_roster(private, own).map(|()| true);
         }
-        Ok(true)
+        if is_ahead {
+            // Its author is only sure to have known those who were added no later.
+            let since = self.roster.members.get(&entry.author).map(|one| one.date);
+            let earlier = self
+                .roster
+                .members
+                .iter()
+                .filter(|(_, one)| Some(one.date) <= since);
+            let members = earlier
+                .map(|(account, one)| (*account, one.round))
+                .collect();
+            private.restrict_entries(self.id, Some(entry.id), &members)?;
+        }
+        arrival.store(source).map(|()| true)
     }
-}
 
-/// Where an entry comes from.
-#[derive(PartialEq)]
-pub(super) enum Source {
-    /// This device, which has the message's file.
-    User(MessageBody),
-    Tox,
-    Feed,
+    /// Computes the roster from the stored operations.
+    pub(super) fn update_roster(
+        &mut self,
+        private: Private<'_>,
+        own: Account,
+    ) -> Result<(), StoreError> {
+        let old = std::mem::replace(&mut self.roster, Roster::of(&private.operations(self.id)?));
+        if self.has(own) {
+            self.invitation = None;
+        } else if old.members.contains_key(&own) {
+            self.accepted = None;
+        }
+        self.removals.clear();
+        for (account, one) in &self.roster.former {
+            self.removals.extend(
+                private
+                    .entry(one.operation)?
+                    .map(|row| (*account, row.number)),
+            );
+        }
+        Ok(())
+    }
 }

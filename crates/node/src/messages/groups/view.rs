@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::state::{ChatState, Group};
 use crate::{
+    identity::successors,
     messages::readers,
     reading::read::{self, ReadError},
 };
@@ -21,7 +22,7 @@ pub struct ChatView {
     pub name: String,
     /// The user's place in it.
     pub state: ChatState,
-    /// The account that created it, once that is known.
+    /// Its owner, once that is known.
     pub owner: Option<Account>,
     /// The account that added the user.
     pub invited_by: Option<Account>,
@@ -29,6 +30,23 @@ pub struct ChatView {
     pub picture: bool,
     /// Its members by address, including those who are invited. Empty until the list has arrived.
     pub members: Vec<ChatMember>,
+    /// The members who have moved to a successor that is not in the group yet.
+    pub moved: Vec<MovedMember>,
+    /// An admin whom the previous owner also handed the group to. Of two handovers, the earlier counts.
+    pub other_handover: Option<Account>,
+    /// After a change of owner, the members who were last seen on release 0.3.0. It ignores the new
+    /// owner's appointments and removals of admins, and so keeps sending to those.
+    pub outdated: Vec<Account>,
+}
+
+/// A member whose key was reported lost or stolen, and who gets no more messages.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct MovedMember {
+    /// The old account.
+    pub account: Account,
+    /// The new one, once the move is verified.
+    pub successor: Option<Account>,
 }
 
 /// A member of a group.
@@ -55,25 +73,52 @@ impl ChatView {
         group: &Group,
     ) -> Result<Self, ReadError> {
         let roster = &group.roster;
+        let owner = roster
+            .heir()
+            .filter(|_| roster.is_ownerless())
+            .or(roster.owner);
+        let moved = successors::all(reader.private()?)?
+            .into_iter()
+            .filter(|one| {
+                one.is_suspended()
+                    && (group.has(one.account) || roster.retired.contains(&one.account))
+                    && one.successor.is_none_or(|new| !roster.known.contains(&new))
+            });
         let mut members = Vec::new();
         for (&account, one) in &roster.members {
             members.push(ChatMember {
                 account,
                 display_name: read::name(reader, account)?,
-                admin: roster.is_admin(account),
+                admin: roster.is_admin(account) || owner == Some(account),
                 joined: one.joined,
                 needs_update: !one.joined
                     && matches!(readers::count(reader.private()?, account, now)?, (0, 1..)),
             });
         }
+        let has_changed_hands = roster.term() > 0 || roster.is_ownerless();
+        let mut outdated = Vec::from_iter(
+            members
+                .iter()
+                .filter(|one| one.joined)
+                .map(|one| one.account),
+        );
+        outdated.retain(|one| has_changed_hands && *one != own && !group.updated.contains(one));
         Ok(Self {
             id: group.id.peer(),
             name: group.name().to_owned(),
             state: group.state(own),
-            owner: roster.owner,
+            owner,
+            moved: moved
+                .map(|one| MovedMember {
+                    account: one.account,
+                    successor: one.successor,
+                })
+                .collect(),
+            other_handover: roster.rival.filter(|one| roster.is_admin(*one)),
             invited_by: group.inviter(own).filter(|by| *by != own),
             picture: roster.picture.is_some_and(|(_, is_set)| is_set),
             members,
+            outdated,
         })
     }
 }

@@ -14,6 +14,7 @@ use ourspace_store::{Private, Reader, StoreError};
 
 use super::{Link, WINDOW};
 use crate::{
+    home::stale,
     identity::successors,
     messages::{
         groups::{ChatState, Group, audience, exchange},
@@ -104,6 +105,9 @@ impl Link {
         private: Private<'_>,
         here: Here,
     ) -> Result<(), StoreError> {
+        if stale::affects_groups(private)? {
+            return Ok(());
+        }
         let last = private.last_entry()?;
         let after = self.last_entry.replace(last).unwrap_or(last);
         let devices: Vec<_> = self

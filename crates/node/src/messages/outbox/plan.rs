@@ -7,7 +7,7 @@ use std::{
 
 use ourspace_e2ee::{
     chat::{Batch, MessageId, SMALL_FILE},
-    extension::{Extension, Shared},
+    extension::Extension,
     file::encrypted_size,
     group::{GroupId, Have, Payload, Update},
 };
@@ -17,9 +17,10 @@ use ourspace_protocol::{
 use ourspace_store::{Delivery, MessageBody, Private, StoreError, StoredMessage};
 
 use super::RETENTION;
+use crate::home::{copies, stale};
 use crate::messages::{
     conversation::Conversation,
-    groups::{ChatState, Group, audience},
+    groups::{ChatState, Group, audience, exchange::MAX_QUEUED},
     history,
     readers::{Here, Reader},
 };
@@ -29,13 +30,11 @@ const TOX_TIMEOUT: Millis = 2_000;
 /// The limits of the whole outbox. Sets of readers take turns within them.
 const MAX_BYTES: usize = 512 * 1024;
 const MAX_CHANNELS: usize = 100;
-/// The most entries of one group.
-const MAX_ENTRIES: usize = 1_000;
 
 pub(super) enum Part {
     Ack(MessageId),
     Direct(Box<StoredMessage>),
-    Conversation(Peer, Shared),
+    Conversation(Conversation),
     Entry(GroupId, MessageId),
     Have(GroupId, Have),
 }
@@ -46,6 +45,8 @@ pub(super) struct Item {
     /// About the size of its JSON. It is 0 for an entry that has disappeared from this device, whose
     /// envelope stays for the members who are offline.
     pub(super) size: usize,
+    /// For a disappearing entry, the devices that have it.
+    pub(super) receipts: Option<Vec<Account>>,
     queued: Millis,
     part: Part,
 }
@@ -72,15 +73,23 @@ pub(super) fn tag(parts: &[&[u8]]) -> u64 {
     )
 }
 
+/// The key of the item that sends a stored message to its conversation.
+pub(super) fn key_of(message: StoredMessage, own: Account) -> u64 {
+    match message.peer {
+        Peer::Account(to) => Item::new(Part::Direct(Box::new(message)), to, 0, 0).key,
+        Peer::Tox(group) => Item::new(Part::Entry(GroupId(group.0), message.id), own, 0, 0).key,
+    }
+}
+
 impl Item {
     fn new(part: Part, to: Account, size: usize, queued: Millis) -> Self {
         let key = match &part {
             Part::Ack(id) => tag(&[b"ack", &to.0, &id.0]),
             Part::Direct(one) => tag(&[b"direct", &to.0, &one.id.0]),
             Part::Entry(_, id) => tag(&[b"entry", &to.0, &id.0]),
-            Part::Conversation(peer, state) => tag(&[
-                peer.as_bytes(),
-                &serde_json::to_vec(state).unwrap_or_default(),
+            Part::Conversation(one) => tag(&[
+                one.peer.as_bytes(),
+                &serde_json::to_vec(&(one.shared, &one.read)).unwrap_or_default(),
             ]),
             Part::Have(group, have) => {
                 tag(&[&group.0, &serde_json::to_vec(have).unwrap_or_default()])
@@ -89,9 +98,16 @@ impl Item {
         Self {
             key,
             size,
+            receipts: None,
             queued,
             part,
         }
+    }
+
+    pub(super) fn has_reached(&self, reader: &Reader) -> bool {
+        self.receipts
+            .as_ref()
+            .is_some_and(|all| all.contains(&reader.device))
     }
 
     /// Adds it to the content of an envelope.
@@ -104,7 +120,11 @@ impl Item {
         match &self.part {
             Part::Ack(id) => batch.acks.push(*id),
             Part::Direct(message) => history::pack(private, own, message, batch, more)?,
-            Part::Conversation(peer, state) => more.conversations.push((*peer, *state)),
+            Part::Conversation(one) => {
+                more.conversations.push((one.peer, one.shared));
+                more.read
+                    .extend((!one.read.is_empty()).then(|| (one.peer, one.read.clone())));
+            }
             Part::Entry(group, id) => match (
                 more.groups.iter_mut().find(|one| one.group == *group),
                 private.entry_payload(*id)?.map(Payload),
@@ -200,6 +220,12 @@ impl Plan {
                 );
             }
             state.extend(items.iter().flat_map(|one| one.key.to_be_bytes()));
+            state.extend(
+                items
+                    .iter()
+                    .flat_map(|one| &one.receipts)
+                    .flat_map(|all| all.len().to_be_bytes()),
+            );
         }
         if !state.is_empty() {
             plan.fingerprint = Some(sha256(
@@ -207,6 +233,7 @@ impl Plan {
                     &state[..],
                     &here.device.0,
                     &private.heads(here.own)?.epoch().to_be_bytes(),
+                    &copies::rollbacks(private)?.to_be_bytes(),
                 ]
                 .concat(),
             ));
@@ -287,14 +314,11 @@ impl Plan {
                 .into_iter()
                 .filter(|one| one.changed + RETENTION > here.now)
             {
+                let size = 150 + 25 * one.read.len();
+                let changed = one.changed;
                 self.add(
                     &current,
-                    Item::new(
-                        Part::Conversation(one.peer, one.shared),
-                        to,
-                        150,
-                        one.changed,
-                    ),
+                    Item::new(Part::Conversation(one), to, size, changed),
                 );
             }
         }
@@ -308,7 +332,7 @@ impl Plan {
         group: &Group,
         connected: &BTreeSet<Account>,
     ) -> Result<(), StoreError> {
-        let mut queue = private.queued_entries(group.id, (0, self.clock), MAX_ENTRIES)?;
+        let mut queue = private.queued_entries(group.id, (0, self.clock), MAX_QUEUED)?;
         let state = group.state(here.own);
         let request = group.request.as_ref().filter(|_| {
             state == ChatState::Joined || state == ChatState::Invited && group.name().is_empty()
@@ -335,6 +359,14 @@ impl Plan {
             )
         });
         queue.retain(|one| one.recipient.is_none() || one.queued <= self.clock);
+        if stale::affects_groups(private)? {
+            // No message is encrypted, but the envelopes of those that are about to disappear stay.
+            queue.retain(|one| one.entry.is_operation || one.disappears);
+            queue
+                .iter_mut()
+                .filter(|one| one.disappears)
+                .for_each(|one| one.entry.size = 0);
+        }
         for one in queue {
             let readers = those(&|reader| {
                 one.recipient.is_none_or(|device| device == reader.device)
@@ -344,14 +376,18 @@ impl Plan {
                 || one.entry.is_operation
                 || is_due(readers.iter(), connected, one.queued.abs_diff(self.clock))
             {
+                let item = Item::new(
+                    Part::Entry(group.id, one.entry.id),
+                    one.recipient.unwrap_or(here.own),
+                    one.entry.size * 4 / 3,
+                    one.queued,
+                );
                 self.add(
                     &readers,
-                    Item::new(
-                        Part::Entry(group.id, one.entry.id),
-                        one.recipient.unwrap_or(here.own),
-                        one.entry.size * 4 / 3,
-                        one.queued,
-                    ),
+                    Item {
+                        receipts: one.disappears.then_some(one.receipts),
+                        ..item
+                    },
                 );
             }
         }
@@ -370,7 +406,8 @@ impl Plan {
             let share = budget.checked_div(count.saturating_sub(at));
             let mut used = 0;
             items.retain(|item| {
-                let fits = share.is_some_and(|share| used <= share);
+                // A disappearing entry cannot wait for its turn.
+                let fits = item.receipts.is_some() || share.is_some_and(|share| used <= share);
                 match &item.part {
                     _ if fits => used += item.size,
                     Part::Direct(one) if readers.iter().any(|one| one.account != own) => {

@@ -1,16 +1,18 @@
-//! Places the planned items in the outbox carriers, one envelope each (spec 12.5).
-//!
-//! An envelope stays as it is while all its items are due and all their readers can open it, so a
-//! new message changes one small carrier however many are waiting.
+//! The outbox carriers of this device, and what each holds (spec 12.5).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use ourspace_e2ee::{Invalid, Key, chat, envelope, message::Message, pair, prekey};
-use ourspace_protocol::{account::Account, carrier::Carrier, feed::model::ItemId};
+use ourspace_protocol::{
+    account::Account,
+    carrier::{Carrier, Detached},
+    feed::model::ItemId,
+    time::Millis,
+};
 use ourspace_store::{Private, StoreError};
 use serde::{Deserialize, Serialize};
 
-use super::plan::{Item, Plan, tag};
+use super::plan::{Item, tag};
 use crate::{
     messages::readers::Reader,
     people::friends::{
@@ -20,29 +22,34 @@ use crate::{
     },
 };
 
-const MAX_SLOTS: usize = 256;
+pub(super) const MAX_SLOTS: usize = 256;
 /// The number of outbox carriers of release 0.2.0.
 const LEGACY: usize = 4;
-/// The most JSON of an envelope with several items.
-const ENVELOPE_BYTES: usize = 16 * 1024;
-/// Small envelopes are merged when that frees about this many carriers.
-const MAX_SMALL: usize = 48;
 
-/// What a carrier holds: an envelope, or pair keys if it has no items.
-#[derive(Serialize, Deserialize)]
-struct Slot {
-    number: usize,
-    epoch: u64,
+/// What a carrier holds: envelopes, or pair keys if it has no items.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Slot {
+    pub(super) number: usize,
+    pub(super) epoch: u64,
     /// Identifies the seed of its pair keys.
-    seed: u64,
+    pub(super) seed: u64,
     /// Each reader, with the serial number of the prekey that was used.
-    readers: BTreeMap<u64, u64>,
-    items: Vec<u64>,
-    is_small: bool,
+    pub(super) readers: BTreeMap<u64, u64>,
+    pub(super) items: Vec<u64>,
+    pub(super) is_small: bool,
+    /// If its items disappear, each has an envelope of its own, with its readers at these positions.
+    pub(super) positions: Vec<BTreeMap<u64, usize>>,
+    /// Whether more such envelopes may be added.
+    pub(super) is_open: bool,
+    /// Identifies its payload.
+    pub(super) payload: u64,
+    /// Set if another copy of this data directory has written it. It stays as it is until then.
+    pub(super) inherited_until: Option<Millis>,
 }
 
 /// The ID ends a page, so that a follower downloads a changed carrier without its neighbors.
-fn carrier_id(device: Account, number: usize) -> ItemId {
+pub(super) fn carrier_id(device: Account, number: usize) -> ItemId {
     let name = format!("outbox/{number}/{device}");
     (0..u32::MAX)
         .map(|counter| ItemId::of_import(&format!("{name}/{counter}")))
@@ -74,7 +81,7 @@ pub(in crate::messages) fn empty() -> Carrier {
     Carrier::new(chat::pack_unpadded(&[]))
 }
 
-fn reader_tag(reader: &Reader) -> u64 {
+pub(super) fn reader_tag(reader: &Reader) -> u64 {
     tag(&[
         &reader.account.0,
         &reader.device.0,
@@ -84,7 +91,7 @@ fn reader_tag(reader: &Reader) -> u64 {
 
 impl Slot {
     /// The serial number that was used for a reader, if it is their current prekey or the one before.
-    fn serial(&self, (tag, reader): (u64, &Reader)) -> Option<u64> {
+    pub(super) fn serial(&self, tag: u64, reader: &Reader) -> Option<u64> {
         self.readers
             .get(&tag)
             .copied()
@@ -92,67 +99,29 @@ impl Slot {
     }
 }
 
-struct Outbox<'s, 'a> {
-    session: &'s mut Session<'a>,
-    /// The prefix of the slots' settings.
-    prefix: String,
-    slots: BTreeMap<usize, Slot>,
-    seed: Key,
-    epoch: u64,
+fn prefix(device: Account) -> String {
+    format!("chat.outbox/{device}/")
 }
 
-/// Brings the carriers in line with a plan. Returns the keys of the items that it has encrypted.
-pub(super) fn write(session: &mut Session<'_>, plan: &Plan) -> Result<BTreeSet<u64>, FriendError> {
-    let device = session.device();
-    let prefix = format!("chat.outbox/{}/", session.device());
-    let slots: BTreeMap<_, _> = session
-        .private
-        .settings_under::<Slot>(&prefix)?
-        .into_iter()
-        .map(|one| (one.number, one))
-        .collect();
-    let before = Vec::from_iter(slots.keys().copied());
-    let seed = Prekeys::load(session.home)?.seed.ok_or(Invalid::Format)?;
-    let mut outbox = Outbox {
-        epoch: session.identity.grant.get().grant.epoch,
-        session,
-        prefix,
-        slots,
-        seed,
-    };
-    outbox.drop_outdated(plan);
-    let placed = BTreeSet::from_iter(outbox.slots.values().flat_map(|one| one.items.clone()));
-    let mut published = BTreeSet::new();
-    for (readers, items) in &plan.channels {
-        for (items, size) in outbox.split(
-            items
-                .iter()
-                .filter(|one| one.size > 0 && !placed.contains(&one.key)),
-        )? {
-            // It may need carriers for pair keys too.
-            if outbox.slots.len() + readers.len().div_ceil(pair::MAX_ENTRIES) < MAX_SLOTS {
-                outbox.seal(readers, &items, size < ENVELOPE_BYTES / 2)?;
-                published.extend(items.iter().map(|one| one.key));
-            }
-        }
-    }
-    let Outbox {
-        session,
-        prefix,
-        slots,
-        ..
-    } = outbox;
-    for number in before
-        .into_iter()
-        .filter(|number| !slots.contains_key(number))
-    {
-        session
-            .writer
-            .remove_setting(&format!("{prefix}{number}"))?;
-        session.overwrite(carrier_id(device, number), &empty())?;
-    }
-    clear_legacy(session)?;
-    Ok(published)
+pub(super) fn slots_of(private: Private<'_>, device: Account) -> Result<Vec<Slot>, StoreError> {
+    private.settings_under(&prefix(device))
+}
+
+/// This device's carriers within a transaction.
+pub(super) struct Outbox<'s, 'a> {
+    pub(super) session: &'s mut Session<'a>,
+    pub(super) slots: BTreeMap<usize, Slot>,
+    /// The carriers that were in use before, and the new content of those that have changed.
+    pub(super) used: Vec<usize>,
+    pub(super) changed: BTreeMap<usize, Carrier>,
+    seed: Key,
+    pub(super) epoch: u64,
+}
+
+/// The readers of an envelope: the serial number of each one's prekey, and their pair keys in order.
+pub(super) struct Paired {
+    pub(super) serials: BTreeMap<u64, u64>,
+    pub(super) keys: Vec<Key>,
 }
 
 fn clear_legacy(session: &mut Session<'_>) -> Result<(), FriendError> {
@@ -170,8 +139,59 @@ fn clear_legacy(session: &mut Session<'_>) -> Result<(), FriendError> {
     Ok(())
 }
 
-impl Outbox<'_, '_> {
-    fn seed_tag(&self) -> u64 {
+impl<'s, 'a> Outbox<'s, 'a> {
+    pub(super) fn load(session: &'s mut Session<'a>) -> Result<Self, FriendError> {
+        let slots = slots_of(session.private, session.device())?;
+        Ok(Self {
+            used: slots.iter().map(|one| one.number).collect(),
+            slots: slots.into_iter().map(|one| (one.number, one)).collect(),
+            changed: BTreeMap::new(),
+            seed: Prekeys::load(session.home)?.seed.ok_or(Invalid::Format)?,
+            epoch: session.identity.grant.get().grant.epoch,
+            session,
+        })
+    }
+
+    /// Publishes the carriers that have changed, and empties those that are no longer used.
+    pub(super) fn commit(mut self) -> Result<(), FriendError> {
+        let device = self.session.device();
+        for number in self
+            .used
+            .iter()
+            .filter(|number| !self.slots.contains_key(number))
+        {
+            self.changed.insert(*number, empty());
+        }
+        for (number, carrier) in std::mem::take(&mut self.changed) {
+            if let Some(slot) = self.slots.get_mut(&number) {
+                slot.payload = tag(&[&carrier.payload]);
+            }
+            self.save(number)?;
+            self.session
+                .overwrite(carrier_id(device, number), &carrier)?;
+        }
+        clear_legacy(self.session)
+    }
+
+    pub(super) fn save(&self, number: usize) -> Result<(), StoreError> {
+        let name = format!("{}{number}", prefix(self.session.device()));
+        match self.slots.get(&number) {
+            Some(slot) => self.session.writer.put_setting(&name, slot),
+            None => self.session.writer.remove_setting(&name),
+        }
+    }
+
+    /// The current content of a carrier.
+    pub(super) fn carrier(&self, number: usize) -> Result<Carrier, StoreError> {
+        if let Some(carrier) = self.changed.get(&number) {
+            return Ok(carrier.clone());
+        }
+        let id = carrier_id(self.session.device(), number);
+        let item = self.session.private.carrier((self.session.own, id))?;
+        Ok(item.as_ref().and_then(Carrier::read).unwrap_or_else(empty))
+    }
+
+    pub(super) fn seed_tag(&self) -> u64 {
         u64::from_be_bytes(self.seed.derive(&[b"tag"]))
     }
 
@@ -184,86 +204,25 @@ impl Outbox<'_, '_> {
         ]))
     }
 
-    fn drop_outdated(&mut self, plan: &Plan) {
-        let readers: Vec<Vec<_>> = plan
-            .channels
-            .keys()
-            .map(|all| all.iter().map(|one| (reader_tag(one), one)).collect())
-            .collect();
-        let channels = plan.channels.values().zip(&readers);
-        let due: BTreeMap<_, _> = channels
-            .flat_map(|(items, readers)| items.iter().map(move |one| (one.key, readers)))
-            .collect();
-        self.slots.retain(|_, slot| {
-            let is_readable = |key| {
-                due.get(key)
-                    .is_some_and(|readers| readers.iter().all(|one| slot.serial(*one).is_some()))
-            };
-            slot.epoch == self.epoch && slot.items.iter().all(is_readable)
-        });
-        if self.slots.values().filter(|one| one.is_small).count() > plan.channels.len() + MAX_SMALL
-        {
-            self.slots.retain(|_, one| !one.is_small);
-        }
-        let envelopes = self.slots.values().filter(|one| !one.items.is_empty());
-        let seeds: BTreeSet<_> = envelopes
-            .map(|one| one.seed)
-            .chain([self.seed_tag()])
-            .collect();
-        self.slots.retain(|_, one| seeds.contains(&one.seed));
-    }
-
-    /// Divides items among envelopes, each with the size of its JSON.
-    fn split<'p>(
-        &self,
-        items: impl Iterator<Item = &'p Item>,
-    ) -> Result<Vec<(Vec<&'p Item>, usize)>, StoreError> {
-        let mut all: Vec<(Vec<&Item>, usize)> = Vec::new();
-        for item in items {
-            let mut alone = Default::default();
-            item.pack(self.session.private, self.session.own, &mut alone)?;
-            let bytes = serde_json::to_vec(&alone).map_or(0, |json| json.len());
-            match all
-                .last_mut()
-                .filter(|(_, size)| size + bytes <= ENVELOPE_BYTES)
-            {
-                Some((items, size)) => {
-                    items.push(item);
-                    *size += bytes;
-                }
-                None => all.push((vec![item], bytes)),
-            }
-        }
-        Ok(all)
-    }
-
     /// Claims the first free carrier.
-    fn claim(
-        &mut self,
-        readers: BTreeMap<u64, u64>,
-        items: Vec<u64>,
-        is_small: bool,
-    ) -> Result<ItemId, FriendError> {
+    pub(super) fn claim(&mut self, slot: Slot) -> Result<usize, FriendError> {
         let number = (0..MAX_SLOTS)
             .find(|number| !self.slots.contains_key(number))
             .ok_or(Invalid::Format)?;
-        let slot = Slot {
+        self.slots.insert(
             number,
-            epoch: self.epoch,
-            seed: self.seed_tag(),
-            readers,
-            items,
-            is_small,
-        };
-        self.session
-            .writer
-            .put_setting(&format!("{}{number}", self.prefix), &slot)?;
-        self.slots.insert(number, slot);
-        Ok(carrier_id(self.session.device(), number))
+            Slot {
+                number,
+                epoch: self.epoch,
+                seed: self.seed_tag(),
+                ..slot
+            },
+        );
+        Ok(number)
     }
 
     /// Each reader's serial number and pair key. Those that are new are published first.
-    fn pair(&mut self, readers: &[Reader]) -> Result<(BTreeMap<u64, u64>, Vec<Key>), FriendError> {
+    pub(super) fn pair(&mut self, readers: &[Reader]) -> Result<Paired, FriendError> {
         let private = self.session.private;
         let seed = self.seed_tag();
         let mut unpaired = Vec::new();
@@ -283,7 +242,7 @@ impl Outbox<'_, '_> {
                 serials.insert(tag, 0);
                 continue;
             };
-            let used = blocks.filter_map(|one| one.serial((tag, reader))).max();
+            let used = blocks.filter_map(|one| one.serial(tag, reader)).max();
             unpaired.extend(used.is_none().then_some((reader, prekey.serial)));
             serials.insert(tag, used.unwrap_or(prekey.serial));
             keys.push(self.pair_key(reader, used.unwrap_or(prekey.serial)));
@@ -297,57 +256,58 @@ impl Outbox<'_, '_> {
                     self.pair_key(reader, *serial),
                 ));
             }
-            let id = self.claim(
-                some.iter()
+            let number = self.claim(Slot {
+                readers: some
+                    .iter()
                     .map(|(reader, serial)| (reader_tag(reader), *serial))
                     .collect(),
-                Vec::new(),
-                false,
-            )?;
+                ..Slot::default()
+            })?;
             let payload = prekey::seal_pairs(self.session.own, &to, &mut self.session.rng)?;
-            self.session.overwrite(id, &Carrier::new(payload))?;
+            self.changed.insert(number, Carrier::new(payload));
         }
-        Ok((serials, keys))
+        Ok(Paired { serials, keys })
     }
 
-    fn seal(
+    /// Encrypts items for a carrier.
+    pub(super) fn seal(
         &mut self,
-        readers: &[Reader],
+        number: usize,
         items: &[&Item],
-        is_small: bool,
-    ) -> Result<(), FriendError> {
-        let private = self.session.private;
-        let own = self.session.own;
+        keys: &[Key],
+    ) -> Result<Vec<u8>, FriendError> {
+        let session = &mut *self.session;
         let mut content = Default::default();
-        let mut files = Vec::new();
         for item in items {
-            item.pack(private, own, &mut content)?;
-            // The user's own devices get files over Tox.
-            files.extend(
-                item.file(private)?
-                    .filter(|_| readers.iter().any(|one| one.account != own)),
-            );
+            item.pack(session.private, session.own, &mut content)?;
         }
-        let (serials, keys) = self.pair(readers)?;
-        let id = self.claim(serials, items.iter().map(|one| one.key).collect(), is_small)?;
         let message = Message {
             chat: Some(content.0),
             more: content.1,
             ..Message::default()
         };
-        let sealed = envelope::seal(
+        let place = (session.own, carrier_id(session.device(), number));
+        Ok(envelope::seal(
             &message,
-            &keys,
-            (own, id),
-            &self.session.identity.device,
-            &mut self.session.rng,
-        )?;
-        self.session.overwrite(
-            id,
-            &Carrier {
-                payload: chat::pack_unpadded(&[sealed]),
-                files,
-            },
-        )
+            keys,
+            place,
+            &session.identity.device,
+            &mut session.rng,
+        )?)
+    }
+
+    /// The files that mirrors store with some items. The user's own devices get them over Tox.
+    pub(super) fn files(
+        &self,
+        readers: &[Reader],
+        items: &[&Item],
+    ) -> Result<Vec<Detached>, StoreError> {
+        let mut files = Vec::new();
+        if readers.iter().any(|one| one.account != self.session.own) {
+            for item in items {
+                files.extend(item.file(self.session.private)?);
+            }
+        }
+        Ok(files)
     }
 }

@@ -14,9 +14,10 @@ use super::{
     session::{self, Session},
     share,
 };
+use crate::home::stale;
 use crate::{
     home::Home,
-    identity::{device_key_of, stale, successors},
+    identity::{device_key_of, successors},
     publishing::publish::PublishError,
 };
 

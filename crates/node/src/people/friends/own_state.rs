@@ -9,10 +9,11 @@ use ourspace_protocol::{account::Account, carrier::Carrier, hash::sha256, time::
 use ourspace_store::{Private, Recipient, StoreError};
 
 use super::{FriendError, guarded, preferences, session::Session, view};
+use crate::home::stale;
 use crate::{
     identity::{
         device_trust::{self, OwnDevices},
-        stale, vault,
+        vault,
     },
     publishing::publish::PublishError,
 };

@@ -27,12 +27,13 @@ use super::{
     requests::{self, Opened, Request},
     roster,
 };
+use crate::home::stale;
 use crate::{
     home::Home,
     identity::{
         device_key_of,
         device_trust::{self, OwnDevices},
-        stale, vault,
+        vault,
     },
 };
 
@@ -46,7 +47,7 @@ const REQUESTS_READ: &str = "friends.requests_read";
 pub(super) const REQUESTS_DROPPED: &str = "friends.requests_dropped";
 
 /// The address under which the vault's pair keys are stored, apart from this device's.
-const VAULT: Account = Account([0; 20]);
+pub(crate) const VAULT: Account = Account([0; 20]);
 
 /// Processes one batch of carriers, and returns the feeds that they were in.
 pub(crate) fn carriers(home: &Home, now: Millis) -> Result<BTreeSet<Account>, FriendError> {
@@ -246,8 +247,13 @@ impl<'a> Receiver<'a> {
                 guarded::receive(self.writer, self.own, self.now, account, note)?;
             }
         }
+        let has_groups = account == self.own && !message.more.groups.is_empty();
         self.message(account, message, signer)?;
-        Ok(Ok(CarrierState::Done))
+        Ok(Ok(if has_groups {
+            CarrierState::Chat
+        } else {
+            CarrierState::Done
+        }))
     }
 
     /// Applies the parts of a message that only the user's approved devices may send.

@@ -1,8 +1,9 @@
 //! The state of each friendship, and the members of each audience.
 
+use crate::home::stale;
 use crate::identity::{
     device_trust::{self, DeviceApproval, OwnDevices},
-    stale, successors, vault,
+    successors, vault,
 };
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -12,12 +12,14 @@ use ourspace_protocol::{
 use ourspace_store::{CarrierState, Private, Recipient, Stage, StoreError, Writer};
 
 use super::{FriendError, prekeys::Prekeys, receive, roster};
+use crate::home::copies;
+use crate::home::stale;
 use crate::{
     home::Home,
     identity::{
         Identity, alerts,
         device_trust::{self, OwnDevices},
-        restore_guard, stale,
+        forks, restore_guard,
     },
     publishing::{
         attach::rng,
@@ -100,18 +102,28 @@ pub(crate) fn fixed_id(name: &str, device: Account) -> ItemId {
     ItemId::of_import(&format!("{name}/{device}"))
 }
 
-/// The payload of the prekey that a device of the user's has in the feed.
+/// The payload of this device's prekey in the feed, unless readers have one from a fork instead.
 pub(crate) fn published_prekey(
     private: Private<'_>,
     own: Account,
     device: Account,
 ) -> Result<Vec<u8>, StoreError> {
     let item = private.carrier((own, fixed_id("prekey", device)))?;
-    Ok(item
+    let payload = item
         .as_ref()
         .and_then(Carrier::read)
         .map(|one| one.payload)
-        .unwrap_or_default())
+        .unwrap_or_default();
+    let serial = |payload: &[u8]| {
+        prekey::verify(payload)
+            .ok()
+            .filter(|key| key.device == device)
+            .map(|key| key.created)
+    };
+    let forked: Option<Vec<u8>> = private.setting(forks::PREKEY)?;
+    Ok(forked
+        .filter(|one| serial(one) >= serial(&payload).or(Some(0)))
+        .unwrap_or(payload))
 }
 
 impl Session<'_> {
@@ -142,6 +154,13 @@ impl Session<'_> {
         let payload = published_prekey(self.private, self.own, self.device())?;
         let old = Prekeys::load(self.home)?;
         let published = prekey::verify(&payload).ok();
+        // A copy does not know the last serial number, and two running copies would rotate forever.
+        if published.is_some()
+            && old.seed.is_some()
+            && (copies::is_marked(self.private)? || forks::has_rival(self.private, self.now)?)
+        {
+            return Ok(payload);
+        }
         let keys = old.rotated(
             published.as_ref(),
             grant.grant.epoch,
@@ -164,6 +183,7 @@ impl Session<'_> {
         )?);
         self.private
             .put_prekey(&prekey::verify(&carrier.payload)?, self.now)?;
+        self.writer.remove_setting(forks::PREKEY)?;
         match payload.is_empty() {
             // It is read before the device key, so that no message is encrypted to that.
             true => self.put(id, &carrier, self.now.saturating_sub(2), self.now)?,
@@ -263,7 +283,7 @@ impl Session<'_> {
     }
 
     /// Publishes a carrier with these dates.
-    pub(super) fn put(
+    pub(crate) fn put(
         &mut self,
         id: ItemId,
         carrier: &Carrier,

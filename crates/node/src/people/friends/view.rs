@@ -1,5 +1,6 @@
 //! Friends and audiences as the CLI and the API show them (`spec/schemas`).
 
+use crate::home::stale;
 use crate::reading::item_ref;
 use ourspace_e2ee::message::AudienceId;
 use ourspace_protocol::feed::model::ItemId;
@@ -14,7 +15,7 @@ use super::{
     roster::{self, Roster},
 };
 use crate::{
-    identity::{stale, successors},
+    identity::successors,
     reading::read::{self, ReadError},
 };
 

@@ -28,9 +28,13 @@ pub struct Kept {
 /// # Errors
 /// [`HomeCheckError`] if the store cannot be read.
 pub fn kept(home: &Home) -> Result<Kept, HomeCheckError> {
+    Ok(kept_within(home, MAX_READ_BYTES)?)
+}
+
+/// Like [`kept`], with another limit on the bytes that are read.
+pub(crate) fn kept_within(home: &Home, mut left: u64) -> Result<Kept, StoreError> {
     let reader = home.store().read()?;
     let mut kept = Kept::default();
-    let mut left = MAX_READ_BYTES;
     reader.files::<StoreError>(|cid, size| {
         kept.files += 1;
         let whole = match reader.file(cid) {

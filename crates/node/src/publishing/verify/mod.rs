@@ -37,6 +37,7 @@ use crate::{
         record::record_value,
     },
 };
+pub(crate) use kept::kept_within;
 
 /// The database file, whose presence identifies a data directory.
 const STORE: &str = "store.db";

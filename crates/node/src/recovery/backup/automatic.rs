@@ -12,6 +12,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{BackupError, check_password, write};
+use crate::home::DAMAGED;
 use crate::{
     home::Home,
     identity::{IdentityError, device_key_of},
@@ -276,6 +277,7 @@ fn back_up(
         "{prefix}{number:04}-{}{EXTENSION}",
         date.get(..10).unwrap_or_default()
     ));
+    let was_damaged = home.store().read()?.setting::<bool>(DAMAGED)?.is_some();
     write(
         home,
         &file,
@@ -285,6 +287,10 @@ fn back_up(
         &mut |_, _| {},
     )?;
     note_backup(home, now)?;
+    // Until the repair, each backup replaces the last one, so that those with intact media stay.
+    if was_damaged {
+        older.reverse();
+    }
     for (_, path) in older.iter().rev().skip(options.keep - 1) {
         fs::remove_file(path).map_err(BackupError::file("remove", path))?;
     }

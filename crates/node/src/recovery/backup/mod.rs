@@ -36,9 +36,11 @@ use ourspace_wallet::{
 use serde::{Deserialize, Serialize};
 
 use crate::home::{
-    Home, HomeError,
+    DAMAGED, Home, HomeError, copies,
     disk::{self, Space},
+    held::SCHEDULED_DRAFTS,
 };
+use crate::publishing::verify;
 
 pub use automatic::{BackupSchedule, ScheduleError, ScheduleOptions};
 pub use restore::{Restored, restore, restore_from};
@@ -56,7 +58,8 @@ const MANIFEST_BYTES: u64 = 128 << 20;
 /// The key files of a data directory.
 const KEYS: [&str; 3] = ["account.json", "device.json", "successor.json"];
 /// The settings that stay out of a backup: what may be revoked after it, and what is about this computer.
-const EXCLUDED_SETTINGS: [&str; 7] = [
+const EXCLUDED_SETTINGS: [&str; 8] = [
+    copies::FINGERPRINT,
     TOKENS,
     crate::account::apps::STATE,
     crate::account::apps::SERVER,
@@ -65,8 +68,6 @@ const EXCLUDED_SETTINGS: [&str; 7] = [
     automatic::SCHEDULE,
     SCHEDULED_DRAFTS,
 ];
-/// The setting with the times at which drafts are published.
-pub(crate) const SCHEDULED_DRAFTS: &str = "drafts.schedule";
 /// The setting with the API tokens.
 pub(crate) const TOKENS: &str = "web.tokens";
 
@@ -226,6 +227,7 @@ fn write(
     let account = home.account()?;
     let above = file.parent().filter(|above| !above.as_os_str().is_empty());
     let above = above.unwrap_or(Path::new("."));
+    note_damage(home, media)?;
     let mut target = unfinished(file, above)?;
     let sources = Sources::collect(home, above, media)?;
     let manifest = Manifest {
@@ -253,6 +255,22 @@ fn write(
         bytes,
         media,
     })
+}
+
+/// Checks what is about to be saved. A backup of damaged data is better than none, so this fails only
+/// if it cannot leave a warning.
+fn note_damage(home: &Home, media: bool) -> Result<(), StoreError> {
+    let what = match home.store().read()?.integrity()?.first() {
+        Some(found) => format!("database ({found})"),
+        None if media && !verify::kept_within(home, u64::MAX)?.damaged.is_empty() => {
+            "file".to_owned()
+        }
+        None => return Ok(()),
+    };
+    let noted = home
+        .store()
+        .write(|writer| writer.put_setting(DAMAGED, &true));
+    noted.map_err(|_| StoreError::Damaged { what })
 }
 
 /// Checks that the account key, if present, is readable and that the password unlocks it.

@@ -6,14 +6,19 @@
 //! feeds are then shown, and merged when they meet. Otherwise it keeps the old key and is marked as
 //! behind until it has searched for what that key signed.
 
+use crate::home::stale;
+use crate::home::{copies, held};
 use crate::{
-    identity::{device_trust, grant_of, stale, vault},
+    identity::{device_trust, grant_of, vault},
     messages::KNOWN_DEVICES,
 };
 use ourspace_protocol::account::Account;
 use std::fs;
 
-use ourspace_protocol::{limits, time::Millis};
+use ourspace_protocol::{
+    limits,
+    time::{MAX_MILLIS, Millis},
+};
 use ourspace_wallet::{KeystoreError, device, keystore};
 
 use super::BackupError;
@@ -62,6 +67,9 @@ pub(crate) fn begin(
         stale::mark_restored(writer, readable, &others)?;
         // Backups of earlier releases have it, and browsers may have been signed out since.
         writer.remove_setting("web.key")?;
+        copies::note_rollback(writer)?;
+        held::hold(writer, own, MAX_MILLIS)?;
+        writer.remove_setting(copies::FINGERPRINT)?;
         restore_guard::note(writer, behind)
     })?)
 }

@@ -65,7 +65,7 @@ pub fn apply(
     let delta = delta.filter(|delta| delta.is_allowed(record.record().timestamp));
     if let Some(delta) = delta.as_ref().filter(|_| account != own) {
         let done = home.store().write(|writer| {
-            let taken = take_one(writer, own, record).map_err(Stop::Failed)?;
+            let taken = take_one(writer, home, record).map_err(Stop::Failed)?;
             if !taken.is_new() {
                 return Ok(Applied::Nothing(taken));
             }
@@ -78,7 +78,7 @@ pub fn apply(
         }
     }
     home.store().write(|writer| {
-        let taken = take_one(writer, own, record)?;
+        let taken = take_one(writer, home, record)?;
         if !matches!(taken, Taken::Among(Insert::New)) {
             return Ok(Applied::Nothing(taken));
         }
@@ -107,14 +107,13 @@ pub(crate) fn apply_changes(
     base: Cid,
     changes: Changes,
 ) -> Result<bool, MirrorError> {
-    let own = home.account()?;
     let account = record.record().account;
     let delta = Delta {
         base: Some(base),
         changes,
     };
     let done = home.store().write(|writer| {
-        let taken = take_one(writer, own, record).map_err(Stop::Failed)?;
+        let taken = take_one(writer, home, record).map_err(Stop::Failed)?;
         let is_only_head = current(&writer.heads(account)?) == [record.record().root];
         if !matches!(taken, Taken::Among(Insert::New | Insert::Known))
             || !is_only_head

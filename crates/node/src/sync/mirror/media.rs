@@ -28,7 +28,7 @@ use super::{
     pool::there,
     quotas::Quotas,
     reservation::Reservation,
-    space::{Space, cut, evict_to_quota},
+    space::{Space, carrier_date, cut, evict_to_quota},
 };
 use crate::home::{Home, disk};
 
@@ -173,9 +173,7 @@ impl<'h> MediaFetcher<'h, '_> {
                 .private()?
                 .detached_files(self.account, before, POSTS)?;
             for (key, detached) in &carriers {
-                // An outbox keeps its first date, but its files are as new as its last version.
-                let carrier = reader.private()?.carrier((self.account, key.id))?;
-                let date = carrier.map_or(key.date, |item| item.written());
+                let date = carrier_date(&reader, self.account, *key)?;
                 for file in detached {
                     self.want(&reader, (pathless(file.size), file.cid, date), &mut files)?;
                 }

@@ -21,7 +21,7 @@ use super::{
 use crate::{
     home::Home,
     identity::{
-        Identity, device_key_of,
+        Identity, device_key_of, forks,
         restore_guard::{Behind, behind_in},
     },
     publishing::publish::{PublishError, When, publish_as},
@@ -52,10 +52,13 @@ pub async fn merge(
     session: &mut dyn Session,
     watch: &mut (dyn FnMut(Progress) + Send),
 ) -> Result<Merged, MirrorError> {
-    let Some(mut fetcher) = Fetcher::begin(home, head)? else {
-        return Ok(Merged::Here);
+    let whole = match Fetcher::begin(home, head)? {
+        Some(mut fetcher) => fetch(home, &mut fetcher, session, watch).await?,
+        None => None,
     };
-    let Some(whole) = fetch(home, &mut fetcher, session, watch).await? else {
+    let Some(whole) = whole else {
+        home.store()
+            .write(|writer| writer.private().close_fork(Some(head.digest())))?;
         return Ok(Merged::Here);
     };
     let device = device_key_of(home).map_err(PublishError::from)?.address();
@@ -68,6 +71,7 @@ pub async fn merge(
             // A device was revoked meanwhile, so its records must be rejected.
             return Err(MirrorError::Outdated(own));
         }
+        let is_fork = forks::note_merged(writer, head, &whole.changes)?;
         if behind_in(writer)? == Some(Behind::Own) {
             if head.signer() != device {
                 return Err(PublishError::Behind.into());
@@ -88,7 +92,7 @@ pub async fn merge(
                 false => Merged::Taken,
             });
         }
-        if holds_all(writer, device, head)? {
+        if !is_fork && holds_all(writer, device, head)? {
             commit_one(writer, whole)?;
             return Ok(Merged::Taken);
         }

@@ -10,7 +10,10 @@ use ourspace_protocol::{
 use ourspace_store::{Reader, StoreError, Tree, TreeState, Writer};
 
 use super::error::MirrorError;
-use crate::{home::Home, identity::successors};
+use crate::{
+    home::Home,
+    identity::{device_key_of, forks, successors},
+};
 
 /// The outcome of ingesting a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,9 +40,8 @@ impl Taken {
 /// # Errors
 /// [`MirrorError::Store`], [`MirrorError::Home`]; nothing is stored.
 pub fn take(home: &Home, records: &[Verified<SignedRecord>]) -> Result<Vec<Taken>, MirrorError> {
-    let own = home.account()?;
     home.store().write(|writer| {
-        let take = |record| take_one(writer, own, record);
+        let take = |record| take_one(writer, home, record);
         records.iter().map(take).collect()
     })
 }
@@ -47,9 +49,10 @@ pub fn take(home: &Home, records: &[Verified<SignedRecord>]) -> Result<Vec<Taken
 /// Ingests one record within a larger transaction.
 pub(super) fn take_one(
     writer: &Writer<'_>,
-    own: Account,
+    home: &Home,
     record: &Verified<SignedRecord>,
 ) -> Result<Taken, MirrorError> {
+    let own = home.account()?;
     let account = record.record().account;
     if writer.denies_account(account)?
         || account != own && successors::is_frozen(writer.private(), account)?
@@ -65,6 +68,12 @@ pub(super) fn take_one(
         _ => writer.heads(account)?.epoch(),
     };
     let insert = writer.put_record(record)?;
+    if account == own
+        && insert != Insert::Known
+        && device_key_of(home).is_ok_and(|key| key.address() == record.signer())
+    {
+        forks::check(writer, record, insert == Insert::New)?;
+    }
     if insert == Insert::New {
         let heads = writer.heads(account)?;
         if record.record().epoch > before {
@@ -142,12 +151,21 @@ pub(super) fn promote(
 }
 
 /// Returns the heads whose trees must be fetched, newest first: those not merged, stored or
-/// rejected. For the user's account, these are its other devices' heads.
+/// rejected. For the user's account, these are its other devices' heads, after any fork.
 ///
 /// # Errors
 /// [`MirrorError::Store`].
 pub fn wanted(home: &Home, account: Account) -> Result<Vec<Verified<SignedRecord>>, MirrorError> {
-    Ok(wanted_in(&home.store().read()?, account)?)
+    let reader = home.store().read()?;
+    let mut all = wanted_in(&reader, account)?;
+    if account == home.account()?
+        && let Some(fork) = reader.private()?.unmerged_fork()?
+        && fork.record().epoch >= reader.heads(account)?.epoch()
+    {
+        all.retain(|head| head.digest() != fork.digest());
+        all.insert(0, fork);
+    }
+    Ok(all)
 }
 
 pub(super) fn wanted_in(

@@ -5,11 +5,14 @@ use std::{
     collections::{HashMap, HashSet},
 };
 
+use ourspace_e2ee::Type;
 use ourspace_protocol::{
     account::Account,
+    carrier::Carrier,
     dag::Cid,
     feed::{
         check::forms,
+        model::ItemKey,
         pages::List,
         state::{FeedState as _, Span},
     },
@@ -22,6 +25,29 @@ use super::{
     quotas::{Quotas, choose},
 };
 use crate::home::Home;
+
+/// The date that the files of waiting messages rank with: before those of any post.
+const ATTACHMENT: Millis = Millis::MAX - 1;
+/// A pinned feed's media is never evicted, so these files may exceed its quota by up to this much.
+const ATTACHMENT_ALLOWANCE: u64 = 64_000_000;
+
+/// The date that the files of a carrier rank with.
+pub(super) fn carrier_date(
+    reader: &Reader<'_>,
+    account: Account,
+    key: ItemKey,
+) -> Result<Millis, MirrorError> {
+    let item = reader.private()?.carrier((account, key.id))?;
+    let kind = item
+        .as_ref()
+        .and_then(Carrier::read)
+        .and_then(|one| Type::of(&one.payload));
+    Ok(if kind == Some(Type::Outbox) {
+        ATTACHMENT
+    } else {
+        key.date
+    })
+}
 
 /// A stored file: its CID, its size, and the date of the oldest post that uses it.
 pub(super) type Kept = (Cid, u64, Millis);
@@ -59,7 +85,7 @@ pub(super) fn media_of(reader: &Reader<'_>, account: Account) -> Result<Vec<Kept
     {
         for file in files {
             if seen.insert(file.cid) && reader.has_file(file.cid)? {
-                media.push((file.cid, file.size, key.date));
+                media.push((file.cid, file.size, carrier_date(reader, account, key)?));
             }
         }
     }
@@ -157,7 +183,15 @@ impl Space {
     /// Bytes available to posts of this date, counting older files that would be evicted.
     pub(crate) fn at(&self, date: Millis) -> u64 {
         let own = self.own.iter().filter(|(at, _)| self.pinned || *at >= date);
-        let left = self.quota.saturating_sub(own.map(|one| one.1).sum());
+        let allowance = if self.pinned && date == ATTACHMENT {
+            ATTACHMENT_ALLOWANCE.min(self.quota)
+        } else {
+            0
+        };
+        let left = self
+            .quota
+            .saturating_add(allowance)
+            .saturating_sub(own.map(|one| one.1).sum());
         left.min(self.in_all(date))
     }
 

@@ -10,7 +10,7 @@ use ourspace_store::{Follow, Named};
 
 use crate::{
     HomeError,
-    home::Home,
+    home::{Home, copies, held},
     sync::{
         follows::{self, friends_and_contacts},
         webfeeds,
@@ -31,6 +31,10 @@ pub(super) struct LocalState {
     pub(super) root: Option<Cid>,
     /// Pending announcements, with their outbox numbers.
     pub(super) outgoing: Vec<(i64, Arc<Announcement>)>,
+    /// Whether they have to wait, because this is a copy that may lack some of its own history.
+    pub(super) is_copy: bool,
+    /// Whether the user's feed may still have envelopes with held messages.
+    pub(super) has_held: bool,
 }
 
 /// Reads the state. `seen` is the root whose public follows were last applied.
@@ -62,10 +66,8 @@ pub(super) fn read(home: &Home, seen: Option<Cid>, now: Millis) -> Result<LocalS
     for friend in subscribed {
         pushed.extend(quiet.remove(&friend).then_some((friend, false)));
     }
-    let (named, waiting) = {
-        let reader = home.store().read()?;
-        (reader.locations()?, reader.outbox(OUTBOX_BATCH)?)
-    };
+    let reader = home.store().read()?;
+    let waiting = reader.outbox(OUTBOX_BATCH)?;
     let outgoing = waiting.into_iter().filter_map(|outgoing| {
         // The stored record and delta matched when they were signed.
         let announcement = Announcement::of(outgoing.record, outgoing.delta).ok()?;
@@ -74,7 +76,9 @@ pub(super) fn read(home: &Home, seen: Option<Cid>, now: Millis) -> Result<LocalS
     Ok(LocalState {
         pushed,
         quiet,
-        named,
+        named: reader.locations()?,
+        is_copy: copies::is_marked(reader.private()?)?,
+        has_held: reader.setting::<Millis>(held::WITHDRAW)?.is_some(),
         root,
         outgoing: outgoing.collect(),
     })

@@ -14,6 +14,7 @@ mod hedged_session;
 mod jobs;
 mod local_state;
 mod older;
+mod own_records;
 mod polling;
 mod rate_limit;
 mod resolver;

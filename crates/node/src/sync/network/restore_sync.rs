@@ -1,19 +1,19 @@
 //! Searches for posts published after the backup, when the data directory was restored
-//! [and is behind](crate::identity::restore_guard).
+//! [and is behind](crate::identity::restore_guard), or is a copy.
 
-use crate::identity::stale;
 use std::{
     sync::Arc,
     time::{Duration, Instant},
 };
 
 use ourspace_protocol::account::Account;
+use ourspace_store::{CarrierState, StoreError};
 use tokio::task::spawn_blocking;
 
 use super::adapters::Adapters;
 use crate::{
     HomeError,
-    home::Home,
+    home::{Home, copies, stale},
     identity::{device_key_of, restore_guard, restore_guard::Behind},
     publishing::publish::PublishError,
     sync::mirror,
@@ -78,13 +78,15 @@ impl RestoreSync {
         let enough = since(self.connected, TREE_TIMEOUT);
         let look = move || -> Result<_, mirror::MirrorError> {
             let own = home.account()?;
-            let mut is_behind = restore_guard::behind(&home)?.is_some();
-            if is_behind && (enough || waited && !lacks(&home, own)?) {
+            let mut is_behind = restore_guard::behind(&home)?.is_some()
+                || copies::is_marked(home.store().read()?.private()?)?;
+            if is_behind && (enough || waited && !lacks(&home, own)? && is_decrypted(&home, own)?) {
                 restore_guard::is_up_to_date(&home).map_err(PublishError::from)?;
                 is_behind = false;
             }
             let is_whole = heard && !is_behind && home.store().read()?.outdated(own)?.is_none();
-            let over = is_whole && mirror::wanted(&home, own)?.is_empty();
+            let over =
+                is_whole && mirror::wanted(&home, own)?.is_empty() && is_decrypted(&home, own)?;
             if over {
                 restore_guard::note_synced(&home)?;
             }
@@ -108,7 +110,7 @@ impl RestoreSync {
     }
 }
 
-/// Whether any known head is unfetched. For `Behind::Own`, only this device's head counts.
+/// Whether any known head is unfetched. With the old device key, only this device's head counts.
 fn lacks(home: &Home, own: Account) -> Result<bool, mirror::MirrorError> {
     let mut wanted = mirror::wanted(home, own)?.into_iter();
     if restore_guard::behind(home)? == Some(Behind::Others) {
@@ -116,4 +118,12 @@ fn lacks(home: &Home, own: Account) -> Result<bool, mirror::MirrorError> {
     }
     let device = device_key_of(home).map_err(PublishError::from)?.address();
     Ok(wanted.any(|head| head.signer() == device))
+}
+
+/// Whether the changes to friends and groups in the user's feed have been read.
+fn is_decrypted(home: &Home, own: Account) -> Result<bool, StoreError> {
+    let reader = home.store().read()?;
+    let private = reader.private()?;
+    Ok(!private.has_carrier(own, CarrierState::Due)?
+        && !private.has_carrier(own, CarrierState::Chat)?)
 }

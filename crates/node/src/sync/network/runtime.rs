@@ -3,10 +3,13 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use ourspace_protocol::{
-    account::Account, announcement::Announcement, record::SignedRecord, time::Millis,
+    account::Account, announcement::Announcement, heads::Heads, record::SignedRecord, time::Millis,
     verify::Verified,
 };
-use tokio::{sync::mpsc, task::JoinError};
+use tokio::{
+    sync::mpsc,
+    task::{JoinError, JoinSet},
+};
 use tokio_util::sync::CancellationToken;
 
 use super::{
@@ -16,7 +19,7 @@ use super::{
     fetch_queue::Work,
     jobs::{Done, Tools},
     local_state::{self, LocalState},
-    older,
+    older, own_records,
     polling::Rounds,
     rate_limit::Shares,
     restore_sync::RestoreSync,
@@ -57,6 +60,12 @@ pub struct Runtime {
     unwritten: Vec<Verified<SignedRecord>>,
     /// The search for posts newer than a restored backup.
     restore_sync: Option<RestoreSync>,
+    /// Whether peers have yet to be asked for records of this device.
+    must_ask: bool,
+    /// The running lookups of those.
+    asking: JoinSet<()>,
+    /// Whether the user's topic was joined without its heads, which were not to be announced yet.
+    hides_heads: bool,
 }
 
 impl Runtime {
@@ -68,7 +77,12 @@ impl Runtime {
         let (give, inputs) = mpsc::channel(INPUT_CAPACITY);
         let events = EventBus::new();
         let own = parts.home.account()?;
+        let must_ask = replication_status::was_mirrored(&parts.home.store().read()?)?;
+        parts.home.changes().set_starting(must_ask);
         let runtime = Self {
+            must_ask,
+            asking: JoinSet::new(),
+            hides_heads: false,
             restore_sync: RestoreSync::begin(&parts)?,
             parts,
             inputs,
@@ -103,6 +117,10 @@ impl Runtime {
         self.recheck_all();
         let mut watcher = self.parts.home.changes().watch_all(MAINTENANCE_INTERVAL);
         self.reload().await?;
+        if self.must_ask {
+            self.asking
+                .spawn(own_records::ask_at_startup(self.parts.clone(), self.own));
+        }
         self.begin_jobs(&stop);
         self.maintain(&mut watcher).await;
         loop {
@@ -118,12 +136,22 @@ impl Runtime {
                     None => break,
                 },
                 done = self.work.ended() => self.done(done).await,
+                Some(_) = self.asking.join_next() => watcher.retry_if(has_failed(self.asked().await)),
                 () = watcher.wait() => self.maintain(&mut watcher).await,
                 () = tokio::time::sleep(wait) => {}
             }
         }
+        self.asking.shutdown().await;
         self.work.shutdown().await;
         Ok(())
+    }
+
+    /// Fetches what a lookup of the user's own records has found, or announces what was waiting.
+    async fn asked(&mut self) -> Result<(), HomeError> {
+        self.must_ask = false;
+        self.parts.home.changes().set_starting(false);
+        self.work.push(self.own, self.now());
+        self.reload().await
     }
 
     /// Does the work that is due, and sets the next deadline.
@@ -266,6 +294,10 @@ impl Runtime {
     }
 
     async fn sync_after_restore(&mut self) {
+        if self.restore_sync.is_none() {
+            // A fork can turn up at any time.
+            self.restore_sync = RestoreSync::begin(&self.parts).unwrap_or_default();
+        }
         let Some(restore_sync) = &mut self.restore_sync else {
             return;
         };
@@ -275,6 +307,12 @@ impl Runtime {
             self.work.push(self.own, self.now());
         } else if restore_sync.is_due() {
             self.find(self.own, Vec::new());
+            if self.asking.is_empty() {
+                let parts = self.parts.clone();
+                let own = self.own;
+                self.asking
+                    .spawn(async move { own_records::ask(&parts, own).await });
+            }
         }
     }
 
@@ -332,6 +370,8 @@ impl Runtime {
             named,
             root,
             outgoing,
+            is_copy,
+            has_held,
         } = looked?;
         self.rounds.seen = root;
         self.rounds.set_quiet(quiet, self.now());
@@ -340,7 +380,28 @@ impl Runtime {
         {
             self.parts.push.leave(self.own).await;
         }
+        let must_wait = self.must_ask || is_copy || has_held;
+        if !self.joined.contains_key(&self.own) {
+            self.hides_heads = has_held || must_wait && !outgoing.is_empty();
+        }
         self.subscribe(pushed).await?;
+        if must_wait {
+            return Ok(());
+        }
+        self.announce(outgoing).await?;
+        if std::mem::take(&mut self.hides_heads) {
+            let heads = self.parts.home.store().read()?.heads(self.own)?;
+            for one in heads
+                .iter()
+                .flat_map(|head| Announcement::of(head.clone(), None))
+            {
+                self.parts.push.publish(Arc::new(one)).await;
+            }
+        }
+        Ok(())
+    }
+
+    async fn announce(&mut self, outgoing: Vec<(i64, Arc<Announcement>)>) -> Result<(), HomeError> {
         if outgoing.is_empty() {
             return Ok(());
         }
@@ -374,7 +435,10 @@ impl Runtime {
             if self.joined.contains_key(&account) {
                 continue;
             }
-            let heads = self.parts.home.store().read()?.heads(account)?;
+            let heads = match self.hides_heads && account == self.own {
+                true => Heads::new(),
+                false => self.parts.home.store().read()?.heads(account)?,
+            };
             match public {
                 true => {
                     self.parts

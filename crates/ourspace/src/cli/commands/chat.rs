@@ -92,6 +92,14 @@ enum Action {
         #[arg(long)]
         undo: bool,
     },
+    /// Hand a group over to a member (the owner only). You stay an admin
+    #[command(after_help = "Examples:\n  ourspace chat owner Family example.org")]
+    Owner {
+        /// The group's ID or name
+        id: String,
+        /// The new owner
+        who: String,
+    },
     /// Rename a group (admins only)
     #[command(after_help = "Examples:\n  ourspace chat rename Family Cousins")]
     Rename {
@@ -146,6 +154,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         Some(Action::Add { id, who }) => (id, add(context, find(&reader, id)?, accounts(who)?)?),
         Some(Action::Remove { id, who }) => (id, ChatChange::Remove(account(who)?)),
         Some(Action::Admin { id, who, undo }) => (id, ChatChange::Admin(account(who)?, !undo)),
+        Some(Action::Owner { id, who }) => (id, ChatChange::Owner(account(who)?)),
         Some(Action::Rename { id, name }) => (id, ChatChange::Rename(name.clone())),
         Some(Action::Picture { id, file, .. }) => {
             let mut image = Vec::new();
@@ -225,5 +234,17 @@ fn show(context: &Context, chat: &ChatView) -> Outcome {
     context
         .output
         .answer(chat, summary(chat) + &members.collect::<String>())?;
+    for one in &chat.moved {
+        context.output.say(match one.successor {
+Some(new) => format!("warning: {} has moved to {new}. Once they have confirmed that, an admin can invite the new account with `ourspace chat add`", one.account),
+None => format!("warning: the key of {} was reported lost or stolen, so it gets no messages; see `ourspace moves`", one.account),
+});
+    }
+    for account in &chat.outdated {
+        context.output.say(format!("warning: {account} may have to update OurSpace. Release 0.3.0 does not know the new owner, and may keep sending messages to people who were removed"));
+    }
+    if let Some(other) = chat.other_handover {
+        context.output.say(format!("note: the group was handed over twice. The earlier handover counts, and {other} is an admin"));
+    }
     Ok(ExitCode::SUCCESS)
 }

@@ -15,7 +15,7 @@ use ourspace_daemon::{
 use ourspace_node::{
     account,
     publishing::verify,
-    recovery::status,
+    recovery::{repair, status},
     sync::{connectivity::DhtState, tor::TorView},
 };
 use ourspace_web::{Explain, Finding};
@@ -131,10 +131,15 @@ pub(crate) fn run(context: &Context) -> Outcome {
     })
 }
 
-/// Checks that the data directory is readable.
+/// Checks that the data directory is readable, and its database intact.
 fn posts(context: &Context) -> Finding {
     let read = || -> Result<(), Failure> {
         let home = context.open_reader()?;
+        if repair::is_damaged(&context.home)? {
+            return Err(Failure::refused(
+                "the database is damaged: run `ourspace repair`",
+            ));
+        }
         Ok(status::status(&home, context.now()?).map(drop)?)
     };
     let read = read().map_err(|failure| failure.text());

@@ -33,6 +33,7 @@ mod follows;
 mod friend;
 mod gittorrent;
 mod guardians;
+mod held;
 mod host;
 mod import;
 mod init;
@@ -246,6 +247,8 @@ pub(crate) enum Recovery {
     Phrases(phrases::Arguments),
     /// Show or set up automatic backups
     Backups(backups::Arguments),
+    /// Review what a restored data directory was about to send
+    Held(held::Arguments),
     /// Check your data and repair damage
     Repair(repair::Arguments),
     /// Choose whether your recovery phrase brings back your friends
@@ -264,6 +267,7 @@ impl Recovery {
             Self::Phrases(arguments) => phrases::run(arguments, context),
             Self::Backup(arguments) => backup::run(arguments, context),
             Self::Backups(arguments) => backups::run(arguments, context),
+            Self::Held(arguments) => held::run(arguments, context),
             Self::Repair(arguments) => repair::run(arguments, context),
             Self::Vault(arguments) => vault::run(arguments, context),
             Self::Guardians(arguments) => guardians::run(arguments, context),
@@ -352,6 +356,15 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
     let told = match &command {
         // It may run for weeks, so print warnings first.
         Command::Run(_) => {
+            warn(context);
+            true
+        }
+        // The user should know before they post.
+        Command::Post(_)
+            if context
+                .open_reader()
+                .is_ok_and(|home| home.is_copy().unwrap_or(false)) =>
+        {
             warn(context);
             true
         }

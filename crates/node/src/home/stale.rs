@@ -15,6 +15,8 @@ const STALE: &str = "friends.stale";
 const COMPLETE: &str = "friends.complete";
 /// Present from a restore until a mirror has been asked, with the devices that were known then.
 const UNSYNCED: &str = "node.unsynced";
+/// Present from a restore until a mirror has been asked, or the user has stopped waiting.
+const GROUPS: &str = "chat.stale";
 
 /// Memberships, by member and audience.
 pub(crate) type Confirmed = BTreeSet<(Account, AudienceId)>;
@@ -45,6 +47,40 @@ pub(crate) fn mark_restored(
     }
     writer.put_setting(STALE, &Confirmed::new())?;
     writer.put_setting(UNSYNCED, &devices)?;
+    writer.put_setting(GROUPS, &true)?;
+    writer.private().recipients_changed()
+}
+
+/// Marks the list of a copy, whose keys open the changes of its epoch.
+pub(super) fn mark_copied(
+    writer: &Writer<'_>,
+    epoch: u64,
+    devices: &[Account],
+) -> Result<(), StoreError> {
+    let private = writer.private();
+    let is_complete = get(private)?.is_none() || complete_epoch(private)? == Some(epoch);
+    writer.remove_setting(STALE)?;
+    mark_restored(writer, is_complete.then_some(epoch), devices)
+}
+
+/// Records that some changes are lost, so that only the user can confirm the list.
+pub(super) fn note_incomplete(writer: &Writer<'_>) -> Result<(), StoreError> {
+    writer.remove_setting(COMPLETE)
+}
+
+/// Whether the rosters of groups may lack removals too. They are complete once the feed has synced.
+pub(crate) fn affects_groups(private: Private<'_>) -> Result<bool, StoreError> {
+    Ok(private.setting::<bool>(GROUPS)?.is_some())
+}
+
+/// Whether a group message of the user's is not sent until the node has caught up.
+pub(crate) fn holds_group_messages(private: Private<'_>) -> Result<bool, StoreError> {
+    Ok(affects_groups(private)? && private.has_unsent_entry()?)
+}
+
+/// Accepts the rosters as they are.
+pub(crate) fn confirm_groups(writer: &Writer<'_>) -> Result<(), StoreError> {
+    writer.remove_setting(GROUPS)?;
     writer.private().recipients_changed()
 }
 
@@ -83,5 +119,5 @@ pub(crate) fn unsynced(private: Private<'_>) -> Result<Option<Vec<Account>>, Sto
 /// Records that a mirror has nothing newer of the user's feed.
 pub(crate) fn note_synced(writer: &Writer<'_>) -> Result<(), StoreError> {
     writer.remove_setting(UNSYNCED)?;
-    writer.private().recipients_changed()
+    confirm_groups(writer)
 }

@@ -1,0 +1,97 @@
+//! Notices that the data directory has come back from a copy (decision 0057).
+//!
+//! The file system shows most copies when they are opened. A disk image shows only when a peer has a
+//! record that this device does not remember signing (`identity::forks`). Either way, the node
+//! announces nothing and signs nothing by itself until it has merged the other history.
+
+use ourspace_platform::fs::copy_fingerprint;
+use ourspace_protocol::{account::Account, time::MAX_MILLIS};
+use ourspace_store::{Private, Store, StoreError, Writer};
+use ourspace_wallet::device;
+
+use super::{held, stale};
+
+/// The fingerprint of the files when the data directory was last opened for writing.
+pub(crate) const FINGERPRINT: &str = "node.fingerprint";
+/// Present from the detection of a copy until it has caught up.
+const COPIED: &str = "node.copied";
+/// Counts the restores and merged forks. What was derived under another count may be out of date.
+const ROLLBACKS: &str = "node.rollbacks";
+
+/// `None` without a device key, as on a mirror.
+fn fingerprint(store: &Store) -> Option<String> {
+    copy_fingerprint(
+        &store.home().join(super::DEVICE_KEY),
+        &store.home().join(super::DATABASE),
+    )
+    .ok()
+}
+
+/// Compares the files with their fingerprint, and marks a copy. The store must be writable.
+pub(super) fn check(store: &Store, own: Account) -> Result<(), StoreError> {
+    let stored: Option<String> = store.read()?.setting(FINGERPRINT)?;
+    let Some(current) = fingerprint(store).filter(|one| stored.as_ref() != Some(one)) else {
+        return Ok(());
+    };
+    let Ok(key) = device::load(&store.home().join(super::DEVICE_KEY)) else {
+        return Ok(());
+    };
+    let result = store.write(|writer| {
+        if stored.is_some() {
+            mark(writer, own, key.address())?;
+            held::hold(writer, own, MAX_MILLIS)?;
+        }
+        writer.put_setting(FINGERPRINT, &current)
+    });
+    match result {
+        Err(StoreError::Full) if stored.is_none() => Ok(()),
+        result => result,
+    }
+}
+
+/// Pauses the node, and unconfirms its friends and groups.
+pub(crate) fn mark(writer: &Writer<'_>, own: Account, device: Account) -> Result<(), StoreError> {
+    let grants = writer.private().grants(own)?;
+    let grants = grants.iter().map(|one| &one.get().grant);
+    let epoch = grants
+        .clone()
+        .find(|one| one.device == device)
+        .map_or(0, |one| one.epoch);
+    let others = grants.map(|one| one.device).filter(|one| *one != device);
+    stale::mark_copied(writer, epoch, &Vec::from_iter(others.chain([own])))?;
+    note_rollback(writer)?;
+    writer.put_setting(COPIED, &true)
+}
+
+/// Ensures that no audience key, sequence number or outbox carrier of the other history is reused.
+pub(crate) fn note_rollback(writer: &Writer<'_>) -> Result<(), StoreError> {
+    writer.private().clear_sending_keys()?;
+    writer.put_setting(ROLLBACKS, &(rollbacks(writer.private())? + 1))
+}
+
+pub(crate) fn rollbacks(private: Private<'_>) -> Result<u64, StoreError> {
+    Ok(private.setting(ROLLBACKS)?.unwrap_or(0))
+}
+
+/// Whether it is marked as a copy that has yet to catch up.
+pub(crate) fn is_marked(private: Private<'_>) -> Result<bool, StoreError> {
+    Ok(private.setting::<bool>(COPIED)?.is_some())
+}
+
+/// Like [`is_marked`], but also for a copy that has only been read so far.
+pub(crate) fn is_copy(store: &Store) -> Result<bool, StoreError> {
+    let reader = store.read()?;
+    let stored: Option<String> = reader.setting(FINGERPRINT)?;
+    Ok(is_marked(reader.private()?)?
+        || stored
+            .zip(fingerprint(store))
+            .is_some_and(|(old, new)| old != new))
+}
+
+/// Ends the pause. A fork that could not be fetched may have removed friends.
+pub(crate) fn resume(writer: &Writer<'_>) -> Result<(), StoreError> {
+    if writer.private().close_fork(None)? {
+        stale::note_incomplete(writer)?;
+    }
+    writer.remove_setting(COPIED)
+}

@@ -1,0 +1,80 @@
+//! Forks: records of this device's key that another copy of the data directory has signed.
+//!
+//! Readers keep one record of each device, so a fork is merged like another device's head, even if
+//! a local record has superseded it.
+
+use ourspace_protocol::{
+    carrier::Carrier,
+    feed::{model::ItemId, set::Changes},
+    record::SignedRecord,
+    time::Millis,
+    verify::Verified,
+};
+use ourspace_store::{Private, StoreError, Writer};
+
+use super::restore_guard::{Behind, behind_in};
+use crate::home::{copies, held};
+
+/// The payload of this device's prekey in the last merged fork.
+pub(crate) const PREKEY: &str = "chat.forked_prekey";
+/// The timestamp of the last fork of a copy that is in use beside this one.
+const RIVAL: &str = "node.rival";
+/// A new fork within this time of a merged one means that both copies are in use.
+const RIVAL_WINDOW: Millis = 3_600_000;
+
+/// Checks a record of this device's key that came from a peer.
+pub(crate) fn check(
+    writer: &Writer<'_>,
+    record: &Verified<SignedRecord>,
+    is_newest: bool,
+) -> Result<(), StoreError> {
+    let private = writer.private();
+    let own = record.record().account;
+    let timestamp = record.record().timestamp;
+    if record.record().epoch < writer.heads(own)?.epoch() || !private.is_fork(record, is_newest)? {
+        return Ok(());
+    }
+    let previous = private.last_fork()?;
+    private.put_fork(record)?;
+    if behind_in(writer)? == Some(Behind::Own) {
+        return Ok(());
+    }
+    let was_marked = copies::is_marked(private)?;
+    copies::mark(writer, own, record.signer())?;
+    match previous {
+        _ if was_marked => Ok(()),
+        Some(previous) if previous.abs_diff(timestamp) < RIVAL_WINDOW => {
+            writer.put_setting(RIVAL, &timestamp)
+        }
+        _ => held::hold(writer, own, timestamp),
+    }
+}
+
+/// Records that the changes of a head are being merged, and returns whether it is a fork.
+pub(crate) fn note_merged(
+    writer: &Writer<'_>,
+    head: &Verified<SignedRecord>,
+    changes: &Changes,
+) -> Result<bool, StoreError> {
+    if !writer.private().close_fork(Some(head.digest()))? {
+        return Ok(false);
+    }
+    // The merge may keep this copy's prekey, while readers have the fork's.
+    let id = ItemId::of_import(&format!("prekey/{}", head.signer()));
+    if let Some(prekey) = changes
+        .items
+        .iter()
+        .find(|one| one.id == id)
+        .and_then(Carrier::read)
+    {
+        writer.put_setting(PREKEY, &prekey.payload)?;
+    }
+    copies::note_rollback(writer).map(|()| true)
+}
+
+/// Whether another copy has published within the last hour, while this one was in use.
+pub(crate) fn has_rival(private: Private<'_>, now: Millis) -> Result<bool, StoreError> {
+    Ok(private
+        .setting::<Millis>(RIVAL)?
+        .is_some_and(|last| last.abs_diff(now) < RIVAL_WINDOW))
+}

@@ -1,0 +1,137 @@
+//! Hands a group over, and finds it a new owner when its owner leaves or moves (spec 16.5).
+
+use ourspace_e2ee::{
+    chat::MessageId,
+    group::{MAX_TERMS, Operation},
+};
+use ourspace_protocol::account::Account;
+use ourspace_store::{Private, StoreError};
+
+use super::{
+    manage::Editor,
+    state::{ChatState, Group},
+};
+use crate::{
+    identity::successors::{self, MoveState},
+    messages::ChatError,
+};
+
+/// What this device has to sign so that the group has an owner, and no admin who is gone.
+pub(super) enum Duty {
+    Retire(Operation),
+    Claim,
+    Dismiss(Account),
+    /// Gives the group back to the successor of its previous owner, who has joined.
+    HandOver(Account),
+}
+
+pub(super) fn duty(
+    private: Private<'_>,
+    group: &Group,
+    own: Account,
+) -> Result<Option<Duty>, StoreError> {
+    let roster = &group.roster;
+    if !group.has(own) || group.state(own) != ChatState::Joined {
+        return Ok(None);
+    }
+    let is_owner = roster.owner == Some(own);
+    let has_terms = roster.term() + 1 < MAX_TERMS;
+    for moved in successors::all(private)?
+        .iter()
+        .filter(|one| one.state == MoveState::Moved && one.account != own)
+    {
+        let account = moved.account;
+        if let Some(member) = roster.members.get(&account)
+            && (is_owner || roster.is_ownerless() || roster.owner == Some(account))
+            && let Some(claim) = moved.claims.iter().find(|one| one.granted.is_some())
+        {
+            return Ok(Some(Duty::Retire(Operation::Retire {
+                account,
+                round: member.round,
+                proof: claim.to_bytes(),
+            })));
+        }
+        if let Some(successor) = moved.successor.filter(|one| *one != own)
+            && is_owner
+            && has_terms
+            && roster.is_claimed
+            && roster.former_owners.last() == Some(&account)
+            && roster.retired.contains(&account)
+            && roster.members.get(&successor).is_some_and(|one| one.joined)
+        {
+            return Ok(Some(Duty::HandOver(successor)));
+        }
+    }
+    if roster.is_ownerless() && roster.heir() == Some(own) && has_terms {
+        return Ok(Some(Duty::Claim));
+    }
+    let mut admins = roster.appointments.values().copied();
+    Ok(admins
+        .find(|admin| is_owner && roster.former.contains_key(admin))
+        .map(Duty::Dismiss))
+}
+
+impl Editor<'_> {
+    /// Does every [`Duty`].
+    pub(super) fn settle_owner(&mut self) -> Result<(), ChatError> {
+        while let Some(duty) = duty(self.writer.private(), &self.group, self.own())? {
+            match duty {
+                Duty::Retire(operation) => self.operate(operation)?,
+                Duty::Claim => self.operate(Operation::Claim {
+                    term: self.group.roster.term(),
+                    keep: self.owner_operations()?,
+                })?,
+                Duty::Dismiss(admin) => self.set_admin(admin, false)?,
+                Duty::HandOver(successor) => self.transfer(successor)?,
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn hand_over(&mut self, account: Account) -> Result<(), ChatError> {
+        let roster = &self.group.roster;
+        match roster.members.get(&account) {
+            _ if roster.owner != Some(self.own()) => Err(ChatError::NotOwner),
+            _ if account == self.own() => Ok(()),
+            _ if roster.term() + 1 >= MAX_TERMS => Err(ChatError::TooManyOwners),
+            Some(member) if member.joined => self.transfer(account),
+            _ => Err(ChatError::OnlyInvited(account)),
+        }
+    }
+
+    /// The appointment is all that release 0.3.0 sees, and all that remains if another handover wins.
+    fn transfer(&mut self, account: Account) -> Result<(), ChatError> {
+        self.set_admin(account, true)?;
+        self.operate(Operation::Transfer {
+            term: self.group.roster.term(),
+            account,
+            keep: self.owner_operations()?,
+        })
+    }
+
+    /// The owner's appointments and dismissals.
+    fn owner_operations(&self) -> Result<Vec<MessageId>, ChatError> {
+        let mut all = self.writer.private().operations(self.group.id)?;
+        all.retain(|one| {
+            Some(one.author) == self.group.roster.owner
+                && matches!(
+                    one.operation,
+                    Operation::Appoint { .. } | Operation::Dismiss { .. }
+                )
+        });
+        Ok(all.iter().map(|one| one.id).collect())
+    }
+
+    /// An owner hands the group to the heir first. If nobody has joined, the first who does claims it.
+    pub(super) fn leave(&mut self) -> Result<(), ChatError> {
+        let own = self.own();
+        let roster = &self.group.roster;
+        if let Some(heir) = roster.heir().filter(|_| roster.owner == Some(own)) {
+            match roster.members.get(&heir).is_some_and(|one| one.joined) {
+                true => self.transfer(heir)?,
+                false => self.set_admin(heir, true)?,
+            }
+        }
+        self.remove(own)
+    }
+}

@@ -1,0 +1,139 @@
+//! What a device signs or asks for in its groups without the user.
+
+use ourspace_e2ee::group::{Entry, Operation};
+use ourspace_protocol::{account::Account, time::Millis};
+use ourspace_store::{Private, StoreError};
+
+use super::{
+    manage::{Editor, edit},
+    owners,
+    state::{ChatState, Group},
+};
+use crate::{
+    home::{Home, stale},
+    messages::ChatError,
+};
+
+/// The shortest time between two requests that only serve as receipts.
+const RECEIPT_INTERVAL: Millis = 10_000;
+/// How often a device asks for missing entries without a cause, and an admin repeats invitations.
+const REQUEST_INTERVAL: Millis = 7 * 24 * 3_600_000;
+/// For how long removals are repeated with that.
+const REMOVAL_NOTICE: Millis = 13 * REQUEST_INTERVAL;
+
+impl Editor<'_> {
+    /// Parses the operations that release 0.3.0 has stored without understanding them.
+    fn upgrade(&mut self) -> Result<(), StoreError> {
+        let private = self.writer.private();
+        for one in private.operations(self.group.id)? {
+            if one.operation == Operation::Unknown
+                && let Some(payload) = private.entry_payload(one.id)?
+                && let Some(parsed) = Entry::verify(&payload)
+                    .ok()
+                    .and_then(|entry| entry.operation())
+            {
+                private.replace_operation(&parsed)?;
+            }
+        }
+        self.group.is_upgraded = true;
+        self.group.vault.is_due |= self.group.state(self.own()) == ChatState::Joined;
+        self.group.update_roster(private, self.own())
+    }
+
+    /// Does what [`is_due`] finds.
+    pub(super) fn maintain(&mut self) -> Result<(), ChatError> {
+        if !self.group.is_upgraded {
+            self.upgrade()?;
+        }
+        let own = self.own();
+        if let Some(member) = self.group.roster.members.get(&own).copied() {
+            match self.group.accepted.take() {
+                Some(true) if !member.joined => self.operate(Operation::Join {
+                    round: member.round,
+                })?,
+                Some(false) => self.leave()?,
+                _ => {}
+            }
+        }
+        if !stale::affects_groups(self.writer.private())? {
+            self.settle_owner()?;
+        }
+        if needs_request(&self.group, own, self.now) {
+            self.group.request_missing(self.now);
+            // Someone who was removed while away has no other way to learn of it.
+            for (account, one) in &self.group.roster.former {
+                if one.by != *account && one.date.abs_diff(self.now) < REMOVAL_NOTICE {
+                    self.writer
+                        .private()
+                        .queue_entry(one.operation, None, self.now)?;
+                }
+            }
+            if self
+                .group
+                .roster
+                .members
+                .values()
+                .any(|one| one.by == own && !one.joined)
+            {
+                self.queue_operations()?;
+            }
+        } else if receipt_time(&self.group).is_some_and(|at| at <= self.now) {
+            self.group.request_missing(self.now);
+        }
+        Ok(())
+    }
+}
+
+fn needs_request(group: &Group, own: Account, now: Millis) -> bool {
+    group.state(own) == ChatState::Joined
+        && group
+            .request
+            .as_ref()
+            .is_none_or(|(_, at)| at.abs_diff(now) >= REQUEST_INTERVAL)
+}
+
+fn receipt_time(group: &Group) -> Option<Millis> {
+    let (_, last) = group.request.as_ref().filter(|_| group.owes_receipt)?;
+    Some(last + RECEIPT_INTERVAL)
+}
+
+fn is_due(
+    private: Private<'_>,
+    group: &Group,
+    own: Account,
+    now: Millis,
+) -> Result<bool, StoreError> {
+    Ok(group.accepted.is_some() && group.has(own)
+        || !group.is_upgraded
+        || needs_request(group, own, now)
+        || receipt_time(group).is_some_and(|at| at <= now)
+        || !stale::affects_groups(private)? && owners::duty(private, group, own)?.is_some())
+}
+
+/// When the next receipt is due.
+pub(crate) fn deadline(private: Private<'_>, now: Millis) -> Result<Option<Millis>, StoreError> {
+    Ok(Group::all(private)?
+        .iter()
+        .filter_map(receipt_time)
+        .filter(|at| *at > now)
+        .min())
+}
+
+/// Signs answers that were waiting for the roster, replaces owners and admins who are gone, and asks
+/// for missing entries. True if any group has changed. One that fails does not hold up the others.
+pub(crate) fn maintain(home: &Home, own: Account, now: Millis) -> Result<bool, ChatError> {
+    let reader = home.store().read()?;
+    let mut due = Vec::new();
+    for group in Group::all(reader.private()?)? {
+        due.extend(is_due(reader.private()?, &group, own, now)?.then_some(group.id));
+    }
+    drop(reader);
+    let mut result = Ok(());
+    for id in &due {
+        result = result.and(home.store().write(|writer| {
+            let group = Group::load(writer.private(), id.peer())?.ok_or(ChatError::Unknown)?;
+            edit(home, writer, group, now, |editor| editor.maintain())
+        }));
+    }
+    result.map(|()| !due.is_empty())
+}

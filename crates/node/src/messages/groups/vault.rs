@@ -1,0 +1,110 @@
+//! Keeps the operations of the user's groups in their own feed, encrypted to their devices and the
+//! vault (spec 16.7). A restored device finds its groups there, and the removals that it has missed.
+
+use ourspace_e2ee::{
+    extension::Extension,
+    group::{Operation, Payload, Update},
+    message::Message,
+};
+use ourspace_protocol::{account::Account, time::Millis};
+use ourspace_store::{Private, StoreError};
+
+use super::state::{ChatState, Group, VaultProgress};
+use crate::{
+    home::{Home, stale},
+    identity::device_trust::OwnDevices,
+    people::friends::{
+        FriendError,
+        session::{self, Session},
+    },
+};
+
+/// The most bytes of payloads in an envelope with several.
+const ENVELOPE_BYTES: usize = 12_000;
+
+/// The epoch of the vault key, if the vault is on.
+fn epoch(private: Private<'_>, own: Account) -> Result<Option<u64>, StoreError> {
+    let devices = OwnDevices::load(private, own)?;
+    Ok(devices.has_vault.then_some(devices.epoch))
+}
+
+fn due(private: Private<'_>, own: Account) -> Result<Vec<Group>, StoreError> {
+    let mut all = Group::all(private)?;
+    if all.is_empty() || stale::unsynced(private)?.is_some() {
+        return Ok(Vec::new());
+    }
+    let epoch = epoch(private, own)?;
+    all.retain(
+        |one| match one.has(own) && one.state(own) == ChatState::Joined {
+            true => one.vault.is_due || epoch > one.vault.epoch,
+            false => one.vault.is_due && one.vault.count > 0,
+        },
+    );
+    Ok(all)
+}
+
+/// Publishes the operations that are due, and returns whether there were any.
+pub(crate) fn publish(home: &Home, own: Account, now: Millis) -> Result<bool, FriendError> {
+    if due(home.store().read()?.private()?, own)?.is_empty() {
+        return Ok(false);
+    }
+    session::run(home, now, None, |session| {
+        session.publish_device_key()?;
+        due(session.private, own)?
+            .into_iter()
+            .try_for_each(|group| send(session, group))
+    })?;
+    Ok(true)
+}
+
+fn send(session: &mut Session<'_>, mut group: Group) -> Result<(), FriendError> {
+    let private = session.private;
+    let epoch = epoch(private, session.own)?;
+    let operations = private.operations(group.id)?;
+    let sent = if epoch > group.vault.epoch {
+        0
+    } else {
+        group.vault.count
+    };
+    let mut batches: Vec<Vec<Payload>> = Vec::new();
+    for one in operations
+        .iter()
+        .skip(sent)
+        .filter(|one| !matches!(one.operation, Operation::Picture { .. }))
+    {
+        let payload = Payload(private.entry_payload(one.id)?.unwrap_or_default());
+        match batches.last_mut() {
+            Some(last)
+                if last
+                    .iter()
+                    .chain([&payload])
+                    .map(|one| one.0.len())
+                    .sum::<usize>()
+                    <= ENVELOPE_BYTES =>
+            {
+                last.push(payload)
+            }
+            _ => batches.push(vec![payload]),
+        }
+    }
+    for entries in batches {
+        let groups = vec![Update {
+            group: group.id,
+            entries,
+            ..Update::default()
+        }];
+        session.send_to_self(&Message {
+            more: Extension {
+                groups,
+                ..Extension::default()
+            },
+            ..Message::default()
+        })?;
+    }
+    group.vault = VaultProgress {
+        epoch,
+        count: operations.len(),
+        is_due: false,
+    };
+    Ok(group.save(session.writer, session.own, session.now)?)
+}

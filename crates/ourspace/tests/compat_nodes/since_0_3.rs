@@ -1,0 +1,96 @@
+//! Groups and moves, which release 0.3.0 added.
+
+use super::*;
+use crate::{
+    chats,
+    messages::without_tox,
+    owner::{self, Phrases, beside, follow_of},
+    tox::send,
+};
+
+/// The owner creates a group, everyone writes, and the last member is removed.
+fn share_a_group(owner: &Node, member: &Node, removed: &Node) {
+    let all = [owner, member, removed];
+    let id = &chats::create(&all);
+    let texts = ["one", "two", "three"];
+    for (at, node) in all.into_iter().enumerate() {
+        send(node, id, texts[at]);
+        chats::show(&all, id, &texts[..=at]);
+    }
+    chats::chat(owner, &["remove", id, &removed.account]);
+    chats::agree(&[owner, member]);
+    until("the removal", || {
+        chats::group(removed)["state"] == "removed"
+    });
+}
+
+#[test]
+fn released_members_take_part_in_a_current_owners_group() {
+    let [one, other] = [(); 2].map(|()| without_tox(released()));
+    share_a_group(&owner::node(), &one, &other);
+}
+
+#[test]
+fn a_released_member_stays_through_a_handover_and_gets_disappearing_and_edited_messages() {
+    let [ada, bea] = [(); 2].map(|()| owner::node());
+    let mut old = without_tox(released());
+    let id = &chats::create(&[&ada, &bea, &old]);
+    chats::chat(&ada, &["owner", id, &bea.account]);
+    chats::chat(&ada, &["leave", id]);
+    chats::agree(&[&bea, &old]);
+    assert_eq!(chats::group(&bea)["outdated"][0], old.account);
+    chats::chat(&bea, &["rename", id, "Cousins"]);
+    until("the name", || chats::group(&old)["name"] == "Cousins");
+    old.stop();
+    send(&bea, id, "typo");
+    bea.shell
+        .run(&[
+            "message",
+            "edit",
+            id,
+            &crate::tox::conversation(&bea, id, "id")[0],
+            "one",
+        ])
+        .ok();
+    bea.shell
+        .run(&["message", "settings", id, "--timer", "1s"])
+        .ok();
+    send(&bea, id, "two");
+    send(&bea, id, "three");
+    chats::show(&[&bea], id, &["one"]);
+    old.start();
+    old.dial(&bea);
+    chats::show(&[&old], id, &["one", "two", "three"]);
+
+    old.stop();
+    let mut shell = Shell::empty();
+    shell
+        .env
+        .push(("OURSPACE_HOME", old.shell.home().display().to_string()));
+    let upgraded = without_tox(shell);
+    chats::chat(&bea, &["owner", id, &upgraded.account]);
+    upgraded.dial(&bea);
+    until("the handover", || {
+        chats::group(&upgraded)["owner"] == upgraded.account
+    });
+}
+
+#[test]
+fn current_members_take_part_in_a_released_owners_group() {
+    share_a_group(&without_tox(released()), &owner::node(), &owner::node());
+}
+
+#[test]
+fn a_released_follower_follows_a_move() {
+    let (phrases, shell) = Phrases::create();
+    let mut ada = without_tox(shell);
+    let old = without_tox(released());
+    old.follow(&ada.account, &ada);
+    ada.post(&["Before the move"]);
+    until("the post", || {
+        old.texts(&ada.account) == ["Before the move"]
+    });
+    ada.kill();
+    let heir = beside(phrases.recover().1, &old);
+    until("the move", || !follow_of(&old, &heir.account).is_null());
+}

@@ -1,0 +1,38 @@
+//! The user's large files that someone has yet to download. No mirror has them.
+
+use ourspace_protocol::{account::Account, time::Millis};
+use rusqlite::params;
+
+use super::Private;
+use crate::{error::StoreError, tables::columns::instant};
+
+#[doc(hidden)]
+impl Private<'_> {
+    pub fn put_pending_file(
+        &self,
+        message: i64,
+        to: Account,
+        now: Millis,
+    ) -> Result<(), StoreError> {
+        let sql = "INSERT OR IGNORE INTO pending_file VALUES (?, ?, ?)";
+        self.execute(sql, params![message, to.0, instant(now)?])
+            .map(drop)
+    }
+
+    pub fn complete_pending_file(&self, message: i64, to: Account) -> Result<(), StoreError> {
+        let sql = "DELETE FROM pending_file WHERE message = ? AND address = ?";
+        self.execute(sql, params![message, to.0]).map(drop)
+    }
+
+    pub fn expire_pending_files(&self, before: Millis) -> Result<(), StoreError> {
+        self.execute(
+            "DELETE FROM pending_file WHERE queued < ?",
+            [instant(before)?],
+        )
+        .map(drop)
+    }
+
+    pub fn has_pending_file(&self) -> Result<bool, StoreError> {
+        self.exists("SELECT 1 FROM pending_file", [])
+    }
+}
