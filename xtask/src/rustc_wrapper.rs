@@ -1,4 +1,4 @@
-//! A `RUSTC_WRAPPER` that compiles test binaries without optimization.
+//! A `RUSTC_WRAPPER` that makes test binaries quick to build and to start.
 //!
 //! Cargo gives a package's tests the level of its library. For the packages that the `dev` profile
 //! optimizes, that takes minutes more than it saves. Their integration tests still call the optimized
@@ -30,8 +30,10 @@ pub(crate) fn run() -> Option<ExitCode> {
     let users = Some(env::var_os(MARKER)?).filter(|wrapper| !wrapper.is_empty());
     let mut arguments = users.into_iter().chain(env::args_os().skip(1));
     let mut rustc = Command::new(arguments.next()?);
+    let arguments = Vec::from_iter(arguments);
     match rustc
-        .args(unoptimized_if_test(arguments.collect()))
+        .args(&arguments)
+        .args(extra_flags(&arguments))
         .status()
     {
         Ok(status) if status.success() => return Some(ExitCode::SUCCESS),
@@ -43,16 +45,25 @@ pub(crate) fn run() -> Option<ExitCode> {
     Some(ExitCode::FAILURE)
 }
 
-fn unoptimized_if_test(mut arguments: Vec<OsString>) -> Vec<OsString> {
+/// The flags to add to a call of the compiler. The last value of an option counts.
+fn extra_flags(arguments: &[OsString]) -> Vec<&'static str> {
     let has = |prefix| {
         let mut texts = arguments.iter().filter_map(|one| one.to_str());
         texts.any(|text| text.starts_with(prefix))
     };
-    if has("--test") && has("opt-level=") {
-        // The last value counts. Level 0 would turn on debug assertions, which the profile turns off.
-        arguments.extend(["-Copt-level=0", "-Cdebug-assertions=off"].map(OsString::from));
+    let has_pair = |pair: [&str; 2]| arguments.windows(2).any(|two| two == pair);
+    // Overflow checks make a build of its own, which only tests run.
+    let is_for_tests = |pair| has("--test") || has("overflow-checks=on") && has_pair(pair);
+    let mut flags = Vec::new();
+    if is_for_tests(["--crate-name", "ourspace_web"]) && has("opt-level=") {
+        // Level 0 would turn on debug assertions, which the profile turns off.
+        flags.extend(["-Copt-level=0", "-Cdebug-assertions=off"]);
     }
-    arguments
+    if is_for_tests(["--crate-type", "bin"]) && cfg!(target_os = "linux") {
+        // A position-independent executable applies 600,000 relocations at every start.
+        flags.push("-Crelocation-model=static");
+    }
+    flags
 }
 
 #[cfg(test)]
@@ -60,13 +71,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_optimized_tests_are_changed() {
-        let added = |text: &str| {
-            let arguments: Vec<OsString> = text.split(' ').map(OsString::from).collect();
-            unoptimized_if_test(arguments.clone()).split_off(arguments.len())
-        };
+    fn only_what_tests_alone_run_is_changed() {
+        let added = |text: &str| extra_flags(&Vec::from_iter(text.split(' ').map(OsString::from)));
         assert_eq!(added("lib.rs -C opt-level=z --test")[0], "-Copt-level=0");
-        assert!(added("lib.rs -C opt-level=z").is_empty());
-        assert!(added("lib.rs --test").is_empty());
+        assert!(!added("lib.rs --test").contains(&"-Copt-level=0"));
+        let web = "--crate-name ourspace_web -C opt-level=z";
+        assert!(added(web).is_empty() && added("--crate-type bin").is_empty());
+        assert_eq!(
+            added(&format!("{web} -C overflow-checks=on"))[0],
+            "-Copt-level=0"
+        );
     }
 }
