@@ -171,6 +171,10 @@ fn without_the_vault_a_denied_device_reads_nothing_and_can_delete_what_it_cannot
     let (phrases, shell) = Phrases::create();
     let ada = Node::in_process(shell);
     let bea = Node::in_process(Shell::new());
+    for (password, state) in [("wrong", "on"), (PASSWORD, "off")] {
+        Guest::enter(&ada.app).send("/settings/vault", &[("password", password)]);
+        assert_eq!(ada.shell.json(&["vault"])["state"], state);
+    }
     schema::holds("vault", &ada.shell.json(&["vault", "off"]));
     befriend(&ada, &bea);
     let secret = ada.post(&["--audience", "friends", "Secret"]);
@@ -257,12 +261,17 @@ fn release(guardians: &[Node], ada: &Node) -> Vec<String> {
             ("account", ada.account.as_str()),
             ("on", "1"),
             ("in_person", "1"),
+            ("password", PASSWORD),
         ];
+        let guest = Guest::enter(&one.app);
+        assert!(
+            !guest
+                .send("/settings/release", &fields[..3])
+                .text()
+                .contains("data-copy")
+        );
         after(
-            &Guest::enter(&one.app)
-                .send("/settings/release", &fields)
-                .ok()
-                .text(),
+            &guest.send("/settings/release", &fields).ok().text(),
             "data-copy=\"",
         )
         .to_owned()

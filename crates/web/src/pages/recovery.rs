@@ -180,7 +180,10 @@ async fn vault(request: PageRequest, Form(sent): Form<Fields>) -> Response {
         .answer(move |request| {
             let node = request.node();
             let on = sent.on.is_some();
-            let key = (on && node.has_password()).then(|| request.unlock(&sent.password));
+            // Declining a vault that was never set up takes nothing away.
+            let needs_password = on || request.snapshot()?.vault()? == VaultState::On;
+            let key =
+                (needs_password && node.has_password()).then(|| request.unlock(&sent.password));
             node.set_vault(on, key.transpose()?.as_ref())?;
             Ok(go(PATH))
         })
@@ -212,6 +215,9 @@ async fn release(request: PageRequest, Form(sent): Form<Fields>) -> Response {
             if sent.on.is_none() {
                 node.cancel_release(friend)?;
                 return Ok(go(PATH));
+            }
+            if node.has_password() {
+                request.unlock(&sent.password)?;
             }
             let release = node.release_share(friend, sent.checked.contains_key("in_person"))?;
             html(&Page {
