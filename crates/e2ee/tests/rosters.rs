@@ -210,3 +210,32 @@ fn a_void_invitation_stays_void_when_its_author_becomes_the_owner() {
     assert_eq!(roster.owner, Some(admin));
     assert_eq!(Vec::from_iter(roster.members.into_keys()), [owner, admin]);
 }
+
+#[test]
+fn a_group_can_have_100_owners() {
+    let mut log = Vec::new();
+    push(
+        &mut log,
+        account(0),
+        None,
+        0,
+        Operation::Create {
+            salt: MessageId([0; 16]),
+        },
+    );
+    for term in 0..101 {
+        let number = u64::from(term);
+        push(
+            &mut log,
+            account(number),
+            None,
+            1,
+            Operation::Transfer {
+                term,
+                account: account(number + 1),
+                keep: Vec::new(),
+            },
+        );
+    }
+    assert_eq!(Roster::of(&log).owner, Some(account(99)));
+}

@@ -1,7 +1,11 @@
 //! Group messages under wrong clocks, timers and edits.
 
 use ourspace_e2ee::group::Entry;
-use ourspace_node::{api::MessageChange, messages::ChatChange};
+use ourspace_node::{
+    api::MessageChange,
+    messages::{ChatChange, MAX_TEXT, parse_id},
+};
+use ourspace_protocol::account::Account;
 use ourspace_testkit::signing::DAY;
 
 use crate::{
@@ -159,4 +163,26 @@ fn a_member_cannot_relay_the_entries_of_a_revoked_device() {
     assert_eq!(bea.reads(id), ["forged", "real"]);
     assert_eq!(cy.reads(id), ["real"]);
     assert_eq!(cy.group(id).name, "Family");
+}
+
+#[test]
+fn the_longest_edit_fits_beside_an_audience_of_50() {
+    let [ada, bea] = ["ada", "bea"].map(User::named);
+    let id = create(&[&ada, &bea]);
+    ada.change(
+        id,
+        ChatChange::Add((1..=48).map(|byte| Account([byte; 20])).collect()),
+    );
+    ada.set_timer(id, 28 * DAY);
+    let first = ada.say(id, "first");
+    let reply = ada.send_reply(id.into(), "second", Some(first)).unwrap();
+    let longest = "\"".repeat(MAX_TEXT);
+    ada.change_message(
+        id,
+        parse_id(&reply.id).unwrap(),
+        MessageChange::Edit(longest.clone()),
+    )
+    .unwrap();
+    settle(&[&ada, &bea]);
+    assert_eq!(bea.reads(id), ["first", &longest]);
 }

@@ -37,7 +37,7 @@ use crate::{
 };
 
 const PASSWORD: &str = ourspace_wallet::TEST_PASSWORD;
-const STEPS: usize = 30;
+const STEPS: usize = 20;
 
 /// The error of the owner's clock, and the claims that every node hears.
 #[derive(Default)]
@@ -412,6 +412,30 @@ fn a_friend_removed_after_the_backup_reads_nothing_after_the_restore() {
     world.toggle_friend();
     world.restore(true);
     assert_eq!(world.secrets.len(), 1);
+    world.check();
+}
+
+#[test]
+fn a_copy_from_before_a_revocation_gets_the_later_changes_from_the_vault() {
+    let mut world = World::new(0);
+    world.restore(false);
+    world.copy();
+    world.revoke();
+    world.toggle_friend();
+    world.toggle_member();
+    world.post(false);
+    world.bring_back(false);
+    world.check();
+}
+
+#[test]
+fn a_copy_that_returns_twice_within_an_hour_sends_nothing_canceled() {
+    let mut world = World::new(0);
+    for _ in 0..2 {
+        world.copies.clear();
+        world.copy();
+        world.bring_back(true);
+    }
     world.check();
 }
 

@@ -6,7 +6,7 @@ use crate::identity::{
 };
 use crate::{
     home::{DAMAGED, copies, stale},
-    identity::forks,
+    identity::{forks, vault},
 };
 use ourspace_e2ee::message::AudienceId;
 use ourspace_protocol::{
@@ -179,12 +179,23 @@ fn restore_warnings(home: &Home, now: Millis) -> Result<Vec<String>, IdentityErr
     let reader = home.store().read()?;
     let private = reader.private()?;
     let is_copy = copies::is_copy(home.store())?;
+    let own = home.account()?;
+    let vault_epoch = private.vault_secret()?.map(|(epoch, _)| epoch);
+    let epoch = reader.heads(own)?.epoch();
+    let is_vault_locked = stale::get(private)?.is_some()
+        && !vault::is_off(private)?
+        && vault_epoch.is_some_and(|one| one < epoch);
     let all = [
         (
             is_copy,
             "this data directory was copied or restored, and may lack your latest posts and removals. New \
              posts stay on this computer, and friends get no keys, until your node has caught up; leave it running \
              (`ourspace`). If you are sure that nothing is missing, run `ourspace held resume`",
+        ),
+        (
+            is_vault_locked,
+            "a device was revoked after this data directory was saved, so it cannot read your later friends, \
+             groups and friends-only posts yet; run `ourspace device renew`",
         ),
         (
             forks::has_rival(private, now)?,

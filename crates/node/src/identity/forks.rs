@@ -41,13 +41,13 @@ pub(crate) fn check(
     }
     let was_marked = copies::is_marked(private)?;
     copies::mark(writer, own, record.signer())?;
-    match previous {
-        _ if was_marked => Ok(()),
-        Some(previous) if previous.abs_diff(timestamp) < RIVAL_WINDOW => {
-            writer.put_setting(RIVAL, &timestamp)
-        }
-        _ => held::hold(writer, own, timestamp),
+    if was_marked {
+        return Ok(());
     }
+    if previous.is_some_and(|previous| previous.abs_diff(timestamp) < RIVAL_WINDOW) {
+        writer.put_setting(RIVAL, &timestamp)?;
+    }
+    held::hold(writer, own, timestamp)
 }
 
 /// Records that the changes of a head are being merged, and returns whether it is a fork.

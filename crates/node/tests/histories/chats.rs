@@ -2,7 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use ourspace_node::messages::{ChatChange, MessageId};
+use ourspace_node::{
+    account::{
+        devices::{self, Consent},
+        warnings,
+    },
+    api::Daemon as _,
+    messages::{ChatChange, MessageId},
+};
 use ourspace_protocol::tox::Peer;
 
 use super::World;
@@ -119,6 +126,16 @@ impl World {
         // A disk image cannot know of a removal yet.
         self.post(is_image);
         self.owner.catch_up(&self.mirror);
+        let home = self.owner.home();
+        if warnings(home, Clock.now())
+            .unwrap()
+            .concat()
+            .contains("device renew")
+        {
+            let draft =
+                devices::draft(home, super::device(&self.owner), true, Clock.now()).unwrap();
+            devices::grant(home, draft, Consent::Key(&self.keys[0])).unwrap();
+        }
         self.chat();
         self.settle();
         self.confirm();
