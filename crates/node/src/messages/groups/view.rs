@@ -31,11 +31,14 @@ pub struct ChatView {
     /// Its members by address, including those who are invited. Empty until the list has arrived.
     pub members: Vec<ChatMember>,
     /// The members who have moved to a successor that is not in the group yet.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub moved: Vec<MovedMember>,
     /// An admin whom the previous owner also handed the group to. Of two handovers, the earlier counts.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub other_handover: Option<Account>,
     /// After a change of owner, the members who were last seen on release 0.3.0. It ignores the new
     /// owner's appointments and removals of admins, and so keeps sending to those.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub outdated: Vec<Account>,
 }
 

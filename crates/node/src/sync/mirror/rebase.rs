@@ -46,7 +46,9 @@ pub(super) fn start_over(
 ) -> Result<Published, MirrorError> {
     let own = identity.account;
     let before = posts(writer, identity)?;
-    let authored = match may_add(writer, identity)? {
+    // If another copy of this device has signed in the new epoch, the key is trusted either way.
+    let is_fork = head.signer() == identity.device.address();
+    let authored = match is_fork || may_add(writer, identity)? {
         true => writer.authored()?,
         false => {
             // Also prevents a later revocation from re-adding these changes.
