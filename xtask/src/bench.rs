@@ -35,7 +35,8 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
     let peers = Peers::install(Tier::Full)?;
     for (package, name) in &benches {
         println!("\n== {name}");
-        let mut bench = run::command(build(package, name, is_dev)?);
+        // It runs Cargo, which would rebuild dependencies because of our package variables.
+        let mut bench = run::like_cargo(build(package, name, is_dev)?);
         bench.args(passed_on);
         peers.lend(&mut bench)?;
         beside::lend(name, &mut bench)?;

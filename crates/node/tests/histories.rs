@@ -435,6 +435,9 @@ fn a_copy_that_returns_twice_within_an_hour_sends_nothing_canceled() {
         world.copies.clear();
         world.copy();
         world.bring_back(true);
+        let held = world.owner.held().list().unwrap().items;
+        assert!(held.iter().any(|one| one.text == "canceled"));
+        world.owner.held().discard(None).unwrap();
     }
     world.check();
 }
