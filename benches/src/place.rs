@@ -1,9 +1,14 @@
 //! Creates data directories with a passwordless account, since benchmarks do not measure setup.
 
-use std::{fs, path::Path};
+use std::{fs, path::Path, sync::Arc, time::SystemTime};
 
 use anyhow::{Context as _, Result};
-use ourspace_node::{Home, home::put_account};
+use ourspace_node::{
+    Home,
+    account::{access::Channel, encryption},
+    api::{Daemon, Node},
+    home::put_account,
+};
 use ourspace_protocol::{
     account::Account,
     feed::{
@@ -69,6 +74,27 @@ pub fn make_as(folder: &Path, name: &str, now: Millis) -> Result<(Home, Account)
     })?;
     ourspace_node::publishing::publish::publish(&home, now, |_| Ok(Changes::default()))?;
     Ok((home, account))
+}
+
+/// The daemon of a node that does not run.
+#[derive(Debug)]
+pub struct Clock;
+
+impl Daemon for Clock {
+    fn now(&self) -> Millis {
+        let since = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
+        since.as_millis().try_into().unwrap_or_default()
+    }
+}
+
+/// Turns on encryption at rest.
+///
+/// # Errors
+/// If the conversion fails.
+pub fn encrypt(home: &Arc<Home>) -> Result<()> {
+    let node = Node::new(Arc::clone(home), Arc::new(Clock))?;
+    node.set_encryption(true, ourspace_wallet::TEST_PASSWORD, Channel::Loopback)?;
+    Ok(encryption::finish(home)?)
 }
 
 /// A deterministic post generator that takes real text from Debian's fortunes.

@@ -38,6 +38,8 @@ pub(crate) fn cargo() -> Command {
 /// A command with the same cleaned environment as `cargo`.
 pub(crate) fn like_cargo(program: impl AsRef<OsStr>) -> Command {
     let mut cargo = command(program);
+    // Tests and benchmarks must not fill the user's keyring.
+    cargo.env("OURSPACE_KEYRING", "off");
     let own = std::env::vars_os().map(|(name, _)| name).filter(|name| {
         let name = name.to_string_lossy();
         name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_")

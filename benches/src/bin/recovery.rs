@@ -9,10 +9,11 @@ use std::{
     process::Command,
     sync::Arc,
     thread,
-    time::{Duration, Instant, SystemTime},
+    time::{Duration, Instant},
 };
 
 use anyhow::{Context as _, Result, ensure};
+use ourspace_bench::place::Clock;
 use ourspace_bench::{
     Goal, TABLE, line,
     place::Posts,
@@ -27,25 +28,12 @@ use ourspace_node::{
     Home,
     api::{Daemon, Node, Snapshot},
 };
-use ourspace_protocol::{account::Account, time::Millis};
+use ourspace_protocol::account::Account;
 use ourspace_wallet::{Mnemonic, mnemonic::Length};
 
 const POSTS: u64 = 10_000;
 const FRIENDS: usize = 100;
 const TIMEOUT: Duration = Duration::from_secs(300);
-
-struct Clock;
-
-impl Daemon for Clock {
-    fn now(&self) -> Millis {
-        SystemTime::UNIX_EPOCH
-            .elapsed()
-            .unwrap_or_default()
-            .as_millis()
-            .try_into()
-            .unwrap_or_default()
-    }
-}
 
 struct Lab {
     program: PathBuf,

@@ -126,6 +126,14 @@ impl Handle {
         }
     }
 
+    /// Waits until the user turns encryption at rest on or off, which takes effect when the program restarts the node.
+    pub async fn restart_requested(&self) {
+        match &self.control {
+            Some(control) => control.restart.cancelled().await,
+            None => pending().await,
+        }
+    }
+
     #[doc(hidden)]
     #[must_use]
     pub fn tor(&self) -> Option<&TorSwitch> {

@@ -293,6 +293,10 @@ impl Daemon for InProcess {
         self.control.stop.cancel();
     }
 
+    fn restart(&self) {
+        self.control.restart.cancel();
+    }
+
     fn set_tor(&self, on: bool) {
         if let Err(failure) = self.control.parts.uplink.tor.set(on) {
             tracing::warn!(error = failure.describe(), "could not start Tor");

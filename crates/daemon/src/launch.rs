@@ -9,7 +9,7 @@ use std::{
 
 use ourspace_node::{
     Home, HomeError,
-    account::{self, Place, Unfinished},
+    account::{self, Place, Unfinished, encryption},
     api::Node,
     home::{
         disk::{self, Need},
@@ -77,14 +77,10 @@ impl Launch {
     pub fn new(path: &Path, options: Options) -> Result<Self> {
         options.validate()?;
         let opened = open(path)?;
-        let mut key = new_key()?;
-        if let Some((home, _)) = &opened {
-            if options.new_link {
-                new_key()?.replace(home)?;
-                account::access::sign_out_all(path)?;
-            }
-            key = key.of(home)?;
-        }
+        let key = match &opened {
+            Some((home, _)) => app_key(home, &options)?,
+            None => new_key()?,
+        };
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(2)
             .enable_all()
@@ -109,7 +105,7 @@ impl Launch {
         })
     }
 
-    /// The data directory; `None` while it has no account.
+    /// The data directory; `None` while it has no account, or is locked.
     #[must_use]
     pub fn home(&self) -> Option<&Home> {
         self.opened.as_ref().map(|(home, _)| &**home)
@@ -132,7 +128,8 @@ impl Launch {
     }
 
     /// If there is no account, serves the setup pages, passes their link to `on_ready`, and waits until
-    /// the user has created one or a stop is requested.
+    /// the user has created one or a stop is requested. A locked data directory waits likewise, for its
+    /// password or for the keyring.
     ///
     /// # Errors
     /// Those of `on_ready`, or if the new data directory cannot be opened.
@@ -149,8 +146,14 @@ impl Launch {
             runtime,
             ..
         } = &self.executor;
-        let mut created = runtime.block_on(async { router.begin(self.path.clone(), clock::now) });
-        let _lock = SetupLock::create(&self.path, &self.link())
+        let is_locked = encryption::locked(&self.path).is_some();
+        let serve = if is_locked {
+            AppRouter::ask_password
+        } else {
+            AppRouter::begin
+        };
+        let mut created = runtime.block_on(async { serve(router, self.path.clone(), clock::now) });
+        let lock = SetupLock::create(&self.path, &self.link())
             .inspect_err(|error| tracing::warn!(%error, "`ourspace open` will not find this node"));
         on_ready(&self.link())?;
         let created = async {
@@ -161,9 +164,15 @@ impl Launch {
         };
         if runtime
             .block_on(stop.run_until_cancelled(created))
-            .is_some()
+            .is_none()
         {
-            self.opened = open(&self.path)?;
+            return Ok(());
+        }
+        self.opened = open(&self.path)?;
+        drop(lock);
+        if let Some((home, _)) = self.opened.as_ref().filter(|_| is_locked) {
+            self.key = app_key(home, &self.options)?;
+            self.executor.router.set_key(self.key.clone());
         }
         Ok(())
     }
@@ -173,10 +182,13 @@ impl Launch {
     /// # Errors
     /// If there is no account, or a requested port is taken.
     pub fn start(mut self) -> Result<Handle> {
-        let (home, lock) = self
-            .opened
-            .take()
-            .ok_or_else(|| HomeError::NoAccount(self.path.clone()))?;
+        let Some((home, lock)) = self.opened.take() else {
+            // A locked data directory says why it does not open.
+            if encryption::locked(&self.path).is_some() {
+                Home::open_reader(&self.path)?;
+            }
+            return Err(HomeError::NoAccount(self.path).into());
+        };
         app_port(&self.options).remember(home.path(), self.app.address.port());
         // Keep browsers signed in if the account was just created.
         self.key.clone().of(&home)?;
@@ -193,10 +205,7 @@ impl Launch {
             .as_ref()
             .map(|server| format!("http://{}", server.address));
         let (node, control) =
-            runtime.block_on(self.start_services(home, &feed, mastodon, lock.is_some()))?;
-        if let Some(lock) = &lock {
-            lock.announce(&self.link())?;
-        }
+            runtime.block_on(self.start_services(home, &feed, mastodon, lock.as_ref()))?;
         Ok(Handle {
             app_link: self.link(),
             app_port: self.app.address.port(),
@@ -214,8 +223,9 @@ impl Launch {
         home: Arc<Home>,
         feed: &WebServer,
         mastodon: Option<WebServer>,
-        is_writable: bool,
+        lock: Option<&NodeLock>,
     ) -> Result<(Arc<Node>, Option<Control>)> {
+        let link = self.link();
         let Executor {
             supervisor,
             router,
@@ -226,7 +236,7 @@ impl Launch {
         let site = Arc::new(Site::new(Arc::clone(&home), Arc::clone(&served))?);
         let pages = Arc::clone(&site).router(Hosts::loopback(feed.address));
         supervisor.start(services::http("feed", feed, pages));
-        let (node, control) = if is_writable {
+        let (node, control) = if lock.is_some() {
             home.changes().set_monitored();
             if let Some(delay) = self.options.max_service_delay {
                 home.changes().limit_delay(delay);
@@ -263,12 +273,14 @@ impl Launch {
             // Nothing can be stored, so do not contact peers.
             (Arc::new(Node::new(home, Arc::new(Offline))?), None)
         };
-        router.serve_shared(site, Arc::clone(&node));
+        router.serve_then(site, Arc::clone(&node), || {
+            lock.map_or(Ok(()), |lock| lock.announce(&link))
+        })?;
         Ok((node, control))
     }
 }
 
-/// Waits until a command such as `init` or `restore` has created the account.
+/// Waits until a command such as `init` or `restore` has created the account, or the keyring has its key.
 async fn created_by_command(path: &Path) {
     const INTERVAL: Duration = Duration::from_secs(1);
     while Home::open_reader(path).is_err() {
@@ -278,6 +290,14 @@ async fn created_by_command(path: &Path) {
     tokio::time::sleep(3 * INTERVAL).await;
 }
 
+fn app_key(home: &Home, options: &Options) -> Result<Key> {
+    if options.new_link {
+        new_key()?.replace(home)?;
+        account::access::sign_out_all(home.path())?;
+    }
+    Ok(new_key()?.of(home)?)
+}
+
 fn app_port(options: &Options) -> Port {
     Port {
         requested: options.app_port,
@@ -285,8 +305,11 @@ fn app_port(options: &Options) -> Port {
     }
 }
 
-/// Opens the data directory. Returns `None` if the account has yet to be set up in the browser.
+/// Opens the data directory. Returns `None` if the account has yet to be set up or unlocked in the browser.
 fn open(path: &Path) -> Result<Option<Opened>> {
+    if encryption::locked(path).is_some() {
+        return Ok(None);
+    }
     disk::make_room(path, Need::Open);
     let reader = match Home::open_reader(path) {
         Err(HomeError::NoAccount(_) | HomeError::Store(StoreError::Absent(_)))
@@ -298,7 +321,11 @@ fn open(path: &Path) -> Result<Option<Opened>> {
     };
     match NodeLock::claim(&reader) {
         Ok(lock) => {
+            drop(reader);
             let home = Home::open_resident(path)?;
+            if let Err(error) = encryption::finish(&home) {
+                tracing::error!(%error, "could not turn encryption on or off");
+            }
             truncate_log(&home);
             Ok(Some((Arc::new(home), Some(lock))))
         }

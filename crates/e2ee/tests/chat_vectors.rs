@@ -8,10 +8,18 @@ use ourspace_e2ee::{
     details::{Details, Event},
     device,
     extension::Extension,
-    group::{Body, Content, Entry, GroupId, Operation, Roster},
+    group::{Body, Content, Context, Entry, GroupId, Operation, Roster},
     prekey,
 };
-use ourspace_testkit::{signing::NOW, vectors::Hex};
+use ourspace_protocol::{
+    grant::Grant,
+    signature::Scheme,
+    succession::{Succession, claim, successor_hash},
+};
+use ourspace_testkit::{
+    signing::{NOW, TestKey, sign_grant, sign_succession},
+    vectors::Hex,
+};
 use serde_json::{Value, json};
 
 use crate::{
@@ -173,14 +181,79 @@ fn entries(all: &mut Vec<Value>) {
             }),
         ),
     ] {
-        let payload = sign(by, 0, None, body);
-        let result = Entry::verify(&payload).map(|one| json!({ "id": one.id, "author": one.author, "device": one.device, "date": one.date, "content": one.content }));
-        all.push(vector(
+        all.push(entry(name, verdict, sign(by, 0, None, body)));
+    }
+}
+
+fn entry(name: &str, verdict: &str, payload: Vec<u8>) -> Value {
+    let result = Entry::verify(&payload).map(|one| json!({ "id": one.id, "author": one.author, "device": one.device, "date": one.date, "content": one.content }));
+    vector(
+        name,
+        verdict,
+        &json!({ "kind": "entry", "bytes": Hex(payload) }),
+        result,
+    )
+}
+
+fn contexts(all: &mut Vec<Value>) {
+    let ada = person("ada");
+    for (name, verdict, members, original) in [
+        ("context with 50 members", "valid", 50, NOW),
+        ("context with 51 members", "content", 51, NOW),
+        ("context with an impossible date", "content", 1, 1 << 52),
+    ] {
+        let content = Content {
+            context: Some(Context {
+                members: (0..members).map(|round| (ada.account, round)).collect(),
+                after: Some(SALT),
+                original: Some(original),
+                seen: Vec::new(),
+            }),
+            group: GroupId::new(ada.account, SALT),
+            seq: 0,
+            under: None,
+            body: Body::Message {
+                text: String::new(),
+                file: None,
+                details: Details {
+                    event: Some(Event::Edit {
+                        target: SALT,
+                        text: "x".to_owned(),
+                    }),
+                    ..Details::default()
+                },
+            },
+        };
+        all.push(entry(
             name,
             verdict,
-            &json!({ "kind": "entry", "bytes": Hex(payload) }),
-            result,
+            content.sign(NOW, (&ada.grant, &ada.device)).unwrap(),
         ));
+    }
+}
+
+/// Retires an account whose grant commits to the key named "heir".
+fn retirement(name: &str, successor: &str) -> Operation {
+    let old = person(name);
+    let salt = [7; 32];
+    let grant = Grant {
+        successor_hash: successor_hash(&TestKey::named("heir").address(), &salt),
+        ..old.grant.grant
+    };
+    let key = TestKey::named(successor);
+    let statement = Succession {
+        account: old.account,
+        successor: key.address(),
+        salt,
+        timestamp: NOW,
+    };
+    Operation::Retire {
+        account: old.account,
+        round: 1,
+        proof: claim(
+            &sign_succession(statement, Scheme::TypedData, &key),
+            Some(&sign_grant(grant, &TestKey::named(name))),
+        ),
     }
 }
 
@@ -196,6 +269,7 @@ impl History<'_> {
         Entry::verify(&self.0[0]).unwrap().id
     }
 
+    /// The owner comes first.
     fn gives(&mut self, name: &str, expected: &[&Person]) {
         let roster = Roster::of(&Vec::from_iter(
             self.0
@@ -209,6 +283,7 @@ impl History<'_> {
                     .all(|one| roster.members.contains_key(&one.account)),
             "{name}"
         );
+        assert_eq!(roster.owner, Some(expected[0].account), "{name}");
         let members = roster.members.iter().map(|(account, one)| json!({ "account": account, "admin": roster.is_admin(*account), "joined": one.joined, "round": one.round, "date": one.date }));
         let decoded = json!({ "owner": roster.owner, "members": Vec::from_iter(members), "name": roster.name.map(|one| one.1) });
         let input =
@@ -261,6 +336,65 @@ fn rosters(mut history: History<'_>) {
     history.gives("a dismissal voids what it does not keep", &[&ada, &cy]);
 }
 
+fn owners(mut history: History<'_>) {
+    let [ada, bea, cy, dan] = ["ada", "bea", "cy", "dan"].map(person);
+    let transfer = |to: &Person| Operation::Transfer {
+        term: 0,
+        account: to.account,
+        keep: Vec::new(),
+    };
+    let claim = Operation::Claim {
+        term: 1,
+        keep: Vec::new(),
+    };
+    history.act(&ada, None, Operation::Create { salt: SALT });
+    for one in [&bea, &cy, &dan] {
+        history.act(
+            &ada,
+            None,
+            Operation::Add {
+                members: [(one.account, 1)].into(),
+            },
+        );
+        history.act(one, None, Operation::Join { round: 1 });
+    }
+    history.act(&ada, None, transfer(&bea));
+    history.act(&ada, None, transfer(&dan));
+    history.act(
+        &ada,
+        None,
+        Operation::Appoint {
+            account: dan.account,
+        },
+    );
+    history.gives(
+        "the earlier of two transfers wins",
+        &[&bea, &ada, &cy, &dan],
+    );
+    history.act(&dan, None, claim.clone());
+    history.gives(
+        "a claim waits while the owner is there",
+        &[&bea, &ada, &cy, &dan],
+    );
+    history.act(&dan, None, retirement("bea", "heir"));
+    history.gives(
+        "a claim counts once the owner is retired",
+        &[&dan, &ada, &cy],
+    );
+    history.act(&cy, None, claim);
+    history.gives("the senior claimant wins", &[&cy, &ada, &dan]);
+    for (name, verdict, successor) in [
+        ("retirement", "valid", "heir"),
+        ("retirement to a stranger", "content", "thief"),
+    ] {
+        history.1.push(entry(
+            name,
+            verdict,
+            sign(&dan, 0, None, Body::Operation(retirement("bea", successor))),
+        ));
+    }
+}
+
 #[test]
 fn the_published_vectors_are_current() {
     let mut all = Vec::new();
@@ -268,6 +402,8 @@ fn the_published_vectors_are_current() {
     extensions(&mut all);
     entries(&mut all);
     rosters(History(Vec::new(), &mut all));
+    contexts(&mut all);
+    owners(History(Vec::new(), &mut all));
     let made = format!(
         "[\n{}\n]\n",
         Vec::from_iter(all.iter().map(Value::to_string)).join(",\n")

@@ -13,7 +13,7 @@ use rexpect::session::{PtySession, spawn_command};
 /// Timeout for expected terminal output, in milliseconds. Long because the machine may be busy.
 const PROMPT_TIMEOUT: u64 = 120_000;
 
-fn terminal(shell: &Shell, arguments: &[&str]) -> PtySession {
+pub(crate) fn terminal(shell: &Shell, arguments: &[&str]) -> PtySession {
     let mut command = shell.command(arguments);
     command.env_remove("OURSPACE_PASSWORD").env("TERM", "xterm");
     // The terminal is the program's standard input, too.

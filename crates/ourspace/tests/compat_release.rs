@@ -101,12 +101,23 @@ fn assert_api(node: &Node, expected: &Value, path: &str) {
 
 #[test]
 fn a_released_home_answers_as_before_and_still_publishes() {
-    RELEASES.into_iter().for_each(check_home);
+    RELEASES
+        .into_iter()
+        .for_each(|release| check_home(release, with_released_password(), "off"));
 }
 
-fn check_home(release: &str) {
-    let shell = with_released_password();
+/// Checks every release's home after encrypting it, with a keyring that these variables name.
+pub(crate) fn check_encrypted_homes(env: &[(&'static str, String)]) {
+    for release in RELEASES {
+        let mut shell = with_released_password();
+        shell.env.extend_from_slice(env);
+        check_home(release, shell, "on");
+    }
+}
+
+fn check_home(release: &str, shell: Shell, encryption: &str) {
     let expected = unpack(&shell, release, "home");
+    shell.run(&["encryption", encryption]).ok();
     for (command, released) in entries(&expected["cli"]) {
         let words: Vec<&str> = command.split(' ').collect();
         assert_extends(&shell.json(&words), released, command);

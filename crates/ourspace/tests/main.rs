@@ -86,6 +86,7 @@ mod peers_http;
 mod peers_init;
 mod peers_internet;
 mod peers_ipfs_program;
+mod peers_keyring;
 mod peers_lab;
 mod peers_launch;
 mod peers_media;

@@ -19,19 +19,7 @@ pub(crate) fn without_tox(mut shell: Shell) -> Node {
 }
 
 pub(crate) fn second_device(first: &Node) -> Node {
-    let mut shell = Shell::empty();
-    let code = shell.json(&["device", "join"])["code"].clone();
-    let added = first
-        .shell
-        .json(&["device", "add", code.as_str().unwrap(), "--yes"]);
-    shell
-        .run(&[
-            "device",
-            "join",
-            "--answer",
-            added["answer"].as_str().unwrap(),
-        ])
-        .ok();
+    let mut shell = first.shell.link_device();
     shell.run_options.clone_from(&first.shell.run_options);
     let node = Node::of(shell);
     node.dial(first);

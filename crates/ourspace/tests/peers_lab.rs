@@ -165,7 +165,7 @@ impl Net {
         let known = meeting.listen.iter().find(outside).unwrap().clone();
         let start = |shell, host| Node::start(shell, host, Some(&known));
         let home = Shell::new();
-        let more = second_device(&home);
+        let more = home.link_device();
         Self {
             open: start(Shell::new(), other),
             author: start(home, author),
@@ -182,17 +182,6 @@ impl Net {
     fn followers(&self) -> [&Node; 4] {
         [&self.symmetric, &self.restricted, &self.cone, &self.open]
     }
-}
-
-/// Another device of the same account.
-fn second_device(first: &Shell) -> Shell {
-    let shell = Shell::empty();
-    let code = shell.json(&["device", "join"]);
-    let code = code["code"].as_str().unwrap();
-    let added = first.json(&["device", "add", code, "--yes"]);
-    let answer = added["answer"].as_str().unwrap();
-    shell.run(&["device", "join", "--answer", answer]).ok();
-    shell
 }
 
 #[test]

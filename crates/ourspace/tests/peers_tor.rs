@@ -41,12 +41,16 @@ fn stock_tor_reads_our_feed_across_restarts_and_we_read_a_stock_onion() {
     assert_eq!(online(&ada), url);
     dns.serve(host(&ada.shell)).unwrap();
     // Some of these restarts fall into the second of the last descriptor upload.
-    for _ in 0..5 {
+    for round in 0..7 {
         ada.kill();
+        if round == 5 {
+            ada.shell.run(&["encryption", "on"]).ok();
+        }
         ada.start();
         assert_eq!(online(&ada), url);
     }
     assert!(first_visit(&network, &url).contains("Still here"));
+    assert!(!ada.shell.home().join("tor/state/keystore").exists());
 
     follow_stock_onion(&ada, &mut Web::start(&stock, ""), &tor.onion().unwrap());
     ada.shell.run(&["name", "check", "control.example"]);

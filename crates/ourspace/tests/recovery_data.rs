@@ -63,7 +63,7 @@ fn restored_friends_get_no_keys_until_a_mirror_has_told_the_later_removals() {
     assert!(!reads(&removed, &lost.account, "Before the sync"));
 }
 
-fn overwrite(path: &Path, at: u64, length: usize) {
+pub(crate) fn overwrite(path: &Path, at: u64, length: usize) {
     fs::File::options()
         .write(true)
         .open(path)

@@ -3,8 +3,14 @@
 //! The `unix` and `windows` folders have the same modules. The public modules re-export one of the
 //! two, and add what both share. This crate serves the workspace only, and its API is not stable.
 
+pub mod at_rest;
 pub mod autostart;
 pub mod fs;
+pub mod keyring;
+#[cfg(not(any(windows, target_os = "macos")))]
+mod keyring_dbus;
+#[cfg(any(windows, target_os = "macos"))]
+mod keyring_native;
 pub mod lock;
 pub mod names;
 pub mod tcp;
@@ -17,6 +23,10 @@ mod windows;
 #[cfg(test)]
 mod tests;
 
+#[cfg(not(any(windows, target_os = "macos")))]
+use keyring_dbus as keyring_backend;
+#[cfg(any(windows, target_os = "macos"))]
+use keyring_native as keyring_backend;
 pub use sys::{browser, dir, ipc, process, sandbox};
 #[cfg(unix)]
 use unix as sys;

@@ -77,3 +77,20 @@ impl std::fmt::Debug for Autostart {
         write!(f, "Autostart({})", self.name)
     }
 }
+
+/// Why the keyring gave or took no secret.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum KeyringError {
+    /// There is none, as under cron or SSH.
+    #[error("no system keyring is available")]
+    Missing,
+    /// It is locked.
+    #[error("the system keyring is locked")]
+    Locked,
+    /// It timed out.
+    #[error("the system keyring does not answer")]
+    Unresponsive,
+    /// The entry is absent or wrong.
+    #[error("the system keyring does not have the key")]
+    NoEntry,
+}

@@ -11,6 +11,7 @@
 //! reads the clock.
 
 mod blobs;
+mod convert;
 mod db;
 mod error;
 mod feeds;
@@ -39,6 +40,7 @@ pub use feeds::{
     timeline::{Cursor, Timeline},
 };
 pub use net::{contact_entries::ContactEntryStore, locations::Named, network::NetworkStore};
+use ourspace_sqlite as _;
 pub use private::{
     Private,
     address_book::{BookEntry, OwnIdentifier},

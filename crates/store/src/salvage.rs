@@ -13,6 +13,7 @@ use ourspace_protocol::{
 };
 use rusqlite::{Connection, params_from_iter, types::Value};
 
+use crate::db::cipher::Cipher;
 use crate::{
     db::{
         lock::{HomeLock, Residence},
@@ -134,7 +135,8 @@ impl Salvage {
     /// # Errors
     /// [`StoreError`] on a database error.
     pub fn clear_feeds(folder: &Path, own: Account) -> Result<Changes, StoreError> {
-        let mut conn = Connection::open(shared::database(folder))?;
+        let path = shared::database(folder);
+        let mut conn = Cipher::of(&path)?.open(&path)?;
         conn.execute_batch("PRAGMA foreign_keys = OFF")?;
         let tx = conn.transaction()?;
         let changes = read_feed(&tx, own)?;
@@ -180,16 +182,20 @@ impl Salvage {
 
 /// Opens the copy of a damaged database. If its header is unusable, it gets that of the `intact` one.
 fn open_damaged(copy: &Path, intact: &Path) -> Result<Connection, StoreError> {
+    let cipher = Cipher::of(copy).or_else(|_| Cipher::of(intact))?;
     let open = || {
-        let conn = Connection::open(copy)?;
+        let conn = cipher.open(copy)?;
         // This also makes SQLite accept a truncated file.
         let lenient =
             conn.execute_batch("PRAGMA writable_schema = ON; SELECT 1 FROM setting LIMIT 0");
         Ok::<_, StoreError>((conn, lenient.is_ok()))
     };
-    if let (conn, true) = open()? {
+    let (conn, is_usable) = open()?;
+    // An encrypted page is intact or lost as a whole.
+    if is_usable || cipher.is_on() {
         return Ok(conn);
     }
+    drop(conn);
     root_pages::replace_header(copy, intact).map_err(StoreError::file("write", copy))?;
     Ok(open()?.0)
 }

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use rusqlite::Connection;
 
+use crate::db::cipher::Cipher;
 use crate::{
     Store,
     blobs::volume::{Kind, VolumeId, folder},
@@ -23,7 +24,7 @@ pub struct SnapshotFile {
 
 impl Store {
     /// Copies the database to the new file `into` and lists its volumes. Without `media`, the list
-    /// is empty and the copy records no stored files.
+    /// is empty and the copy records no stored files. The copy of an encrypted database has the same key.
     ///
     /// The volumes stay unchanged only while this store is open and nothing is published, so the
     /// caller should hold the data directory's lock.
@@ -50,7 +51,7 @@ impl Store {
                 StoreError::file("write", into)(std::io::ErrorKind::InvalidFilename.into())
             })?;
             conn.execute("VACUUM INTO ?", [name])?;
-            let copy = Connection::open(into)?;
+            let copy = Cipher::of(&crate::db::shared::database(self.home()))?.open(into)?;
             copy.execute_batch("PRAGMA journal_mode = DELETE; PRAGMA secure_delete = ON;")?;
             for name in settings {
                 copy.execute("DELETE FROM setting WHERE name = ?", [name])?;

@@ -44,7 +44,7 @@ const MIGRATION_TIMEOUT: Duration = Duration::from_secs(20);
 /// blocking.
 #[derive(Debug)]
 pub struct Store {
-    shared: Shared,
+    pub(crate) shared: Shared,
     /// `None` when the store was opened for reading only.
     writing: Option<Writing>,
     on_change: ChangeHook,

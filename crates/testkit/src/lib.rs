@@ -3,6 +3,7 @@
 
 pub mod client;
 pub mod internet;
+pub mod keyring;
 pub mod lab;
 pub mod loopback;
 pub mod mainline;

@@ -19,3 +19,6 @@ mod wire;
 pub use handle::{Snapshot, Tor};
 pub use supervisor::{Options, Sockets};
 pub use wire::OnionKey;
+
+// arti caches the directory in SQLite.
+use ourspace_sqlite as _;

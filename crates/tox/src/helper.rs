@@ -11,6 +11,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use ourspace_platform::at_rest::StorageKey;
 use ourspace_platform::{
     fs::{FileExt as _, private_file},
     process::raw_stdout,
@@ -152,17 +153,17 @@ fn by_number(
         .find(|(_, contact)| contact.number == number)
 }
 
-/// Precedes the profile in its file. The library never sees one that is damaged, or of another key.
-fn checksum(secret: &[u8; 32], profile: &[u8]) -> [u8; 32] {
-    sha256(&[profile, secret].concat())
+/// The key of the saved profile, which holds the Tox secret and the contacts. The library never sees a
+/// profile that is damaged, or of another secret.
+fn profile_key(config: &Config) -> StorageKey {
+    StorageKey(config.secret.into())
 }
 
 impl<'a> Helper<'a> {
     fn start(api: &'a Api, config: Config) -> io::Result<Self> {
         let file = config.profile.as_ref().and_then(|path| fs::read(path).ok());
-        let parts = file.as_deref().and_then(<[u8]>::split_first_chunk);
-        let profile = parts.filter(|(sum, profile)| **sum == checksum(&config.secret, profile));
-        let profile = profile.map(|(_, profile)| profile);
+        let opened = file.and_then(|file| profile_key(&config).open(&file));
+        let profile = opened.as_deref().map(Vec::as_slice);
         let new = |profile, ipv6| Instance::new(api, &config.secret, profile, ipv6);
         let tox = new(profile, !config.local).or_else(|| new(None, false));
         let tox = tox.ok_or_else(|| io::Error::other("libtoxcore could not open a UDP port"))?;
@@ -180,7 +181,7 @@ impl<'a> Helper<'a> {
         let profile_file = config.profile.as_ref().and_then(open);
         // A flaw in the library must not expose the data directory.
         sandbox::deny_files()?;
-        let [a, b, c, d, ..] = checksum(&config.secret, b"nospam");
+        let [a, b, c, d, ..] = sha256(&[&b"nospam"[..], &config.secret].concat());
         let id = tox.id(u32::from_be_bytes([a, b, c, d]));
         report(&ToxEvent::Started(id.ok_or(io::ErrorKind::InvalidData)?))?;
         let friends = tox.friends().into_iter();
@@ -364,9 +365,8 @@ impl<'a> Helper<'a> {
         let Some(file) = self.profile_file.as_ref().filter(|_| self.online) else {
             return Ok(());
         };
-        // The checksum detects an interrupted write.
-        let profile = self.tox.profile();
-        let bytes = [&checksum(&self.config.secret, &profile), &profile[..]].concat();
+        // The cipher detects an interrupted write.
+        let bytes = profile_key(&self.config).seal(&self.tox.profile())?;
         file.write_all_at(&bytes, 0)?;
         file.set_len(bytes.len() as u64)
     }

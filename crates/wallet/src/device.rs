@@ -1,8 +1,8 @@
-//! The device key file: unencrypted, and readable only by its owner.
+//! The device key file, readable only by its owner.
 //!
-//! A node must be able to publish after an unattended restart, so only file permissions protect the
-//! key, and a file that others can read is rejected. A stolen device key becomes useless at the
-//! account's next epoch.
+//! A node must be able to publish after an unattended restart, so the key has no password of its own.
+//! It is encrypted if its data directory is, and a file that others can read is rejected. A stolen
+//! device key becomes useless at the account's next epoch.
 
 use std::path::{Path, PathBuf};
 
@@ -75,6 +75,12 @@ struct Contents {
 /// [`DeviceError::Key`] if randomness is unavailable; [`DeviceError::File`] if the write fails.
 pub fn create(path: &Path) -> Result<SecretKey, DeviceError> {
     let key = SecretKey::generate()?;
+    save(path, &key).map(|()| key)
+}
+
+/// Like [`create`], for a given key.
+#[doc(hidden)]
+pub fn save(path: &Path, key: &SecretKey) -> Result<(), DeviceError> {
     let secret = Zeroizing::new(HEXLOWER.encode(key.expose()));
     let contents = Contents {
         version: VERSION,
@@ -87,8 +93,7 @@ pub fn create(path: &Path) -> Result<SecretKey, DeviceError> {
         source: error.into(),
     })?;
     json.push(b'\n');
-    files::write_new(path, &json)?;
-    Ok(key)
+    Ok(files::write_new(path, &files::encode(path, &json)?)?)
 }
 
 /// Loads a device key.

@@ -6,6 +6,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use ourspace_platform::at_rest;
 use ourspace_platform::fs::{private_file, rename, sync_dir};
 use zeroize::Zeroizing;
 
@@ -81,6 +82,14 @@ pub(crate) fn write_new(path: &Path, bytes: &[u8]) -> Result<(), FileError> {
             return Err(io::ErrorKind::AlreadyExists.into());
         }
         rename(temporary, path)
+    })
+}
+
+/// The bytes of a key file with this content: ciphertext, if its data directory is encrypted.
+pub(crate) fn encode(path: &Path, content: &[u8]) -> Result<Zeroizing<Vec<u8>>, FileError> {
+    at_rest::encode(path, content).map_err(|source| FileError::Write {
+        path: path.to_owned(),
+        source,
     })
 }
 
@@ -180,6 +189,7 @@ pub(crate) fn read(path: &Path, limit: u64) -> Result<(Zeroizing<Vec<u8>>, u32),
         return Err(too_large());
     }
     bytes.truncate(filled);
+    let bytes = at_rest::decode(path, bytes).map_err(failed)?;
     Ok((bytes, ourspace_platform::fs::mode(&metadata)))
 }
 

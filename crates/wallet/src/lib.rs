@@ -37,6 +37,8 @@ pub mod keystore;
 pub mod mnemonic;
 pub mod pasted;
 mod random;
+#[doc(hidden)]
+pub mod storage_key;
 pub mod strength;
 pub mod successor;
 

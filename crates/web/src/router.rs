@@ -70,6 +70,22 @@ impl AppRouter {
         told
     }
 
+    /// Like [`begin`](Self::begin), but asks for the password of a locked data directory.
+    #[doc(hidden)]
+    pub fn ask_password(&self, home: PathBuf, clock: fn() -> Millis) -> mpsc::Receiver<()> {
+        let (sender, unlocked) = mpsc::channel(1);
+        let waiting = beginning::Beginning::new(home, clock, sender, self.open.subscribe());
+        self.show(pages::unlock::router(Arc::new(waiting), self.auth.clone()));
+        unlocked
+    }
+
+    /// Replaces the key for the pages that are served next.
+    #[doc(hidden)]
+    pub fn set_key(&mut self, key: Key) {
+        self.close();
+        self.auth.key = key;
+    }
+
     /// Starts serving the app.
     pub fn serve_app(&self, site: Arc<Site>, node: Node) {
         self.serve_shared(site, Arc::new(node));
@@ -82,6 +98,12 @@ impl AppRouter {
 
     /// Starts serving the app, with a node that others use too.
     pub fn serve_shared(&self, site: Arc<Site>, node: Arc<Node>) {
+        self.serve_then(site, node, || ());
+    }
+
+    /// Like [`serve_shared`](Self::serve_shared), and calls `ready` before it releases the browsers that wait.
+    #[doc(hidden)]
+    pub fn serve_then<T>(&self, site: Arc<Site>, node: Arc<Node>, ready: impl FnOnce() -> T) -> T {
         let mut auth = self.auth.clone();
         auth.node = Some(Arc::clone(&node));
         let is_first_run = self.shown.read().is_ok_and(|setup| setup.is_some());
@@ -110,7 +132,9 @@ impl AppRouter {
             _ => pages::router(app),
         };
         self.show(pages.nest(api::ROOT, api));
+        let result = ready();
         self.open.send_replace(true);
+        result
     }
 
     fn show(&self, router: Router) {

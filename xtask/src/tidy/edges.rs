@@ -11,7 +11,11 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("ourspace-platform", &[]),
     ("ourspace-media", &[]),
     ("ourspace-e2ee", &["ourspace-protocol"]),
-    ("ourspace-store", &["ourspace-protocol", "ourspace-e2ee"]),
+    ("ourspace-sqlite", &[]),
+    (
+        "ourspace-store",
+        &["ourspace-sqlite", "ourspace-protocol", "ourspace-e2ee"],
+    ),
     ("ourspace-wallet", &["ourspace-protocol"]),
     ("ourspace-noise", &[]),
     ("ourspace-p2p", &["ourspace-protocol", "ourspace-noise"]),
@@ -20,7 +24,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("ourspace-social", &["ourspace-protocol"]),
     ("ourspace-dns", &["ourspace-protocol"]),
     ("ourspace-torrent", &["ourspace-protocol"]),
-    ("ourspace-tor", &["ourspace-protocol"]),
+    ("ourspace-tor", &["ourspace-sqlite", "ourspace-protocol"]),
     ("ourspace-tox", &["ourspace-protocol"]),
     (
         "ourspace-node",

@@ -26,10 +26,14 @@ const OWNERS: &[(&[&str], &[&str])] = &[
             "pbkdf2",
             "aes",
             "ctr",
-            "chacha20poly1305",
         ],
         &["ourspace-wallet"],
     ),
+    (
+        &["chacha20poly1305"],
+        &["ourspace-wallet", "ourspace-platform"],
+    ),
+    (&["secret-service", "keyring-core"], &["ourspace-platform"]),
     (
         &[
             "fast_image_resize",

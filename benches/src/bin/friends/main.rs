@@ -7,24 +7,14 @@ mod keys;
 mod latency;
 mod media;
 
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use anyhow::Result;
 use ourspace_bench::TABLE;
-use ourspace_node::api::Daemon;
-use ourspace_protocol::time::Millis;
+use ourspace_bench::place::Clock;
 
 const FRIENDS: usize = 1_000;
 const TEXT: &str = "See you all on Sunday at the lake. Bring something to eat, and a towel!";
-
-struct Clock;
-
-impl Daemon for Clock {
-    fn now(&self) -> Millis {
-        let since = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
-        since.as_millis().try_into().unwrap_or_default()
-    }
-}
 
 fn millis(time: Duration) -> f64 {
     time.as_secs_f64() * 1e3

@@ -1,6 +1,6 @@
 //! Benchmarks ingesting 100,000 posts by 1,000 accounts (verified, validated, indexed and durable),
 //! then reading the timeline of 500 of them. The same posts go through nostr-sdk and ssb-db2 for
-//! comparison; the argument `alone` runs OurSpace only.
+//! comparison; the argument `alone` runs OurSpace only, and `encrypted` turns on encryption at rest.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 mod peers;
@@ -12,13 +12,14 @@ use std::{
     os::unix::fs::FileExt as _,
     path::Path,
     pin::pin,
+    sync::Arc,
     task::{Context, Poll, Waker},
 };
 
 use anyhow::{Context as _, Result, bail, ensure};
 use ourspace_bench::{
     Cost, Goal, TABLE, line, median, memory,
-    place::{NOW, Posts, make},
+    place::{NOW, Posts, encrypt, make},
 };
 use ourspace_node::{
     Home,
@@ -237,7 +238,10 @@ fn main() -> Result<()> {
         records.push(blocks.feed(&format!("author {n}"), items)?);
     }
     let path = folder.path().join("home");
-    let (home, _) = make(&path)?;
+    let home = Arc::new(make(&path)?.0);
+    if std::env::args().any(|argument| argument == "encrypted") {
+        encrypt(&home)?;
+    }
     let accounts = (0..ACCOUNTS).map(|n| TestKey::named(&format!("author {n}")).address());
     let accounts: Vec<Account> = accounts.collect();
     for account in &accounts {

@@ -4,9 +4,11 @@
 //! `pages --home FOLDER` stores the data directory there for reuse, since it takes minutes to
 //! build. `--clients` measures only the Mastodon API and custom feeds, and `--requests` only the time
 //! to serve each page. `--small` fills the data directory with a tenth of the follows.
+//! `--encryption` compares the requests and the startup with and without encryption at rest.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 mod clients;
+mod encryption;
 
 use std::{
     env, fs,
@@ -65,6 +67,9 @@ fn main() -> Result<()> {
     };
     let thread = thread(folder, &home, follows)?;
     println!("{TABLE}");
+    if has("--encryption") {
+        return encryption::measure(&program, &home, &thread);
+    }
     if has("--clients") {
         return clients::measure(&program, &home);
     }
@@ -241,7 +246,7 @@ fn suggestions(home: &Path) -> Result<()> {
 }
 
 /// Requests pages like a browser, then scrolls through 10,000 posts in Chromium.
-fn pages(running: &Running, thread: &str, only_requests: bool) -> Result<()> {
+fn browse(running: &Running, thread: &str, only_requests: bool) -> Result<Value> {
     let modules = |variable| -> Result<PathBuf> {
         let peers = env::var_os(variable).context("run it by `cargo xtask bench pages`")?;
         Ok(PathBuf::from(peers).join("node/node_modules"))
@@ -261,7 +266,11 @@ fn pages(running: &Running, thread: &str, only_requests: bool) -> Result<()> {
         .output()?;
     let complaint = String::from_utf8_lossy(&done.stderr);
     ensure!(done.status.success(), "{complaint}");
-    let output: Value = serde_json::from_slice(&done.stdout)?;
+    Ok(serde_json::from_slice(&done.stdout)?)
+}
+
+fn pages(running: &Running, thread: &str, only_requests: bool) -> Result<()> {
+    let output = browse(running, thread, only_requests)?;
     let figure = |name: &str| {
         let figure = output[name].as_f64();
         figure.with_context(|| format!("no {name} in {output}"))

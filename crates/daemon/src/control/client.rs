@@ -7,6 +7,7 @@ use std::{
 };
 
 use ourspace_node::{Home, hosting::mirror_addresses};
+use ourspace_platform::at_rest::StorageKey;
 use ourspace_platform::ipc;
 use serde_json::Value;
 
@@ -146,4 +147,18 @@ pub fn changed(home: &Path) {
     {
         tracing::debug!("could not notify the node; it will detect the change itself");
     }
+}
+
+/// Unlocks the data directory with the running node's key, and returns whether that worked. The socket,
+/// like the keyring, is open to the user's own programs only.
+#[must_use]
+pub fn borrow_key(home: &Path) -> bool {
+    let ask = || {
+        let answer = Client::connect(home)
+            .ok()??
+            .one(&Request::StorageKey)
+            .ok()?;
+        serde_json::from_value(answer).ok()
+    };
+    ask().inspect(StorageKey::remember).is_some()
 }

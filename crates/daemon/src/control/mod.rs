@@ -9,7 +9,7 @@ mod client;
 mod remote;
 mod server;
 
-pub use client::{Client, UNRESPONSIVE, changed, is_unresponsive, network};
+pub use client::{Client, UNRESPONSIVE, borrow_key, changed, is_unresponsive, network};
 pub use remote::Remote;
 pub(crate) use server::{Control, listen, serve};
 
@@ -48,6 +48,8 @@ pub enum Request {
     Health,
     /// Shut down.
     Stop,
+    /// The key of an encrypted data directory, for a command that has no keyring.
+    StorageKey,
     /// Its Tor client, to dial through.
     Tor,
     /// Start or stop Tor.

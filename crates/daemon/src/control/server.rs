@@ -2,6 +2,7 @@
 
 use std::{path::Path, sync::Arc};
 
+use ourspace_node::account::encryption;
 use ourspace_node::{
     hosting::HostCall,
     messages::Messenger,
@@ -39,6 +40,7 @@ pub(crate) struct Control {
     /// Asks for the node to be shut down.
     pub(crate) stop: CancellationToken,
     pub(crate) clock_set_back: CancellationToken,
+    pub(crate) restart: CancellationToken,
 }
 
 /// Serves control requests until `stop`.
@@ -102,6 +104,7 @@ impl Control {
             health,
             stop,
             clock_set_back: CancellationToken::new(),
+            restart: CancellationToken::new(),
         }
     }
 
@@ -160,6 +163,9 @@ impl Control {
             Request::Chat | Request::HangUp => reply(&response, self.chat(&request).await).await,
             Request::Phone => reply(&response, json!(self.phone.refresh().await)).await,
             Request::PublicServer { on } => self.public_server(on, &response).await,
+            Request::StorageKey => {
+                reply(&response, json!(encryption::key(&self.parts.home).ok())).await
+            }
             Request::Stop => {
                 self.stop.cancel();
                 Ok(())

@@ -2,20 +2,22 @@
 //!
 //! ```text
 //! begin     the data directory and its database exist and are locked; no account yet
-//! prepare   the device key is on disk; the grant is signed
+//! prepare   the device key exists, in memory; the grant is signed
 //!           (the caller now shows the recovery phrase)
-//! finish    writes the successor, then the account key; then, in one transaction, the
-//!           account, its grant and the first, empty feed
+//! finish    writes the successor, then the account key; encrypts the directory if there is a keyring;
+//!           writes the device key; then, in one transaction, the account, its grant and the first, empty feed
 //! ```
 //! An account or account key therefore exists only after its recovery phrase was shown. A key
 //! without an account is completed by [`resume`] or moved by [`set_aside`], never deleted. The
 //! database precedes the first key, so keys without one indicate a damaged data directory, in which
 //! nothing is created.
 
+use super::encryption;
 use crate::{
     identity::{device_trust, vault},
     people::friends::preferences,
 };
+use ourspace_platform::at_rest::Phase;
 use ourspace_platform::fs::{create_private_dir, make_private, rename, sync_dir};
 use ourspace_store::{StoreError, Writer};
 use std::{
@@ -140,6 +142,9 @@ pub fn set_aside(home: &Home) -> Result<Option<PathBuf>, InitError> {
         .map(|number: u32| home.path().join(format!("keys.{number}")))
         .find(|path| !path.exists());
     let Some(aside) = free else { return Ok(None) };
+    // The storage key moves with the others.
+    encryption::set_phase(home, Phase::Decrypting)?;
+    encryption::finish(home)?;
     rename(&keys, &aside).map_err(failed)?;
     make_keys_folder(home)?;
     wait_no_more(home)?;
@@ -157,7 +162,9 @@ pub fn prepare(
     now: Millis,
 ) -> Result<Prepared, InitError> {
     let hash = successor_hash(wallet.address(), successor)?;
-    let device = device_key(home)?;
+    let device = existing_device(home)?
+        .map_or_else(SecretKey::generate, Ok)
+        .map_err(device::DeviceError::from)?;
     let epoch = super::epoch(&home.store().read()?, wallet.address())?;
     let draft = draft_grant(wallet.address(), device.address(), hash, epoch, now);
     let grant = sign_grant(draft, wallet)?;
@@ -187,6 +194,7 @@ pub fn finish(
         successor.save(&home.successor_path())?;
     }
     keystore::create(&home.keystore_path(), wallet, password)?;
+    encryption::begin(home, prepared.identity.grant.get(), password)?;
     establish(home, &prepared.identity, Origin::Here, Some(wallet), now)
 }
 
@@ -213,6 +221,7 @@ pub fn resume(home: &Home, password: &str, now: Millis) -> Result<Made, InitErro
         Err(error) => return Err(error.into()),
     };
     let prepared = prepare(home, &wallet, successor, now)?;
+    encryption::begin(home, prepared.identity.grant.get(), password)?;
     establish(home, &prepared.identity, Origin::Here, Some(&wallet), now)
 }
 
@@ -298,6 +307,9 @@ fn establish(
     wallet: Option<&SecretKey>,
     now: Millis,
 ) -> Result<Made, InitError> {
+    if !home.device_path().exists() {
+        device::save(&home.device_path(), &identity.device)?;
+    }
     let published = home.store().write(|writer| {
         put_account(writer, identity.account)?;
         put_origin(writer, origin)?;

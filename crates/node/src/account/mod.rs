@@ -6,6 +6,7 @@
 pub mod access;
 pub mod apps;
 pub mod devices;
+pub mod encryption;
 mod error;
 pub(crate) mod held;
 mod init;

@@ -137,6 +137,9 @@ pub trait Daemon: Send + Sync + 'static {
     /// Shuts the node down.
     fn stop(&self) {}
 
+    /// Asks the program to stop the node and start it again.
+    fn restart(&self) {}
+
     /// Starts or stops Tor.
     fn set_tor(&self, _on: bool) {}
 

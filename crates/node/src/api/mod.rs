@@ -18,6 +18,7 @@ mod daemon;
 mod demo;
 mod details;
 mod display_names;
+mod encryption;
 mod export;
 mod feed_timelines;
 mod feeds;

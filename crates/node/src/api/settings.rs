@@ -32,6 +32,8 @@ pub const PUBLIC_SERVER: Setting<bool> =
 pub const RESTORED: Setting<bool> = Setting("web.returned", PhantomData);
 /// Whether the user has read that Tox contacts learn each other's IP address.
 pub const TOX_EXPLAINED: Setting<bool> = Setting("messages.explained", PhantomData);
+/// Whether the user wants no suggestion to encrypt the data directory.
+pub const ENCRYPTION_DECLINED: Setting<bool> = Setting("encryption.declined", PhantomData);
 /// The demo accounts that are followed.
 pub const DEMO_ACCOUNTS: Setting<Vec<Account>> =
     Setting(crate::publishing::mailbox::DEMO_SETTING, PhantomData);

@@ -4,6 +4,7 @@
 //! store.db …           the store: items, records, trees, settings, media files
 //! keys/account.json    the password-encrypted account key; absent with an external wallet
 //! keys/device.json     the device key, readable by its owner only
+//! keys/storage.json    the wrapped storage key, if the directory is encrypted
 //! keys/successor.json  the successor commitment (not secret)
 //! tor/                 Tor's guards, service keys and directory cache, once Tor has run
 //! ```
@@ -45,6 +46,7 @@ pub(crate) const DAMAGED: &str = "node.damaged";
 
 /// The file that identifies a data directory.
 pub(crate) const DATABASE: &str = "store.db";
+pub(crate) const KEYSTORE: &str = "keys/account.json";
 const DEVICE_KEY: &str = "keys/device.json";
 
 /// Timeout for the write lock while another command writes to the same data directory.
@@ -113,11 +115,15 @@ impl Home {
         Self::of_store(store).checked()
     }
 
-    /// Marks the data directory if it is a copy.
     fn checked(self) -> Result<Self, HomeError> {
-        let account = self.store.read()?.setting(ACCOUNT)?;
-        account.map_or(Ok(()), |own| copies::check(&self.store, own))?;
+        self.check_copy()?;
         Ok(self)
+    }
+
+    /// Marks the data directory if it is a copy.
+    pub(crate) fn check_copy(&self) -> Result<(), StoreError> {
+        let account = self.store.read()?.setting(ACCOUNT)?;
+        account.map_or(Ok(()), |own| copies::check(&self.store, own))
     }
 
     /// Whether it has come back from a copy, and has yet to catch up.

@@ -4,7 +4,7 @@ use std::{
     env,
     io::{self, IsTerminal as _},
     path::PathBuf,
-    sync::Arc,
+    sync::{Arc, OnceLock},
     time::{SystemTime, UNIX_EPOCH},
 };
 
@@ -13,8 +13,12 @@ use ourspace_daemon::{adapters::doh_servers, control::Remote, net};
 use ourspace_node::{Home, HomeError, account, api::Node};
 use ourspace_platform::fs::data_dir;
 use ourspace_protocol::time::{Millis, rfc3339};
+use zeroize::Zeroizing;
 
-use crate::{cli::output::Output, failure::Failure};
+use crate::{
+    cli::{output::Output, secret_arg::SecretArg},
+    failure::Failure,
+};
 
 /// Environment variable for the data directory.
 const VARIABLE: &str = "OURSPACE_HOME";
@@ -51,6 +55,8 @@ pub(crate) struct Context {
     /// This program. It is read at startup, because an upgrade unlinks the running one.
     pub(crate) program: PathBuf,
     daemon: Arc<Remote>,
+    /// What unlocked the data directory, so that a command asks only once.
+    password: OnceLock<SecretArg>,
 }
 
 impl Context {
@@ -70,6 +76,7 @@ impl Context {
             program,
             home,
             json: global.json,
+            password: OnceLock::new(),
             output: Output::new(global.json),
         })
     }
@@ -85,6 +92,14 @@ impl Context {
     /// The system time, checked to be plausible for signing.
     pub(crate) fn signing_time(&self) -> Result<Millis, Failure> {
         plausible(self.now()?)
+    }
+
+    pub(crate) fn remember_password(&self, secret: &Zeroizing<String>) {
+        self.password.get_or_init(|| SecretArg(secret.clone()));
+    }
+
+    pub(crate) fn password(&self) -> Option<Zeroizing<String>> {
+        self.password.get().map(|secret| secret.0.clone())
     }
 
     /// Whether interactive prompts are possible.

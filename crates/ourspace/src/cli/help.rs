@@ -80,6 +80,7 @@ const GROUPS: [(&str, &[&str]); 15] = [
             "restore",
             "held",
             "vault",
+            "encryption",
             "guardians",
             "recover",
             "moves",

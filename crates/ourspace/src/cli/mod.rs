@@ -17,4 +17,5 @@ pub(crate) mod post_text;
 pub(crate) mod prompt;
 pub(crate) mod qr;
 pub(crate) mod secret_arg;
+pub(crate) mod unlock;
 pub(crate) mod wallet;

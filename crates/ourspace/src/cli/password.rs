@@ -8,6 +8,7 @@ use std::{
 };
 
 use clap::Args;
+use ourspace_node::account::access::Channel;
 use ourspace_wallet::strength::Strength;
 use zeroize::Zeroizing;
 
@@ -43,11 +44,27 @@ impl PasswordArgs {
         context: &Context,
         question: &str,
     ) -> Result<Zeroizing<String>, Failure> {
+        if let Some(password) = context.password() {
+            return Ok(password);
+        }
         match self.given()? {
             Some(password) => Ok(password),
             None if context.can_ask() => ask(question),
             None => Err(missing()),
         }
+    }
+
+    /// Asks a person at the terminal for the account password. Scripts are not asked, as in earlier releases:
+    /// what keeps a thief's commands out is encryption at rest.
+    pub(crate) fn confirm(&self, context: &Context) -> Result<(), Failure> {
+        let node = context.read_only_node()?;
+        if context.can_ask() && node.has_password() {
+            node.unlock(
+                &self.existing(context, "Account password: ")?,
+                Channel::Loopback,
+            )?;
+        }
+        Ok(())
     }
 
     /// Reads a new password, with confirmation if it is typed.
@@ -65,7 +82,7 @@ impl PasswordArgs {
         ask_twice(context, question)
     }
 
-    fn given(&self) -> Result<Option<Zeroizing<String>>, Failure> {
+    pub(super) fn given(&self) -> Result<Option<Zeroizing<String>>, Failure> {
         if let Some(path) = &self.password_file {
             return read_file(path).map(Some);
         }
@@ -148,6 +165,6 @@ fn missing() -> Failure {
     ))
 }
 
-fn ask(question: &str) -> Result<Zeroizing<String>, Failure> {
+pub(super) fn ask(question: &str) -> Result<Zeroizing<String>, Failure> {
     Ok(Zeroizing::new(rpassword::prompt_password(question)?))
 }

@@ -8,7 +8,7 @@ use crate::{cli::prompt, failure::Failure};
 
 /// An argument that may be a secret; never printed.
 #[derive(Clone)]
-pub(crate) struct SecretArg(Zeroizing<String>);
+pub(crate) struct SecretArg(pub(super) Zeroizing<String>);
 
 impl FromStr for SecretArg {
     type Err = Infallible;

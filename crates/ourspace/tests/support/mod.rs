@@ -95,6 +95,22 @@ impl Shell {
         shell
     }
 
+    /// A second device of its account.
+    pub(crate) fn link_device(&self) -> Self {
+        let shell = Self::empty();
+        let code = shell.json(&["device", "join"]);
+        let added = self.json(&["device", "add", code["code"].as_str().unwrap(), "--yes"]);
+        shell
+            .run(&[
+                "device",
+                "join",
+                "--answer",
+                added["answer"].as_str().unwrap(),
+            ])
+            .ok();
+        shell
+    }
+
     /// The working directory.
     pub(crate) fn folder(&self) -> &Path {
         self.folder.path()
@@ -126,6 +142,7 @@ impl Shell {
             .env("OURSPACE_HOME", self.home())
             .env("OURSPACE_PASSWORD", PASSWORD)
             .env("OURSPACE_LOCAL", "1")
+            .env("OURSPACE_KEYRING", "off")
             .envs(self.env.clone());
         if let Some(host) = &self.host {
             command = host.moved(command.env_remove("OURSPACE_LOCAL"));

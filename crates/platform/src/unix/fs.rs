@@ -174,3 +174,19 @@ pub fn is_link_loop(error: &io::Error) -> bool {
 pub(crate) fn is_busy(_error: &io::Error) -> bool {
     false
 }
+
+/// Runs `unlink`, which replaces or removes a file, and then overwrites the old content unless a hard
+/// link still has it. SSDs and copy-on-write file systems may keep it all the same.
+pub fn wipe_after(path: &Path, unlink: impl FnOnce() -> io::Result<()>) -> io::Result<()> {
+    let old = File::options().write(true).open(path);
+    unlink()?;
+    sync_dir(path.parent().unwrap_or(path))?;
+    drop(old.and_then(|mut old| {
+        let metadata = old.metadata()?;
+        if metadata.nlink() == 0 {
+            io::copy(&mut io::Read::take(io::repeat(0), metadata.len()), &mut old)?;
+        }
+        old.sync_data()
+    }));
+    Ok(())
+}

@@ -173,3 +173,10 @@ pub(crate) fn is_busy(error: &io::Error) -> bool {
 pub fn copy_fingerprint(unchanging: &Path, _changing: &Path) -> io::Result<String> {
     Ok(fs::metadata(unchanging)?.creation_time().to_string())
 }
+
+/// Runs `unlink`, which replaces or removes a file. The old content is not overwritten, because an open
+/// file cannot be replaced on every file system.
+pub fn wipe_after(path: &Path, unlink: impl FnOnce() -> io::Result<()>) -> io::Result<()> {
+    unlink()?;
+    sync_dir(path.parent().unwrap_or(path))
+}

@@ -6,6 +6,7 @@ use std::{fs::File, io, path::Path};
 use ourspace_platform::fs::FileExt as _;
 use rusqlite::{Connection, params};
 
+use super::cipher::Cipher;
 use crate::error::StoreError;
 
 /// The root page of the table `setting`, which holds the copy. The first migration fixes it.
@@ -14,8 +15,6 @@ const SETTING_ROOT: u32 = 4;
 const HEADER_BYTES: usize = 100;
 /// The header's page count and free list.
 const PAGE_COUNTS: std::ops::Range<usize> = 28..40;
-/// The page type of a table's leaf.
-const TABLE_LEAF: u8 = 13;
 
 /// Updates the copy. It writes only after a migration or a restore, which move tables.
 pub(crate) fn save(conn: &Connection) -> Result<(), StoreError> {
@@ -33,16 +32,38 @@ pub(crate) fn save(conn: &Connection) -> Result<(), StoreError> {
     Ok(())
 }
 
-/// Gives a scratch copy of a damaged database the file header of an `intact` one, and returns it.
-pub(crate) fn replace_header(copy: &Path, intact: &Path) -> io::Result<[u8; HEADER_BYTES]> {
+/// Gives a scratch copy of a damaged database the file header of an `intact` one.
+pub(crate) fn replace_header(copy: &Path, intact: &Path) -> io::Result<()> {
     let mut header = [0; HEADER_BYTES];
     File::open(intact)?.read_exact_at(&mut header, 0)?;
     header[PAGE_COUNTS].fill(0);
     File::options()
         .write(true)
         .open(copy)?
-        .write_all_at(&header, 0)?;
-    Ok(header)
+        .write_all_at(&header, 0)
+}
+
+/// Gives a scratch copy the first page of an empty database. Without a page count, the file's size counts.
+fn clear_schema(copy: &Path, cipher: &Cipher) -> Result<(), StoreError> {
+    let empty = copy.with_extension("empty");
+    let conn = cipher.open(&empty)?;
+    conn.execute_batch("CREATE TABLE t (x); DROP TABLE t")?;
+    let mut page: Vec<u8> =
+        conn.query_row("SELECT data FROM sqlite_dbpage WHERE pgno = 1", [], |row| {
+            row.get(0)
+        })?;
+    page[PAGE_COUNTS].fill(0);
+    conn.execute("UPDATE sqlite_dbpage SET data = ? WHERE pgno = 1", [&page])?;
+    drop(conn);
+    let mut write = || {
+        File::open(&empty)?.read_exact_at(&mut page, 0)?;
+        File::options()
+            .write(true)
+            .open(copy)?
+            .write_all_at(&page, 0)?;
+        std::fs::remove_file(&empty)
+    };
+    write().map_err(StoreError::file("write", copy))
 }
 
 /// Replaces the schema of a scratch copy with these `tables`, as the `intact` database defines them.
@@ -52,18 +73,10 @@ pub(crate) fn restore(
     intact: &Path,
     tables: &[String],
 ) -> Result<Connection, StoreError> {
-    let empty_schema = || {
-        let header = replace_header(copy, intact)?;
-        // No cells, and a content area that starts at the page size.
-        let leaf = [TABLE_LEAF, 0, 0, 0, 0, header[16], header[17], 0];
-        File::options()
-            .write(true)
-            .open(copy)?
-            .write_all_at(&leaf, HEADER_BYTES as u64)
-    };
-    empty_schema().map_err(StoreError::file("write", copy))?;
-    let conn = Connection::open(copy)?;
-    let model = Connection::open(intact)?;
+    let cipher = Cipher::of(intact)?;
+    clear_schema(copy, &cipher)?;
+    let conn = cipher.open(copy)?;
+    let model = cipher.open(intact)?;
     conn.execute_batch("PRAGMA writable_schema = ON")?;
     let define = |table: &str, root: u32| {
         let find = "SELECT sql FROM sqlite_schema WHERE name = ?";

@@ -5,13 +5,13 @@
 
 use std::{
     fs::{self},
-    io::Read,
     path::{Path, PathBuf},
 };
 
 use ourspace_platform::fs::private_file;
 use rusqlite::{Connection, OpenFlags, TransactionBehavior, config::DbConfig};
 
+use super::cipher::{Cipher, uri};
 use crate::{
     error::StoreError,
     steps::{Observer, Step},
@@ -61,9 +61,6 @@ pub(crate) const RELEASED: [i64; 3] = [13, 16, 21];
 /// SQLite application ID ("OuSp"), by which tools identify the file.
 const APPLICATION: i64 = 0x4f75_5370;
 
-/// Every SQLite database begins with this.
-const MAGIC: &[u8; 16] = b"SQLite format 3\0";
-
 /// Prepared statement cache size per connection, enough for all statements.
 const STATEMENTS: usize = 384;
 
@@ -74,12 +71,12 @@ pub(crate) fn known() -> i64 {
 
 /// Opens the single write connection, creating and migrating the database as needed.
 pub(crate) fn open_writer(path: &Path, observer: &dyn Observer) -> Result<Connection, StoreError> {
-    check_header(path)?;
+    let cipher = Cipher::of(path)?;
     make_private(path)?;
     let flags = OpenFlags::SQLITE_OPEN_READ_WRITE
         | OpenFlags::SQLITE_OPEN_CREATE
         | OpenFlags::SQLITE_OPEN_NO_MUTEX;
-    let mut conn = Connection::open_with_flags(path, flags)?;
+    let mut conn = cipher.open_with(path, flags)?;
     let version = check_layout(&conn, path)?;
     // FULL makes a commit durable before it returns; `secure_delete` overwrites deleted data. On
     // macOS a plain fsync leaves data in the drive's cache; other systems ignore `fullfsync`.
@@ -123,18 +120,18 @@ pub(crate) fn open_reader_since(path: &Path, oldest: i64) -> Result<Connection, 
     if !path.try_exists().map_err(StoreError::file("find", path))? {
         return Err(StoreError::Absent(path.parent().unwrap_or(path).to_owned()));
     }
-    check_header(path)?;
+    let cipher = Cipher::of(path)?;
     let flags = OpenFlags::SQLITE_OPEN_READ_ONLY
         | OpenFlags::SQLITE_OPEN_NO_MUTEX
         | OpenFlags::SQLITE_OPEN_URI;
-    let conn = Connection::open_with_flags(path, flags)?;
+    let conn = cipher.open_with(path, flags)?;
     let (conn, layout) = match check_layout(&conn, path) {
         // A reader must create a WAL index beside the database. If it cannot and there is no WAL,
         // there is no writer either, so the file can be opened as immutable.
         Err(StoreError::Database(_) | StoreError::ReadOnly | StoreError::Full)
             if !has_log(path) =>
         {
-            let conn = Connection::open_with_flags(immutable(path), flags)?;
+            let conn = cipher.open_with(uri(path) + "?immutable=1", flags)?;
             let layout = check_layout(&conn, path)?;
             (conn, layout)
         }
@@ -173,39 +170,6 @@ fn has_log(path: &Path) -> bool {
     let mut log = path.as_os_str().to_owned();
     log.push("-wal");
     fs::metadata(PathBuf::from(log)).is_ok_and(|log| log.len() > 0)
-}
-
-fn immutable(path: &Path) -> String {
-    let mut uri = "file:".to_owned();
-    for character in path.to_string_lossy().chars() {
-        match character {
-            '%' => uri.push_str("%25"),
-            '?' => uri.push_str("%3f"),
-            '#' => uri.push_str("%23"),
-            other => uri.push(other),
-        }
-    }
-    uri + "?immutable=1"
-}
-
-/// Rejects a file that is not a database, before SQLite creates files beside it.
-fn check_header(path: &Path) -> Result<(), StoreError> {
-    let mut head = Vec::new();
-    match fs::File::open(path) {
-        Ok(file) => file
-            .take(16)
-            .read_to_end(&mut head)
-            .map_err(StoreError::file("read", path))?,
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
-        Err(error) => return Err(StoreError::file("open", path)(error)),
-    };
-    if head.is_empty() || head == MAGIC {
-        return Ok(());
-    }
-    Err(StoreError::Corrupt {
-        path: path.to_owned(),
-        what: "it is not a database".to_owned(),
-    })
 }
 
 /// Returns the schema version, if the database is ours and supported.

@@ -64,6 +64,10 @@ impl Shared {
         }
     }
 
+    pub(crate) fn close_readers(&self) {
+        self.readers().clear();
+    }
+
     fn readers(&self) -> MutexGuard<'_, Vec<Connection>> {
         self.readers.lock().unwrap_or_else(PoisonError::into_inner)
     }

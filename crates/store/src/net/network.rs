@@ -14,7 +14,10 @@ use ourspace_platform::fs::private_file;
 use ourspace_protocol::{seams::DhtStore, time::Millis};
 use rusqlite::{Connection, OptionalExtension as _, params};
 
+use crate::db::cipher::Cipher;
 use crate::error::StoreError;
+
+pub(crate) const FILE: &str = "network.db";
 
 /// Maximum remembered peers. The least recently seen are evicted first.
 const MAX_PEERS: i64 = 512;
@@ -47,20 +50,11 @@ impl NetworkStore {
     /// # Errors
     /// [`StoreError`] on a database error.
     pub fn open(home: &Path) -> Result<Self, StoreError> {
-        let path = home.join("network.db");
+        let path = home.join(FILE);
         let opened = open(&path).or_else(|error| match error {
-            StoreError::Damaged { .. } => {
+            StoreError::Damaged { .. } | StoreError::Corrupt { .. } => {
                 tracing::warn!(%error, "the network cache is damaged; resetting it");
-                for ending in ["", "-wal", "-shm"] {
-                    let mut name = path.as_os_str().to_owned();
-                    name.push(ending);
-                    match std::fs::remove_file(&name) {
-                        Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-                            return Err(StoreError::file("remove", &path)(error));
-                        }
-                        _ => {}
-                    }
-                }
+                Self::delete(&path)?;
                 open(&path)
             }
             error => Err(error),
@@ -68,6 +62,18 @@ impl NetworkStore {
         Ok(Self {
             conn: Mutex::new(opened?),
         })
+    }
+
+    pub(crate) fn delete(path: &Path) -> Result<(), StoreError> {
+        for extension in ["db", "db-wal", "db-shm"] {
+            match std::fs::remove_file(path.with_extension(extension)) {
+                Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
+                    return Err(StoreError::file("remove", path)(error));
+                }
+                _ => {}
+            }
+        }
+        Ok(())
     }
 
     pub(super) fn conn(&self) -> MutexGuard<'_, Connection> {
@@ -275,7 +281,7 @@ fn open(path: &Path) -> Result<Connection, StoreError> {
     let mut options = private_file();
     let made = options.write(true).create(true).truncate(false);
     drop(made.open(path).map_err(StoreError::file("create", path))?);
-    let conn = Connection::open(path)?;
+    let conn = Cipher::of(path)?.open(path)?;
     conn.execute_batch(
         "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA cache_size = -1024;
          PRAGMA journal_size_limit = 4194304;",

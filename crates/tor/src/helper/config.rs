@@ -100,6 +100,14 @@ fn is_local(table: &Table) -> bool {
         && !table.contains_key("bridges")
 }
 
+/// Whether arti keeps its keys in memory, because its folder is in an encrypted data directory.
+pub(super) fn has_ephemeral_keys(state: &Path) -> bool {
+    state
+        .ancestors()
+        .take(3)
+        .any(ourspace_platform::at_rest::is_encrypted)
+}
+
 fn build(mut table: Table, state: &Path) -> Result<TorClientConfig, String> {
     let text = |path: &Path| {
         let text = path.to_str().map(Value::from);
@@ -109,6 +117,10 @@ fn build(mut table: Table, state: &Path) -> Result<TorClientConfig, String> {
     for (key, folder) in [("state_dir", "state"), ("cache_dir", "cache")] {
         let literal = Table::from_iter([("literal".to_owned(), text(&state.join(folder))?)]);
         storage.insert(key.to_owned(), literal.into());
+    }
+    if has_ephemeral_keys(state) {
+        section(section(storage, "keystore")?, "primary")?
+            .insert("kind".to_owned(), "ephemeral".into());
     }
     // The data directory holds the same key, so stricter rules for what is above it gain nothing.
     let above = state.parent().and_then(|home| home.canonicalize().ok());

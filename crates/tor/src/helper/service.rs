@@ -66,6 +66,11 @@ pub(super) async fn run(
 ) -> Result<(), TorStatus> {
     let config = config(key).map_err(|why| TorStatus::failed(TorProblem::Other, why))?;
     let failed = |error: arti_client::Error| status::of_error(&error, &launch.state);
+    if super::config::has_ephemeral_keys(&launch.state) {
+        // The keys of the last run's introduction points are gone.
+        drop(std::fs::remove_dir_all(launch.state.join("state/hss")));
+        next_second().await;
+    }
     let first = client.launch_onion_service_with_hsid(config.clone(), key.expanded().into());
     let launched = match first {
         // arti has stored the key in an earlier run.

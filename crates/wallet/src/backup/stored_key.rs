@@ -7,6 +7,7 @@ use std::{
 };
 
 use chacha20poly1305::{ChaCha20Poly1305, KeyInit as _};
+use ourspace_platform::at_rest::SEAL_BYTES;
 use ourspace_protocol::hash::sha256;
 use zeroize::Zeroizing;
 
@@ -75,16 +76,14 @@ impl BackupKey {
     /// # Errors
     /// [`FileError`].
     pub fn save(&self, path: &Path) -> Result<(), FileError> {
-        files::replace(
-            path,
-            &Zeroizing::new([&self.0[..], &sha256(&self.0)[..4]].concat()),
-        )
+        let content = Zeroizing::new([&self.0[..], &sha256(&self.0)[..4]].concat());
+        files::replace(path, &files::encode(path, &content)?)
     }
 
     /// Reads it back; `None` if the file is missing or damaged.
     #[must_use]
     pub fn load(path: &Path) -> Option<Self> {
-        let (bytes, _) = files::read(path, FILE_BYTES as u64).ok()?;
+        let (bytes, _) = files::read(path, (FILE_BYTES + SEAL_BYTES) as u64).ok()?;
         let (key, checksum) = bytes.split_last_chunk::<4>()?;
         let is_intact = bytes.len() == FILE_BYTES && sha256(key).starts_with(checksum);
         is_intact.then(|| Self(Zeroizing::new(key.to_vec())))

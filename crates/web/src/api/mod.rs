@@ -13,6 +13,7 @@ mod connections;
 mod contacts;
 mod describe;
 mod drafts;
+mod encryption;
 mod export;
 mod feeds;
 mod follow_options;
@@ -144,6 +145,7 @@ fn routes() -> impl Iterator<Item = &'static Route> {
         .chain(messages::ROUTES)
         .chain(chats::ROUTES)
         .chain(held::ROUTES)
+        .chain(encryption::ROUTES)
         .chain(tor::ROUTES)
         .chain(gittorrent::ROUTES)
         .chain(export::ROUTES)

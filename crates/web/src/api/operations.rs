@@ -26,7 +26,7 @@ pub(super) const TAGS: [(&str, bool, &str); 10] = [
     (
         "account",
         false,
-        "devices phrases moves vault guardians backups held password phone logins tokens apps",
+        "devices phrases moves vault guardians backups held encryption password phone logins tokens apps",
     ),
     ("node", false, ""),
 ];

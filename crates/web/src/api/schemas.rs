@@ -133,6 +133,8 @@ const SHARED: &[Entry] = schemas! {
     "message-status" as ToxStatus: messages::ToxStatus;
     /// Output of `ourspace mirror --json`. What is mirrored for the accounts you follow.
     "storage" as Storage: mirror::MirrorsView;
+    /// Output of `ourspace encryption --json`. Whether the data directory is encrypted.
+    "encryption" as Encryption: ourspace_node::account::encryption::Encryption;
     /// Output of `ourspace held --json`. What waits for review after a restore.
     "held" as Held: api::HeldView;
     /// Output of `ourspace moves --json`. Accounts that have moved to a successor, newest first.
@@ -305,6 +307,8 @@ const REQUESTS: &[Entry] = schemas! {
     "new_starter_pack" as NewStarterPack: super::suggestions::NewPack;
     /// A name, and the scopes besides reading.
     "new_token" as NewToken: super::apps::NewToken;
+    /// A change of encryption at rest.
+    "encryption_switch" as EncryptionSwitch: super::encryption::Switch;
     /// A change of the account password.
     "password_change" as PasswordChange: super::admin::PasswordChange;
     "payment_draft" as PaymentDraft: super::payments::Draft;

@@ -51,7 +51,7 @@ pub(crate) enum Refusal {
 #[derive(Clone, Debug)]
 pub(crate) struct Auth {
     hosts: Hosts,
-    key: Key,
+    pub(crate) key: Key,
     /// The node that holds the logins; `None` before there is an account.
     pub(crate) node: Option<Arc<Node>>,
 }

@@ -245,7 +245,7 @@ impl Beginning {
     }
 
     /// Signals the node to start and waits until the app is ready.
-    async fn started(&self) {
+    pub(super) async fn started(&self) {
         if self.made.try_send(()).is_err() {
             tracing::debug!("account creation was already signaled");
         }

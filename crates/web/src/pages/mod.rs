@@ -25,6 +25,7 @@ mod conversations;
 mod demo;
 mod devices;
 mod edit;
+mod encryption;
 mod error;
 mod feeds;
 mod friends;
@@ -68,6 +69,7 @@ mod startup;
 mod system_notifications;
 mod thread;
 mod timeline;
+pub(crate) mod unlock;
 mod upload;
 mod wallet;
 mod website;
@@ -264,6 +266,8 @@ fn friends_and_groups() -> Router<Arc<AppState>> {
         .route("/friends/confirm", post(friends::confirm))
         .route("/friends/group", post(friends::group))
         .route("/moves", get(moves::page).post(moves::decide))
+        .route("/settings/encryption", post(encryption::switch))
+        .route("/settings/encryption/decline", post(encryption::decline))
         .route("/held", get(held::page).post(held::decide))
 }
 

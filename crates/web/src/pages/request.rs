@@ -134,6 +134,8 @@ pub(super) struct Banners {
     pub(super) disk: Option<String>,
     /// Whether the timeline offers to start the node at login.
     pub(super) autostart: bool,
+    /// Whether it offers to encrypt the data directory.
+    pub(super) encryption: bool,
 }
 
 /// A banner that confirms a new post and offers to undo it.
@@ -333,6 +335,7 @@ impl PageRequest {
             banners: Banners {
                 problems: Vec::new(),
                 mirror: None,
+                encryption: false,
                 autostart: self.app.offers_autostart.load(Ordering::Relaxed),
                 posted: self.posted(view)?,
                 disk: DiskProblem::noticed(self.home())?.map(|problem| match problem {

@@ -10,6 +10,7 @@ use axum::{
 };
 use ourspace_node::{
     account,
+    account::encryption::Encryption,
     api::{
         Muted,
         settings::{HIDDEN_NOTIFICATIONS, LANGUAGE, NOTIFICATION_REASONS, THEME},
@@ -64,6 +65,7 @@ enum Section {
     Moderation(Unseen),
     Account {
         has_key: bool,
+        encryption: Encryption,
         expires: Option<String>,
     },
     System {
@@ -182,6 +184,7 @@ fn section(request: &PageRequest, view: &View<'_>, tab: &str) -> Result<Section,
             let status = status::status(request.home(), node.now()).map_err(PageError::failed)?;
             Section::Account {
                 has_key: node.has_password(),
+                encryption: node.encryption().map_err(PageError::failed)?,
                 expires: status.grant.expires,
             }
         }

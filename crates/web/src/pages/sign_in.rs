@@ -216,7 +216,7 @@ impl SignIn {
     }
 }
 
-fn refuse(refusal: Refusal, words: Locale) -> Response {
+pub(super) fn refuse(refusal: Refusal, words: Locale) -> Response {
     let (status, title, text) = match refusal {
         Refusal::Misdirected => (
             StatusCode::MISDIRECTED_REQUEST,

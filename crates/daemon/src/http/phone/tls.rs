@@ -2,7 +2,7 @@
 
 use std::{
     collections::VecDeque,
-    fs, io,
+    io,
     net::{Ipv4Addr, SocketAddr},
     path::Path,
     sync::Arc,
@@ -49,7 +49,8 @@ impl Certificate {
     pub(super) fn load_or_create(folder: &Path, address: Ipv4Addr, now: Millis) -> Result<Self> {
         let path = folder.join(format!("{address}.pem"));
         // The file's first line is the start of the validity period.
-        let text = fs::read_to_string(&path).unwrap_or_default();
+        let bytes = ourspace_platform::at_rest::read(&path).unwrap_or_default();
+        let text = String::from_utf8_lossy(&bytes);
         let age = text
             .lines()
             .next()

@@ -1,12 +1,13 @@
 //! The file with the switches, pairing codes and logins. Codes and logins are stored as hashes.
 
 use std::{
-    fs::{self, File},
+    fs::File,
     io,
     path::{Path, PathBuf},
 };
 
 use data_encoding::HEXLOWER;
+use ourspace_platform::at_rest;
 use ourspace_platform::fs::create_private_dir;
 use ourspace_protocol::{hash::sha256, time::Millis};
 use serde::{Deserialize, Serialize};
@@ -87,7 +88,7 @@ impl Login {
 
 impl State {
     pub(crate) fn read(home: &Path) -> io::Result<Self> {
-        match fs::read(folder(home).join(FILE)) {
+        match at_rest::read(&folder(home).join(FILE)) {
             Ok(bytes) => serde_json::from_slice(&bytes).map_err(|_| {
                 io::Error::other("it is damaged; delete it and pair your browsers again")
             }),
@@ -173,7 +174,7 @@ pub fn folder(home: &Path) -> PathBuf {
 /// # Errors
 /// Those of the file system.
 pub fn save(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    ourspace_platform::fs::save(path, bytes)
+    at_rest::save(path, bytes)
 }
 
 /// The switches. All are off if the state cannot be read.
@@ -240,7 +241,7 @@ mod tests {
         assert!(login_of(home, &secret, &here, LOGIN_LIFETIME).is_none());
         assert!(login_of(home, &secret, &elsewhere, 0).is_none());
         assert!(
-            !fs::read_to_string(folder(home).join(FILE))
+            !std::fs::read_to_string(folder(home).join(FILE))
                 .unwrap()
                 .contains(&secret)
         );

@@ -1,13 +1,17 @@
 //! The secrets of this device's prekeys (spec 16.1). They are in a file that no backup includes.
 //! The database has received pair keys only wrapped with them, so erasing a secret erases those too.
 
-use std::{fs, io, path::PathBuf};
+use std::{
+    io::{self, Write as _},
+    path::PathBuf,
+};
 
 use ourspace_e2ee::{
     Invalid, Key, Rng,
     device::{self, DeviceKey},
     prekey,
 };
+use ourspace_platform::at_rest;
 use ourspace_protocol::{account::Account, hash::sha256, time::Millis};
 use ourspace_store::{Private, StoreError, Writer};
 use serde::{Deserialize, Serialize};
@@ -63,7 +67,7 @@ fn path(home: &Home) -> PathBuf {
 impl Prekeys {
     /// A missing or damaged file is empty. Senders then encrypt again, for the next prekey.
     pub(crate) fn load(home: &Home) -> Result<Self, StoreError> {
-        match fs::read(path(home)) {
+        match at_rest::read(&path(home)) {
             Ok(bytes) => Ok(serde_json::from_slice(&bytes).unwrap_or_default()),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Self::default()),
             Err(source) => Err(StoreError::File {
@@ -84,7 +88,7 @@ impl Prekeys {
                 .create(true)
                 .truncate(true)
                 .open(&staged)?;
-            serde_json::to_writer(&file, self)?;
+            (&file).write_all(&at_rest::encode(&path, &serde_json::to_vec(self)?)?)?;
             file.sync_all()?;
             drop(file);
             ourspace_platform::fs::rename(&staged, &path)?;

@@ -22,6 +22,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use ourspace_platform::at_rest::StorageKey;
 use ourspace_platform::fs::{private_temp_dir, sync_dir};
 use ourspace_protocol::{
     account::Account,
@@ -35,6 +36,7 @@ use ourspace_wallet::{
 };
 use serde::{Deserialize, Serialize};
 
+use crate::account::encryption;
 use crate::home::{
     DAMAGED, Home, HomeError, copies,
     disk::{self, Space},
@@ -45,8 +47,9 @@ use crate::publishing::verify;
 pub use automatic::{BackupSchedule, ScheduleError, ScheduleOptions};
 pub use restore::{Restored, restore, restore_from};
 
-/// The only archive format version.
+/// The archive format of an unencrypted data directory, and that of an encrypted one.
 const VERSION: u32 = 1;
+const ENCRYPTED_VERSION: u32 = 2;
 /// Name prefix of a backup's scratch directory.
 const SCRATCH: &str = ".backup-";
 /// Name suffix of an unfinished backup.
@@ -56,7 +59,12 @@ const MAX_ENTRIES: usize = 1_000_000;
 /// Maximum manifest size. Each entry takes about 60 bytes.
 const MANIFEST_BYTES: u64 = 128 << 20;
 /// The key files of a data directory.
-const KEYS: [&str; 3] = ["account.json", "device.json", "successor.json"];
+const KEYS: [&str; 4] = [
+    "account.json",
+    "storage.json",
+    "device.json",
+    "successor.json",
+];
 /// The settings that stay out of a backup: what may be revoked after it, and what is about this computer.
 const EXCLUDED_SETTINGS: [&str; 8] = [
     copies::FINGERPRINT,
@@ -163,6 +171,9 @@ struct Manifest {
     created: String,
     media: bool,
     entries: Vec<Entry>,
+    /// The key of the database and of the device key, if they are encrypted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    storage_key: Option<StorageKey>,
 }
 
 /// An archive entry, as listed in the manifest.
@@ -230,8 +241,14 @@ fn write(
     note_damage(home, media)?;
     let mut target = unfinished(file, above)?;
     let sources = Sources::collect(home, above, media)?;
+    let storage_key = encryption::key(home)?;
     let manifest = Manifest {
-        version: VERSION,
+        version: if storage_key.is_some() {
+            ENCRYPTED_VERSION
+        } else {
+            VERSION
+        },
+        storage_key,
         account,
         created: rfc3339(now),
         media,
@@ -329,7 +346,7 @@ struct Sources {
     files: Vec<(Entry, PathBuf)>,
 }
 
-/// A private folder with room for a copy of the database. That is not encrypted, so it goes to the
+/// A private folder with room for a copy of the database. That may be unencrypted, so it goes to the
 /// backup's disk only if it fits nowhere else.
 fn scratch(home: &Path, beside: &Path) -> Result<tempfile::TempDir, BackupError> {
     let needed = disk::database_bytes(home) + (1 << 20);

@@ -81,7 +81,12 @@ pub fn restore_from(
         },
         |reader| unpack(reader, &location),
     )?;
+    if let Some(key) = &manifest.storage_key {
+        key.remember();
+    }
     let restored = check(&location, &manifest)?;
+    account::encryption::adopt(&restored, password)
+        .map_err(|error| BackupError::Archive(error.to_string()))?;
     republish::begin(&restored, Some(password), now, true)?;
     restored.store().write(suspend_tokens)?;
     drop(restored);
@@ -239,7 +244,7 @@ fn read_manifest(entry: tar::Entry<'_, impl Read>) -> Result<Manifest, BackupErr
         .map_err(|error| BackupError::Archive(error.to_string()))?;
     let version: Version =
         serde_json::from_slice(&bytes).map_err(|_| broken("its manifest is malformed"))?;
-    if version.version != VERSION {
+    if ![VERSION, super::ENCRYPTED_VERSION].contains(&version.version) {
         return Err(BackupError::Newer);
     }
     let manifest: Manifest =

@@ -84,6 +84,7 @@ pub(crate) fn run(context: &Context) -> Outcome {
     if has_account {
         findings.extend(device(context));
         findings.extend(backups(context));
+        findings.extend(storage(context));
     }
     if !is_unresponsive
         && let Ok(node) = context.read_only_node()
@@ -189,6 +190,16 @@ fn backups(context: &Context) -> Option<Finding> {
         what: "backup",
         ok: state.problem.is_none(),
         text: super::backups::describe(&state),
+    })
+}
+
+/// Whether the data directory is encrypted, which is the user's choice and no failure.
+fn storage(context: &Context) -> Option<Finding> {
+    let state = context.read_only_node().ok()?.encryption().ok()?;
+    Some(Finding {
+        what: "storage",
+        ok: !state.pending && state.unencrypted.is_empty(),
+        text: super::encryption::describe(&state),
     })
 }
 

@@ -12,6 +12,7 @@ use crate::{
         context::Context,
         format::{harmless, local_date},
         parse,
+        password::PasswordArgs,
         person::Person,
         prompt,
         secret_arg::SecretArg,
@@ -114,6 +115,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 }
 
 fn release(context: &Context, friend: Account, in_person: bool) -> Outcome {
+    PasswordArgs::default().confirm(context)?;
     let release = context.signing_node()?.release_share(friend, in_person)?;
     if release.codes.is_empty() {
         let date = local_date(&release.release_after);

@@ -2,11 +2,15 @@
 
 use std::process::ExitCode;
 
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory as _, Parser, Subcommand};
 use ourspace_daemon::control;
 
+use self::groups::{Personal, Recovery};
 use crate::{
-    cli::context::{Context, Global},
+    cli::{
+        context::{Context, Global},
+        unlock::unlock,
+    },
     failure::Failure,
 };
 
@@ -26,12 +30,14 @@ mod demo;
 mod device;
 mod doctor;
 mod edit;
+mod encryption;
 mod export;
 mod feed;
 mod follow;
 mod follows;
 mod friend;
 mod gittorrent;
+mod groups;
 mod guardians;
 mod held;
 mod host;
@@ -237,74 +243,6 @@ pub(crate) enum Command {
     Man(man::Arguments),
 }
 
-/// The commands that guard against loss, theft and damage.
-#[derive(Debug, Subcommand)]
-pub(crate) enum Recovery {
-    /// Create an encrypted backup
-    Backup(backup::Arguments),
-
-    /// Write down the recovery phrase of an account made in the app
-    Phrases(phrases::Arguments),
-    /// Show or set up automatic backups
-    Backups(backups::Arguments),
-    /// Review what a restored data directory was about to send
-    Held(held::Arguments),
-    /// Check your data and repair damage
-    Repair(repair::Arguments),
-    /// Choose whether your recovery phrase brings back your friends
-    Vault(vault::Arguments),
-    /// Split your successor phrase among friends
-    Guardians(guardians::Arguments),
-    /// Recover a lost account with its successor phrase or guardians' codes
-    Recover(recover::Arguments),
-    /// List, confirm or undo the moves of recovered accounts
-    Moves(moves::Arguments),
-}
-
-impl Recovery {
-    fn run(&self, context: &Context) -> Outcome {
-        match self {
-            Self::Phrases(arguments) => phrases::run(arguments, context),
-            Self::Backup(arguments) => backup::run(arguments, context),
-            Self::Backups(arguments) => backups::run(arguments, context),
-            Self::Held(arguments) => held::run(arguments, context),
-            Self::Repair(arguments) => repair::run(arguments, context),
-            Self::Vault(arguments) => vault::run(arguments, context),
-            Self::Guardians(arguments) => guardians::run(arguments, context),
-            Self::Recover(arguments) => recover::run(arguments, context),
-            Self::Moves(arguments) => moves::run(arguments, context),
-        }
-    }
-}
-
-/// The commands that choose what the user sees, and in which app.
-#[derive(Debug, Subcommand)]
-pub(crate) enum Personal {
-    /// Read, build and share custom feeds
-    Feed(feed::Arguments),
-    #[command(flatten)]
-    Organize(organize::Command),
-    #[command(flatten)]
-    Moderation(moderation::Command),
-    /// Let Mastodon apps sign in
-    Apps(apps::Arguments),
-    /// Create, list or revoke API tokens and apps
-    Token(token::Arguments),
-}
-
-impl Personal {
-    fn run(self, context: &Context) -> Outcome {
-        match self {
-            Self::Feed(arguments) => feed::run(arguments, context),
-            Self::Organize(command) => organize::run(command, context),
-            Self::Moderation(command) => moderation::run(command, context),
-            Self::Apps(arguments) => apps::run(arguments, context),
-            Self::Token(arguments) => token::run(arguments, context),
-        }
-        .map(|()| ExitCode::SUCCESS)
-    }
-}
-
 /// Selects the command, defaulting to `run`. Only `run` accepts its options before the command
 /// name.
 fn chosen(arguments: Arguments) -> Result<Command, Failure> {
@@ -350,9 +288,28 @@ fn check_mirror(command: Command, context: &Context) -> Result<Command, Failure>
     }
 }
 
+/// Unlocks the data directory if the command uses it.
+fn unlock_for(command: &Command, context: &Context) -> Result<(), Failure> {
+    use Command::{
+        Completions, Demo, Doctor, Man, Open, Recovery as Other, Restore, Run, Service, Stop,
+        Verify,
+    };
+    let required = match command {
+        Completions(_) | Demo(_) | Man(_) | Open(_) | Restore(_) | Service(_) | Stop(_) => {
+            return Ok(());
+        }
+        // A node asks in the browser, and the others work without the key or explain its lack.
+        Run(_) | Doctor(_) | Verify(_) | Other(Recovery::Encryption(_)) => false,
+        _ => true,
+    };
+    unlock(context, Arguments::command, required)
+}
+
 /// Runs a command.
 pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
-    let command = check_mirror(chosen(arguments)?, context)?;
+    let command = chosen(arguments)?;
+    unlock_for(&command, context)?;
+    let command = check_mirror(command, context)?;
     let told = match &command {
         // It may run for weeks, so print warnings first.
         Command::Run(_) => {

@@ -26,7 +26,7 @@ pub(crate) struct Arguments {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Switch {
+pub(super) enum Switch {
     On,
     Off,
 }
@@ -35,6 +35,9 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     if let Some(switch) = arguments.switch {
         let node = context.read_only_node()?;
         let on = switch == Switch::On;
+        if !on {
+            arguments.password.confirm(context)?;
+        }
         let password = (on && node.has_password())
             .then(|| arguments.password.existing(context, "Account password: "));
         let key = password

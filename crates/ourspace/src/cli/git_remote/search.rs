@@ -76,6 +76,10 @@ pub(super) struct Search {
 impl Search {
     /// Refuses to work for a Tor-only home, and for one that may be but cannot be read.
     pub(super) fn new(home: &Path, quarantine: PathBuf) -> Result<Self, Failure> {
+        if ourspace_node::account::encryption::locked(home).is_some() && !control::borrow_key(home)
+        {
+            tracing::debug!("no running node has the key of the data directory");
+        }
         let help = match Home::open_reader(home) {
             Ok(opened) if opened.is_tor_only()? => return Err(GitTorrentError::TorOnly.into()),
             Ok(_) if control::Client::connect(home)?.is_some() => Help::RunningNode,

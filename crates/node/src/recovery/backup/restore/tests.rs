@@ -102,7 +102,7 @@ fn archive_not_matching_manifest_is_rejected() {
     // The invalid database is detected before the directory is moved into place.
     assert!(check(&home, &result.unwrap()).is_err());
     let mut newer = one();
-    newer["version"] = json!(2);
+    newer["version"] = json!(3);
     let (_, result) = unpacked(&archive(&newer, &[]));
     assert!(matches!(result, Err(BackupError::Newer)));
 }

@@ -27,7 +27,7 @@ impl Forwarded {
         if parsed.new_link {
             return Err(Failure::usage("--new-link works only with `ourspace run`"));
         }
-        parsed.options(context)?;
+        parsed.options(context, None)?;
         launch::service(&context.home, self.options.clone())
     }
 }

@@ -4,9 +4,8 @@
 
 mod forwarded;
 mod network;
-mod restart;
 
-use std::{future::pending, process::ExitCode};
+use std::{future::pending, process::ExitCode, time::Duration};
 
 use clap::Args;
 use ourspace_daemon::{Handle, Launch, Options, tor::TorSwitch};
@@ -25,6 +24,9 @@ use crate::{
     cli::{browser, context::Context, format::push, launch, parse},
     failure::Failure,
 };
+
+/// Lets the browser that asked for a restart load its answer.
+const RESTART_DELAY: Duration = Duration::from_millis(500);
 
 /// Options of `run`, also accepted without a command.
 #[derive(Debug, Default, PartialEq, Eq, Args)]
@@ -69,14 +71,14 @@ pub(crate) struct Arguments {
 }
 
 impl Arguments {
-    fn options(&self, context: &Context) -> Result<Options, Failure> {
+    fn options(&self, context: &Context, previous_port: Option<u16>) -> Result<Options, Failure> {
         let mut options = self.network.options();
         options.program = context.program.clone();
-        options.app_port = restart::previous_port().or(self.port);
+        options.app_port = previous_port.or(self.port);
         options.feed_port = self.feed_port;
         options.mastodon_port = self.mastodon_port;
         options.external_url = self.external_url.clone();
-        options.new_link = self.new_link && restart::previous_port().is_none();
+        options.new_link = self.new_link && previous_port.is_none();
         options.tox = !self.no_tox;
         options.tox_nodes = self.tox_nodes.clone();
         options
@@ -127,7 +129,20 @@ pub(super) struct Answer<'a> {
 
 /// Runs the node until stopped.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    let mut options = arguments.options(context)?;
+    let mut port = run_once(arguments, context, None)?;
+    while port.is_some() {
+        port = run_once(arguments, context, port)?;
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Runs the node until it stops. If it has to start again, returns the app's port, so that its link stays.
+fn run_once(
+    arguments: &Arguments,
+    context: &Context,
+    previous_port: Option<u16>,
+) -> Result<Option<u16>, Failure> {
+    let mut options = arguments.options(context, previous_port)?;
     let words = std::env::args_os()
         .skip(1)
         .map(|word| word.to_string_lossy().into_owned());
@@ -136,7 +151,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let launch = Launch::new(&context.home, options);
     let has_home = launch.as_ref().is_ok_and(|launch| launch.home().is_some());
     if !has_home && arguments.background && launch::link(&context.home).is_some() {
-        return Ok(ExitCode::SUCCESS);
+        return Ok(None);
     }
     if launch.as_ref().is_err_and(|error| error.is::<HomeError>()) {
         // Its error says what to do.
@@ -147,7 +162,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let signaled = stop_on_signal(&launch)?;
     set_up(&mut launch, arguments, context)?;
     let Some(home) = launch.home() else {
-        return Ok(ExitCode::SUCCESS);
+        return Ok(None);
     };
     if home.is_tor_only()? {
         arguments.check_tor_only()?;
@@ -156,7 +171,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         super::gittorrent::warn_unless_enabled(context, home)?;
     }
     let node = launch.start()?;
-    if !arguments.background && restart::previous_port().is_none() {
+    if !arguments.background && previous_port.is_none() {
         let answer = Answer {
             app: node.app_link(),
             url: Some(node.feed_url()),
@@ -172,10 +187,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let app_port = node.app_port();
     // A second Ctrl-C skips the wait for peers.
     node.stop_by(tokio::signal::ctrl_c());
-    match restarts && !signaled.is_cancelled() {
-        true => Err(restart::exec(&context.program, app_port)),
-        false => Ok(ExitCode::SUCCESS),
-    }
+    Ok((restarts && !signaled.is_cancelled()).then_some(app_port))
 }
 
 /// Shows Tor's progress until the node has to stop. Returns whether it has to start again.
@@ -188,7 +200,14 @@ async fn wait(node: &Handle, context: &Context) -> bool {
     };
     tokio::select! {
         () = node.stop_token().cancelled() => false,
-        () = node.clock_set_back() => true,
+        () = node.clock_set_back() => {
+            tracing::warn!("the clock was set back; restarting the node");
+            true
+        }
+        () = node.restart_requested() => {
+            tokio::time::sleep(RESTART_DELAY).await;
+            true
+        }
         never = progress => never,
     }
 }

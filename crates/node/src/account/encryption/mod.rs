@@ -1,0 +1,205 @@
+//! Encryption at rest (decision 0059): turning it on and off, and unlocking a data directory whose key
+//! the system's keyring does not give. With the key there, a [`Home`] opens like any other.
+
+mod convert;
+
+use std::{fs, io, path::Path};
+
+use convert::failed;
+pub use convert::finish;
+pub use ourspace_platform::keyring::KeyringError;
+use ourspace_platform::{
+    at_rest::{Header, Phase, StorageKey},
+    keyring,
+};
+use ourspace_protocol::{grant::SignedGrant, time::Millis};
+use ourspace_store::{Store, StoreError};
+use ourspace_wallet::{KeystoreError, Mnemonic, keystore, storage_key};
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::access::{AccessError, Channel, rate_limit::RateLimit};
+use crate::{
+    home::{Home, KEYSTORE},
+    identity::IdentityError,
+};
+
+/// Whether the database and the key files are encrypted.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct Encryption {
+    /// Whether they are.
+    pub on: bool,
+    /// Whether a change waits for the node's next start.
+    pub pending: bool,
+    /// Whether the system's keyring has the key or, while encryption is off, could keep it. Otherwise
+    /// an encrypted data directory takes the password at each start.
+    pub keyring: bool,
+    /// Folders in an encrypted data directory with an older, unencrypted database.
+    pub unencrypted: Vec<String>,
+}
+
+/// Encryption was not turned on or off.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum EncryptionError {
+    /// There is no room for a second copy of the database.
+    #[error("this needs {0} MB of free disk space, for a copy of the database")]
+    Space(u64),
+    /// A wrong or weak password.
+    #[error(transparent)]
+    Access(#[from] AccessError),
+    /// See [`IdentityError`].
+    #[error(transparent)]
+    Identity(#[from] IdentityError),
+    /// The store failed.
+    #[error(transparent)]
+    Store(#[from] StoreError),
+}
+
+pub(crate) fn header(home: &Path) -> Result<Option<Header>, StoreError> {
+    Header::read(home).map_err(failed(home))
+}
+
+/// The state of a data directory, which may be locked.
+///
+/// # Errors
+/// [`StoreError`] if its header is damaged.
+pub fn state(home: &Path) -> Result<Encryption, StoreError> {
+    let header = header(home)?;
+    let phase = header.as_ref().map(|one| one.phase);
+    let folders = fs::read_dir(home).into_iter().flatten().flatten();
+    Ok(Encryption {
+        on: phase.is_some_and(|phase| phase != Phase::Encrypting),
+        pending: phase.is_some_and(|phase| phase != Phase::Encrypted),
+        keyring: header
+            .map_or_else(keyring::check, |one| {
+                StorageKey::from_keyring(&one.id).map(drop)
+            })
+            .is_ok(),
+        unencrypted: folders
+            .filter(|folder| phase.is_some() && Store::is_unencrypted(&folder.path()))
+            .map(|folder| folder.file_name().to_string_lossy().into_owned())
+            .collect(),
+    })
+}
+
+/// Why a data directory needs [`unlock`]; `None` if it does not.
+#[must_use]
+pub fn locked(home: &Path) -> Option<KeyringError> {
+    StorageKey::find(&header(home).ok()??.id).err()
+}
+
+/// Unlocks a data directory for this process with its password or the recovery phrase, and puts the key
+/// back into the keyring if there is one.
+///
+/// # Errors
+/// [`AccessError`]: a wrong password, too many, or a damaged key file.
+pub fn unlock(home: &Path, secret: &str, channel: Channel, now: Millis) -> Result<(), AccessError> {
+    static ATTEMPTS: std::sync::LazyLock<RateLimit> = std::sync::LazyLock::new(RateLimit::default);
+    if let Some(header) = header(home)? {
+        keep(&ATTEMPTS.attempt(channel, now, || unwrap(home, &header, secret))?);
+    }
+    Ok(())
+}
+
+fn unwrap(home: &Path, header: &Header, secret: &str) -> Result<StorageKey, AccessError> {
+    let by_account = |account| storage_key::unwrap_for_account(&header.for_account, &account);
+    let phrase = Mnemonic::parse(secret).and_then(|phrase| phrase.account_key());
+    let key = match (phrase.ok().and_then(by_account), &header.for_password) {
+        (Some(key), _) => Some(key),
+        (None, Some(wrapped)) => Some(storage_key::unwrap_with_password(wrapped, secret)?),
+        (None, None) => by_account(keystore::open(&home.join(KEYSTORE), secret)?),
+    };
+    Ok(key
+        .filter(|key| key.id() == header.id)
+        .ok_or(KeystoreError::WrongPassword)?)
+}
+
+fn keep(key: &StorageKey) {
+    key.remember();
+    if let Err(error) = key.add_to_keyring() {
+        tracing::debug!(%error, "could not store the storage key");
+    }
+}
+
+/// Wraps a key. `password` is for a device without the account key.
+fn wrap(
+    home: &Home,
+    key: &StorageKey,
+    grant: &SignedGrant,
+    password: &str,
+    phase: Phase,
+) -> Result<(), StoreError> {
+    let header = || {
+        Some(Header {
+            id: key.id(),
+            phase,
+            for_account: storage_key::wrap_for_account(key, grant)?,
+            for_password: match home.keystore_path().exists() {
+                true => None,
+                false => Some(storage_key::wrap_with_password(key, password)?),
+            },
+        })
+    };
+    let header = header().ok_or_else(|| io::Error::other("its key could not be wrapped"));
+    header
+        .and_then(|header| header.save(home.path()))
+        .map_err(failed(home.path()))
+}
+
+/// Asks for encryption, which [`finish`] carries out. The caller has checked the password.
+pub(crate) fn request(home: &Home, grant: &SignedGrant, password: &str) -> Result<(), StoreError> {
+    // Under the write lock, because a second key would replace the one that the files have.
+    home.store().write(|_| {
+        if header(home.path())?.is_some() {
+            return set_phase(home, Phase::Encrypting);
+        }
+        let key = StorageKey::generate().map_err(failed(home.path()))?;
+        keep(&key);
+        wrap(home, &key, grant, password, Phase::Encrypting)
+    })
+}
+
+/// Asks for a conversion of an encrypted data directory.
+pub(crate) fn set_phase(home: &Home, phase: Phase) -> Result<(), StoreError> {
+    let header = header(home.path())?;
+    header
+        .map_or(Ok(()), |old| Header { phase, ..old }.save(home.path()))
+        .map_err(failed(home.path()))
+}
+
+/// Encrypts a new account's data directory before it holds any secret, if the keyring takes the key.
+pub(super) fn begin(home: &Home, grant: &SignedGrant, password: &str) -> Result<(), StoreError> {
+    let key = StorageKey::generate().map_err(failed(home.path()))?;
+    if header(home.path())?.is_none() && key.add_to_keyring().is_ok() {
+        key.remember();
+        wrap(home, &key, grant, password, Phase::Encrypting)?;
+    }
+    finish(home)
+}
+
+/// The key of a data directory, which travels inside its backups.
+#[doc(hidden)]
+pub fn key(home: &Home) -> Result<Option<StorageKey>, StoreError> {
+    header(home.path())?
+        .as_ref()
+        .map(Header::key)
+        .transpose()
+        .map_err(failed(home.path()))
+}
+
+/// Makes a restored data directory open with this computer's keyring, and with the backup's password.
+pub(crate) fn adopt(home: &Home, password: &str) -> Result<(), IdentityError> {
+    let Some((key, header)) = key(home)?.zip(header(home.path())?) else {
+        return Ok(());
+    };
+    keep(&key);
+    Ok(wrap(home, &key, &any_grant(home)?, password, header.phase)?)
+}
+
+/// A signature of the account key, which shows its public key.
+pub(crate) fn any_grant(home: &Home) -> Result<SignedGrant, IdentityError> {
+    let grants = home.store().read()?.grants(home.account()?)?;
+    Ok(grants.first().ok_or(IdentityError::NoGrant)?.get().clone())
+}

@@ -1,0 +1,150 @@
+//! Opens database files with their key, and converts them to and from ciphertext (decision 0059).
+
+use std::{
+    fs,
+    io::{self, Read as _},
+    path::Path,
+    thread,
+    time::{Duration, Instant},
+};
+
+use ourspace_platform::{
+    at_rest::{self, Header, StorageKey},
+    fs::{private_file, rename, sync_file, wipe_after},
+};
+use rusqlite::{Connection, ErrorCode, OpenFlags};
+
+use crate::error::StoreError;
+
+/// Every unencrypted SQLite database begins with this.
+const MAGIC: &[u8; 16] = b"SQLite format 3\0";
+/// How long a conversion waits for other connections to close.
+const EXCLUSIVE_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// How a database file is encrypted, if it is.
+#[derive(Clone, Debug)]
+pub(crate) struct Cipher(Option<StorageKey>);
+
+impl Cipher {
+    /// That of a data directory's new files.
+    pub(crate) fn wanted(home: &Path) -> Result<Self, StoreError> {
+        at_rest::write_key(home)
+            .map(Self)
+            .map_err(StoreError::file("open", home))
+    }
+
+    /// That of a file in a data directory. It rejects what is no database, before SQLite creates
+    /// files beside it.
+    pub(crate) fn of(path: &Path) -> Result<Self, StoreError> {
+        let home = path.parent().unwrap_or(path);
+        let mut head = Vec::new();
+        match fs::File::open(path).and_then(|file| file.take(16).read_to_end(&mut head)) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => {
+                Err(StoreError::file("open", path)(error))
+            }
+            _ if head.is_empty() => Self::wanted(home),
+            _ if head == MAGIC => Ok(Self(None)),
+            _ => {
+                let header = Header::read(home).map_err(StoreError::file("open", home))?;
+                let header = header.ok_or_else(|| StoreError::Corrupt {
+                    path: path.to_owned(),
+                    what: "it is not a database".to_owned(),
+                })?;
+                Ok(Self(Some(
+                    header.key().map_err(StoreError::file("open", home))?,
+                )))
+            }
+        }
+    }
+
+    pub(crate) fn is_on(&self) -> bool {
+        self.0.is_some()
+    }
+
+    pub(crate) fn open(&self, path: &Path) -> Result<Connection, StoreError> {
+        self.open_with(path, OpenFlags::default())
+    }
+
+    pub(crate) fn open_with(
+        &self,
+        path: impl AsRef<Path>,
+        flags: OpenFlags,
+    ) -> Result<Connection, StoreError> {
+        let conn = Connection::open_with_flags(path, flags)?;
+        if self.is_on() {
+            conn.pragma_update(None, "key", self.passphrase())
+                .map_err(without_text)?;
+        }
+        Ok(conn)
+    }
+
+    /// The prefix skips the key derivation.
+    fn passphrase(&self) -> String {
+        let raw = |key: &StorageKey| format!("raw:{}", *key.for_database());
+        self.0.as_ref().map(raw).unwrap_or_default()
+    }
+
+    /// Replaces a database, in one rename, with a copy that has this cipher.
+    pub(crate) fn convert(&self, path: &Path) -> Result<(), StoreError> {
+        let copy = path.with_extension("db-new");
+        let discard = || {
+            drop(wipe_after(&copy, || fs::remove_file(&copy)));
+            drop(fs::remove_file(path.with_extension("db-new-journal")));
+        };
+        discard();
+        let current = Self::of(path)?;
+        if current.is_on() == self.is_on() {
+            return Ok(());
+        }
+        let replace = || {
+            let conn = current.open(path)?;
+            lock_exclusively(&conn, path)?;
+            let created = private_file().write(true).create_new(true).open(&copy);
+            drop(created.map_err(StoreError::file("create", &copy))?);
+            let target = format!("{}?key={}", uri(&copy), self.passphrase());
+            conn.execute("VACUUM INTO ?", [target])
+                .map_err(without_text)?;
+            sync_file(&copy).map_err(StoreError::file("write", &copy))?;
+            drop(conn);
+            wipe_after(path, || rename(&copy, path)).map_err(StoreError::file("replace", path))
+        };
+        replace().inspect_err(|_| discard())
+    }
+}
+
+/// Moves the log into the database and deletes it, which SQLite does only for the last connection.
+fn lock_exclusively(conn: &Connection, path: &Path) -> Result<(), StoreError> {
+    let begin = Instant::now();
+    loop {
+        let sql = "PRAGMA journal_mode = DELETE; PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE; COMMIT";
+        match conn.execute_batch(sql) {
+            Err(error) if error.sqlite_error_code() == Some(ErrorCode::DatabaseBusy) => {}
+            result => return Ok(result?),
+        }
+        if begin.elapsed() > EXCLUSIVE_TIMEOUT {
+            return Err(StoreError::InUse {
+                home: path.parent().unwrap_or(path).to_owned(),
+                holder: "a program that is reading it".to_owned(),
+            });
+        }
+        thread::sleep(Duration::from_millis(10));
+    }
+}
+
+/// SQLite's messages can quote the key.
+fn without_text(error: rusqlite::Error) -> rusqlite::Error {
+    match error {
+        rusqlite::Error::SqliteFailure(error, _) | rusqlite::Error::SqlInputError { error, .. } => {
+            rusqlite::Error::SqliteFailure(error, None)
+        }
+        other => other,
+    }
+}
+
+/// A file's URI, to which parameters can be appended.
+pub(crate) fn uri(path: &Path) -> String {
+    let bytes = path.as_os_str().as_encoded_bytes().iter();
+    bytes.fold("file:".to_owned(), |uri, byte| {
+        uri + &format!("%{byte:02x}")
+    })
+}

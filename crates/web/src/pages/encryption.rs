@@ -1,0 +1,67 @@
+//! Turning encryption at rest on and off.
+
+use askama::Template;
+use axum::{Extension, Form, response::Response};
+use ourspace_node::{account::encryption::EncryptionError, api::settings::ENCRYPTION_DECLINED};
+use serde::Deserialize;
+use zeroize::Zeroizing;
+
+use super::{
+    error::PageError,
+    request::{PageRequest, go, html},
+};
+use crate::{assets, auth::Session, i18n::Locale};
+
+#[derive(Template)]
+#[template(path = "restarting.html")]
+struct Restarting {
+    words: Locale,
+    assets: String,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Switch {
+    on: bool,
+    password: Zeroizing<String>,
+    /// The confirmation of a new password.
+    again: Option<Zeroizing<String>>,
+}
+
+pub(super) async fn switch(
+    request: PageRequest,
+    Extension(session): Extension<Session>,
+    Form(sent): Form<Switch>,
+) -> Response {
+    request
+        .answer(move |request| {
+            let words = request.words;
+            if sent.again.is_some_and(|again| again != sent.password) {
+                return Err(PageError::known("password-differs"));
+            }
+            match request
+                .node()
+                .set_encryption(sent.on, &sent.password, session.browser.channel)
+            {
+                Ok(state) if state.pending => html(&Restarting {
+                    words,
+                    assets: assets::folder(),
+                }),
+                Ok(_) => Ok(go("/settings?tab=account#encryption")),
+                Err(EncryptionError::Access(error)) => Err(PageError::of_access(error, words)),
+                Err(EncryptionError::Space(needed)) => {
+                    Err(PageError::refused(words.n("encryption-space", needed)))
+                }
+                Err(error) => Err(PageError::refused(error)),
+            }
+        })
+        .await
+}
+
+pub(super) async fn decline(request: PageRequest) -> Response {
+    request
+        .answer(|request| {
+            ENCRYPTION_DECLINED.set(request.home(), &true)?;
+            Ok(request.back("/"))
+        })
+        .await
+}
