@@ -12,7 +12,7 @@ import sys
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.asymmetric import mlkem
@@ -20,6 +20,7 @@ from cryptography.hazmat.primitives.asymmetric import mlkem
 # isort: split
 import items
 import sources
+import verdicts
 from encryption import (
     ACCOUNT,
     ENTRY,
@@ -48,6 +49,9 @@ from verdicts import Refused
 
 PREKEY, CHAT_PAIR_KEYS, GROUP_ENTRY = b"\x07", b"\x08", b"\x0b"
 MAX_MEMBERS, MAX_TEXT, MAX_TIMER = 50, 8000, 2_419_200
+LAST_TERM = 99
+
+decode_succession: Callable[[bytes, str, bytes, int], Json] = verdicts.decode_succession
 
 
 def checked(of: Parser, rule: Callable[[Any], object]) -> Parser:
@@ -67,6 +71,10 @@ def number(least: int, most: int) -> Parser:
 
 def text(least: int, most: int) -> Parser:
     return checked(sources.string, lambda one: least <= len(one.encode()) <= most)
+
+
+def blob(most: int) -> Parser:
+    return checked(encoded(), lambda one: len(unbase64(one)) <= most)
 
 
 def pair(first: Parser, second: Parser) -> Parser:
@@ -132,6 +140,7 @@ EXTENSION = fields(
     details=array(pair(ID, DETAILS)),
     groups=array(UPDATE),
     conversations=array(pair(parse_peer, STATE)),
+    read=array(pair(parse_peer, checked(array(ID), lambda ids: len(ids) <= 16))),
     prekey=encoded(),
     request=checked(REQUEST, lambda request: request["type"] in ("message", "invitation")),
 )
@@ -147,10 +156,14 @@ OPERATION = tagged(
     appoint={"account": ACCOUNT},
     dismiss={"appointment": ID, "keep": array(ID)},
     name={"name": lambda name: items.line(name, 160)},
-    picture={"webp": checked(encoded(), lambda webp: len(unbase64(webp)) <= 12_000)},
+    picture={"webp": blob(12_000)},
     timer={"seconds": SECONDS},
+    transfer={"term": U32, "account": ACCOUNT, "keep": array(ID)},
+    claim={"term": U32, "keep": array(ID)},
+    retire={"account": ACCOUNT, "round": U32, "proof": encoded()},
 )
-CONTENT = fields({"group": GROUP_ID, "seq": U32, "body": parse_body}, under=ID)
+CONTEXT = fields({}, members=blob(400), after=ID, original=TIME, seen=array(ID))
+CONTENT = fields({"group": GROUP_ID, "seq": U32, "body": parse_body}, under=ID, context=CONTEXT)
 
 
 def body_of(given: Json, kind: bytes) -> bytes:
@@ -212,6 +225,18 @@ def read_extension(given: Json) -> Json:
     return {}
 
 
+def check_proof(proof: bytes, account: str) -> None:
+    """Checks that `proof` is a claim about `account` which its own grant proves (6.4, 16.4)."""
+    reader = cbor_reader(proof)
+    reader.array_of(2)
+    succession, grant = reader.take(reader.head(2)), decode_grant(reader.take(reader.head(2)))
+    reader.end()
+    commitment = bytes.fromhex(grant["successor_hash"].removeprefix("0x"))
+    # The greatest time as the clock skips step 6 of 6.2.
+    decode_succession(succession, account, commitment, verdicts.LAST_TIMESTAMP)
+    demand(grant["account"] == account)
+
+
 def read_entry(given: Json) -> Json:
     """Verifies a group entry (16.4)."""
     body, label = body_of(given, GROUP_ENTRY), b"ourspace/group-entry/1"
@@ -221,6 +246,9 @@ def read_entry(given: Json) -> Json:
     if operation.get("type") == "create":
         group = hashlib.sha256(b"ourspace/group/1" + author + unbase64(operation["salt"])).digest()
         refuse("content", group != unbase64(content["group"]))
+    elif operation.get("type") == "retire":
+        with failing_as("content"):
+            check_proof(unbase64(operation["proof"]), operation["account"])
     digest = hashlib.sha256(author + account_bytes(grant["device"]) + u64(date) + data).digest()
     return {
         "author": grant["account"],
@@ -242,23 +270,46 @@ def of_type(operations: list[Json], kind: str) -> list[Json]:
     return [one for one in operations if one["type"] == kind]
 
 
-class Authority:
-    """Who may change a group (16.5, steps 2 to 4)."""
+class Term(NamedTuple):
+    """A term that has ended."""
 
-    def __init__(self, owner: str, operations: list[Json]) -> None:
-        own = [one for one in operations if one["author"] == owner]
-        self.owner = owner
-        self.appointed = {one["id"]: one["account"] for one in of_type(own, "appoint")}
+    owner: str
+    handovers: list[Json]
+
+
+class Authority:
+    """Who may change a group in the term after those in `ended` (16.5, steps 1 to 4)."""
+
+    def __init__(self, owner: str, ended: list[Term], operations: list[Json]) -> None:
+        self.owner, self.ended = owner, ended
+        handovers = [(term.owner, one) for term in ended for one in term.handovers]
+        carried = {(who, key) for who, one in handovers for key in one["keep"]}
+        counting = [
+            one
+            for one in operations
+            if one["author"] == owner or (one["author"], one["id"]) in carried
+        ]
+        self.handed_over = {one["id"]: who for who, one in handovers}
+        self.appointed = {one["id"]: one["account"] for one in of_type(counting, "appoint")}
+        self.appointed |= self.handed_over
         # The operations that still count, for each dismissed appointment.
         self.kept: dict[str, set[str]] = {}
-        for one in of_type(own, "dismiss"):
+        for one in of_type(counting, "dismiss"):
             self.kept.setdefault(one["appointment"], set()).update(one["keep"])
         self.admins = {owner} | {who for key, who in self.appointed.items() if key not in self.kept}
 
+    def covers(self, appointment: str, operation: Json) -> bool:
+        """Whether the appointment is not dismissed, or a dismissal keeps the operation."""
+        return appointment not in self.kept or operation["id"] in self.kept[appointment]
+
     def authorizes(self, operation: Json) -> bool:
         author, under = operation["author"], operation["under"]
-        stands = under not in self.kept or operation["id"] in self.kept[under]
-        return author == self.owner or (self.appointed.get(under) == author and stands)
+        if self.ended and not self.covers(under, operation):
+            return False
+        return author == self.owner or any(
+            self.appointed.get(key) == author and self.covers(key, operation)
+            for key in (under, *self.handed_over)
+        )
 
     def pairs(self, operation: Json) -> Iterator[tuple[str, tuple[int, bool]]]:
         """The `(round, removed)` that an operation gives each account."""
@@ -266,15 +317,21 @@ class Authority:
             for account, round_ in operation["members"].items():
                 yield account, (round_, False)
         elif operation["type"] == "remove":
-            account = operation["account"]
-            as_admin = self.authorizes(operation) and account not in self.admins
-            if as_admin or operation["author"] in (account, self.owner):
+            author, account = operation["author"], operation["account"]
+            outranks = author == self.owner or account not in self.admins
+            if author == account or (outranks and self.authorizes(operation)):
                 yield account, (operation["round"], True)
+        elif operation["type"] == "retire":
+            yield operation["account"], (operation["round"], True)
+
+    def rank(self, account: str, members: list[Json]) -> tuple[bool, int, bytes]:
+        dates = (one["date"] for one in members if one["account"] == account)
+        return account not in self.admins, next(dates, 2**64 - 1), account_bytes(account)
 
 
 def members_of(create: Json, operations: list[Json], authority: Authority) -> list[Json]:
     """The members, sorted by account (16.5, steps 4 to 7)."""
-    decided = {authority.owner: ((0, False), create)}
+    decided = {create["author"]: ((0, False), create)}
     for operation in operations:
         for account, state in authority.pairs(operation):
             if account not in decided or state > decided[account][0]:
@@ -291,8 +348,39 @@ def members_of(create: Json, operations: list[Json], authority: Authority) -> li
         for account, ((round_, removed), operation) in decided.items()
         if not removed
     ]
-    members.sort(key=lambda one: (not one["admin"], one["date"], account_bytes(one["account"])))
-    return sorted(members[:MAX_MEMBERS], key=lambda one: account_bytes(one["account"]))
+    ranked = sorted(members, key=lambda one: authority.rank(one["account"], members))
+    return sorted(ranked[:MAX_MEMBERS], key=lambda one: account_bytes(one["account"]))
+
+
+def handovers_of(create: Json, operations: list[Json], authority: Authority) -> list[Json]:
+    """The operations that end the term of `authority` (16.5, "Terms")."""
+    owner = authority.owner
+    in_term = [one for one in operations if one.get("term") == len(authority.ended)]
+    if transfers := [one for one in of_type(in_term, "transfer") if one["author"] == owner]:
+        return transfers
+    own = [one for one in operations if one["author"] == owner]
+    exits = of_type(operations, "retire") + of_type(own, "remove")
+    claims = of_type(in_term, "claim")
+    if not claims or all(one["account"] != owner for one in exits):
+        return []
+    no_removals = [one for one in operations if one["type"] not in ("remove", "retire")]
+    members = members_of(create, no_removals, authority)
+    winner = min((one["author"] for one in claims), key=lambda who: authority.rank(who, members))
+    return [one for one in claims if one["author"] == winner]
+
+
+def last_authority(create: Json, operations: list[Json]) -> Authority:
+    """Follows the handovers from term 0 to the last term."""
+    authority = Authority(create["author"], [], operations)
+    for _ in range(LAST_TERM):
+        handovers = handovers_of(create, operations, authority)
+        if not handovers:
+            break
+        first = handovers[0]
+        owner = first["account"] if first["type"] == "transfer" else first["author"]
+        ended = [*authority.ended, Term(authority.owner, handovers)]
+        authority = Authority(owner, ended, operations)
+    return authority
 
 
 def read_roster(given: Json) -> Json:
@@ -302,7 +390,7 @@ def read_roster(given: Json) -> Json:
     creations = of_type(operations, "create")
     if not creations:
         return {"members": [], "name": None, "owner": None}
-    authority = Authority(creations[0]["author"], operations)
+    authority = last_authority(creations[0], operations)
     names = [one["name"] for one in of_type(operations, "name") if authority.authorizes(one)]
     return {
         "members": members_of(creations[0], operations, authority),
