@@ -1,6 +1,6 @@
 //! Checks of this machine, so that what it lacks is named in one line.
 
-use std::{env, path::Path};
+use std::{env, fs, path::Path};
 
 use anyhow::{Result, anyhow, ensure};
 
@@ -43,6 +43,22 @@ fn require_space_in(folder: &Path, least_mb: u64) -> Result<()> {
         )),
         _ => Ok(()),
     }
+}
+
+/// A temporary folder in memory, if there is room for the tests' files and programs can run there.
+pub(crate) fn memory_folder() -> Option<tempfile::TempDir> {
+    const MOUNT: &str = "/dev/shm";
+    let mounts = fs::read_to_string("/proc/mounts").ok()?;
+    let mount = mounts
+        .lines()
+        .rfind(|line| line.split(' ').nth(1) == Some(MOUNT))?;
+    if mount.contains("noexec") || free_mb(Path::new(MOUNT))? < 4_000 {
+        return None;
+    }
+    // A short name, because the paths of sockets are limited. Some tests change their user.
+    let folder = tempfile::Builder::new().prefix("").tempdir_in(MOUNT).ok()?;
+    fs::set_permissions(&folder, fs::metadata(MOUNT).ok()?.permissions()).ok()?;
+    Some(folder)
 }
 
 /// The free space on the disk of a folder, which need not exist yet.

@@ -68,7 +68,7 @@ impl Nextest {
         if std::env::var_os("NEXTEST_TEST_THREADS").is_none() {
             // Tests spend about half their time waiting for timers and other processes.
             let cores = std::thread::available_parallelism().map_or(1, usize::from);
-            run.arg(format!("--test-threads={}", 2 * cores + 1));
+            run.arg(format!("--test-threads={}", 2 * cores + 2));
         }
         run
     }

@@ -58,6 +58,12 @@ fn extra_flags(arguments: &[OsString]) -> Vec<&'static str> {
     if is_for_tests(["--crate-name", "ourspace_web"]) && has("opt-level=") {
         // Level 0 would turn on debug assertions, which the profile turns off.
         flags.extend(["-Copt-level=0", "-Cdebug-assertions=off"]);
+    } else if has("opt-level=2")
+        && ["ourspace_protocol", "ourspace_store"]
+            .iter()
+            .any(|name| is_for_tests(["--crate-name", name]))
+    {
+        flags.push("-Copt-level=z");
     }
     if is_for_tests(["--crate-type", "bin"]) && cfg!(target_os = "linux") {
         // A position-independent executable applies 600,000 relocations at every start.

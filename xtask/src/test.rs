@@ -184,6 +184,10 @@ fn test(call: &Call) -> Result<ExitCode> {
     let omission = omission(&programs, host::is_root()?);
     let mut tests = nextest.run(call.profile);
     call.configure(&mut tests).args(&call.filters);
+    // Syncs cost nothing in memory. The full run keeps a real file system under test.
+    let in_memory = call.profile != "full" && std::env::var_os("TMPDIR").is_none();
+    let temporary = in_memory.then(host::memory_folder).flatten();
+    tests.envs(temporary.iter().map(|folder| ("TMPDIR", folder.path())));
     if let Programs::Installed(peers) = &programs {
         peers.lend(&mut tests)?;
         if call.count(&nextest, NEED_SERVERS)? > 0 {

@@ -87,6 +87,10 @@ impl Home {
     /// [`HomeError::Store`], [`HomeError::Lost`]; the directory is left unchanged.
     pub fn open_or_make(path: &Path) -> Result<Self, HomeError> {
         check_lost(path)?;
+        Self::open_writer(path)
+    }
+
+    fn open_writer(path: &Path) -> Result<Self, HomeError> {
         let begin = Instant::now();
         let store = Store::open_waiting(path, LOCK_TIMEOUT)?;
         tracing::debug!(home = %path.display(), took = ?begin.elapsed(), "opened the data directory for writing");
@@ -101,7 +105,7 @@ impl Home {
     pub fn open(path: &Path) -> Result<Self, HomeError> {
         // Fail here rather than create a missing directory.
         drop(Self::open_reader(path)?);
-        Self::open_or_make(path)
+        Self::open_writer(path)
     }
 
     /// Opens an existing data directory for a node. Commands can write between its transactions.
@@ -145,8 +149,11 @@ impl Home {
     /// # Errors
     /// As [`open`](Self::open).
     pub fn open_reader(path: &Path) -> Result<Self, HomeError> {
-        check_lost(path)?;
-        let home = Self::of_store(Store::open_reader(path)?);
+        let store = Store::open_reader(path);
+        if store.is_err() {
+            check_lost(path)?;
+        }
+        let home = Self::of_store(store?);
         let account = home.account()?;
         tracing::debug!(home = %path.display(), %account, "opened the data directory for reading");
         Ok(home)

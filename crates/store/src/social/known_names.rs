@@ -59,19 +59,21 @@ impl Reader<'_> {
              SELECT address,
                coalesce(nullif(source ->> '$.display_name.value', ''),
                  (SELECT name FROM stranger WHERE stranger.address = known.address), ''),
-               concat(source -> '$.names.value', url)
+               concat(source -> '$.names.value', url), tier
              FROM known
              LEFT JOIN about ON about.account = number AND what = 'profile'
-             LEFT JOIN web_feed ON web_feed.account = number
-             ORDER BY tier, address",
+             LEFT JOIN web_feed ON web_feed.account = number",
         )?;
         let rows = find.query_map(params![own.0, most(strangers)], |row| {
-            Ok(KnownName {
+            let name = KnownName {
                 account: Account(row.get(0)?),
                 name: row.get(1)?,
                 aliases: row.get(2)?,
-            })
+            };
+            Ok((row.get(3)?, name))
         })?;
-        Ok(rows.collect::<Result<_, _>>()?)
+        let mut all: Vec<(u8, KnownName)> = rows.collect::<Result<_, _>>()?;
+        all.sort_unstable_by_key(|(tier, one)| (*tier, one.account));
+        Ok(all.into_iter().map(|(_, one)| one).collect())
     }
 }

@@ -8,6 +8,7 @@ use std::cmp::Reverse;
 use ourspace_protocol::{account::Account, feed::model::Item};
 use rusqlite::{Connection, params};
 
+use crate::tables::tokenizer::Query;
 use crate::{
     error::StoreError,
     tables::{
@@ -129,12 +130,30 @@ pub(crate) fn find(
 ) -> Result<Found, StoreError> {
     // Try whole words first: a prefix such as "the" matches half of a large store, and those
     // matches would all be merged before the first result.
-    let mut query = words.query(search.query, false)?;
-    if !query.words.is_empty()
-        && candidates(view, &query.words, private, search.account, i64::MAX, 1)?.is_empty()
+    let whole = words.query(search.query, false)?;
+    let found = matches(view, words, search, &whole, private)?;
+    if found.hits.is_empty()
+        && !whole.words.is_empty()
+        && candidates(view, &whole.words, private, search.account, i64::MAX, 1)?.is_empty()
     {
-        query = words.query(search.query, true)?;
+        return matches(
+            view,
+            words,
+            search,
+            &words.query(search.query, true)?,
+            private,
+        );
     }
+    Ok(found)
+}
+
+fn matches(
+    view: View<'_>,
+    words: &Words,
+    search: &Search<'_>,
+    query: &Query,
+    private: bool,
+) -> Result<Found, StoreError> {
     let mut found = Found::default();
     let lists_all = search.query.is_empty() && search.account.is_some();
     if query.words.is_empty() && !lists_all || search.limit == 0 {
