@@ -85,6 +85,49 @@ fn a_disk_image_asks_its_peers_before_it_announces_a_post() {
 }
 
 #[test]
+fn a_copy_does_not_take_the_word_of_a_removed_friend_alone() {
+    let [mut lost, mut kept, mut removed] = [(); 3].map(|()| owner::node());
+    removed.follow(&lost.account, &lost);
+    befriend(&lost, &kept);
+    befriend(&lost, &removed);
+    assert!(reaches_reader(&lost, &removed, "Before"));
+    lost.stop();
+    removed.kill();
+    let shell = copy(&lost.shell);
+    lost.shell.run(&["friend", "remove", &removed.account]).ok();
+    lost.post(&["Between"]);
+    lost.start();
+    lost.dial(&kept);
+    kept.wait_for_feed(&lost);
+    lost.kill();
+    kept.kill();
+    removed.start();
+
+    let ada = beside(shell, &removed);
+    ada.post(&["--audience", "friends", "Early"]);
+    // Longer than a copy waits after enough mirrors have connected.
+    std::thread::sleep(std::time::Duration::from_secs(25));
+    assert!(has_banner(&ada, "copied or restored"));
+    kept.start();
+    ada.dial(&kept);
+    until("both histories", || {
+        reads(&ada, &ada.account, "Between") && reads(&kept, &ada.account, "Early")
+    });
+    assert!(!reaches_reader(&ada, &removed, "Late") && !reads(&removed, &ada.account, "Early"));
+}
+
+#[test]
+fn a_repair_neither_makes_nor_hides_a_copy() {
+    let original = Shell::new();
+    original.run(&["post", "Hello"]).ok();
+    for (shell, is_copy) in [(&copy(&original), true), (&original, false)] {
+        crate::recovery_data::overwrite(&shell.home().join("store.db"), 0, 40);
+        assert_eq!(shell.json(&["repair"])["database"], "copied");
+        assert_eq!(shell.run(&["status"]).ok().contains("was copied"), is_copy);
+    }
+}
+
+#[test]
 fn two_running_copies_lose_no_post() {
     let [mut first, bea] = [(); 2].map(|()| owner::node());
     bea.follow(&first.account, &first);

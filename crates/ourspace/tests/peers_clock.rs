@@ -244,3 +244,32 @@ fn a_schedule_waits_until_a_peer_confirms_a_jump_of_the_clock() {
     let _peer = owner::beside(other, &node);
     until("the article", || node.texts(&node.account).len() == 1);
 }
+
+#[test]
+fn a_copy_that_is_a_year_old_is_renewed_and_keeps_the_later_posts() {
+    let [mut lost, mut bea] = [(); 2].map(|()| owner::node());
+    bea.follow(&lost.account, &lost);
+    catches_up(&bea, &lost, "Before");
+    lost.stop();
+    let mut shell = crate::copies::copy(&lost.shell);
+    lost.start();
+    lost.dial(&bea);
+    catches_up(&bea, &lost, "Between");
+    lost.kill();
+    bea.stop();
+    for one in [&mut shell, &mut bea.shell] {
+        set_clock(one, "+370d");
+    }
+    bea.start();
+    let ada = owner::beside(shell, &bea);
+    assert!(owner::has_banner(&ada, "has expired"));
+    assert!(
+        ada.shell
+            .run(&["post", "Too early"])
+            .refused(1)
+            .contains("device renew")
+    );
+    ada.shell.run(&["device", "renew"]).ok();
+    catches_up(&bea, &ada, "After");
+    assert_eq!(ada.texts(&ada.account), ["After", "Between", "Before"]);
+}

@@ -171,16 +171,33 @@ fn without_a_keyring_the_current_password_or_the_phrase_opens_it() {
         read(one, Some(&phrases.successor)).refused(1);
     }
     let new = "seven unrelated words";
-    fs::write(shell.folder().join("new"), new).unwrap();
-    shell.run(&["password", "--new-password-file", "new"]).ok();
-    read(&shell, Some(PASSWORD)).refused(1);
-    run_with(
-        &shell,
-        None,
-        &["encryption", "off", "--password-file", "new"],
+    for one in [&shell, &linked] {
+        fs::write(one.folder().join("new"), new).unwrap();
+        one.run(&["password", "--new-password-file", "new"]).ok();
+        read(one, Some(PASSWORD)).refused(1);
+        run_with(one, None, &["encryption", "off", "--password-file", "new"]).ok();
+        assert_opens(one, None);
+    }
+}
+
+#[test]
+fn an_unencrypted_copy_that_is_put_back_is_encrypted_again_even_behind_a_symlink() {
+    let shell = Shell::new();
+    write_secrets(&shell);
+    let old = copy(&shell);
+    shell.run(&["encryption", "on"]).ok();
+    fs::copy(
+        old.home().join("keys/device.json"),
+        shell.home().join("keys/device.json"),
     )
-    .ok();
-    assert_opens(&shell, None);
+    .unwrap();
+    fs::remove_file(shell.home().join("store.db")).unwrap();
+    std::os::unix::fs::symlink(old.home().join("store.db"), shell.home().join("store.db")).unwrap();
+    assert_eq!(shell.json(&["encryption"])["on"], false);
+    let node = Node::of(shell);
+    assert_eq!(leaks(&node.shell), "");
+    assert!(!leaks(&old).contains("store.db"));
+    assert_opens(&node.shell, None);
 }
 
 /// Kills a conversion at each sync in turn, and returns how many there are.

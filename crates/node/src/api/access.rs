@@ -4,6 +4,7 @@ use ourspace_protocol::time::rfc3339;
 use ourspace_wallet::{SecretKey, keystore, strength::Strength};
 
 use super::node::Node;
+use crate::account::encryption;
 use crate::{
     account::access::{
         AccessError, Browser, Channel, LoginView, PAIRING_LIFETIME, Pairing, PhoneView,
@@ -167,7 +168,8 @@ impl Node {
     }
 
     /// Encrypts the account key with a new password, and signs out the browsers that signed in with
-    /// the old one. Existing backups keep the old password.
+    /// the old one. Existing backups keep the old password. On an encrypted device without the account
+    /// key, it changes the password of the data directory.
     ///
     /// # Errors
     /// [`AccessError`]; the old password then stays.
@@ -179,6 +181,10 @@ impl Node {
     ) -> Result<(), AccessError> {
         if Strength::of(new) == Strength::TooWeak {
             return Err(AccessError::WeakPassword);
+        }
+        if !self.has_password() && self.encryption()?.on {
+            encryption::unlock(self.home().path(), old, channel, self.now())?;
+            return Ok(encryption::rewrap(self.home(), new)?);
         }
         let key = self.unlock(old, channel)?;
         self.update_access(|state| {

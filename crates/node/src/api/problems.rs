@@ -50,6 +50,8 @@ pub enum AccountProblem {
     HeldItems,
     /// A backup has found damaged data.
     Damaged,
+    /// This device's authorization has run out.
+    Expired,
 }
 
 impl Node {
@@ -89,6 +91,7 @@ impl Node {
             && !private.added_friends()?.is_empty();
         let all = [
             (AccountProblem::Revoked, grant.epoch < trust.epoch),
+            (AccountProblem::Expired, grant.expires_at < self.now()),
             (
                 AccountProblem::PendingDevice,
                 has_device(DeviceApproval::Pending),

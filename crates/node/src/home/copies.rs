@@ -4,6 +4,8 @@
 //! record that this device does not remember signing (`identity::forks`). Either way, the node
 //! announces nothing and signs nothing by itself until it has merged the other history.
 
+use std::path::Path;
+
 use ourspace_platform::fs::copy_fingerprint;
 use ourspace_protocol::{account::Account, time::MAX_MILLIS};
 use ourspace_store::{Private, Store, StoreError, Writer};
@@ -19,18 +21,14 @@ const COPIED: &str = "node.copied";
 const ROLLBACKS: &str = "node.rollbacks";
 
 /// `None` without a device key, as on a mirror.
-fn fingerprint(store: &Store) -> Option<String> {
-    copy_fingerprint(
-        &store.home().join(super::DEVICE_KEY),
-        &store.home().join(super::DATABASE),
-    )
-    .ok()
+pub(crate) fn fingerprint(home: &Path) -> Option<String> {
+    copy_fingerprint(&home.join(super::DEVICE_KEY), &home.join(super::DATABASE)).ok()
 }
 
 /// Compares the files with their fingerprint, and marks a copy. The store must be writable.
 pub(super) fn check(store: &Store, own: Account) -> Result<(), StoreError> {
     let stored: Option<String> = store.read()?.setting(FINGERPRINT)?;
-    let Some(current) = fingerprint(store).filter(|one| stored.as_ref() != Some(one)) else {
+    let Some(current) = fingerprint(store.home()).filter(|one| stored.as_ref() != Some(one)) else {
         return Ok(());
     };
     let Ok(key) = device::load(&store.home().join(super::DEVICE_KEY)) else {
@@ -84,7 +82,7 @@ pub(crate) fn is_copy(store: &Store) -> Result<bool, StoreError> {
     let stored: Option<String> = reader.setting(FINGERPRINT)?;
     Ok(is_marked(reader.private()?)?
         || stored
-            .zip(fingerprint(store))
+            .zip(fingerprint(store.home()))
             .is_some_and(|(old, new)| old != new))
 }
 

@@ -64,7 +64,7 @@ pub(super) fn mark_copied(
 }
 
 /// Records that some changes are lost, so that only the user can confirm the list.
-pub(super) fn note_incomplete(writer: &Writer<'_>) -> Result<(), StoreError> {
+pub(crate) fn note_incomplete(writer: &Writer<'_>) -> Result<(), StoreError> {
     writer.remove_setting(COMPLETE)
 }
 

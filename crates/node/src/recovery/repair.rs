@@ -167,7 +167,7 @@ pub fn rebuild(
         })?;
         report.damaged_tables = salvage.copy(&new)?;
         let is_whole = report.damaged_tables.is_empty()
-            && open_rebuilt(&new).is_ok_and(|home| verify::has_intact_database(&home));
+            && open_rebuilt(&new, path).is_ok_and(|home| verify::has_intact_database(&home));
         if is_whole {
             report.database = Database::Copied;
         } else {
@@ -190,10 +190,12 @@ pub fn rebuild(
     Ok(report)
 }
 
-/// Opens a database whose files are new, although it is no copy.
-fn open_rebuilt(path: &Path) -> Result<Home, StoreError> {
+/// Opens a database whose files are new, but which counts as a copy only if the `damaged` one was.
+fn open_rebuilt(path: &Path, damaged: &Path) -> Result<Home, StoreError> {
     let store = Store::open(path)?;
-    store.write(|writer| writer.remove_setting(copies::FINGERPRINT))?;
+    if store.read()?.setting::<String>(copies::FINGERPRINT)? == copies::fingerprint(damaged) {
+        store.write(|writer| writer.remove_setting(copies::FINGERPRINT))?;
+    }
     Ok(Home::of_store(store))
 }
 

@@ -61,8 +61,11 @@ impl Header {
 
     /// The key, unless it takes a password.
     pub fn key(&self) -> io::Result<StorageKey> {
-        StorageKey::find(&self.id)
-            .map_err(|error| io::Error::other(format!("it is encrypted, and {error}")))
+        StorageKey::find(&self.id).map_err(|error| {
+            io::Error::other(format!(
+                "it is encrypted, and {error}; it opens with your password (OURSPACE_PASSWORD)"
+            ))
+        })
     }
 }
 

@@ -86,13 +86,15 @@ impl Cipher {
 
     /// Replaces a database, in one rename, with a copy that has this cipher.
     pub(crate) fn convert(&self, path: &Path) -> Result<(), StoreError> {
+        let current = Self::of(path)?;
+        let target = path.canonicalize().ok().filter(|_| path.is_symlink());
+        let path = target.as_deref().unwrap_or(path);
         let copy = path.with_extension("db-new");
         let discard = || {
             drop(wipe_after(&copy, || fs::remove_file(&copy)));
             drop(fs::remove_file(path.with_extension("db-new-journal")));
         };
         discard();
-        let current = Self::of(path)?;
         if current.is_on() == self.is_on() {
             return Ok(());
         }

@@ -255,6 +255,7 @@ fn shell(request: &PageRequest, view: &View<'_>) -> Result<Shell, PageError> {
 fn banner(problem: AccountProblem) -> Option<(&'static str, &'static str)> {
     Some(match problem {
         AccountProblem::Revoked => ("problem-revoked", "/devices"),
+        AccountProblem::Expired => ("problem-expired", "/devices"),
         AccountProblem::PendingDevice => ("problem-new-device", "/devices"),
         AccountProblem::DeniedDevice => ("problem-denied-device", "/settings/recovery#recover"),
         AccountProblem::EarlierSuccessor => ("problem-successor", "/devices"),

@@ -34,12 +34,24 @@ pub(super) fn failed(home: &Path) -> impl Fn(io::Error) -> StoreError {
     }
 }
 
+/// The header. An older, unencrypted copy may have been restored over the files since it was written.
+pub(super) fn header(home: &Path) -> Result<Option<Header>, StoreError> {
+    let mut header = Header::read(home).map_err(failed(home))?;
+    if let Some(header) = &mut header
+        && header.phase == Phase::Encrypted
+        && Store::is_unencrypted(home)
+    {
+        header.phase = Phase::Encrypting;
+    }
+    Ok(header)
+}
+
 /// Finishes a conversion that was requested or interrupted. No node may be running.
 ///
 /// # Errors
 /// [`StoreError`]. If the database is unchanged, the request is withdrawn.
 pub fn finish(home: &Home) -> Result<(), StoreError> {
-    let header = Header::read(home.path()).map_err(failed(home.path()))?;
+    let header = header(home.path())?;
     let Some(mut header) = header.filter(|one| one.phase != Phase::Encrypted) else {
         return Ok(());
     };

@@ -5,8 +5,8 @@ mod convert;
 
 use std::{fs, io, path::Path};
 
-use convert::failed;
 pub use convert::finish;
+use convert::{failed, header};
 pub use ourspace_platform::keyring::KeyringError;
 use ourspace_platform::{
     at_rest::{Header, Phase, StorageKey},
@@ -55,10 +55,6 @@ pub enum EncryptionError {
     /// The store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
-}
-
-pub(crate) fn header(home: &Path) -> Result<Option<Header>, StoreError> {
-    Header::read(home).map_err(failed(home))
 }
 
 /// The state of a data directory, which may be locked.
@@ -172,7 +168,14 @@ pub(crate) fn set_phase(home: &Home, phase: Phase) -> Result<(), StoreError> {
 /// Encrypts a new account's data directory before it holds any secret, if the keyring takes the key.
 pub(super) fn begin(home: &Home, grant: &SignedGrant, password: &str) -> Result<(), StoreError> {
     let key = StorageKey::generate().map_err(failed(home.path()))?;
-    if header(home.path())?.is_none() && key.add_to_keyring().is_ok() {
+    let warn = |error: &KeyringError| {
+        if *error != KeyringError::Missing {
+            tracing::warn!(
+                "your data is not encrypted, because {error}; see `ourspace encryption`"
+            );
+        }
+    };
+    if header(home.path())?.is_none() && key.add_to_keyring().inspect_err(warn).is_ok() {
         key.remember();
         wrap(home, &key, grant, password, Phase::Encrypting)?;
     }
@@ -189,13 +192,16 @@ pub fn key(home: &Home) -> Result<Option<StorageKey>, StoreError> {
         .map_err(failed(home.path()))
 }
 
-/// Makes a restored data directory open with this computer's keyring, and with the backup's password.
-pub(crate) fn adopt(home: &Home, password: &str) -> Result<(), IdentityError> {
+/// Stores the key in this computer's keyring, and wraps it again: after a restore, or for a new password.
+pub(crate) fn rewrap(home: &Home, password: &str) -> Result<(), StoreError> {
     let Some((key, header)) = key(home)?.zip(header(home.path())?) else {
         return Ok(());
     };
     keep(&key);
-    Ok(wrap(home, &key, &any_grant(home)?, password, header.phase)?)
+    let grant = any_grant(home)
+        .map_err(io::Error::other)
+        .map_err(failed(home.path()))?;
+    wrap(home, &key, &grant, password, header.phase)
 }
 
 /// A signature of the account key, which shows its public key.

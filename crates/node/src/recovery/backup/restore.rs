@@ -85,8 +85,7 @@ pub fn restore_from(
         key.remember();
     }
     let restored = check(&location, &manifest)?;
-    account::encryption::adopt(&restored, password)
-        .map_err(|error| BackupError::Archive(error.to_string()))?;
+    account::encryption::rewrap(&restored, password)?;
     republish::begin(&restored, Some(password), now, true)?;
     restored.store().write(suspend_tokens)?;
     drop(restored);

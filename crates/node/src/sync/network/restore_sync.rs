@@ -74,13 +74,19 @@ impl RestoreSync {
         let peers = Arc::clone(&parts.peers);
         let since = |at: Option<Instant>, least| at.is_some_and(|at| at.elapsed() >= least);
         let heard = since(self.met, RECORD_TIMEOUT);
-        let waited = heard || since(self.connected, MIRROR_TIMEOUT);
+        let timed_out = since(self.connected, MIRROR_TIMEOUT);
         let enough = since(self.connected, TREE_TIMEOUT);
         let look = move || -> Result<_, mirror::MirrorError> {
             let own = home.account()?;
-            let mut is_behind = restore_guard::behind(&home)?.is_some()
-                || copies::is_marked(home.store().read()?.private()?)?;
+            let is_copy = copies::is_marked(home.store().read()?.private()?)?;
+            let needed = if is_copy { witnesses(&home)? } else { 1 };
+            let waited = heard || timed_out && needed == 1;
+            let mut is_behind = is_copy || restore_guard::behind(&home)?.is_some();
             if is_behind && (enough || waited && !lacks(&home, own)? && is_decrypted(&home, own)?) {
+                if is_copy && !heard {
+                    // Its next record supersedes any fork, so later mirrors prove nothing.
+                    home.store().write(stale::note_incomplete)?;
+                }
                 restore_guard::is_up_to_date(&home).map_err(PublishError::from)?;
                 is_behind = false;
             }
@@ -90,7 +96,7 @@ impl RestoreSync {
             if over {
                 restore_guard::note_synced(&home)?;
             }
-            Ok((over, peers() > 0, mirrors(own) > 0))
+            Ok((over, peers() > 0, mirrors(own) >= needed))
         };
         match spawn_blocking(look).await {
             Ok(Ok((over, connected, met))) => {
@@ -108,6 +114,12 @@ impl RestoreSync {
             Err(_) => false,
         }
     }
+}
+
+/// How many mirrors a copy waits for. A single one may be a removed friend, who has an old version.
+fn witnesses(home: &Home) -> Result<u32, StoreError> {
+    let friends = home.store().read()?.private()?.added_friends()?;
+    Ok(if friends.len() > 1 { 2 } else { 1 })
 }
 
 /// Whether any known head is unfetched. With the old device key, only this device's head counts.

@@ -66,7 +66,7 @@ pub(super) fn describe(state: &Encryption) -> String {
         (true, true) => "encrypted, with the key in the system keyring",
         (true, false) => "encrypted; no system keyring gives the key, so each start asks for your password",
         (false, true) => "not encrypted: whoever gets this disk can read your messages; run `ourspace encryption on`",
-        (false, false) => "not encrypted, and no system keyring is available; with `ourspace encryption on`, each start asks for your password",
+        (false, false) => "not encrypted, and no system keyring is available or unlocked; with `ourspace encryption on`, each start asks for your password",
     }
     .to_owned();
     text.extend(

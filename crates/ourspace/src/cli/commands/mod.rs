@@ -326,7 +326,7 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
             true
         }
         // Its output already includes the warnings.
-        Command::Status(_) => true,
+        Command::Status(_) | Command::Recovery(Recovery::Held(_)) => true,
         // Local warnings would be mistaken for part of the other feed's report.
         Command::Verify(arguments) => arguments.is_of_a_folder(),
         _ => false,

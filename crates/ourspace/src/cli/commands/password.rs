@@ -39,7 +39,7 @@ pub(super) struct Answer {
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
-    if !node.has_password() {
+    if !node.has_password() && !node.encryption()?.on {
         return Err(AccessError::NoPassword.into());
     }
     let old = arguments.current.existing(context, "Current password: ")?;
