@@ -17,7 +17,21 @@ impl From<Error> for KeyringError {
 
 /// A program that can watch the session bus can also ask for the secret, so a key exchange would add only time.
 fn connect() -> Result<SecretService<'static>, Error> {
-    SecretService::connect(EncryptionType::Plain)
+    let bus = zbus::block_on(async {
+        let bus = zbus::Connection::session().await?;
+        // GNOME Keyring registers a client concurrently with its first request, and aborts if that request
+        // needs the registration. This one does not.
+        bus.call_method(
+            Some("org.freedesktop.secrets"),
+            "/org/freedesktop/secrets",
+            Some("org.freedesktop.Secret.Service"),
+            "ReadAlias",
+            &"default",
+        )
+        .await?;
+        Ok::<_, Error>(bus)
+    })?;
+    SecretService::connect_with_existing(EncryptionType::Plain, bus)
 }
 
 fn attributes(name: &str) -> HashMap<&str, &str> {
