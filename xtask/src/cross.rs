@@ -62,6 +62,16 @@ pub(crate) fn cargo(subcommand: &str, target: &str) -> Result<Command> {
         // jemalloc aborts on larger pages than it was built for: 16 KiB on a Raspberry Pi 5, 64 on some servers.
         cargo.env("JEMALLOC_SYS_WITH_LG_PAGE", "16");
     }
+    if target == MACOS {
+        // SQLite's cipher includes a header that Zig lacks, and uses it only on Linux.
+        let headers = run::target_dir()?.join("macos-headers");
+        fs::create_dir_all(headers.join("sys"))?;
+        fs::write(headers.join("sys/syscall.h"), "")?;
+        cargo.env(
+            "CFLAGS_aarch64_apple_darwin",
+            format!("-I{}", headers.display()),
+        );
+    }
     let sysroot = output(command("rustc").args(["--print", "sysroot"]))?;
     let rustlib = Path::new(sysroot.trim()).join("lib/rustlib");
     let mut libraries = fs::read_dir(rustlib.join(target).join("lib"))
