@@ -67,7 +67,12 @@ fn lints() -> Result<()> {
         "-D",
         "warnings",
     ];
-    run::succeed(run::cargo().args(arguments))
+    // With the tests' profile, they reuse what build scripts make here, such as SQLite.
+    run::succeed(
+        run::cargo()
+            .args(arguments)
+            .env("CARGO_PROFILE_DEV_OVERFLOW_CHECKS", "true"),
+    )
 }
 
 /// Builds the docs, including private items so that their links are checked too.

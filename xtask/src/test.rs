@@ -1,5 +1,5 @@
 //! `cargo xtask test`: builds the tests while it installs the third-party peers, then runs the tests
-//! and doctests.
+//! and, with `--full`, the doctests.
 //!
 //! `--quick` and `--full` choose a profile in `.config/nextest.toml`. A filter selects among
 //! all tests.
@@ -201,7 +201,7 @@ fn test(call: &Call) -> Result<ExitCode> {
     }
     let counts = thread::scope(|scope| {
         // The first tests mostly wait, which leaves a core for the doctests.
-        let has_doctests = call.filters.is_empty() && call.profile != "quick";
+        let has_doctests = call.filters.is_empty() && call.profile == "full";
         let doctests = has_doctests.then(|| scope.spawn(|| run_doctests(call)));
         let mut counts = Counts::default();
         if left_out == 0 || left_out < call.count(&nextest, "all()")? {
