@@ -55,10 +55,10 @@ fn restore_replaces_unused_data_directory() {
     let folder = TempDir::new().unwrap();
     let (file, account) = sealed(folder.path());
     let home = folder.path().join("home");
-    // Simulate an `init --wallet` interrupted while it shows the successor phrase.
+    // Simulate an `init` interrupted while it shows the recovery phrase.
     let begun = account::begin(&home).unwrap();
     let wallet = SecretKey::generate().unwrap();
-    drop(account::draft_elsewhere(&begun, wallet.address(), None, NOW).unwrap());
+    drop(account::prepare(&begun, &wallet, None, NOW).unwrap());
     drop(begun);
     assert!(home.join("keys/device.json").exists());
     assert_eq!(account::place(&home).unwrap(), Place::Begun);

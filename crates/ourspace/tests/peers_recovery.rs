@@ -34,6 +34,15 @@ fn steal(phrases: &Phrases, owner: &mut Node, friend: &Node) -> (Phrases, Node) 
     shell
         .run_with(&["init", "--yes", "--mnemonic", "-"], &both)
         .ok();
+    // A device that is there when a new friend first looks raises no alert.
+    until("the friend's first look at the devices", || {
+        let store = ourspace_store::Store::open_reader(&friend.shell.home()).unwrap();
+        let known = store
+            .read()
+            .unwrap()
+            .setting::<serde_json::Value>(&format!("friends.devices/{}", phrases.account));
+        known.unwrap().is_some()
+    });
     let thief = beside(shell, friend);
     until("the owner's alert", || is_notified(owner, "new_device"));
     assert!(has_banner(owner, "A new device has joined"));

@@ -2,10 +2,11 @@
 //!
 //! ```text
 //! begin     the data directory and its database exist and are locked; no account yet
-//! prepare   the device key exists, in memory; the grant is signed
+//! prepare   the device key exists; the grant is signed
 //!           (the caller now shows the recovery phrase)
 //! finish    writes the successor, then the account key; encrypts the directory if there is a keyring;
-//!           writes the device key; then, in one transaction, the account, its grant and the first, empty feed
+//!           writes the device key if it is not on disk; then, in one transaction, the account,
+//!           its grant and the first, empty feed
 //! ```
 //! An account or account key therefore exists only after its recovery phrase was shown. A key
 //! without an account is completed by [`resume`] or moved by [`set_aside`], never deleted. The
@@ -17,8 +18,8 @@ use crate::{
     identity::{device_trust, vault},
     people::friends::preferences,
 };
-use ourspace_platform::at_rest::Phase;
 use ourspace_platform::fs::{create_private_dir, make_private, rename, sync_dir};
+use ourspace_platform::{at_rest::Phase, keyring};
 use ourspace_store::{StoreError, Writer};
 use std::{
     fs,
@@ -162,9 +163,11 @@ pub fn prepare(
     now: Millis,
 ) -> Result<Prepared, InitError> {
     let hash = successor_hash(wallet.address(), successor)?;
-    let device = existing_device(home)?
-        .map_or_else(SecretKey::generate, Ok)
-        .map_err(device::DeviceError::from)?;
+    // With a keyring, the key stays in memory until the directory is encrypted.
+    let device = match !home.device_path().exists() && keyring::check().is_ok() {
+        true => SecretKey::generate().map_err(device::DeviceError::from)?,
+        false => device_key(home)?,
+    };
     let epoch = super::epoch(&home.store().read()?, wallet.address())?;
     let draft = draft_grant(wallet.address(), device.address(), hash, epoch, now);
     let grant = sign_grant(draft, wallet)?;
