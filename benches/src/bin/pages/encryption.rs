@@ -10,7 +10,7 @@ use ourspace_bench::{
 use ourspace_testkit::keyring::Keyring;
 use serde_json::Value;
 
-const ROUNDS: usize = 7;
+const ROUNDS: usize = 5;
 
 pub(crate) fn measure(program: &Path, home: &Path, thread: &str) -> Result<()> {
     let keyring = Keyring::start()?;
