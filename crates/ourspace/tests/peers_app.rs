@@ -168,7 +168,10 @@ fn visitor_browser_verifies_public_feed() {
     assert_eq!(headers["access-control-allow-origin"], "*");
     assert!(headers["content-disposition"].starts_with("attachment"));
     guest.send("/network/public", &[]);
-    assert!(std::net::TcpStream::connect(host).is_err());
+    // The request only cancels the task that owns the listener.
+    until("the listener to close", || {
+        std::net::TcpStream::connect(host).is_err()
+    });
 }
 
 /// Each line becomes a post; some also serve as names, titles, warnings and alt text.
