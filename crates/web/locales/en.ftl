@@ -1141,7 +1141,7 @@ quit-done-text = To start it again, open OurSpace from your applications menu, o
 
 encryption = Encryption on this computer
 encryption-is-on = Your messages, friends-only posts and keys are encrypted on this computer.
-encryption-is-off = Your data is not encrypted on this computer. Whoever gets its disk can read your messages.
+encryption-is-off = Your data is not encrypted on this computer. Anyone with its disk can read your messages.
 encryption-keyring = With encryption, the system keyring keeps the key. If that is lost, your password or recovery phrase opens your data.
 encryption-no-keyring = No unlocked system keyring is available, so encrypted data needs your password at each start.
 encryption-scripts = Scripts under cron or SSH will need your password, unless OurSpace is running.

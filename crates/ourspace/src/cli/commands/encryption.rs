@@ -65,7 +65,7 @@ pub(super) fn describe(state: &Encryption) -> String {
         _ if state.pending => "encryption is unfinished: restart the node, or run `ourspace encryption on`",
         (true, true) => "encrypted, with the key in the system keyring",
         (true, false) => "encrypted; no system keyring gives the key, so each start asks for your password",
-        (false, true) => "not encrypted: whoever gets this disk can read your messages; run `ourspace encryption on`",
+        (false, true) => "not encrypted: anyone with this disk can read your messages; run `ourspace encryption on`",
         (false, false) => "not encrypted, and no system keyring is available or unlocked; with `ourspace encryption on`, each start asks for your password",
     }
     .to_owned();
