@@ -7,7 +7,7 @@ use ourspace_protocol::{
     seams::{
         BoxFuture, WebError,
         api_client::{ApiClient, Request, Response, WebSocket},
-        social::{Call, Query, Session},
+        social::{Call, History, Query, Session, SocialError, Version},
     },
 };
 use ourspace_social::{Config, adapter};
@@ -54,6 +54,18 @@ impl WebSocket for Socket {
     }
 }
 
+struct NoHistory;
+
+impl History for NoHistory {
+    fn versions(&self, _: &str, _: u32) -> Result<Vec<Version>, SocialError> {
+        Ok(Vec::new())
+    }
+
+    fn keep(&self, _: &str, _: &Version) -> Result<(), SocialError> {
+        Ok(())
+    }
+}
+
 /// Reads the bytes as the response to every query on every network. None changes who is signed in.
 pub fn response(bytes: &[u8]) {
     let Ok(runtime) = tokio::runtime::Builder::new_current_thread()
@@ -79,6 +91,7 @@ pub fn response(bytes: &[u8]) {
             cursor: None,
         },
         Query::Notifications,
+        Query::Preferences,
         Query::Follows(None),
         Query::Thread(&post),
         Query::Lookup("ada@a.example"),
@@ -98,6 +111,8 @@ pub fn response(bytes: &[u8]) {
                 now: 1_800_000_000_000,
                 trusted: &[],
                 is_cached: &|_| false,
+                is_quiet: false,
+                history: &NoHistory,
             };
             drop(runtime.block_on(social.read(call, query)));
             assert_eq!(session.user.id, user.id);

@@ -15,7 +15,7 @@ use ourspace_bench::{
     Goal, TABLE, line, median,
     program::{self, ALONE, Running},
 };
-use ourspace_testkit::peers::Lines;
+use ourspace_testkit::{client::Client, peers::Lines};
 use serde_json::{Value, json};
 
 const TIMEOUT: Duration = Duration::from_secs(150);
@@ -76,6 +76,7 @@ fn tweets(program: &Path, home: &Path) -> Result<()> {
         archive.path().join("tweets.js"),
         format!("window.YTD.tweets.part0 = [{}]", all.join(",")),
     )?;
+    preview(program, home, archive.path())?;
     // Reading a child's peak memory from Rust would need unsafe code.
     let peak = "import resource as r, subprocess, sys; subprocess.run(sys.argv[1:]); sys.exit(str(r.getrusage(r.RUSAGE_CHILDREN).ru_maxrss))";
     let began = Instant::now();
@@ -106,6 +107,50 @@ fn tweets(program: &Path, home: &Path) -> Result<()> {
         Some(Goal::AtMost(300.0)),
     );
     Ok(())
+}
+
+/// Uploads the archive in the app, and opens its preview.
+fn preview(program: &Path, home: &Path, archive: &Path) -> Result<()> {
+    let tar = home.with_extension("tar");
+    ensure!(
+        Command::new("tar")
+            .current_dir(archive)
+            .arg("-cf")
+            .arg(&tar)
+            .arg("tweets.js")
+            .status()?
+            .success()
+    );
+    let node = Running::start(Command::new(program), home, &ALONE)?;
+    let app = Client::sign_in(&node.app)?;
+    let mut upload = Command::new("curl");
+    upload
+        .args([
+            "-fsS",
+            "--noproxy",
+            "*",
+            "-F",
+            &format!("file=@{}", tar.display()),
+        ])
+        .args(app.headers.lines().flat_map(|header| ["-H", header]))
+        .arg(format!("http://{}/moving", app.host));
+    ensure!(upload.output()?.status.success(), "the upload failed");
+    let reading = until(Instant::now(), "/moving/confirm", || {
+        Ok(app.get("/moving")?.into())
+    })?;
+    line(
+        "X archive, from the upload to the preview",
+        reading,
+        "s",
+        Some(Goal::AtMost(1.0)),
+    );
+    line(
+        "X archive, a page of the preview",
+        median(app.time("/moving?page=500", 9)?),
+        "ms",
+        Some(Goal::AtMost(1_000.0)),
+    );
+    node.stop()
 }
 
 fn call(server: &mut Lines, name: &str, argument: impl Into<Value>) -> Result<Value> {

@@ -79,7 +79,10 @@ impl Port {
                 }
                 Err(error) => {
                     failure = format!("cannot listen on port {port}: {error}; choose another port");
-                    break;
+                    // Windows refuses the ports that Hyper-V or WSL reserve.
+                    if error.kind() != io::ErrorKind::PermissionDenied {
+                        break;
+                    }
                 }
             }
         }

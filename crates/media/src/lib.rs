@@ -37,8 +37,8 @@ pub use crate::{
     heif::Heif,
     limits::{PICTURE_BYTES, PICTURE_PIXELS},
     picture::{
-        avatar, banner, dimensions, icon, picture, podcast_cover, preview, read_code,
-        remote_picture, without_metadata,
+        animated_gif, avatar, banner, dimensions, icon, is_animated, picture, podcast_cover,
+        preview, read_code, remote_picture, without_metadata,
     },
     qr::Qr,
     sniff::{may_have_location, sniff},

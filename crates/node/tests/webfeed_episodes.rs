@@ -47,6 +47,7 @@ fn the_newest_episodes_are_fetched_and_older_ones_stay_links() {
             .iter()
             .all(|text| text.contains("https://cdn.example/"))
     );
+    assert!(timeline(&setup).hits.iter().all(|hit| hit.item.edits == 0));
     let used = |setup: &Setup| {
         let reader = setup.home.store().read().unwrap();
         reader.media_bytes(account).unwrap()
@@ -127,10 +128,12 @@ fn failed_episode_downloads_are_retried() {
     assert_eq!(row(&setup, account).etag, None);
     assert_eq!(poll(&setup, &hosts, row(&setup, account).next).episodes, 0);
     assert_eq!(row(&setup, account).etag, None);
+    assert!(row(&setup, account).error.unwrap().contains("episode"));
     hosts.page("https://cdn.example/1.wav", sound(1));
     let polled = poll(&setup, &hosts, NOW + 9 * 60 * MINUTE);
     assert_eq!((polled.posts, polled.episodes), (0, 1));
     assert_eq!(row(&setup, account).etag.as_deref(), Some("\"1\""));
+    assert_eq!(row(&setup, account).error, None);
     // A file that is not audio is neither stored nor retried.
     hosts.page("https://cdn.example/2.wav", "this is a page");
     hosts.page(URL, rss(&episode(2)));

@@ -27,12 +27,19 @@ fn report(added: u64, skipped: u64, before: bool) -> serde_json::Value {
 fn import_is_idempotent() {
     let shell = Shell::new();
     fs::write(shell.folder().join("feed.xml"), FEED).unwrap();
-    let dry = shell.json(&["import", "--dry-run", "feed.xml"]);
-    assert_eq!(dry, report(2, 0, false));
-    let since = shell.json(&["import", "--dry-run", "--since", "2020-01-01", "feed.xml"]);
-    assert_eq!(since, report(1, 1, true));
+    for (since, expected) in [
+        ("2000-01-01", report(2, 0, false)),
+        ("2020-01-01", report(1, 1, true)),
+    ] {
+        let mut dry = shell.json(&["import", "--dry-run", "--since", since, "feed.xml"]);
+        let review = dry.as_object_mut().unwrap().remove("review").unwrap();
+        assert_eq!(review["posts"][0]["action"], "publish");
+        assert_eq!(dry, expected);
+    }
     let piped = shell.run_with(&["import", "-", "--json"], FEED);
-    assert_eq!(piped.json(), report(2, 0, false));
+    let mut piped = piped.json();
+    piped.as_object_mut().unwrap().remove("review");
+    assert_eq!(piped, report(2, 0, false));
     let again = shell.run(&["import", "feed.xml"]);
     assert!(
         again

@@ -18,7 +18,7 @@ use crate::{
 type Files<'f> = [(&'f str, String)];
 
 /// Writes the files as `archive.zip`, and as the folder `archive` with a BOM and CRLF.
-fn write(shell: &Shell, files: &Files<'_>) {
+pub(crate) fn write(shell: &Shell, files: &Files<'_>) {
     let mut zip = ZipWriter::new(File::create(shell.folder().join("archive.zip")).unwrap());
     for (name, content) in files {
         let mut plain = content.clone().into_bytes();
@@ -38,7 +38,7 @@ fn write(shell: &Shell, files: &Files<'_>) {
     zip.finish().unwrap();
 }
 
-fn posts(shell: &Shell) -> Vec<Value> {
+pub(crate) fn posts(shell: &Shell) -> Vec<Value> {
     list(&shell.json(&["timeline"]))
         .iter()
         .rev()
@@ -46,7 +46,7 @@ fn posts(shell: &Shell) -> Vec<Value> {
         .collect()
 }
 
-fn publishes(shell: &Shell, word: &str) -> bool {
+pub(crate) fn publishes(shell: &Shell, word: &str) -> bool {
     shell.run(&["export", "site"]).ok();
     Command::new("grep")
         .args(["-rqi", word])
@@ -98,11 +98,11 @@ fn check(files: &Files<'_>, expected: &[&str]) -> Vec<Value> {
     posts
 }
 
-fn script(entries: &Value) -> String {
+pub(crate) fn script(entries: &Value) -> String {
     format!("window.YTD.data.part0 = {entries:#}")
 }
 
-fn tweet(id: u32, date: &str, text: &str, mut more: Value) -> Value {
+pub(crate) fn tweet(id: u32, date: &str, text: &str, mut more: Value) -> Value {
     let (day, year) = date.rsplit_once(' ').unwrap();
     more["created_at"] = json!(format!("{day} 10:00:{id:02} +0000 {year}"));
     (more["id_str"], more["full_text"]) = (json!(id.to_string()), json!(text));
@@ -267,12 +267,12 @@ fn substack() {
 #[test]
 fn ghost() {
     let post = |day: u8, status, visibility: Option<&str>, html| json!({"id": day, "status": status, "visibility": visibility, "html": html, "published_at": format!("2020-01-0{day}T10:00:00.000Z")});
-    let html = "<p>Free</p><img src='__GHOST_URL__/content/images/a.png'><!--members-only-->CANARY";
+    let html = "<p>Free</p><img src='__GHOST_URL__/content/images/a.png'><!--kg-gated-block:begin -->CANARY<!--kg-gated-block:end-->";
     let posts = [
         post(1, "published", Some("public"), html),
         post(2, "published", Some("paid"), "CANARY"),
         post(3, "draft", Some("public"), "CANARY"),
-        post(4, "published", None, "MAYBE"),
+        post(4, "published", None, "MAYBE<!--members-only-->CANARY"),
     ];
     let data = json!({
         "posts": posts, "users": [{"email": "CANARY"}], "tags": [{"id": 1, "name": "#CANARY"}], "posts_tags": [{"post_id": 1, "tag_id": 1}],

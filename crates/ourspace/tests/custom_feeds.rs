@@ -151,3 +151,45 @@ fn a_script_ranks_posts_and_a_backup_has_its_feed_but_no_access() {
     run(&node, "token|revoke|bot");
     assert_eq!(put("{}"), 401);
 }
+
+#[test]
+fn feeds_and_mutes_match_what_search_finds() {
+    let (ada, bob) = pair();
+    ada.post(&["Warned", "--warning", "Election"]);
+    ada.post(&[
+        "Photo",
+        "--media",
+        concat!(env!("CARGO_MANIFEST_DIR"), "/demo/lake.jpg"),
+        "--alt",
+        "A spider",
+    ]);
+    ada.post(&["Expédition"]);
+    ada.post(&["Valentine’s day"]);
+    ada.post(&["**Green**\ntea"]);
+    deliver(&ada, &bob, &["Unrelated"]);
+    let all = texts(&run(&bob, "timeline"));
+    for (at, term) in [
+        "green tea",
+        "valentine's day",
+        "expedition",
+        "spider",
+        "election",
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        let mut others = all.clone();
+        let found = [others.remove(at + 1)];
+        assert_eq!(texts(&run(&bob, &format!("search|\"{term}\""))), found);
+        for (option, expected) in [("word", &found[..]), ("without", &others)] {
+            run(&bob, &format!("feed|set|{option}{at}|--{option}|{term}"));
+            assert_eq!(
+                texts(&run(&bob, &format!("feed|show|{option}{at}"))),
+                expected
+            );
+        }
+        run(&bob, &format!("mute|--word|{term}"));
+        assert_eq!(texts(&run(&bob, "timeline")), others);
+        run(&bob, &format!("unmute|--word|{term}"));
+    }
+}

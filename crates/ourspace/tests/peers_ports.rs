@@ -30,3 +30,24 @@ fn two_nodes_keep_their_ports_whichever_starts_first() {
     drop(taken);
     assert_eq!(ports(&start(0)), before[0]);
 }
+
+#[test]
+fn a_reserved_port_is_passed_over() {
+    let mut lab = Lab::new(Weather::FINE).unwrap();
+    let host = lab.host(Nat::Open).unwrap();
+    host.within(|| std::fs::write("/proc/sys/net/ipv4/ip_unprivileged_port_start", "8000"))
+        .unwrap()
+        .unwrap();
+    let mut shell = Shell::new();
+    shell.host = Some(Arc::new(host));
+    shell.program = "setpriv".into();
+    let server = Server::start(
+        &shell,
+        &[
+            "--bounding-set=-net_bind_service",
+            env!("CARGO_BIN_EXE_ourspace"),
+            "--no-tox",
+        ],
+    );
+    assert!(!server.app.contains(":7878/") && server.host != "127.0.0.1:7879");
+}

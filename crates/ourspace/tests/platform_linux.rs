@@ -99,10 +99,21 @@ fn ntfy_accepts_an_alert() {
         .arg("120")
         .arg(subject())
         .args(["serve", "--listen-http", &address]);
-    let mut server = server.spawn().unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let auth = [
+        ("NTFY_AUTH_FILE", folder.path().join("users.db")),
+        ("NTFY_AUTH_DEFAULT_ACCESS", "deny-all".into()),
+    ];
+    let mut server = server.envs(auth.clone()).spawn().unwrap();
     until("ntfy", || TcpStream::connect(&address).is_ok());
     let ann = node();
-    let topic = format!("http://{address}/topic");
+    output(
+        Command::new(subject())
+            .envs(auth)
+            .env("NTFY_PASSWORD", "a@b???")
+            .args(["user", "add", "--role=admin", "ann"]),
+    );
+    let topic = format!("http://ann:a%40b%3F%3F%3F@{address}/topic");
     ann.shell.run(&["phone", "alerts", "on", &topic]).ok();
     ann.shell.run(&["phone", "alerts", "test"]).ok();
     let stored = output(Command::new("curl").args([

@@ -1,12 +1,12 @@
 //! People and posts of other networks, in one form. Internal to the workspace.
 
-use core::{fmt, str::FromStr};
+use core::{fmt, ops::Range, str::FromStr};
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::{account::Account, feed::model::Kind, hash::sha256, time::Millis};
+use crate::{account::Account, feed::model::Kind, hash::sha256, time::Millis, web_links};
 
 /// The first bytes of a placeholder account.
 const PLACEHOLDER: [u8; 7] = *b"\0\0\0\0ext";
@@ -145,6 +145,14 @@ pub struct PostRef {
     pub data: Value,
 }
 
+impl PostRef {
+    /// Whether its author does not let the user reply.
+    #[must_use]
+    pub fn refuses_replies(&self) -> bool {
+        self.data["closed"] == true
+    }
+}
+
 /// Why a response has a post.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Role {
@@ -208,6 +216,8 @@ pub struct Post {
     pub media: Vec<Media>,
     pub preview: Option<LinkPreview>,
     pub counts: Counts,
+    /// The shortcodes of custom emoji, and the URLs of their images.
+    pub emoji: Vec<(String, String)>,
 }
 
 impl Post {
@@ -271,6 +281,34 @@ pub fn bluesky_url(at_uri: &str) -> String {
     format!("https://bsky.app/profile/{path}")
 }
 
+/// The handle or DID and the record key in the web page of a Bluesky post.
+#[must_use]
+pub fn bluesky_post(url: &str) -> Option<(&str, &str)> {
+    let path = url
+        .strip_prefix("https://bsky.app/profile/")?
+        .split(['?', '#'])
+        .next()?;
+    path.trim_end_matches('/')
+        .split_once("/post/")
+        .filter(|(_, key)| !key.contains('/'))
+}
+
+/// A text with its long links shortened as Bluesky shows them, and each link's range and URL.
+#[must_use]
+pub fn with_short_links(text: &str) -> (String, Vec<(Range<usize>, String)>) {
+    let mut out = String::new();
+    let mut links = Vec::new();
+    let mut done = 0;
+    for link in web_links::find(text) {
+        out.push_str(&text[done..link.range.start]);
+        let start = out.len();
+        out.push_str(&link.label());
+        links.push((start..out.len(), link.url()));
+        done = link.range.end;
+    }
+    (out + &text[done..], links)
+}
+
 /// The text of a Bluesky post record, with its shortened links written out.
 #[must_use]
 pub fn bluesky_text(record: &Value) -> String {
@@ -297,6 +335,9 @@ pub fn bluesky_text(record: &Value) -> String {
     }
     out + text.get(done..).unwrap_or_default()
 }
+
+/// The extension field that maps the custom emoji of another network's post to media paths.
+pub const EMOJI: &str = "emoji";
 
 /// The extension field that names the audience of another network's post, unless it is public.
 pub const RESTRICTED: &str = "restricted";

@@ -44,3 +44,5 @@ pub mod succession;
 pub mod time;
 pub mod tox;
 pub mod verify;
+#[doc(hidden)]
+pub mod web_links;

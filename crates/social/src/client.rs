@@ -1,12 +1,14 @@
 //! JSON requests, their errors, and the rule for private networks.
 
+use std::collections::BTreeMap;
+
 use ourspace_protocol::{
     feed::clean,
     foreign::{optional, string},
     seams::{
         api_client::{ApiClient, Request},
         is_public,
-        social::{Call, Session, SocialError},
+        social::{Call, History, Session, SocialError},
     },
     time::Millis,
 };
@@ -17,6 +19,9 @@ pub(crate) type Result<T> = std::result::Result<T, SocialError>;
 
 /// The most entries that are read from one list in a response.
 pub(crate) const MAX_ENTRIES: usize = 200;
+/// The most mutes that are applied.
+pub(crate) const MAX_MUTED_WORDS: usize = 1_000;
+pub(crate) const MAX_MUTED_IDS: usize = 5_000;
 
 /// The servers that are used without an account.
 #[derive(Clone, Debug)]
@@ -39,9 +44,9 @@ impl Default for Config {
             appview: "https://public.api.bsky.app".to_owned(),
             plc: "https://plc.directory".to_owned(),
             relays: [
-                "wss://relay.damus.io",
                 "wss://nos.lol",
                 "wss://relay.primal.net",
+                "wss://relay.nostr.net",
             ]
             .map(str::to_owned)
             .into(),
@@ -59,8 +64,10 @@ pub(crate) struct Client<'a> {
     pub(crate) now: Millis,
     trusted: &'a [String],
     pub(crate) is_cached: &'a (dyn Fn(&str) -> bool + Sync),
-    /// The relays that have failed, which this call does not try again.
-    pub(crate) dead_relays: Vec<String>,
+    pub(crate) is_quiet: bool,
+    pub(crate) history: &'a dyn History,
+    /// The relays that could not be reached, which this call does not try again, and why.
+    pub(crate) dead_relays: BTreeMap<String, SocialError>,
 }
 
 impl<'a> Client<'a> {
@@ -70,6 +77,8 @@ impl<'a> Client<'a> {
             now,
             trusted,
             is_cached,
+            is_quiet,
+            history,
             ..
         } = call;
         Self {
@@ -79,7 +88,9 @@ impl<'a> Client<'a> {
             now,
             trusted,
             is_cached,
-            dead_relays: Vec::new(),
+            is_quiet,
+            history,
+            dead_relays: BTreeMap::new(),
         }
     }
 
@@ -97,6 +108,14 @@ impl<'a> Client<'a> {
 
     pub(crate) fn set_state(&mut self, name: &str, value: impl Into<Value>) {
         self.session.state.insert(name.to_owned(), value.into());
+    }
+
+    /// Sets or clears what the connection's status says about a topic.
+    pub(crate) fn warn(&mut self, topic: &str, text: Option<String>) {
+        self.session.warnings.remove(topic);
+        self.session
+            .warnings
+            .extend(text.map(|text| (topic.to_owned(), text)));
     }
 
     /// Whether the user chose the server of a URL. In local mode, its other ports count too.

@@ -1,45 +1,44 @@
-//! Links, tags and other small pieces of posts.
+//! Tags, mentions and other small pieces of posts.
 
 use std::ops::Range;
 
-use linkify::{LinkFinder, LinkKind};
 use ourspace_protocol::{
     foreign::string,
     time::{Millis, parse_rfc3339},
+    web_links,
 };
 use serde_json::Value;
 
 /// The content warning of a post that is marked as sensitive without a reason.
 pub(crate) const SENSITIVE: &str = "Sensitive content";
-
-/// The web links of a text, with their byte ranges.
-pub(crate) fn links(text: &str) -> impl Iterator<Item = (Range<usize>, &str)> {
-    let links = LinkFinder::new().kinds(&[LinkKind::Url]).links(text);
-    links
-        .map(|link| (link.start()..link.end(), link.as_str()))
-        .filter(|(_, url)| url.starts_with("http"))
-}
+/// What sets a tag apart like a space.
+const PUNCTUATION: &str = "…、。，！？：；（）「」『』【】＃“”«»،؟।";
 
 /// The names after `#` or `@` at the start of a word. Their ranges include that sign.
 pub(crate) fn prefixed(text: &str, sign: char) -> impl Iterator<Item = (Range<usize>, &str)> {
     let inner = if sign == '@' { ".-@" } else { "_" };
-    text.match_indices(sign).filter_map(move |(start, _)| {
+    let signs = [sign, if sign == '@' { '＠' } else { '＃' }];
+    let links = web_links::find(text);
+    text.match_indices(signs).filter_map(move |(start, sign)| {
+        let is_in_link = links.iter().any(|link| link.range.contains(&start));
         text[..start]
             .chars()
             .next_back()
-            .is_none_or(|c| c.is_whitespace() || c == '(')
+            .is_none_or(|c| {
+                !is_in_link && (c.is_whitespace() || c == '(' || PUNCTUATION.contains(c))
+            })
             .then_some(())?;
         let ends = |c: char| {
             c.is_whitespace()
-                || "…、。，！？".contains(c)
+                || PUNCTUATION.contains(c)
                 || c.is_ascii_punctuation() && !inner.contains(c)
         };
-        let name = text[start + 1..]
+        let name = text[start + sign.len()..]
             .split(ends)
             .next()?
             .trim_end_matches(['.', '-']);
         (name.contains(char::is_alphabetic) && name.chars().count() <= 64)
-            .then(|| (start..start + 1 + name.len(), name))
+            .then(|| (start..start + sign.len() + name.len(), name))
     })
 }
 

@@ -75,6 +75,8 @@ pub use social::{
     webfeed::WebFeed,
 };
 pub use store::Store;
+#[doc(hidden)]
+pub use tables::phrase::Searchable;
 pub use tables::{
     carriers::CarrierState,
     commitments::{Commitment, CommitmentOrigin},

@@ -184,6 +184,7 @@ export function attach(composer, parent, signal) {
     const slot = part.firstElementChild;
     const [bar, alt, picture] = [$("progress", slot), $("[name=alt]", slot), $(one.file.type.startsWith("video/") ? "video" : "img", slot)];
     $("legend", slot).textContent = one.file.name;
+    Object.assign(slot.dataset, { mime: one.file.type, size: one.file.size });
     if (/^(image|video)\//.test(one.file.type)) {
       picture.src = URL.createObjectURL(one.file);
       picture.hidden = false;
@@ -269,12 +270,13 @@ export function attach(composer, parent, signal) {
 
   // What the first linked page is: the own node asks it, once, when one has gone on writing.
   const card = $("[data-card]", composer);
-  // Brackets belong to it in pairs only: it may stand in brackets itself.
-  const LINK = /https?:\/\/(?:[^\s<>()]|\([^\s<>()]*\))+(?<![.,;:!?'"])/;
   let linked, pause;
   async function preview() {
     // Fetching a page would tell its host what a friends-only post links to.
-    const [url] = (!isPrivate() && text.value.match(LINK)) || [];
+    const typed = text.value;
+    const found = !isPrivate() && /\S[./]\S/.test(typed) && (await fetch("/write/link", { method: "POST", headers: { "X-Part": "1" }, body: typed }));
+    const url = (found?.ok && (await found.text())) || undefined;
+    if (typed !== text.value || (url && isPrivate())) return;
     if (url === linked) return;
     linked = url;
     const answer = url && url !== unwanted && (await fetch("/card", { method: "POST", headers: { "X-Part": "1" }, body: new URLSearchParams({ url }) }));
@@ -333,6 +335,14 @@ export function attach(composer, parent, signal) {
       if (kind === "drop") choose([...event.dataTransfer.files]);
     }, { signal });
 
+  function fields() {
+    const body = new FormData(composer);
+    body.set("text", written());
+    if (unwanted && text.value.includes(unwanted.replace("https://", ""))) body.set("no-card", "1");
+    return body;
+  }
+  if ($(".copies", composer)) import("./copies.js").then(({ watch }) => watch(composer, fields), () => {});
+
   // Sent here and not by the browser, so that a text that is refused stays where it is.
   let asked = false;
   composer.addEventListener("submit", async (event) => {
@@ -354,8 +364,7 @@ export function attach(composer, parent, signal) {
     if (lost || failed > before) return (button.disabled = false);
     try {
       const headers = { "X-Part": "1" };
-      const body = new FormData(composer);
-      body.set("text", written());
+      const body = fields();
       // What is typed now would be in no draft.
       composer.inert = true;
       const answer = await fetch(composer.action, { method: "POST", headers, body });

@@ -40,6 +40,7 @@ static FILES: &[(&str, &str, &[u8])] = &[
         JS,
         include_bytes!("../assets/conversation.js"),
     ),
+    ("copies.js", JS, include_bytes!("../assets/copies.js")),
     ("markdown.js", JS, include_bytes!("../assets/markdown.js")),
     ("password.js", JS, include_bytes!("../assets/password.js")),
     ("photo.js", JS, include_bytes!("../assets/photo.js")),

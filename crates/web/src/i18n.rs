@@ -111,7 +111,7 @@ macro_rules! numbers {
     )*};
 }
 
-numbers!(i32, u64, usize);
+numbers!(i32, u32, u64, usize);
 
 /// The translated messages of one language.
 #[derive(Clone, Copy)]

@@ -7,7 +7,7 @@ use std::{
 
 use ourspace_node::{
     api::Imported,
-    publishing::import::{Report, Review},
+    publishing::import::{Choices, Options, Report, Review},
 };
 
 /// The progress of the running import or export, or the result of the last one.
@@ -27,10 +27,21 @@ pub(crate) enum State {
     Packed(Arc<File>),
     /// A folder was written, with these warnings.
     Exported(Vec<String>),
-    /// An archive that waits for the user's confirmation.
-    Review(Arc<File>, Box<Review>, Report),
+    /// An archive that waits for the user's confirmation, and their choices so far.
+    Review(Arc<Preview>, Box<Choices>),
     Taken(Imported),
     Failed(String),
+}
+
+/// An uploaded source, and what it holds.
+#[derive(Debug)]
+pub(crate) struct Preview {
+    /// A random ID, so that a page of an earlier preview cannot confirm this one.
+    pub(crate) id: String,
+    pub(crate) file: Arc<File>,
+    pub(crate) options: Options,
+    pub(crate) review: Review,
+    pub(crate) report: Report,
 }
 
 impl ImportExport {

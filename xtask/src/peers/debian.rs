@@ -95,6 +95,8 @@ const FULL: &[Package] = &[
     program("dpkg-dev", "1.20", "dpkg-shlibdeps"),
     program("firefox-esr", "128", "firefox-esr"),
     program("gpodder", "3.11", "gpo"),
+    program("hugo", "0.111", "hugo"),
+    program("jekyll", "4.3", "jekyll"),
     program("systemd", "247", "systemctl"),
     program("xz-utils", "5", "xz"),
 ];

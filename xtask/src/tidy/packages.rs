@@ -10,13 +10,14 @@ use crate::run;
 
 /// Encapsulated packages, and the workspace crates that may depend on them directly.
 const OWNERS: &[(&[&str], &[&str])] = &[
-    (&["entities"], &["ourspace-protocol"]),
+    (&["entities", "linkify"], &["ourspace-protocol"]),
     (&["comrak"], &["ourspace-protocol", "ourspace-node"]),
     (
         &["caseless", "finl_unicode", "unicode-normalization"],
         &["ourspace-protocol", "ourspace-store"],
     ),
-    (&["hpke", "hkdf", "chacha20", "argon2"], &["ourspace-e2ee"]),
+    (&["hpke", "hkdf", "argon2"], &["ourspace-e2ee"]),
+    (&["chacha20"], &["ourspace-e2ee", "ourspace-social"]),
     (&["rusqlite", "zstd"], &["ourspace-store"]),
     (
         &[

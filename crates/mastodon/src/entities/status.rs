@@ -141,7 +141,8 @@ pub(crate) struct MediaAttachment {
     #[serde(rename = "type")]
     pub(crate) kind: MediaKind,
     pub(crate) url: String,
-    pub(crate) preview_url: String,
+    /// Always an image.
+    pub(crate) preview_url: Option<String>,
     pub(crate) remote_url: Null,
     pub(crate) blurhash: Null,
     pub(crate) meta: MediaMeta,
@@ -149,7 +150,7 @@ pub(crate) struct MediaAttachment {
 }
 
 impl MediaAttachment {
-    /// A file that is its own preview, and whose size is not known.
+    /// A file whose size is not known. An image is its own preview.
     pub(crate) fn new(id: String, mime: &str, url: String, description: &str) -> Self {
         Self {
             id,
@@ -159,7 +160,7 @@ impl MediaAttachment {
                 Some("audio") => MediaKind::Audio,
                 _ => MediaKind::Unknown,
             },
-            preview_url: url.clone(),
+            preview_url: mime.starts_with("image/").then(|| url.clone()),
             url,
             remote_url: (),
             blurhash: (),
@@ -203,4 +204,18 @@ pub(crate) struct Dimensions {
     /// `WIDTHxHEIGHT`.
     pub(crate) size: String,
     pub(crate) aspect: f64,
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn only_an_image_is_its_own_preview() {
+        let preview = |mime| {
+            super::MediaAttachment::new(String::new(), mime, "url".to_owned(), "").preview_url
+        };
+        assert_eq!(
+            ["image/webp", "video/mp4"].map(preview),
+            [Some("url".to_owned()), None]
+        );
+    }
 }

@@ -250,7 +250,11 @@ impl View<'_> {
                 .or(one.poster.as_ref())
                 .unwrap_or(file);
             all.push(MediaAttachment {
-                preview_url: url(small)?,
+                preview_url: small
+                    .mime
+                    .starts_with("image/")
+                    .then(|| url(small))
+                    .transpose()?,
                 meta: MediaMeta {
                     original: Some(rendition(file, one.duration)),
                     small: Some(rendition(small, None)),

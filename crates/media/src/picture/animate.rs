@@ -1,4 +1,4 @@
-//! Converts GIF and WebP animations to animated WebP.
+//! Converts GIF and WebP animations to animated WebP, and back to GIF.
 //!
 //! Frames are encoded whole, one at a time, so memory does not grow with the frame count. A
 //! repeated frame only extends the previous one. An animation over the limits below is reduced to
@@ -8,7 +8,10 @@ use std::io::Cursor;
 
 use image::{
     AnimationDecoder, Frame, ImageDecoder,
-    codecs::{gif::GifDecoder, webp::WebPDecoder},
+    codecs::{
+        gif::{GifDecoder, GifEncoder, Repeat},
+        webp::WebPDecoder,
+    },
 };
 
 use super::{decode, encode, pixels::Pixels};
@@ -29,8 +32,7 @@ const MIN_DELAY: u32 = 20;
 /// Encodes the animation. Returns `None` if the image is still or exceeds a limit; the caller then
 /// uses the first frame.
 pub(crate) fn webp(file: &Stripped) -> Option<Encoded> {
-    let pixels = u64::from(file.width) * u64::from(file.height);
-    if file.frames < 2 || file.frames > FRAMES || pixels * u64::from(file.frames) > PIXELS {
+    if !is_short_animation(file) {
         return None;
     }
     let input = Cursor::new(file.bytes.as_slice());
@@ -43,6 +45,29 @@ pub(crate) fn webp(file: &Stripped) -> Option<Encoded> {
     } else {
         None
     }
+}
+
+fn is_short_animation(file: &Stripped) -> bool {
+    (2..=FRAMES).contains(&file.frames)
+        && u64::from(file.width) * u64::from(file.height) * u64::from(file.frames) <= PIXELS
+}
+
+/// An animated WebP as a GIF of at most `limit` bytes.
+pub(crate) fn gif(file: &Stripped, limit: usize) -> Option<Vec<u8>> {
+    /// From 1 for the best palette to 30 for the fastest.
+    const SPEED: i32 = 20;
+    let decoder = WebPDecoder::new(Cursor::new(file.bytes.as_slice()))
+        .ok()
+        .filter(|_| is_short_animation(file))?;
+    let mut bytes = vec![0; limit];
+    let mut out = Cursor::new(bytes.as_mut_slice());
+    let mut encoder = GifEncoder::new_with_speed(&mut out, SPEED);
+    encoder.set_repeat(Repeat::Infinite).ok()?;
+    encoder.try_encode_frames(decoder.into_frames()).ok()?;
+    drop(encoder);
+    let length = usize::try_from(out.position()).ok()?;
+    bytes.truncate(length);
+    Some(bytes)
 }
 
 /// An encoded frame and its duration.

@@ -144,13 +144,14 @@ impl Node {
             .as_ref()
             .ok()
             .map(|prepared| sources::digest(&prepared.item));
+        let is_public = !file.is_draft && file.expiry.is_none_or(|expiry| expiry > now.max(date));
         // A draft need not be valid yet.
-        let Some(mut prepared) = (!file.is_draft)
+        let Some(mut prepared) = is_public
             .then_some(prepared)
             .transpose()?
             .filter(|_| date <= now)
         else {
-            let draft = Some(self.save_file(id, file, (!file.is_draft).then_some(date), digest)?);
+            let draft = Some(self.save_file(id, file, is_public.then_some(date), digest)?);
             return Ok(Outcome {
                 draft,
                 posted: None,

@@ -9,7 +9,11 @@ use ourspace_protocol::{
 
 use super::{Node, Wake};
 use crate::{
-    foreign::{ForeignError, Network, connection::Connection},
+    foreign::{
+        CopyPreview, ForeignError, Network,
+        connection::Connection,
+        outbox::{self, CopyOptions},
+    },
     people::{
         friends::{
             FriendError,
@@ -36,6 +40,7 @@ pub struct Composer<'n> {
     attacher: Attacher<'n>,
     /// The networks to cross-post to.
     also: Vec<Network>,
+    copying: CopyOptions,
     poll: Option<Poll>,
     replies: ReplyPolicy,
 }
@@ -79,6 +84,7 @@ impl Node {
             readers,
             attacher,
             also: Vec::new(),
+            copying: CopyOptions::default(),
             poll: None,
             replies: ReplyPolicy::Everyone,
         })
@@ -140,7 +146,8 @@ impl<'n> Composer<'n> {
             match foreign_target(&self.relation) {
                 Some((own, _)) if own == *network => {}
                 None if !matches!(self.relation, Relation::Like(..) | Relation::Repost(_)) => {
-                    self.also.push(*network)
+                    self.copying.site = self.node.feed_url()?;
+                    self.also.push(*network);
                 }
                 _ => {
                     return Err(ForeignError::refused(
@@ -178,17 +185,41 @@ impl<'n> Composer<'n> {
         &mut self.attacher
     }
 
-    /// Publishes a draft, with the composer's relation. Names in an encrypted post are not looked
-    /// up, because a DNS query would reveal them.
+    /// Leaves the link card out of its copy on Bluesky.
+    pub fn omit_card(&mut self) {
+        self.copying.no_card = true;
+    }
+
+    /// What each other network would get. Nothing is published, and no network is contacted.
     ///
     /// # Errors
-    /// [`FriendError`]; nothing is published then.
-    pub fn publish(self, draft: Draft) -> Result<Posted, FriendError> {
-        let node = self.node;
-        let (stage, keys) = self.attacher.finish_with_keys();
-        let stage = (!draft.attachments.is_empty()).then_some(stage);
+    /// [`ForeignError`] if the draft is not valid.
+    pub fn preview_copies(&self, draft: Draft) -> Result<Vec<CopyPreview>, ForeignError> {
+        let item = compose::new_item(self.node.now(), self.complete(draft), None)?;
+        let reader = self.node.home().store().read()?;
+        let private = reader.private()?;
+        let networks = self
+            .also
+            .iter()
+            .copied()
+            .chain(foreign_target(&self.relation).map(|(network, _)| network));
+        let plan = |network| {
+            outbox::plan(
+                private,
+                &Connection::required(private, network)?,
+                &item,
+                &self.copying,
+            )
+        };
+        Ok(networks
+            .map(|network| CopyPreview::new(network, plan(network)))
+            .collect())
+    }
+
+    /// Adds the relation, the poll and the reply limit.
+    fn complete(&self, draft: Draft) -> Draft {
         let mut draft = Draft {
-            relation: self.relation,
+            relation: self.relation.clone(),
             ..draft
         };
         if let Some(poll) = &self.poll {
@@ -201,13 +232,26 @@ impl<'n> Composer<'n> {
                 self.replies.name().to_owned(),
             );
         }
+        draft
+    }
+
+    /// Publishes a draft, with the composer's relation. Names in an encrypted post are not looked
+    /// up, because a DNS query would reveal them.
+    ///
+    /// # Errors
+    /// [`FriendError`]; nothing is published then.
+    pub fn publish(self, draft: Draft) -> Result<Posted, FriendError> {
+        let node = self.node;
+        let draft = self.complete(draft);
+        let (stage, keys) = self.attacher.finish_with_keys();
+        let stage = (!draft.attachments.is_empty()).then_some(stage);
         if let Some((network, target)) = foreign_target(&draft.relation) {
             return Ok(node
-                .respond(network, target, draft, stage)
+                .respond(network, target, draft, stage, &self.copying)
                 .map_err(PublishError::from)?);
         }
         let Some(readers) = self.readers else {
-            return Ok(node.cross_post(draft, stage, &self.also)?);
+            return Ok(node.cross_post(draft, stage, &self.also, &self.copying)?);
         };
         let posted = posts::post(node.home(), node.now(), draft, readers, stage, keys)?;
         node.daemon().wake(Wake::Changed);

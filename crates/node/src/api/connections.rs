@@ -7,10 +7,11 @@ use ourspace_protocol::{
     seams::social::{Change, Login, Session, SignIn, SocialError},
 };
 
-use super::{Node, Snapshot, Wake};
+use super::{Node, Snapshot, Wake, nostr::versions};
 use crate::{
     foreign::{
-        ConnectRequest, ConnectionView, Connections, ForeignError, Network, NostrKey, cache,
+        ConnectRequest, ConnectionView, Connections, ForeignError, Network, NostrKey, RelayView,
+        cache,
         connection::{Client, Connection, random},
         files, people,
         runtime::Authorization,
@@ -31,6 +32,7 @@ impl Node {
             network,
             session: Session::default(),
             trusted: Vec::new(),
+            is_quiet: false,
         })
     }
 
@@ -243,6 +245,7 @@ impl Node {
             cached_posts,
             cache_bytes: text_bytes + media_bytes,
             cache_limit: cache::MAX_BYTES + files::MAX_BYTES,
+            versions: versions(private)?,
         })
     }
 
@@ -275,6 +278,22 @@ impl Snapshot<'_> {
     /// The connected accounts.
     pub fn connections(&self) -> Result<Vec<ConnectionView>, ReadError> {
         let view = |one: Connection| {
+            let Session {
+                relay_problems,
+                skipped_relays,
+                ..
+            } = &one.session;
+            let failing = relay_problems
+                .iter()
+                .filter(|(url, _)| !skipped_relays.contains(*url))
+                .map(|(url, problem)| (url, Some(problem.cause.clone())));
+            let relays = failing
+                .chain(skipped_relays.iter().map(|url| (url, None)))
+                .map(|(url, problem)| RelayView {
+                    url: url.clone(),
+                    problem,
+                })
+                .collect();
             Ok(ConnectionView {
                 network: one.network,
                 account: one.account(),
@@ -284,6 +303,8 @@ impl Snapshot<'_> {
                 url: one.session.user.url,
                 servers: one.session.servers,
                 media_server: one.session.media_server,
+                relays,
+                warnings: one.session.warnings.into_values().collect(),
                 error: one.error,
             })
         };

@@ -141,6 +141,7 @@ impl Node {
             _ => self.best_client(network)?,
         };
         client.trusted.clone_from(&person.trusted);
+        client.is_quiet = person.follow == Some(ForeignFollow::Quiet);
         Ok((client, person))
     }
 
@@ -177,8 +178,10 @@ impl Node {
         } else {
             ForeignFollow::Connected
         };
-        self.home()
-            .write(|writer| people::set_follow(writer, account, Some(follow)))?;
+        self.home().write(|writer| {
+            people::update(writer, account, |person| person.followed_at = self.now())?;
+            people::set_follow(writer, account, Some(follow))
+        })?;
         if !is_quiet && let Err(error) = poll::author(&mut client, &person, Purpose::Follow) {
             tracing::debug!(%error, "could not read a new follow's posts");
         }

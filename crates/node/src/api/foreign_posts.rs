@@ -19,7 +19,7 @@ use crate::{
         CopyState, CopyView, ForeignError, Network,
         connection::Connection,
         convert,
-        outbox::{self, Outgoing},
+        outbox::{self, CopyOptions, Outgoing},
         people, text,
     },
     publishing::{
@@ -44,14 +44,15 @@ impl Node {
         (account, id): PostId,
         draft: Draft,
         stage: Option<Stage<'_>>,
+        options: &CopyOptions,
     ) -> Result<Posted, ForeignError> {
         let parent = self.snapshot()?.item(account, id)?.ok_or_else(|| {
             ForeignError::refused("that post was deleted, or is no longer cached")
         })?;
         let published = self.unchanged_feed()?;
-        let ((account, id), changed) = self
-            .home()
-            .write(|writer| outbox::respond(writer, network, &parent, draft, stage, self.now()))?;
+        let ((account, id), changed) = self.home().write(|writer| {
+            outbox::respond(writer, network, &parent, draft, stage, options, self.now())
+        })?;
         self.foreign_changed();
         Ok(Posted {
             account,

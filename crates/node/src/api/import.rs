@@ -44,7 +44,7 @@ pub struct ReviewedImport {
     /// The counts and warnings.
     #[serde(flatten)]
     pub imported: Imported,
-    /// Set for another service's archive.
+    /// Set unless the source is an OurSpace export or a list of subscriptions.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub review: Option<Review>,
 }
@@ -106,7 +106,7 @@ impl Node {
             false => self.publish_with(read),
         };
         let (report, subscriptions, review) = match contents? {
-            Contents::Posts(report, review) => (report, false, review),
+            Contents::Posts(report, review) => (report, false, review.map(|review| *review)),
             Contents::Subscriptions(urls) => {
                 (self.subscribe_all(&urls, options.dry_run)?, true, None)
             }

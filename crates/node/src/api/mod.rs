@@ -36,6 +36,7 @@ mod moderation;
 mod mute_rules;
 mod names;
 mod node;
+mod nostr;
 mod notifications;
 mod numeric_ids;
 mod options;
@@ -119,3 +120,4 @@ pub use crate::people::moderation::{
 
 #[doc(hidden)]
 pub use crate::compat::api::*;
+pub use nostr::NostrAccount;

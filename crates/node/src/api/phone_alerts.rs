@@ -53,7 +53,8 @@ impl Node {
     /// [`HostError::Alert`], [`HostError::NotRunning`].
     pub fn send_phone_alert(&self) -> Result<(), HostError> {
         let url = self.home().store().read()?.setting(TOPIC)?;
-        let url = url.ok_or_else(|| HostError::Alert("no topic is set".to_owned()))?;
+        let url: String = url.ok_or_else(|| HostError::Alert("no topic is set".to_owned()))?;
+        let url = parse_topic(&url)?.into();
         let problem: Option<String> = self.host_call(HostCall::Alert { url, private: true })?;
         if problem != self.phone_alerts()?.problem {
             self.home()

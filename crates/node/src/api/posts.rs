@@ -46,7 +46,7 @@ impl Node {
     /// # Errors
     /// [`PublishError`]; nothing is changed then.
     pub fn post(&self, draft: Draft, media: Option<Stage<'_>>) -> Result<Posted, PublishError> {
-        self.cross_post(draft, media, &[])
+        self.cross_post(draft, media, &[], &outbox::CopyOptions::default())
     }
 
     /// Also queues the post for other networks, in the same transaction.
@@ -55,15 +55,10 @@ impl Node {
         mut draft: Draft,
         media: Option<Stage<'_>>,
         networks: &[Network],
+        options: &outbox::CopyOptions,
     ) -> Result<Posted, PublishError> {
         self.add_mentions(&draft.text, &mut draft.labels.mentions);
         let now = self.now();
-        let export = KeptExport::get(&self.home().store().read()?)?;
-        let website =
-            WebsiteSettings::get(&self.home().store().read()?)?.filter(|site| !site.url.is_empty());
-        let site = export
-            .and_then(|export| export.base_url)
-            .or_else(|| Some(website?.url + FEED));
         self.published(compose::post_then(
             self.home(),
             now,
@@ -76,13 +71,22 @@ impl Node {
                         *network,
                         self.account(),
                         item,
-                        site.as_deref(),
+                        options,
                         now,
                     )
                 };
                 Ok(networks.iter().try_for_each(queue)?)
             },
         ))
+    }
+
+    /// The URL of the user's feed on the web, to which a long cross-post links.
+    pub(super) fn feed_url(&self) -> Result<Option<String>, PublishError> {
+        let reader = self.home().store().read()?;
+        let website = WebsiteSettings::get(&reader)?.filter(|site| !site.url.is_empty());
+        Ok(KeptExport::get(&reader)?
+            .and_then(|export| export.base_url)
+            .or_else(|| Some(website?.url + FEED)))
     }
 
     /// Adds the accounts that a text mentions by name.

@@ -11,7 +11,7 @@ use crate::{
     foreign::{
         ForeignError, Network,
         connection::{Client, Connection},
-        deliver, poll,
+        deliver, mutes, poll,
     },
 };
 
@@ -21,6 +21,8 @@ const POLL_INTERVAL: Duration = Duration::from_secs(60);
 const VIEW_INTERVAL: Duration = Duration::from_secs(15);
 /// Polls between two readings of the follow list.
 const FOLLOWS_EVERY: u32 = 180;
+/// Polls between two readings of the user's mutes.
+const MUTES_EVERY: u32 = 30;
 /// The pause between two people's requests, and after an error of the store.
 const PACE: Duration = Duration::from_secs(2);
 const MIN_INTERVAL: Duration = Duration::from_millis(200);
@@ -203,6 +205,11 @@ impl Node {
         if reads_follows && follows_first {
             poll::follows(client)?;
             (schedule.follows_at, schedule.newest) = (schedule.polls + FOLLOWS_EVERY, 0);
+        }
+        if schedule.polls.is_multiple_of(MUTES_EVERY)
+            || client.session.warnings.contains_key(mutes::TOPIC)
+        {
+            mutes::refresh(client)?;
         }
         if reads_all || is_even {
             poll::home(client, &mut schedule.newest, || self.refresh_clients())?;

@@ -1,10 +1,12 @@
 //! Connected accounts, and blocking calls to their networks.
 
+use ourspace_platform::fs::private_file;
 use ourspace_protocol::{
     account::Account,
     foreign::{Network, PostRef},
     seams::social::{
-        Call, Change, Login, NewPost, Page, Query, Session, SignIn, Social, SocialError,
+        Call, Change, History, Login, NewPost, Page, Query, Session, SignIn, Social, SocialError,
+        Version,
     },
     time::Millis,
 };
@@ -12,6 +14,7 @@ use ourspace_store::{Private, StoreError};
 use serde::{Deserialize, Serialize};
 
 use super::error::{ForeignError, Result};
+use crate::home::Home;
 use crate::sync::services::{Offline, Online};
 
 /// An account on another network. After a disconnect, only a Nostr key is kept of its secrets,
@@ -77,6 +80,8 @@ pub(crate) struct Client<'a> {
     pub(crate) session: Session,
     /// More servers that the user allowed to be on a private network.
     pub(crate) trusted: Vec<String>,
+    /// Whether it reads a quiet follow.
+    pub(crate) is_quiet: bool,
 }
 
 impl Client<'_> {
@@ -102,6 +107,20 @@ impl Client<'_> {
     }
 
     pub(crate) fn change(&mut self, change: Change<'_>) -> Result<()> {
+        // Two edits of one Nostr list at once would lose the first.
+        let edits_list = self.network == Network::Nostr
+            && !matches!(change, Change::Delete { .. } | Change::SignOut);
+        let lock = || {
+            let file = private_file()
+                .write(true)
+                .create(true)
+                .truncate(false)
+                .open(self.online.home.path().join("nostr.lock"))?;
+            file.lock().map(|()| file)
+        };
+        let _lock = edits_list.then(lock).transpose().map_err(|error| {
+            ForeignError::refused(format!("could not lock nostr.lock ({error})"))
+        })?;
         self.call_and_save(|online, social, call| online.wait(social.change(call, change)))
     }
 
@@ -129,11 +148,14 @@ impl Client<'_> {
             now: self.online.now,
             trusted: &self.trusted,
             is_cached,
+            is_quiet: self.is_quiet,
+            history: &StoredHistory(self.online.home),
         };
         run(self.online, self.social, call)?.map_err(|error| ForeignError::Remote(network, error))
     }
 
-    /// Saves renewed tokens or a lost login, unless another call has changed the session meanwhile.
+    /// Saves what the call has changed in the session, or a lost login, unless the user has signed in
+    /// again meanwhile.
     fn call_and_save<T>(
         &mut self,
         run: impl FnOnce(Online<'_>, &dyn Social, Call<'_>) -> Result<Result<T, SocialError>, Offline>,
@@ -143,8 +165,9 @@ impl Client<'_> {
         let signed_out = matches!(result, Err(ForeignError::Remote(_, SocialError::SignedOut)));
         if signed_out || self.session != before {
             self.update(|stored| {
-                if stored.session == before {
-                    (stored.session, stored.signed_out) = (self.session.clone(), signed_out);
+                if stored.session.token == before.token {
+                    merge(&mut stored.session, &before, &self.session);
+                    stored.signed_out |= signed_out;
                 }
             })?;
         }
@@ -160,5 +183,39 @@ impl Client<'_> {
             }
             Ok(())
         })
+    }
+}
+
+/// Applies one call's changes to a session that other calls may have changed too.
+fn merge(stored: &mut Session, before: &Session, after: &Session) {
+    macro_rules! take_changed {
+        ($($value:ident),*; $($map:ident),*) => {
+            $(if before.$value != after.$value {
+                stored.$value.clone_from(&after.$value);
+            })*
+            $(
+                stored.$map.retain(|key, _| after.$map.contains_key(key) || !before.$map.contains_key(key));
+                stored.$map.extend(after.$map.clone().into_iter().filter(|(key, value)| before.$map.get(key) != Some(value)));
+            )*
+        };
+    }
+    take_changed!(token, max_chars, limits, mutes; state, relay_problems, warnings);
+}
+
+struct StoredHistory<'s>(&'s Home);
+
+impl History for StoredHistory<'_> {
+    fn versions(&self, user: &str, kind: u32) -> Result<Vec<Version>, SocialError> {
+        self.0
+            .store()
+            .read()
+            .and_then(|reader| reader.private()?.nostr_versions(user, kind))
+            .map_err(|error| SocialError::Refused(error.to_string()))
+    }
+
+    fn keep(&self, user: &str, version: &Version) -> Result<(), SocialError> {
+        self.0
+            .write(|writer| Ok(writer.private().put_nostr_version(user, version)?))
+            .map_err(|error: ForeignError| SocialError::Refused(error.to_string()))
     }
 }

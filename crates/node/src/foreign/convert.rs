@@ -1,14 +1,16 @@
 //! Turns another network's posts into items. Their files get media paths that stand for URLs.
 
+use std::collections::BTreeMap;
+
 use ourspace_e2ee::post::PostId;
 use ourspace_protocol::{
     account::Account,
     feed::{
         clean,
-        model::{Attachment, File, Item, ItemId, Kind},
+        model::{Attachment, File, Item, ItemId, Kind, canonical},
         tree::link_of,
     },
-    foreign::{LinkPreview, Media, Post, RESTRICTED, Visibility},
+    foreign::{EMOJI, LinkPreview, Media, Post, RESTRICTED, Visibility},
     limits,
 };
 
@@ -100,6 +102,13 @@ pub(crate) fn item(sanitizer: &Sanitizer, post: &Post) -> (Item, Files) {
             .take(MAX_FILES)
             .filter_map(|media| attachment(media, &mut files))
             .collect();
+        let emoji: BTreeMap<_, _> = post
+            .emoji
+            .iter()
+            .filter_map(|(code, url)| Some((code, file(url, "image", &mut files)?.path)))
+            .collect();
+        item.more
+            .extend((!emoji.is_empty()).then(|| (EMOJI.to_owned(), canonical(&emoji))));
         if let Some(preview) = &post.preview {
             add_card(&mut item, preview, &mut files);
         }

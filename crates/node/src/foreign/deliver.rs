@@ -4,18 +4,15 @@
 //! or event. A Mastodon server forgets idempotency keys after an hour, or ignores them, so a retry
 //! first looks for the post among the user's newest.
 
-use std::io::Read as _;
-
 use ourspace_protocol::{
     backoff::Backoff,
     feed::{
-        check::forms,
         markdown,
-        model::{File, Item, Kind},
+        model::{Item, Kind},
         state::FeedState as _,
     },
     foreign::{Counts, Network, Post, PostRef},
-    seams::social::{Change, NewPost, Query, SocialError, Upload},
+    seams::social::{Change, NewPost, Query, Repliers, SocialError},
     time::{MAX_MILLIS, Millis},
 };
 
@@ -24,10 +21,10 @@ use super::{
     connection::Client,
     error::{ForeignError, Result},
     outbox::{self, Outgoing, Progress},
-    plan::{Destination, Part},
-    text,
+    plan::{self, Destination, Part},
+    text, uploads,
 };
-use crate::publishing::import::remote::Sanitizer;
+use crate::publishing::{import::remote::Sanitizer, reply_policy::ReplyPolicy};
 
 /// The delay after a failure is two seconds at first.
 const BACKOFF: Backoff = Backoff::from_millis(1_000, 300_000);
@@ -180,18 +177,7 @@ impl Delivery<'_, '_> {
         {
             let sent = match self.begin(at)? {
                 Some(found) => found,
-                None => {
-                    let files = self.copy.state.parts[at]
-                        .files
-                        .iter()
-                        .map(|file| self.upload(file))
-                        .collect::<Result<_>>()?;
-                    self.client.publish(&NewPost {
-                        files,
-                        language: item.labels.language.clone(),
-                        ..self.post(at)
-                    })?
-                }
+                None => self.publish(item, at)?,
             };
             self.confirm(at, sent)?;
         }
@@ -225,8 +211,9 @@ impl Delivery<'_, '_> {
                 target: state.target.as_ref(),
                 site: state.site.as_deref(),
                 quoted: quoted.as_deref(),
+                no_card: state.no_card,
             };
-            let (mut parts, note) = destination.plan(item)?;
+            let (mut parts, mut notes) = destination.plan(item)?;
             self.delete_from(parts.len())?;
             for (at, new) in parts.iter_mut().enumerate().take(sent) {
                 let old = &self.copy.state.parts[at];
@@ -235,11 +222,7 @@ impl Delivery<'_, '_> {
                     let edit = NewPost {
                         text: new.text.clone(),
                         warning: new.warning.clone(),
-                        files: new
-                            .files
-                            .iter()
-                            .map(|file| self.upload(file))
-                            .collect::<Result<_>>()?,
+                        files: uploads::files(self.client, item, new, &mut notes)?,
                         replaces: new.sent.clone(),
                         ..self.post(at)
                     };
@@ -247,7 +230,9 @@ impl Delivery<'_, '_> {
                     self.copy.state.parts[at] = new.clone();
                 }
             }
-            (self.copy.state.parts, self.copy.state.note) = (parts, note);
+            self.copy.state.parts = parts;
+            self.copy.state.note = None;
+            self.copy.state.add_notes(notes);
         }
         self.copy.state.version = Some(item.written());
         Ok(())
@@ -283,28 +268,41 @@ impl Delivery<'_, '_> {
             warning: parts[at].warning.clone(),
             language: None,
             files: Vec::new(),
+            quote: parts[at].quote.clone(),
+            card: None,
+            label: None,
+            repliers: None,
         }
     }
 
-    fn upload(&self, (file, alt): &(File, String)) -> Result<Upload> {
-        let missing = || ForeignError::refused("one of its files is not on this device");
-        let cid = forms::media_cid(&file.path)
-            .and_then(|cid| cid.parse().ok())
-            .ok_or_else(missing)?;
-        let stored = self.client.online.home.store().read()?.file(cid)?;
-        let mut bytes = Vec::new();
-        stored
-            .ok_or_else(missing)?
-            .read_to_end(&mut bytes)
-            .map_err(|_| missing())?;
-        let name = file.path.rsplit('/').next().unwrap_or_default().to_owned();
-        Ok(Upload {
-            name,
-            mime: file.mime.clone(),
-            alt: alt.clone(),
-            pixels: file.pixels,
-            bytes,
-        })
+    fn publish(&mut self, item: &Item, at: usize) -> Result<PostRef> {
+        let part = &self.copy.state.parts[at];
+        let mut notes = Vec::new();
+        let post = NewPost {
+            files: uploads::files(self.client, item, part, &mut notes)?,
+            card: part
+                .card
+                .as_ref()
+                .map(|url| uploads::card(self.client, item, url, &mut notes))
+                .transpose()?,
+            label: part
+                .warning
+                .as_deref()
+                .filter(|_| !part.files.is_empty())
+                .and_then(plan::label),
+            repliers: match ReplyPolicy::of(item) {
+                _ if at > 0 => None,
+                ReplyPolicy::Everyone => None,
+                ReplyPolicy::Following => Some(&[Repliers::Following, Repliers::Mentioned]),
+                ReplyPolicy::Mentioned => Some(&[Repliers::Mentioned]),
+                ReplyPolicy::Nobody => Some(&[]),
+            },
+            language: item.labels.language.clone(),
+            ..self.post(at)
+        };
+        let sent = self.client.publish(&post)?;
+        self.copy.state.add_notes(notes);
+        Ok(sent)
     }
 
     /// Records the first attempt at a part. Returns the post if it is there already, because this

@@ -21,7 +21,7 @@ use super::{
     connection::{Client, Connection},
     convert::{self, Files},
     error::Result,
-    people,
+    mutes, people,
 };
 use crate::publishing::import::remote::Sanitizer;
 
@@ -62,12 +62,14 @@ pub(crate) fn store(client: &Client<'_>, mut page: Page, purpose: Purpose) -> Re
         .map(|(post, rank)| (post, rank, convert::item(sanitizer, post)))
         .collect();
     client.online.home.write(|writer| {
-        let connection = Connection::of(writer.private(), client.network)?
+        let connection = Connection::of(writer.private(), client.network)?;
+        let signed_in = connection
+            .as_ref()
             .filter(|one| one.account() == client.account());
-        if client.is_signed_in() && connection.is_none() {
+        if client.is_signed_in() && signed_in.is_none() {
             return Ok(Stored::default());
         }
-        let since = connection.map_or(0, |one| one.since);
+        let since = signed_in.map_or(0, |one| one.since);
         let mut ingest = Ingest {
             writer,
             client,
@@ -78,6 +80,19 @@ pub(crate) fn store(client: &Client<'_>, mut page: Page, purpose: Purpose) -> Re
             stored: Stored::default(),
         };
         for (post, rank, content) in posts {
+            let author = client.network.account(&post.author.reference.id);
+            if let Some(connection) = &connection
+                && mutes::hide(
+                    writer,
+                    connection,
+                    author,
+                    &content.0,
+                    &post.reference,
+                    client.online.now,
+                )?
+            {
+                continue;
+            }
             ingest.post(post, rank, content)?;
         }
         ingest.events(&page)?;
@@ -313,6 +328,20 @@ impl Ingest<'_> {
         for (person, date) in &page.followers {
             if let Some(account) = people::store(self.writer, self.sanitizer, network, person)? {
                 self.notify((account, people::PROFILE), "follow", now.min(*date))?;
+            }
+        }
+        for remote in &page.hidden {
+            if let Some(key) = private.item_of_remote_id(remote)?
+                && let Some(post) = private.foreign_post(key)?.filter(|post| post.home)
+            {
+                private.put_foreign_post(
+                    key,
+                    &ForeignPost {
+                        home: false,
+                        ..post
+                    },
+                )?;
+                self.stored.changed = true;
             }
         }
         for (person, remote) in &page.deleted {

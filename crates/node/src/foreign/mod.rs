@@ -17,6 +17,7 @@ mod error;
 pub(crate) mod files;
 pub(crate) mod handle;
 pub(crate) mod ingest;
+pub(crate) mod mutes;
 pub(crate) mod outbox;
 pub(crate) mod people;
 #[doc(hidden)]
@@ -25,6 +26,7 @@ pub(crate) mod plan;
 pub(crate) mod poll;
 pub(crate) mod runtime;
 pub(crate) mod text;
+mod uploads;
 pub(crate) mod view;
 
 pub use error::ForeignError;
@@ -32,5 +34,6 @@ pub use files::RemoteFile;
 #[doc(inline)]
 pub use ourspace_protocol::foreign::Network;
 pub use view::{
-    ConnectRequest, ConnectionView, Connections, CopyState, CopyView, NostrKey, PersonView,
+    ConnectRequest, ConnectionView, Connections, CopyPreview, CopyState, CopyView, ListKind,
+    ListVersion, NostrKey, PartPreview, PersonView, RelayView,
 };

@@ -49,11 +49,32 @@ pub(crate) struct Progress {
     /// Whether it waits for the user's review after a restore.
     #[serde(default)]
     pub(crate) held: bool,
+    #[serde(default)]
+    pub(crate) no_card: bool,
+}
+
+/// How an item is copied.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct CopyOptions {
+    /// The URL of the user's website.
+    pub(crate) site: Option<String>,
+    /// Whether the user has removed the link card.
+    pub(crate) no_card: bool,
 }
 
 pub(crate) type Outgoing = CopyRow<Progress>;
 
 impl Progress {
+    pub(crate) fn add_notes(&mut self, notes: Vec<String>) {
+        for note in notes {
+            match &mut self.note {
+                Some(all) if all.contains(&note) => {}
+                Some(all) => all.extend(["; ", &note]),
+                None => self.note = Some(note),
+            }
+        }
+    }
+
     pub(crate) fn new(kind: Kind, target: Option<PostRef>, date: Millis) -> Result<Self> {
         Ok(Self {
             kind,
@@ -67,11 +88,12 @@ impl Progress {
             error: None,
             note: None,
             held: false,
+            no_card: false,
         })
     }
 }
 
-/// The item that another one responds to on the network. A quote is sent as a link.
+/// The item that another one responds to on the network. A quote starts a thread of its own.
 pub(crate) fn parent(item: &Item) -> Option<PostId> {
     ingest::target(item).filter(|_| item.kind != Kind::Quote)
 }
@@ -105,35 +127,48 @@ pub(crate) fn quoted_url(
     }
 }
 
+/// The post that an item responds to on a connected account's network, if that has been sent.
+fn target(private: Private<'_>, connection: &Connection, item: &Item) -> Result<Option<PostRef>> {
+    parent(item).map_or(Ok(None), |parent| {
+        reference(private, connection.account(), parent)
+    })
+}
+
+/// The posts that a connected account would send for an item, and the notes on them.
+pub(crate) fn plan(
+    private: Private<'_>,
+    connection: &Connection,
+    item: &Item,
+    options: &CopyOptions,
+) -> Result<(Vec<Part>, Vec<String>)> {
+    Destination {
+        network: connection.network,
+        session: &connection.session,
+        target: target(private, connection, item)?.as_ref(),
+        site: options.site.as_deref(),
+        quoted: quoted_url(private, connection.account(), item)?.as_deref(),
+        no_card: options.no_card,
+    }
+    .plan(item)
+}
+
 /// Queues a stored item, if the network can take it.
 pub(crate) fn queue(
     private: Private<'_>,
     network: Network,
     author: Account,
     item: &Item,
-    site: Option<&str>,
+    options: &CopyOptions,
     now: Millis,
 ) -> Result<()> {
     let connection = Connection::required(private, network)?;
-    let sender = connection.account();
-    let target = parent(item)
-        .map(|parent| reference(private, sender, parent))
-        .transpose()?
-        .flatten();
-    let (_, note) = Destination {
-        network,
-        session: &connection.session,
-        target: target.as_ref(),
-        site,
-        quoted: quoted_url(private, sender, item)?.as_deref(),
-    }
-    .plan(item)?;
-    let progress = Progress {
-        site: site.map(str::to_owned),
-        note,
-        ..Progress::new(item.kind, target, now)?
+    let mut progress = Progress {
+        site: options.site.clone(),
+        no_card: options.no_card,
+        ..Progress::new(item.kind, target(private, &connection, item)?, now)?
     };
-    Ok(private.queue_copy(sender, (author, item.id), &progress)?)
+    progress.add_notes(plan(private, &connection, item, options)?.1);
+    Ok(private.queue_copy(connection.account(), (author, item.id), &progress)?)
 }
 
 /// Stores and queues a reply, like or repost under the connected account. Returns whether it is new.
@@ -143,6 +178,7 @@ pub(crate) fn respond(
     parent: &Item,
     draft: Draft,
     stage: Option<Stage<'_>>,
+    options: &CopyOptions,
     now: Millis,
 ) -> Result<(PostId, bool)> {
     let sender = Connection::required(writer.private(), network)?.account();
@@ -177,7 +213,7 @@ pub(crate) fn respond(
         item.more.insert(RESTRICTED.to_owned(), audience.clone());
     }
     check::item(&item).map_err(PublishError::from)?;
-    queue(writer.private(), network, sender, &item, None, now)?;
+    queue(writer.private(), network, sender, &item, options, now)?;
     if let Some(stage) = stage {
         writer.keep(stage)?;
     }

@@ -25,6 +25,8 @@ const MAX_PAGES: usize = 5;
 /// The limits for reading a follow list.
 const MAX_FOLLOWS: usize = 5_000;
 const MAX_FOLLOW_PAGES: usize = 70;
+/// How long Bluesky may take to list a new follow.
+const INDEXING_DELAY: Millis = 60_000;
 
 fn followed(client: &Client<'_>) -> Result<Vec<(Account, ForeignPerson)>> {
     let mut all = client
@@ -89,10 +91,8 @@ pub(crate) fn notifications(client: &mut Client<'_>) -> Result<bool> {
 
 /// Copies the connected account's follow list.
 pub(crate) fn follows(client: &mut Client<'_>) -> Result<()> {
-    let before: BTreeSet<Account> = followed(client)?
-        .into_iter()
-        .map(|(account, _)| account)
-        .collect();
+    let known = followed(client)?;
+    let before: BTreeSet<Account> = known.iter().map(|(account, _)| *account).collect();
     let home = client.online.home;
     let sanitizer = Sanitizer::new();
     let mut seen = BTreeSet::new();
@@ -117,6 +117,11 @@ pub(crate) fn follows(client: &mut Client<'_>) -> Result<()> {
             break;
         }
     }
+    let recent = known.iter().filter(|(_, person)| {
+        client.network == Network::Bluesky
+            && client.online.now.abs_diff(person.followed_at) < INDEXING_DELAY
+    });
+    seen.extend(recent.map(|(account, _)| *account));
     home.write(|writer| {
         // Only a complete list shows who was unfollowed.
         before

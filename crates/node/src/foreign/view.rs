@@ -3,11 +3,13 @@
 use ourspace_protocol::{
     account::Account,
     feed::model::{Kind, Target},
-    foreign::Network,
+    foreign::{Network, with_short_links},
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
+
+use super::{error::Result, plan::Part};
 
 /// What the user gives to connect an account.
 #[derive(Default, Deserialize, JsonSchema)]
@@ -60,6 +62,103 @@ pub struct Connections {
     pub cache_bytes: u64,
     /// The limit of that size.
     pub cache_limit: u64,
+    /// The kept versions of the Nostr follow list and profile, newest first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub versions: Vec<ListVersion>,
+}
+
+/// What a Nostr account replaces as a whole.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum ListKind {
+    /// The profile.
+    Profile = 0,
+    /// The follow list.
+    Follows = 3,
+}
+
+/// A version of the Nostr follow list or profile.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct ListVersion {
+    /// The event's ID.
+    pub id: String,
+    /// What it is a version of.
+    pub kind: ListKind,
+    /// Its date (RFC 3339).
+    pub date: String,
+    /// The number of follows, or of fields in the profile.
+    pub entries: u32,
+    /// The name and the start of the bio; empty for a follow list.
+    pub summary: String,
+    /// Whether it is the newest of its kind.
+    pub current: bool,
+}
+
+/// One of the user's relays that fails or is skipped.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct RelayView {
+    /// Its URL.
+    pub url: String,
+    /// Its last failure; absent if the user skips it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub problem: Option<String>,
+}
+
+/// What a network would get of a post.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct CopyPreview {
+    /// The network.
+    pub network: Network,
+    /// One post, or those of a thread.
+    pub posts: Vec<PartPreview>,
+    /// How the copy differs from the post.
+    pub notes: Vec<String>,
+    /// Why the post cannot go there.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub error: Option<String>,
+}
+
+/// One post of a copy.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct PartPreview {
+    /// Its text as readers see it.
+    pub text: String,
+    /// Its content warning, if the network has those.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub warning: Option<String>,
+    /// The number of its files.
+    pub files: usize,
+    /// The URLs of its link card and of the post that it quotes.
+    pub embeds: Vec<String>,
+}
+
+impl CopyPreview {
+    pub(crate) fn new(network: Network, plan: Result<(Vec<Part>, Vec<String>)>) -> Self {
+        let is_bluesky = network == Network::Bluesky;
+        let error = plan.as_ref().err().map(ToString::to_string);
+        let (parts, notes) = plan.unwrap_or_default();
+        let preview = |part: Part| PartPreview {
+            text: if is_bluesky {
+                with_short_links(&part.text).0
+            } else {
+                part.text
+            },
+            warning: part.warning.filter(|_| !is_bluesky),
+            files: part.files.len(),
+            embeds: part.card.into_iter().chain(part.quote).collect(),
+        };
+        Self {
+            network,
+            posts: parts.into_iter().map(preview).collect(),
+            notes,
+            error,
+        }
+    }
 }
 
 /// A connected account.
@@ -83,6 +182,12 @@ pub struct ConnectionView {
     pub linked: bool,
     /// Whether the user has to connect it again.
     pub signed_out: bool,
+    /// Its relays that fail or are skipped.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub relays: Vec<RelayView>,
+    /// What else could not be read, or needs the user's attention.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
     /// Why the last poll failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,

@@ -2,6 +2,8 @@
 
 use std::time::{Duration, Instant};
 
+use data_encoding::{BASE64, BASE64URL_NOPAD};
+use percent_encoding::percent_decode_str;
 use url::Url;
 
 use super::HostError;
@@ -23,16 +25,36 @@ pub(crate) fn parse_topic(text: &str) -> Result<Url, HostError> {
         .trim()
         .trim_end_matches('/');
     let scheme = if text.contains("://") { "" } else { "https://" };
-    let url = Url::parse(&format!("{scheme}{text}")).map_err(|_| HostError::Topic)?;
+    let url = Url::parse(&format!("{scheme}{text}"))
+        .ok()
+        .and_then(with_auth_parameter)
+        .ok_or(HostError::Topic)?;
     let topic = url.path().rsplit('/').next().unwrap_or_default();
-    let is_valid = text.len() <= URL_BYTES
+    let is_valid = url.as_str().len() <= URL_BYTES
         && matches!(url.scheme(), "http" | "https")
-        && url.username().is_empty()
         && (1..=64).contains(&topic.len())
         && topic
             .bytes()
             .all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
     is_valid.then_some(url).ok_or(HostError::Topic)
+}
+
+/// Moves `user:password@` or `:token@` to ntfy's `auth` parameter, which mirrors of every release send.
+fn with_auth_parameter(mut url: Url) -> Option<Url> {
+    let [user, password] = [url.username(), url.password().unwrap_or_default()]
+        .map(|text| percent_decode_str(text).decode_utf8_lossy().into_owned());
+    let header = match (user.as_str(), password.as_str()) {
+        ("", "") => return Some(url),
+        ("", token) | (token, "") => format!("Bearer {token}"),
+        _ => format!(
+            "Basic {}",
+            BASE64.encode(format!("{user}:{password}").as_bytes())
+        ),
+    };
+    url.set_username("").and(url.set_password(None)).ok()?;
+    url.query_pairs_mut()
+        .append_pair("auth", &BASE64URL_NOPAD.encode(header.as_bytes()));
+    Some(url)
 }
 
 /// Turns a rising counter into rate-limited alerts.
@@ -114,14 +136,16 @@ mod tests {
             parse_topic(" ntfy.example/a_B-1/\r\n").unwrap().as_str(),
             "https://ntfy.example/a_B-1"
         );
-        for wrong in [
-            "",
-            "name",
-            "https://ntfy.example/",
-            "ftp://a/b",
-            "a/b c",
-            "https://u:p@a/b",
+        for (login, auth) in [
+            ("u:p%40", "QmFzaWMgZFRwd1FBPT0"),
+            (":tk_1", "QmVhcmVyIHRrXzE"),
         ] {
+            assert_eq!(
+                parse_topic(&format!("{login}@a/b")).unwrap().as_str(),
+                format!("https://a/b?auth={auth}")
+            );
+        }
+        for wrong in ["", "name", "https://ntfy.example/", "ftp://a/b", "a/b c"] {
             assert!(parse_topic(wrong).is_err(), "{wrong}");
         }
     }

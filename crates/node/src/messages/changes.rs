@@ -13,7 +13,10 @@ pub(crate) fn emoji(text: &str) -> Option<&'static str> {
     if text.is_empty() {
         Some("")
     } else {
-        emojis::get(text).map(emojis::Emoji::as_str)
+        // Some keyboards add variation selectors where Unicode has none.
+        emojis::get(text)
+            .or_else(|| emojis::get(&text.replace(['\u{fe0e}', '\u{fe0f}'], "")))
+            .map(emojis::Emoji::as_str)
     }
 }
 
@@ -110,5 +113,16 @@ pub(super) fn empty_log(home: &Home) -> Result<(), StoreError> {
         _ => home
             .store()
             .write(|writer| writer.put_setting(Private::ERASED, &true)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn extra_variation_selectors_are_ignored() {
+        assert_eq!(
+            ["☝🏾\u{fe0f}", "☝\u{fe0f}🏾", "\u{fe0f}"].map(super::emoji),
+            [Some("☝🏾"), Some("☝🏾"), None]
+        );
     }
 }

@@ -9,13 +9,11 @@ use ourspace_protocol::{
         model::{Item, Kind, Target, canonical},
     },
 };
-use ourspace_store::StoreError;
+use ourspace_store::{Searchable, StoreError};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    people::moderation::words, publishing::publish::PublishError, reading::read::ReadError,
-};
+use crate::{publishing::publish::PublishError, reading::read::ReadError};
 
 /// The extension field of a post that shares a feed.
 pub(crate) const FIELD: &str = "feed";
@@ -237,13 +235,8 @@ impl Rule {
                 .iter()
                 .any(|one| one.file.mime.starts_with(kind))
         };
-        let has_word = |word: &String| {
-            item.title
-                .iter()
-                .chain([&item.text])
-                .chain(&item.labels.tags)
-                .any(|text| words::has(text, word))
-        };
+        let text = Searchable::new(item);
+        let has_word = |word: &String| text.has(word);
         let is_in = |wanted: &String| {
             item.labels.language.as_ref().is_some_and(|own| {
                 format!("{own}-")
@@ -264,11 +257,7 @@ impl Rule {
             && (self.languages.is_empty() || self.languages.iter().any(is_in))
             && (!self.has_terms()
                 || self.words.iter().any(has_word)
-                || item
-                    .labels
-                    .tags
-                    .iter()
-                    .any(|tag| self.tags.contains(&tag.to_lowercase())))
+                || self.tags.iter().any(|tag| text.has_tag(tag)))
             && !self.without.iter().any(has_word)
     }
 

@@ -1,77 +1,48 @@
-//! Ends bare URLs at the punctuation of scripts that put no space after it.
-//!
-//! The frozen renderer ends an automatic link only at white space, so such a URL is marked up when
-//! the post is written.
+//! Marks up the links that the frozen renderer would miss or let run on: bare domains, and URLs in
+//! scripts that put no spaces around them.
 
-use std::{borrow::Cow, ops::Range};
+use std::borrow::Cow;
 
-use ourspace_protocol::feed::{markdown::note_html, text::push_escaped};
+use ourspace_protocol::web_links::{self, WebLink};
 
-const PUNCTUATION: &str = "。，、；：！？（）「」『』【】《》〈〉“”…．～،؛؟।";
-/// The most passes. A link that ran on may have hidden the next one, which the next pass finds.
-const PASSES: usize = 16;
-/// The most URLs that are checked in a pass.
-const URLS: usize = 256;
+use super::markdown_source;
 
-/// The Markdown text, with the URLs that would run on into the sentence marked up as links.
-pub(crate) fn end_at_punctuation(text: &str) -> Cow<'_, str> {
-    let mut text = Cow::Borrowed(text);
-    for _ in 0..PASSES {
-        let mut urls = candidates(&text);
-        if !urls.is_empty() {
-            let html = note_html(&text);
-            urls.retain(|(url, end)| is_run_on(&html, &text[url.clone()], *end));
-        }
-        if urls.is_empty() {
-            break;
-        }
-        for (range, _) in urls.into_iter().rev() {
-            let link = match &text[range.clone()] {
-                url if url.starts_with("www.") => format!("[{url}](http://{url})"),
-                url => format!("<{url}>"),
-            };
-            text.to_mut().replace_range(range, &link);
-        }
+/// The Markdown text, with those links marked up.
+pub(crate) fn mark_up(text: &str) -> Cow<'_, str> {
+    let mut links = web_links::find(text);
+    links.retain(|link| needs_markup(text, link));
+    if links.is_empty() {
+        return text.into();
     }
-    text
-}
-
-/// The first URL of each word that punctuation follows, with that character.
-fn candidates(text: &str) -> Vec<(Range<usize>, char)> {
-    let mut found = Vec::new();
-    let mut offset = 0;
-    if text.is_ascii() {
-        return found;
-    }
-    for word in text.split_inclusive(|c: char| c.is_ascii_whitespace() || matches!(c, '>' | ')')) {
-        let starts = ["http://", "https://", "www."].map(|start| word.find(start));
-        if let Some(start) = starts.into_iter().flatten().min()
-            && !word[..start].ends_with(['<', '[', '`'])
-            && !word[..start].ends_with("](")
-            && let Some((length, end)) = word[start..].char_indices().find(is_end)
-            && found.len() < URLS
+    let prose = markdown_source::prose(text);
+    let mut out = String::new();
+    let mut done = 0;
+    for link in links {
+        let start = link.range.start;
+        if !prose
+            .get(prose.partition_point(|range| range.end <= start))
+            .is_some_and(|range| range.contains(&start))
         {
-            found.push((offset + start..offset + start + length, end));
+            continue;
         }
-        offset += word.len();
+        let url = link.text.trim_end_matches(['~', '\\']);
+        out.push_str(&text[done..start]);
+        out.push_str(&match link.has_scheme {
+            true => format!("<{url}>"),
+            false => format!("[{url}](https://{url})"),
+        });
+        done = start + url.len();
     }
-    found
+    (out + &text[done..]).into()
 }
 
-fn is_end((_, character): &(usize, char)) -> bool {
-    PUNCTUATION.contains(*character) || *character == '\u{3000}'
-}
-
-/// Whether the renderer has made a link whose text is the URL and more.
-fn is_run_on(html: &str, url: &str, end: char) -> bool {
-    let mut start = String::new();
-    push_escaped(&mut start, url);
-    start.push(end);
-    let mut links = html
-        .split("<a ")
-        .skip(1)
-        .filter_map(|tag| tag.split_once('>'));
-    links.any(|(_, text)| text.starts_with(&start))
+fn needs_markup(text: &str, link: &WebLink<'_>) -> bool {
+    let after = text[link.range.end..].chars().take(8);
+    let runs_on = after
+        .take_while(|c| !c.is_ascii_whitespace())
+        .any(|c| !c.is_ascii());
+    let starts_word = !text[..link.range.start].ends_with(|c: char| !c.is_ascii());
+    runs_on || !(link.has_scheme || starts_word && link.text.starts_with("www."))
 }
 
 #[cfg(test)]
@@ -81,6 +52,10 @@ mod tests {
     #[test]
     fn a_url_ends_before_the_punctuation_of_its_sentence() {
         for (typed, expected) in [
+            (
+                "**a.org**, b.org/x_y.",
+                "**[a.org](https://a.org)**, [b.org/x_y](https://b.org/x_y).",
+            ),
             (
                 "见https://a.example/x。再见",
                 "见<https://a.example/x>。再见",
@@ -96,19 +71,20 @@ mod tests {
             ),
             (
                 "见 www.a.example/x。",
-                "见 [www.a.example/x](http://www.a.example/x)。",
+                "见 [www.a.example/x](https://www.a.example/x)。",
             ),
         ] {
-            assert_eq!(end_at_punctuation(typed), expected);
+            assert_eq!(mark_up(typed), expected);
         }
         for same in [
+            "[a.org](https://a.org) `b.org` ![c.org](x) [d][e.org]\n\n[e.org]: https://e.org",
             "`a https://a.example/x。`",
             "```\nhttps://a.example/x。\n```",
             "[文](https://a.example/x。)",
             "<https://a.example/x。>",
             "https://a.example/北京 。",
         ] {
-            assert_eq!(end_at_punctuation(same), same);
+            assert_eq!(mark_up(same), same);
         }
     }
 }

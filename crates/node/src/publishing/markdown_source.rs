@@ -13,20 +13,30 @@ use ourspace_protocol::feed::markdown::is_safe_link;
 /// A part of the source, and its replacement.
 type Replacement = (Range<usize>, String);
 
-/// Passes each node and its place in `text` to `visit`, and applies the replacements. Text that is
-/// too expensive to parse stays as it is.
-fn rewrite(
-    text: &str,
-    mut visit: impl FnMut(Node<'_>, Range<usize>, &mut Vec<Replacement>),
-) -> String {
+/// The frozen renderer's dialect.
+pub(crate) fn dialect() -> Options<'static> {
     let mut options = Options::default();
     options.extension.table = true;
     options.extension.autolink = true;
     options.extension.strikethrough = true;
     options.extension.cjk_friendly_emphasis = true;
-    let arena = Arena::new();
+    options
+}
+
+/// Parses a text, unless that is too expensive.
+pub(crate) fn parse<'a>(
+    arena: &'a Arena<'a>,
+    text: &str,
+    options: &Options<'_>,
+) -> Option<Node<'a>> {
     let budget = Cell::new(64 + text.len() / 16);
     let is_exhausted = || budget.replace(budget.get().saturating_sub(1)) == 0;
+    try_parse_document(arena, text, options, &is_exhausted).ok()
+}
+
+/// Passes each node and its place in `text` to `visit`.
+fn walk(text: &str, options: &Options<'_>, mut visit: impl FnMut(Node<'_>, Range<usize>)) {
+    let arena = Arena::new();
     // Without its colon, a footnote is not taken for a link definition.
     let masked: String = text
         .split_inclusive('\n')
@@ -35,8 +45,8 @@ fn rewrite(
             false => line.to_owned(),
         })
         .collect();
-    let Ok(root) = try_parse_document(&arena, &masked, &options, &is_exhausted) else {
-        return text.to_owned();
+    let Some(root) = parse(&arena, &masked, options) else {
+        return;
     };
     let lines: Vec<usize> = [0]
         .into_iter()
@@ -44,15 +54,83 @@ fn rewrite(
         .collect();
     let offset =
         |at: LineColumn| Some(lines.get(at.line.checked_sub(1)?)? + at.column.checked_sub(1)?);
-    let mut replacements = Vec::new();
     for node in root.descendants() {
         let position = node.data().sourcepos;
         if let (Some(start), Some(last)) = (offset(position.start), offset(position.end))
             && text.get(start..=last).is_some()
         {
-            visit(node, start..last + 1, &mut replacements);
+            visit(node, start..last + 1);
         }
     }
+}
+
+/// The places of the text outside code, links and images, in order.
+pub(crate) fn prose(text: &str) -> Vec<Range<usize>> {
+    let mut options = dialect();
+    options.extension.autolink = false;
+    let mut ranges = Vec::new();
+    let mut link_end = 0;
+    walk(text, &options, |node, range| match node.data().value {
+        NodeValue::Link(_) | NodeValue::Image(_) => link_end = link_end.max(range.end),
+        NodeValue::Text(_) if range.start >= link_end => ranges.push(range),
+        _ => {}
+    });
+    ranges
+}
+
+/// Calls `replace` at each of the ASCII `marks` outside code, with the text before and from there.
+/// It returns the number of bytes to replace, and their replacement.
+pub(crate) fn replace_outside_code(
+    text: &str,
+    marks: &[char],
+    mut replace: impl FnMut(&str, &str) -> Option<(usize, String)>,
+) -> String {
+    let mut code = Vec::new();
+    if text.contains(marks) {
+        walk(text, &dialect(), |node, range| {
+            code.extend(
+                matches!(
+                    node.data().value,
+                    NodeValue::Code(_) | NodeValue::CodeBlock(_)
+                )
+                .then_some(range),
+            );
+        });
+    }
+    let mut out = String::new();
+    let mut done = 0;
+    for (at, _) in text.match_indices(marks) {
+        // A backtick within replaced text opens no code.
+        let is_code = code
+            .get(code.partition_point(|range| range.end <= at))
+            .is_some_and(|range| range.contains(&at) && range.start >= done);
+        if at >= done
+            && !is_code
+            && let Some((length, new)) = replace(&text[..at], &text[at..])
+        {
+            out.extend([&text[done..at], &new]);
+            done = at + length;
+        }
+    }
+    out + &text[done..]
+}
+
+/// The indentation and quote marks before a position, if nothing else precedes it on its line.
+pub(crate) fn line_prefix(before: &str) -> Option<&str> {
+    let rest = before.trim_end_matches([' ', '\t', '>']);
+    (rest.is_empty() || rest.ends_with('\n')).then(|| &before[rest.len()..])
+}
+
+/// Applies the replacements that `visit` makes for each node. Text that is too expensive to parse
+/// stays as it is.
+pub(crate) fn rewrite(
+    text: &str,
+    mut visit: impl FnMut(Node<'_>, Range<usize>, &mut Vec<Replacement>),
+) -> String {
+    let mut replacements = Vec::new();
+    walk(text, &dialect(), |node, range| {
+        visit(node, range, &mut replacements)
+    });
     replacements.sort_by_key(|(range, _)| (range.start, range.end));
     let mut out = String::new();
     let mut done = 0;
@@ -187,38 +265,17 @@ fn keep_backslashes(text: &str) -> String {
 
 /// Removes HTML comments and `[//]: #` lines, except in code.
 pub(crate) fn without_comments(text: &str) -> String {
-    let mut code = Vec::new();
-    rewrite(text, |node, range, _| {
-        code.extend(
-            matches!(
-                node.data().value,
-                NodeValue::Code(_) | NodeValue::CodeBlock(_)
-            )
-            .then_some(range),
-        )
-    });
-    let mut out = String::new();
-    let mut done = 0;
-    for (at, _) in text.match_indices(['<', '[']) {
-        let is_code = code
-            .get(code.partition_point(|range| range.end <= at))
-            .is_some_and(|range| range.contains(&at));
-        let marks = [("<!--", "-->"), ("[//]:", "\n"), ("[comment]:", "\n")]
-            .into_iter()
-            .find(|(open, _)| text[at..].starts_with(open));
-        if let Some((_, close)) = marks.filter(|_| at >= done && !is_code) {
-            let Some(length) = text[at..]
-                .find(close)
-                .map(|end| end + close.len())
-                .or((close == "\n").then(|| text.len() - at))
-            else {
-                break;
-            };
-            out.push_str(&text[done..at]);
-            done = at + length;
-        }
-    }
-    out + &text[done..]
+    let last_end = text.rfind("-->").unwrap_or(0);
+    replace_outside_code(text, &['<', '['], |before, rest| {
+        let length = if rest.starts_with("<!--") && before.len() < last_end {
+            rest.find("-->")? + 3
+        } else if rest.starts_with("[//]:") || rest.starts_with("[comment]:") {
+            rest.split_inclusive('\n').next()?.len()
+        } else {
+            return None;
+        };
+        Some((length, String::new()))
+    })
 }
 
 /// Warnings about markup that other programs render, and this one does not.
@@ -228,9 +285,6 @@ pub(crate) fn unsupported(text: &str) -> BTreeSet<&'static str> {
         found.extend(match &node.data().value {
             NodeValue::HtmlBlock(_) | NodeValue::HtmlInline(_) => {
                 Some("HTML tags are shown as text; use Markdown instead")
-            }
-            NodeValue::Link(link) if !is_safe_link(&link.url) => {
-                Some("relative links are shown as text; use full URLs")
             }
             NodeValue::Text(text) if ["[[", "{{", "{%"].iter().any(|mark| text.contains(mark)) => {
                 Some("wiki links and shortcodes are shown as text")
@@ -290,7 +344,14 @@ pub(crate) fn unwrap_lines(text: &str) -> String {
             && !is_footnote(next.lines().next().unwrap_or_default())
         {
             let end = text.len() - next.trim_start_matches([' ', '\t', '>']).len();
-            replacements.push((range.start..end, " ".to_owned()));
+            // Chinese and Japanese have no spaces between words (CSS Text 3, 4.1.3).
+            let is_wide = |c| matches!(c, '\u{2e80}'..='\u{9fff}' | '\u{f900}'..='\u{faff}' | '\u{ff00}'..='\u{ff9f}' | '\u{20000}'..='\u{3ffff}');
+            let is_joined =
+                text[..range.start].ends_with(is_wide) && text[end..].starts_with(is_wide);
+            replacements.push((
+                range.start..end,
+                if is_joined { "" } else { " " }.to_owned(),
+            ));
         }
     })
 }

@@ -5,6 +5,8 @@
 pub mod attach;
 pub(crate) mod autolink;
 pub mod compose;
+pub(crate) mod formulas;
+pub(crate) mod html;
 pub mod import;
 pub(crate) mod mailbox;
 pub(crate) mod markdown_source;

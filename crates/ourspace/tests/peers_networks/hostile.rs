@@ -14,16 +14,16 @@ use crate::{
     served::{Guest, Program},
 };
 
-fn account(name: &str) -> Value {
+pub(super) fn account(name: &str) -> Value {
     json!({"id": name, "acct": name, "url": format!("http://localhost:8001/@{name}"), "display_name": "<script>x</script>"})
 }
 
-fn status(id: &str, content: &str) -> Value {
+pub(super) fn status(id: &str, content: &str) -> Value {
     json!({"id": id, "url": format!("http://localhost:8001/{id}"), "account": account("bob"), "content": content, "visibility": "public", "created_at": "2025-01-01T00:00:00Z"})
 }
 
 /// Sets the routes, with working defaults.
-fn respond(server: &Server, mut routes: Value) {
+pub(super) fn respond(server: &Server, mut routes: Value) {
     for (path, body) in [
         (
             "apps",
@@ -54,7 +54,7 @@ fn respond(server: &Server, mut routes: Value) {
     server.call("routes", routes);
 }
 
-fn connected(server: &Server) -> Node {
+pub(super) fn connected(server: &Server) -> Node {
     respond(server, json!({}));
     server.ada()
 }

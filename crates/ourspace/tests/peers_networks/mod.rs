@@ -4,7 +4,9 @@
 mod bluesky;
 mod hostile;
 mod mastodon;
+mod native;
 mod nostr;
+mod relays;
 mod scenarios;
 mod server;
 mod tor;

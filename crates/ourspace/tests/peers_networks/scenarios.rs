@@ -189,8 +189,13 @@ fn long_post(server: &Server, ada: &Node) {
         server.network(),
     ]);
     let quote = server.receives("Quoting").to_string();
+    let reference = match server.network() {
+        "bluesky" => "embed.record",
+        "nostr" => "nostr:note1",
+        _ => "http",
+    };
     assert!(
-        quote.contains("http") && !quote.contains("ourspace:"),
+        quote.contains(reference) && !quote.contains("ourspace:"),
         "{quote}"
     );
 }

@@ -64,7 +64,7 @@ impl Server {
         let folder = tempfile::tempdir().unwrap();
         let servers = env::var_os("OURSPACE_SERVERS");
         assert!(
-            servers.is_some() || ["nostr", "mock"].contains(&script),
+            servers.is_some() || ["nostr", "mock", "relays"].contains(&script),
             "run `cargo xtask test peers_networks`"
         );
         image::RgbImage::from_fn(240, 120, |x, y| [x as u8, y as u8, 160].into())

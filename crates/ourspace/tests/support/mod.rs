@@ -56,7 +56,7 @@ impl Done {
 /// A test environment whose data directory may not exist yet.
 pub(crate) struct Shell {
     folder: TempDir,
-    program: PathBuf,
+    pub(crate) program: PathBuf,
     /// Further environment variables of every command.
     pub(crate) env: Vec<(&'static str, String)>,
     /// Further options of its node.

@@ -1,6 +1,7 @@
 //! The interface to Bluesky, Mastodon and Nostr. Internal to the workspace.
 
 use core::{fmt, time::Duration};
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -8,7 +9,7 @@ use serde_json::Value;
 use super::BoxFuture;
 use crate::{
     feed::model::Kind,
-    foreign::{Network, Person, PersonRef, Post, PostRef},
+    foreign::{LinkPreview, Network, Person, PersonRef, Post, PostRef},
     time::Millis,
 };
 
@@ -40,6 +41,69 @@ pub struct Call<'a> {
     pub trusted: &'a [String],
     /// Whether the post with this ID is cached.
     pub is_cached: &'a (dyn Fn(&str) -> bool + Sync),
+    /// Whether it is about a quiet follow, so that no relay may learn who asks.
+    pub is_quiet: bool,
+    pub history: &'a dyn History,
+}
+
+/// The versions of the user's Nostr follow list and profile that this device has seen.
+pub trait History: Sync {
+    /// Those of a public key and an event kind, newest first.
+    fn versions(&self, user: &str, kind: u32) -> Result<Vec<Version>, SocialError>;
+
+    /// Saves one, unless it is known.
+    fn keep(&self, user: &str, version: &Version) -> Result<(), SocialError>;
+}
+
+#[derive(Clone, Debug)]
+pub struct Version {
+    pub id: String,
+    pub kind: u32,
+    pub date: Millis,
+    /// The number of follows, or of fields in the profile.
+    pub entries: u32,
+    /// Whether this device signed it.
+    pub is_own: bool,
+    /// The signed event in JSON.
+    pub event: String,
+}
+
+/// What the user has muted on a network that leaves it to clients.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Mutes {
+    pub words: Vec<MutedWord>,
+    /// The IDs of people, posts and threads.
+    pub ids: BTreeSet<String>,
+    /// The date of the Nostr list, which an older one does not replace.
+    pub date: Millis,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct MutedWord {
+    /// A word, a phrase or a `#tag`.
+    pub text: String,
+    pub except_followed: bool,
+    pub expires: Option<Millis>,
+}
+
+/// What a Mastodon server says about its limits.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Limits {
+    /// The characters that any link counts as.
+    pub link_chars: Option<usize>,
+    pub alt_chars: Option<usize>,
+    pub video_bytes: Option<u64>,
+}
+
+/// The last failure of one of the user's relays.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RelayProblem {
+    pub cause: String,
+    /// The kind of event that it refused. Only accepting one of that kind ends the problem.
+    pub refused_kind: Option<u32>,
 }
 
 /// A signed-in account. The default is anonymous.
@@ -59,6 +123,13 @@ pub struct Session {
     pub token: String,
     /// What else the adapter keeps, including secrets.
     pub state: serde_json::Map<String, Value>,
+    pub limits: Option<Limits>,
+    pub mutes: Mutes,
+    pub relay_problems: BTreeMap<String, RelayProblem>,
+    /// The relays that the user has given up on. They are not contacted.
+    pub skipped_relays: BTreeSet<String>,
+    /// What else is incomplete, by topic.
+    pub warnings: BTreeMap<String, String>,
 }
 
 /// What the user gave to sign in.
@@ -92,6 +163,8 @@ pub enum Query<'a> {
         cursor: Option<&'a str>,
     },
     Notifications,
+    /// Updates the session's mutes and limits.
+    Preferences,
     /// The people whom the user follows, from a cursor.
     Follows(Option<&'a str>),
     /// The person with a handle.
@@ -111,6 +184,8 @@ pub struct Page {
     pub followers: Vec<(Person, Millis)>,
     /// Deletions, as the IDs of a person and a post.
     pub deleted: Vec<(String, String)>,
+    /// The IDs of posts that the user's filters now hide.
+    pub hidden: Vec<String>,
     pub cursor: Option<String>,
 }
 
@@ -127,6 +202,20 @@ pub struct NewPost {
     pub warning: Option<String>,
     pub language: Option<String>,
     pub files: Vec<Upload>,
+    /// The web page of the Bluesky post that it quotes.
+    pub quote: Option<String>,
+    /// A link card, and its image.
+    pub card: Option<(LinkPreview, Option<Upload>)>,
+    /// Bluesky's label for its media.
+    pub label: Option<&'static str>,
+    /// Who may reply on Bluesky, unless everyone may.
+    pub repliers: Option<&'static [Repliers]>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub enum Repliers {
+    Mentioned,
+    Following,
 }
 
 pub struct Upload {
@@ -148,6 +237,8 @@ pub enum Change<'a> {
     Follow(&'a PersonRef, bool),
     /// Adds a line to the bio, or removes it.
     Bio(&'a str, bool),
+    /// Publishes the content of a [`Version`] with this ID again.
+    Restore(&'a str),
     SignOut,
 }
 

@@ -1,5 +1,6 @@
 //! Bluesky: XRPC calls to the user's PDS, or to the public AppView without an account.
 
+mod embed;
 mod parse;
 mod read;
 mod write;

@@ -55,7 +55,7 @@ pub(super) fn reference(view: &Value, record: &Value) -> PostRef {
     PostRef {
         id: id.to_owned(),
         url: bluesky_url(id),
-        data: json!({"cid": view["cid"], "root": {"uri": root["uri"], "cid": root["cid"]}}),
+        data: json!({"cid": view["cid"], "closed": view["viewer"]["replyDisabled"], "root": {"uri": root["uri"], "cid": root["cid"]}}),
         ..PostRef::default()
     }
 }
@@ -111,23 +111,34 @@ fn preview(external: &Value) -> Option<LinkPreview> {
 /// Collects the posts of a response.
 pub(super) struct Parser {
     pub(super) user: PersonRef,
+    /// The labels that the user has chosen to hide.
+    pub(super) hidden_labels: Value,
     pub(super) page: Page,
 }
 
 impl Parser {
+    fn has_hidden_label(&self, view: &Value) -> bool {
+        array(&self.hidden_labels)
+            .iter()
+            .map(string)
+            .chain(["!hide"])
+            .any(|name| has_label(view, &[name]))
+    }
+
     pub(super) fn hides(&self, author: &Value) -> bool {
         let viewer = &author["viewer"];
         viewer["muted"] == true
             || viewer["blocking"].is_string()
-            || has_label(author, &["!hide"])
+            || self.has_hidden_label(author)
             || self.user.id.is_empty() && has_label(author, &[SIGNED_IN_ONLY])
     }
 
     /// Adds a `postView` or a quoted `viewRecord`.
     pub(super) fn post(&mut self, view: &Value, role: Role) -> Option<PostRef> {
         let record = view.get("record").or_else(|| view.get("value"))?;
-        if self.hides(&view["author"]) || has_label(view, &["!hide"]) || !record["text"].is_string()
+        if self.hides(&view["author"]) || self.has_hidden_label(view) || !record["text"].is_string()
         {
+            self.page.hidden.extend(optional(&view["uri"]));
             return None;
         }
         let embed = view.get("embed").unwrap_or(&view["embeds"][0]);

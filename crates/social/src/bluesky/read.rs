@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use ourspace_protocol::{
     feed::model::Kind,
     foreign::{Post, Role, array, optional, string},
-    seams::social::{Page, Query},
+    seams::social::{MutedWord, Mutes, Page, Query},
 };
 use serde_json::Value;
 
@@ -14,13 +14,14 @@ use super::{
     xrpc::query,
 };
 use crate::{
-    client::{Client, MAX_ENTRIES, Result, refused},
+    client::{Client, MAX_ENTRIES, MAX_MUTED_IDS, MAX_MUTED_WORDS, Result, refused},
     text::date,
 };
 
 pub(crate) async fn read(client: &mut Client<'_>, wanted: Query<'_>) -> Result<Page> {
     let mut parser = Parser {
         user: client.session.user.clone(),
+        hidden_labels: client.state("hidden-labels").clone(),
         page: Page::default(),
     };
     match wanted {
@@ -60,9 +61,52 @@ pub(crate) async fn read(client: &mut Client<'_>, wanted: Query<'_>) -> Result<P
             }
             parser.page.people.push(parse::profile(&profile));
         }
+        Query::Preferences => preferences(client).await?,
         Query::Notifications => notifications(client, &mut parser).await?,
     }
     Ok(parser.page)
+}
+
+/// Reads the muted words, hidden posts and hidden labels.
+async fn preferences(client: &mut Client<'_>) -> Result<()> {
+    let response = query(client, "app.bsky.actor.getPreferences", &[]).await?;
+    let of = |kind: &'static str| {
+        array(&response["preferences"])
+            .iter()
+            .filter(move |one| string(&one["$type"]).ends_with(kind))
+    };
+    let items = |kind| of(kind).flat_map(|one| array(&one["items"]));
+    let word = |one: &Value| {
+        let sign = if array(&one["targets"])
+            .iter()
+            .any(|target| target == "content")
+        {
+            ""
+        } else {
+            "#"
+        };
+        MutedWord {
+            text: format!("{sign}{}", string(&one["value"]).trim_start_matches('#')),
+            except_followed: one["actorTarget"] == "exclude-following",
+            expires: date(&one["expiresAt"]),
+        }
+    };
+    client.session.mutes = Mutes {
+        words: items("#mutedWordsPref")
+            .take(MAX_MUTED_WORDS)
+            .map(word)
+            .collect(),
+        ids: items("#hiddenPostsPref")
+            .take(MAX_MUTED_IDS)
+            .filter_map(optional)
+            .collect(),
+        ..Mutes::default()
+    };
+    let labels = of("#contentLabelPref")
+        .filter(|one| one["visibility"] == "hide")
+        .filter_map(|one| optional(&one["label"]));
+    client.set_state("hidden-labels", labels.take(MAX_ENTRIES).collect::<Value>());
+    Ok(())
 }
 
 /// Notifications have no media URLs, so the posts of new ones take another request.

@@ -4,20 +4,22 @@ use std::ops::Range;
 
 use ourspace_protocol::{
     feed::model::Kind,
-    foreign::{PersonRef, PostRef, string},
-    seams::social::{Change, NewPost, SocialError, Upload},
+    foreign::{PersonRef, PostRef, string, with_short_links},
+    seams::social::{Change, NewPost, Repliers, SocialError},
     time::rfc3339,
 };
 use serde_json::{Value, json};
 
 use super::{
-    parse,
+    embed, parse,
     xrpc::{self, query, send, url},
 };
 use crate::{
-    client::{Client, Result, json, refused, required, with_body, without_nulls},
+    client::{Client, Result, json, refused, required, without_nulls},
     text,
 };
+
+const THREADGATE: &str = "app.bsky.feed.threadgate";
 
 /// A record key in TID format. It is the same in every attempt, so a retry overwrites its record.
 fn record_key(post: &NewPost) -> String {
@@ -50,17 +52,19 @@ pub(crate) async fn publish(client: &mut Client<'_>, post: &NewPost) -> Result<P
         Kind::Like => json!({"$type": "app.bsky.feed.like", "subject": target.map(strong)}),
         Kind::Repost => json!({"$type": "app.bsky.feed.repost", "subject": target.map(strong)}),
         _ => {
-            let facets = facets(client, &post.text).await?;
-            let embed = embed(client, &post.files).await?;
-            let hides_media = post.warning.is_some() && !post.files.is_empty();
-            let label = json!({"$type": "com.atproto.label.defs#selfLabels", "values": [{"val": "graphic-media"}]});
+            check_parent(client, target).await?;
+            let (text, links) = with_short_links(&post.text);
+            let embed = embed::build(client, post, &links).await?;
+            let facets = facets(client, &text, links).await?;
+            let labels = post.label.map(|label| json!({"$type": "com.atproto.label.defs#selfLabels", "values": [{"val": label}]}));
+
             without_nulls(json!({
                 "$type": "app.bsky.feed.post",
-                "text": post.text,
+                "text": text,
                 "facets": facets,
                 "embed": embed,
                 "langs": post.language.as_ref().map(|language| [language]),
-                "labels": hides_media.then_some(label),
+                "labels": labels,
                 "reply": target.map(|parent| json!({"parent": strong(parent), "root": parent.data["root"]})),
             }))
         }
@@ -69,18 +73,71 @@ pub(crate) async fn publish(client: &mut Client<'_>, post: &NewPost) -> Result<P
     let body = json!({"collection": record["$type"], "rkey": record_key(post), "record": record});
     let response = repo(client, "putRecord", body).await?;
     required(&response["uri"])?;
-    Ok(parse::reference(&response, &record))
+    limit_replies(client, post).await?;
+    let mut reference = parse::reference(&response, &record);
+    reference.data["gated"] = json!(post.repliers.is_some());
+    Ok(reference)
 }
 
-async fn facets(client: &Client<'_>, text: &str) -> Result<Vec<Value>> {
+/// The PDS would store a reply that is not allowed, but nobody would see it.
+async fn check_parent(client: &mut Client<'_>, parent: Option<&PostRef>) -> Result<()> {
+    let Some(parent) = parent.filter(|parent| !parent.id.contains(&client.session.user.id)) else {
+        return Ok(());
+    };
+    let found = query(client, "app.bsky.feed.getPosts", &[("uris", &parent.id)]).await?;
+    match found["posts"][0]["viewer"]["replyDisabled"] == true {
+        true => Err(refused(
+            "the author of this thread has limited who can reply",
+        )),
+        false => Ok(()),
+    }
+}
+
+/// Writes the threadgate. The `AppView` ignores one that comes before its post.
+async fn limit_replies(client: &mut Client<'_>, post: &NewPost) -> Result<()> {
+    let Some(repliers) = post
+        .repliers
+        .filter(|_| !matches!(post.kind, Kind::Like | Kind::Repost))
+    else {
+        return Ok(());
+    };
+    let rule = |who: &Repliers| {
+        let name = match who {
+            Repliers::Mentioned => "mentionRule",
+            Repliers::Following => "followingRule",
+        };
+        json!({"$type": format!("{THREADGATE}#{name}")})
+    };
+    let key = record_key(post);
+    let record = json!({
+        "$type": THREADGATE,
+        "post": format!("at://{}/app.bsky.feed.post/{key}", client.session.user.id),
+        "allow": repliers.iter().map(rule).collect::<Value>(),
+        "createdAt": rfc3339(post.date),
+    });
+    repo(
+        client,
+        "putRecord",
+        json!({"collection": THREADGATE, "rkey": key, "record": record}),
+    )
+    .await
+    .map(drop)
+}
+
+async fn facets(
+    client: &Client<'_>,
+    text: &str,
+    links: Vec<(Range<usize>, String)>,
+) -> Result<Vec<Value>> {
     let facet = |range: Range<usize>, kind: &str, field: &str, value: &str| {
         json!({
             "index": {"byteStart": range.start, "byteEnd": range.end},
             "features": [{"$type": format!("app.bsky.richtext.facet#{kind}"), field: value}],
         })
     };
-    let mut all: Vec<_> = text::links(text)
-        .map(|(range, url)| facet(range, "link", "uri", url))
+    let mut all: Vec<_> = links
+        .into_iter()
+        .map(|(range, url)| facet(range, "link", "uri", &url))
         .collect();
     all.extend(text::prefixed(text, '#').map(|(range, tag)| facet(range, "tag", "tag", tag)));
     let handles: Vec<_> = text::prefixed(text, '@')
@@ -96,38 +153,15 @@ async fn facets(client: &Client<'_>, text: &str) -> Result<Vec<Value>> {
     Ok(all)
 }
 
-async fn embed(client: &mut Client<'_>, files: &[Upload]) -> Result<Option<Value>> {
-    let mut images = Vec::new();
-    for file in files {
-        let upload = with_body(
-            "POST",
-            &url(client, "com.atproto.repo.uploadBlob"),
-            &file.mime,
-            file.bytes.clone(),
-        );
-        let response = send(client, upload).await?;
-        let kind = if file.mime.starts_with("video/") {
-            "video"
-        } else {
-            "image"
-        };
-        let ratio = file
-            .pixels
-            .map(|(width, height)| json!({"width": width, "height": height}));
-        let mut entry =
-            without_nulls(json!({kind: response["blob"], "alt": file.alt, "aspectRatio": ratio}));
-        if kind == "video" {
-            entry["$type"] = json!("app.bsky.embed.video");
-            return Ok(Some(entry));
-        }
-        images.push(entry);
-    }
-    Ok((!images.is_empty()).then(|| json!({"$type": "app.bsky.embed.images", "images": images})))
-}
-
 pub(crate) async fn change(client: &mut Client<'_>, change: Change<'_>) -> Result<()> {
     match change {
-        Change::Delete { post, .. } => delete(client, &post.id).await,
+        Change::Delete { post, .. } => match delete(client, &post.id).await {
+            Ok(_) if post.data["gated"] == true => {
+                delete(client, &post.id.replace("app.bsky.feed.post", THREADGATE)).await
+            }
+            result => result,
+        },
+        Change::Restore(_) => Err(SocialError::NotFound),
         Change::Follow(person, on) => follow(client, person, on).await,
         Change::Bio(line, on) => edit_bio(client, line, on).await,
         Change::SignOut => {

@@ -10,10 +10,14 @@ use ourspace_protocol::{
 use serde_json::{Value, json};
 
 use super::parse;
-use crate::client::{Client, Result, bearer, get, json, origin, refused, required, server_url};
+use crate::client::{
+    Client, Config, Result, bearer, get, json, origin, refused, required, server_url,
+};
 
 /// The server that signs in by email address.
 const ENTRYWAY: &str = "https://bsky.social";
+/// Where a PDS forwards `app.bsky` calls.
+const APPVIEW_SERVICE: &str = "did:web:api.bsky.app#bsky_appview";
 
 pub(super) fn url(client: &Client<'_>, method: &str) -> String {
     let server = client
@@ -29,7 +33,25 @@ pub(super) async fn query(
     method: &str,
     query: &[(&str, &str)],
 ) -> Result<Value> {
-    send(client, get(&url(client, method), query)).await
+    let mut request = get(&url(client, method), query);
+    if !client.is_signed_in() || !method.starts_with("app.bsky.") || method.ends_with("Preferences")
+    {
+        return send(client, request).await;
+    }
+    // Off the public network, a PDS has an AppView of its own, unless it says otherwise.
+    let is_public = !client.config.local && client.config.appview == Config::default().appview;
+    if !is_public && *client.state("proxy") != true {
+        match send(client, request.clone()).await {
+            Err(SocialError::Unavailable(why, _)) if why.ends_with("(status 501)") => {
+                client.set_state("proxy", true)
+            }
+            result => return result,
+        }
+    }
+    request
+        .headers
+        .push(("atproto-proxy", APPVIEW_SERVICE.to_owned()));
+    send(client, request).await
 }
 
 /// Sends a request, and renews an expired access token.

@@ -5,7 +5,7 @@ use ourspace_protocol::{
     hash::sha256,
     seams::{
         api_client::Request,
-        social::{Login, SignIn, SocialError},
+        social::{Limits, Login, SignIn, SocialError},
     },
 };
 use serde_json::{Value, json};
@@ -18,6 +18,7 @@ use crate::{
 
 const SCOPES: &str =
     "read write:statuses write:media write:favourites write:follows write:accounts";
+const DEFAULT_CHARS: usize = 500;
 /// The redirect URI for which the server shows the code.
 const OUT_OF_BAND: &str = "urn:ietf:wg:oauth:2.0:oob";
 
@@ -63,14 +64,36 @@ pub(crate) async fn sign_in(client: &mut Client<'_>, login: &Login) -> Result<Si
     )
     .await
     .map_err(rejected)?;
-    let instance = send(client, get(&api(client, "v1/instance"), &[]))
-        .await
-        .unwrap_or_default();
-    let max_chars = number(&instance["configuration"]["statuses"]["max_characters"]);
-    client.session.max_chars = max_chars.clamp(500, 10_000) as usize;
+    client.session.max_chars = DEFAULT_CHARS;
+    read_limits(client).await;
     Ok(SignIn::Done(
         Parser::new(client, client.server()).person(&account),
     ))
+}
+
+/// Asks the server for its limits, once.
+pub(super) async fn read_limits(client: &mut Client<'_>) {
+    if client.session.limits.is_some() {
+        return;
+    }
+    let Ok(instance) = send(client, get(&api(client, "v1/instance"), &[])).await else {
+        return;
+    };
+    let given = |value: &Value| Some(number(value) as usize).filter(|limit| *limit > 0);
+    let [statuses, media] =
+        ["statuses", "media_attachments"].map(|name| &instance["configuration"][name]);
+    // Akkoma and Pleroma have theirs at the top.
+    let max_chars = given(&statuses["max_characters"]).or(given(&instance["max_toot_chars"]));
+    client.session.max_chars = max_chars.unwrap_or(DEFAULT_CHARS).clamp(140, 10_000);
+    client.session.limits = Some(Limits {
+        // GoToSocial says 25, but counts whole links.
+        link_chars: given(&statuses["characters_reserved_per_url"]).filter(|chars| *chars == 23),
+        alt_chars: given(&media["description_limit"]).or(given(&instance["description_limit"])),
+        video_bytes: media["video_size_limit"]
+            .as_u64()
+            .or(instance["upload_limit"].as_u64())
+            .filter(|bytes| *bytes > 0),
+    });
 }
 
 /// Registers the app, and returns the authorization URL.

@@ -1,5 +1,7 @@
 //! Converts accounts, statuses and notifications.
 
+use std::ops::Range;
+
 use ourspace_protocol::{
     feed::{model::Kind, text::push_escaped},
     foreign::{
@@ -21,6 +23,8 @@ pub(super) struct Parser {
     server: String,
     /// The user, if this is their server.
     user: Option<PersonRef>,
+    /// Where the posts are shown, as the user's filters name it.
+    pub(super) context: &'static str,
     pub(super) page: Page,
 }
 
@@ -31,6 +35,7 @@ impl Parser {
         Self {
             server,
             user,
+            context: "home",
             page: Page::default(),
         }
     }
@@ -69,14 +74,14 @@ impl Parser {
             .into_iter()
             .collect();
         Person {
-            bio: (id == url).then_some(Text::Html(bio)),
+            bio: (id == url).then_some(Text::Html(without_emoji(&bio, account))),
             reference: PersonRef {
                 id,
                 handle: self.handle(account),
                 url,
                 sources,
             },
-            name: Some(string(&account["display_name"]).to_owned()),
+            name: Some(without_emoji(string(&account["display_name"]), account)),
             avatar: optional(&account["avatar_static"]).or_else(|| optional(&account["avatar"])),
         }
     }
@@ -98,15 +103,32 @@ impl Parser {
         })
     }
 
-    pub(super) fn status(&mut self, status: &Value, role: Role) -> Option<PostRef> {
+    pub(super) fn status(&mut self, status: &Value, mut role: Role) -> Option<PostRef> {
         let date = date(&status["created_at"])?;
         let author = self.person(&status["account"]);
-        if array(&status["filtered"])
-            .iter()
-            .any(|one| one["filter"]["filter_action"] == "hide")
-        {
+        let hides = |context| filters(status, context).any(|one| one["filter_action"] == "hide");
+        if hides(self.context) {
+            self.page.hidden.extend(
+                self.api_url("statuses", &status["id"])
+                    .filter(|_| self.context == "home"),
+            );
             return None;
         }
+        if role == Role::Timeline && hides("home") {
+            role = Role::Context;
+        }
+        // One cached copy serves every view, so it keeps the warning of the home timeline.
+        let filter = filters(status, self.context)
+            .chain(filters(status, "home"))
+            .find(|one| one["filter_action"] != "hide");
+        let filtered = filter.map(|one| {
+            let own = optional(&status["spoiler_text"])
+                .or_else(|| optional(&status["reblog"]["spoiler_text"]));
+            let own = own
+                .map(|warning| format!("; {warning}"))
+                .unwrap_or_default();
+            format!("Filtered: {}{own}", string(&one["title"]))
+        });
         if status["reblog"].is_object() {
             // snac wraps every boosted post like this, also in threads and notifications.
             let (outer, inner) = if role == Role::Timeline {
@@ -115,6 +137,9 @@ impl Parser {
                 (Role::Context, role)
             };
             let target = self.status(&status["reblog"], inner)?;
+            if let Some(boosted) = self.page.posts.last_mut().filter(|_| filtered.is_some()) {
+                boosted.warning = filtered;
+            }
             self.page.posts.push(Post {
                 role: outer,
                 ..Post::reaction(Kind::Repost, author, &target, date)
@@ -122,16 +147,24 @@ impl Parser {
             return Some(target);
         }
         let reference = self.reference(status)?;
+        let relation = self.relation(status, &reference);
         let post = Post {
             uri: optional(&status["uri"]),
-            relation: self.relation(status, &reference),
+            text: Some(content(
+                status,
+                relation.as_ref().is_some_and(|one| one.kind == Kind::Quote),
+            )),
+            relation,
+            emoji: emoji(status)
+                .map(|(code, url)| (code, url.to_owned()))
+                .collect(),
             reference: reference.clone(),
             author,
             role,
             date,
-            text: Some(content(status)),
             language: optional(&status["language"]),
-            warning: optional(&status["spoiler_text"])
+            warning: filtered
+                .or_else(|| optional(&status["spoiler_text"]))
                 .or_else(|| (status["sensitive"] == true).then(|| SENSITIVE.to_owned())),
             media: array(&status["media_attachments"])
                 .iter()
@@ -219,9 +252,62 @@ impl Parser {
     }
 }
 
+/// The user's filters that match a status, and apply in a context.
+fn filters<'s>(status: &'s Value, context: &str) -> impl Iterator<Item = &'s Value> {
+    let all = array(&status["filtered"]).iter().map(|one| &one["filter"]);
+    all.filter(move |one| {
+        one["context"]
+            .as_array()
+            .is_none_or(|all| all.iter().any(|one| one == context))
+    })
+}
+
+/// The custom emoji of a status or an account, with colons, and their images.
+fn emoji(entity: &Value) -> impl Iterator<Item = (String, &str)> {
+    array(&entity["emojis"]).iter().take(30).filter_map(|one| {
+        let code = one["shortcode"].as_str().filter(|code| {
+            (1..=40).contains(&code.len())
+                && code
+                    .chars()
+                    .all(|c| c.is_ascii_alphanumeric() || "_-".contains(c))
+        })?;
+        Some((
+            format!(":{code}:"),
+            one["static_url"].as_str().or(one["url"].as_str())?,
+        ))
+    })
+}
+
+fn without_emoji(text: &str, account: &Value) -> String {
+    emoji(account).fold(text.to_owned(), |text, (code, _)| text.replace(&code, ""))
+}
+
+/// The place of the link that stands in for a quote in clients that cannot show one.
+fn quote_fallback(html: &str) -> Option<Range<usize>> {
+    let start = html[..html.find("quote-inline")?].rfind('<')?;
+    let name = html[start + 1..]
+        .split(' ')
+        .next()
+        .filter(|name| ["p", "span"].contains(name))?;
+    let mut depth = 0;
+    let (end, _) = html[start..].match_indices('<').find(|(at, _)| {
+        let tag = &html[start + at + 1..];
+        depth += i32::from(tag.starts_with(name))
+            - i32::from(
+                tag.strip_prefix('/')
+                    .is_some_and(|tag| tag.starts_with(name)),
+            );
+        depth == 0
+    })?;
+    Some(start..start + end + html[start + end..].find('>')? + 1)
+}
+
 /// The text, with the options of a poll below it.
-fn content(status: &Value) -> Text {
+fn content(status: &Value, shows_quote: bool) -> Text {
     let mut html = string(&status["content"]).to_owned();
+    if let Some(range) = quote_fallback(&html).filter(|_| shows_quote) {
+        html.replace_range(range, "");
+    }
     for option in array(&status["poll"]["options"]).iter().take(MAX_ENTRIES) {
         html.push_str("<p>○ ");
         push_escaped(&mut html, string(&option["title"]));

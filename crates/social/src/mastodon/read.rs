@@ -7,12 +7,12 @@ use ourspace_protocol::{
 use serde_json::Value;
 
 use super::{
-    oauth::{api, is_home, send},
+    oauth::{api, is_home, read_limits, send},
     parse::Parser,
 };
 use crate::client::{Client, MAX_ENTRIES, Result, bearer, get, origin, server_url};
 
-pub(crate) async fn read(client: &Client<'_>, query: Query<'_>) -> Result<Page> {
+pub(crate) async fn read(client: &mut Client<'_>, query: Query<'_>) -> Result<Page> {
     let mut parser = Parser::new(client, client.server());
     match query {
         Query::Home { cursor, .. } => {
@@ -22,7 +22,9 @@ pub(crate) async fn read(client: &Client<'_>, query: Query<'_>) -> Result<Page> 
                 Role::Timeline,
             );
         }
+        Query::Preferences => read_limits(client).await,
         Query::Notifications => {
+            parser.context = "notifications";
             let list = send(
                 client,
                 get(&api(client, "v1/notifications"), &[("limit", "50")]),
@@ -37,6 +39,7 @@ pub(crate) async fn read(client: &Client<'_>, query: Query<'_>) -> Result<Page> 
         Query::Author(person) => {
             let account = account_url(client, person).await?;
             parser = Parser::new(client, &account);
+            parser.context = "account";
             let list = match send(
                 client,
                 get(&format!("{account}/statuses"), &[("limit", "40")]),
@@ -52,6 +55,7 @@ pub(crate) async fn read(client: &Client<'_>, query: Query<'_>) -> Result<Page> 
         }
         Query::Thread(post) => {
             parser = Parser::new(client, &post.id);
+            parser.context = "thread";
             parser.status(&send(client, get(&post.id, &[])).await?, Role::Context);
             let context = send(client, get(&format!("{}/context", post.id), &[])).await?;
             parser.statuses(&context["ancestors"], Role::Context);

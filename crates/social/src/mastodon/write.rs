@@ -101,7 +101,6 @@ async fn upload(client: &Client<'_>, file: &Upload) -> Result<String> {
         bytes,
         ..
     } = file;
-    let alt: String = alt.chars().take(1500).collect();
     let boundary = HEXLOWER.encode(&sha256(bytes)[..20]);
     let field = format!("--{boundary}\r\nContent-Disposition: form-data; name=");
     let head = format!(
@@ -164,6 +163,7 @@ pub(crate) async fn change(client: &Client<'_>, change: Change<'_>) -> Result<()
             )
             .await
         }
+        Change::Restore(_) => Err(SocialError::NotFound),
         Change::SignOut => oauth::revoke(client).await,
     }
     .map(drop)

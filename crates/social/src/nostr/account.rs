@@ -1,14 +1,14 @@
-//! The user's key, profile, relay list and follow list.
+//! Signing in: the user's key and relays.
 
 use data_encoding::HEXLOWER;
-use ourspace_protocol::seams::social::{Login, SignIn, SocialError};
-use serde::Deserialize as _;
+use ourspace_protocol::seams::social::{Login, SignIn};
 use serde_json::json;
 
 use super::{
     event::{self, Event, FOLLOWS, PROFILE, RELAY_LIST, tag},
+    lists::{newest, replace},
     names, parse,
-    relays::{self, MAX_RELAYS},
+    relays::{self, MAX_RELAYS, Wait},
 };
 use crate::client::{Client, Result, refused};
 
@@ -26,12 +26,18 @@ pub(crate) async fn sign_in(client: &mut Client<'_>, login: &Login) -> Result<Si
         replace(
             client,
             Event::new(PROFILE, Vec::new(), json!({"name": login.name}).to_string()),
+            Wait::Briefly,
         )
         .await?;
-        replace(client, Event::new(FOLLOWS, Vec::new(), String::new())).await?;
+        replace(
+            client,
+            Event::new(FOLLOWS, Vec::new(), String::new()),
+            Wait::Briefly,
+        )
+        .await?;
     }
-    let list = newest(client, RELAY_LIST).await?;
     let profile = newest(client, PROFILE).await?;
+    let list = relays::remembered(client, RELAY_LIST);
     // The relay list of an imported key belongs to the user's other apps.
     if *client.state("generated") == true && (is_new || !login.servers.is_empty()) {
         let tags = client
@@ -47,13 +53,14 @@ pub(crate) async fn sign_in(client: &mut Client<'_>, login: &Login) -> Result<Si
                 tags,
                 ..list.unwrap_or_default()
             },
+            Wait::Briefly,
         )
         .await?;
         for event in [profile.clone(), newest(client, FOLLOWS).await?]
             .iter()
             .flatten()
         {
-            relays::publish(client, &[], event).await?;
+            relays::publish(client, relays::all(client), event, Wait::Briefly).await?;
         }
     } else if let Some(list) = list.filter(|_| login.servers.is_empty()) {
         for relay in [
@@ -84,6 +91,10 @@ fn choose_servers(client: &mut Client<'_>, login: &Login) -> Result<()> {
             .iter()
             .map(|url| client.choose(url, "ws"))
             .collect::<Result<_>>()?;
+        client
+            .session
+            .skipped_relays
+            .retain(|relay| !client.session.servers.contains(relay));
     } else if client.session.servers.is_empty() {
         client.session.servers = client.config.relays.clone();
         client.session.media_server = (!client.config.local).then(|| MEDIA_SERVER.to_owned());
@@ -91,43 +102,6 @@ fn choose_servers(client: &mut Client<'_>, login: &Login) -> Result<()> {
     if let Some(server) = &login.media_server {
         client.session.media_server = Some(client.choose(server, "http")?);
     }
-    Ok(())
-}
-
-/// The user's newest replaceable event of a kind, also on their write relays. The session remembers
-/// it, so that a relay with an older copy cannot roll it back.
-pub(super) async fn newest(client: &mut Client<'_>, kind: u32) -> Result<Option<Event>> {
-    let filter = json!({"authors": [client.session.user.id], "kinds": [kind]});
-    let found = relays::query(client, &write_relays(client), &[filter]).await?;
-    let newest = found
-        .into_iter()
-        .chain(remembered(client, kind))
-        .max_by_key(|event| event.created_at);
-    client.set_state(&kind.to_string(), json!(newest));
-    Ok(newest)
-}
-
-fn remembered(client: &Client<'_>, kind: u32) -> Option<Event> {
-    Event::deserialize(client.state(&kind.to_string())).ok()
-}
-
-fn write_relays(client: &Client<'_>) -> Vec<String> {
-    remembered(client, RELAY_LIST)
-        .map(|list| relays::listed(&list, "write"))
-        .unwrap_or_default()
-}
-
-/// The event to edit. Starting from an empty one would erase what other relays have.
-pub(super) async fn existing(client: &mut Client<'_>, kind: u32) -> Result<Event> {
-    newest(client, kind).await?.ok_or(SocialError::NotFound)
-}
-
-/// Publishes the next version of a replaceable event.
-pub(super) async fn replace(client: &mut Client<'_>, event: Event) -> Result<()> {
-    let seconds = (client.now / 1000).max(event.created_at.saturating_add(1));
-    let event = event.signed(&client.session.token, seconds)?;
-    relays::publish(client, &write_relays(client), &event).await?;
-    client.set_state(&event.kind.to_string(), json!(event));
     Ok(())
 }
 

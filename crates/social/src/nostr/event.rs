@@ -17,7 +17,9 @@ pub(super) const REPOST: u32 = 6;
 pub(super) const REACTION: u32 = 7;
 pub(super) const GENERIC_REPOST: u32 = 16;
 pub(super) const COMMENT: u32 = 1111;
+pub(super) const MUTE_LIST: u32 = 10_000;
 pub(super) const RELAY_LIST: u32 = 10_002;
+pub(super) const RELAY_AUTH: u32 = 22_242;
 pub(super) const UPLOAD_AUTH: u32 = 24_242;
 pub(super) const ARTICLE: u32 = 30_023;
 
@@ -45,6 +47,9 @@ pub(super) struct Event {
     pub(super) tags: Vec<Tag>,
     pub(super) content: String,
     pub(super) sig: String,
+    /// A relay that has it.
+    #[serde(skip)]
+    pub(super) relay: Option<String>,
 }
 
 impl Event {

@@ -2,6 +2,9 @@
 
 mod account;
 mod event;
+mod exchange;
+mod lists;
+mod mutes;
 mod names;
 mod parse;
 mod read;

@@ -3,6 +3,7 @@
 use ourspace_protocol::{
     feed::model::Kind,
     foreign::{Media, Person, PersonRef, Post, PostRef, Relation, Role, Text, optional, string},
+    web_links,
 };
 use serde_json::{Value, json};
 
@@ -13,7 +14,7 @@ use super::{
     names::{self, GATEWAY},
     relays,
 };
-use crate::text::{self, SENSITIVE};
+use crate::text::SENSITIVE;
 
 /// The most files, and the most `nostr:` links, that are read from a note.
 const MAX_LINKS: usize = 16;
@@ -140,7 +141,7 @@ pub(super) fn reference(event: &Event) -> PostRef {
     PostRef {
         id: event.id.clone(),
         url: names::url("note", &event.id),
-        data: json!({"author": event.pubkey, "kind": event.kind, "root": root, "people": people, "scope": scope}),
+        data: json!({"author": event.pubkey, "kind": event.kind, "root": root, "people": people, "scope": scope, "relay": event.relay}),
         ..PostRef::default()
     }
 }
@@ -227,9 +228,11 @@ pub(super) fn post(event: &Event, role: Role, metadata: &[Event]) -> Option<Post
     };
     match event.kind {
         NOTE | COMMENT => {
-            post.media = text::links(&event.content)
+            post.media = web_links::find(&event.content)
+                .into_iter()
+                .filter(|link| link.has_scheme)
                 .take(MAX_LINKS)
-                .filter_map(|(_, url)| media(event, url))
+                .filter_map(|link| media(event, link.text))
                 .collect();
             post.text = Some(Text::Plain(readable(event, &post, metadata)));
         }

@@ -9,13 +9,13 @@ use ourspace_protocol::{
 use serde_json::{Value, json};
 
 use super::{
-    account,
     event::{
         ARTICLE, COMMENT, DELETION, Event, FOLLOWS, GENERIC_REPOST, NOTE, PROFILE, REACTION,
         RELAY_LIST, REPOST,
     },
-    names, parse,
-    relays::{self, MAX_RELAYS},
+    exchange::Exchange,
+    lists, mutes, names, parse,
+    relays::{self, MAX_RELAYS, Wait},
 };
 use crate::client::{Client, MAX_ENTRIES, Result, get, refused, server_url};
 
@@ -25,6 +25,8 @@ const RESPONSES: [u32; 4] = [NOTE, COMMENT, REPOST, REACTION];
 const LIMIT: usize = 100;
 /// Authors per request. Relays limit the size of a message.
 const AUTHORS: usize = 500;
+/// Rounds of relays that a poll tries for people whose relays have failed.
+const ROUNDS: usize = 6;
 /// Seconds by which polls overlap, because events reach relays late.
 const OVERLAP: u64 = 1800;
 
@@ -46,6 +48,7 @@ pub(crate) async fn read(client: &mut Client<'_>, query: Query<'_>) -> Result<Pa
             let events = relays::query(client, &person.sources, &[filter]).await?;
             Ok(complete(client, &person.sources, events, Role::Timeline).await)
         }
+        Query::Preferences => mutes::read(client).await.map(|()| Page::default()),
         Query::Thread(post) => thread(client, post).await,
         Query::Follows(cursor) => {
             follows(client, cursor.and_then(|at| at.parse().ok()).unwrap_or(0)).await
@@ -57,20 +60,25 @@ pub(crate) async fn read(client: &mut Client<'_>, query: Query<'_>) -> Result<Pa
     }
 }
 
-/// The fewest relays that reach the people who write to none of the user's (NIP-65).
-fn outboxes(own: &[String], people: &[PersonRef]) -> Vec<String> {
+/// The fewest relays that reach the people who write to none of the `live` ones (NIP-65).
+fn outboxes(
+    live: &BTreeSet<String>,
+    failed: &BTreeSet<String>,
+    people: &[PersonRef],
+) -> Vec<String> {
     let mut chosen = Vec::new();
     while chosen.len() < MAX_RELAYS {
         let is_reached = |one: &&PersonRef| {
             one.sources
                 .iter()
-                .any(|relay| own.contains(relay) || chosen.contains(relay))
+                .any(|relay| live.contains(relay) || chosen.contains(relay))
         };
         let mut users = BTreeMap::<&String, usize>::new();
         for relay in people
             .iter()
             .filter(|one| !is_reached(one))
             .flat_map(|one| &one.sources)
+            .filter(|relay| !failed.contains(*relay))
         {
             *users.entry(relay).or_default() += 1;
         }
@@ -88,19 +96,49 @@ async fn home(
     since: u64,
     cursor: Option<&str>,
 ) -> Result<Page> {
-    let others = outboxes(relays::own(client), follows);
     let user = client.session.user.id.clone();
     let authors: Vec<_> = follows.iter().map(|one| &one.id).chain([&user]).collect();
-    let mut events = Vec::new();
-    for authors in authors.chunks(AUTHORS) {
+    let request = |authors: &[&String]| {
         let mut filter = json!({"authors": authors, "kinds": TIMELINE, "since": since.saturating_sub(OVERLAP), "limit": LIMIT});
         if let Some(until) = cursor.and_then(|until| until.parse::<u64>().ok()) {
             filter["until"] = json!(until);
         }
-        events.extend(relays::query(client, &others, &[filter]).await?);
-        events.sort_by_key(|event| std::cmp::Reverse(event.created_at));
-        events.truncate(LIMIT);
+        relays::request(&[filter])
+    };
+    let mut failed = client.session.skipped_relays.clone();
+    let mut next = relays::with(client, &[]);
+    next.extend(outboxes(&next, &failed, follows));
+    let mut live = BTreeSet::new();
+    let mut answers = Vec::new();
+    for _ in 0..ROUNDS {
+        for authors in authors.chunks(AUTHORS) {
+            let mut round =
+                relays::send(client, next.clone(), &request(authors), Wait::Briefly).await;
+            failed.extend(
+                round
+                    .iter()
+                    .filter(|one| one.result.is_err() && one.events.is_empty())
+                    .map(|one| one.relay.clone()),
+            );
+            answers.append(&mut round);
+            keep_newest(&mut answers);
+        }
+        live.extend(&next - &failed);
+        if next.is_disjoint(&failed) {
+            break;
+        }
+        next = outboxes(&live, &failed, follows).into_iter().collect();
     }
+    let unreached = follows
+        .iter()
+        .filter(|one| {
+            !one.sources.is_empty() && one.sources.iter().all(|relay| !live.contains(relay))
+        })
+        .count();
+    client.warn("follows", (unreached > 0).then(|| format!("no relay of {unreached} of the people you follow was reached, so their posts may be missing")));
+    let others = Vec::from_iter(live);
+    let mut events = relays::events(answers)?;
+    events.truncate(LIMIT);
     let cursor = events
         .get(LIMIT - 1)
         .map(|last| last.created_at.to_string());
@@ -108,6 +146,20 @@ async fn home(
         cursor,
         ..complete(client, &others, events, Role::Timeline).await
     })
+}
+
+/// Drops all but the newest events of some answers.
+fn keep_newest(answers: &mut [Exchange]) {
+    let key = |event: &Event| (event.created_at, event.id.clone());
+    let all: BTreeSet<_> = answers
+        .iter()
+        .flat_map(|one| &one.events)
+        .map(key)
+        .collect();
+    let mut newest: BTreeSet<_> = all.into_iter().rev().take(LIMIT).collect();
+    answers
+        .iter_mut()
+        .for_each(|one| one.events.retain(|event| newest.remove(&key(event))));
 }
 
 async fn thread(client: &mut Client<'_>, post: &PostRef) -> Result<Page> {
@@ -220,7 +272,7 @@ async fn complete(
 }
 
 async fn follows(client: &mut Client<'_>, start: usize) -> Result<Page> {
-    let list = account::newest(client, FOLLOWS).await?.unwrap_or_default();
+    let list = lists::newest(client, FOLLOWS).await?.unwrap_or_default();
     let keys: Vec<_> = list
         .values("p")
         .filter(|key| names::is_hex(key))

@@ -1,18 +1,17 @@
-//! Sends one message to several relays at once. A dead relay delays the others only briefly.
+//! Sends one message to several relays at once, and records how the user's own have fared.
 
 use std::{collections::BTreeSet, time::Duration};
 
 use futures::{StreamExt as _, stream::FuturesUnordered};
-use ourspace_protocol::{
-    feed::clean,
-    foreign::{array, string},
-    seams::social::SocialError,
-};
+use ourspace_protocol::seams::social::{RelayProblem, SocialError};
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 use tokio::time::{Instant, timeout_at};
 
-use super::event::{Event, field};
+use super::{
+    event::{Event, RELAY_LIST, field},
+    exchange::Exchange,
+};
 use crate::client::{Client, Result, refused, server_url};
 
 const TIMEOUT: Duration = Duration::from_secs(15);
@@ -20,14 +19,20 @@ const TIMEOUT: Duration = Duration::from_secs(15);
 const GRACE: Duration = Duration::from_secs(3);
 /// The most relays of an account, and the most others in one request.
 pub(super) const MAX_RELAYS: usize = 8;
-/// Limits of one relay's response.
-const MAX_MESSAGES: usize = 600;
-const MAX_BYTES: usize = 2 << 20;
+/// The most relays that are asked for the user's lists.
+pub(super) const MAX_LISTED: usize = 64;
 
-/// The first three valid relay URLs.
+/// How long a request waits for slow relays.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Wait {
+    Briefly,
+    ForAll,
+}
+
+/// The first six valid relay URLs.
 pub(super) fn valid<'u>(urls: impl Iterator<Item = &'u str>) -> Vec<String> {
     urls.filter_map(|url| server_url(url, "ws").ok())
-        .take(3)
+        .take(6)
         .collect()
 }
 
@@ -40,129 +45,148 @@ pub(super) fn listed(list: &Event, usage: &str) -> Vec<String> {
     )
 }
 
-pub(super) fn own<'c>(client: &'c Client<'_>) -> &'c [String] {
-    match client.session.servers.as_slice() {
+/// The relays that this device uses, and these others.
+pub(super) fn with(client: &Client<'_>, others: &[String]) -> BTreeSet<String> {
+    let own = match client.session.servers.as_slice() {
         [] => &client.config.relays,
         own => own,
-    }
+    };
+    own.iter()
+        .chain(others)
+        .filter(|relay| !client.session.skipped_relays.contains(*relay))
+        .cloned()
+        .collect()
 }
 
-/// The valid events that match a filter on the user's relays or on `others`, newest first.
+/// The user's newest event of a kind, as the session has it.
+pub(super) fn remembered(client: &Client<'_>, kind: u32) -> Option<Event> {
+    Event::deserialize(client.state(&kind.to_string())).ok()
+}
+
+/// All of the user's relays: those of this device, and those of their relay list.
+pub(super) fn all(client: &Client<'_>) -> BTreeSet<String> {
+    let list = remembered(client, RELAY_LIST).unwrap_or_default();
+    let listed = list
+        .values("r")
+        .filter_map(|url| server_url(url, "ws").ok());
+    with(client, &listed.collect::<Vec<_>>())
+}
+
+pub(super) fn request(filters: &[Value]) -> Value {
+    [&[json!("REQ"), json!("q")], filters].concat().into()
+}
+
+/// The valid events that match a filter on this device's relays or on `others`, newest first.
 pub(super) async fn query(
     client: &mut Client<'_>,
     others: &[String],
     filters: &[Value],
 ) -> Result<Vec<Event>> {
-    let message = [&[json!("REQ"), json!("q")], filters].concat();
-    let mut events = broadcast(client, others, &message.into()).await?;
+    let relays = with(client, others);
+    events(send(client, relays, &request(filters), Wait::Briefly).await)
+}
+
+/// The events of some answers, newest first. It fails if every relay did.
+pub(super) fn events(answers: Vec<Exchange>) -> Result<Vec<Event>> {
+    let result = any_success(&answers);
+    let mut events: Vec<_> = answers.into_iter().flat_map(|one| one.events).collect();
     events.sort_by(|a, b| (b.created_at, &a.id).cmp(&(a.created_at, &b.id)));
     events.dedup_by(|a, b| a.id == b.id);
-    Ok(events)
+    if events.is_empty() {
+        result.map(|()| events)
+    } else {
+        Ok(events)
+    }
 }
 
 /// Succeeds if any relay accepts the event.
 pub(super) async fn publish(
     client: &mut Client<'_>,
-    others: &[String],
+    relays: BTreeSet<String>,
     event: &Event,
-) -> Result<()> {
-    broadcast(client, others, &json!(["EVENT", event]))
-        .await
-        .map(drop)
+    wait: Wait,
+) -> Result<Vec<Exchange>> {
+    let answers = send(client, relays, &json!(["EVENT", event]), wait).await;
+    any_success(&answers).map(|()| answers)
 }
 
-async fn broadcast(
+fn any_success(answers: &[Exchange]) -> Result<()> {
+    // One relay's refusal is not final while another may come back.
+    let best = answers.iter().map(|one| &one.result).max_by_key(|result| {
+        (
+            result.is_ok(),
+            matches!(result, Err(SocialError::Unavailable(..))),
+        )
+    });
+    best.cloned()
+        .unwrap_or_else(|| Err(refused("all your relays are skipped; add another")))
+}
+
+pub(super) async fn send(
     client: &mut Client<'_>,
-    others: &[String],
+    relays: BTreeSet<String>,
     message: &Value,
-) -> Result<Vec<Event>> {
-    let mut silent: BTreeSet<String> = own(client)
-        .iter()
-        .chain(others.iter().take(MAX_RELAYS))
-        .cloned()
-        .collect();
-    silent.retain(|relay| !client.dead_relays.contains(relay));
-    let shared = &*client;
+    wait: Wait,
+) -> Vec<Exchange> {
+    let own = if client.is_quiet || !client.is_signed_in() {
+        BTreeSet::new()
+    } else {
+        all(client)
+    };
+    let kind = u32::deserialize(&message[1]["kind"]).ok();
+    let begin = |relay: String| {
+        // An event names its author anyway.
+        let may_identify = kind.is_some() || own.contains(&relay);
+        Exchange::new(relay, may_identify, wait == Wait::ForAll)
+    };
+    let mut answers: Vec<_> = relays.into_iter().take(MAX_LISTED).map(begin).collect();
     let mut pending = FuturesUnordered::new();
-    for relay in silent.clone() {
-        pending.push(async move { (exchange(shared, &relay, message).await, relay) });
+    for exchange in &mut answers {
+        pending.push(exchange.run(client, message));
     }
     let slowdown = if client.config.tor_only { 5 } else { 1 };
     let mut deadline = Instant::now() + TIMEOUT * slowdown;
-    let mut events = None::<Vec<Event>>;
-    let mut error = None;
-    while let Ok(Some((result, relay))) = timeout_at(deadline, pending.next()).await {
-        if !matches!(result, Err(SocialError::Unavailable(..))) {
-            silent.remove(&relay);
-        }
-        match result {
-            Ok(found) => {
-                events.get_or_insert_default().extend(found);
-                deadline = deadline.min(Instant::now() + GRACE * slowdown);
-            }
-            Err(failure) => error = Some(failure),
+    while let Ok(Some(succeeded)) = timeout_at(deadline, pending.next()).await {
+        if succeeded && wait == Wait::Briefly {
+            deadline = deadline.min(Instant::now() + GRACE * slowdown);
         }
     }
     drop(pending);
-    // One relay's refusal is not final while another may come back.
-    let error = match error {
-        Some(SocialError::Refused(why)) if !silent.is_empty() => {
-            SocialError::Unavailable(why, None)
+    for answer in &answers {
+        if let Err(error @ SocialError::Unavailable(..)) = &answer.result
+            && answer.events.is_empty()
+        {
+            client
+                .dead_relays
+                .insert(answer.relay.clone(), error.clone());
         }
-        error => error.unwrap_or_else(|| {
-            SocialError::Unavailable("no relay responded in time".to_owned(), None)
-        }),
-    };
-    client.dead_relays.extend(silent);
-    events.ok_or(error)
+        if own.contains(&answer.relay) {
+            record(client, answer, kind);
+        }
+    }
+    client
+        .session
+        .relay_problems
+        .retain(|relay, _| own.is_empty() || own.contains(relay));
+    answers
 }
 
-async fn exchange(client: &Client<'_>, relay: &str, message: &Value) -> Result<Vec<Event>> {
-    let socket = client.http.websocket(relay, client.trusts(relay)).await;
-    let mut socket = socket.map_err(|error| SocialError::Unavailable(error.text, error.wait))?;
-    let broken = || SocialError::Unavailable(format!("{relay} did not finish its response"), None);
-    if !socket.send(message.to_string()).await {
-        return Err(broken());
-    }
-    let filters = array(message).get(2..).unwrap_or_default();
-    let mut events = Vec::new();
-    let mut bytes = 0;
-    for _ in 0..MAX_MESSAGES {
-        let Some(text) = socket.receive().await.filter(|_| bytes < MAX_BYTES) else {
-            break;
-        };
-        bytes += text.len();
-        let response: Value = serde_json::from_str(&text).unwrap_or_default();
-        let why = match (string(&message[0]), string(&response[0])) {
-            ("REQ", "EVENT") => {
-                let event = Event::deserialize(&response[2]).ok();
-                events.extend(event.filter(|event| {
-                    filters.iter().any(|filter| event.matches(filter)) && event.is_valid()
-                }));
-                continue;
-            }
-            ("REQ", "EOSE") => return Ok(events),
-            ("REQ", "CLOSED") => string(&response[2]),
-            ("EVENT", "OK")
-                if response[2] == true || string(&response[3]).starts_with("duplicate:") =>
-            {
-                return Ok(events);
-            }
-            ("EVENT", "OK") => string(&response[3]),
-            _ => continue,
-        };
-        let text = format!(
-            "{relay} refused the request: {}",
-            clean::line(why, 200).unwrap_or_default()
+/// Updates a relay's problem. `kind` is that of the event that was sent, if any.
+fn record(client: &mut Client<'_>, answer: &Exchange, kind: Option<u32>) {
+    let problems = &mut client.session.relay_problems;
+    if let Err(error) = &answer.result {
+        let refused_kind = kind.filter(|_| matches!(error, SocialError::Refused(_)));
+        problems.insert(
+            answer.relay.clone(),
+            RelayProblem {
+                cause: error.to_string(),
+                refused_kind,
+            },
         );
-        return Err(match why.split(':').next() {
-            Some("rate-limited" | "error") => {
-                SocialError::Unavailable(text, Some(Duration::from_secs(30)))
-            }
-            _ => refused(text),
-        });
+    } else if problems
+        .get(&answer.relay)
+        .is_some_and(|old| old.refused_kind.is_none() || old.refused_kind == kind)
+    {
+        problems.remove(&answer.relay);
     }
-    Some(events)
-        .filter(|events| !events.is_empty())
-        .ok_or_else(broken)
 }

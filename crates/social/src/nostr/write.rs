@@ -11,27 +11,31 @@ use serde::Deserialize as _;
 use serde_json::{Map, Value, json};
 
 use super::{
-    account,
     event::{
         COMMENT, DELETION, Event, FOLLOWS, GENERIC_REPOST, NOTE, PROFILE, REACTION, REPOST, Tag,
         UPLOAD_AUTH, field, tag,
     },
-    names, parse,
+    lists, names, parse,
     read::inboxes,
-    relays,
+    relays::{self, Wait},
 };
 use crate::{
     client::{Client, Result, refused, with_body},
     text,
 };
 
-/// The kind and the tags of a response to a post. They have no relay hints, which could differ
-/// between attempts.
-fn response(kind: Kind, target: &PostRef) -> (u32, Vec<Tag>) {
+const MAX_REPOSTED_BYTES: usize = 24_000;
+
+/// The kind and the tags of a response to a post. Only a repost needs the `relay` that has it.
+fn response(kind: Kind, target: &PostRef, relay: &str) -> (u32, Vec<Tag>) {
     let id = target.id.as_str();
     let data = &target.data;
     let mut tags = vec![
-        tag(&["e", id]),
+        if kind == Kind::Repost {
+            tag(&["e", id, relay])
+        } else {
+            tag(&["e", id])
+        },
         tag(&["p", string(&data["author"])]),
         tag(&["k", &data["kind"].to_string()]),
     ];
@@ -64,11 +68,27 @@ fn response(kind: Kind, target: &PostRef) -> (u32, Vec<Tag>) {
 }
 
 pub(crate) async fn publish(client: &mut Client<'_>, post: &NewPost) -> Result<PostRef> {
-    let (kind, mut tags) = post
+    let relay = post
         .target
         .as_ref()
-        .map_or((NOTE, Vec::new()), |target| response(post.kind, target));
+        .and_then(|target| target.data["relay"].as_str())
+        .unwrap_or(client.server())
+        .to_owned();
+    let (kind, mut tags) = post.target.as_ref().map_or((NOTE, Vec::new()), |target| {
+        response(post.kind, target, &relay)
+    });
     let mut content = if kind == REACTION { "+" } else { &post.text }.to_owned();
+    if let Some(target) = post.target.as_ref().filter(|_| post.kind == Kind::Repost) {
+        let found = relays::query(client, &[relay], &[json!({"ids": [target.id]})]).await?;
+        // A protected note (NIP-70) is not passed on, and a large one would exceed relays' limits.
+        let note = found
+            .first()
+            .filter(|note| note.tagged("-").next().is_none())
+            .map(|note| json!(note).to_string());
+        content = note
+            .filter(|note| note.len() <= MAX_REPOSTED_BYTES)
+            .unwrap_or_default();
+    }
     tags.extend(text::prefixed(&post.text, '#').map(|(_, name)| tag(&["t", &name.to_lowercase()])));
     let mentioned = parse::linked_names(&post.text).filter_map(names::decode);
     tags.extend(
@@ -100,9 +120,11 @@ pub(crate) async fn publish(client: &mut Client<'_>, post: &NewPost) -> Result<P
         Some(target) => inboxes(client, target).await,
         None => Vec::new(),
     };
-    relays::publish(client, &others, &event).await?;
+    let mut answers =
+        relays::publish(client, relays::with(client, &others), &event, Wait::Briefly).await?;
+    answers.retain(|one| one.is_sent && !matches!(one.result, Err(SocialError::Refused(_))));
     let mut reference = parse::reference(&event);
-    reference.data["relays"] = json!([relays::own(client), &others].concat());
+    reference.data["relays"] = answers.into_iter().map(|one| one.relay).collect();
     Ok(reference)
 }
 
@@ -150,37 +172,42 @@ pub(crate) async fn change(client: &mut Client<'_>, change: Change<'_>) -> Resul
     match change {
         Change::Delete { post, .. } => delete(client, post).await,
         Change::Follow(person, on) => {
-            let mut list = account::existing(client, FOLLOWS).await?;
+            let mut list = lists::to_edit(client, FOLLOWS).await?;
             if list.values("p").any(|key| key == person.id) == on {
                 return Ok(());
             }
             list.tags
                 .retain(|tag| (field(tag, 0), field(tag, 1)) != ("p", &person.id));
             list.tags.extend(on.then(|| tag(&["p", &person.id])));
-            account::replace(client, list).await
+            lists::replace(client, list, Wait::ForAll).await
         }
         Change::Bio(line, on) => {
-            let old = account::newest(client, PROFILE).await?.unwrap_or_default();
+            let old = match lists::to_edit(client, PROFILE).await {
+                Err(SocialError::NotFound) => Event::default(),
+                found => found?,
+            };
             let mut profile: Map<String, Value> =
                 serde_json::from_str(&old.content).map_err(|_| {
                     refused("your profile was not found on these relays; add a relay that has it")
                 })?;
             let about = text::with_line(profile.get("about").map_or("", string), line, on);
             profile.insert("about".to_owned(), about.into());
-            account::replace(
+            lists::replace(
                 client,
                 Event {
                     content: json!(profile).to_string(),
                     ..old
                 },
+                Wait::ForAll,
             )
             .await
         }
+        Change::Restore(id) => lists::restore(client, id).await,
         Change::SignOut => Ok(()),
     }
 }
 
-/// A deletion (NIP-09) is done only when all of the user's relays have seen it.
+/// A deletion (NIP-09) is done only when all of the user's relays that may have the post have seen it.
 async fn delete(client: &mut Client<'_>, post: &PostRef) -> Result<()> {
     let tags = vec![
         tag(&["e", &post.id]),
@@ -188,12 +215,17 @@ async fn delete(client: &mut Client<'_>, post: &PostRef) -> Result<()> {
     ];
     let event = Event::new(DELETION, tags, String::new())
         .signed(&client.session.token, client.now / 1000)?;
-    let mut others = Vec::<String>::deserialize(&post.data["relays"]).unwrap_or_default();
-    others.retain(|relay| !relays::own(client).contains(relay));
-    relays::publish(client, &others, &event).await?;
-    match relays::own(client)
+    let holders = Vec::<String>::deserialize(&post.data["relays"]).unwrap_or_default();
+    relays::publish(
+        client,
+        relays::with(client, &holders),
+        &event,
+        Wait::Briefly,
+    )
+    .await?;
+    match relays::with(client, &[])
         .iter()
-        .find(|relay| client.dead_relays.contains(relay))
+        .find(|relay| holders.contains(relay) && client.dead_relays.contains_key(*relay))
     {
         Some(relay) => Err(SocialError::Unavailable(
             format!("{relay} has not received the deletion yet"),

@@ -41,10 +41,11 @@ const MIGRATIONS: &[&str] = &[
     ADDED[6],
     ADDED[7],
     ADDED[8],
+    ADDED[9],
 ];
 
 /// The migrations since release 0.1.0, which only add tables.
-const ADDED: [&str; 9] = [
+const ADDED: [&str; 10] = [
     include_str!("../../migrations/0014_friends.sql"),
     include_str!("../../migrations/0015_messages.sql"),
     include_str!("../../migrations/0016_address_book.sql"),
@@ -54,6 +55,7 @@ const ADDED: [&str; 9] = [
     include_str!("../../migrations/0020_chats.sql"),
     include_str!("../../migrations/0021_numeric_ids.sql"),
     include_str!("../../migrations/0022_copies.sql"),
+    include_str!("../../migrations/0023_nostr_versions.sql"),
 ];
 /// The layouts of releases 0.1.0, 0.2.0 and 0.3.0. They can be read without the rest of [`ADDED`].
 pub(crate) const RELEASED: [i64; 3] = [13, 16, 21];

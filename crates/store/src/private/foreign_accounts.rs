@@ -4,12 +4,13 @@ use ourspace_protocol::{
     account::Account,
     feed::model::canonical,
     foreign::{Network, PersonRef},
+    seams::social::Version,
     time::Millis,
 };
 use rusqlite::params;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-use super::{Private, json};
+use super::{Private, json, uint};
 use crate::{db::blob_refs::int, error::StoreError};
 
 #[doc(hidden)]
@@ -27,6 +28,8 @@ pub enum ForeignFollow {
 pub struct ForeignPerson {
     pub reference: PersonRef,
     pub follow: Option<ForeignFollow>,
+    /// When the user last followed them on this device.
+    pub followed_at: Millis,
     /// The name by which the user looked them up.
     pub alias: Option<String>,
     /// Their servers, if the user allowed those to be on a private network.
@@ -60,6 +63,44 @@ impl Private<'_> {
         let sql = "INSERT INTO connection VALUES (?1, ?2) ON CONFLICT DO UPDATE SET data = ?2 WHERE data <> ?2";
         self.execute(sql, params![account.0, canonical(data)])
             .map(drop)
+    }
+
+    /// The kept versions of a replaceable event, in the order in which relays prefer them (NIP-01).
+    pub fn nostr_versions(&self, author: &str, kind: u32) -> Result<Vec<Version>, StoreError> {
+        let sql = "SELECT id, date, entries, is_own, event FROM nostr_version
+                   WHERE author = ? AND kind = ? ORDER BY date DESC, id";
+        self.all(sql, params![author, kind], |row| {
+            Ok(Version {
+                id: row.get(0)?,
+                kind,
+                date: uint(row, 1)?,
+                entries: row.get(2)?,
+                is_own: row.get(3)?,
+                event: row.get(4)?,
+            })
+        })
+    }
+
+    /// Adds a version. The newest 20 and the largest 5 of its kind are kept.
+    pub fn put_nostr_version(&self, author: &str, version: &Version) -> Result<(), StoreError> {
+        let Version {
+            id,
+            kind,
+            date,
+            entries,
+            is_own,
+            event,
+        } = version;
+        let insert = "INSERT INTO nostr_version VALUES (?, ?, ?, ?, ?, ?, ?)
+                      ON CONFLICT DO UPDATE SET is_own = 1 WHERE excluded.is_own";
+        self.execute(
+            insert,
+            params![id, author, kind, int(*date), entries, is_own, event],
+        )?;
+        let trim = "WITH kept AS (SELECT id, date, entries FROM nostr_version WHERE author = ? AND kind = ?)
+                    DELETE FROM nostr_version WHERE id IN (SELECT id FROM kept ORDER BY date DESC LIMIT -1 OFFSET 20)
+                    AND id NOT IN (SELECT id FROM kept ORDER BY entries DESC, date DESC LIMIT 5)";
+        self.execute(trim, params![author, kind]).map(drop)
     }
 
     pub fn foreign_person(&self, account: Account) -> Result<Option<ForeignPerson>, StoreError> {

@@ -13,6 +13,7 @@ pub(crate) mod fold;
 pub(crate) mod items;
 pub(crate) mod listing;
 pub(crate) mod pending;
+pub(crate) mod phrase;
 pub(crate) mod recipients;
 pub(crate) mod replies;
 pub(crate) mod search;

@@ -13,7 +13,8 @@ use crate::{
     error::StoreError,
     tables::{
         columns::key_and_source,
-        tokenizer::{Phrase, Words, indexed},
+        phrase::Searchable,
+        tokenizer::{Words, indexed},
         view::View,
     },
 };
@@ -131,25 +132,18 @@ pub(crate) fn find(
     // Try whole words first: a prefix such as "the" matches half of a large store, and those
     // matches would all be merged before the first result.
     let whole = words.query(search.query, false)?;
-    let found = matches(view, words, search, &whole, private)?;
+    let found = matches(view, search, &whole, private)?;
     if found.hits.is_empty()
         && !whole.words.is_empty()
         && candidates(view, &whole.words, private, search.account, i64::MAX, 1)?.is_empty()
     {
-        return matches(
-            view,
-            words,
-            search,
-            &words.query(search.query, true)?,
-            private,
-        );
+        return matches(view, search, &words.query(search.query, true)?, private);
     }
     Ok(found)
 }
 
 fn matches(
     view: View<'_>,
-    words: &Words,
     search: &Search<'_>,
     query: &Query,
     private: bool,
@@ -174,9 +168,10 @@ fn matches(
         let more = some.len() == batch;
         before = last.label;
         looked_at += some.len();
-        if !query.phrases.is_empty() {
-            keep_phrases(words, &query.phrases, &mut some)?;
-        }
+        some.retain(|candidate| {
+            let post = Searchable::new(&candidate.hit.item);
+            query.phrases.iter().all(|phrase| post.has_phrase(phrase))
+        });
         let capacity = search.limit - found.hits.len();
         let rest = some
             .get(capacity.saturating_sub(1)..)
@@ -203,25 +198,6 @@ fn ordered(mut found: Found) -> Found {
         .hits
         .sort_by_key(|hit| Reverse((hit.item.key(), hit.account)));
     found
-}
-
-fn keep_phrases(
-    words: &Words,
-    phrases: &[Phrase],
-    some: &mut Vec<Candidate>,
-) -> Result<(), StoreError> {
-    let texts: Vec<String> = some
-        .iter()
-        .map(|candidate| indexed(&candidate.hit.item))
-        .collect();
-    let texts: Vec<(i64, &str)> = some
-        .iter()
-        .map(|candidate| candidate.label)
-        .zip(texts.iter().map(String::as_str))
-        .collect();
-    let good = words.having(phrases, &texts)?;
-    some.retain(|candidate| good.contains(&candidate.label));
-    Ok(())
 }
 
 /// The newest posts with all of the words, before a label.

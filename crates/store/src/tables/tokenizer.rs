@@ -8,11 +8,14 @@ use std::fmt::Write;
 
 use finl_unicode::categories::CharacterCategories as _;
 use ourspace_protocol::{account::Account, feed::model::Item};
-use rusqlite::{Connection, params};
+use rusqlite::Connection;
 
 use crate::{
     error::StoreError,
-    tables::fold::{Tokens, fold_tag},
+    tables::{
+        fold::{Tokens, fold_tag},
+        phrase::{Phrase, fields},
+    },
 };
 
 /// Index format version. Increment it whenever [`indexed`] changes, so that existing databases are
@@ -35,20 +38,12 @@ const TERMS: usize = 32;
 pub(crate) fn indexed(item: &Item) -> String {
     let mut text = String::with_capacity(item.text.len() + 16);
     let mut bigrams = Vec::new();
-    let mut part = |part: &str| {
-        let mut tokens = Tokens::of(part);
+    for field in fields(item) {
+        let mut tokens = Tokens::of(field);
         text.push_str(&tokens.words);
         text.push('\n');
         bigrams.append(&mut tokens.bigrams);
-    };
-    item.title.iter().for_each(|title| part(title));
-    part(&item.text);
-    item.labels.warning.iter().for_each(|warning| part(warning));
-    for attachment in &item.attachments {
-        part(&attachment.alt);
-        attachment.title.iter().for_each(|title| part(title));
     }
-    item.labels.tags.iter().for_each(|tag| part(tag));
     for [first, second] in bigrams {
         text.extend([first, second, ' ']);
     }
@@ -90,39 +85,6 @@ pub(crate) struct Query {
     pub(crate) words: String,
     /// Phrases that each candidate must also contain.
     pub(crate) phrases: Vec<Phrase>,
-}
-
-/// Consecutive words.
-#[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Phrase {
-    words: Vec<String>,
-    /// Whether the last word matches as a prefix.
-    prefix: bool,
-}
-
-impl Phrase {
-    /// Matches ASCII text without calling SQLite: its tokens are just lowercased runs of letters
-    /// and digits.
-    fn is_in_ascii(&self, text: &str) -> bool {
-        let words: Vec<&str> = text
-            .split(|c: char| !c.is_ascii_alphanumeric())
-            .filter(|word| !word.is_empty())
-            .collect();
-        words.windows(self.words.len()).any(|run| self.is(run))
-    }
-
-    fn is(&self, run: &[&str]) -> bool {
-        let last = self.words.len() - 1;
-        run.iter()
-            .zip(&self.words)
-            .enumerate()
-            .all(|(at, (found, word))| {
-                let begins = found
-                    .get(..word.len())
-                    .is_some_and(|begin| begin.eq_ignore_ascii_case(word));
-                begins && (found.len() == word.len() || self.prefix && at == last)
-            })
-    }
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -204,7 +166,7 @@ impl Words {
 
     /// The words of a text, in order.
     fn of(&self, text: &str) -> Result<Vec<String>, StoreError> {
-        self.fill(&[(0, text)])?;
+        self.fill(text)?;
         let mut list = self
             .conn
             .prepare_cached("SELECT term FROM word ORDER BY \"offset\"")?;
@@ -214,14 +176,12 @@ impl Words {
         Ok(words)
     }
 
-    fn fill(&self, texts: &[(i64, &str)]) -> Result<(), StoreError> {
+    fn fill(&self, text: &str) -> Result<(), StoreError> {
         let tx = self.conn.unchecked_transaction()?;
         tx.prepare_cached("INSERT INTO line (line) VALUES ('delete-all')")?
             .execute([])?;
-        for (number, text) in texts {
-            tx.prepare_cached("INSERT INTO line (rowid, text) VALUES (?, ?)")?
-                .execute(params![number, text])?;
-        }
+        tx.prepare_cached("INSERT INTO line (rowid, text) VALUES (0, ?)")?
+            .execute([text])?;
         tx.commit()?;
         Ok(())
     }
@@ -254,86 +214,9 @@ impl Words {
                 read.words.push_str(if prefix { "* " } else { " " });
             }
             if words.len() > 1 && bigrams != [words.concat()] {
-                read.phrases.push(Phrase { words, prefix });
+                read.phrases.push(Phrase::new(&term.text, prefix));
             }
         }
         Ok(read)
-    }
-
-    /// Returns the numbers of the texts that contain all the phrases.
-    pub(crate) fn having(
-        &self,
-        phrases: &[Phrase],
-        texts: &[(i64, &str)],
-    ) -> Result<Vec<i64>, StoreError> {
-        let (ascii, other): (Vec<_>, Vec<_>) =
-            texts.iter().copied().partition(|(_, text)| text.is_ascii());
-        let mut good: Vec<i64> = ascii
-            .into_iter()
-            .filter(|(_, text)| phrases.iter().all(|phrase| phrase.is_in_ascii(text)))
-            .map(|(number, _)| number)
-            .collect();
-        if !other.is_empty() {
-            good.append(&mut self.match_in_sqlite(phrases, &other)?);
-        }
-        Ok(good)
-    }
-
-    /// Slow path of `having`, which matches through SQLite.
-    fn match_in_sqlite(
-        &self,
-        phrases: &[Phrase],
-        texts: &[(i64, &str)],
-    ) -> Result<Vec<i64>, StoreError> {
-        self.fill(texts)?;
-        let mut query = String::new();
-        for Phrase { words, prefix } in phrases {
-            query.push_str(&quoted(&words.join(" ")));
-            query.push_str(if *prefix { "* " } else { " " });
-        }
-        let mut find = self
-            .conn
-            .prepare_cached("SELECT rowid FROM line WHERE line MATCH ?")?;
-        let numbers = find
-            .query_map([query], |row| row.get(0))?
-            .collect::<Result<_, _>>()?;
-        Ok(numbers)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn phrase_matching_agrees_with_sqlite() {
-        let words = Words::new().unwrap();
-        let texts = [
-            "the quick brown fox",
-            "The, QUICK-brown!",
-            "the quickest brown",
-            "brown the quick",
-            "quick brown_fox",
-            "quick  brown2",
-            "",
-            "a quick",
-        ];
-        let texts: Vec<(i64, &str)> = (0..).zip(texts).collect();
-        for query in [
-            "\"quick brown\"",
-            "\"the quick\"",
-            "quick-bro",
-            "\"brown fox\"",
-            "quick-brown2",
-        ] {
-            let phrases = words.query(query, true).unwrap().phrases;
-            let ours = words.having(&phrases, &texts).unwrap();
-            assert_eq!(
-                ours,
-                words.match_in_sqlite(&phrases, &texts).unwrap(),
-                "{query}"
-            );
-            assert!(!ours.is_empty(), "{query}");
-        }
     }
 }

@@ -93,7 +93,8 @@ pub(crate) fn layout_13(home: &Path) -> rusqlite::Connection {
         include_str!("../../migrations/0019_drafts.sql"),
         include_str!("../../migrations/0020_chats.sql"),
         include_str!("../../migrations/0021_numeric_ids.sql"),
-        include_str!("../../migrations/0022_copies.sql")
+        include_str!("../../migrations/0022_copies.sql"),
+        include_str!("../../migrations/0023_nostr_versions.sql")
     );
     for rest in migrations.split("CREATE TABLE ").skip(1) {
         let table = rest.split(' ').next().unwrap();

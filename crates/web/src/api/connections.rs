@@ -60,7 +60,53 @@ pub(super) const ROUTES: &[Route] = &[
         None,
         retry,
     ),
+    taking(
+        route(
+            "POST",
+            "/connections-restore",
+            "Put back a version of the Nostr follow list or profile. Needs the admin scope.",
+            Some("connections"),
+            restore,
+        ),
+        "version_choice",
+    ),
+    taking(
+        route(
+            "POST",
+            "/connections-skip-relay",
+            "Stop using a Nostr relay that is gone, or use it again. Needs the admin scope.",
+            Some("connections"),
+            skip_relay,
+        ),
+        "relay_choice",
+    ),
+    taking(
+        route(
+            "POST",
+            "/connections-preview",
+            "Show what each other network would get of an item, without publishing it.",
+            Some("post-preview"),
+            super::write::preview_copies,
+        ),
+        "draft",
+    ),
 ];
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct VersionChoice {
+    /// The `id` of one of the `versions`.
+    version: String,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct RelayChoice {
+    /// The relay's URL.
+    url: String,
+    /// Whether it is skipped.
+    skipped: bool,
+}
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -122,4 +168,18 @@ fn refresh(call: &ApiCall) -> Result<Answer, Problem> {
 fn retry(call: &ApiCall) -> Result<Answer, Problem> {
     call.app.node.retry_outbox()?;
     Ok(Answer::done())
+}
+
+fn restore(call: &ApiCall) -> Result<Answer, Problem> {
+    node(call)?
+        .nostr()
+        .restore(&call.object::<VersionChoice>()?.version)?;
+    status(call)
+}
+
+fn skip_relay(call: &ApiCall) -> Result<Answer, Problem> {
+    let nostr = node(call)?.nostr();
+    let RelayChoice { url, skipped } = call.object()?;
+    nostr.skip_relay(&url, skipped)?;
+    status(call)
 }

@@ -1,6 +1,6 @@
 //! The route that imports a feed, an archive or a list of subscriptions.
 
-use ourspace_node::publishing::import::{Choices, Options, Source};
+use ourspace_node::publishing::import::{Choices, Options, Part, Source};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -28,15 +28,27 @@ pub(super) const ROUTES: &[Route] = &[taking(
 pub(super) struct Sent {
     /// Either `data` or `upload`.
     file: File,
+    /// The upload IDs of the further parts of an export.
+    #[serde(default)]
+    parts: Vec<String>,
     #[serde(flatten)]
     choices: Choices,
 }
 
 fn import(call: &ApiCall) -> Result<Answer, Problem> {
     let node = node(call)?;
-    let Sent { file, choices } = call.object()?;
+    let Sent {
+        file,
+        parts,
+        mut choices,
+    } = call.object()?;
     let mut uploads = Vec::new();
     let mut file = file.open(node.home(), &mut uploads)?;
+    for id in parts {
+        let upload = Upload::find(node.home().path(), &id)?;
+        choices.parts.push(Part::File(upload.open()?.into()));
+        uploads.push(upload);
+    }
     let options = Options {
         dry_run: !choices.confirmed,
         ..Options::default()

@@ -54,6 +54,8 @@ const SHARED: &[Entry] = schemas! {
     /// Output of `ourspace connect`, `connections` and `disconnect` with --json. Your accounts on
     /// other networks.
     "connections" as Connections: foreign::Connections, super::connections::Authorizing;
+    /// Output of `ourspace post --preview --json`. What each other network would get of a post.
+    "post-preview" as PostPreview: Vec<foreign::CopyPreview>;
     /// How the node is reachable, which third parties it contacts and which accounts it is
     /// searching for. `ourspace doctor` explains the same data in plain text.
     "connectivity" as Connectivity: connectivity::Connectivity;
@@ -244,6 +246,10 @@ const REQUESTS: &[Entry] = schemas! {
     "chat_change" as ChatChange: super::chats::Update;
     /// A change to a connected account.
     "connection_change" as ConnectionChange: super::connections::Change;
+    /// The Nostr relay to skip.
+    "relay_choice" as RelayChoice: super::connections::RelayChoice;
+    /// The version to put back.
+    "version_choice" as VersionChoice: super::connections::VersionChoice;
     /// The answer to an app.
     "consent" as Consent: apps::Consent;
     /// The identifier to search for.

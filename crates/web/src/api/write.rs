@@ -52,6 +52,8 @@ pub(super) struct Draft {
     audience: Option<String>,
     /// Cross-post a public post to these networks.
     also: Vec<Network>,
+    /// Give the copy on Bluesky no link card.
+    no_card: bool,
     /// A poll.
     poll: Option<NewPoll>,
     /// Who may reply, besides the author.
@@ -257,6 +259,9 @@ impl Draft {
             .as_ref()
             .map(|poll| Poll::new(&poll.options, poll.seconds, now));
         composer.configure(poll.transpose().map_err(Problem::refused)?, self.replies)?;
+        if self.no_card {
+            composer.omit_card();
+        }
         Ok(composer.also(&self.also)?)
     }
 
@@ -279,13 +284,16 @@ impl Draft {
     }
 }
 
-pub(super) fn publish(call: &ApiCall) -> Result<Answer, Problem> {
+/// A post with its files staged.
+struct Prepared<'n> {
+    composer: Composer<'n>,
+    draft: compose::Draft,
+    uploads: Vec<Upload>,
+    warnings: Vec<String>,
+}
+
+fn prepare(call: &ApiCall) -> Result<Prepared<'_>, Problem> {
     let home = call.app.node.home();
-    let key = call.key();
-    // Check for a retry first: the original request's uploads may be gone.
-    if let Some(id) = compose::published(home, key)? {
-        return call.shown(id);
-    }
     let draft: Draft = call.sent()?;
     let now = call.app.node.now();
     let audience = draft.audience.as_deref();
@@ -318,9 +326,35 @@ pub(super) fn publish(call: &ApiCall) -> Result<Answer, Problem> {
             mentions: Vec::new(),
         },
         attachments,
-        key,
+        key: call.key(),
         ..compose::Draft::default()
     };
+    Ok(Prepared {
+        composer,
+        draft,
+        uploads,
+        warnings,
+    })
+}
+
+pub(super) fn preview_copies(call: &ApiCall) -> Result<Answer, Problem> {
+    let post = prepare(call)?;
+    Answer::of(&post.composer.preview_copies(post.draft)?)
+}
+
+pub(super) fn publish(call: &ApiCall) -> Result<Answer, Problem> {
+    let home = call.app.node.home();
+    let key = call.key();
+    // Check for a retry first: the original request's uploads may be gone.
+    if let Some(id) = compose::published(home, key)? {
+        return call.shown(id);
+    }
+    let Prepared {
+        composer,
+        draft,
+        uploads,
+        warnings,
+    } = prepare(call)?;
     let posted = composer.publish(draft)?;
     uploads.iter().for_each(Upload::forget);
     let item = call.view(call.snapshot()?.author_of(posted.id)?, posted.id)?;

@@ -16,6 +16,7 @@ use ourspace_node::{
         ChatState, ContactState, Delivery, Download, MessageView, ToxState, ToxStatus, parse_id,
     },
 };
+use ourspace_protocol::web_links;
 use ourspace_protocol::{account::Account, tox::Peer};
 use serde::Deserialize;
 
@@ -35,23 +36,16 @@ pub(super) fn router() -> Router<Arc<AppState>> {
         .route("/messages/{peer}/change", post(change))
 }
 
-/// Splits a text into pieces, and says of each whether it is a web address.
-fn links(text: &str) -> Vec<(String, bool)> {
+/// Splits a text into pieces, each with its URL if it is a link.
+fn links(text: &str) -> Vec<(String, Option<String>)> {
     let mut pieces = Vec::new();
-    for word in text.split_inclusive(char::is_whitespace) {
-        let is_end = |c: char| {
-            c.is_whitespace() || ".,;:!?\"'".contains(c) || c == ')' && !word.contains('(')
-        };
-        let (url, rest) = word.split_at(word.trim_end_matches(is_end).len());
-        match url::Url::parse(url).is_ok()
-            && ["https://", "http://"]
-                .iter()
-                .any(|scheme| url.starts_with(scheme))
-        {
-            true => pieces.extend([(url.to_owned(), true), (rest.to_owned(), false)]),
-            false => pieces.push((word.to_owned(), false)),
-        }
+    let mut done = 0;
+    for link in web_links::find(text) {
+        pieces.push((text[done..link.range.start].to_owned(), None));
+        pieces.push((link.text.to_owned(), Some(link.url())));
+        done = link.range.end;
     }
+    pieces.push((text[done..].to_owned(), None));
     pieces
 }
 
@@ -197,7 +191,7 @@ struct Conversation {
 }
 
 impl Conversation {
-    fn pieces(&self, message: &MessageView) -> Vec<(String, bool)> {
+    fn pieces(&self, message: &MessageView) -> Vec<(String, Option<String>)> {
         links(&text(self.shell.words, message))
     }
 

@@ -11,7 +11,8 @@ use axum::{
 };
 use ourspace_node::{
     Home,
-    foreign::Network,
+    api::Composer,
+    foreign::{CopyPreview, Network},
     publishing::{
         attach::Attacher,
         compose::{self, Draft, Key, Relation},
@@ -20,8 +21,8 @@ use ourspace_node::{
     sync::webfeeds::{CARD, Card, Linked},
 };
 use ourspace_protocol::{
-    feed::model::{Attachment, Labels, Target},
-    limits,
+    feed::model::{Attachment, File, Labels, Target},
+    limits, web_links,
 };
 use serde::Deserialize;
 
@@ -142,6 +143,16 @@ fn again(request: &PageRequest, form: &Form, error: PageError) -> Result<Respons
     Ok((status, html(&page)?).into_response())
 }
 
+/// The first link in the request body, which gets the card. A bare domain at the end may be
+/// incomplete, and name another host.
+pub(super) async fn first_link(text: String) -> String {
+    web_links::find(&text)
+        .first()
+        .filter(|link| link.range.end < text.len() || link.text.contains('/'))
+        .map(|link| link.url())
+        .unwrap_or_default()
+}
+
 /// A URL to preview.
 #[derive(Debug, Deserialize)]
 pub(super) struct Link {
@@ -231,13 +242,40 @@ pub(super) async fn publish(request: PageRequest, body: Multipart) -> Response {
 }
 
 fn post(request: &PageRequest, form: &Form) -> Result<Response, PageError> {
-    let text = form.text("text").replace("\r\n", "\n");
+    let typed = typed(form);
+    let text = &typed.text;
     if text.trim().is_empty() && form.files.is_empty() {
         return Err(PageError::known("write-nothing"));
     }
     if text.len() > limits::TEXT_BYTES {
         return Err(PageError::known("write-long"));
     }
+    let mut composer = composer(request, form)?;
+    let mut attachments = Vec::new();
+    let mut warning = None;
+    for (file, alt) in &form.files {
+        attachments.push(composer.attacher().add(file, alt, false)?);
+        warning = warning.or(composer.attacher().warning());
+    }
+    let more = linked(request.home(), form, composer.attacher(), &mut attachments);
+    let once = form.given("once");
+    let draft = Draft {
+        // Different text from the same form counts as a new post.
+        key: once.map(|once| Key::new(format!("{once} {text}").as_bytes(), &[])),
+        attachments,
+        more,
+        ..typed
+    };
+    let posted = composer.publish(draft)?;
+    form.done();
+    let back = form.given("back").unwrap_or("/");
+    let more = if back.contains('?') { '&' } else { '?' };
+    let note = warning.map(|warning| format!("note={}&", warning.number()));
+    let note = note.unwrap_or_default();
+    Ok(request.lead(&format!("{back}{more}{note}posted={}", posted.id)))
+}
+
+fn composer<'r>(request: &'r PageRequest, form: &Form) -> Result<Composer<'r>, PageError> {
     let node = request.node();
     let mut composer = node.composer(form.given("audience"), relation(form)?, node.now())?;
     // The switches are hidden, but still sent, while the audience is not public.
@@ -250,34 +288,78 @@ fn post(request: &PageRequest, form: &Form) -> Result<Response, PageError> {
         poll(form, node.now())?,
         form.text("replies").parse().unwrap_or_default(),
     )?;
-    let mut attachments = Vec::new();
-    let mut warning = None;
-    for (file, alt) in &form.files {
-        attachments.push(composer.attacher().add(file, alt, false)?);
-        warning = warning.or(composer.attacher().warning());
+    if form.given("no-card").is_some() {
+        composer.omit_card();
     }
-    let more = linked(request.home(), form, composer.attacher(), &mut attachments);
-    let once = form.given("once");
-    let draft = Draft {
-        // Different text from the same form counts as a new post.
-        key: once.map(|once| Key::new(format!("{once} {text}").as_bytes(), &[])),
-        text,
+    Ok(composer)
+}
+
+#[derive(Template)]
+#[template(path = "copies.html")]
+struct Copies {
+    words: Locale,
+    copies: Vec<CopyPreview>,
+}
+
+/// What the browser knows of a chosen file. Processing it for each preview would take too long.
+#[derive(Deserialize)]
+struct Chosen {
+    mime: String,
+    size: u64,
+    alt: String,
+    duration: Option<u64>,
+}
+
+impl From<Chosen> for Attachment {
+    fn from(chosen: Chosen) -> Self {
+        // Images are scaled down to fit.
+        let size = if chosen.mime.starts_with("image/") {
+            0
+        } else {
+            chosen.size
+        };
+        let file = File {
+            path: String::new(),
+            size,
+            mime: chosen.mime,
+            pixels: None,
+        };
+        Self {
+            duration: chosen.duration,
+            ..Self::new(file, chosen.alt)
+        }
+    }
+}
+
+/// Renders what each other network would get of the post in the form.
+pub(super) async fn copies(request: PageRequest, body: Multipart) -> Response {
+    let form = Form::read(body, request.home().path()).await;
+    request
+        .answer(move |request| {
+            let form = form?;
+            let files: Vec<Chosen> = serde_json::from_str(form.text("files")).unwrap_or_default();
+            let draft = Draft {
+                attachments: files.into_iter().map(Attachment::from).collect(),
+                ..typed(&form)
+            };
+            html(&Copies {
+                words: request.words,
+                copies: composer(request, &form)?.preview_copies(draft)?,
+            })
+        })
+        .await
+}
+
+fn typed(form: &Form) -> Draft {
+    Draft {
+        text: form.text("text").replace("\r\n", "\n"),
         title: form.given("title").map(str::to_owned),
         labels: Labels {
             warning: form.given("warning").map(str::to_owned),
             ..Labels::default()
         },
-        attachments,
-        more,
         ..Draft::default()
-    };
-    let posted = composer.publish(draft)?;
-    form.done();
-    let back = form.given("back").unwrap_or("/");
-    let more = if back.contains('?') { '&' } else { '?' };
-    let note = warning.map(|warning| format!("note={}&", warning.number()));
-    let note = note.unwrap_or_default();
-    Ok(request.lead(&format!("{back}{more}{note}posted={}", posted.id)))
+    }
 }
 
 fn poll_options(form: &Form) -> Vec<String> {

@@ -14,7 +14,8 @@ use axum::{
     routing::{get, post},
 };
 use ourspace_node::foreign::{
-    ConnectRequest, ConnectionView, Connections, CopyState, ForeignError, Network, NostrKey,
+    ConnectRequest, ConnectionView, Connections, CopyState, ForeignError, ListKind, Network,
+    NostrKey,
 };
 use serde::Deserialize;
 use zeroize::Zeroizing;
@@ -206,6 +207,9 @@ struct Change {
     link: Option<Network>,
     unlink: Option<Network>,
     disconnect: Option<Network>,
+    restore: Option<String>,
+    skip: Option<String>,
+    unskip: Option<String>,
     /// Sent to see the Nostr keys.
     password: Option<Zeroizing<String>>,
 }
@@ -223,7 +227,11 @@ async fn change(request: PageRequest, Form(form): Form<Change>) -> Response {
             match (form.link.or(form.unlink), form.disconnect) {
                 (Some(network), _) => node.link_connection(network, form.link.is_some())?,
                 (_, Some(network)) => node.disconnect(network)?,
-                _ => node.retry_outbox()?,
+                _ => match (&form.restore, form.skip.as_ref().or(form.unskip.as_ref())) {
+                    (Some(version), _) => node.nostr().restore(version)?,
+                    (_, Some(relay)) => node.nostr().skip_relay(relay, form.skip.is_some())?,
+                    _ => node.retry_outbox()?,
+                },
             }
             Ok(go(PATH))
         })

@@ -2,16 +2,18 @@
 //!
 //! Both can be slow, so they run on a background thread while the page shows their progress.
 
-use std::{fs::File, io::Seek as _, ops::ControlFlow, path::Path, sync::Arc, thread};
+use std::{
+    collections::BTreeMap, fs::File, io::Seek as _, ops::ControlFlow, path::Path, sync::Arc, thread,
+};
 
 use askama::Template;
 use axum::{
-    extract::{Form as Fields, Multipart},
+    extract::{Form as Fields, Multipart, Query},
     http::header::REFRESH,
     response::{IntoResponse as _, Response},
 };
 use ourspace_node::publishing::{
-    import::{Choices, Options, Progress, Source},
+    import::{Choices, Options, Part, Progress, Source},
     site::{self, Category, KeptExport, Show, Step},
 };
 use serde::Deserialize;
@@ -19,10 +21,14 @@ use serde::Deserialize;
 use super::{
     backup::saved,
     error::PageError,
+    import_preview::{self, Position},
     request::{PageRequest, Shell, go, html},
     upload::Form,
 };
-use crate::{import_export::State, state::AppState};
+use crate::{
+    import_export::{Preview, State},
+    state::AppState,
+};
 
 #[derive(Template)]
 #[template(path = "moving.html")]
@@ -34,10 +40,13 @@ struct Page {
 }
 
 /// Shows the import and export options, or the running job's progress.
-pub(super) async fn page(request: PageRequest) -> Response {
+pub(super) async fn page(request: PageRequest, Query(position): Query<Position>) -> Response {
     request
-        .answer(|request| {
+        .answer(move |request| {
             let state = request.app.import_export.state().clone();
+            if let State::Review(preview, choices) = &state {
+                return import_preview::page(request, preview, choices, position);
+            }
             let going = matches!(state, State::Going { .. });
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
@@ -155,6 +164,13 @@ pub(super) async fn take(request: PageRequest, body: Multipart) -> Response {
                 .files
                 .pop()
                 .ok_or_else(|| PageError::refused(request.words.t("moving-nothing")))?;
+            let mut choices = Choices::default();
+            choices.interactive = true;
+            choices.parts = form
+                .files
+                .drain(..)
+                .map(|(part, _)| Part::File(part.into()))
+                .collect();
             import(
                 request,
                 Arc::new(file),
@@ -162,25 +178,40 @@ pub(super) async fn take(request: PageRequest, body: Multipart) -> Response {
                     profile,
                     ..Options::default()
                 },
-                Choices::default(),
+                choices,
             )
         })
         .await
 }
 
-/// Imports the archive that was previewed, or discards it.
-pub(super) async fn confirm(request: PageRequest, Fields(choices): Fields<Choices>) -> Response {
+/// Saves the choices on a page of the preview, and shows another page, imports or cancels.
+pub(super) async fn confirm(
+    request: PageRequest,
+    Fields(fields): Fields<BTreeMap<String, String>>,
+) -> Response {
     request
         .answer(move |request| {
-            let state = request.app.import_export.state().clone();
-            match state {
-                State::Review(file, ..) if choices.confirmed => {
-                    return import(request, file, Options::default(), choices);
-                }
-                State::Review(..) => *request.app.import_export.state() = State::Nothing,
-                _ => {}
+            let mut state = request.app.import_export.state();
+            let State::Review(preview, choices) = &mut *state else {
+                return Ok(go("/moving"));
+            };
+            if fields.get("preview").is_some_and(|id| *id != preview.id) {
+                return Ok(go("/moving"));
             }
-            Ok(go("/moving"))
+            if let Some(path) = import_preview::apply(preview, choices, &fields) {
+                return Ok(go(&path));
+            }
+            let ended = std::mem::take(&mut *state);
+            drop(state);
+            match ended {
+                State::Review(preview, choices) if choices.confirmed => import(
+                    request,
+                    Arc::clone(&preview.file),
+                    preview.options,
+                    *choices,
+                ),
+                _ => Ok(go("/moving")),
+            }
         })
         .await
 }
@@ -206,7 +237,16 @@ fn import(
         });
         match result {
             Ok(result) => match result.review.filter(|review| review.pending) {
-                Some(review) => State::Review(file, Box::new(review), result.imported.report),
+                Some(review) => {
+                    let preview = Preview {
+                        id: Shell::once(),
+                        file,
+                        options,
+                        review,
+                        report: result.imported.report,
+                    };
+                    State::Review(Arc::new(preview), Box::new(choices))
+                }
                 None => State::Taken(result.imported),
             },
             Err(error) => State::Failed(error.said(words).1),

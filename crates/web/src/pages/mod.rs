@@ -33,6 +33,7 @@ mod handles;
 mod held;
 mod hosts;
 mod import_export;
+mod import_preview;
 mod invite;
 mod lists;
 mod magnet;
@@ -173,6 +174,8 @@ fn writing() -> Router<Arc<AppState>> {
         .route("/do/{what}", post(act::act))
         .route("/write/preview", post(compose::preview))
         .route("/block/{account}", get(act::confirm_block))
+        .route("/write/copies", post(compose::copies))
+        .route("/write/link", post(compose::first_link))
         .route("/card", post(compose::card))
         .route("/emoji", get(compose::emoji))
         .route("/hashtags", post(search::follow_hashtag))

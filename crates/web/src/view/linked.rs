@@ -6,7 +6,12 @@ use ourspace_node::publishing::compose::{HASH_SIGNS, leading_name, leading_tag, 
 use ourspace_protocol::{account::Account, feed::text::push_escaped};
 
 /// Elements whose text is not linkified.
-const CLOSED: [(&str, &str); 3] = [("<a ", "</a>"), ("<code", "</code>"), ("<pre", "</pre>")];
+const CLOSED: [(&str, &str); 4] = [
+    ("<math", "</math>"),
+    ("<a ", "</a>"),
+    ("<code", "</code>"),
+    ("<pre", "</pre>"),
+];
 /// Length of an address, without its `@`.
 pub(super) const ADDRESS: usize = 42;
 

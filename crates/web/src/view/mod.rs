@@ -4,6 +4,7 @@
 //! author's own pages are never shown.
 
 mod article;
+mod emoji;
 mod extras;
 mod feed;
 mod linked;

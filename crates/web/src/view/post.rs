@@ -6,6 +6,7 @@ use std::{
 };
 
 use askama::{Template, filters::Safe};
+use ourspace_node::blog::articles::typeset;
 use ourspace_node::{
     api::Snapshot,
     foreign::{CopyState, CopyView},
@@ -28,6 +29,7 @@ use ourspace_protocol::{
     time::{Millis, rfc3339},
 };
 
+use super::emoji::with_emoji;
 use super::{
     Person, View, cached,
     extras::{Controls, Teaser},
@@ -473,7 +475,11 @@ pub(super) fn html(account: Account, item: &Item) -> String {
         out.push_str("</pre>");
         return out;
     }
-    with_app_urls(account, &markdown::content_html(item))
+    with_emoji(
+        account,
+        item,
+        with_app_urls(account, &typeset(markdown::content_html(item))),
+    )
 }
 
 pub(super) fn with_app_urls(account: Account, html: &str) -> String {

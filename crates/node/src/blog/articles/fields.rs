@@ -9,11 +9,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use unicode_ident::is_xid_continue;
 
-pub(super) const FIELD: &str = "article";
-/// The field with its earlier slugs, separated by spaces.
-pub(crate) const ALIASES: &str = "article-aliases";
+pub(crate) use crate::publishing::import::article::{ALIASES, FIELD, SUMMARY_BYTES};
+
 const SLUG_BYTES: usize = 120;
-pub(super) const SUMMARY_BYTES: usize = 1_000;
 const EXCERPT_CHARS: usize = 200;
 
 /// What an article has besides a title and a text.

@@ -6,12 +6,10 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use jiff::tz::TimeZone;
 use ourspace_media::PICTURE_BYTES;
 use ourspace_protocol::{
-    feed::{
-        clean,
-        markdown::{is_safe_link, note_html, plain_text_of_html},
-    },
+    feed::{clean, markdown::is_safe_link},
     limits,
     time::Millis,
 };
@@ -25,20 +23,15 @@ use super::{
 use crate::publishing::{
     attach::{self, AttachError},
     import::{
-        archives::{front_matter::FrontMatter, markdown::is_hidden, template},
         dates,
+        document::{self, Dialect, Document},
     },
     markdown_source,
 };
 
 const MAX_BYTES: u64 = 4 * limits::TEXT_BYTES as u64;
-const COVER: [&str; 5] = [
-    "cover",
-    "image",
-    "cover_image",
-    "featured_image",
-    "heroimage",
-];
+/// Where editors keep the images of a file, relative to it.
+const IMAGE_FOLDERS: [&str; 5] = ["", "attachments", "Attachments", "assets", "images"];
 
 /// An article as a file has it.
 #[derive(Default)]
@@ -54,6 +47,8 @@ pub struct ArticleFile {
     pub is_draft: bool,
     /// What will not look as in other programs.
     pub warnings: Vec<String>,
+    /// The time after which it must not be shown.
+    pub(crate) expiry: Option<Millis>,
     pub(crate) path: PathBuf,
     pub(crate) images: BTreeMap<String, Vec<u8>>,
 }
@@ -99,42 +94,11 @@ fn decode(bytes: &[u8]) -> Result<String> {
     }
 }
 
-/// The title and the rest. A leading `# Heading` is the title, unless the front matter has another.
-fn split_title(title: String, body: &str) -> (String, &str) {
-    let (first, rest) = body
-        .trim_start()
-        .split_once('\n')
-        .unwrap_or((body.trim_start(), ""));
-    let heading = plain_text_of_html(&note_html(&markdown_source::keep_literals(first)))
-        .trim()
-        .to_owned();
-    match first.starts_with("# ") && (title.is_empty() || title == heading) {
-        true => (heading, rest),
-        false => (title, body),
-    }
-}
-
-fn date(head: &FrontMatter) -> Result<Option<Millis>> {
-    let date = head.all(&["publishdate", "publish_at", "date", "pubdate"]).next().map(|date| {
+fn date(document: &Document) -> Result<Option<Millis>> {
+    let date = document.fields.first("publishdate publishat").or(document.fields.first(document::DATE)).map(|date| {
             dates::parse(date).ok_or_else(|| invalid(format!("the date {date:?} is not valid; write it like 2026-11-24 or 2026-11-24T09:00:00+01:00")))
         });
     date.transpose()
-}
-
-/// The body without comments, and warnings about it.
-fn visible_text(source: &str) -> (String, Vec<String>) {
-    let body = template::render(source);
-    let mut warnings: Vec<String> = markdown_source::unsupported(&body)
-        .into_iter()
-        .map(str::to_owned)
-        .collect();
-    if ["%%", "<!--"]
-        .iter()
-        .any(|mark| source.matches(mark).count() > body.matches(mark).count())
-    {
-        warnings.push("comments between <!-- --> or %% %% were left out; put such marks in backticks to keep them".to_owned());
-    }
-    (body, warnings)
 }
 
 impl ArticleFile {
@@ -143,58 +107,63 @@ impl ArticleFile {
     /// # Errors
     /// [`ArticleError::Invalid`], which names the cause.
     pub fn parse(bytes: &[u8]) -> Result<Self> {
-        let text = decode(bytes)?;
-        let broken = || {
-            invalid(
-                "the front matter is not valid: it must be YAML between two `---` lines or TOML between two `+++` lines; put quotes around a value that contains a colon",
-            )
-        };
-        let (head, body) = FrontMatter::split(&text)
-            .filter(|(head, _)| head.is_mapping())
-            .ok_or_else(broken)?;
-        let field = |keys: &[&str]| head.all(keys).next().unwrap_or_default().to_owned();
-        if !["", "public"].contains(&field(&["audience"]).to_lowercase().as_str()) {
+        Self::parse_as(bytes, Dialect::Notes)
+    }
+
+    fn parse_as(bytes: &[u8], dialect: Dialect) -> Result<Self> {
+        let document = Document::parse(&decode(bytes)?, dialect, None);
+        let fields = &document.fields;
+        if !document.is_understood {
+            return Err(invalid(
+                "the front matter is not valid: it must be YAML between two `---` lines or TOML between two `+++` lines, at the top of the file; put quotes around a value that contains a colon",
+            ));
+        }
+        if fields
+            .first("audience")
+            .is_some_and(|audience| !audience.eq_ignore_ascii_case("public"))
+        {
             return Err(invalid(
                 "articles are public; for friends, use `ourspace post --audience friends --title TITLE`",
             ));
         }
-        let (body, warnings) = visible_text(body);
-        let (title, body) = split_title(field(&["title"]), &body);
-        if title.is_empty() {
+        if document.title.is_empty() {
             return Err(invalid(
                 "the article has no title; add `title:` to its front matter, or start it with `# Title`",
             ));
         }
-        let cover = head.all(&COVER).find(|value| {
-            Path::new(value)
-                .extension()
-                .is_some_and(|extension| extension.len() >= 3)
-        });
-        let replies = head.all(&["replies"]).next().map(str::parse).transpose();
+        let (cover, cover_alt) = document.cover().unwrap_or_default();
+        let replies = fields.first("replies").map(str::parse).transpose();
         let content = Content {
-            title,
-            text: markdown_source::unwrap_lines(body.trim_matches('\n')),
+            title: document.title.clone(),
+            text: document.text.clone(),
             fields: Article {
-                slug: field(&["slug"]),
-                summary: field(&["summary", "description", "subtitle", "excerpt"]),
-                cover: cover.map_or_else(|| field(&COVER), str::to_owned),
+                slug: fields.first("slug").unwrap_or_default().to_owned(),
+                summary: document.summary().to_owned(),
+                cover: cover.to_owned(),
             },
-            cover_alt: field(&["cover_alt"]),
-            tags: head
-                .all(&["tags", "categories"])
-                .flat_map(|tags| tags.split(','))
-                .map(|tag| tag.trim().to_owned())
-                .collect(),
-            language: field(&["lang", "language"]),
+            cover_alt: cover_alt.to_owned(),
+            tags: document.tags(),
+            language: document.language().unwrap_or_default().to_owned(),
             replies: replies
                 .map_err(|why| invalid(format!("`replies` in the front matter: {why}")))?
                 .unwrap_or_default(),
         };
+        let expiry = document::expiry(fields, &TimeZone::UTC);
+        let doubt = document
+            .restriction
+            .iter()
+            .filter(|found| !found.is_certain);
+        let mut warnings = document.notes.clone();
+        warnings.extend(
+            doubt.map(|found| format!("it is only saved as a draft, because {}", found.reason)),
+        );
+        warnings.extend(expiry.map(|_| "once its expiry date has passed, it is only saved as a draft; a published article does not expire".to_owned()));
         Ok(Self {
             content,
-            date: date(&head)?,
-            is_draft: is_hidden(&head),
+            date: date(&document)?,
+            is_draft: document.restriction.is_some(),
             warnings,
+            expiry,
             ..Self::default()
         })
     }
@@ -205,9 +174,14 @@ impl ArticleFile {
     /// [`ArticleError`], which names the file and the cause.
     pub fn read(path: &Path) -> Result<Self> {
         let (path, bytes) = read(path, MAX_BYTES)?;
+        let dialect = if path.iter().any(|part| part == "_posts") {
+            Dialect::Jekyll
+        } else {
+            Dialect::Notes
+        };
         let mut file = Self {
             path,
-            ..Self::parse(&bytes)?
+            ..Self::parse_as(&bytes, dialect)?
         };
         let Content { text, fields, .. } = file.content.clone();
         let mut failure = Ok(());
@@ -243,9 +217,11 @@ impl ArticleFile {
                 .decode_utf8_lossy()
                 .replace('\\', "/"),
         ];
-        let path = spellings
-            .iter()
-            .find_map(|name| folder.join(name).canonicalize().ok());
+        let path = IMAGE_FOLDERS.iter().find_map(|inner| {
+            spellings
+                .iter()
+                .find_map(|name| folder.join(inner).join(name).canonicalize().ok())
+        });
         let path = path.ok_or_else(|| {
             invalid(format!(
                 "the image {url:?} was not found in {}",

@@ -9,35 +9,15 @@ use ourspace_protocol::feed::{
     text::push_href,
 };
 
-use super::{fields::slugify, highlight::highlight};
+use super::{fields::slugify, highlight::highlight, math::typeset};
+use crate::publishing::html::{decode, replace};
 
 /// Renders an item for a page whose `h1` is its title. Image paths are relative to the tree root.
 #[must_use]
 pub fn render(item: &Item) -> String {
     // The prefix keeps an author's anchors apart from the page's own IDs.
     let html = content_html(item).replace("<a href=\"#", "<a href=\"#h-");
-    code(&footnotes(&headings(html)))
-}
-
-/// Replaces what lies from each `open` to the next `close`, unless `change` returns `None`.
-fn replace<'h>(
-    mut html: &'h str,
-    open: &str,
-    close: &str,
-    mut change: impl FnMut(&'h str) -> Option<String>,
-) -> String {
-    let mut out = String::with_capacity(html.len());
-    while let Some((before, rest)) = html.split_once(open)
-        && let Some((inner, after)) = rest.split_once(close)
-    {
-        out.push_str(before);
-        match change(inner) {
-            Some(new) => out.push_str(&new),
-            None => out.extend([open, inner, close]),
-        }
-        html = after;
-    }
-    out + html
+    code(&typeset(footnotes(&headings(html))))
 }
 
 /// Renumbers the heading levels from 2, without gaps.
@@ -119,11 +99,7 @@ fn code(html: &str) -> String {
     let mut blocks = 0..MAX_BLOCKS;
     replace(html, OPEN, "</code>", |inner| {
         let (language, code) = blocks.next().and(inner.split_once("\">"))?;
-        let code = code
-            .replace("&lt;", "<")
-            .replace("&gt;", ">")
-            .replace("&quot;", "\"")
-            .replace("&amp;", "&");
+        let code = decode(code);
         Some(format!(
             "{OPEN}{language}\">{}</code>",
             highlight(language, &code)?

@@ -11,6 +11,7 @@ mod fields;
 mod file;
 mod highlight;
 mod html;
+mod math;
 pub(crate) mod publish;
 pub(crate) mod sources;
 
@@ -20,4 +21,6 @@ pub use fields::Article;
 pub(crate) use fields::{ALIASES, slugify};
 pub use file::ArticleFile;
 pub use html::render;
+#[doc(hidden)]
+pub use math::typeset;
 pub use sources::{Destination, Outcome};

@@ -19,7 +19,7 @@ use ourspace_store::{Reader, Stage, Writer};
 use super::{
     drafts::{self, ArticleDraft, Content},
     error::{ArticleError, Result},
-    fields::{ALIASES, Article, FIELD, SUMMARY_BYTES, slugify},
+    fields::{Article, FIELD, SUMMARY_BYTES, slugify},
 };
 use crate::{
     home::Home,
@@ -27,6 +27,8 @@ use crate::{
     publishing::{
         attach::Attacher,
         compose::{self, Draft, Posted},
+        formulas,
+        import::article,
         markdown_source,
         publish::{PublishError, When, publish_as},
         reply_policy::{self, ReplyPolicy},
@@ -108,7 +110,9 @@ pub(crate) fn build(
         )));
     }
     let mut failure = Ok(());
-    let text = markdown_source::without_comments(&clean::text(&content.text));
+    let text = formulas::protect(&markdown_source::without_comments(&clean::text(
+        &content.text,
+    )));
     let text = markdown_source::map_images(&text, |name, alt| {
         match failure.is_err() || is_safe_link(name) {
             true => None,
@@ -223,16 +227,9 @@ pub(crate) fn prepare<'h>(
 
 /// Keeps what a draft does not cover, and remembers a replaced slug.
 fn inherit(item: &mut Item, mut old: Item) {
-    const MAX_ALIASES: usize = 16;
     let [before, after] = [&old, &*item].map(|item| Article::of(item).unwrap_or_default().slug);
     if before != after && !before.is_empty() {
-        let aliases = old.more.entry(ALIASES.to_owned()).or_default();
-        *aliases = [before.as_str()]
-            .into_iter()
-            .chain(aliases.split_whitespace())
-            .take(MAX_ALIASES)
-            .collect::<Vec<_>>()
-            .join(" ");
+        article::add_alias(&mut old, &before);
     }
     (item.edits, item.written, item.origin, item.labels.warning) =
         (old.edits, old.written, old.origin, old.labels.warning);

@@ -23,6 +23,7 @@ use super::{
     file::ArticleFile,
     publish::{slug_of, with_slug},
 };
+use crate::publishing::import::slug_of_path;
 use crate::publishing::{compose::Posted, markdown_source::map_images};
 
 const SETTING: &str = "articles.sources";
@@ -209,7 +210,10 @@ pub(crate) fn resolve(
             );
         }
         None => match with_slug(reader, own, &slug, None)? {
-            None => return unused_id(reader, own, &slug),
+            None => {
+                check_not_imported(reader, own, file)?;
+                return unused_id(reader, own, &slug);
+            }
             // The file was moved, or published from another device.
             Some(old)
                 if shares_text(&old.content, &file.content)
@@ -231,6 +235,26 @@ pub(crate) fn resolve(
         },
     };
     check_unedited(reader, own, id, sources.get(&id))
+}
+
+/// `import` names an article after its file, and not after its title.
+fn check_not_imported(reader: &Reader<'_>, own: Account, file: &ArticleFile) -> Result<()> {
+    let path = file.path.to_string_lossy().replace('\\', "/");
+    let mut named = file.content.clone();
+    slug_of_path(&path).clone_into(&mut named.fields.slug);
+    match with_slug(reader, own, &slug_of(&named), None)? {
+        Some(old) if old.content.title == named.title && shares_text(&old.content, &named) => {
+            refuse(
+                old.id,
+                &format!(
+                    "this file seems to be the article {:?}; pass `--new` to publish it again",
+                    old.content.title
+                ),
+            )
+            .map(drop)
+        }
+        _ => Ok(()),
+    }
 }
 
 /// An ID derived from the slug, so that two devices that publish one file make one article.

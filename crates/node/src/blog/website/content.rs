@@ -24,6 +24,7 @@ use crate::{
 
 /// The folder of the signed feed within a website.
 pub const FEED: &str = "feed/";
+pub(super) const RSS: &str = "rss.xml";
 pub(super) const PER_PAGE: usize = 12;
 /// Older short posts are only in the signed feed, and so are articles beyond this much text.
 const MAX_NOTES: usize = 600;
@@ -48,6 +49,7 @@ pub(super) enum Page {
     Style,
     Script,
     SearchIndex,
+    Rss,
     Sitemap,
     Robots,
 }
@@ -301,6 +303,7 @@ impl Website {
             ("site.css", Page::Style, true),
             ("search.js", Page::Script, true),
             ("search.json", Page::SearchIndex, true),
+            (RSS, Page::Rss, has_url),
             ("sitemap.xml", Page::Sitemap, has_url),
             ("robots.txt", Page::Robots, has_url),
         ];

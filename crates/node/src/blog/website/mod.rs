@@ -8,6 +8,7 @@
 mod content;
 mod labels;
 mod pages;
+mod rss;
 pub(crate) mod settings;
 mod view;
 pub(crate) mod write;

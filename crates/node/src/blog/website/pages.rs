@@ -157,6 +157,7 @@ impl Website {
             ),
             Page::Script => Some(include_str!("../../../templates/search.js").to_owned()),
             Page::SearchIndex => Some(self.search_index()),
+            Page::Rss => super::rss::render(self),
             Page::Sitemap => Some(self.sitemap()),
             Page::Robots => Some(format!(
                 "User-agent: *\nAllow: /\nSitemap: {}sitemap.xml\n",

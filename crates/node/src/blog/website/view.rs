@@ -11,7 +11,7 @@ use ourspace_protocol::{
 };
 use percent_encoding::{CONTROLS, utf8_percent_encode};
 
-use super::content::{FEED, Story, Website, tag_path};
+use super::content::{FEED, RSS, Story, Website, tag_path};
 use crate::blog::articles;
 
 /// A path as part of a URL. Paths hold no reserved ASCII characters.
@@ -49,6 +49,9 @@ pub(super) struct View<'s> {
 
 impl View<'_> {
     pub(super) fn link(&self, path: &str) -> String {
+        if self.path == RSS {
+            return format!("{}{}", self.site.settings.url, encoded(path));
+        }
         let up = "../".repeat(self.path.matches('/').count());
         if up.is_empty() && path.is_empty() {
             "./".to_owned()
@@ -64,6 +67,14 @@ impl View<'_> {
     /// A link into the signed feed.
     pub(super) fn feed(&self, path: &str) -> String {
         self.link(&format!("{FEED}{path}"))
+    }
+
+    /// The link to the RSS feed: the signed one until the website has a URL.
+    pub(super) fn rss(&self) -> String {
+        match self.site.pages.contains_key(RSS) {
+            true => self.link(RSS),
+            false => self.feed("feed.xml"),
+        }
     }
 
     pub(super) fn url(&self) -> String {
@@ -146,7 +157,7 @@ impl View<'_> {
         let mut html = if item.title.is_some() {
             articles::render(item)
         } else {
-            markdown::content_html(item)
+            articles::typeset(markdown::content_html(item))
         };
         for image in &item.attachments {
             let responsive = format!(

@@ -2,7 +2,7 @@
 
 use ourspace_protocol::{account::Account, link::Link, payment::PaymentRequest};
 
-use crate::sync::webfeeds::tags::{behind, next_tag, value};
+use crate::publishing::html::{Token, tokens};
 
 /// The most tags that are read, and the most accounts that are returned.
 const MAX_TAGS: usize = 20_000;
@@ -13,22 +13,20 @@ const MAX_ACCOUNTS: usize = 8;
 #[must_use]
 pub fn linked_accounts(page: &[u8]) -> Vec<Account> {
     let text = String::from_utf8_lossy(page);
-    let mut rest = text.as_ref();
     let mut own = Vec::new();
     let mut plain = Vec::new();
-    for _ in 0..MAX_TAGS {
-        let Some((name, attributes, after)) = next_tag(rest) else {
-            break;
-        };
-        rest = after;
-        if matches!(name.as_str(), "script" | "style" | "template" | "textarea") {
-            rest = behind(rest, &format!("</{name}"));
-        }
-        let Some(href) = value(&attributes, "href").filter(|_| name == "a" || name == "link")
+    let tags = tokens(&text).filter_map(|(token, _)| match token {
+        Token::Start(tag) => Some(tag),
+        _ => None,
+    });
+    for tag in tags.take(MAX_TAGS) {
+        let Some(href) = tag
+            .get("href")
+            .filter(|_| tag.name == "a" || tag.name == "link")
         else {
             continue;
         };
-        let rel = value(&attributes, "rel").unwrap_or_default();
+        let rel = tag.get("rel").unwrap_or_default();
         let has = |word: &str| {
             rel.split_ascii_whitespace()
                 .any(|one| one.eq_ignore_ascii_case(word))

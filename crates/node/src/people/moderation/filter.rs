@@ -6,12 +6,9 @@ use ourspace_protocol::{
     foreign::restriction,
     time::Millis,
 };
-use ourspace_store::{Muted, Reader, StoreError};
+use ourspace_store::{Muted, Reader, Searchable, StoreError};
 
-use super::{
-    block_lists::{self, BlockLists, Cache, Listing, Subject},
-    words,
-};
+use super::block_lists::{self, BlockLists, Cache, Listing, Subject};
 use crate::{
     identity::successors, publishing::reply_policy, reading::read::ReadError, sync::notices,
 };
@@ -87,7 +84,9 @@ impl Filter {
     ) -> Result<bool, ReadError> {
         let is_specific = |muted: &&Muted| matches!(muted, Muted::Item(..) | Muted::Thread(..));
         let mut specific = self.muted.iter().filter(is_specific);
-        let muted = account != self.own && specific.any(|muted| matches(muted, account, item));
+        let text = Searchable::new(item);
+        let muted =
+            account != self.own && specific.any(|muted| matches(muted, account, item, &text));
         let original = reposted(reader, item)?;
         Ok(muted
             || self.is_hidden_entry(item)
@@ -97,7 +96,12 @@ impl Filter {
 
     /// Whether a post is muted.
     pub(crate) fn mutes(&self, account: Account, item: &Item) -> bool {
-        let muted = || self.muted.iter().any(|muted| matches(muted, account, item));
+        let text = Searchable::new(item);
+        let muted = || {
+            self.muted
+                .iter()
+                .any(|muted| matches(muted, account, item, &text))
+        };
         self.is_hidden_entry(item)
             || self.withholds(account, item)
             || account != self.own && muted()
@@ -136,20 +140,10 @@ pub(crate) fn reposted(
     Ok(original.map(|original| (*author, original)))
 }
 
-fn matches(muted: &Muted, account: Account, item: &Item) -> bool {
+fn matches(muted: &Muted, account: Account, item: &Item, text: &Searchable<'_>) -> bool {
     match muted {
         Muted::Account(muted) => *muted == account,
-        Muted::Word(word) => {
-            let tags = item.labels.tags.iter().map(String::as_str);
-            let texts = [
-                item.text.as_str(),
-                item.title.as_deref().unwrap_or_default(),
-            ];
-            texts
-                .into_iter()
-                .chain(tags)
-                .any(|text| words::has(text, word))
-        }
+        Muted::Word(word) => text.has(word),
         Muted::Item(author, id) => (*author, *id) == (account, item.id),
         Muted::Thread(author, id) => {
             let target = Target::Item(*author, *id);

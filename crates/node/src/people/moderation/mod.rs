@@ -4,4 +4,3 @@
 pub(crate) mod block_lists;
 pub(crate) mod filter;
 pub(crate) mod lists;
-pub(crate) mod words;

@@ -23,7 +23,7 @@ pub(super) fn text(text: &str) -> Result<String, PublishError> {
     let from = text
         .find(|c: char| !c.is_whitespace())
         .map_or(text.len(), |at| text[..at].rfind('\n').map_or(0, |n| n + 1));
-    let mut text = autolink::end_at_punctuation(&text[from..]).into_owned();
+    let mut text = autolink::mark_up(&text[from..]).into_owned();
     if text.len() <= limits::TEXT_BYTES {
         text = markdown_source::keep_literals(&text);
     }

@@ -1,11 +1,15 @@
 //! Collects the posts of a source as they are parsed.
 
-use std::path::Path;
+use std::{
+    collections::HashSet,
+    path::{Path, PathBuf},
+};
 
 use ourspace_protocol::{
     account::Account,
     feed::{
-        model::{ItemId, Profile, Target},
+        markdown::excerpt,
+        model::{Item, ItemId, Profile, Target},
         set::Changes,
     },
     time::Millis,
@@ -13,13 +17,14 @@ use ourspace_protocol::{
 
 use super::{
     Progress,
-    choices::{Choices, Excerpt, Review},
+    choices::{Action, Choices, Entry, Review},
     convert::{self, DraftConverter, Ready},
-    draft::{Draft, Excluded, Media},
+    draft::{Draft, Excluded, Media, Text},
     error::ImportError,
     inline,
     input::Meter,
     links::join,
+    merge::file_name,
     persona::Persona,
     report::Tally,
     scope::Scope,
@@ -37,8 +42,12 @@ const STEP: u64 = 256;
 #[derive(Debug, Default)]
 pub(super) struct Gathered {
     pub(super) ready: Vec<Ready>,
-    /// The ids, or names within the source, of entries that must not be imported.
-    pub(super) excluded: Vec<(ItemId, Option<Box<str>>)>,
+    /// The posts that are not public, or might not be.
+    pub(super) withheld: Vec<Ready>,
+    /// The keys and names in the user's choices that a post has.
+    pub(super) chosen: HashSet<String>,
+    /// The format of a source that needs no confirmation.
+    pub(super) format: Option<&'static str>,
     /// The feed's metadata.
     pub(super) feed: Scope,
     pub(super) tally: Tally,
@@ -83,6 +92,8 @@ pub(super) struct Collector<'b> {
     bytes: u64,
     /// Whether the files that the source lacks are downloaded.
     pub(super) downloads: bool,
+    /// What may be further parts of the source.
+    pub(super) neighbors: Vec<PathBuf>,
     pub(super) gathered: Gathered,
 }
 
@@ -99,6 +110,7 @@ impl<'b> Collector<'b> {
             progress,
             bytes: 0,
             downloads: false,
+            neighbors: Vec::new(),
             gathered: Gathered::default(),
         }
     }
@@ -112,15 +124,26 @@ impl<'b> Collector<'b> {
     /// # Errors
     /// [`ImportError::TooMuch`], [`ImportError::OwnPart`].
     pub(super) fn take(&mut self, mut draft: Draft) -> Result<(), ImportError> {
-        if let Some(why) = draft.excluded.filter(|why| self.withholds(*why)) {
-            self.skip(draft, why);
-            return Ok(());
-        }
         if self.is_own(&draft) {
             return Err(ImportError::OwnPart);
         }
+        if draft.excluded == Some(Excluded::NotAPost) {
+            self.gathered.tally.found += 1;
+            self.gathered.tally.not_posts += 1;
+            return Ok(());
+        }
         if !self.count(draft.published.or(draft.updated)) {
             return Ok(());
+        }
+        let entry = self.gathered.tally.entries.len();
+        let choice = self.list(&draft);
+        let is_wanted = match draft.excluded {
+            None => true,
+            Some(why) => why != Excluded::Private && self.config.choices.include_held_back,
+        };
+        if !choice.unwrap_or(is_wanted) {
+            self.withhold(draft, entry);
+            return self.check_limits();
         }
         if let Some(url) = self.config.url {
             draft.resolve(url);
@@ -134,8 +157,12 @@ impl<'b> Collector<'b> {
             ..
         } = &mut self.gathered;
         let Some(mut post) = self.workshop.item(draft, tally) else {
-            return Ok(());
+            tally.skip(entry, "it is empty");
+            return self.check_limits();
         };
+        if let Some(entry) = tally.entries.get_mut(entry) {
+            entry.text = first_words(&post.item);
+        }
         let mut linked = Vec::new();
         for mut media in std::mem::take(&mut post.media) {
             if let Some(name) = lies_in(vault.as_ref(), &media, self.downloads) {
@@ -153,6 +180,10 @@ impl<'b> Collector<'b> {
             } else {
                 post.missing = true;
                 tally.lost_media += 1;
+                tally.note(
+                    entry,
+                    &format!("lost the file {}, which is missing", media.url),
+                );
             }
         }
         inline::extract(&mut post, &folders, vault.as_ref(), self.downloads, tally);
@@ -169,7 +200,11 @@ impl<'b> Collector<'b> {
     fn check_limits(&self) -> Result<(), ImportError> {
         let too_much = |what, limit| Err(ImportError::TooMuch { what, limit });
         match (
-            self.gathered.ready.len() as u64 > MAX_POSTS,
+            self.gathered
+                .ready
+                .len()
+                .max(self.gathered.tally.entries.len()) as u64
+                > MAX_POSTS,
             self.bytes > MAX_TEXT_BYTES,
         ) {
             (true, _) => too_much("posts", MAX_POSTS),
@@ -178,28 +213,114 @@ impl<'b> Collector<'b> {
         }
     }
 
-    pub(super) fn withholds(&self, why: Excluded) -> bool {
-        !matches!(why, Excluded::Uncertain(_)) || !self.config.choices.include_held_back
+    /// Adds a post to the preview, and returns whether the user has chosen to publish it. Of private
+    /// posts, only articles can be chosen.
+    fn list(&mut self, draft: &Draft) -> Option<bool> {
+        if self.config.url.is_some() {
+            return None;
+        }
+        let name = draft
+            .name
+            .as_deref()
+            .or(draft.url.as_deref())
+            .unwrap_or_default();
+        let mut entry = Entry::skipped(name, draft.published.or(draft.updated), "it appears twice");
+        if draft.excluded != Some(Excluded::Private) || draft.title.is_some() {
+            let [title, body] =
+                [&draft.title, &draft.body].map(|text| text.as_ref().map_or("", Text::source));
+            let file = draft
+                .media
+                .first()
+                .map_or("", |media| file_name(&media.url));
+            let identity = draft.identity.as_deref().unwrap_or(name);
+            // Links to the site change with the user's choices.
+            let body = if draft.name.is_some() { "" } else { body };
+            entry.key = Some(
+                ItemId::of_import(&[identity, &entry.date, title, body, file].join("\0"))
+                    .to_string(),
+            );
+        }
+        let Choices {
+            include, exclude, ..
+        } = self.config.choices;
+        let mut choice = None;
+        for (list, is_wanted) in [(include, true), (exclude, false)] {
+            for name in entry
+                .key
+                .iter()
+                .flat_map(|key| [key, &entry.name])
+                .filter(|name| !name.is_empty() && list.contains(*name))
+            {
+                self.gathered.chosen.insert(name.clone());
+                choice = Some(is_wanted);
+            }
+        }
+        self.gathered.tally.entries.push(entry);
+        choice
     }
 
-    fn skip(&mut self, draft: Draft, why: Excluded) {
-        if matches!(why, Excluded::Uncertain(_))
-            && draft
-                .published
-                .is_some_and(|date| Some(date) < self.config.since)
-        {
-            self.count(draft.published);
-            return;
-        }
-        self.exclude(why);
-        let Some(post) = self.workshop.item(draft, &mut Tally::default()) else {
+    fn withhold(&mut self, mut draft: Draft, at: usize) {
+        let Gathered {
+            tally, withheld, ..
+        } = &mut self.gathered;
+        let Some(mut entry) = tally.entries.pop() else {
             return;
         };
-        if let (Excluded::Uncertain(_), Some(review)) = (why, &mut self.gathered.review) {
-            review.held_back += 1;
-            Excerpt::add(&mut review.newest_held_back, &post.item);
-        } else if (self.gathered.excluded.len() as u64) < MAX_POSTS {
-            self.gathered.excluded.push((post.item.id, post.bare));
+        let excluded = draft.excluded;
+        let reason = draft.reason.take();
+        entry.reason = Some(match excluded {
+            None => "you left it out".to_owned(),
+            Some(Excluded::Uncertain(why)) => {
+                let why = reason.unwrap_or_else(|| why.to_owned());
+                *tally.uncertain.entry(why.clone()).or_default() += 1;
+                entry.action = Action::HoldBack;
+                why
+            }
+            Some(_) => {
+                tally.private += 1;
+                reason.unwrap_or_else(|| "it was not public".to_owned())
+            }
+        });
+        let is_shown = excluded != Some(Excluded::Private);
+        if is_shown {
+            entry.notes = std::mem::take(&mut draft.notes);
+        }
+        if let Some(mut post) = self.workshop.item(draft, &mut Tally::default()) {
+            if is_shown {
+                entry.text = first_words(&post.item);
+            }
+            post.entry = at;
+            self.bytes += post.item.text.len() as u64;
+            withheld.push(post);
+        }
+        tally.entries.push(entry);
+    }
+
+    /// Lists a post that cannot be imported.
+    pub(super) fn skip(
+        &mut self,
+        name: &str,
+        date: Option<Millis>,
+        reason: &str,
+    ) -> Result<(), ImportError> {
+        if self.count(date) {
+            self.gathered
+                .tally
+                .entries
+                .push(Entry::skipped(name, date, reason));
+        }
+        self.check_limits()
+    }
+
+    /// Records that the export lacks a file, which is probably in another part.
+    pub(super) fn lacks(&mut self, file: &str) {
+        if let Some(review) = &mut self.gathered.review {
+            review.incomplete.get_or_insert_with(|| {
+                format!(
+                    "a part of this export seems to be missing: it lacks {:.200}",
+                    file.escape_debug().to_string()
+                )
+            });
         }
     }
 
@@ -216,17 +337,6 @@ impl<'b> Collector<'b> {
     fn is_own(&self, draft: &Draft) -> bool {
         let identity = draft.identity.as_deref().map(str::parse);
         matches!(identity, Some(Ok(Target::Item(account, _))) if account == self.config.account)
-    }
-
-    /// Counts an entry that must not be imported.
-    pub(super) fn exclude(&mut self, why: Excluded) {
-        let tally = &mut self.gathered.tally;
-        tally.found += 1;
-        match why {
-            Excluded::Private => tally.private += 1,
-            Excluded::NotAPost => tally.not_posts += 1,
-            Excluded::Uncertain(why) => *tally.uncertain.entry(why).or_default() += 1,
-        }
     }
 
     /// Counts a post and returns whether it passes the `since` filter.
@@ -253,4 +363,8 @@ fn lies_in(vault: Option<&Vault>, media: &Media, downloads: bool) -> Option<Stri
     let relative = (!media.url.contains(':')).then_some(&media.url);
     let name = media.local.as_ref().or(relative)?;
     vault?.has(name).then(|| name.clone())
+}
+
+fn first_words(item: &Item) -> String {
+    excerpt(item.title.as_ref().unwrap_or(&item.text), 80)
 }

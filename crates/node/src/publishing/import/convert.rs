@@ -18,8 +18,10 @@ use ourspace_protocol::{
 };
 
 use super::{
+    article,
     chapters::{CHAPTERS, written},
-    draft::{Draft, Media, Reference, Text},
+    draft::{Draft, Media, Reference, SourceFile, Text},
+    embeds, losses,
     markup::{Converter, destination},
     plain,
     report::Tally,
@@ -44,6 +46,11 @@ pub(super) struct Ready {
     pub(super) missing: bool,
     /// The missing files that its text now links to, if requested.
     pub(super) linked: Option<Box<[Media]>>,
+    /// The text before bare domains were linked, if it has any. IDs are derived from it.
+    pub(super) unlinked: Option<Box<str>>,
+    pub(super) file: Option<Box<SourceFile>>,
+    /// Its index in [`Tally::entries`], if that lists it.
+    pub(super) entry: usize,
 }
 
 impl Ready {
@@ -57,6 +64,9 @@ impl Ready {
             media: Vec::new(),
             missing: false,
             linked: None,
+            file: None,
+            unlinked: None,
+            entry: usize::MAX,
         }
     }
 }
@@ -87,11 +97,24 @@ impl DraftConverter {
         text
     }
 
-    /// Converts a draft. Returns `None` if it is empty.
+    /// Converts a draft, and notes its losses in the tally's last entry. Returns `None` if it is empty.
     pub(super) fn item(&self, mut draft: Draft, tally: &mut Tally) -> Option<Ready> {
+        if let Some(Text::Html(html)) = &mut draft.body
+            && html.contains("data-attrs")
+        {
+            *html = embeds::expand(html);
+        }
         let url = draft.url.as_deref().and_then(clean::url);
         let base = draft.base.as_deref().or(url.as_deref());
         let body = self.body(draft.body.as_ref(), base);
+        let entry = tally.entries.len().saturating_sub(1);
+        if let Some(Text::Html(html)) = &draft.body
+            && !tally.entries.is_empty()
+            && html.contains('<')
+        {
+            draft.notes.extend(losses::compare(html, &body.text));
+        }
+        draft.notes.iter().for_each(|note| tally.note(entry, note));
         let title = draft.title.as_ref();
         let title = title.and_then(|title| line(title, limits::LINE_BYTES));
         let kind = draft.kind.unwrap_or(match draft.about {
@@ -109,11 +132,9 @@ impl DraftConverter {
             Name::Everywhere(id) => (id, None),
             Name::Here(bare) => (ItemId([0; 10]), Some(bare.into_boxed_str())),
         };
-        let mut item = Item::new(
-            id,
-            date,
-            clean::text(&autolink::end_at_punctuation(body.text.trim())),
-        );
+        let mut item = Item::new(id, date, clean::text(&autolink::mark_up(body.text.trim())));
+        let unlinked = (item.text.matches("](").count() > body.text.matches("](").count())
+            .then(|| clean::text(body.text.trim()).into());
         item.kind = kind;
         item.title = title.filter(|title| !repeats(title, &item.text));
         item.origin = url;
@@ -129,11 +150,18 @@ impl DraftConverter {
         if let Some(chapters) = written(std::mem::take(&mut draft.chapters)) {
             item.more.insert(CHAPTERS.to_owned(), chapters);
         }
-        count_cuts(&draft, &item, tally);
+        item.more.extend(
+            draft
+                .article
+                .take()
+                .filter(|_| item.title.is_some())
+                .map(|fields| (article::FIELD.to_owned(), fields)),
+        );
+        count_cuts(&draft, &item, entry, tally);
         let mut media = draft.media;
         media.retain(|media| !body.media.contains(&media.url) && !item.text.contains(&media.url));
         tally.linked_media += body.media.len() as u64;
-        cut(&mut item, tally);
+        cut(&mut item, entry, tally);
         Some(Ready {
             item,
             bare,
@@ -142,6 +170,9 @@ impl DraftConverter {
             media,
             missing: false,
             linked: None,
+            file: draft.file,
+            unlinked,
+            entry,
         })
     }
 
@@ -276,7 +307,7 @@ fn labels(draft: &Draft) -> Labels {
 }
 
 /// Counts truncated lines and dropped tags.
-fn count_cuts(draft: &Draft, item: &Item, tally: &mut Tally) {
+fn count_cuts(draft: &Draft, item: &Item, entry: usize, tally: &mut Tally) {
     let long = |whole: Option<String>| whole.is_some_and(|whole| whole.len() > limits::LINE_BYTES);
     let title = draft.title.as_ref().filter(|_| item.title.is_some());
     let warning = draft.warning.as_deref();
@@ -290,14 +321,21 @@ fn count_cuts(draft: &Draft, item: &Item, tally: &mut Tally) {
         None => tag.len() > limits::TAG_BYTES,
     });
     tally.cut_tags += u64::from(left_out);
+    if is_cut || left_out {
+        tally.note(
+            entry,
+            "lost some tags, or the end of its title or content warning",
+        );
+    }
 }
 
 /// Truncates overlong text and links to the original.
-fn cut(item: &mut Item, tally: &mut Tally) {
+fn cut(item: &mut Item, entry: usize, tally: &mut Tally) {
     if item.text.len() <= limits::TEXT_BYTES {
         return;
     }
     tally.cut += 1;
+    tally.note(entry, "lost the end of its text, which is too long");
     let rest = match &item.origin {
         Some(origin) => format!("\n\n[…]({origin})"),
         None => "\n\n…".to_owned(),

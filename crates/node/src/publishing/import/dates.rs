@@ -6,7 +6,7 @@
 mod names;
 mod words;
 
-use jiff::civil::DateTime;
+use jiff::{Timestamp, civil::DateTime, tz::TimeZone};
 use ourspace_protocol::time::{MAX_MILLIS, Millis, parse_rfc3339};
 
 /// Maximum length of a date, in bytes.
@@ -19,6 +19,25 @@ const EPOCH: i64 = 0;
 pub(crate) fn parse(text: &str) -> Option<Millis> {
     let at = Millis::try_from(signed(text)?.max(EPOCH)).ok()?;
     (at <= MAX_MILLIS).then_some(at)
+}
+
+/// Like [`parse`], but an ISO date with a time and no offset is in this zone.
+pub(crate) fn parse_in(text: &str, zone: &TimeZone) -> Option<Millis> {
+    let utc = parse(text)?;
+    let is_local = text
+        .trim()
+        .split_once(['T', ' '])
+        .is_some_and(|(_, time)| time.chars().all(|c| c.is_ascii_digit() || ":.".contains(c)));
+    let local = || {
+        let civil =
+            TimeZone::UTC.to_datetime(Timestamp::from_millisecond(utc.try_into().ok()?).ok()?);
+        zone.to_timestamp(civil)
+            .ok()?
+            .as_millisecond()
+            .try_into()
+            .ok()
+    };
+    is_local.then(local).flatten().or(Some(utc))
 }
 
 /// Whether a date is before 1970, so that [`parse`] clamps it to the epoch.

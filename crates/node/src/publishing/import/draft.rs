@@ -5,6 +5,7 @@ use ourspace_protocol::{feed::model::Kind, time::Millis};
 pub(super) use ourspace_protocol::foreign::Text;
 
 use super::{
+    audience::Restriction,
     chapters::Chapter,
     links::{is_web, join},
 };
@@ -40,9 +41,44 @@ pub(super) struct Draft {
     pub(super) excluded: Option<Excluded>,
     /// The folders of the source in which its inline images are looked for.
     pub(super) folders: Vec<String>,
+    /// The reason for `excluded`, if there is more to say.
+    pub(super) reason: Option<String>,
+    /// Its file or slug, by which the user knows it.
+    pub(super) name: Option<String>,
+    pub(super) file: Option<Box<SourceFile>>,
+    /// The extension field with its slug.
+    pub(super) article: Option<String>,
+    /// What its reader had to leave out.
+    pub(super) notes: Vec<String>,
+}
+
+/// What identifies a Markdown file.
+#[derive(Debug)]
+pub(super) struct SourceFile {
+    pub(super) name: String,
+    /// Its path within its site.
+    pub(super) path: String,
+    /// The date and the title as they are written.
+    pub(super) date: Millis,
+    pub(super) title: String,
+    pub(super) is_in_site: bool,
+    /// Whether another file of the site has its name, as a translation does.
+    pub(super) has_namesake: bool,
 }
 
 impl Draft {
+    /// Skips it or holds it back, unless it is skipped already.
+    pub(super) fn restrict(&mut self, restriction: Option<Restriction>) {
+        if let (Some(found), None | Some(Excluded::Uncertain(_))) = (restriction, self.excluded) {
+            self.excluded = Some(if found.is_certain {
+                Excluded::Private
+            } else {
+                Excluded::Uncertain("it may not have been public")
+            });
+            self.reason = Some(found.reason);
+        }
+    }
+
     /// Resolves the addresses that are still relative against the URL of the feed.
     pub(super) fn resolve(&mut self, feed: &str) {
         if let Some(url) = self.url.as_mut().filter(|url| !is_web(url)) {

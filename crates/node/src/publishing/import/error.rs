@@ -105,6 +105,13 @@ pub enum ImportError {
     Publish(#[from] PublishError),
 }
 
+impl ImportError {
+    /// A refusal that the user can resolve.
+    pub(super) fn refused(why: &str) -> Self {
+        PublishError::AccountOptions(format!("{why}; nothing was imported")).into()
+    }
+}
+
 impl From<StoreError> for ImportError {
     fn from(error: StoreError) -> Self {
         Self::Home(error.into())

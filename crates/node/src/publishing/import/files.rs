@@ -42,6 +42,8 @@ pub(super) struct MediaImporter<'h, 'v> {
     vault: &'v Vault,
     attacher: Attacher<'h>,
     tally: &'v mut Tally,
+    /// The entry of the post whose files are being imported.
+    entry: Option<usize>,
 }
 
 impl<'h, 'v> MediaImporter<'h, 'v> {
@@ -55,6 +57,7 @@ impl<'h, 'v> MediaImporter<'h, 'v> {
         Ok(Self {
             vault,
             attacher: Attacher::new(home, 0)?,
+            entry: None,
             tally,
         })
     }
@@ -71,6 +74,7 @@ impl<'h, 'v> MediaImporter<'h, 'v> {
         download: Download<'_>,
     ) -> Result<bool, ImportError> {
         self.attacher.date(planned.item.date);
+        self.entry = Some(planned.entry);
         let before = match planned.had {
             Some(_) => std::mem::take(&mut planned.item.attachments),
             None => Vec::new(),
@@ -141,6 +145,7 @@ impl<'h, 'v> MediaImporter<'h, 'v> {
         now: Millis,
     ) -> Result<(Option<Attachment>, Option<Attachment>), ImportError> {
         self.attacher.date(now);
+        self.entry = None;
         let taken = |importer: &mut Self, name: &Option<String>, wide| match name {
             Some(name) => importer.portrait(name, wide),
             None => Ok(None),
@@ -177,7 +182,12 @@ impl<'h, 'v> MediaImporter<'h, 'v> {
     fn lost(&mut self, name: &str, why: &str) {
         self.tally.lost_media += 1;
         let name: String = name.escape_debug().take(120).collect();
-        self.tally.warn(format!("{name}: {why}"));
+        match self.entry {
+            Some(entry) => self
+                .tally
+                .note(entry, &format!("lost the file {name}: {why}")),
+            None => self.tally.warn(format!("{name}: {why}")),
+        }
     }
 
     /// Returns the staged files.

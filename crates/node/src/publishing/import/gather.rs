@@ -8,11 +8,12 @@ use std::{
 
 use super::{
     Progress, Source, archives,
+    choices::Part,
     collector::{Collector, CollectorConfig, Gathered},
     error::ImportError,
     follow_list,
     input::{Decoded, Meter},
-    jsonfeed, mastodon, opml, site,
+    jsonfeed, mastodon, opml, parts, site,
     source::{Form, form},
     spool::{Spool, SpoolError},
     vault::{Packing, Vault},
@@ -30,6 +31,9 @@ pub(super) fn gather(
 ) -> Result<Gathered, ImportError> {
     let meter = Meter::default();
     let mut collector = Collector::new(config, &meter, progress);
+    if let Source::Path(path) = source {
+        collector.neighbors = parts::near(path);
+    }
     match source {
         Source::Path(path) if path.is_dir() => {
             let vault = Vault::folder(path, config.scratch)?;
@@ -66,6 +70,8 @@ fn finish(collector: Collector<'_>, meter: &Meter) -> Gathered {
     gathered
 }
 
+const ONE_SOURCE: &str =
+    "only the parts of one X, Instagram or Facebook export can be imported together";
 /// Bytes read to detect the format.
 const HEAD: u64 = 8 * 1024;
 /// GiB of an archive that may come through a pipe: more than any that services hand out.
@@ -119,6 +125,10 @@ fn of_file(
         let vault = Vault::archive(file, packing, collector.config().scratch)?;
         return of_vault(vault, meter, collector);
     }
+    if !collector.config().choices.parts.is_empty() {
+        return Err(ImportError::refused(ONE_SOURCE));
+    }
+    collector.gathered.format = Some("Feed");
     collector.gathered.vault = beside;
     let input = Decoded::new(Cursor::new(&head).chain(&file), meter).map_err(ImportError::Read)?;
     match known(&head)? {
@@ -172,6 +182,9 @@ fn of_vault(
     meter: &Meter,
     collector: &mut Collector<'_>,
 ) -> Result<(), ImportError> {
+    if join_parts(&mut vault, collector)? {
+        return archives::read(vault, collector);
+    }
     if vault.find("outbox.json")
         && let Some(outbox) = vault.open("outbox.json")?
     {
@@ -183,18 +196,45 @@ fn of_vault(
     if vault.find("feed.json") && site::is_ours(&vault)? {
         return site::read(vault, collector);
     }
-    // The `feed.xml` of a Jekyll site is a template.
-    let is_jekyll = vault
-        .names()
-        .iter()
-        .any(|name| name.split('/').take(2).any(|part| part == "_posts"));
+    // The feed in a site's source is a template, or a build that may have drafts.
+    let is_site = archives::is_site(&vault.names());
     for name in FEEDS {
         if vault.find(name)
-            && !is_jekyll
+            && !is_site
             && let Some(file) = vault.open(name)?
         {
             return of_file(file, Some(vault), meter, collector);
         }
     }
     archives::read(vault, collector)
+}
+
+/// Adds the other parts of an export, and returns whether it has any.
+fn join_parts(vault: &mut Vault, collector: &mut Collector<'_>) -> Result<bool, ImportError> {
+    let CollectorConfig {
+        choices, scratch, ..
+    } = collector.config();
+    let neighbors = std::mem::take(&mut collector.neighbors);
+    let found: Vec<_> = neighbors.iter().cloned().map(Part::Path).collect();
+    let is_given = !choices.parts.is_empty();
+    vault.parts = parts::open(if is_given { &choices.parts } else { &found }, scratch)?;
+    if vault.parts.is_empty() || !archives::comes_in_parts(&vault.names()) {
+        vault.parts.clear();
+        return if is_given {
+            Err(ImportError::refused(ONE_SOURCE))
+        } else {
+            Ok(false)
+        };
+    }
+    if !is_given {
+        let names: Vec<_> = neighbors
+            .iter()
+            .filter_map(|path| path.file_name()?.to_str())
+            .collect();
+        collector.gathered.tally.warn(format!(
+            "read as one export together with {}",
+            names.join(", ")
+        ));
+    }
+    Ok(true)
 }

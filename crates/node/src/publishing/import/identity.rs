@@ -73,7 +73,9 @@ fn is_known(feed: &dyn FeedState, id: ItemId) -> Result<bool, StateError> {
 
 /// Whether a version under the item's id has its title and text.
 fn is_stored_as(feed: &dyn FeedState, item: &Item) -> Result<bool, StateError> {
-    let same = |known: &Item| known.title == item.title && known.text == item.text;
+    let same = |known: &Item| {
+        known.title == item.title && super::inline::same_text(&known.text, &item.text)
+    };
     Ok(feed.versions(item.id)?.iter().any(same))
 }
 
@@ -97,6 +99,7 @@ fn content_id(post: &Ready) -> ItemId {
     } = &post.item;
     let files: Vec<&str> = post.media.iter().map(|media| media.url.as_str()).collect();
     let title = title.as_deref().unwrap_or_default();
+    let text = post.unlinked.as_deref().unwrap_or(text);
     ItemId::of_import(&format!("{id}\0{title}\0{text}\0{}", files.join("\0")))
 }
 

@@ -4,15 +4,18 @@ use ourspace_protocol::{feed::model::Item, limits};
 use percent_encoding::percent_decode_str;
 
 use super::{
-    convert::Ready, draft::Media, links::is_web, markup::destination, report::Tally, vault::Vault,
+    convert::Ready,
+    draft::Media,
+    links::{UNKNOWN_SITE, is_web},
+    markup::destination,
+    report::Tally,
+    vault::Vault,
 };
-
-/// The origin of a site whose address is unknown. Its links become relative.
-pub(super) const UNKNOWN_SITE: &str = "https://site.invalid";
+use crate::publishing::{autolink, markdown_source::map_images};
 
 /// The destination of an image until its file is attached.
 fn marker(at: usize) -> String {
-    format!("](media/{at})")
+    format!("media/{at}")
 }
 
 /// The file that a URL names in one of the folders. It cannot leave the source.
@@ -51,55 +54,58 @@ pub(super) fn extract(
     let Some(vault) = vault.filter(|_| !folders.is_empty()) else {
         return;
     };
-    let mut pieces = post.item.text.split("![");
-    let mut text = pieces.next().unwrap_or_default().to_owned();
-    for piece in pieces {
-        let image = piece
-            .split_once("](")
-            .and_then(|(alt, rest)| Some((alt, rest.split_once(')')?)));
-        let Some((alt, (target, after))) =
-            image.filter(|(alt, _)| !alt.contains(']') && post.media.len() < limits::ATTACHMENTS)
-        else {
-            text.extend(["![", piece]);
-            continue;
-        };
-        let url = target
-            .split(" \"")
-            .next()
-            .unwrap_or(target)
-            .trim_matches([' ', '<', '>']);
+    let text = map_images(&post.item.text, |url, alt| {
         let is_remote = is_web(url) && !url.starts_with(UNKNOWN_SITE);
         let local =
             find(vault, folders, url).or_else(|| (downloads && is_remote).then(|| url.to_owned()));
-        if is_web(url) && (local.is_some() || !is_remote) {
+        let known = post
+            .media
+            .iter()
+            .position(|media| media.local == local && local.is_some());
+        let fits = known.is_some() || post.media.len() < limits::ATTACHMENTS;
+        if is_web(url) && (local.is_some() && fits || !is_remote) {
             tally.linked_media = tally.linked_media.saturating_sub(1);
         }
-        match local {
-            Some(local) => {
-                text.extend(["![", alt, &marker(post.media.len()), after]);
-                post.media.push(Media::at(local, alt));
+        let Some(local) = local.filter(|_| fits) else {
+            if !is_remote {
+                let why = if fits {
+                    "it is missing"
+                } else {
+                    "a post can have at most 32 files"
+                };
+                tally.lost_media += 1;
+                tally.note(
+                    post.entry,
+                    &format!(
+                        "lost the image {:.200}: {why}",
+                        url.trim_start_matches(UNKNOWN_SITE)
+                    ),
+                );
             }
-            None => {
-                tally.lost_media += u64::from(!is_remote);
-                text.extend(["![", piece]);
-            }
-        }
-    }
+            return None;
+        };
+        let at = known.unwrap_or(post.media.len());
+        post.media
+            .extend(known.is_none().then(|| Media::at(local, alt)));
+        Some(marker(at))
+    });
     post.item.text = text.replace(UNKNOWN_SITE, "");
 }
 
 /// Points the image with this index at its attachment, or back at the web.
 pub(super) fn place(item: &mut Item, at: usize, url: &str) {
-    let text = item
-        .text
-        .replace(&marker(at), &format!("]({})", destination(url)));
+    let text = item.text.replace(
+        &format!("]({})", marker(at)),
+        &format!("]({})", destination(url)),
+    );
     if text.len() <= limits::TEXT_BYTES {
         item.text = text;
     }
 }
 
-/// Whether two texts differ at most in the paths of their attachments.
-pub(super) fn same_text(a: &str, b: &str) -> bool {
+/// Whether a stored text differs from a new one at most in the paths of attachments, and in links
+/// that earlier releases do not mark up.
+pub(super) fn same_text(stored: &str, new: &str) -> bool {
     fn parts(text: &str) -> impl Iterator<Item = &str> {
         let mut pieces = text.split("](media/");
         pieces
@@ -107,5 +113,5 @@ pub(super) fn same_text(a: &str, b: &str) -> bool {
             .into_iter()
             .chain(pieces.map(|piece| piece.split_once(')').map_or(piece, |(_, rest)| rest)))
     }
-    parts(a).eq(parts(b))
+    parts(stored).eq(parts(new)) || parts(&autolink::mark_up(stored)).eq(parts(new))
 }

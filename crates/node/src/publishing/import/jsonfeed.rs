@@ -5,6 +5,7 @@ use std::io::BufRead;
 use serde_json::{Map, Value};
 
 use super::{
+    audience::{self, Restriction},
     dates,
     draft::{Draft, Media, Reference, Text},
     error::ImportError,
@@ -59,7 +60,7 @@ fn draft(post: &Map<String, Value>, head: &Map<String, Value>) -> Draft {
     let published = text(post, "date_published");
     let updated = text(post, "date_modified");
     let external = text(post, "external_url").map(|url| join(base.as_deref(), url));
-    Draft {
+    let mut draft = Draft {
         identity: identity(post).or_else(|| url.clone()),
         kind: None,
         title: text(post, "title").map(|title| Text::Plain(title.to_owned())),
@@ -79,11 +80,17 @@ fn draft(post: &Map<String, Value>, head: &Map<String, Value>) -> Draft {
         warning: None,
         about: reply(post),
         media: with_picture(post, media, base.as_deref()),
-        chapters: Vec::new(),
-        excluded: None,
-        folders: Vec::new(),
         base,
-    }
+        ..Draft::default()
+    };
+    draft.restrict(
+        audience::of_json(
+            post,
+            "id url title content_html content_text date_published date_modified tags _ourspace",
+        )
+        .map(|found| Restriction::possible(found.reason)),
+    );
+    draft
 }
 
 fn text<'v>(map: &'v Map<String, Value>, key: &str) -> Option<&'v str> {

@@ -2,6 +2,9 @@
 
 use url::Url;
 
+/// The origin of a site whose address is unknown. Its links become relative.
+pub(super) const UNKNOWN_SITE: &str = "https://site.invalid";
+
 /// Stands in for the unknown host of a base that is an absolute path.
 const NO_HOST: &str = "http://relative.invalid";
 

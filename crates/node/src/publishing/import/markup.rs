@@ -13,10 +13,11 @@ use htmd::{
     element_handler::{HandlerResult, Handlers},
     options::{BulletListMarker, Options},
 };
-use ourspace_protocol::feed::markdown::is_safe_link;
+use ourspace_protocol::{feed::markdown::is_safe_link, web_links};
 use url::Url;
 
 use super::plain;
+use crate::publishing::html::{self, Urls};
 
 /// Maximum nesting depth, checked by tag count and in the tree. Both the parser's and the tree
 /// walker's stacks grow with it. Real pages stay below 30.
@@ -142,7 +143,7 @@ impl Converter {
             page.media.clear();
         }
         let text = self.with_markup(html);
-        let text = text.unwrap_or_else(|| plain::markdown(&plain::words(html)));
+        let text = text.unwrap_or_else(|| plain::markdown(&html::text(html, Urls::Shown)));
         Markdown {
             text,
             media: std::mem::take(&mut lock(&self.page).media),
@@ -336,24 +337,18 @@ fn depth(tree: &std::rc::Rc<Node>) -> usize {
 /// Unescapes underscores in bare URLs, where the backslashes would become part of the link.
 fn unescape_urls(markdown: &str) -> String {
     let mut out = String::with_capacity(markdown.len());
-    let mut rest = markdown;
-    while let Some(at) = rest.find("http") {
-        let (before, here) = rest.split_at(at);
-        out.push_str(before);
-        let address = here.starts_with("http://") || here.starts_with("https://");
-        let end = here
-            .find(|c: char| c.is_whitespace() || matches!(c, '<' | '>' | ')' | ']'))
-            .unwrap_or(here.len());
-        let (word, after) = here.split_at(if address { end } else { 4 });
-        if address && word.contains('\\') {
-            out.push_str(&word.replace("\\_", "_").replace("\\*", "*"));
-        } else {
-            out.push_str(word);
-        }
-        rest = after;
+    let mut done = 0;
+    for link in web_links::find(markdown)
+        .into_iter()
+        .filter(|link| link.has_scheme)
+    {
+        out.extend([
+            &markdown[done..link.range.start],
+            &link.text.replace("\\_", "_").replace("\\*", "*"),
+        ]);
+        done = link.range.end;
     }
-    out.push_str(rest);
-    out
+    out + &markdown[done..]
 }
 
 #[cfg(test)]

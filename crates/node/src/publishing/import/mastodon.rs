@@ -1,7 +1,7 @@
 //! Reads a Mastodon archive: `outbox.json` (an ActivityStreams collection), `actor.json` (the
 //! profile) and media files.
 //!
-//! Followers-only and direct posts are counted and skipped, because importing them would make them
+//! Followers-only, direct and local-only posts are skipped, because importing them would make them
 //! public.
 
 use std::{
@@ -19,14 +19,20 @@ use ourspace_protocol::{
 use serde_json::{Map, Value};
 
 use super::{
+    audience::{self, Restriction},
     collector::Collector,
     dates,
-    draft::{Draft, Excluded, Media, Reference, Text},
+    draft::{Draft, Media, Reference, Text},
     error::ImportError,
     input::Meter,
     json,
     persona::Persona,
 };
+use crate::publishing::html::{self, Urls};
+
+pub(super) const NAME: &str = "Mastodon";
+/// Fields that say nothing about the audience, or that are read here.
+const KNOWN_FIELDS: &str = "id type actor object published to cc url summary content contentMap inReplyTo attributedTo sensitive atomUri inReplyToAtomUri conversation attachment tag replies likes shares";
 
 /// Maximum files, tags and poll options read per post.
 const MAX_LIST_LEN: usize = 256;
@@ -47,18 +53,12 @@ pub(super) fn read<R: BufRead>(
     meter: &Meter,
     collector: &mut Collector<'_>,
 ) -> Result<(), ImportError> {
+    collector.gathered.format = Some(NAME);
     let head = json::read(outbox, meter, &mut |activity, _| {
         let Value::Object(activity) = activity else {
             return Ok(());
         };
-        match draft(&activity) {
-            Some(Seen::Public(draft)) => collector.take(*draft),
-            Some(Seen::Private) => {
-                collector.exclude(Excluded::Private);
-                Ok(())
-            }
-            None => Ok(()),
-        }
+        draft(&activity).map_or(Ok(()), |draft| collector.take(draft))
     })?;
     let kind = text(&head, "type").unwrap_or_default();
     if kind.ends_with("Collection") || kind.ends_with("CollectionPage") {
@@ -70,43 +70,65 @@ pub(super) fn read<R: BufRead>(
     }
 }
 
-enum Seen {
-    Public(Box<Draft>),
-    Private,
-}
-
 /// Returns `None` for activities other than posts, such as likes and follows.
-fn draft(activity: &Map<String, Value>) -> Option<Seen> {
-    let object = activity.get("object")?;
-    match (text(activity, "type")?, object) {
+fn draft(activity: &Map<String, Value>) -> Option<Draft> {
+    let (mut draft, addressed) = match (text(activity, "type")?, activity.get("object")?) {
         ("Create", Value::Object(note)) => {
-            let note_says = note.contains_key("to") || note.contains_key("cc");
-            let public = is_public(if note_says { note } else { activity });
-            Some(match public {
-                true => Seen::Public(Box::new(of_note(note))),
-                false => Seen::Private,
-            })
+            let mut draft = of_note(note);
+            draft.restrict(local_mark(note));
+            draft.restrict(audience::of_json(note, KNOWN_FIELDS));
+            (
+                draft,
+                if note.contains_key("to") || note.contains_key("cc") {
+                    note
+                } else {
+                    activity
+                },
+            )
         }
         ("Announce", object) => {
-            let url = match object {
-                Value::String(url) => Some(url.as_str()),
-                Value::Object(note) => text(note, "id"),
-                _ => None,
-            }?;
-            if !is_public(activity) {
-                return Some(Seen::Private);
-            }
-            Some(Seen::Public(Box::new(Draft {
+            let draft = Draft {
                 identity: text(activity, "id").map(str::to_owned),
+                name: text(activity, "id").map(str::to_owned),
                 kind: Some(Kind::Repost),
                 published: text(activity, "published").and_then(dates::parse),
                 early: text(activity, "published").is_some_and(dates::is_early),
-                about: Some(reference(url)),
+                about: Some(reference(object.as_str().or(object["id"].as_str())?)),
                 ..Draft::default()
-            })))
+            };
+            (draft, activity)
         }
-        _ => None,
-    }
+        _ => return None,
+    };
+    draft.restrict(audience::of_json(activity, KNOWN_FIELDS));
+    draft.restrict(
+        (!is_public(addressed))
+            .then(|| Restriction::certain("it was only for followers or mentioned people")),
+    );
+    Some(draft)
+}
+
+/// On glitch-soc, a final eye keeps a post on its server, and on Hometown the emoji `:local_only:`.
+fn local_mark(note: &Map<String, Value>) -> Option<Restriction> {
+    let translations = note
+        .get("contentMap")
+        .and_then(Value::as_object)
+        .into_iter()
+        .flat_map(Map::values);
+    let mut texts = translations
+        .chain(note.get("content"))
+        .chain(note.get("summary"))
+        .filter_map(Value::as_str);
+    let is_marked = |html: &str| {
+        html.contains(":local_only:")
+            || html.contains(['👁', '&'])
+                && html::text(html, Urls::Omitted)
+                    .trim_end_matches(['\u{fe0f}', '\u{fe0e}', '\u{200b}'])
+                    .ends_with('👁')
+    };
+    texts.any(is_marked).then(|| {
+        Restriction::possible("it has the emoji that makes a post local-only on some servers")
+    })
 }
 
 fn of_note(note: &Map<String, Value>) -> Draft {

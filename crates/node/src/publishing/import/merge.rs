@@ -18,6 +18,8 @@ use ourspace_protocol::{
 };
 
 use super::{
+    article,
+    choices::Action,
     convert::{Ready, UNDATED, about_own, about_url},
     draft::Media,
     identity,
@@ -33,6 +35,7 @@ pub(super) struct Planned {
     /// Set if only files may be new: the file names of all existing versions. The post is then
     /// added only if it gains a file not among them.
     pub(super) had: Option<HashSet<String>>,
+    pub(super) entry: usize,
 }
 
 /// The files that a source post references.
@@ -107,18 +110,8 @@ impl Planner<'_> {
         self.thread(&mut ready)?;
         let mut planned = Vec::new();
         let mut latest = self.now;
-        for Ready {
-            item,
-            media,
-            missing,
-            ..
-        } in ready
-        {
-            let count = media.len();
-            let files = Files { count, missing };
-            if let Some((item, had)) = self.one(item, files, &mut latest)? {
-                planned.push(Planned { item, media, had });
-            }
+        for post in ready {
+            planned.extend(self.one(post, &mut latest)?);
         }
         Ok(planned)
     }
@@ -127,14 +120,29 @@ impl Planner<'_> {
     ///
     /// # Errors
     /// If the feed cannot be read.
-    pub(super) fn find_exposed(
-        &mut self,
-        excluded: &[(ItemId, Option<Box<str>>)],
-    ) -> Result<(), StateError> {
-        for (id, bare) in excluded {
-            let id = bare.as_ref().map_or(*id, |bare| self.scope.id_of(bare));
-            if !self.versions(id)?.is_empty() && self.feed.tombstone(id)?.is_none() {
-                self.tally.exposed.insert(id);
+    pub(super) fn find_exposed(&mut self, withheld: &[Ready]) -> Result<(), StateError> {
+        for post in withheld {
+            let id = post
+                .bare
+                .as_ref()
+                .map_or(post.item.id, |bare| self.scope.id_of(bare));
+            if self.versions(id)?.is_empty() || self.feed.tombstone(id)?.is_some() {
+                continue;
+            }
+            // The user may have chosen to publish a post that is only held back.
+            match self
+                .tally
+                .entries
+                .get(post.entry)
+                .is_some_and(|entry| entry.action == Action::HoldBack || !entry.text.is_empty())
+            {
+                true => self.tally.note(
+                    post.entry,
+                    &format!(
+                        "an earlier import published it; to remove it, run: ourspace delete {id}"
+                    ),
+                ),
+                false => drop(self.tally.exposed.insert(id)),
             }
         }
         Ok(())
@@ -148,14 +156,21 @@ impl Planner<'_> {
     }
 
     /// The version of one post to add, if any.
-    fn one(
-        &mut self,
-        mut item: Item,
-        files: Files,
-        latest: &mut Millis,
-    ) -> Result<Option<Version>, StateError> {
+    fn one(&mut self, post: Ready, latest: &mut Millis) -> Result<Option<Planned>, StateError> {
+        let Ready {
+            mut item,
+            mut media,
+            missing,
+            entry,
+            ..
+        } = post;
+        let files = Files {
+            count: media.len(),
+            missing,
+        };
         if !self.fresh && self.feed.tombstone(item.id)?.is_some() {
             self.tally.deleted += 1;
+            self.tally.skip(entry, "you deleted it here");
             return Ok(None);
         }
         let mut versions = self.versions(item.id)?;
@@ -175,11 +190,21 @@ impl Planner<'_> {
             }
             versions.truncate(1);
         }
-        let Some((item, had)) = version(item, &versions, files, self.now) else {
+        let fields = item.more.get(article::FIELD).cloned();
+        let changed = version(item, &versions, files, self.now).or_else(|| {
+            media.clear();
+            Some((with_slug(&versions, fields?, self.now)?, None))
+        });
+        let Some((mut item, had)) = changed else {
+            self.tally.skip(entry, "it is imported already");
             return Ok(None);
         };
+        if let Some(newest) = versions.first() {
+            article::inherit(&mut item, newest);
+        }
         if let Err(error) = check::item(&item) {
             self.tally.invalid += 1;
+            self.tally.skip(entry, &error.to_string());
             self.tally.warn(format!("{}: {error}", name(&item)));
             return Ok(None);
         }
@@ -187,7 +212,20 @@ impl Planner<'_> {
             true => self.tally.added += 1,
             false => self.tally.updated += 1,
         }
-        Ok(Some((item, had)))
+        self.tally.decide(
+            entry,
+            if versions.is_empty() {
+                Action::Publish
+            } else {
+                Action::Update
+            },
+        );
+        Ok(Some(Planned {
+            item,
+            media,
+            had,
+            entry,
+        }))
     }
 
     /// Resolves each post's reference to an item of this feed if possible, else to a URL.
@@ -293,12 +331,28 @@ fn version(mut item: Item, versions: &[Item], media: Files, now: Millis) -> Opti
 /// Copies the newest version, local edits included, to attach files that were missing in an earlier
 /// import.
 fn with_files(versions: &[Item], newest: &Item, now: Millis) -> Version {
-    let mut item = newest.clone();
-    item.written = Some(now.max(newest.written() + 1));
-    item.edits = newest.edits.saturating_add(1);
+    let item = next_version(newest, now);
     let all = versions.iter().flat_map(|known| &known.attachments);
     let had = all.map(|known| file_name(&known.file.path).to_owned());
     (item, Some(had.collect()))
+}
+
+/// Copies the newest version with the source's slug and summary, if no version has had them.
+fn with_slug(versions: &[Item], fields: String, now: Millis) -> Option<Item> {
+    let is_new = versions
+        .iter()
+        .all(|old| old.more.get(article::FIELD) != Some(&fields));
+    let mut item = next_version(versions.first().filter(|_| is_new)?, now);
+    item.more.insert(article::FIELD.to_owned(), fields);
+    Some(item)
+}
+
+fn next_version(newest: &Item, now: Millis) -> Item {
+    Item {
+        written: Some(now.max(newest.written() + 1)),
+        edits: newest.edits.saturating_add(1),
+        ..newest.clone()
+    }
 }
 
 /// Whether two versions are equal, ignoring files and edit times.

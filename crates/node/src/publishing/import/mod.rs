@@ -11,7 +11,9 @@
 //! The whole source is read before anything is modified and
 //! is committed as one change, so an interrupted import leaves the data directory as it was.
 
-pub(crate) mod archives;
+mod archives;
+pub(crate) mod article;
+mod audience;
 mod chapters;
 mod charset;
 mod choices;
@@ -19,8 +21,11 @@ mod collector;
 mod convert;
 pub(crate) mod dates;
 mod detached;
+pub(crate) mod document;
 mod draft;
+mod embeds;
 mod error;
+mod file_identity;
 mod files;
 pub(crate) mod follow_list;
 mod gather;
@@ -30,10 +35,13 @@ mod input;
 mod json;
 mod jsonfeed;
 mod links;
+mod losses;
 mod markup;
 mod mastodon;
 mod merge;
+mod metadata;
 mod opml;
+mod parts;
 mod persona;
 mod plain;
 pub(crate) mod remote;
@@ -60,17 +68,18 @@ use ourspace_protocol::{
 };
 use ourspace_store::Stage;
 
-pub use self::{
-    chapters::{CHAPTERS, Chapter},
-    choices::{Choices, Excerpt, Review},
-    error::ImportError,
-    report::Report,
-};
 pub(crate) use self::{
+    archives::markdown::slug_of_path,
     chapters::{of_file as chapters_of, written as written_chapters},
     files::Download,
-    plain::{markdown as escape_plain_text, words},
+    plain::{headline, markdown as escape_plain_text},
     site::foreign as as_own,
+};
+pub use self::{
+    chapters::{CHAPTERS, Chapter},
+    choices::{Action, Choices, Entry, Excerpt, Part, Review},
+    error::ImportError,
+    report::Report,
 };
 use self::{
     collector::{CollectorConfig, Gathered},
@@ -155,8 +164,8 @@ pub fn import(
 
 /// What a source turned out to hold.
 pub(crate) enum Contents {
-    /// Posts, and the review of another service's archive.
-    Posts(Report, Option<Review>),
+    /// Posts, and their review unless the source is an OurSpace export.
+    Posts(Report, Option<Box<Review>>),
     /// Feed URLs or Mastodon handles, which the caller follows.
     Subscriptions(Vec<String>),
 }
@@ -186,28 +195,67 @@ pub(crate) fn import_or_list(
     if let Some(urls) = gathered.subscriptions {
         return Ok(Contents::Subscriptions(urls));
     }
+    if let Some(unknown) = choices
+        .include
+        .iter()
+        .chain(&choices.exclude)
+        .find(|name| !gathered.chosen.contains(*name))
+    {
+        return Err(ImportError::refused(&format!(
+            "{unknown:?} is not the key or name of a post that can be chosen; see the preview"
+        )));
+    }
     let plan = compare(home, account, now, &mut gathered)?;
     progress(Progress::Write((plan.posts.len() + plan.own.len()) as u64));
-    let mut review = gathered.review.take();
+    let is_whole = gathered.withheld.is_empty()
+        && gathered
+            .tally
+            .entries
+            .iter()
+            .all(|entry| entry.notes.is_empty());
+    let needs_consent = gathered.review.is_some()
+        || choices.interactive && (!is_whole || gathered.format == Some(mastodon::NAME));
+    let pending = options.dry_run || needs_consent && !choices.confirmed;
+    let mut review = gathered
+        .review
+        .take()
+        .or_else(|| {
+            Some(Review {
+                source: gathered.format?,
+                ..Review::default()
+            })
+        })
+        .map(Box::new);
+    let files = plan.posts.iter().flat_map(|post| &post.media);
     if let Some(review) = &mut review {
-        review.pending = options.dry_run || !choices.confirmed;
-        for post in &plan.posts {
-            Excerpt::add(&mut review.newest, &post.item);
-            review.downloads += post
-                .media
-                .iter()
-                .filter(|media| media.download().is_some())
-                .count() as u64;
+        review.pending = pending;
+        review.downloads = files
+            .clone()
+            .filter(|media| media.download().is_some())
+            .count() as u64;
+        if let Some(why) = review
+            .incomplete
+            .as_ref()
+            .filter(|_| !pending && !choices.allow_missing)
+        {
+            return Err(ImportError::refused(&format!(
+                "{why}; import all parts together, unpack them into one folder, or allow missing files (--allow-missing)"
+            )));
         }
     }
-    if options.dry_run || review.as_ref().is_some_and(|review| review.pending) {
-        let waiting = plan.posts.iter().map(|post| post.media.len() as u64);
-        gathered.tally.media += waiting.sum::<u64>();
-        return Ok(Contents::Posts(gathered.tally.report(), review));
+    if pending {
+        gathered.tally.media += files.count() as u64;
+    } else {
+        let changes = take_files(home, now, plan, &mut gathered, download)?;
+        write(home, now, changes, &mut gathered)?;
     }
-    let changes = take_files(home, now, plan, &mut gathered, download)?;
-    write(home, now, changes, &mut gathered)?;
-    Ok(Contents::Posts(gathered.tally.report(), review))
+    let losses = gathered.tally.losses();
+    if let Some(review) = &mut review {
+        review.list(std::mem::take(&mut gathered.tally.entries));
+    }
+    let mut report = gathered.tally.report();
+    report.warnings.extend(losses);
+    Ok(Contents::Posts(report, review))
 }
 
 /// Converts a source to items without a data directory. Undated posts are dated `now`, and files
@@ -267,7 +315,9 @@ fn compare(
 ) -> Result<Plan, ImportError> {
     let reader = home.store().read()?;
     let feed = reader.feed(account)?;
-    let ready = std::mem::take(&mut gathered.ready);
+    let mut ready = std::mem::take(&mut gathered.ready);
+    file_identity::assign(ready.iter_mut().chain(&mut gathered.withheld), &feed)
+        .map_err(of_state)?;
     let own = std::mem::take(&mut gathered.own.items);
     let mut planner = Planner {
         feed: &feed,
@@ -278,7 +328,7 @@ fn compare(
         fresh: merge::is_fresh(&feed).map_err(of_state)?,
         web: false,
     };
-    planner.find_exposed(&gathered.excluded).map_err(of_state)?;
+    planner.find_exposed(&gathered.withheld).map_err(of_state)?;
     let posts = planner.plan(ready).map_err(of_state)?;
     let is_signed = gathered.signed.is_some();
     let own = merge::unknown(&feed, own, is_signed, &mut gathered.tally).map_err(of_state)?;

@@ -1,8 +1,10 @@
-//! Escapes plain text as Markdown, and converts HTML to plain text.
+//! Escapes plain text as Markdown, and tells plain text from HTML.
 
 use std::{borrow::Cow, collections::HashSet};
 
-use quick_xml::escape::resolve_html5_entity;
+use ourspace_protocol::web_links;
+
+use crate::publishing::html::{self, Urls};
 
 /// Escapes text so that Markdown renders it literally, line by line. Removes indentation, which
 /// would start a code block, and leaves URLs intact.
@@ -38,41 +40,21 @@ pub(super) fn without_sections(mut text: &str, open: &str, close: &str) -> Strin
 }
 
 fn push_line(out: &mut String, line: &str) {
-    let mut rest = escape_start(out, line);
-    let mut before = ' ';
-    while let Some(at) = rest.find(['\\', '`', '*', '_', '~', '[', '<', '&', 'h']) {
-        let (text, special) = rest.split_at(at);
-        out.push_str(text);
-        before = text.chars().next_back().unwrap_or(before);
-        let size = if special.starts_with('h') {
-            // URLs need no escaping.
-            if !before.is_alphanumeric() {
-                address(special)
-            } else {
-                0
-            }
-            .max(1)
-        } else {
-            if needs_escape(special, before) {
-                out.push('\\');
-            }
-            1
-        };
-        let (text, after) = special.split_at(size);
-        out.push_str(text);
-        before = text.chars().next_back().unwrap_or(before);
-        rest = after;
+    let rest = escape_start(out, line);
+    let mut done = 0;
+    let mut links = None;
+    for (at, _) in rest.match_indices(['\\', '`', '*', '_', '~', '[', '<', '&']) {
+        let links = links.get_or_insert_with(|| web_links::find(rest));
+        let link = links.get(links.partition_point(|link| link.range.end <= at));
+        let is_in_url = link.is_some_and(|link| {
+            link.range.contains(&at) && (link.has_scheme || link.text.starts_with("www."))
+        });
+        if !is_in_url && needs_escape(&rest[at..], rest[..at].chars().next_back().unwrap_or(' ')) {
+            out.extend([&rest[done..at], "\\"]);
+            done = at;
+        }
     }
-    out.push_str(rest);
-}
-
-/// Returns the length of the URL at the start of `text`, or 0.
-fn address(text: &str) -> usize {
-    if !text.starts_with("http://") && !text.starts_with("https://") {
-        return 0;
-    }
-    text.find(|c: char| c.is_whitespace() || c == '<')
-        .unwrap_or(text.len())
+    out.push_str(&rest[done..]);
 }
 
 fn needs_escape(special: &str, before: char) -> bool {
@@ -108,74 +90,6 @@ fn escape_start<'l>(out: &mut String, line: &'l str) -> &'l str {
         return rest;
     }
     line
-}
-
-/// Strips tags and decodes entities. Used for titles and for HTML that is unsafe to parse.
-pub(crate) fn words(html: &str) -> String {
-    let mut out = String::with_capacity(html.len());
-    let mut rest = html;
-    while let Some(at) = rest.find(['<', '&']) {
-        let (text, special) = rest.split_at(at);
-        out.push_str(text);
-        let end = if special.starts_with('<') {
-            unseen(special).or_else(|| tag(special))
-        } else {
-            entity(&mut out, special)
-        };
-        match end {
-            Some(end) => rest = special.get(end..).unwrap_or_default(),
-            None => {
-                out.push_str(special.get(..1).unwrap_or_default());
-                rest = special.get(1..).unwrap_or_default();
-            }
-        }
-    }
-    out.push_str(rest);
-    out
-}
-
-/// Returns the end offset of a leading script or style element.
-fn unseen(text: &str) -> Option<usize> {
-    let name = ["script", "style"].into_iter().find(|name| {
-        let begin = text.get(1..=name.len());
-        begin.is_some_and(|begin| begin.eq_ignore_ascii_case(name))
-    })?;
-    let mut from = 0;
-    while let Some(at) = text.get(from..)?.find("</") {
-        from += at + 2;
-        let found = text.get(from..from + name.len());
-        if found.is_some_and(|found| found.eq_ignore_ascii_case(name)) {
-            let rest = text.get(from..)?;
-            return rest.find('>').map(|end| from + end + 1);
-        }
-    }
-    None
-}
-
-/// Returns the end offset of a leading tag.
-fn tag(text: &str) -> Option<usize> {
-    let next = text.chars().nth(1)?;
-    if !next.is_ascii_alphabetic() && !matches!(next, '/' | '!' | '?') {
-        return None;
-    }
-    text.find('>').map(|at| at + 1)
-}
-
-/// Decodes a leading entity into `out` and returns its end offset.
-fn entity(out: &mut String, text: &str) -> Option<usize> {
-    let end = text.bytes().take(40).position(|b| b == b';')?;
-    let name = text.get(1..end)?;
-    if let Some(number) = name.strip_prefix('#') {
-        let hex = number.strip_prefix(['x', 'X']);
-        let value = match hex {
-            Some(hex) => u32::from_str_radix(hex, 16).ok()?,
-            None => number.parse().ok()?,
-        };
-        out.push(char::from_u32(value)?);
-    } else {
-        out.push_str(resolve_html5_entity(name)?);
-    }
-    Some(end + 1)
 }
 
 /// A text that is longer than this and has a `<` is taken for HTML.
@@ -219,11 +133,11 @@ fn escape_false_tags(html: &str) -> (Cow<'_, str>, bool) {
 /// The plain text of something that may be HTML; `None` if it has elements.
 pub(super) fn without_elements(html: &str) -> Option<String> {
     let (escaped, has_tags) = escape_false_tags(html);
-    (!has_tags).then(|| words(&escaped))
+    (!has_tags).then(|| html::decode(&escaped))
 }
 
 /// A title that may be HTML, as plain text.
-pub(super) fn headline(html: &str) -> String {
+pub(crate) fn headline(html: &str) -> String {
     let mut html = escape_false_tags(html).0;
     for (open, close, up) in [("<sup>", "</sup>", true), ("<sub>", "</sub>", false)] {
         if html.contains(open) {
@@ -239,7 +153,7 @@ pub(super) fn headline(html: &str) -> String {
                 .into();
         }
     }
-    words(&html)
+    html::text(&html, Urls::Omitted)
 }
 
 /// A superscript (`up`) or subscript: Unicode's digits where they suffice, else after `^` or `_`.
@@ -302,11 +216,6 @@ mod tests {
 
     #[test]
     fn text_is_extracted_from_html() {
-        assert_eq!(
-            words("a <b>c</b> &amp; &eacute;&#x41;&#66; 1 < 2 & 3"),
-            "a c & éAB 1 < 2 & 3"
-        );
-        assert_eq!(words("a<SCRIPT x>b</b></Script >c<style>d"), "acd");
         assert_eq!(
             without_elements("1 < 2 &amp; Map<K, V>").unwrap(),
             "1 < 2 & Map<K, V>"

@@ -2,9 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ourspace_protocol::feed::model::ItemId;
+use ourspace_protocol::feed::{clean, model::ItemId};
 use schemars::JsonSchema;
 use serde::Serialize;
+
+use super::choices::{Action, Entry};
 
 /// Maximum warnings about individual posts or files.
 const MAX_WARNINGS: usize = 20;
@@ -50,7 +52,9 @@ pub(super) struct Tally {
     pub(super) private: u64,
     pub(super) not_posts: u64,
     /// The posts that are held back, by reason.
-    pub(super) uncertain: BTreeMap<&'static str, u64>,
+    pub(super) uncertain: BTreeMap<String, u64>,
+    /// Every post in the source's order; none for a web feed.
+    pub(super) entries: Vec<Entry>,
     /// Posts of the feed that are not public in the source.
     pub(super) exposed: BTreeSet<ItemId>,
     pub(super) invalid: u64,
@@ -69,6 +73,50 @@ impl Tally {
         if self.named.len() < MAX_WARNINGS {
             self.named.push(text);
         }
+    }
+
+    /// Records what a post has lost.
+    pub(super) fn note(&mut self, entry: usize, text: &str) {
+        if let Some(entry) = self
+            .entries
+            .get_mut(entry)
+            .filter(|entry| entry.notes.len() < MAX_WARNINGS)
+        {
+            entry.notes.extend(clean::line(text, 600));
+        }
+    }
+
+    pub(super) fn decide(&mut self, entry: usize, action: Action) {
+        if let Some(entry) = self.entries.get_mut(entry) {
+            entry.action = action;
+            entry.reason = None;
+        }
+    }
+
+    /// Records why a post cannot be imported.
+    pub(super) fn skip(&mut self, entry: usize, reason: &str) {
+        if let Some(entry) = self.entries.get_mut(entry) {
+            entry.action = Action::Skip;
+            entry.reason = Some(reason.to_owned());
+            entry.key = None;
+        }
+    }
+
+    /// One warning for each post with notes.
+    pub(super) fn losses(&self) -> Vec<String> {
+        let describe = |entry: &Entry| {
+            let name = match (entry.name.as_str(), entry.text.as_str()) {
+                ("", text) => format!("{:.10} {text}", entry.date),
+                (name, "") => name.to_owned(),
+                (name, text) => format!("{name} ({text})"),
+            };
+            format!("{}: {}", name.trim(), entry.notes.join("; "))
+        };
+        self.entries
+            .iter()
+            .filter(|entry| !entry.notes.is_empty())
+            .map(describe)
+            .collect()
     }
 
     fn warnings(self) -> Vec<String> {
@@ -191,6 +239,6 @@ fn only_linked(count: u64) -> Option<String> {
     }
 }
 
-fn held_back(why: &&str, count: &u64) -> Option<String> {
+fn held_back(why: &str, count: &u64) -> Option<String> {
     posts(*count, &format!("held back: {why}"))
 }

@@ -27,6 +27,14 @@ const FILES: usize = 1_000_000;
 const RATIO: u64 = 100;
 /// See [`RATIO`].
 const BASE: u64 = 64 << 20;
+/// The hidden files that say what a site publishes.
+const SITE_FILES: [&str; 5] = [
+    ".obsidian",
+    ".gitignore",
+    ".eleventyignore",
+    ".eleventy.js",
+    ".export-ignore",
+];
 
 /// The files of a source.
 #[derive(Debug)]
@@ -38,6 +46,8 @@ pub(super) struct Vault {
     left: Cell<u64>,
     /// Directory for anonymous unpacked files.
     scratch: PathBuf,
+    /// The further parts of an export. The paths of their files start with `INDEX:/`.
+    pub(super) parts: Vec<Self>,
 }
 
 #[derive(Debug)]
@@ -133,8 +143,10 @@ impl Vault {
     /// The sorted paths of all files, apart from hidden ones, links and build tools' folders.
     pub(super) fn names(&mut self) -> Vec<String> {
         self.prefix.clear();
-        let is_wanted =
-            |name: &str| !name.starts_with('.') && !["__MACOSX", "node_modules"].contains(&name);
+        let is_wanted = |name: &str| {
+            (!name.starts_with('.') || SITE_FILES.contains(&name))
+                && !["__MACOSX", "node_modules"].contains(&name)
+        };
         let mut names: Vec<String> = match &self.holder {
             Holder::Zip { names, .. } => names.keys().cloned().collect(),
             Holder::Tar { places, .. } => places.keys().cloned().collect(),
@@ -165,6 +177,9 @@ impl Vault {
             }
         };
         names.retain(|name| name.split('/').all(is_wanted));
+        for (at, part) in self.parts.iter_mut().enumerate() {
+            names.extend(part.names().iter().map(|name| format!("{at}:/{name}")));
+        }
         names.sort_unstable();
         names
     }
@@ -175,6 +190,7 @@ impl Vault {
             prefix: String::new(),
             left: Cell::new(capacity),
             scratch: scratch.to_owned(),
+            parts: Vec::new(),
         }
     }
 
@@ -195,8 +211,16 @@ impl Vault {
         true
     }
 
+    fn part<'n>(&self, path: &'n str) -> Option<(&Self, &'n str)> {
+        let (index, name) = path.split_once(":/")?;
+        Some((self.parts.get(index.parse::<usize>().ok()?)?, name))
+    }
+
     /// Whether the file exists.
     pub(super) fn has(&self, name: &str) -> bool {
+        if let Some((part, name)) = self.part(name) {
+            return part.has(name);
+        }
         let whole = format!("{}{name}", self.prefix);
         match &self.holder {
             Holder::Folder(root) => inside(root, name).is_some(),
@@ -239,6 +263,9 @@ impl Vault {
     /// # Errors
     /// [`ImportError::Archive`], [`ImportError::Read`].
     pub(super) fn open(&self, name: &str) -> Result<Option<File>, ImportError> {
+        if let Some((part, name)) = self.part(name) {
+            return part.open(name);
+        }
         let whole = format!("{}{name}", self.prefix);
         match &self.holder {
             Holder::Folder(root) => match inside(root, name) {

@@ -14,6 +14,7 @@ use ourspace_protocol::{
 
 use super::{
     chapters::CHAPTERS,
+    choices::Choices,
     collector::{Collector, CollectorConfig, Gathered},
     error::ImportError,
     input::{Decoded, Meter},
@@ -79,7 +80,10 @@ pub(crate) fn read(
         since: None,
         profile: false,
         linked: true,
-        choices: &super::choices::Choices::default(),
+        choices: &Choices {
+            include_held_back: true,
+            ..Choices::default()
+        },
         url: Some(url),
         // Only archives need scratch space.
         scratch: Path::new(""),

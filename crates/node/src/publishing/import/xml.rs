@@ -8,6 +8,7 @@ mod entry;
 mod names;
 mod numeric;
 mod visibility;
+mod wordpress;
 
 use std::io::BufRead;
 

@@ -7,15 +7,15 @@ use ourspace_protocol::{
 use serde::{Deserialize, Serialize};
 use url::Url;
 
-use super::tags::{behind, next_tag, value};
-use crate::publishing::import::words;
+use crate::publishing::{
+    html::{self, Token, Urls},
+    import::headline,
+};
 
 /// Maximum bytes of a page to scan; metadata is near the start.
 const BYTES: u64 = 512 * 1024;
 /// Maximum size of the preview image, in bytes.
 const PICTURE: u64 = 8 * 1024 * 1024;
-/// Maximum number of tags to scan.
-const TAGS: usize = 2_000;
 /// Maximum title and description lengths, in characters.
 const TITLE: usize = 200;
 const DESCRIPTION: usize = 400;
@@ -112,20 +112,14 @@ fn read(page: &[u8], url: &str) -> Option<(Card, Option<String>)> {
     let mut title = String::new();
     let mut description = String::new();
     let mut picture = None;
-    let mut rest = text.as_ref();
-    for _ in 0..TAGS {
-        let Some((name, attributes, after)) = next_tag(rest) else {
-            break;
-        };
-        rest = after;
-        match name.as_str() {
-            "script" | "style" | "template" => rest = behind(rest, &format!("</{name}")),
-            "title" if title.is_empty() => {
-                title = rest.split('<').next().map(words).unwrap_or_default();
-            }
+    let mut tokens = html::tokens(&text);
+    while let Some((token, _)) = tokens.next() {
+        let Token::Start(tag) = token else { continue };
+        match tag.name.as_str() {
+            "title" if title.is_empty() => title = html::text(tokens.next()?.1, Urls::Omitted),
             "meta" => {
-                let what = value(&attributes, "property").or(value(&attributes, "name"));
-                let said = value(&attributes, "content").map(words).unwrap_or_default();
+                let what = tag.get("property").or(tag.get("name"));
+                let said = headline(tag.get("content").unwrap_or_default());
                 match what {
                     Some("og:title") if !said.is_empty() => title = said,
                     Some("og:image") if picture.is_none() => picture = join(url, &said),
@@ -163,7 +157,7 @@ mod tests {
     #[test]
     fn link_preview_is_parsed_from_page_metadata() {
         let page = "<!doctype html><title>A &amp; B</title><script>'<title>no</title>'</script>\
-            <meta name=description content='Of <b>letters'><meta property=\"og:title\" content=\"Better\">\
+            <meta name=description content='Of <b>letters</b>'><meta property=\"og:title\" content=\"Better\">\
             <meta property=og:image content=../c.png><meta property=og:image content=d.png>\
             <body><title>late</title>";
         let (card, picture) = read(page.as_bytes(), "https://a.example/b/").unwrap();

@@ -4,12 +4,10 @@
 
 use url::Url;
 
-use super::tags::{Attributes, behind, next_tag, value};
+use crate::publishing::html::{Tag, Token, tokens};
 
 /// Maximum bytes of a page to scan; feed links are near the start.
 const BYTES: usize = 512 * 1024;
-/// Maximum number of tags to scan.
-const TAGS: usize = 10_000;
 /// Maximum number of feeds returned.
 const FEEDS: usize = 8;
 
@@ -25,21 +23,15 @@ pub fn discover(page: &[u8], base: &Url) -> Vec<Url> {
     let text = String::from_utf8_lossy(page.get(..BYTES).unwrap_or(page));
     let mut base = base.clone();
     let mut feeds: Vec<Url> = Vec::new();
-    let mut rest = text.as_ref();
-    for _ in 0..TAGS {
-        let Some((name, attributes, after)) = next_tag(rest) else {
-            break;
-        };
-        rest = after;
-        match name.as_str() {
-            // Tags inside these elements are inert.
-            "script" | "style" | "template" => rest = behind(rest, &format!("</{name}")),
+    for (token, _) in tokens(&text) {
+        let Token::Start(tag) = token else { continue };
+        match tag.name.as_str() {
             "base" => {
-                let href = value(&attributes, "href").and_then(|href| base.join(href).ok());
+                let href = tag.get("href").and_then(|href| base.join(href).ok());
                 base = href.filter(Url::has_host).unwrap_or(base);
             }
-            "link" if is_feed(&attributes) => {
-                let href = value(&attributes, "href").and_then(|href| base.join(href).ok());
+            "link" if is_feed(&tag) => {
+                let href = tag.get("href").and_then(|href| base.join(href).ok());
                 let web = href.filter(|url| matches!(url.scheme(), "http" | "https"));
                 feeds.extend(web.filter(|url| !feeds.contains(url)));
             }
@@ -52,13 +44,9 @@ pub fn discover(page: &[u8], base: &Url) -> Vec<Url> {
     feeds
 }
 
-fn is_feed(attributes: &Attributes) -> bool {
-    let rel = value(attributes, "rel")
-        .unwrap_or_default()
-        .to_ascii_lowercase();
-    let kind = value(attributes, "type")
-        .unwrap_or_default()
-        .to_ascii_lowercase();
+fn is_feed(tag: &Tag) -> bool {
+    let rel = tag.get("rel").unwrap_or_default().to_ascii_lowercase();
+    let kind = tag.get("type").unwrap_or_default().to_ascii_lowercase();
     let kind = kind.split(';').next().unwrap_or_default().trim();
     rel.split_ascii_whitespace()
         .any(|rel| rel == "alternate" || rel == "feed")

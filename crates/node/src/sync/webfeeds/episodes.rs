@@ -237,7 +237,6 @@ fn attach(
     item.attachments.push(attachment);
     item.attachments.truncate(limits::ATTACHMENTS);
     item.written = Some(item.written() + 1);
-    item.edits = item.edits.saturating_add(1);
     keep(home, feed, item, attacher.finish())?;
     drop(reservation);
     evict_to_quota(home, feed.account, quota, total)?;

@@ -19,7 +19,6 @@ mod ingest;
 mod person;
 mod poll;
 mod schedule;
-pub(crate) mod tags;
 
 pub use crate::publishing::import::{CHAPTERS, Chapter};
 pub(crate) use address::with_login;

@@ -124,9 +124,18 @@ pub async fn episodes(
     polled: Polled,
 ) -> Result<u64, WebFeedError> {
     let fetched = fetch_episodes(home, web, quotas, &polled.feed, &polled.episodes).await?;
-    if !fetched.failed {
-        note(home, &polled.feed)?;
-    }
+    let feed = match fetched.failed {
+        true => WebFeed {
+            etag: None,
+            modified: None,
+            error: Some(
+                "an episode could not be downloaded; it is tried again at the next poll".to_owned(),
+            ),
+            ..polled.feed
+        },
+        false => polled.feed,
+    };
+    note(home, &feed)?;
     Ok(fetched.files)
 }
 

@@ -113,9 +113,8 @@ fn publish_file(arguments: &Arguments, context: &Context) -> Result<(), Failure>
         return Err(ArticleError::Past.into());
     }
     if file.is_draft {
-        file.warnings.push(
-            "the front matter marks it as a draft or as private, so it is only saved".to_owned(),
-        );
+        file.warnings
+            .push("the file marks it as a draft or as private, so it is only saved".to_owned());
     }
     (file.is_draft, file.publish_at) = (file.is_draft || arguments.draft, arguments.at);
     let destination = match arguments.update {

@@ -8,7 +8,10 @@ use std::{
 use clap::{Args, Subcommand};
 use ourspace_node::{
     api::Node,
-    foreign::{ConnectRequest, ConnectionView, CopyState, CopyView, ForeignError, Network},
+    foreign::{
+        ConnectRequest, ConnectionView, CopyPreview, CopyState, CopyView, ForeignError, ListKind,
+        ListVersion, Network,
+    },
 };
 use ourspace_web::Explain;
 use zeroize::Zeroizing;
@@ -85,7 +88,7 @@ pub(crate) struct Connect {
     yes: bool,
 }
 
-#[derive(Clone, Copy, Debug, Subcommand)]
+#[derive(Debug, Subcommand)]
 pub(crate) enum Action {
     /// Read timelines, notifications and follows now
     Refresh,
@@ -103,6 +106,23 @@ pub(crate) enum Action {
     },
     /// Print your secret Nostr keys, to use them in other apps
     NostrKey,
+    /// List the kept versions of your Nostr follow list and profile
+    Versions,
+    /// Put one of those versions back
+    Restore {
+        /// The version's ID
+        version: String,
+    },
+    /// Stop using and waiting for a Nostr relay that is gone
+    ///
+    /// Your next follow supersedes a newer follow list that only this relay has.
+    SkipRelay {
+        /// The relay's URL
+        url: String,
+        /// Use it again
+        #[arg(long)]
+        undo: bool,
+    },
 }
 
 pub(crate) fn run(command: Command, context: &Context) -> Outcome {
@@ -116,6 +136,12 @@ pub(crate) fn run(command: Command, context: &Context) -> Outcome {
             Some(Action::Retry) => node.retry_outbox()?,
             Some(Action::Link { network }) => node.link_connection(network, true)?,
             Some(Action::Unlink { network }) => node.link_connection(network, false)?,
+            Some(Action::Restore { version }) => {
+                node.nostr().restore(&version)?;
+                return versions(&node, context);
+            }
+            Some(Action::Versions) => return versions(&node, context),
+            Some(Action::SkipRelay { url, undo }) => node.nostr().skip_relay(&url, !undo)?,
             Some(Action::NostrKey) => return keys(&node, context),
         },
     }
@@ -140,6 +166,26 @@ pub(crate) fn run(command: Command, context: &Context) -> Outcome {
         format::size(state.cache_limit)
     ));
     context.output.answer(&state, harmless(&lines.join("\n")))?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn versions(node: &Node, context: &Context) -> Outcome {
+    let state = node.connections()?;
+    let describe = |version: &ListVersion| {
+        let content = match version.kind {
+            ListKind::Follows => format::counted(version.entries.into(), "follow"),
+            _ => format!("profile: {}", version.summary),
+        };
+        let mark = if version.current { " (current)" } else { "" };
+        format!("{:.8}  {:.19}  {content}{mark}\n", version.id, version.date)
+    };
+    let mut text: String = state.versions.iter().map(describe).collect();
+    text.push_str(if text.is_empty() {
+        "no version of a Nostr follow list or profile has been seen"
+    } else {
+        "to put one back, or to confirm the current one: ourspace connections restore ID"
+    });
+    context.output.answer(&state, harmless(&text))?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -266,7 +312,44 @@ fn describe(connection: &ConnectionView) -> String {
     } else if let Some(error) = &connection.error {
         push(&mut text, format_args!("\n  could not sync: {error}"));
     }
+    let relays = connection.relays.iter().map(|relay| {
+        relay
+            .problem
+            .clone()
+            .unwrap_or_else(|| format!("{} is skipped", relay.url))
+    });
+    for line in relays.chain(connection.warnings.iter().cloned()) {
+        push(&mut text, format_args!("\n  {line}"));
+    }
     text
+}
+
+pub(super) fn describe_preview(copy: &CopyPreview) -> String {
+    let mut lines = Vec::new();
+    for (number, post) in (1..).zip(&copy.posts) {
+        lines.push(format!(
+            "{}, post {number} of {}:",
+            copy.network,
+            copy.posts.len()
+        ));
+        lines.extend(
+            post.warning
+                .iter()
+                .map(|warning| format!("  [content warning: {warning}]")),
+        );
+        lines.extend(post.text.lines().map(|line| format!("  {line}")));
+        lines.extend(
+            (post.files > 0).then(|| format!("  [{}]", format::counted(post.files as u64, "file"))),
+        );
+        lines.extend(post.embeds.iter().map(|url| format!("  [card: {url}]")));
+    }
+    lines.extend(
+        copy.notes
+            .iter()
+            .chain(&copy.error)
+            .map(|note| format!("{}: {note}", copy.network)),
+    );
+    harmless(&lines.join("\n"))
 }
 
 pub(super) fn describe_copy(copy: &CopyView) -> String {

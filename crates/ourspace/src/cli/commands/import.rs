@@ -5,7 +5,7 @@ use std::{fs, io, path::PathBuf, process::ExitCode};
 use clap::Args;
 use ourspace_node::{
     api::{Imported, ReviewedImport},
-    publishing::import::{self, Choices, Excerpt, Options, Progress, Source},
+    publishing::import::{self, Action, Choices, Entry, Options, Part, Progress, Source},
 };
 
 use super::Outcome;
@@ -20,14 +20,17 @@ Dates, links and threads are preserved. Importing again creates no duplicates: p
 at the source become new versions, and posts you deleted here stay deleted.
 
 An archive of X, Bluesky, Instagram, Facebook, Substack, Ghost or Markdown files is previewed
-first. What was private is never imported, and what might have been is held back. The media of
-Bluesky, Substack and Ghost is downloaded; other linked files stay links.
+first. What was private is skipped, and what might have been is held back. The preview lists every
+post with its reason, and what it would lose. The media of Bluesky, Substack and Ghost is
+downloaded; other linked files stay links.
 
 The accounts in an OPML file or in Mastodon's following_accounts.csv are followed quietly.
 
 Examples:
   ourspace import blog.xml
   ourspace import twitter-2026-11-24.zip
+  ourspace import instagram-part-1.zip instagram-part-2.zip
+  ourspace import --yes --exclude content/posts/old.md my-site
   ourspace import --profile archive-20261124.zip
   ourspace import --dry-run --since 2020-01-01 feed.json
   ourspace import subscriptions.opml
@@ -36,6 +39,8 @@ pub(crate) struct Arguments {
     /// Feed, archive (packed or unpacked), blog export, folder of Markdown files, OurSpace export
     /// or subscription list (`-` for standard input)
     path: PathBuf,
+    /// Further parts of an X, Instagram or Facebook export
+    parts: Vec<PathBuf>,
     /// Show what would be imported, without changing anything
     #[arg(long)]
     dry_run: bool,
@@ -51,6 +56,15 @@ pub(crate) struct Arguments {
     /// Also publish the posts that might not have been public
     #[arg(long, help_heading = "Archive options")]
     include_held_back: bool,
+    /// Publish this post although it is held back or skipped (repeatable)
+    #[arg(long, value_name = "KEY|NAME", help_heading = "Archive options")]
+    include: Vec<String>,
+    /// Leave this post out (repeatable)
+    #[arg(long, value_name = "KEY|NAME", help_heading = "Archive options")]
+    exclude: Vec<String>,
+    /// Import an export although some of its files are missing
+    #[arg(long, help_heading = "Archive options")]
+    allow_missing: bool,
     /// Link to media instead of downloading it
     #[arg(long, help_heading = "Archive options")]
     no_download: bool,
@@ -73,14 +87,19 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         since,
         profile: arguments.profile,
     };
-    let mut choices = Choices::default();
-    (choices.confirmed, choices.include_held_back) = (arguments.yes, arguments.include_held_back);
-    (choices.no_download, choices.site) = (arguments.no_download, arguments.site.clone());
+    let can_ask =
+        context.can_ask() && !context.json && (arguments.path.is_file() || arguments.path.is_dir());
+    let mut choices = arguments.choices();
+    choices.interactive = can_ask;
     let mut result = import(arguments, options, &choices, context)?;
-    let report = &result.imported.report;
-    if !options.dry_run
-        && report.added + report.updated > 0
-        && result.review.as_ref().is_some_and(|review| review.pending)
+    while let Some(review) = result
+        .review
+        .as_ref()
+        .filter(|review| review.pending && !options.dry_run)
+        && review
+            .posts
+            .iter()
+            .any(|post| post.is_published() || can_ask && (post.key.is_some() || options.profile))
     {
         if !context.json {
             context.output.say(reviewed(&result, true));
@@ -90,16 +109,99 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
                 "nothing was imported yet: add --yes to publish these posts, or --dry-run to preview them",
             ));
         }
-        if !prompt::yes("Publish these posts? Everyone can read them.")? {
-            return Err(Failure::refused("canceled; nothing was imported"));
-        }
-        choices.confirmed = true;
+        decide(&review.posts, &mut choices, context)?;
         result = import(arguments, options, &choices, context)?;
     }
     context
         .output
         .answer(&result, reviewed(&result, options.dry_run))?;
     Ok(ExitCode::SUCCESS)
+}
+
+impl Arguments {
+    fn choices(&self) -> Choices {
+        let mut choices = Choices::default();
+        choices.confirmed = self.yes;
+        choices.include_held_back = self.include_held_back;
+        choices.include = self.include.iter().cloned().collect();
+        choices.exclude = self.exclude.iter().cloned().collect();
+        choices.allow_missing = self.allow_missing;
+        choices.no_download = self.no_download;
+        choices.site.clone_from(&self.site);
+        choices.parts = self.parts.iter().cloned().map(Part::Path).collect();
+        choices
+    }
+}
+
+/// Asks the user to confirm the preview, or to change it.
+fn decide(posts: &[Entry], choices: &mut Choices, context: &Context) -> Result<(), Failure> {
+    let select = |range: &str| {
+        let (first, last) = range.split_once('-').unwrap_or((range, range));
+        posts.get(first.parse::<usize>().ok()?.checked_sub(1)?..last.parse().ok()?)
+    };
+    loop {
+        let answer = prompt::line("Publish these posts? Everyone can read them. To add or remove some first, enter their numbers (2 5-9). [y/N] ")?.trim().to_lowercase();
+        if !answer.starts_with(|c: char| c.is_ascii_digit()) {
+            choices.confirmed = ["y", "yes"].contains(&answer.as_str());
+            return choices
+                .confirmed
+                .then_some(())
+                .ok_or_else(|| Failure::refused("canceled; nothing was imported"));
+        }
+        if let Some(selected) = answer
+            .replace(',', " ")
+            .split_whitespace()
+            .map(select)
+            .collect::<Option<Vec<_>>>()
+        {
+            selected
+                .into_iter()
+                .flatten()
+                .for_each(|post| choices.choose(post, !post.is_published()));
+            return Ok(());
+        }
+        context
+            .output
+            .say(format!("the posts have the numbers 1 to {}", posts.len()));
+    }
+}
+
+/// Every post by its action, with its number and key.
+fn listing(posts: &[Entry]) -> String {
+    let mut text = String::new();
+    for (action, heading) in [
+        (Action::Skip, "Skipped"),
+        (Action::HoldBack, "Held back"),
+        (Action::Update, "To update"),
+        (Action::Publish, "To publish"),
+    ] {
+        let mut group = (1..)
+            .zip(posts)
+            .filter(|(_, post)| post.action == action)
+            .peekable();
+        text.extend(group.peek().map(|_| format!("{heading}:\n")));
+        for (number, post) in group {
+            let reason = post
+                .reason
+                .as_ref()
+                .map(|why| format!("({why})"))
+                .unwrap_or_default();
+            let columns: Vec<&str> = [&*post.name, &post.text, &reason]
+                .into_iter()
+                .filter(|one| !one.is_empty())
+                .collect();
+            let key = post.key.as_deref().unwrap_or_default();
+            format::push(
+                &mut text,
+                format_args!(
+                    "{number:>5}  {key:16}  {:10.10}  {}\n",
+                    post.date,
+                    columns.join("  ")
+                ),
+            );
+        }
+    }
+    text
 }
 
 fn import(
@@ -141,20 +243,22 @@ fn reviewed(result: &ReviewedImport, dry_run: bool) -> String {
     let Some(review) = &result.review else {
         return counts;
     };
-    let mut text = format!("{}: {counts}", review.source);
-    let line = |post: &Excerpt| format!("\n  {:10.10}  {}", post.date, post.text);
-    for (heading, posts) in [
-        ("Newest posts", &review.newest),
-        ("Newest posts held back", &review.newest_held_back),
-    ] {
-        if review.pending && !posts.is_empty() {
-            text.extend(
-                [format!("\n{heading}:")]
-                    .into_iter()
-                    .chain(posts.iter().map(line)),
-            );
-        }
+    let mut text = if review.pending {
+        listing(&review.posts)
+    } else {
+        String::new()
+    };
+    if !["Feed", "Mastodon"].contains(&review.source) {
+        text.extend([review.source, ": "]);
     }
+    text.push_str(&counts);
+    text.extend(
+        review
+            .incomplete
+            .iter()
+            .map(|why| format!("\n{why}; give all parts, or add --allow-missing"))
+            .filter(|_| review.pending),
+    );
     if review.pending && review.downloads > 0 {
         text.push_str(&format!(
             "\n{} will be downloaded (--no-download keeps links)",
@@ -163,7 +267,7 @@ fn reviewed(result: &ReviewedImport, dry_run: bool) -> String {
     }
     if review.held_back > 0 {
         text.push_str(
-            "\nif everyone may read the posts that are held back, add --include-held-back",
+            "\nif everyone may read the posts that are held back, add --include-held-back, or --include KEY for one",
         );
     }
     format::harmless(&text)

@@ -66,6 +66,12 @@ pub(crate) struct Arguments {
     /// Also post it from your connected accounts, e.g. bluesky,mastodon,nostr
     #[arg(long, value_name = "NETWORKS", value_delimiter = ',')]
     also: Vec<Network>,
+    /// Show each network's copy, without publishing anything
+    #[arg(long, requires = "also")]
+    preview: bool,
+    /// Give the copy on Bluesky no link card, so that the linked page is not fetched
+    #[arg(long, requires = "also")]
+    no_card: bool,
     #[command(flatten)]
     media: MediaArgs,
     /// Also include the original images, with metadata removed
@@ -226,6 +232,11 @@ fn text(arguments: &Arguments, context: &Context) -> Result<Words, Failure> {
     if !arguments.media.is_empty() {
         return Ok(Words::none());
     }
+    if arguments.preview {
+        return Err(Failure::usage(
+            "--preview needs the text as an argument or on standard input",
+        ));
+    }
     let words = post_text::written(context, "")?;
     if words.text.trim().is_empty() && arguments.title.is_none() {
         return Err(Failure::refused("the text is empty; nothing was published"));
@@ -255,6 +266,9 @@ fn publish(arguments: Arguments, text: String, media: Vec<Ready>, context: &Cont
     let mut composer =
         node.composer(arguments.audience.as_deref(), relation, date.unwrap_or(now))?;
     composer.also(&arguments.also)?;
+    if arguments.no_card {
+        composer.omit_card();
+    }
     let thread = &arguments.thread;
     composer.configure(thread.poll(now)?, thread.replies.unwrap_or_default())?;
     let mut draft = Draft {
@@ -267,6 +281,15 @@ fn publish(arguments: Arguments, text: String, media: Vec<Ready>, context: &Cont
     let attach = |ready: Ready| ready.attach(composer.attacher(), arguments.original, context);
     let warnings: Vec<Option<String>>;
     (draft.attachments, warnings) = media.into_iter().map(attach).collect::<Result<_, _>>()?;
+    if arguments.preview {
+        let copies = composer.preview_copies(draft)?;
+        let text: Vec<_> = copies
+            .iter()
+            .map(super::connect::describe_preview)
+            .collect();
+        context.output.answer(&copies, text.join("\n\n"))?;
+        return Ok(ExitCode::SUCCESS);
+    }
     let is_private = composer.is_private();
     let mut posted = Posted::new(composer.publish(draft)?);
     posted.warnings = warnings.into_iter().flatten().collect();

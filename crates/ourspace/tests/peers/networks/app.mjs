@@ -34,6 +34,10 @@ if (job.network === 'mastodon') {
     await page.getByRole('switch', { name: 'Nostr' }).check()
     await page.selectOption('[name=audience]', audience)
     await page.fill('#text', text)
+    if (audience === 'public') {
+      await page.locator('.copies').getByText(text).waitFor()
+      await inspect(page, 'copy-preview')
+    }
     await page.click('#composer .send .button')
     await page.locator('.post', { hasText: text }).waitFor()
   }

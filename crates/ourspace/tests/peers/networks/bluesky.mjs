@@ -1,6 +1,7 @@
 // Bluesky's own PDS, AppView and PLC directory, with Ada and Bob.
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
 import { folder, gate, photo, serve, servers, start } from './gate.mjs'
 
 // PostgreSQL refuses to run as root.
@@ -15,6 +16,7 @@ const { TestNetwork } = await import(`${servers}/node/node_modules/@atproto/dev-
 const network = await TestNetwork.create({ dbPostgresSchema: 'test', pds: { port: 9001 }, bsky: { port: 9002, publicUrl: 'http://localhost:9002' } })
 console.log = log
 gate(8001, 9001)
+createServer(({ url }, response) => response.end(url === '/a.png' ? photo() : '<title>The route</title><meta property=og:image content=/a.png>')).listen(8002)
 
 async function user(name) {
   const agent = network.pds.getAgent()
@@ -39,10 +41,15 @@ const commands = {
   },
   like: async (text) => bob.like(...Object.values(strong(await find(text)))),
   delete: async (text) => bob.deletePost((await find(text)).uri),
-  posts: async () => (await feed(ada)).map(({ post, reply }) => ({ text: post.record.text, photos: post.embed?.images.length ?? 0, parent: reply?.parent.record?.text, facets: post.record.facets })),
+  posts: async () => (await feed(ada)).map(({ post, reply }) => ({ text: post.record.text, photos: post.embed?.images?.length ?? 0, parent: reply?.parent.record?.text, facets: post.record.facets, embed: post.embed, labels: post.labels, closed: post.viewer.replyDisabled })),
   reactions: async (text) => find(text).then((post) => [post.likeCount, post.repostCount]),
   followed: async () => (await bob.getProfile({ actor: bob.did })).data.followersCount === 1,
   bio: async () => (await bob.getProfile({ actor: ada.did })).data.description,
+  async close(text) {
+    const { uri } = await find(text)
+    await bob.app.bsky.feed.threadgate.create({ repo: bob.did, rkey: uri.split('/').pop() }, { post: uri, allow: [], createdAt: new Date().toISOString() })
+  },
+  mute: (word) => ada.addMutedWord({ targets: ['content', 'tag'], actorTarget: 'all', ...word }),
   revoke: () => ada.com.atproto.server.revokeAppPassword({ name: 'OurSpace' }),
   hide: () => bob.upsertProfile((old) => ({ ...old, labels: { $type: 'com.atproto.label.defs#selfLabels', values: [{ val: '!no-unauthenticated' }] } })),
   export: async (path) => writeFileSync(path, (await bob.com.atproto.sync.getRepo({ did: bob.did })).data),

@@ -11,14 +11,16 @@ use quick_xml::escape::escape;
 use serde::Deserialize;
 use serde_json::Value;
 
+use super::ghost_editor;
 use crate::publishing::import::{
+    article,
     collector::Collector,
     dates,
     draft::{Draft, Excluded, Text},
     error::ImportError,
-    inline::UNKNOWN_SITE,
     input::{Decoded, Meter},
     json,
+    links::UNKNOWN_SITE,
     plain::without_sections,
     vault::Vault,
 };
@@ -41,6 +43,7 @@ struct Tables {
     tags: Vec<Value>,
     posts_tags: Vec<Value>,
     settings: Vec<Value>,
+    posts_meta: Vec<Value>,
 }
 
 #[derive(Deserialize)]
@@ -49,6 +52,11 @@ struct Post {
     uuid: Option<String>,
     title: Option<String>,
     html: Option<String>,
+    slug: Option<String>,
+    custom_excerpt: Option<String>,
+    lexical: Option<String>,
+    mobiledoc: Option<String>,
+    email_only: Option<Value>,
     plaintext: Option<String>,
     feature_image: Option<String>,
     status: Option<String>,
@@ -82,10 +90,14 @@ pub(super) fn read(file: &File, collector: &mut Collector<'_>) -> Result<(), Imp
         .into_iter()
         .next()
         .map_or(export.data, |first| first.data);
-    let is_private = tables
-        .settings
+    let is_private = tables.settings.iter().any(|one| {
+        (one["key"] == "is_private" || one["key"] == "isPrivate") && is_on(&one["value"])
+    });
+    let details: HashMap<_, _> = tables
+        .posts_meta
         .iter()
-        .any(|one| one["key"] == "is_private" && (one["value"] == "true" || one["value"] == true));
+        .map(|one| (one["post_id"].to_string(), one))
+        .collect();
     let site = collector
         .config()
         .choices
@@ -103,7 +115,14 @@ pub(super) fn read(file: &File, collector: &mut Collector<'_>) -> Result<(), Imp
     let mut tags = tags(&tables);
     let folders = image_folders(collector.gathered.vault.as_mut());
     for post in tables.posts {
+        let details = details
+            .get(&post.id.to_string())
+            .copied()
+            .unwrap_or(&Value::Null);
         let excluded = match (post.status.as_deref(), post.visibility.as_deref()) {
+            _ if post.email_only.as_ref().is_some_and(is_on) || is_on(&details["email_only"]) => {
+                Some(Excluded::Private)
+            }
             (Some("published"), Some("public")) if is_private => {
                 Some(Excluded::Uncertain("the site is protected by a password"))
             }
@@ -118,13 +137,17 @@ pub(super) fn read(file: &File, collector: &mut Collector<'_>) -> Result<(), Imp
             excluded,
             tags,
             folders: folders.clone(),
-            ..draft(post, site.as_deref().unwrap_or(UNKNOWN_SITE))
+            ..draft(post, details, site.as_deref().unwrap_or(UNKNOWN_SITE))
         })?;
     }
     if site.is_none() && collector.gathered.tally.lost_media > 0 {
         collector.gathered.tally.warn("a Ghost export has no images: give the site's address (--site) to download them, or put its content folder beside the file".to_owned());
     }
     Ok(())
+}
+
+fn is_on(value: &Value) -> bool {
+    value == true || value == "true" || value == 1
 }
 
 /// The folders that may have `content/images`.
@@ -159,30 +182,66 @@ fn tags(tables: &Tables) -> HashMap<String, Vec<String>> {
     all
 }
 
-fn draft(post: Post, site: &str) -> Draft {
+fn draft(post: Post, details: &Value, site: &str) -> Draft {
     let cover = post
         .feature_image
-        .map(|url| format!("<p><img src=\"{}\"></p>", escape(url)))
+        .map(|url| {
+            format!(
+                "<p><img src=\"{}\" alt=\"{}\"></p><p>{}</p>",
+                escape(url),
+                escape(string(&details["feature_image_alt"])),
+                string(&details["feature_image_caption"])
+            )
+        })
         .unwrap_or_default();
-    let html = post.html.map(|html| {
-        let open = html.split("<!--members-only-->").next().unwrap_or_default();
-        Text::Html(
-            (cover
-                + &without_sections(
-                    open,
-                    "<!--kg-gated-block:begin",
-                    "<!--kg-gated-block:end-->",
-                ))
-                .replace(SITE, site),
-        )
+    let mut notes = Vec::new();
+    let is_given = |text: &String| !text.trim().is_empty();
+    let html = post
+        .html
+        .filter(is_given)
+        .or_else(|| {
+            ghost_editor::html(
+                &post.lexical.filter(is_given).or(post.mobiledoc)?,
+                &mut notes,
+            )
+        })
+        .filter(is_given);
+    let html = html.or_else(|| {
+        Some(format!(
+            "<p>{}</p>",
+            escape(post.plaintext.filter(is_given)?).replace('\n', "<br>")
+        ))
     });
+    let html = html.unwrap_or_else(|| {
+        notes.push("the export has no text for it".to_owned());
+        String::new()
+    });
+    // The divider has no effect in a public post.
+    let open = html
+        .split_once(ghost_editor::PAYWALL)
+        .filter(|_| post.visibility.as_deref() != Some("public"))
+        .map_or(html.as_str(), |(open, _)| open);
+    let open = without_sections(
+        open,
+        "<!--kg-gated-block:begin",
+        "<!--kg-gated-block:end-->",
+    );
+    if open.len() < html.len() {
+        notes.push("a section for members was left out".to_owned());
+    }
     Draft {
         identity: Some(format!(
             "urn:ghost:{}",
             post.uuid.unwrap_or_else(|| post.id.to_string())
         )),
         title: post.title.map(Text::Plain),
-        body: html.or(post.plaintext.map(Text::Plain)),
+        body: Some(Text::Html((cover + &open).replace(SITE, site))),
+        article: post
+            .slug
+            .as_ref()
+            .and_then(|slug| article::field(slug, &post.custom_excerpt.unwrap_or_default())),
+        name: Some(post.slug.unwrap_or_default()),
+        notes,
         base: Some(format!("{site}/")),
         published: post
             .published_at

@@ -3,13 +3,13 @@
 
 mod bluesky;
 mod car;
-pub(crate) mod front_matter;
 mod ghost;
-pub(crate) mod markdown;
+mod ghost_editor;
+pub(super) mod markdown;
 mod meta;
 mod read;
+mod site_rules;
 mod substack;
-pub(crate) mod template;
 mod x;
 
 use std::{
@@ -38,6 +38,22 @@ fn begin(collector: &mut Collector<'_>, source: &'static str) {
     });
 }
 
+/// Whether the files are the source of a site.
+pub(super) fn is_site(names: &[String]) -> bool {
+    names.iter().any(|name| markdown::is_post(name))
+        && names.iter().any(|name| {
+            site_rules::configures(name).is_some()
+                || name.split('/').take(2).any(|part| part == "_posts")
+        })
+}
+
+/// Whether the files are from a service that splits large exports.
+pub(super) fn comes_in_parts(names: &[String]) -> bool {
+    names
+        .iter()
+        .any(|name| x::has_tweets(name) || meta::is_facebook(name) || meta::is_instagram(name))
+}
+
 /// Recognizes and reads an archive or a folder.
 pub(super) fn read(mut vault: Vault, collector: &mut Collector<'_>) -> Result<(), ImportError> {
     type Reader = fn(&[String], &mut Collector<'_>) -> Result<(), ImportError>;
@@ -59,6 +75,19 @@ pub(super) fn read(mut vault: Vault, collector: &mut Collector<'_>) -> Result<()
     } else if has(|name| name.contains("posts") && name.ends_with("_1.html")) {
         return Err(ImportError::NotAFeed(
             "this Instagram or Facebook export is in HTML; request it again in JSON format",
+        ));
+    } else if has(|name| {
+        [
+            "media/posts/",
+            "media/reels/",
+            "posts/media/",
+            "tweets_media/",
+        ]
+        .iter()
+        .any(|folder| name.contains(folder))
+    }) {
+        return Err(ImportError::refused(
+            "this part of an export has only media; import all parts together, or unpack them into one folder",
         ));
     } else {
         return Err(ImportError::NotAFeed(

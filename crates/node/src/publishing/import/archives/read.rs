@@ -54,6 +54,7 @@ pub(super) fn each(
             b"data",
             b"attachments",
             b"title",
+            b"label_values",
         ]
         .contains(&key)
     };

@@ -2,11 +2,13 @@
 
 use super::read::{split, text};
 use crate::publishing::import::{
+    article,
+    audience::{self, Restriction},
     collector::Collector,
     dates,
     draft::{Draft, Excluded, Media, Text},
     error::ImportError,
-    inline::UNKNOWN_SITE,
+    links::UNKNOWN_SITE,
 };
 
 pub(super) fn is_index(path: &str) -> bool {
@@ -74,7 +76,14 @@ pub(super) fn read(names: &[String], collector: &mut Collector<'_>) -> Result<()
             .map(|at| html[..at].rfind('<').unwrap_or(0));
         let subtitle = quick_xml::escape::escape(cell("subtitle"));
         let audio = Some(cell("podcast_url")).filter(|url| !url.is_empty());
-        collector.take(Draft {
+        let mut draft = Draft {
+            name: Some(format!("posts/{id}.html")),
+            article: id
+                .split_once('.')
+                .and_then(|(_, slug)| article::field(slug, "")),
+            notes: Vec::from_iter(
+                paywall.map(|_| "the text after its paywall was left out".to_owned()),
+            ),
             identity: id.split('.').next().map(|id| format!("urn:substack:{id}")),
             title: Some(Text::Plain(cell("title").to_owned())),
             body: Some(Text::Html(format!(
@@ -90,7 +99,21 @@ pub(super) fn read(names: &[String], collector: &mut Collector<'_>) -> Result<()
             published,
             excluded,
             ..Draft::default()
-        })?;
+        };
+        let unknown = columns
+            .iter()
+            .zip(&row)
+            .filter(|(_, value)| !value.is_empty());
+        draft.restrict(
+            unknown
+                .filter_map(|(column, value)| audience::of_field(column, value))
+                .max(),
+        );
+        if html.trim().is_empty() && audio.is_none() {
+            draft.restrict(Some(Restriction::possible("its text is not in the export")));
+            draft.notes.push("its file is missing or empty".to_owned());
+        }
+        collector.take(draft)?;
     }
     Ok(())
 }

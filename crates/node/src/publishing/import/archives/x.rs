@@ -1,7 +1,7 @@
 //! An X (Twitter) archive.
 
 use std::{
-    collections::{BTreeMap, HashMap},
+    collections::{BTreeMap, HashMap, HashSet},
     ops::Range,
 };
 
@@ -11,8 +11,9 @@ use ourspace_protocol::{
 };
 use serde_json::Value;
 
-use super::read::{each, split};
+use super::read::{each, split, text};
 use crate::publishing::import::{
+    audience,
     collector::Collector,
     dates,
     draft::{Draft, Excluded, Media, Reference, Text},
@@ -26,6 +27,15 @@ const CIRCLE: Excluded = Excluded::Uncertain(
 );
 const PROTECTED: Excluded =
     Excluded::Uncertain("the account was protected when the archive was made");
+const LIMITED: Excluded = Excluded::Uncertain("it has a field that may limit who can read it");
+/// The files that say more about the tweets.
+const LISTS: [&str; 5] = [
+    "twitter-circle-tweet",
+    "community-tweet",
+    "deleted-tweet",
+    "protected-history",
+    "note-tweet",
+];
 
 /// Whether a file is `KIND.js`, `KINDs.js` or a further part of one.
 fn is_of(kind: &str, path: &str) -> bool {
@@ -37,7 +47,9 @@ fn is_of(kind: &str, path: &str) -> bool {
 }
 
 pub(super) fn has_tweets(path: &str) -> bool {
-    is_of("tweet", path) && path.matches('/').count() <= 2 && !path.contains("js/")
+    is_of("tweet", path)
+        && path.matches('/').count() <= 2 + usize::from(path.contains(":/"))
+        && !path.contains("js/")
 }
 
 fn id(value: &Value) -> Option<u64> {
@@ -61,6 +73,8 @@ struct Archive<'n> {
     files: HashMap<u64, Vec<&'n str>>,
     /// The first version of each later version of a tweet.
     originals: HashMap<u64, u64>,
+    /// The fields of tweets whose names say nothing about an audience.
+    harmless: HashSet<String>,
 }
 
 pub(super) fn read(names: &[String], collector: &mut Collector<'_>) -> Result<(), ImportError> {
@@ -68,6 +82,7 @@ pub(super) fn read(names: &[String], collector: &mut Collector<'_>) -> Result<()
     for name in names {
         archive.load(name, collector)?;
     }
+    check_parts(names, collector)?;
     // A first pass finds the threads below withheld tweets, which share their audience.
     let tweets = names.iter().filter(|name| has_tweets(name));
     let mut replies = BTreeMap::new();
@@ -96,11 +111,16 @@ pub(super) fn read(names: &[String], collector: &mut Collector<'_>) -> Result<()
     let mut skipped = 0;
     for name in tweets {
         each(collector, name, |collector, entry| {
-            match archive.draft(entry.get("tweet").unwrap_or(entry)) {
+            let tweet = entry.get("tweet").unwrap_or(entry);
+            match archive.draft(tweet) {
                 Some(draft) => collector.take(draft),
                 None => {
-                    skipped += u64::from(collector.count(None));
-                    Ok(())
+                    skipped += 1;
+                    collector.skip(
+                        &id(&tweet["id_str"]).map(url).unwrap_or_default(),
+                        date(tweet),
+                        "it is a retweet, was deleted, or has a later version",
+                    )
                 }
             }
         })?;
@@ -117,6 +137,42 @@ pub(super) fn read(names: &[String], collector: &mut Collector<'_>) -> Result<()
                 .to_owned(),
         );
     }
+    Ok(())
+}
+
+/// Reports a missing list of tweets or of their audiences: one that the manifest names, or that a
+/// later part implies.
+fn check_parts(names: &[String], collector: &mut Collector<'_>) -> Result<(), ImportError> {
+    let files: HashSet<_> = names.iter().map(|name| split(name).1).collect();
+    let mut expected = Vec::new();
+    for name in names {
+        let file = split(name).1;
+        if file == "manifest.js" {
+            let manifest = text(collector, name)?;
+            let is_needed =
+                |path: &&str| LISTS.iter().chain(&["tweet"]).any(|kind| is_of(kind, path));
+            expected.extend(
+                manifest
+                    .split('"')
+                    .filter(is_needed)
+                    .map(|path| split(path).1.to_owned()),
+            );
+        } else if let Some((kind, number)) = file
+            .trim_end_matches(".js")
+            .split_once("-part")
+            .filter(|_| has_tweets(name))
+        {
+            expected.extend(match number.parse::<u32>() {
+                Ok(1) => Some(format!("{kind}.js")),
+                Ok(number @ 2..) => Some(format!("{kind}-part{}.js", number - 1)),
+                _ => None,
+            });
+        }
+    }
+    expected
+        .iter()
+        .filter(|file| !files.contains(file.as_str()))
+        .for_each(|file| collector.lacks(file));
     Ok(())
 }
 
@@ -162,14 +218,7 @@ impl<'n> Archive<'n> {
         {
             self.files.entry(id).or_default().push(name);
         }
-        let kinds = [
-            "twitter-circle-tweet",
-            "community-tweet",
-            "deleted-tweet",
-            "protected-history",
-            "note-tweet",
-        ];
-        let Some(kind) = kinds.into_iter().find(|kind| is_of(kind, name)) else {
+        let Some(kind) = LISTS.into_iter().find(|kind| is_of(kind, name)) else {
             return Ok(());
         };
         each(collector, name, |_, entry| {
@@ -216,6 +265,8 @@ impl<'n> Archive<'n> {
             Some(Excluded::Private)
         } else if self.protected.values().next_back() == Some(&true) {
             Some(PROTECTED)
+        } else if self.is_limited(tweet) {
+            Some(LIMITED)
         } else {
             (!self.marks_circles && date.is_none_or(|date| CIRCLE_ERA.contains(&date)))
                 .then_some(CIRCLE)
@@ -231,6 +282,27 @@ impl<'n> Archive<'n> {
                 .map(|first| (own, first)),
         );
         Some(own)
+    }
+
+    fn is_limited(&mut self, tweet: &Value) -> bool {
+        let Some(fields) = tweet
+            .as_object()
+            .filter(|all| !all.keys().all(|name| self.harmless.contains(name)))
+        else {
+            return false;
+        };
+        let is_limit = |name: &str| ["limited_actions", "scopes"].contains(&name);
+        self.harmless.extend(
+            fields
+                .keys()
+                .filter(|name| !is_limit(name) && audience::of_field(name, "*").is_none())
+                .take(64_usize.saturating_sub(self.harmless.len()))
+                .cloned(),
+        );
+        audience::of_json(fields, "").is_some()
+            || fields
+                .iter()
+                .any(|(name, value)| is_limit(name) && value != "limited_replies")
     }
 
     fn draft(&self, tweet: &Value) -> Option<Draft> {

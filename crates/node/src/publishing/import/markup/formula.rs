@@ -1,4 +1,4 @@
-//! Superscripts, subscripts and formulas as plain text.
+//! Superscripts, subscripts and formulas. MathML without its TeX source becomes plain text.
 
 use std::rc::Rc;
 
@@ -9,6 +9,7 @@ use htmd::{
 use markup5ever_rcdom::NodeData;
 
 use super::{super::plain, attribute, in_line, table::tag};
+use crate::publishing::formulas;
 
 /// `<sup>` and `<sub>`.
 #[expect(clippy::needless_pass_by_value, reason = "the signature of a handler")]
@@ -40,7 +41,13 @@ pub(super) fn script_position(
 /// `<math>`, and the elements that MathJax and KaTeX use beside it.
 pub(super) fn handle(handlers: &dyn Handlers, element: Element<'_>) -> Option<HandlerResult> {
     let has = |name, value| attribute(&element, name).is_some_and(|all| all.contains(value));
-    let text = || plain::markdown(&in_line(&linear(element.node)));
+    let text = || match tex(element.node) {
+        Some(tex) if has("type", "mode=display") || has("display", "block") => {
+            format!("\n\n{}\n\n", formulas::block(&tex))
+        }
+        Some(tex) => formulas::inline(&tex),
+        None => plain::markdown(&in_line(&linear(element.node))),
+    };
     match element.tag {
         // KaTeX draws the formula a second time.
         "span" if has("class", "katex-html") => None,
@@ -49,6 +56,17 @@ pub(super) fn handle(handlers: &dyn Handlers, element: Element<'_>) -> Option<Ha
         // The converter drops the spaces around a script.
         "script" => Some(format!(" {} ", text()).into()),
         _ => Some(text().into()),
+    }
+}
+
+/// The TeX source in a script or an annotation.
+fn tex(node: &Rc<Node>) -> Option<String> {
+    let is_source = matches!(&node.data, NodeData::Element { attrs, .. }
+        if attrs.borrow().iter().any(|one| &*one.value == "application/x-tex" || one.value.starts_with("math/tex")));
+    let parts = node.children.borrow();
+    match is_source {
+        true => Some(parts.iter().map(linear).collect()),
+        false => parts.iter().find_map(tex),
     }
 }
 

@@ -114,7 +114,7 @@ fn nothing_that_readers_see_is_lost() {
         ),
         (
             "<p>Let <script type='math/tex'>x</script> be</p>",
-            "Let x be",
+            "Let $`x`$ be",
         ),
         (
             "<math><mn>2</mn><mfrac><mn>1</mn><mn>2</mn></mfrac></math>",

@@ -12,6 +12,7 @@ use super::{
     },
     names::Field,
     visibility::{KIND_SCHEME, Visibility},
+    wordpress::WordPress,
 };
 
 /// Maximum files read per post; a feed item allows 32.
@@ -66,6 +67,7 @@ pub(super) struct Entry {
     body_base: Option<String>,
     body_language: Option<String>,
     visibility: Visibility,
+    wordpress: WordPress,
 }
 
 impl Entry {
@@ -124,6 +126,9 @@ impl Entry {
                 self.visibility.kind(attributes.get("term").unwrap_or(""));
             }
             Field::Visibility(marker) => self.visibility.mark(marker, &text),
+            Field::MetaKey => self.wordpress.key = text,
+            Field::MetaValue => self.wordpress.field(text.trim()),
+            Field::Slug => self.wordpress.slug = text,
             Field::Tag => {
                 let label = attributes.get("label").or_else(|| attributes.get("term"));
                 self.tag(label.unwrap_or(&text));
@@ -249,6 +254,9 @@ impl Entry {
     ) -> Draft {
         let mut draft = self.draft;
         draft.excluded = self.visibility.excluded();
+        if self.visibility.is_exported() && !self.is_atom {
+            self.wordpress.apply(&mut draft);
+        }
         if draft.url.is_none() && self.permalink {
             draft.url.clone_from(&draft.identity);
         }
@@ -290,7 +298,7 @@ fn unfold_microblog(draft: &mut Draft) {
         Some(Text::Html(html)) => {
             if let Some((warning, rest)) = split_warning(html) {
                 (draft.warning, draft.body) = (
-                    Some(plain::words(warning)),
+                    Some(plain::headline(warning)),
                     Some(Text::Html(rest.to_owned())),
                 );
             }

@@ -149,6 +149,10 @@ pub(super) enum Field {
     Ttl,
     /// Whether the post was public.
     Visibility(Marker),
+    /// A custom field of WordPress.
+    MetaKey,
+    MetaValue,
+    Slug,
 }
 
 /// Classifies an element. Ignores case, which many feeds get wrong.
@@ -193,7 +197,10 @@ fn export(space: Space, name: &str) -> Field {
         (Space::WordPress | Space::Blogger, "status") => Marker::Status,
         (Space::WordPress, "post_password") | (Space::Blogger, "trashed") => Marker::Restriction,
         (Space::Publishing, "draft") => Marker::Draft,
-        (Space::Publishing, "control") => return Field::Around,
+        (Space::WordPress, "meta_key") => return Field::MetaKey,
+        (Space::WordPress, "meta_value") => return Field::MetaValue,
+        (Space::WordPress, "post_name") => return Field::Slug,
+        (Space::Publishing, "control") | (Space::WordPress, "postmeta") => return Field::Around,
         _ => return Field::Skip,
     })
 }

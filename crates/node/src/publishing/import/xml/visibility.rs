@@ -58,6 +58,11 @@ impl Visibility {
         }
     }
 
+    /// Whether the entry is from an export, and not from a feed.
+    pub(super) fn is_exported(&self) -> bool {
+        self.typed
+    }
+
     /// Why the entry must not be imported, if it must not.
     pub(super) fn excluded(&self) -> Option<Excluded> {
         if self.not_a_post {
