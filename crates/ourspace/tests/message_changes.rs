@@ -57,8 +57,8 @@ fn a_first_message_reaches_an_offline_stranger_as_a_request() {
 
 /// Each side with its name for the conversation.
 fn changes_reach_the_other_side(ada: &Node, hers: &str, bea: &Node, theirs: &str) {
-    send(ada, hers, "zqtypo");
-    show(&[bea], theirs, &["zqtypo"]);
+    send(ada, hers, "zqwithatypo");
+    show(&[bea], theirs, &["zqwithatypo"]);
     let id = &conversation(ada, hers, "id").remove(0);
     refuses(
         &bea.shell,
@@ -72,24 +72,24 @@ fn changes_reach_the_other_side(ada: &Node, hers: &str, bea: &Node, theirs: &str
     );
     message(bea, &["react", theirs, id, "👍"]);
     message(bea, &["react", theirs, id, "❤"]);
-    message(ada, &["edit", hers, id, "zqfixed"]);
+    message(ada, &["edit", hers, id, "zqcorrected"]);
     let reactions = json!([{ "emoji": "❤️", "from": [bea.account] }]);
     until("the changes", || {
         last(ada, hers)["reactions"] == reactions && last(bea, theirs)["edited"] == true
     });
     message(bea, &["send", theirs, "Answer", "--reply-to", id]);
     until("the reply", || {
-        last(ada, hers)["reply_to"]["text"] == "zqfixed"
+        last(ada, hers)["reply_to"]["text"] == "zqcorrected"
     });
     message(ada, &["delete", hers, id, "--everyone"]);
     show(&[bea], theirs, &["Answer"]);
 
     message(ada, &["settings", hers, "--timer", "3s"]);
-    send(ada, hers, "zqbrief");
-    show(&[bea], theirs, &["Answer", "zqbrief"]);
+    send(ada, hers, "zqdisappearing");
+    show(&[bea], theirs, &["Answer", "zqdisappearing"]);
     show(&[ada], hers, &["Answer"]);
     let restored = restore(bea);
-    for word in ["zqtypo", "zqfixed", "zqbrief"] {
+    for word in ["zqwithatypo", "zqcorrected", "zqdisappearing"] {
         assert_eq!(
             containing(restored.folder(), word.as_bytes()),
             [""; 0],

@@ -75,6 +75,7 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 }
 
 /// The files that contain some bytes: raw, in Base64 at any offset, or as strace escapes either.
+/// Fewer than eight bytes can match ciphertext by chance.
 pub(crate) fn containing(folder: &Path, bytes: &[u8]) -> Vec<String> {
     let part = (bytes.len() - 2).min(15) / 3 * 3;
     let base64 = (0..3).map(|skip| BASE64_NOPAD.encode(&bytes[skip..skip + part]).into_bytes());
