@@ -111,9 +111,9 @@ pub fn response(bytes: &[u8]) {
                 now: 1_800_000_000_000,
                 trusted: &[],
                 is_cached: &|_| false,
-                is_quiet: false,
-                history: &NoHistory,
             };
+            let scoped = social.scoped(&NoHistory, false);
+            let social = scoped.as_deref().unwrap_or(&*social);
             drop(runtime.block_on(social.read(call, query)));
             assert_eq!(session.user.id, user.id);
         }

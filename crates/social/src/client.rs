@@ -8,7 +8,7 @@ use ourspace_protocol::{
     seams::{
         api_client::{ApiClient, Request},
         is_public,
-        social::{Call, History, Session, SocialError},
+        social::{Call, History, Session, SocialError, Version},
     },
     time::Millis,
 };
@@ -56,6 +56,19 @@ impl Default for Config {
     }
 }
 
+/// Without the saved versions of a list, it is neither read nor replaced.
+pub(crate) struct NoHistory;
+
+impl History for NoHistory {
+    fn versions(&self, _: &str, _: u32) -> Result<Vec<Version>> {
+        Err(refused("the saved versions are not available"))
+    }
+
+    fn keep(&self, _: &str, _: &Version) -> Result<()> {
+        Err(refused("versions cannot be saved"))
+    }
+}
+
 /// The state of one call.
 pub(crate) struct Client<'a> {
     pub(crate) http: &'a dyn ApiClient,
@@ -77,8 +90,6 @@ impl<'a> Client<'a> {
             now,
             trusted,
             is_cached,
-            is_quiet,
-            history,
             ..
         } = call;
         Self {
@@ -88,8 +99,8 @@ impl<'a> Client<'a> {
             now,
             trusted,
             is_cached,
-            is_quiet,
-            history,
+            is_quiet: true,
+            history: &NoHistory,
             dead_relays: BTreeMap::new(),
         }
     }

@@ -13,24 +13,34 @@ use ourspace_protocol::{
     foreign::{Network, PostRef},
     seams::{
         api_client::ApiClient,
-        social::{Call, Change, Login, NewPost, Outcome, Page, Query, SignIn, Social, SocialError},
+        social::{
+            Call, Change, History, Login, NewPost, Outcome, Page, Query, SignIn, Social,
+            SocialError,
+        },
     },
 };
 
-use crate::client::Client;
 #[doc(hidden)]
 pub use crate::client::Config;
+use crate::client::{Client, NoHistory};
 
 /// Creates the adapter.
 #[doc(hidden)]
 #[must_use]
 pub fn adapter(http: Arc<dyn ApiClient>, config: Config) -> Arc<dyn Social> {
-    Arc::new(Adapter { http, config })
+    Arc::new(Adapter {
+        http,
+        config,
+        history: &NoHistory,
+        is_quiet: true,
+    })
 }
 
-struct Adapter {
+struct Adapter<'h> {
     http: Arc<dyn ApiClient>,
     config: Config,
+    history: &'h dyn History,
+    is_quiet: bool,
 }
 
 /// Calls the function of this name in the network's module.
@@ -39,6 +49,8 @@ macro_rules! dispatch {
         Box::pin(async move {
             let network = $call.network;
             let client = &mut Client::new(&*$adapter.http, &$adapter.config, $call);
+            client.history = $adapter.history;
+            client.is_quiet = $adapter.is_quiet;
             match network {
                 Network::Bluesky => bluesky::$function(client, $argument).await,
                 Network::Mastodon => mastodon::$function(client, $argument).await,
@@ -49,7 +61,16 @@ macro_rules! dispatch {
     };
 }
 
-impl Social for Adapter {
+impl Social for Adapter<'_> {
+    fn scoped<'a>(&self, history: &'a dyn History, is_quiet: bool) -> Option<Box<dyn Social + 'a>> {
+        Some(Box::new(Adapter {
+            http: Arc::clone(&self.http),
+            config: self.config.clone(),
+            history,
+            is_quiet,
+        }))
+    }
+
     fn sign_in<'a>(&'a self, call: Call<'a>, login: &'a Login) -> Outcome<'a, SignIn> {
         dispatch!(self, call, sign_in, login)
     }

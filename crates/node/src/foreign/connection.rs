@@ -148,10 +148,11 @@ impl Client<'_> {
             now: self.online.now,
             trusted: &self.trusted,
             is_cached,
-            is_quiet: self.is_quiet,
-            history: &StoredHistory(self.online.home),
         };
-        run(self.online, self.social, call)?.map_err(|error| ForeignError::Remote(network, error))
+        let history = StoredHistory(self.online.home);
+        let scoped = self.social.scoped(&history, self.is_quiet);
+        run(self.online, scoped.as_deref().unwrap_or(self.social), call)?
+            .map_err(|error| ForeignError::Remote(network, error))
     }
 
     /// Saves what the call has changed in the session, or a lost login, unless the user has signed in

@@ -30,6 +30,16 @@ pub trait Social: Send + Sync {
 
     /// The HTTP URL of a media file, and whether its host may be on a private network.
     fn locate<'a>(&'a self, call: Call<'a>, url: &'a str) -> Outcome<'a, (String, bool)>;
+
+    /// This adapter with the user's saved lists, unless it needs none. With `is_quiet`, calls are about a
+    /// quiet follow, and no relay may learn who asks.
+    fn scoped<'a>(
+        &self,
+        _history: &'a dyn History,
+        _is_quiet: bool,
+    ) -> Option<Box<dyn Social + 'a>> {
+        None
+    }
 }
 
 /// The context of a call.
@@ -41,9 +51,6 @@ pub struct Call<'a> {
     pub trusted: &'a [String],
     /// Whether the post with this ID is cached.
     pub is_cached: &'a (dyn Fn(&str) -> bool + Sync),
-    /// Whether it is about a quiet follow, so that no relay may learn who asks.
-    pub is_quiet: bool,
-    pub history: &'a dyn History,
 }
 
 /// The versions of the user's Nostr follow list and profile that this device has seen.
