@@ -215,7 +215,7 @@ pub struct NewPost {
     pub card: Option<(LinkPreview, Option<Upload>)>,
     /// Bluesky's label for its media.
     pub label: Option<&'static str>,
-    /// Who may reply on Bluesky, unless everyone may.
+    /// The threadgate rules for Bluesky. `None` allows all replies.
     pub repliers: Option<&'static [Repliers]>,
 }
 

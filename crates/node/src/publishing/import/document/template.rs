@@ -17,7 +17,7 @@ const WRAPPERS: &str = "note notice admonition alert callout hint tip warning in
 /// Those that can be left out.
 const TRANSPARENT: &str = "raw rawhtml unsafe katex math toc";
 
-/// Who wrote or renders a file.
+/// The Markdown dialect of a file.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Dialect {
     /// A site generator, which shows `%%`.
