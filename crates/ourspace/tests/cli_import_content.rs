@@ -246,7 +246,7 @@ fn ghost_posts_are_whole_in_every_format() {
     let bodies = [
         (
             "html",
-            "<p>Above</p><!--members-only--><p>Below</p>".to_owned(),
+            r"<p>$5 or $10: \(a_1 &lt; b_1\) <code>$$c$$</code></p><p>$$x*y*z$$</p><!--members-only--><p>Below</p>".to_owned(),
         ),
         ("lexical", lexical.to_string()),
         ("mobiledoc", mobiledoc.to_string()),
@@ -269,6 +269,8 @@ fn ghost_posts_are_whole_in_every_format() {
         &html(&shell),
         &[
             "Below",
+            "$5 or $10: $<code>a_1 &lt; b_1</code>$ <code>$$c$$</code>",
+            "x*y*z\n</code></pre>",
             "<strong>Lexical",
             "href=\"https://a.example/",
             "<em>Card",
@@ -283,13 +285,14 @@ fn facebook_pages_mentions_polls_and_life_events_are_read() {
     let all = json!([
         {"timestamp": 1, "data": [{"post": "From @[10001:2048:The Bakery: Ghent] @[a]"}]},
         {"timestamp": 2, "attachments": [{"data": [{"life_event": {"title": "Moved", "description": "With @[10001:274:Bo]"}}]}]},
-        {"timestamp": 3, "attachments": [{"data": [{"poll": {"question": "Which?", "options": [{"option": "Oak"}, {"option": "Ash"}]}}, {"place": {}}]}]},
+        {"timestamp": 1_600_000_000_000_u64, "attachments": [{"data": [{"poll": {"question": "Which?", "options": [{"option": "Oak"}, {"option": "Ash"}]}}, {"place": {}}]}]},
     ]);
     write(&shell, "f/posts/profile_posts_1.json", all.to_string());
     has_all(
         &import(&shell, "f")["warnings"].to_string(),
         &["`place` was left out"],
     );
+    has_all(&posts(&shell)[0].to_string(), &["2020-09-13"]);
     has_all(
         &html(&shell),
         &[
@@ -433,4 +436,20 @@ fn liquid_applies_within_code_and_other_formats_are_named() {
         ],
     );
     has_all(shell.run(&["article", file]).refused(1), &["--update"]);
+}
+
+#[test]
+fn an_article_is_read_in_the_dialect_of_its_site() {
+    for (marker, is_kept) in [("hugo.toml", true), (".obsidian/app.json", false)] {
+        let shell = Shell::new();
+        write(&shell, "site/hugo.toml", "");
+        write(&shell, &format!("site/{marker}"), "");
+        write(
+            &shell,
+            "site/content/a.md",
+            "# Oak\n\nBefore %%between%% after",
+        );
+        shell.run(&["article", "site/content/a.md"]).ok();
+        assert_eq!(html(&shell).contains("between"), is_kept, "{marker}");
+    }
 }

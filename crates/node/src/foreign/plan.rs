@@ -59,6 +59,15 @@ pub(crate) struct Part {
     pub(crate) sent: Option<PostRef>,
 }
 
+impl Part {
+    fn quotes_by_link(&self) -> bool {
+        self.quote.is_none()
+            && web_links::find(&self.text)
+                .iter()
+                .any(|link| bluesky_post(&link.url()).is_some())
+    }
+}
+
 /// Where an item goes.
 #[derive(Clone, Copy)]
 pub(crate) struct Destination<'a> {
@@ -109,6 +118,9 @@ impl Destination<'_> {
         }
         if network == Network::Bluesky {
             self.add_card(item, &mut parts, &mut notes);
+            notes.extend(parts.iter().any(Part::quotes_by_link).then(|| {
+                "the link to a Bluesky post also quotes it, and notifies its author".to_owned()
+            }));
             notes.extend(
                 item.labels
                     .warning

@@ -1,7 +1,10 @@
 //! TeX formulas in Markdown. They are published as code, in GitHub's syntax (spec 4.13), so that the
 //! frozen renderer shows them as written.
 
-use super::markdown_source::{line_prefix, replace_outside_code};
+use super::{
+    html::{self, Token},
+    markdown_source::{line_prefix, replace_outside_code},
+};
 
 /// How far the end of a formula is looked for.
 const MAX_BYTES: usize = 8 * 1024;
@@ -28,6 +31,75 @@ pub(crate) fn block(tex: &str) -> String {
 /// Turns the formulas between `$`, `$$`, `\(`, `\[` or `\begin` and their ends into code.
 pub(crate) fn protect(text: &str) -> String {
     replace_outside_code(text, &['$', '\\'], |before, rest| {
+        let Formula {
+            tex,
+            length,
+            prefix,
+        } = Formula::at(before, rest)?;
+        let new = match prefix.map(|prefix| format!("\n{prefix}")) {
+            Some(next_line) => block(&tex.replace(&next_line, "\n")).replace('\n', &next_line),
+            None => inline(tex),
+        };
+        Some((length, new))
+    })
+}
+
+/// An element with a formula whose TeX source is escaped already.
+pub(crate) fn element(tex: &str, is_block: bool) -> String {
+    let display = if is_block { "block" } else { "inline" };
+    format!(
+        "<math display={display}><annotation encoding=\"application/x-tex\">{tex}</annotation></math>"
+    )
+}
+
+/// Turns the formulas that a script would typeset in a page into elements.
+pub(crate) fn mark_up(page: &str) -> String {
+    let mut out = String::with_capacity(page.len());
+    let mut literal = None;
+    let mut starts_block = true;
+    let mut tokens = html::tokens(page).peekable();
+    while let Some((token, source)) = tokens.next() {
+        let mut done = 0;
+        match &token {
+            Token::Start(tag) if ["code", "pre", "kbd", "math", "a"].contains(&&*tag.name) => {
+                literal.get_or_insert_with(|| tag.name.clone());
+            }
+            Token::End(name) if literal.as_ref() == Some(name) => literal = None,
+            Token::Text if literal.is_none() => {
+                let is_paragraph =
+                    starts_block && matches!(tokens.peek(), None | Some((Token::End(_), _)));
+                for (at, _) in source.match_indices(['$', '\\']) {
+                    if at >= done
+                        && let Some(formula) = Formula::at(&source[..at], &source[at..])
+                    {
+                        out.push_str(&source[done..at]);
+                        out.push_str(&element(
+                            formula.tex,
+                            is_paragraph && formula.prefix.is_some(),
+                        ));
+                        done = at + formula.length;
+                    }
+                }
+            }
+            _ => {}
+        }
+        starts_block = matches!(token, Token::Start(tag) if ["p", "div"].contains(&&*tag.name));
+        out.push_str(&source[done..]);
+    }
+    out
+}
+
+struct Formula<'t> {
+    tex: &'t str,
+    /// Its length with the delimiters.
+    length: usize,
+    /// The indentation of a formula on lines of its own.
+    prefix: Option<&'t str>,
+}
+
+impl<'t> Formula<'t> {
+    /// The formula that `rest` starts with.
+    fn at(before: &'t str, rest: &'t str) -> Option<Self> {
         let (open, tex, length) = delimited(&rest[..rest.floor_char_boundary(MAX_BYTES)])
             .filter(|_| !before.ends_with(['\\', '`', '$']))?;
         let after = &rest[length..];
@@ -69,12 +141,12 @@ pub(crate) fn protect(text: &str) -> String {
         {
             return None;
         }
-        let new = match prefix.map(|prefix| format!("\n{prefix}")) {
-            Some(next_line) => block(&tex.replace(&next_line, "\n")).replace('\n', &next_line),
-            None => inline(tex),
-        };
-        Some((length, new))
-    })
+        Some(Self {
+            tex,
+            length,
+            prefix,
+        })
+    }
 }
 
 /// Whether a text is a number that words follow.

@@ -225,6 +225,10 @@ fn copies_have_quotes_and_warnings_or_a_note() {
             )["labels"][0]["val"],
             "graphic-media"
         );
+        send(
+            "Look",
+            &["Look https://bsky.app/profile/bob.test/post/3kabc"],
+        );
         let video = server.path("long.mp4");
         assert!(
             Command::new("ffmpeg")
@@ -244,7 +248,12 @@ fn copies_have_quotes_and_warnings_or_a_note() {
         assert!(send("Talk", &["Talk", "--media", &video, "--alt", "x"])["embed"].is_null());
         has_all(
             ada.shell.run(&["connections"]).ok(),
-            &["at most 3 minutes", "still image", "nothing is hidden"],
+            &[
+                "at most 3 minutes",
+                "still image",
+                "nothing is hidden",
+                "also quotes it",
+            ],
         );
     });
 }
@@ -259,6 +268,11 @@ fn closed_threads_muted_words_and_a_pds_without_a_default_appview() {
         }
         ada.shell.run(&["follow", server.bob()]).ok();
         let harbor = reads(&ada, "Harbor");
+        // The AppView lists a new follow late.
+        server.call("routes", json!({"getFollows": {"body": {"follows": []}}}));
+        refresh(&ada);
+        has_all(ada.shell.run(&["follows"]).ok(), &["bob.test"]);
+        server.call("routes", json!({}));
         ada.shell
             .run(&["reply", text(&harbor["id"]), "Too late"])
             .ok();

@@ -23,7 +23,7 @@ use super::{
 use crate::publishing::{
     attach::{self, AttachError},
     import::{
-        dates,
+        dates, dialect_of,
         document::{self, Dialect, Document},
     },
     markdown_source,
@@ -174,11 +174,7 @@ impl ArticleFile {
     /// [`ArticleError`], which names the file and the cause.
     pub fn read(path: &Path) -> Result<Self> {
         let (path, bytes) = read(path, MAX_BYTES)?;
-        let dialect = if path.iter().any(|part| part == "_posts") {
-            Dialect::Jekyll
-        } else {
-            Dialect::Notes
-        };
+        let dialect = dialect_of(&path);
         let mut file = Self {
             path,
             ..Self::parse_as(&bytes, dialect)?

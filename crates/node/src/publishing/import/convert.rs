@@ -27,7 +27,7 @@ use super::{
     report::Tally,
     scope::everywhere,
 };
-use crate::publishing::autolink;
+use crate::publishing::{autolink, formulas};
 
 /// A converted post whose files and parent are not yet resolved.
 #[derive(Debug)]
@@ -103,6 +103,17 @@ impl DraftConverter {
             && html.contains("data-attrs")
         {
             *html = embeds::expand(html);
+        }
+        // Only an imported article that shows signs of TeX, and whose ID does not depend on its text.
+        if let Some(Text::Html(html)) = &mut draft.body
+            && draft.title.is_some()
+            && draft.identity.is_some()
+            && !tally.entries.is_empty()
+            && ["$$", r"\(", r"\[", r"\begin{"]
+                .iter()
+                .any(|open| html.contains(open))
+        {
+            *html = formulas::mark_up(html);
         }
         let url = draft.url.as_deref().and_then(clean::url);
         let base = draft.base.as_deref().or(url.as_deref());

@@ -5,7 +5,10 @@ use ourspace_protocol::foreign::{array, optional, string};
 use quick_xml::escape::escape;
 use serde_json::Value;
 
-use crate::publishing::html::{self, Token};
+use crate::publishing::{
+    formulas,
+    html::{self, Token},
+};
 
 /// Fills such elements with ordinary HTML.
 pub(super) fn expand(source: &str) -> String {
@@ -33,11 +36,7 @@ fn content(data: &Value, is_inline: bool) -> String {
     if let Some(tex) =
         optional(&data["persistentExpression"]).or_else(|| optional(&data["expression"]))
     {
-        let display = if is_inline { "inline" } else { "block" };
-        return format!(
-            "<math display={display}><annotation encoding=\"application/x-tex\">{}</annotation></math>",
-            escape(tex)
-        );
+        return formulas::element(&escape(tex), !is_inline);
     }
     let field = |name: &str| optional(&data[name]).map(|text| escape(text).into_owned());
     let url = ["url", "canonical_url", "base_url", "href"]

@@ -69,7 +69,7 @@ use ourspace_protocol::{
 use ourspace_store::Stage;
 
 pub(crate) use self::{
-    archives::markdown::slug_of_path,
+    archives::markdown::{dialect_of, slug_of_path},
     chapters::{of_file as chapters_of, written as written_chapters},
     files::Download,
     plain::{headline, markdown as escape_plain_text},

@@ -1,6 +1,7 @@
 //! A folder of Markdown files, such as the source of a Hugo or Jekyll site.
 
 use std::collections::{HashMap, HashSet};
+use std::{fs, path::Path};
 
 use ourspace_protocol::time::Millis;
 
@@ -404,4 +405,27 @@ pub(crate) fn slug_of_path(path: &str) -> &str {
     split_date(stem)
         .filter(|(_, rest)| !rest.is_empty() && !is_in(path, &["content"]))
         .map_or(stem, |(_, rest)| rest)
+}
+
+/// The dialect of a single file, as an import of its site would find it.
+pub(crate) fn dialect_of(file: &Path) -> Dialect {
+    let is_site = |folder: &Path| {
+        let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+        file.starts_with(folder.join("content"))
+            && entries
+                .map(|entry| entry.file_name())
+                .any(|name| super::site_rules::configures(&name.to_string_lossy()).is_some())
+    };
+    if file
+        .ancestors()
+        .any(|folder| folder.join(".obsidian").exists())
+    {
+        Dialect::Notes
+    } else if file.iter().any(|part| part == "_posts") {
+        Dialect::Jekyll
+    } else if file.ancestors().any(is_site) {
+        Dialect::Site
+    } else {
+        Dialect::Notes
+    }
 }

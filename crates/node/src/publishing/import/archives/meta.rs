@@ -152,7 +152,14 @@ fn restriction(post: &Value) -> Option<Restriction> {
 fn draft(service: &str, seconds: &Value, text: String, media: Vec<Media>) -> Draft {
     Draft {
         identity: Some(format!("urn:{service}:{seconds}")),
-        published: seconds.as_u64().map(|seconds| seconds.saturating_mul(1000)),
+        // Some exports count milliseconds.
+        published: seconds.as_u64().map(|time| {
+            if time < 100_000_000_000 {
+                time * 1000
+            } else {
+                time
+            }
+        }),
         body: Some(Text::Plain(text)),
         media,
         ..Draft::default()
