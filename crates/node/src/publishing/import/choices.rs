@@ -192,6 +192,7 @@ impl Review {
         posts.retain(|entry| {
             self.pending || entry.action == Action::HoldBack || !entry.notes.is_empty()
         });
+        posts.shrink_to_fit();
         self.posts = posts;
     }
 }

@@ -243,15 +243,19 @@ pub(crate) fn import_or_list(
             )));
         }
     }
-    if pending {
+    let changes = if pending {
         gathered.tally.media += files.count() as u64;
+        None
     } else {
-        let changes = take_files(home, now, plan, &mut gathered, download)?;
-        write(home, now, changes, &mut gathered)?;
-    }
+        Some(take_files(home, now, plan, &mut gathered, download)?)
+    };
+    // The list of posts is freed before publishing, which takes the most memory.
     let losses = gathered.tally.losses();
     if let Some(review) = &mut review {
         review.list(std::mem::take(&mut gathered.tally.entries));
+    }
+    if let Some(changes) = changes {
+        write(home, now, changes, &mut gathered)?;
     }
     let mut report = gathered.tally.report();
     report.warnings.extend(losses);
@@ -354,10 +358,8 @@ fn take_files<'h>(
     gathered: &mut Gathered,
     download: Download<'_>,
 ) -> Result<Filled<'h>, ImportError> {
-    let (mut waiting, ready): (Vec<_>, Vec<_>) = plan
-        .posts
-        .into_iter()
-        .partition(|post| !post.media.is_empty());
+    let mut ready = plan.posts;
+    let mut waiting = Vec::from_iter(ready.extract_if(.., |post| !post.media.is_empty()));
     let mut items: Vec<Item> = ready.into_iter().map(|post| post.item).collect();
     items.extend(plan.own);
     let portrayed = gathered.own_profile.as_ref().is_some_and(has_picture);
