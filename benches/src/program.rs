@@ -40,6 +40,36 @@ pub fn build() -> Result<PathBuf> {
     Ok(own.with_file_name("ourspace"))
 }
 
+/// The value after a flag on the command line.
+#[must_use]
+pub fn option(flag: &str) -> Option<String> {
+    env::args().skip_while(|one| one != flag).nth(1)
+}
+
+/// The current program, and the one that `--released` names, each with its label.
+///
+/// # Errors
+/// If the build fails.
+pub fn with_released() -> Result<Vec<(&'static str, PathBuf)>> {
+    let released = option("--released").map(|path| ("released", path.into()));
+    Ok([("current", build()?)]
+        .into_iter()
+        .chain(released)
+        .collect())
+}
+
+/// Creates an account, and returns its address.
+///
+/// # Errors
+/// The command's stderr, if it fails.
+pub fn init(program: &Path, home: &Path) -> Result<String> {
+    let created = json(program, home, &["init", "--yes"])?;
+    Ok(created["account"]
+        .as_str()
+        .context("no account")?
+        .to_owned())
+}
+
 /// Flags that keep `run` local, on any free ports.
 pub const ALONE: [&str; 5] = ["--local", "--feed-port", "0", "--node-port", "0"];
 
@@ -72,7 +102,7 @@ pub fn json(program: &Path, home: &Path, arguments: &[&str]) -> Result<Value> {
     command
         .env("OURSPACE_HOME", home)
         .env("OURSPACE_LOCAL", "1")
-        .env("OURSPACE_PASSWORD", "correct horse");
+        .env("OURSPACE_PASSWORD", ourspace_wallet::TEST_PASSWORD);
     let output = command.args(arguments).arg("--json").output()?;
     ensure!(
         output.status.success(),
@@ -87,10 +117,18 @@ pub fn json(program: &Path, home: &Path, arguments: &[&str]) -> Result<Value> {
 /// # Errors
 /// If its clock cannot be read.
 pub fn cpu_of(pid: u32) -> Result<f64> {
+    total_cpu(&[pid])
+}
+
+/// The same for several processes together.
+///
+/// # Errors
+/// If a clock cannot be read.
+pub fn total_cpu(pids: &[u32]) -> Result<f64> {
     // A process's CPU clock ID derives from its PID (clock_getcpuclockid(3)). Reading it from Rust
     // would need unsafe code.
-    let clock = (!i64::from(pid) << 3) | 2;
-    let ask = format!("import time; print(time.clock_gettime({clock}))");
+    let ask =
+        format!("import time; print(sum(time.clock_gettime(~pid << 3 | 2) for pid in {pids:?}))");
     let output = Command::new("python3").args(["-c", &ask]).output()?;
     let said = String::from_utf8(output.stdout)?;
     said.trim().parse().context("its CPU clock is not read")

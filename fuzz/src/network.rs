@@ -106,6 +106,9 @@ pub fn range(bytes: &[u8]) {
 
 /// A message between nodes.
 pub fn message(bytes: &[u8]) {
+    if let Ok(hint) = message::returned::Returned::from_bytes(bytes) {
+        assert_eq!(hint.to_bytes(), bytes, "one hint, two spellings");
+    }
     if let Ok(message) = message::Message::from_bytes(bytes) {
         assert_eq!(message.to_bytes(), bytes, "one message, two spellings");
     }

@@ -1,290 +1,280 @@
-//! A group of 50 real nodes on loopback, and a conversation of 100,000 messages.
+//! The CPU time of a group's joins, removals and messages, with every member online on loopback.
 //!
-//! All are invited and get every message, but only four join and stay online. `chats --all` keeps all
-//! of them, which needs a larger machine.
+//! Options: `--members N` (50), `--tox`, `--history N` (30,000 messages), and `--released PROGRAM`.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 use std::{
-    path::{Path, PathBuf},
+    path::Path,
     process::Command,
-    thread,
-    time::{Duration, Instant, SystemTime},
+    thread::sleep,
+    time::{Duration, Instant},
 };
 
 use anyhow::{Context as _, Result, ensure};
 use ourspace_bench::{
-    Goal, TABLE, line, median, place,
-    program::{self, ALONE, Running},
+    Goal, TABLE, line, median,
+    program::{self, ALONE, Running, option},
 };
-use ourspace_e2ee::chat::MessageId;
-use ourspace_node::Home;
-use ourspace_protocol::{
-    account::Account,
-    feed::{
-        model::{Item, canonical},
-        pages::List,
-        state::{FeedState as _, Span},
-    },
-    tox::Peer,
-};
-use ourspace_store::{Delivery, MessageBody, StoredMessage};
-use ourspace_testkit::{client::Client, peers::ToxBootstrap};
+use ourspace_testkit::{client::Client, peers::ToxBootstrap, process::bytes_written};
 use serde_json::json;
 
-const MEMBERS: usize = 50;
-/// The members that stay online, with the sender.
-const FEW: usize = 4;
-const HISTORY: u64 = 100_000;
 const TIMEOUT: Duration = Duration::from_mins(10);
+/// Longer than any request or first response is postponed.
+const AFTERMATH: Duration = Duration::from_secs(20);
 
 struct Member {
     node: Running,
     client: Client,
-    home: Home,
-}
-
-fn wait(pause: Duration, mut is_done: impl FnMut() -> Result<bool>) -> Result<()> {
-    let start = Instant::now();
-    while !is_done()? {
-        ensure!(start.elapsed() < TIMEOUT, "timed out");
-        thread::sleep(pause);
-    }
-    Ok(())
+    account: String,
+    /// The node, and its Tox helper.
+    pids: Vec<u32>,
 }
 
 impl Member {
-    fn carriers(&self) -> Result<Vec<Item>> {
-        Ok(self
-            .home
-            .store()
-            .read()?
-            .feed(self.home.account()?)?
-            .items(
-                List::Reactions,
-                Span {
-                    after: None,
-                    until: None,
-                },
-            )?)
-    }
-
-    fn has_prekey_of(&self, account: Account) -> Result<bool> {
-        let reader = self.home.store().read()?;
-        let Some(device) = reader.heads(account)?.newest().map(|head| head.signer()) else {
-            return Ok(false);
-        };
-        Ok(reader.private()?.prekey(account, device)?.is_some())
-    }
-
-    fn has(&self, group: Peer, text: &str) -> Result<bool> {
-        Ok(self
-            .home
-            .store()
-            .read()?
-            .private()?
-            .messages(group, None, 1)?
-            .iter()
-            .any(|one| one.text == text))
+    /// Waits until a response has a text so many times.
+    fn wait(&self, path: &str, text: &str, times: usize) -> Result<()> {
+        let start = Instant::now();
+        while self.client.get(path)?.matches(text).count() != times {
+            ensure!(start.elapsed() < TIMEOUT, "timed out waiting for {text}");
+            sleep(Duration::from_millis(250));
+        }
+        Ok(())
     }
 }
 
-fn start(program: &Path, homes: &[PathBuf], tox: &str) -> Result<Vec<Member>> {
+fn start(program: &Path, folder: &Path, count: usize, tox: &str) -> Result<Vec<Member>> {
     let mut all: Vec<Member> = Vec::new();
-    for home in homes {
+    for number in 0..count {
+        let home = folder.join(number.to_string());
+        let account = program::init(program, &home)?;
         let mut options = [&ALONE[..], &[tox]].concat();
         options.extend(
             all.first()
                 .into_iter()
                 .flat_map(|first| ["--peer", &first.node.listen[0]]),
         );
-        let node = Running::start(Command::new(program), home, &options)?;
+        let node = Running::start(Command::new(program), &home, &options)?;
         all.push(Member {
             client: Client::sign_in(&node.app)?,
+            pids: vec![node.pid()],
             node,
-            home: Home::open_reader(home)?,
+            account,
         });
+    }
+    sleep(AFTERMATH);
+    for one in &mut all {
+        one.pids.extend(one.node.helper());
     }
     Ok(all)
 }
 
-fn create(members: &mut Vec<Member>, online: usize) -> Result<Peer> {
-    let start = Instant::now();
-    let second = Duration::from_secs(1);
-    let accounts: Vec<Account> = members[1..]
-        .iter()
-        .map(|one| one.home.account())
-        .collect::<Result<_, _>>()?;
-    let group = members[0].client.json(
-        "POST /api/v1/chats",
-        &json!({ "name": "Fifty", "members": accounts }),
-    )?;
-    let id = group["id"].as_str().context("no ID")?;
-    for account in &accounts {
-        wait(second, || members[0].has_prekey_of(*account))?;
-    }
-    line(
-        "the sender has everyone's prekey",
-        start.elapsed().as_secs_f64(),
-        "s",
-        None,
-    );
-    members.truncate(online);
-    for one in &members[1..] {
-        wait(second, || {
-            Ok(one.client.get("/api/v1/chats")?.contains("invited"))
-        })?;
-        one.client
-            .json(&format!("PUT /api/v1/chats/{id}/membership"), &json!({}))?;
-    }
-    for one in members {
-        wait(second, || {
-            Ok(one
-                .client
-                .get("/api/v1/chats")?
-                .matches("\"joined\":true")
-                .count()
-                == online)
-        })?;
-    }
-    line(
-        "those online have joined and see that",
-        start.elapsed().as_secs_f64(),
-        "s",
-        None,
-    );
-    Ok(id.parse()?)
+/// The first member owns it. The last is invited after one has been removed.
+struct Group {
+    label: &'static str,
+    members: Vec<Member>,
+    id: String,
 }
 
-/// Sends messages from the first member, and prints the medians.
-fn measure(name: &str, members: &[Member], group: Peer) -> Result<()> {
-    let sender = &members[0];
-    let mut figures = [const { Vec::new() }; 3];
-    for round in 0..9 {
-        let text = format!("{name} {round}: see you all on Sunday at the lake");
-        let before = sender.carriers()?;
-        let cpu = sender.node.cpu()?;
-        let start = Instant::now();
-        sender.client.json(
-            &format!("POST /api/v1/contacts/{group}/messages"),
-            &json!({ "text": text }),
-        )?;
-        for one in &members[1..] {
-            wait(Duration::from_millis(2), || one.has(group, &text))?;
-        }
-        figures[0].push(start.elapsed().as_secs_f64() * 1e3);
-        thread::sleep(Duration::from_secs(2));
-        figures[1].push((sender.node.cpu()? - cpu) * 1e3);
-        let bytes: usize = sender
-            .carriers()?
-            .iter()
-            .filter(|item| !before.contains(item))
-            .map(|item| canonical(item).len())
-            .sum();
-        figures[2].push(bytes as f64 / 1e3);
-    }
-    let rows = [
-        ("the last member has it", "ms", 100.0),
-        ("sender's CPU", "ms", 10.0),
-        ("changed in the feed", "kB", 8.0),
-    ];
-    for ((what, unit, goal), values) in rows.into_iter().zip(figures) {
+impl Group {
+    fn report(&self, what: &str, figure: f64, unit: &str, limit: Option<f64>) {
         line(
-            &format!("{name}: {what}"),
-            median(values),
+            &format!("{}: {what}", self.label),
+            figure,
             unit,
-            Some(Goal::AtMost(goal)),
+            limit.map(Goal::AtMost),
         );
     }
-    Ok(())
+
+    fn cpu(&self) -> Result<f64> {
+        program::total_cpu(&Vec::from_iter(
+            self.members.iter().flat_map(|one| one.pids.clone()),
+        ))
+    }
+
+    fn messages(&self) -> String {
+        format!("/api/v1/contacts/{}/messages", self.id)
+    }
+
+    fn send(&self, text: &str) -> Result<()> {
+        self.members[0]
+            .client
+            .json(
+                &format!("POST {}", self.messages()),
+                &json!({ "text": text }),
+            )
+            .map(drop)
+    }
+
+    fn join(&self, those: &[Member]) -> Result<()> {
+        those
+            .iter()
+            .try_for_each(|one| one.wait("/api/v1/chats", "\"invited\"", 1))?;
+        those.iter().try_for_each(|one| {
+            one.client
+                .json(
+                    &format!("PUT /api/v1/chats/{}/membership", self.id),
+                    &json!({}),
+                )
+                .map(drop)
+        })
+    }
+
+    fn create(&mut self) -> Result<()> {
+        let start = Instant::now();
+        let before = self.cpu()?;
+        let all = &self.members[..self.members.len() - 1];
+        let accounts = Vec::from_iter(all[1..].iter().map(|one| &one.account));
+        let group = all[0].client.json(
+            "POST /api/v1/chats",
+            &json!({ "name": "Family", "members": accounts }),
+        )?;
+        self.id = group["id"].as_str().context("no ID")?.to_owned();
+        self.join(&all[1..])?;
+        have_roster(all, all.len())?;
+        self.report(
+            "all join at once, until one roster",
+            self.cpu()? - before,
+            "CPU s",
+            Some(60.0),
+        );
+        self.report("the same", start.elapsed().as_secs_f64(), "s", None);
+        sleep(AFTERMATH * 2);
+        self.report(
+            "the same, with the next 40 s",
+            self.cpu()? - before,
+            "CPU s",
+            None,
+        );
+        Ok(())
+    }
+
+    /// Prints what a change and its aftermath cost each member, less `idle` CPU seconds a second in all.
+    /// Returns that rate during it.
+    fn measure(&self, what: &str, idle: f64, change: impl FnOnce() -> Result<()>) -> Result<f64> {
+        let written = || {
+            self.members
+                .iter()
+                .filter_map(|one| bytes_written(one.node.pid()))
+                .sum::<u64>()
+        };
+        let start = Instant::now();
+        let before = self.cpu()?;
+        let bytes = written();
+        change()?;
+        sleep(AFTERMATH);
+        let cpu = self.cpu()? - before;
+        let seconds = start.elapsed().as_secs_f64();
+        let count = (self.members.len() - 1) as f64;
+        self.report(
+            what,
+            (cpu - idle * seconds) / count * 1e3,
+            "CPU ms per member",
+            None,
+        );
+        self.report(
+            "the same",
+            (written() - bytes) as f64 / count / 1e3,
+            "kB written per member",
+            None,
+        );
+        Ok(cpu / seconds)
+    }
+
+    fn changes(&self) -> Result<()> {
+        let (staying, [removed, new]) =
+            self.members.split_last_chunk().context("too few members")?;
+        let change = |method: &str, whom: &Member| {
+            staying[0].client.json(
+                &format!(
+                    "{method} /api/v1/chats/{}/members/{}",
+                    self.id, whom.account
+                ),
+                &json!({}),
+            )
+        };
+        let idle = self.measure("20 idle seconds", 0.0, || Ok(()))?;
+        self.measure("a message", idle, || {
+            self.send("Hello")?;
+            staying
+                .iter()
+                .try_for_each(|one| one.wait(&self.messages(), "\"Hello\"", 1))
+        })?;
+        self.measure("a removal", idle, || {
+            change("DELETE", removed)?;
+            have_roster(staying, staying.len())
+        })?;
+        self.measure("an invitation and its join", idle, || {
+            change("PUT", new)?;
+            self.join(std::slice::from_ref(new))?;
+            have_roster(staying, staying.len() + 1)
+        })
+        .map(drop)
+    }
+
+    /// Sends so many messages, and then measures the sender's CPU time in the three seconds after another.
+    fn sender(&self, history: usize) -> Result<()> {
+        (0..history).try_for_each(|number| self.send(&format!("Message {number}")))?;
+        sleep(AFTERMATH);
+        let pids = &self.members[0].pids;
+        let mut costs = Vec::new();
+        for round in 0..7 {
+            let before = program::total_cpu(pids)?;
+            self.send(&format!(
+                "{history}.{round}: see you all on Sunday at the lake"
+            ))?;
+            sleep(Duration::from_secs(3));
+            costs.push((program::total_cpu(pids)? - before) * 1e3);
+        }
+        self.report(
+            &format!(
+                "the sender after {history} more, {} nodes online",
+                self.members.len()
+            ),
+            median(costs),
+            "CPU ms",
+            Some(25.0),
+        );
+        Ok(())
+    }
 }
 
-fn long_conversation(member: &Member, peer: Peer) -> Result<()> {
-    Home::open(member.home.path())?.store().write(|writer| {
-        (0..HISTORY).try_for_each(|at| {
-            let message = StoredMessage {
-                number: 0,
-                peer,
-                id: MessageId(u128::from(at).to_be_bytes()),
-                outgoing: at % 2 == 0,
-                date: at,
-                via_tox: true,
-                status: Delivery::Delivered,
-                text: format!("Message {at}"),
-                body: MessageBody::Text,
-            };
-            writer.private().put_message(&message).map(drop)
-        })
-    })?;
-    member
-        .client
-        .json(&format!("POST /api/v1/contacts/{peer}/read"), &json!({}))?;
-    for (name, path) in [
-        ("API", format!("/api/v1/contacts/{peer}/messages")),
-        ("page", format!("/messages/{peer}")),
-    ] {
-        line(
-            &format!("opening {HISTORY} messages, {name}"),
-            median(member.client.time(&path, 41)?),
-            "ms",
-            Some(Goal::AtMost(10.0)),
-        );
-    }
-    Ok(())
+fn have_roster(those: &[Member], size: usize) -> Result<()> {
+    those
+        .iter()
+        .try_for_each(|one| one.wait("/api/v1/chats", "\"joined\":true", size))
 }
 
 fn main() -> Result<()> {
-    let program = program::build()?;
-    let folder = tempfile::tempdir()?;
-    let tox = ToxBootstrap::start()?;
-    let homes: Vec<_> = (0..MEMBERS)
-        .map(|at| folder.path().join(at.to_string()))
-        .collect();
-    for (at, home) in homes.iter().enumerate() {
-        place::make_as(
-            home,
-            &format!("member {at}"),
-            SystemTime::UNIX_EPOCH.elapsed()?.as_millis().try_into()?,
-        )?;
-    }
+    let size = option("--members").map_or(Ok(50), |text| text.parse::<usize>())?;
+    let history = option("--history").map_or(Ok(30_000), |text| text.parse())?;
+    let bootstrap = std::env::args()
+        .any(|flag| flag == "--tox")
+        .then(ToxBootstrap::start)
+        .transpose()?;
+    let tox = bootstrap.as_ref().map_or("--no-tox".to_owned(), |node| {
+        format!("--tox-node={}", node.address())
+    });
     println!("{TABLE}");
-    let mut members = start(&program, &homes, "--no-tox")?;
-    let online = if std::env::args().any(|flag| flag == "--all") {
-        MEMBERS
-    } else {
-        FEW
-    };
-    let group = create(&mut members, online)?;
-    thread::sleep(Duration::from_secs(20));
-    measure("feeds", &members, group)?;
-    for round in 0..200 {
-        members[0].client.json(
-            &format!("POST /api/v1/contacts/{group}/messages"),
-            &json!({ "text": format!("Waiting {round}") }),
-        )?;
+    for (label, program) in program::with_released()? {
+        let folder = tempfile::tempdir()?;
+        let mut group = Group {
+            label,
+            members: start(&program, folder.path(), size + 1, &tox)?,
+            id: String::new(),
+        };
+        group.create()?;
+        group.changes()?;
+        group.sender(300)?;
+        if history > 0 {
+            // The readers of so many would occupy the machine.
+            group.members.truncate(1);
+            group.sender(0)?;
+            group.sender(history)?;
+            let times = group.members[0]
+                .client
+                .time(&format!("/messages/{}", group.id), 41)?;
+            group.report("opening that conversation", median(times), "ms", Some(10.0));
+        }
     }
-    wait(Duration::from_secs(1), || {
-        members[1].has(group, "Waiting 199")
-    })?;
-    measure("feeds, 200 more waiting", &members, group)?;
-    members.into_iter().try_for_each(|one| one.node.stop())?;
-    let members = start(
-        &program,
-        &homes[..online],
-        &format!("--tox-node={}", tox.address()),
-    )?;
-    thread::sleep(Duration::from_secs(45));
-    measure("Tox", &members, group)?;
-    for one in &members[1..] {
-        ensure!(
-            one.home
-                .store()
-                .read()?
-                .private()?
-                .messages(group, None, 9)?
-                .iter()
-                .any(|last| last.via_tox),
-            "Tox has not connected"
-        );
-    }
-    long_conversation(&members[0], group)
+    Ok(())
 }

@@ -1,8 +1,11 @@
-//! Measures the memory and CPU time of an always-on mirror with 16 users and 2,000 feeds, at rest.
+//! Measures the memory and CPU time of an always-on mirror with 16 users and 2,000 feeds, at rest, and
+//! of a node that follows those accounts while they are offline.
+//!
+//! `--released PROGRAM` measures that program too, at the same time.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 use std::{
-    path::Path,
+    path::{Path, PathBuf},
     process::Command,
     thread::sleep,
     time::{Duration, Instant, UNIX_EPOCH},
@@ -18,16 +21,19 @@ use ourspace_node::{
     publishing::publish::publish,
     sync::{follows, mirror},
 };
+use ourspace_protocol::account::Account;
 use ourspace_protocol::feed::{
     model::{Item, ItemId},
     set::Changes,
 };
+use ourspace_testkit::{client::Client, process::Wakeups};
 use ourspace_wallet::SecretKey;
+use serde_json::{Value, json};
 
 const USERS: usize = 16;
 const FEEDS: usize = 2_000;
 const POSTS: u8 = 20;
-const SETTLE: Duration = Duration::from_mins(3);
+const SETTLE: Duration = Duration::from_mins(4);
 const MEASURE: Duration = Duration::from_mins(3);
 
 fn author(path: &Path, now: u64) -> Result<Home> {
@@ -50,30 +56,103 @@ fn author(path: &Path, now: u64) -> Result<Home> {
     Ok(home)
 }
 
-/// Creates a user who has their share of the feeds.
-fn user(path: &Path) -> Result<()> {
+/// Creates a user who has their share of the feeds, and returns their accounts.
+fn user(path: &Path) -> Result<Vec<Account>> {
     let now = UNIX_EPOCH.elapsed()?.as_secs() * 1_000;
     let home = author(path, now)?;
+    let mut accounts = vec![home.account()?];
     for _ in 1..FEEDS / USERS {
         let folder = tempfile::tempdir()?;
         let author = author(folder.path(), now)?;
+        accounts.push(author.account()?);
         follows::follow(&home, now, author.account()?, Default::default())?;
         for version in author.store().read()?.outbox(2)? {
             mirror::apply(&home, &version.record, &version.delta.unwrap_or_default())?;
         }
     }
-    Ok(())
+    Ok(accounts)
 }
 
-fn measure(mirror: &Running, case: &str) -> Result<()> {
-    sleep(SETTLE);
-    let before = mirror.cpu()?;
-    sleep(MEASURE);
-    let share = (mirror.cpu()? - before) / MEASURE.as_secs_f64() * 100.0;
-    line(&format!("{case}: CPU"), share, "%", Some(Goal::AtMost(1.0)));
+/// A data directory and the program that runs it.
+struct Instance {
+    label: &'static str,
+    program: PathBuf,
+    home: PathBuf,
+}
+
+impl Instance {
+    fn run(&self, arguments: &[&str]) -> Result<Value> {
+        program::json(&self.program, &self.home, arguments)
+    }
+
+    fn start(&self, peer: Option<&Running>) -> Result<Running> {
+        let mut options = [&ALONE[..], &["--no-tox"]].concat();
+        options.extend(
+            peer.into_iter()
+                .flat_map(|peer| ["--peer", &peer.listen[0]]),
+        );
+        Running::start(Command::new(&self.program), &self.home, &options)
+    }
+
+    fn wait_for_feeds(&self) -> Result<()> {
+        let begin = Instant::now();
+        loop {
+            let view = self.run(&["mirror"])?;
+            let all = view["accounts"].as_array().context("no accounts")?;
+            let complete = all
+                .iter()
+                .filter(|one| one["mirrored"] == true && one["posts"] == POSTS)
+                .count();
+            if complete == FEEDS {
+                return Ok(());
+            }
+            ensure!(
+                begin.elapsed() < Duration::from_mins(15),
+                "only {complete} feeds have arrived"
+            );
+            sleep(Duration::from_secs(5));
+        }
+    }
+
+    /// Fetches the feeds from a mirror, and stops.
+    fn follow(&self, accounts: &[Account], mirror: &Running) -> Result<()> {
+        program::init(&self.program, &self.home)?;
+        let node = self.start(None)?;
+        let client = Client::sign_in(&node.app)?;
+        for account in accounts {
+            client.json(&format!("PUT /api/v1/follows/{account}"), &json!({}))?;
+        }
+        self.run(&["peers", "--dial", &mirror.listen[0]])?;
+        self.wait_for_feeds()?;
+        node.stop()
+    }
+}
+
+/// `limit` is in CPU milliseconds per minute.
+fn measure(case: &str, node: &Running, limit: f64) -> Result<()> {
+    let mut wakeups = Wakeups::of(node.pid());
+    let woken = wakeups.total();
+    let before = node.cpu()?;
+    for _ in 0..MEASURE.as_secs() {
+        sleep(Duration::from_secs(1));
+        wakeups.total();
+    }
+    let seconds = MEASURE.as_secs_f64();
+    line(
+        &format!("{case}: CPU"),
+        (node.cpu()? - before) / seconds * 60e3,
+        "ms per minute",
+        Some(Goal::AtMost(limit)),
+    );
+    line(
+        &format!("{case}: wake-ups"),
+        (wakeups.total() - woken) as f64 / seconds,
+        "per second",
+        None,
+    );
     line(
         &format!("{case}: resident memory"),
-        mirror.memory()?.0 / 1e6,
+        node.memory()?.0 / 1e6,
         "MB",
         Some(Goal::AtMost(150.0)),
     );
@@ -81,50 +160,76 @@ fn measure(mirror: &Running, case: &str) -> Result<()> {
 }
 
 fn main() -> Result<()> {
-    let program = program::build()?;
+    let programs = program::with_released()?;
     let folder = tempfile::tempdir()?;
-    let run = |home: &Path, arguments: &[&str]| program::json(&program, home, arguments);
-    let start = |home: &Path| {
-        Running::start(
-            Command::new(&program),
-            home,
-            &[&ALONE[..], &["--no-tox"]].concat(),
-        )
+    let instances = |name: &str| {
+        Vec::from_iter(programs.iter().map(|(label, program)| Instance {
+            label,
+            program: program.clone(),
+            home: folder.path().join(format!("{label}-{name}")),
+        }))
     };
-    let home = folder.path().join("mirror");
-    let mut users = Vec::new();
-    run(&home, &["init", "--mirror-only"])?;
-    let mirror = start(&home)?;
-    for number in 0..USERS {
-        let path = folder.path().join(number.to_string());
-        user(&path)?;
-        users.push(start(&path)?);
-        let pairing = run(&home, &["host", "pair"])?;
-        run(
-            &path,
-            &["host", "add", pairing["code"].as_str().context("no code")?],
-        )?;
+    let mirrors = instances("mirror");
+    let mut running = Vec::new();
+    for one in &mirrors {
+        one.run(&["init", "--mirror-only"])?;
+        running.push(one.start(None)?);
     }
-    let reader = Home::open_reader(&home)?;
-    let begin = Instant::now();
-    loop {
-        let all = mirror::mirrors(&reader)?.accounts;
-        let complete = all
-            .iter()
-            .filter(|one| one.mirrored && one.posts == u64::from(POSTS))
-            .count();
-        if complete == FEEDS {
-            break;
+    let mut accounts = Vec::new();
+    let mut users = Vec::new();
+    for number in 0..USERS {
+        let one = instances(&number.to_string()).remove(0);
+        accounts.extend(user(&one.home)?);
+        users.push(one.start(None)?);
+        for mirror in &mirrors {
+            one.run(&[
+                "host",
+                "add",
+                mirror.run(&["host", "pair"])?["code"]
+                    .as_str()
+                    .context("no code")?,
+            ])?;
         }
-        ensure!(
-            begin.elapsed() < Duration::from_mins(15),
-            "only {complete} feeds have arrived"
-        );
-        sleep(Duration::from_secs(2));
+    }
+    mirrors.iter().try_for_each(Instance::wait_for_feeds)?;
+    let followers = instances("follower");
+    followers
+        .iter()
+        .try_for_each(|one| one.follow(&accounts, &running[0]))?;
+    // They all start again on other ports, so that each finds only the peer that it is given.
+    running
+        .into_iter()
+        .chain(users)
+        .try_for_each(Running::stop)?;
+    let mut peers = Vec::new();
+    let mut cases = Vec::new();
+    for (at, (mirror, follower)) in mirrors.iter().zip(&followers).enumerate() {
+        let node = mirror.start(None)?;
+        peers.push(instances(&at.to_string())[0].start(Some(&node))?);
+        cases.push((
+            format!("{} mirror, one user online", mirror.label),
+            node,
+            600.0,
+        ));
+        let stranger = instances("stranger").remove(at);
+        program::init(&stranger.program, &stranger.home)?;
+        peers.push(stranger.start(None)?);
+        cases.push((
+            format!("{} follower, one peer", follower.label),
+            follower.start(peers.last())?,
+            150.0,
+        ));
     }
     println!("{TABLE}");
-    measure(&mirror, "users online")?;
-    // One stays, so that the mirror has a DHT in which to search for the others' feeds.
-    users.truncate(1);
-    measure(&mirror, "one user online")
+    sleep(SETTLE);
+    std::thread::scope(|scope| {
+        let threads = Vec::from_iter(
+            cases
+                .iter()
+                .map(|(case, node, limit)| scope.spawn(|| measure(case, node, *limit))),
+        );
+        threads
+            .into_iter()
+            .try_for_each(|thread| thread.join().ok().context("it panicked")?)
+    })
 }

@@ -32,6 +32,7 @@ pub mod group;
 mod key;
 pub mod message;
 pub mod pair;
+mod placement;
 pub mod post;
 #[doc(hidden)]
 pub mod prekey;

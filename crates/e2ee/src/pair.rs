@@ -12,7 +12,7 @@ use crate::{Invalid, Key, Rng, Type, device, key::TAG_BYTES};
 
 const LABEL: &[u8] = b"ourspace/pair-key/1";
 pub(crate) const ENC_BYTES: usize = 1120;
-const ENTRY_BYTES: usize = ENC_BYTES + 32 + TAG_BYTES;
+pub(crate) const ENTRY_BYTES: usize = ENC_BYTES + 32 + TAG_BYTES;
 const MIN_ENTRIES: usize = 4;
 /// The most entries of one block.
 pub const MAX_ENTRIES: usize = 32;

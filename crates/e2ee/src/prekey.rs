@@ -6,7 +6,7 @@ use ourspace_protocol::{account::Account, grant::SignedGrant, seams::Signer};
 use crate::{
     Invalid, Key, Rng,
     device::{self, DeviceKey},
-    pair,
+    pair, placement,
 };
 
 /// The first byte of a prekey's payload.
@@ -56,7 +56,10 @@ pub fn seal_pairs(
             rng,
         )?);
     }
-    pair::block(PAIRS_TYPE, entries, &[0; 32], rng)
+    let mut block = pair::block(PAIRS_TYPE, entries.clone(), &[0; 32], rng)?;
+    let recipients = Vec::from_iter(to.iter().map(|(_, public, _)| &public[..]).zip(entries));
+    placement::arrange(block[1..].as_chunks_mut().0, &recipients, rng);
+    Ok(block)
 }
 
 /// The pair keys in a block that a prekey's secret opens.
@@ -67,8 +70,18 @@ pub fn open_pairs(
     secret: &Key,
 ) -> Result<Vec<Key>, Invalid> {
     let entries = payload.strip_prefix(&[PAIRS_TYPE]).ok_or(Invalid::Format)?;
+    let candidates = match entries.as_chunks() {
+        (all, []) if all.len() <= pair::MAX_ENTRIES && !all.is_sorted() => {
+            let positions = std::collections::BTreeSet::from(placement::positions(
+                all,
+                &device::public_key(secret)?,
+            ));
+            positions.into_iter().flat_map(|at| all[at]).collect()
+        }
+        _ => entries.to_vec(),
+    };
     pair::open_entries(
-        entries,
+        &candidates,
         &[PAIRS_LABEL, &author.0, &reader.0].concat(),
         std::slice::from_ref(secret),
     )

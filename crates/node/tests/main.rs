@@ -21,6 +21,7 @@ mod devices;
 mod friends;
 mod friends_devices;
 mod friends_invalid;
+mod group_costs;
 mod group_messages;
 mod group_owners;
 mod histories;

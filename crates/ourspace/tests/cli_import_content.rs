@@ -292,7 +292,7 @@ fn facebook_pages_mentions_polls_and_life_events_are_read() {
         &import(&shell, "f")["warnings"].to_string(),
         &["`place` was left out"],
     );
-    has_all(&posts(&shell)[0].to_string(), &["2020-09-13"]);
+    has_all(&posts(&shell)[2].to_string(), &["2020-09-13"]);
     has_all(
         &html(&shell),
         &[

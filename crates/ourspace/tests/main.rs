@@ -55,6 +55,7 @@ mod embedding;
 mod everyday;
 mod export_folder;
 mod first_run;
+mod flat_costs;
 mod flooded;
 mod follows;
 mod gittorrent_settings;

@@ -271,3 +271,40 @@ fn repeatedly_pruned_node_falls_back_to_polling() {
     assert!((16..40).contains(&met.len()), "{}", met.len());
     assert!(met.windows(2).all(|two| two[1] - two[0] < 25 * MINUTE));
 }
+
+#[test]
+fn ten_times_the_absent_accounts_cause_no_more_searches() {
+    let [few, many] = [200, 2_000].map(|accounts| {
+        let mut upkeep = following(accounts);
+        let start = run(&mut upkeep, START + 4 * MINUTE, 0, 0);
+        assert!(count(&start, is_search).min(count(&start, is_look)) >= accounts.into());
+        count(&run(&mut upkeep, START + 72 * HOUR, 0, 0), is_search)
+    });
+    assert!(many < 2 * few && many < 72 * 60 * 3, "{few} {many}");
+}
+
+#[test]
+fn hints_of_a_return_start_searches_within_a_budget() {
+    let mut upkeep = following(2_000);
+    let now = START + HOUR;
+    run(&mut upkeep, now, 0, 0);
+    (100..2_000).for_each(|number| upkeep.returned(account(number), 0, now));
+    let done = run(&mut upkeep, now + 15 * SECOND, 0, 0);
+    assert!(
+        done.iter()
+            .any(|(_, task)| *task == Task::Search(account(100)))
+    );
+    assert!(count(&done, is_search) < 100);
+}
+
+#[test]
+fn a_search_without_peers_is_repeated_when_one_connects() {
+    let mut upkeep = following(2_000);
+    run(&mut upkeep, START + HOUR, 0, 0);
+    upkeep.search_again(&[account(500)].into(), START + HOUR);
+    let done = run(&mut upkeep, START + HOUR + 10 * SECOND, 0, 0);
+    assert!(
+        done.iter()
+            .any(|(_, task)| *task == Task::Search(account(500)))
+    );
+}

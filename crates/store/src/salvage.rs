@@ -27,7 +27,9 @@ use crate::{
 };
 
 /// The tables that hold feeds, or follow from them.
-const FEED_TABLES: [&str; 22] = [
+const FEED_TABLES: [&str; 24] = [
+    "media_post",
+    "web_answer",
     "post",
     "reaction",
     "version",
@@ -86,9 +88,10 @@ impl Salvage {
         let copy = into.join("damaged.db");
         let mut new = schema::open_writer(&path, &crate::steps::Nobody)?;
         new.execute_batch("PRAGMA wal_checkpoint(TRUNCATE); PRAGMA foreign_keys = OFF")?;
-        // The search index is rebuilt, and triggers fill `followed`.
+        // The search index is rebuilt, and triggers fill the counts.
         let sql = "SELECT name FROM sqlite_schema WHERE type = 'table'
-                   AND name NOT GLOB 'search*' AND name NOT GLOB 'sqlite_*' AND name <> 'followed'";
+                   AND name NOT GLOB 'search*' AND name NOT GLOB 'sqlite_*' AND name NOT IN
+                     ('followed', 'item_count', 'discussed', 'follow_revision')";
         let tables = texts(&new, sql)?;
         let mut old = self.open_copy(&copy, &path)?;
         if tables

@@ -27,13 +27,12 @@ use crate::{
     feeds::served,
     steps::{Nobody, Observer, Step},
     tables::{
+        carriers,
         codec::{Codec, Encoder},
-        replies, search, tokenizer, values,
+        item_indexes, replies, search, tokenizer, values,
         view::View,
     },
 };
-
-use crate::tables::carriers;
 
 /// How long compaction runs before yielding to other writers.
 const COMPACTION_SLICE: Duration = Duration::from_secs(1);
@@ -158,6 +157,7 @@ impl Store {
         renew_search(&conn, &codec)?;
         replies::fill(&conn, &codec)?;
         carriers::fill(&conn, &codec)?;
+        item_indexes::fill(&conn, &codec)?;
         served::fill(&conn)?;
         let volumes = Volumes::open(home, &conn, folder, observer)?;
         let side = WriteSide {
@@ -347,6 +347,7 @@ impl Store {
             volumes,
             files: &files,
             served: &served,
+            rows_before: tx.total_changes(),
         };
         let value = change(&writer).and_then(|value| {
             encoder.borrow_mut().fresh.write(&tx)?;
@@ -404,6 +405,14 @@ impl Store {
     /// [`StoreError`] on a database error.
     pub fn read(&self) -> Result<Reader<'_>, StoreError> {
         Reader::begin(&self.shared)
+    }
+
+    /// The steps that SQLite has run for each statement since the last call. The first starts counting.
+    #[doc(hidden)]
+    pub fn take_steps(&self) -> Result<std::collections::BTreeMap<String, u64>, StoreError> {
+        let steps = self.shared.steps.get_or_init(Default::default);
+        self.with_writer(|conn| steps.attach(conn))?;
+        Ok(steps.take())
     }
 
     /// Resumes a detached snapshot.

@@ -110,8 +110,12 @@ impl MastodonServer {
             }
             while listener.url.is_some()
                 && !stopped.is_cancelled()
-                && node.number_posts().unwrap_or(false)
-            {}
+                && (node.number_posts().unwrap_or(false)
+                    || node.number_older_posts().unwrap_or(false))
+            {
+                // The write lock is not fair.
+                std::thread::sleep(Duration::from_millis(5));
+            }
         });
         if let Some(server) = server {
             let origins = Origins {

@@ -19,6 +19,7 @@ use ourspace_protocol::{account::Account, link, onion::Onion, seams::BoxFuture};
 use ourspace_tor::Tor;
 
 /// How long an account's addresses are cached, since reading a record verifies its signature.
+/// With many accounts, it is two seconds for each.
 const CACHE_TIME: Duration = Duration::from_secs(5 * 60);
 
 pub(crate) struct OnionDirectory {
@@ -44,7 +45,13 @@ impl OnionDirectory {
         };
         let mut cache = self.cache.lock().unwrap_or_else(PoisonError::into_inner);
         match cache.get(&account) {
-            Some((at, onions)) if !refresh && at.elapsed() < CACHE_TIME => onions.clone(),
+            Some((at, onions))
+                if !refresh
+                    && at.elapsed()
+                        < CACHE_TIME.max(Duration::from_secs(2 * cache.len() as u64)) =>
+            {
+                onions.clone()
+            }
             _ => {
                 let onions = onions_of(&self.home, account).unwrap_or_default();
                 cache.insert(account, (Instant::now(), onions.clone()));

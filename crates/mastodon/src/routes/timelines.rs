@@ -10,8 +10,10 @@ use ourspace_protocol::{
 use super::Route;
 use crate::{
     call::Call,
+    entities::Status,
     error::{Error, Result},
     paging::select,
+    view::View,
 };
 
 pub(super) const ROUTES: &[Route] = &[
@@ -43,9 +45,7 @@ fn timeline(call: &Call, authors: Authors<'_>, wanted: impl Fn(&Item) -> bool) -
             .numbered_timeline(authors, call.range(PAGE)?, |item| {
                 has_wanted_media(call, item) && wanted(item)
             })?;
-        page.into_iter()
-            .map(|(id, hit)| Ok((id, view.post(hit.account, &hit.item)?)))
-            .collect()
+        statuses(view, &page)
     })?)
 }
 
@@ -58,9 +58,7 @@ fn public(call: &Call) -> Result {
             call.range(PAGE)?,
             wanted,
         )?;
-        page.into_iter()
-            .map(|(id, hit)| Ok((id, view.post(hit.account, &hit.item)?)))
-            .collect()
+        statuses(view, &page)
     })?)
 }
 
@@ -189,4 +187,19 @@ fn by_time(call: &Call, all: &[(Millis, (Account, ItemId))]) -> Result {
             |_, (account, id)| view.stored(account, id),
         )
     })?)
+}
+
+/// Renders a page, and notes if older posts need IDs to complete it.
+fn statuses(view: &View<'_>, page: &[(i64, Hit)]) -> Result<Vec<(i64, Status)>> {
+    let range = view.call.range(PAGE)?;
+    let last = page
+        .last()
+        .filter(|_| page.len() == range.limit && !range.is_ascending);
+    view.is_partial.set(
+        view.snapshot
+            .lacks_ids_above(last.map_or(range.after, |(id, _)| *id))?,
+    );
+    page.iter()
+        .map(|(id, hit)| Ok((*id, view.post(hit.account, &hit.item)?)))
+        .collect()
 }

@@ -4,7 +4,10 @@ mod account;
 mod notification;
 mod status;
 
-use std::{cell::RefCell, collections::HashMap};
+use std::{
+    cell::{Cell, RefCell},
+    collections::HashMap,
+};
 
 use ourspace_node::api::{Entity, Snapshot, Unnumbered};
 use ourspace_protocol::{account::Account, time::Millis};
@@ -25,6 +28,8 @@ pub(crate) struct View<'c> {
     pub(crate) call: &'c Call,
     pub(crate) snapshot: Snapshot<'c>,
     unnumbered: RefCell<Unnumbered>,
+    /// Whether a page reaches back to posts that have no IDs yet.
+    pub(crate) is_partial: Cell<bool>,
     accounts: RefCell<HashMap<Account, entities::Account>>,
 }
 
@@ -34,13 +39,22 @@ impl Call {
         // On a full disk, the posts that have IDs can still be read.
         while !self.stop.is_cancelled() && self.node.number_posts().unwrap_or(false) {}
         for _ in 0..MAX_PASSES {
-            let view = View {
-                call: self,
-                snapshot: self.snapshot()?,
-                unnumbered: RefCell::default(),
-                accounts: RefCell::default(),
+            let (view, value) = loop {
+                let view = View {
+                    call: self,
+                    snapshot: self.snapshot()?,
+                    unnumbered: RefCell::default(),
+                    accounts: RefCell::default(),
+                    is_partial: Cell::new(false),
+                };
+                let value = render(&view);
+                if !view.is_partial.get()
+                    || self.stop.is_cancelled()
+                    || self.node.number_older_posts().is_err()
+                {
+                    break (view, value);
+                }
             };
-            let value = render(&view);
             let unnumbered = view.unnumbered.take();
             if unnumbered.is_empty() {
                 return value;

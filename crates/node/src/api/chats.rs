@@ -52,7 +52,8 @@ impl Node {
         self.chat_changed(id)
     }
 
-    /// The members of groups whose feeds are not followed yet.
+    /// The members of groups whose feeds are not followed yet. In a large group, only the inviter looks
+    /// a member up, and passes the record on.
     pub(super) fn new_chat_members(&self) -> Result<Vec<Account>, ourspace_store::StoreError> {
         let reader = self.home().store().read()?;
         let mut new = Vec::new();
@@ -61,6 +62,21 @@ impl Node {
                 (reader.follow(account)?.is_none() && !reader.denies_account(account)?)
                     .then_some(account),
             );
+        }
+        if !new.is_empty() {
+            let own = self.account();
+            for group in Group::all(reader.private()?)?
+                .iter()
+                .filter(|one| one.is_large())
+            {
+                new.retain(|account| {
+                    group
+                        .roster
+                        .members
+                        .get(account)
+                        .is_none_or(|one| one.by == own)
+                });
+            }
         }
         Ok(new)
     }

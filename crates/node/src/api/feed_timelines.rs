@@ -12,7 +12,7 @@ use ourspace_store::{Cursor, Hit, Search, Timeline};
 use super::{Snapshot, feeds::ranking};
 use crate::{
     people::{
-        feeds::{Feed, Order, Rule},
+        feeds::{Feed, MediaKind, Order, Rule},
         friends::FriendState,
     },
     reading::read::ReadError,
@@ -144,25 +144,21 @@ impl Snapshot<'_> {
         let mut scored = Vec::new();
         hits.iter()
             .for_each(|hit| *counts.entry(hit.account).or_default() += 1);
-        let followed: BTreeSet<_> = self
-            .follows()?
-            .iter()
-            .map(|follow| follow.account)
-            .collect();
+        let is_followed = |account| self.reader.follow(account).is_ok_and(|one| one.is_some());
         for post in hits.iter().map(|hit| (hit.account, hit.item.id)) {
-            let score =
-                match rule.order {
-                    Order::Newest => 1,
-                    Order::Quiet if post.0 == self.own => 0,
-                    Order::Quiet => usize::MAX - counts[&post.0],
-                    Order::Popular => {
-                        let people = self.responses(post)?.into_iter().map(|((by, _), _)| by);
-                        BTreeSet::from_iter(people.filter(|by| {
-                            *by != post.0 && followed.contains(by) && !self.is_muted(*by)
-                        }))
-                        .len()
-                    }
-                };
+            let score = match rule.order {
+                Order::Newest => 1,
+                Order::Quiet if post.0 == self.own => 0,
+                Order::Quiet => usize::MAX - counts[&post.0],
+                Order::Popular => {
+                    let people = self.responses(post)?.into_iter().map(|((by, _), _)| by);
+                    BTreeSet::from_iter(
+                        people
+                            .filter(|by| *by != post.0 && is_followed(*by) && !self.is_muted(*by)),
+                    )
+                    .len()
+                }
+            };
             scored.extend((score > 0).then_some((Reverse(score), post)));
         }
         scored.sort_by_key(|(score, _)| *score);
@@ -221,7 +217,10 @@ impl Snapshot<'_> {
         let mut hits = Vec::new();
         for scanned in (BATCH..=MAX_SCANNED).step_by(BATCH) {
             let batch;
-            (batch, next) = self.unfiltered_home(next, BATCH)?;
+            (batch, next) = match rule.media {
+                None | Some(MediaKind::None) => self.unfiltered_home(next, BATCH)?,
+                Some(_) => self.unfiltered_media(next, BATCH)?,
+            };
             for hit in batch {
                 if rule.matches(&hit.item) && self.is_shown(&hit)? {
                     if hits.len() == limit {

@@ -83,6 +83,19 @@ impl Node {
         Ok(is_due)
     }
 
+    /// Numbers a batch of the posts from before the API was turned on, and returns whether there were any.
+    pub fn number_older_posts(&self) -> Result<bool, ReadError> {
+        let is_due = self.snapshot()?.lacks_ids_above(0)?;
+        if is_due {
+            self.home().store().write(|writer| {
+                writer.private().number_posts(self.account(), self.now())?;
+                writer.private().backfill_ids(self.now())?;
+                writer.private().number_posts(self.account(), self.now())
+            })?;
+        }
+        Ok(is_due)
+    }
+
     pub fn assign_ids(&self, entities: &Unnumbered) -> Result<(), ReadError> {
         let mut entities = Vec::from_iter(entities);
         let now = self.now();
@@ -110,6 +123,10 @@ impl Node {
 impl Snapshot<'_> {
     pub fn numeric_id(&self, entity: &Entity) -> Result<Option<i64>, ReadError> {
         Ok(self.reader.private()?.numeric_id(&entity.key())?)
+    }
+
+    pub fn lacks_ids_above(&self, id: i64) -> Result<bool, ReadError> {
+        Ok(self.reader.private()?.numbering_backlog()? > Some(id))
     }
 
     pub fn last_numeric_id(&self) -> Result<i64, ReadError> {

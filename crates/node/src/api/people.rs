@@ -54,6 +54,18 @@ impl Snapshot<'_> {
         Ok(self.reader.follows_and_web_feeds()?)
     }
 
+    /// One page of the follows, latest first, and the number of the next.
+    #[doc(hidden)]
+    pub fn follows_page(&self, page: usize) -> Result<(Vec<Follow>, Option<usize>), ReadError> {
+        const SIZE: usize = 200;
+        let mut follows = self
+            .reader
+            .recent_follows(page.saturating_mul(SIZE), SIZE + 1)?;
+        let next = (follows.len() > SIZE).then(|| page + 1);
+        follows.truncate(SIZE);
+        Ok((follows, next))
+    }
+
     /// An account's public follow list.
     pub fn public_follows(&self, account: Account) -> Result<Follows, ReadError> {
         Ok(self.reader.feed(account)?.follows()?)

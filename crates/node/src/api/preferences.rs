@@ -78,9 +78,9 @@ fn quiet_follows(reader: &Reader<'_>, own: Account) -> Result<Values, FriendErro
         reader.feed(own)?.follows()?
     };
     for follow in reader
-        .follows_and_web_feeds()?
+        .quiet_follows()?
         .into_iter()
-        .filter(|one| one.quiet && !skipped.contains(&one.account))
+        .filter(|one| !skipped.contains(&one.account))
     {
         let key = match feeds.iter().find(|feed| feed.account == follow.account) {
             Some(feed)

@@ -71,6 +71,17 @@ impl Snapshot<'_> {
         Ok(merge(page, private, limit))
     }
 
+    /// The same, but without public posts that have no attachments.
+    pub(super) fn unfiltered_media(
+        &self,
+        from: Option<Cursor>,
+        limit: usize,
+    ) -> Result<(Vec<Hit>, Option<Cursor>), ReadError> {
+        let page = self.reader.media_timeline(self.own, from, limit)?;
+        let private = self.private(|private| private.home_timeline(self.own, from, limit + 1))?;
+        Ok(merge(page, private, limit))
+    }
+
     pub(super) fn is_left_out_of_home(
         &self,
         account: Account,

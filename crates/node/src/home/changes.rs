@@ -3,7 +3,7 @@
 use std::{
     sync::{
         Arc, OnceLock,
-        atomic::{AtomicBool, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::Duration,
 };
@@ -26,14 +26,21 @@ pub struct Changes {
     all: watch::Sender<()>,
     is_starting: watch::Sender<bool>,
     is_monitored: Arc<AtomicBool>,
+    commits: Arc<AtomicU64>,
     max_delay: Arc<OnceLock<Duration>>,
 }
 
 impl Changes {
     /// Wakes all watchers. The store calls this after each commit.
     pub fn notify(&self) {
+        self.commits.fetch_add(1, Ordering::SeqCst);
         self.store.send_replace(());
         self.all.send_replace(());
+    }
+
+    /// Counts the calls of [`notify`](Self::notify).
+    pub(crate) fn commits(&self) -> u64 {
+        self.commits.load(Ordering::SeqCst)
     }
 
     /// Reports a change of peers or addresses.

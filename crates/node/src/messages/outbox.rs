@@ -47,31 +47,42 @@ pub(super) const REPLACE_TOX_ID: &str = "messages.tox_id_removed";
 /// The setting that is present once the prekeys that release 0.2.0 skipped are queued.
 const UPGRADED: &str = "chat.upgraded";
 
-/// Publishes the outbox if its content has changed, and returns whether it has. `connected` are the
+pub(super) struct Outcome {
+    pub(super) has_published: bool,
+    /// When the outbox changes even if the store does not.
+    pub(super) deadline: Option<Millis>,
+}
+
+/// Publishes the outbox if its content has changed. `connected` are the
 /// devices that Tox reaches. `here` has the time to sign with, and `clock` is the uncorrected one.
 pub(super) fn publish(
     home: &Home,
     here: Here,
     clock: Millis,
     connected: &BTreeSet<Account>,
-) -> Result<bool, MessageError> {
+) -> Result<Outcome, MessageError> {
+    let commits = home.changes().commits();
     let reader = home.store().read()?;
-    if Plan::new(reader.private()?, here, clock, connected)?.fingerprint
-        == reader.setting(PUBLISHED)?.flatten()
-        && reader.setting::<Millis>(WITHDRAW)?.is_none()
-    {
-        return Ok(false);
-    }
+    let mut plan = Plan::new(reader.private()?, here, clock, connected)?;
+    let has_published = plan.fingerprint != reader.setting(PUBLISHED)?.flatten()
+        || reader.setting::<Millis>(WITHDRAW)?.is_some();
     drop(reader);
-    session::run(home, here.now, None, |session| {
-        session.publish_device_key()?;
-        let plan = Plan::new(session.private, here, clock, connected)?;
-        session.writer.put_setting(PUBLISHED, &plan.fingerprint)?;
-        restored::withdraw_held(session)?;
-        let published = seal::write(session, &plan)?;
-        Ok(plan.record_delivery(session.private, here.own, &published)?)
-    })?;
-    Ok(true)
+    if has_published {
+        session::run(home, here.now, None, |session| {
+            session.publish_device_key()?;
+            if home.changes().commits() != commits || session.writer.has_changes() {
+                plan = Plan::new(session.private, here, clock, connected)?;
+            }
+            session.writer.put_setting(PUBLISHED, &plan.fingerprint)?;
+            restored::withdraw_held(session)?;
+            let published = seal::write(session, &plan)?;
+            Ok(plan.record_delivery(session.private, here.own, &published)?)
+        })?;
+    }
+    Ok(Outcome {
+        has_published,
+        deadline: plan.deadline,
+    })
 }
 
 /// Rotates the prekey of a device that uses encryption, if that is due. True if it has published one.

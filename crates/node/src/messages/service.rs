@@ -1,6 +1,7 @@
 //! The daemon's message loop: it handles the Tox client's events, and sends what is queued.
 
 mod events;
+mod publishing;
 
 use std::{
     collections::BTreeMap,
@@ -90,6 +91,10 @@ struct Schedule {
     next_progress: Millis,
     next_upkeep: Millis,
     next_erasure: Millis,
+    planned: Option<publishing::Planned>,
+    /// The store's commits when contacts were last refreshed, and at the last upkeep.
+    refreshed: Option<u64>,
+    maintained: Option<u64>,
     /// When a message disappears, or a response to a group member is due.
     next_timer: Option<Millis>,
     /// The store's generation when the prekey was last checked.
@@ -100,6 +105,15 @@ struct Schedule {
     failing_since: Option<Millis>,
     /// The last input, and the store's generation then.
     last_input: (Millis, u64),
+}
+
+impl Schedule {
+    /// Makes every job run again, although the store may not have changed.
+    fn forget_state(&mut self) {
+        self.planned = None;
+        self.refreshed = None;
+        self.maintained = None;
+    }
 }
 
 /// Runs until the messenger is stopped.
@@ -189,6 +203,13 @@ impl Service<'_> {
                 self.due
                     .next_expiry
                     .min(self.due.next_timer.unwrap_or(Millis::MAX))
+                    .min(
+                        self.due
+                            .planned
+                            .as_ref()
+                            .and_then(|one| one.deadline)
+                            .unwrap_or(Millis::MAX),
+                    )
                     .saturating_sub(now),
             )
         }
@@ -205,6 +226,9 @@ impl Service<'_> {
         ];
         let since = self.due.failing_since.unwrap_or(self.here.now);
         self.due.failing_since = results.iter().any(Result::is_err).then_some(since);
+        if self.due.failing_since.is_some() || self.is_paused {
+            self.due.forget_state();
+        }
         results.into_iter().for_each(log);
         self.report();
         let first = match inputs.recv_timeout(self.timeout()) {
@@ -225,7 +249,10 @@ impl Service<'_> {
             match input {
                 Input::Committed => {}
                 Input::Stop => return false,
-                Input::Changed => self.due.next_files = 0,
+                Input::Changed => {
+                    self.due.next_files = 0;
+                    self.due.forget_state();
+                }
                 Input::Call(client, action, reply) => {
                     let result = self.calls.act(&self.link, self.here, client, action);
                     log(self.sync_call());
@@ -243,6 +270,16 @@ impl Service<'_> {
         true
     }
 
+    /// Identifies the state of the store, if all changes to it are reported.
+    fn commits(&self) -> Option<u64> {
+        let changes = self.home.changes();
+        changes.is_monitored().then(|| changes.commits())
+    }
+
+    fn has_changed_since(&self, commits: Option<u64>) -> bool {
+        commits.is_none() || commits != self.commits()
+    }
+
     fn changed(&self) {
         self.messenger.notify();
         self.host.unread_changed();
@@ -258,6 +295,7 @@ impl Service<'_> {
         if here.now >= self.due.next_expiry {
             (self.due.next_expiry, self.due.configured) = (here.now + EXPIRY_INTERVAL, None);
             self.due.rotated = None;
+            self.due.forget_state();
             outbox::expire(
                 home,
                 Here {
@@ -266,7 +304,8 @@ impl Service<'_> {
                 },
             )?;
         }
-        if here.now >= self.due.next_refresh {
+        if here.now >= self.due.next_refresh && self.has_changed_since(self.due.refreshed) {
+            self.due.refreshed = self.commits();
             self.due.next_refresh = here.now + MIN_INTERVAL;
             if contacts::refresh(home, here.own, here.now)? {
                 self.messenger.notify();
@@ -316,9 +355,12 @@ impl Service<'_> {
         let home = self.home;
         let Here { own, now, .. } = self.here;
         let has_fired = self.due.next_timer.take_if(|at| *at <= now).is_some();
-        if now < self.due.next_upkeep && !has_fired {
+        if (now < self.due.next_upkeep || !self.has_changed_since(self.due.maintained))
+            && !has_fired
+        {
             return Ok(());
         }
+        self.due.maintained = self.commits();
         self.due.next_upkeep = now + MIN_INTERVAL;
         let has_expired = changes::run_timers(home, now)?;
         self.due.next_timer = home.store().read()?.private()?.next_message_timer(now)?;
@@ -439,46 +481,5 @@ impl Service<'_> {
         self.uploads.retain(is_connected);
         self.downloads.retain(is_connected);
         self.calls.retain(&self.link, is_connected, self.here.now);
-    }
-
-    fn publish(&mut self) -> Result<(), MessageError> {
-        let now = self.here.now;
-        let reader = self.home.store().read()?;
-        let generation = reader.private()?.generation()?;
-        let was_blocked = reader.setting(view::BLOCKED)?.unwrap_or(false);
-        drop(reader);
-        if self.due.last_input.1 != generation || self.due.last_input.0 + IDLE_INTERVAL <= now {
-            self.due.last_input = (now, generation);
-        }
-        if self.is_paused
-            || now < self.due.next_publish
-            || self.due.last_input.0 + ACTIVE < now && !was_blocked
-        {
-            return Ok(());
-        }
-        let result = outbox::publish(
-            self.home,
-            Here {
-                now: self.host.signing_time(),
-                ..self.here
-            },
-            now,
-            &self.link.connected_devices(),
-        );
-        if result.is_err() != was_blocked {
-            if let Err(error) = &result {
-                tracing::warn!(%error, "could not publish messages");
-            }
-            self.home
-                .store()
-                .write(|writer| writer.put_setting(view::BLOCKED, &result.is_err()))?;
-            self.messenger.notify();
-        }
-        if result? {
-            self.due.next_publish = now + MIN_INTERVAL;
-            self.host.published();
-            self.messenger.notify();
-        }
-        Ok(())
     }
 }

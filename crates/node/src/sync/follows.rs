@@ -120,8 +120,7 @@ pub fn follow(
         .into());
     }
     let public = !options.quiet;
-    let listed = is_listed(home, account)?;
-    let identity = match public || listed {
+    let identity = match public || is_listed(home, account)? {
         true => Some(Identity::load(home)?),
         false => None,
     };
@@ -291,12 +290,16 @@ pub fn reconcile(home: &Home) -> Result<bool, FollowError> {
     let own = home.account()?;
     home.store().write(|writer| {
         let rows = writer.feed(own)?.follows()?;
+        let local = writer.follows()?;
         let mut changed = false;
         for (who, row) in &rows {
             let Followee::Account(account) = *who else {
                 continue;
             };
-            let known = writer.follow(account)?;
+            let known = local
+                .binary_search_by_key(&account, |follow| follow.account)
+                .ok()
+                .map(|at| local[at]);
             let begins = row.value.following && known.is_none() && account != own;
             let ends = !row.value.following && known.is_some_and(|follow| !follow.quiet);
             if begins && !writer.denies_account(account)? {

@@ -4,6 +4,7 @@
 //! requests. It does no I/O: frames go in and actions come out.
 
 mod answers;
+mod returns;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -20,13 +21,12 @@ use ourspace_protocol::{
     machine::{
         push::{Effect, Input, Known, Push},
         rng::Rng,
-        rows,
     },
-    message::{Mail, Message, Short, Topic},
+    message::{Mail, Message, MessageError, Short, Topic, returned},
     record::SignedRecord,
     seams::Candidate,
     time::Millis,
-    verify::{Context, KnownGrants, Verified, verify},
+    verify::{Context, KnownGrants, Verified},
 };
 use tokio::sync::mpsc;
 
@@ -46,6 +46,8 @@ pub(super) enum Action {
     Tell(Event),
     /// Handle a mailbox message.
     Mail(PeerId, Mail),
+    /// Search for an account whose author is said to be back online.
+    Returned(Account),
     /// Record a protocol violation.
     Fault(PeerId, &'static str),
     /// Increment a counter.
@@ -81,6 +83,7 @@ pub(super) struct Gossip {
     next: u64,
     /// Each peer's run ID, which changes when it restarts.
     runs: BTreeMap<PeerId, u64>,
+    returns: returns::Returns,
     /// This node's run ID.
     run: u64,
 }
@@ -97,6 +100,7 @@ impl Gossip {
             questions: BTreeMap::new(),
             next: rng.roll() >> 32,
             runs: BTreeMap::new(),
+            returns: returns::Returns::default(),
             run: RandomState::new().hash_one(()),
         }
     }
@@ -192,6 +196,7 @@ impl Gossip {
     pub(super) fn opened(&mut self, peer: PeerId, now: Millis) -> Vec<Action> {
         let mut out = self.input(Input::Connected(peer), now);
         out.extend(self.introduce(peer, now));
+        out.extend(self.announce_return(peer, now));
         out
     }
 
@@ -237,6 +242,7 @@ impl Gossip {
 
     fn forget(&mut self, peer: PeerId, now: Millis) -> Vec<Action> {
         self.questions.retain(|_, question| question.peer != peer);
+        self.returns.heard.remove(&peer);
         self.input(Input::Gone(peer), now)
     }
 
@@ -339,9 +345,9 @@ impl Gossip {
         rows: &RowStore,
         now: Millis,
     ) -> Vec<Action> {
-        use ourspace_protocol::message::MessageError;
         let message = match Message::from_bytes(frame) {
             Ok(message) => message,
+            Err(MessageError::Unknown(returned::KIND)) => return self.on_return(peer, frame, now),
             Err(MessageError::Unknown(_)) => return vec![Action::Count("messages_unknown")],
             Err(_) => return vec![Action::Fault(peer, "messages_malformed")],
         };
@@ -390,59 +396,6 @@ impl Gossip {
             },
             now,
         ));
-        out
-    }
-
-    fn on_response(
-        &mut self,
-        peer: PeerId,
-        id: u64,
-        records: &[Vec<u8>],
-        last: bool,
-        now: Millis,
-    ) -> Vec<Action> {
-        let requested = self
-            .questions
-            .get(&id)
-            .filter(|requested| requested.peer == peer);
-        let Some(requested) = requested else {
-            return vec![Action::Count("answers_unasked")];
-        };
-        let accounts = requested.accounts.clone();
-        let found = requested.found.clone();
-        if last {
-            self.questions.remove(&id);
-        }
-        let mut out = Vec::new();
-        for bytes in records {
-            let context = Context {
-                now,
-                highest_epoch: 0,
-            };
-            let record = match verify(bytes, context, &mut self.known) {
-                Ok(record) => record,
-                Err(refusal) => {
-                    let why = rows::RowRefusal::Record(refusal);
-                    out.push(match why.is_fault() {
-                        true => Action::Fault(peer, refusal.name()),
-                        false => Action::Count(refusal.name()),
-                    });
-                    continue;
-                }
-            };
-            if !accounts.contains(&record.record().account) {
-                out.push(Action::Fault(peer, "answers_of_another_account"));
-                continue;
-            }
-            if let Some(found) = &found {
-                // A caller that has stopped reading needs no more results.
-                drop(found.try_send(Candidate {
-                    bytes: bytes.clone(),
-                    from: peer.to_string(),
-                }));
-            }
-            out.extend(self.learnt(&record, peer, now));
-        }
         out
     }
 

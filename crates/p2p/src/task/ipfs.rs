@@ -171,15 +171,12 @@ impl IpfsDht {
 
 impl Task {
     /// Updates the provide schedule with each account's newest root.
-    pub(super) fn note_newest(&mut self, now: Millis) {
-        for (account, heads) in &self.gossip.heads {
-            if let Some(newest) = heads.newest() {
-                let root = newest.record().root;
-                if self.ipfs.offers.newest(*account, root, now) {
-                    let own = self.ipfs.offers.is_own(*account);
-                    self.ipfs.announce_account(*account, own);
-                }
-            }
+    pub(super) fn note_newest(&mut self, account: Account, now: Millis) {
+        if let Some(newest) = self.gossip.heads(account).and_then(|heads| heads.newest())
+            && self.ipfs.offers.newest(account, newest.record().root, now)
+        {
+            let own = self.ipfs.offers.is_own(account);
+            self.ipfs.announce_account(account, own);
         }
     }
 

@@ -87,6 +87,9 @@ impl Task {
                 self.queries.look_after(rows, account, heads);
             }
             upkeep::Task::Search(account) => {
+                if self.peers.speaking() == 0 {
+                    self.searched_offline.insert(account);
+                }
                 let why = ProviderPurpose::Upkeep(account);
                 self.queries.find_providers(rows, row_key(account), why);
             }
@@ -111,7 +114,6 @@ impl Task {
 
     fn run_maintenance(&mut self, now: Millis) {
         self.note_known();
-        self.note_newest(now);
         let rows = &mut self.swarm.behaviour_mut().rows;
         self.queries.probe(rows, now);
         self.forget_unasked(now);

@@ -86,6 +86,8 @@ pub struct Task {
     upkeep: Upkeep,
     /// Whether `upkeep` waits for the first peer in the routing table.
     upkeep_paused: bool,
+    /// The accounts that were searched for while no peer was connected.
+    searched_offline: BTreeSet<Account>,
     changes: watch::Sender<()>,
     ipfs: ipfs::IpfsDht,
     reconnect: reconnect::Reconnect,
@@ -224,14 +226,17 @@ impl Task {
             Command::Join(account, join) => self.join(account, join, now),
             Command::Leave(account) => self.leave(account, now),
             Command::Publish(announcement) => {
+                let account = announcement.record().record().account;
                 self.put_soon(&announcement, now);
                 let out = self.gossip.publish(announcement, now);
                 self.execute(out);
-                self.note_newest(now);
+                self.note_newest(account, now);
             }
             Command::Learnt(announcement) => {
+                let account = announcement.record().record().account;
                 let out = self.gossip.take_in(announcement, now);
                 self.execute(out);
+                self.note_newest(account, now);
             }
             Command::Older(account, record) => self.gossip.offer_older(account, *record),
             Command::Count(what) => self.count(what, 1),
@@ -328,6 +333,10 @@ impl Task {
                 }
                 Action::Tell(event) => self.tell(event),
                 Action::Mail(peer, mail) => self.mail(peer, mail),
+                Action::Returned(account) => {
+                    self.upkeep
+                        .returned(account, self.gossip.members(account).len(), self.now())
+                }
                 Action::Fault(peer, what) => self.fault(peer, what),
                 Action::Count(what) => self.count(what, 1),
                 Action::EndOlder(peer) => self.swarm.behaviour_mut().peer_protocol.end_older(peer),
@@ -350,6 +359,7 @@ impl Task {
         {
             let account = announcement.record().record().account;
             self.leases.sources.insert(account, peer);
+            self.note_newest(account, self.now());
         }
         let Err(error) = self.events.try_send(event) else {
             return;

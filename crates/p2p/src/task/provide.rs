@@ -11,7 +11,11 @@
 use std::collections::BTreeMap;
 
 use ourspace_protocol::{
-    account::Account, backoff::Backoff, dag::Cid, machine::rng::Rng, time::Millis,
+    account::Account,
+    backoff::Backoff,
+    dag::Cid,
+    machine::{deadlines::Deadlines, rng::Rng},
+    time::Millis,
 };
 
 const SECOND: Millis = 1_000;
@@ -42,7 +46,6 @@ struct Offer {
     newest: Option<Cid>,
     /// The last provided root, and when.
     said: Option<(Cid, Millis)>,
-    at: Millis,
     /// Number of checks that found the newest root missing.
     absent: u32,
 }
@@ -51,6 +54,9 @@ struct Offer {
 #[derive(Debug)]
 pub(super) struct Offers {
     accounts: BTreeMap<Account, Offer>,
+    /// When each root is due: of the user's account, and of others.
+    own: Deadlines<Account>,
+    others: Deadlines<Account>,
     rng: Rng,
     /// Earliest time of the next provide, for any account and for other users' accounts.
     pause: Millis,
@@ -70,6 +76,8 @@ impl Offers {
     pub(super) fn new(rng: Rng) -> Self {
         Self {
             accounts: BTreeMap::new(),
+            own: Deadlines::default(),
+            others: Deadlines::default(),
             rng,
             pause: 0,
             pause_of_others: 0,
@@ -82,7 +90,6 @@ impl Offers {
             own,
             newest: None,
             said: None,
-            at: 0,
             absent: 0,
         });
     }
@@ -92,8 +99,17 @@ impl Offers {
         self.accounts.get(&account).is_some_and(|offer| offer.own)
     }
 
+    fn queue(&mut self, account: Account) -> &mut Deadlines<Account> {
+        if self.is_own(account) {
+            &mut self.own
+        } else {
+            &mut self.others
+        }
+    }
+
     /// Removes an account and returns its last provided root.
     pub(super) fn leave(&mut self, account: Account) -> Option<Cid> {
+        self.queue(account).remove(account);
         let gone = self.accounts.remove(&account)?;
         gone.said.map(|(root, _)| root)
     }
@@ -110,42 +126,38 @@ impl Offers {
         };
         // Keep a pending deadline, or an account that posts constantly would never be provided.
         let waits = offer.newest.is_some_and(|newest| !offer.is_said(newest));
-        if !waits {
-            let rested = offer.said.map_or(now, |(_, at)| now.max(at + rest));
-            offer.at = rested + self.rng.below(soon);
-        }
         (offer.newest, offer.absent) = (Some(root), 0);
+        if !waits {
+            let at = offer.said.map_or(now, |(_, at)| now.max(at + rest)) + self.rng.below(soon);
+            self.queue(account).set(account, at);
+        }
         true
     }
 
     /// The next deadline.
     pub(super) fn wake(&self) -> Option<Millis> {
-        let all = self.accounts.values().filter(|one| one.newest.is_some());
-        let at = |one: &Offer| match one.own {
-            true => one.at,
-            false => one.at.max(self.pause_of_others),
-        };
-        all.map(at).min().map(|at| at.max(self.pause))
+        let others = self
+            .others
+            .earliest()
+            .map(|at| at.max(self.pause_of_others));
+        others
+            .into_iter()
+            .chain(self.own.earliest())
+            .min()
+            .map(|at| at.max(self.pause))
     }
 
-    /// A root to provide now, if it is stored locally.
+    /// A root to provide now, if it is stored locally. The user's account has priority.
     pub(super) fn due(&mut self, now: Millis) -> Option<(Account, Cid)> {
-        if now < self.pause {
-            return None;
-        }
-        let others = self.pause_of_others <= now;
-        let all = self.accounts.iter_mut();
-        let due = all.filter(|(_, one)| one.at <= now && (one.own || others));
-        let due = due.filter_map(|(account, one)| one.newest.map(|root| (account, root, one)));
-        // The user's account has priority.
-        let (account, root, offer) = due.min_by_key(|(.., one)| (!one.own, one.at))?;
+        self.wake().filter(|at| *at <= now)?;
+        let account = self.own.pop_due(now).or_else(|| self.others.pop_due(now))?;
         self.pause = now + MIN_GAP;
-        if !offer.own {
+        if !self.is_own(account) {
             self.pause_of_others = now + MIRROR_GAP / 2 + self.rng.below(MIRROR_GAP);
         }
         // A placeholder until the storage check completes.
-        offer.at = now + MAX_BACKOFF;
-        Some((*account, root))
+        self.queue(account).set(account, now + MAX_BACKOFF);
+        Some((account, self.accounts.get(&account)?.newest?))
     }
 
     /// Records whether a due root is stored locally, and returns the update to publish.
@@ -158,18 +170,20 @@ impl Offers {
         let offer = self.accounts.get_mut(&account)?;
         if !held {
             // A newer root may be stored sooner.
-            offer.at = now + Backoff::from_millis(MIN_BACKOFF, MAX_BACKOFF).millis(offer.absent);
+            let at = now + Backoff::from_millis(MIN_BACKOFF, MAX_BACKOFF).millis(offer.absent);
             offer.absent += 1;
+            self.queue(account).set(account, at);
             return None;
         }
         let before = offer.said.map(|(before, _)| before);
         offer.said = Some((root, now));
-        offer.at = match offer.newest {
+        let at = match offer.newest {
             Some(newest) if newest != root => {
                 now + if offer.own { COOLDOWN } else { MIRROR_COOLDOWN }
             }
             _ => now + REPROVIDE - self.rng.below(HOUR),
         };
+        self.queue(account).set(account, at);
         Some(ProvideUpdate {
             root,
             before: before.filter(|before| *before != root),

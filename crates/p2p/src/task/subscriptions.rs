@@ -23,8 +23,11 @@ impl Task {
             true => self.ipfs.join(account, own),
             false => drop(self.gossip.unlisted.insert(account)),
         }
-        let out = self.gossip.join(account, heads, now);
+        let mut out = self.gossip.join(account, heads, now);
+        if own {
+            out.extend(self.gossip.set_own(account, now));
+        }
         self.execute(out);
-        self.note_newest(now);
+        self.note_newest(account, now);
     }
 }

@@ -197,6 +197,8 @@ impl Task {
                 }
                 let out = self.gossip.opened(peer, now);
                 self.execute(out);
+                self.upkeep
+                    .search_again(&std::mem::take(&mut self.searched_offline), now);
                 self.ask_who_speaks(peer);
                 self.send_successions(peer);
                 self.request_peers(now);

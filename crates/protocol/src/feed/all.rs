@@ -52,7 +52,7 @@ pub fn each_file<E: From<TreeError>>(
 pub fn live(state: &dyn FeedState, account: Account) -> Result<Files, TreeError> {
     let follows = state.follows()?;
     with_head(state, account, |version, head| {
-        live_files(version, head, &follows)
+        live_files(version, head, Some(&follows))
     })
 }
 

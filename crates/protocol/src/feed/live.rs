@@ -15,11 +15,13 @@ use crate::{account::Account, limits};
 pub(super) fn live_files(
     version: u32,
     head: &Head<'_>,
-    follows: &Follows,
+    follows: Option<&Follows>,
 ) -> Result<Vec<(String, Vec<u8>)>, UnknownRenderer> {
     let mut files = render::head_files(version, head)?;
     files.extend(render::profile_files(1, &head.account, head.profile)?);
-    files.extend(render::follows_files(1, &head.account, follows)?);
+    if let Some(follows) = follows {
+        files.extend(render::follows_files(1, &head.account, follows)?);
+    }
     files.extend(render::asset_files(1)?);
     Ok(files)
 }

@@ -14,6 +14,7 @@ pub mod error;
 pub mod html;
 pub mod id;
 pub mod json;
+mod links;
 mod live;
 pub mod markdown;
 pub mod model;

@@ -12,6 +12,7 @@ use super::{
     model::{Follows, Item, ItemId, ItemKey, Profile, Tombstone},
     pages::List,
 };
+use crate::dag::block::Link;
 
 /// An error from the storage backend.
 #[derive(Debug, thiserror::Error)]
@@ -67,6 +68,18 @@ pub trait FeedState {
 
     /// Replaces the public follows.
     fn put_follows(&mut self, follows: &Follows) -> Result<(), StateError>;
+
+    /// The links last given to `put_follow_links`, or none if the follows have been replaced since.
+    #[doc(hidden)]
+    fn follow_links(&self) -> Result<Vec<(String, Link)>, StateError> {
+        Ok(Vec::new())
+    }
+
+    /// Lets a backend remember the rendered follow list, so that a post need not render it again.
+    #[doc(hidden)]
+    fn put_follow_links(&mut self, _links: &[(String, Link)]) -> Result<(), StateError> {
+        Ok(())
+    }
 
     /// The keys of a list's pages within `span`, ascending.
     fn pages(&self, list: List, span: Span) -> Result<Vec<ItemKey>, StateError>;

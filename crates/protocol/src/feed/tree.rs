@@ -5,13 +5,12 @@
 //! of publishing is independent of the feed's length. The result depends only on the set of items:
 //! any history that ends in the same set yields the same root.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    convert::Infallible,
-};
+use std::collections::{BTreeMap, BTreeSet};
 
+pub use super::links::link_of;
 use super::{
     error::{Budget, TreeError},
+    links::follow_links,
     live::{live_files, renderer, with_head},
     model::{File, Item, ItemId, ItemKey},
     page::Archive,
@@ -22,11 +21,7 @@ use super::{
 };
 use crate::{
     account::Account,
-    dag::{
-        block::{Block, Link},
-        cid::Cid,
-        file::{self, BlockSink, FileBuilder, Leaf},
-    },
+    dag::{block::Link, cid::Cid, file},
 };
 
 /// Changed paths in sorted order; `None` marks a deletion.
@@ -402,12 +397,15 @@ impl Work {
         Ok(())
     }
 
-    fn write_head(&mut self, state: &dyn FeedState) -> Result<(), TreeError> {
-        let follows = state.follows()?;
+    fn write_head(&mut self, state: &mut dyn FeedState) -> Result<(), TreeError> {
         let files = with_head(state, self.account, |version, head| {
-            live_files(version, head, &follows)
+            live_files(version, head, None)
         })?;
-        self.write(files)
+        self.write(files)?;
+        let links = follow_links(state, self.account, self.budget)?;
+        self.paths
+            .extend(links.into_iter().map(|(path, link)| (path, Some(link))));
+        Ok(())
     }
 
     /// The number of pages to render: all, or none if rendering is off.
@@ -430,37 +428,6 @@ impl Work {
             }
             self.paths.insert(path, Some(link_of(&bytes)));
         }
-        Ok(())
-    }
-}
-
-/// Computes the directory link for a file with this content.
-#[must_use]
-pub fn link_of(bytes: &[u8]) -> Link {
-    let mut builder = FileBuilder::new();
-    let dag = builder
-        .push(bytes, &mut Forget)
-        .and_then(|()| builder.finish(&mut Forget));
-    match dag {
-        Ok(dag) => Link {
-            cid: dag.cid,
-            tsize: dag.tsize,
-        },
-        Err(never) => match never {},
-    }
-}
-
-/// A sink that discards blocks, for files that are rendered on demand.
-struct Forget;
-
-impl BlockSink for Forget {
-    type Error = Infallible;
-
-    fn leaf(&mut self, _: Leaf<'_>) -> Result<(), Infallible> {
-        Ok(())
-    }
-
-    fn node(&mut self, _: Block) -> Result<(), Infallible> {
         Ok(())
     }
 }

@@ -5,6 +5,8 @@
 //! virtual time, and in a simulation of 10,000 nodes.
 
 pub mod contact_entries;
+#[doc(hidden)]
+pub mod deadlines;
 pub mod density;
 pub mod leases;
 pub mod lookup;

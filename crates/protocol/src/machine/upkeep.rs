@@ -10,10 +10,16 @@
 //! Provider searches wait until known peers have had time to send their subscriptions. A node
 //! connected to one provider already receives announcements and has a day to find more. Provider
 //! records are published gradually, since those from the previous run are still stored.
+//!
+//! Most followed accounts are absent at any time. Their retries share one rate, however many they
+//! are, and a peer's hint of an author's return starts a search early.
 
-use std::collections::{BTreeMap, btree_map::Entry};
+mod provide_queue;
 
-use super::rng::Rng;
+use std::collections::{BTreeMap, BTreeSet};
+
+use self::provide_queue::{ProvideQueue, START_DELAY};
+use super::{deadlines::Deadlines, rng::Rng};
 use crate::{account::Account, backoff::Backoff, time::Millis};
 
 /// Minimum interval between puts of one entry.
@@ -28,6 +34,20 @@ const SHARED_INTERVAL: Millis = 24 * 60 * 60 * 1000;
 /// can be long, because nodes that join later search for existing ones.
 const MIN_BACKOFF: Millis = 5_000;
 const MAX_BACKOFF: Millis = 4 * 60 * 60 * 1000;
+/// With more absent accounts than `FEW_ABSENT`, their retries are about `RETRY_GAP` apart.
+const FEW_ABSENT: u64 = 64;
+const RETRY_GAP: Millis = 30_000;
+/// Retries that are exempt from that: of a new follow, and of an account that was just online.
+const NEW_RETRIES: u32 = 8;
+const RECENT_RETRIES: u32 = 2;
+/// Time allowed for a search and for dialing the providers that it finds.
+const DIAL_TIME: Millis = 30_000;
+/// The time that a returning author needs to publish a provider record.
+const RETURN_DELAY: Millis = START_DELAY + 3_000;
+/// The shortest time between two searches for one account that hints cause.
+const HINT_INTERVAL: Millis = 60_000;
+/// Hints share a budget of `HINT_BURST` searches, and one more per `RETRY_GAP`.
+const HINT_BURST: u64 = 64;
 /// Extra delay of the first search per account in a bulk join, such as at startup. Gives known
 /// peers time to connect.
 const SEARCH_STAGGER: Millis = 60;
@@ -43,21 +63,19 @@ const STABLE_AFTER: Millis = 2 * 60 * 1000;
 const TARGET_PEERS: usize = 3;
 /// Target number of provider records per feed.
 const TARGET_PROVIDERS: u64 = 20;
-/// Maximum tasks per batch; batches are `BATCH_GAP` apart.
+/// Maximum tasks of each kind per batch; batches are `BATCH_GAP` apart.
 const BATCH_SIZE: usize = 16;
 const BATCH_GAP: Millis = 1_000;
-/// Delay from startup to the first provider records. They are rate limited: an initial burst of
-/// `PROVIDE_INITIAL`, later bursts of `PROVIDE_BURST`, and one per `PROVIDE_GAP`, or faster if needed to
-/// publish all before the first expires (`PROVIDE_CYCLE`).
-const START_DELAY: Millis = 5_000;
-/// Bulk join threshold, and the longer delay that then applies to all but the local account, so
+/// Bulk join threshold, and the delay of provider records that then applies to all but the local account, so
 /// that startup downloads take priority.
 const MANY_FEEDS: u64 = 16;
 const LONG_START_DELAY: Millis = 60_000;
-const PROVIDE_INITIAL: u64 = 4;
-const PROVIDE_BURST: u64 = 16;
-const PROVIDE_GAP: Millis = 240 * 1000;
-const PROVIDE_CYCLE: Millis = 36 * 60 * 60 * 1000;
+
+/// The shortest pause between two attempts to reach an account, while so many are absent.
+#[doc(hidden)]
+pub fn shared_pause(absent: u64) -> Millis {
+    absent.saturating_sub(FEW_ABSENT) * RETRY_GAP
+}
 
 /// A maintenance task for the caller to run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -73,12 +91,13 @@ pub enum Task {
 }
 
 /// Per-account maintenance state.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 struct FeedState {
     put: Option<Millis>,
-    put_at: Option<Millis>,
-    look_at: Millis,
-    search_at: Millis,
+    /// Retries left that only the account's own backoff delays.
+    quick_retries: u32,
+    /// No hint is taken before this time.
+    next_hint: Millis,
     /// Number of searches since a provider was last connected.
     searches: u32,
     /// Whether a provider was connected at the last check.
@@ -91,9 +110,10 @@ struct FeedState {
 }
 
 /// Whether this node publishes a provider record for a feed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum ProvideState {
     /// Publishes unless enough other nodes do.
+    #[default]
     Willing,
     /// Relies on other providers.
     Silent,
@@ -101,76 +121,19 @@ enum ProvideState {
     Firm,
 }
 
-/// A rate-limited queue of provider records to publish.
-#[derive(Debug, Default)]
-struct ProvideQueue {
-    /// Accounts with their coarse enqueue times. The local account goes first, then the newest.
-    accounts: Vec<(Millis, Account)>,
-    /// Tokens available as of `counted`.
-    free: u64,
-    counted: Millis,
-    /// Until this time, only the local account's record is published.
-    others_at: Millis,
-    /// Total number of accounts, queued or not.
-    all: u64,
-}
-
-impl ProvideQueue {
-    /// Interval between provider records.
-    fn pause(&self) -> Millis {
-        PROVIDE_GAP.min(PROVIDE_CYCLE / self.all.max(1))
-    }
-
-    fn put(&mut self, account: Account, own: bool, now: Millis) {
-        if self.counted == 0 {
-            (self.free, self.counted) = (PROVIDE_INITIAL, now + START_DELAY);
-        }
-        let since = if own { Millis::MAX } else { now / PROVIDE_GAP };
-        self.accounts.push((since, account));
-    }
-
-    /// Removes an account and returns whether it was queued.
-    fn remove(&mut self, account: Account) -> bool {
-        let before = self.accounts.len();
-        self.accounts.retain(|(_, one)| *one != account);
-        self.accounts.len() < before
-    }
-
-    fn wake(&self) -> Option<Millis> {
-        let pause = if self.free > 0 { 0 } else { self.pause() };
-        let latest = self.accounts.iter().map(|(since, _)| *since).max()?;
-        let least = if latest == Millis::MAX {
-            0
-        } else {
-            self.others_at
-        };
-        Some((self.counted + pause).max(least))
-    }
-
-    fn take(&mut self, now: Millis, rng: &mut Rng) -> Option<Account> {
-        if self.wake().is_none_or(|at| at > now) {
-            return None;
-        }
-        let pause = self.pause();
-        let more = (now - self.counted) / pause;
-        self.counted += more * pause;
-        self.free = (self.free + more).min(PROVIDE_BURST) - 1;
-        let latest = self.accounts.iter().map(|(since, _)| *since).max()?;
-        let (mut all, others): (Vec<_>, Vec<_>) = std::mem::take(&mut self.accounts)
-            .into_iter()
-            .partition(|(since, _)| *since == latest);
-        let chosen = usize::try_from(rng.below(all.len() as u64)).unwrap_or(0);
-        let (_, account) = all.swap_remove(chosen);
-        all.extend(others);
-        self.accounts = all;
-        Some(account)
-    }
-}
-
 /// The DHT maintenance scheduler.
 #[derive(Debug)]
 pub struct Upkeep {
     accounts: BTreeMap<Account, FeedState>,
+    puts: Deadlines<Account>,
+    lookups: Deadlines<Account>,
+    /// Lookups that are made only if no provider has connected by then.
+    fallbacks: Deadlines<Account>,
+    searches: Deadlines<Account>,
+    /// The number of accounts without a connected provider.
+    absent: u64,
+    /// When the budget of hints is full again.
+    hints_refilled: Millis,
     unsaid: ProvideQueue,
     rng: Rng,
     /// Time of the last join, and the number of joins in that burst.
@@ -185,6 +148,12 @@ impl Upkeep {
     pub fn new(rng: Rng) -> Self {
         Self {
             accounts: BTreeMap::new(),
+            puts: Deadlines::default(),
+            lookups: Deadlines::default(),
+            fallbacks: Deadlines::default(),
+            searches: Deadlines::default(),
+            absent: 0,
+            hints_refilled: 0,
             unsaid: ProvideQueue::default(),
             rng,
             lately: (0, 0),
@@ -194,57 +163,94 @@ impl Upkeep {
 
     /// Starts maintaining an account. `own` marks the local user's account.
     pub fn join(&mut self, account: Account, own: bool, now: Millis) {
+        if self.accounts.contains_key(&account) {
+            return;
+        }
         let (since, joined) = &mut self.lately;
         if now > *since + BATCH_GAP {
             *joined = 0;
         }
         (*since, *joined) = (now, *joined + 1);
-        let soon = MIN_BACKOFF + SEARCH_STAGGER * *joined;
-        let mut within = |end: Millis| now + self.rng.below(end);
-        let care = FeedState {
-            put: None,
-            put_at: None,
-            look_at: within(if own { START_DELAY } else { SHARED_INTERVAL }),
-            search_at: within(soon) + MIN_BACKOFF / 2,
-            searches: 0,
-            accompanied: false,
-            parted: (0, 0),
-            searched: false,
-            voice: if own {
-                ProvideState::Firm
-            } else {
-                ProvideState::Willing
-            },
-        };
-        if self.lately.1 > MANY_FEEDS {
+        let soon = MIN_BACKOFF + SEARCH_STAGGER * if own { 1 } else { *joined };
+        let interval = if own { START_DELAY } else { SHARED_INTERVAL };
+        self.lookups.set(account, now + self.rng.below(interval));
+        self.searches
+            .set(account, now + self.rng.below(soon) + MIN_BACKOFF / 2);
+        let mut care = FeedState::default();
+        if own {
+            care.voice = ProvideState::Firm;
+            care.quick_retries = u32::MAX;
+        } else if *joined > MANY_FEEDS {
             self.unsaid.others_at = now + LONG_START_DELAY;
+        } else {
+            care.quick_retries = NEW_RETRIES;
         }
-        if let Entry::Vacant(new) = self.accounts.entry(account) {
-            new.insert(care);
-            self.unsaid.put(account, own, now);
-        }
+        self.accounts.insert(account, care);
+        self.absent += 1;
+        self.unsaid.put(account, own, now, &mut self.rng);
         self.unsaid.all = self.accounts.len() as u64;
     }
 
     /// Stops maintaining an account.
     pub fn leave(&mut self, account: Account) {
         self.accounts.remove(&account);
+        for queue in [
+            &mut self.puts,
+            &mut self.lookups,
+            &mut self.fallbacks,
+            &mut self.searches,
+        ] {
+            queue.remove(account);
+        }
         self.unsaid.remove(account);
         self.unsaid.all = self.accounts.len() as u64;
     }
 
     /// Schedules a put for a new record and returns its time.
     pub fn published(&mut self, account: Account, now: Millis) -> Option<Millis> {
-        let care = self.accounts.get_mut(&account)?;
-        let at = care.put.map_or(now, |put| now.max(put + PUT_AGAIN));
-        care.put_at = Some(care.put_at.map_or(at, |before| before.min(at)));
-        care.put_at
+        let at = self
+            .accounts
+            .get(&account)?
+            .put
+            .map_or(now, |put| now.max(put + PUT_AGAIN));
+        Some(self.puts.hasten(account, at))
     }
 
     /// Schedules an immediate put for a revocation, since a stolen key is trusted until then.
     pub fn revoked(&mut self, account: Account, now: Millis) {
-        if let Some(care) = self.accounts.get_mut(&account) {
-            care.put_at = Some(now);
+        if self.accounts.contains_key(&account) {
+            self.puts.set(account, now);
+        }
+    }
+
+    /// Schedules a search, because a peer says that the account's author is back online.
+    #[doc(hidden)]
+    pub fn returned(&mut self, account: Account, members: usize, now: Millis) {
+        let refilled = self.hints_refilled.max(now) + RETRY_GAP;
+        if let Some(care) = self.accounts.get_mut(&account)
+            && members < TARGET_PEERS
+            && care.next_hint <= now
+            && refilled <= now + HINT_BURST * RETRY_GAP
+        {
+            self.hints_refilled = refilled;
+            care.next_hint = now + HINT_INTERVAL;
+            care.searches = 1;
+            care.quick_retries = care.quick_retries.max(RECENT_RETRIES);
+            self.searches
+                .hasten(account, now + RETURN_DELAY + self.rng.below(MIN_BACKOFF));
+        }
+    }
+
+    /// Repeats searches that ran while no peer was connected.
+    #[doc(hidden)]
+    pub fn search_again(&mut self, accounts: &BTreeSet<Account>, now: Millis) {
+        let soon = MIN_BACKOFF + SEARCH_STAGGER * accounts.len() as u64;
+        for account in accounts
+            .iter()
+            .filter(|one| self.accounts.contains_key(one))
+        {
+            self.searches
+                .hasten(*account, now + MIN_BACKOFF / 2 + self.rng.below(soon));
         }
     }
 
@@ -263,8 +269,7 @@ impl Upkeep {
         };
         let under_way = care.put.is_some_and(|put| now < put + PUT_GRACE);
         if holders * 2 < wanted && likely && !under_way {
-            let at = care.put.map_or(now, |put| now.max(put + PUT_AGAIN));
-            care.put_at.get_or_insert(at);
+            self.published(account, now);
         }
     }
 
@@ -280,17 +285,25 @@ impl Upkeep {
         {
             care.voice = ProvideState::Silent;
         }
-        if providers == 0 && !care.accompanied {
-            care.look_at = 0;
+        // A retry comes with a lookup already.
+        if providers == 0 && !care.accompanied && care.searches <= 1 {
+            self.fallbacks.remove(account);
+            self.lookups.set(account, 0);
         }
     }
 
     /// Schedules a search for each feed that lost its last connected provider. `members` is as in
     /// [`Upkeep::awake`].
     pub fn mind(&mut self, now: Millis, members: impl Fn(Account) -> usize) {
+        let mut lost = 0;
+        self.absent = 0;
         for (account, care) in &mut self.accounts {
             let alone = members(*account) == 0;
             if care.accompanied && alone {
+                lost += 1;
+                if lost <= MANY_FEEDS {
+                    care.quick_retries = care.quick_retries.max(RECENT_RETRIES);
+                }
                 care.searches = 0;
                 let (times, last) = care.parted;
                 let times = if now < last + STABLE_AFTER {
@@ -302,10 +315,11 @@ impl Upkeep {
                 let pause =
                     Backoff::from_millis(MIN_BACKOFF, POLL).millis(times.saturating_sub(MAX_DROPS));
                 let soon = now + pause / 2 + self.rng.below(pause);
-                care.search_at = care.search_at.min(soon);
+                self.searches.hasten(*account, soon);
             }
             if alone {
                 care.parted.1 = now;
+                self.absent += 1;
             }
             care.accompanied = !alone;
         }
@@ -320,9 +334,9 @@ impl Upkeep {
     /// The next timer deadline.
     #[must_use]
     pub fn wake(&self) -> Option<Millis> {
-        let all = self.accounts.values();
-        let next = all.flat_map(|care| [care.put_at, Some(care.look_at), Some(care.search_at)]);
-        let next = next.chain([self.unsaid.wake()]);
+        let next =
+            [&self.puts, &self.lookups, &self.fallbacks, &self.searches].map(Deadlines::earliest);
+        let next = next.into_iter().chain([self.unsaid.wake()]);
         next.flatten().min().map(|at| at.max(self.pause))
     }
 
@@ -332,51 +346,35 @@ impl Upkeep {
         if now < self.pause {
             return tasks;
         }
-        for (account, care) in &mut self.accounts {
-            if tasks.len() >= BATCH_SIZE {
-                break;
+        while tasks.len() < BATCH_SIZE
+            && let Some(account) = self.puts.pop_due(now)
+            && let Some(care) = self.accounts.get_mut(&account)
+        {
+            care.put = Some(now);
+            tasks.push(Task::Put(account));
+        }
+        while let Some(account) = self.fallbacks.pop_due(now) {
+            if members(account) == 0 {
+                self.lookups.set(account, 0);
             }
-            if care.put_at.is_some_and(|at| at <= now) {
-                (care.put, care.put_at) = (Some(now), None);
-                tasks.push(Task::Put(*account));
-            }
-            if care.look_at <= now {
-                let pause = match members(*account) {
-                    0 => LOOKUP_INTERVAL,
-                    _ => SHARED_INTERVAL,
-                };
-                care.look_at = now + pause / 2 + self.rng.below(pause);
-                tasks.push(Task::Look(*account));
-            }
-            if care.search_at <= now {
-                let members = members(*account);
-                // A node that starts with a connected provider has a day to find more.
-                let first = !care.searched && members > 0;
-                care.searched = true;
-                care.accompanied = members > 0;
-                let pause = match care.accompanied {
-                    true => TOP_UP_INTERVAL,
-                    false => Backoff::from_millis(MIN_BACKOFF, MAX_BACKOFF).millis(care.searches),
-                };
-                let least = if first { 0 } else { pause / 2 };
-                care.search_at = now + least + self.rng.below(pause);
-                if members < TARGET_PEERS && !first {
-                    tasks.push(Task::Search(*account));
-                    if care.voice == ProvideState::Silent {
-                        care.voice = ProvideState::Firm;
-                        self.unsaid.put(*account, false, now);
-                    }
-                }
-                // The providers from the last search are unreachable.
-                if members == 0 && care.searches > 0 {
-                    tasks.push(Task::Look(*account));
-                }
-                care.searches = if care.accompanied {
-                    0
-                } else {
-                    care.searches + 1
-                };
-            }
+        }
+        let limit = tasks.len() + BATCH_SIZE;
+        while tasks.len() < limit
+            && let Some(account) = self.searches.pop_due(now)
+        {
+            tasks.extend(self.search(account, members(account), now));
+        }
+        let limit = tasks.len() + BATCH_SIZE;
+        while tasks.len() < limit
+            && let Some(account) = self.lookups.pop_due(now)
+        {
+            let pause = match members(account) {
+                0 => LOOKUP_INTERVAL,
+                _ => SHARED_INTERVAL,
+            };
+            self.lookups
+                .set(account, now + pause / 2 + self.rng.below(pause));
+            tasks.push(Task::Look(account));
         }
         self.say(now, members, &mut tasks);
         if !tasks.is_empty() {
@@ -385,10 +383,50 @@ impl Upkeep {
         tasks
     }
 
+    /// Schedules an account's next search, and returns this one if it is needed.
+    fn search(&mut self, account: Account, members: usize, now: Millis) -> Option<Task> {
+        let care = self.accounts.get_mut(&account)?;
+        // A node that starts with a connected provider has a day to find more.
+        let first = !care.searched && members > 0;
+        care.searched = true;
+        care.accompanied = members > 0;
+        let backoff = Backoff::from_millis(MIN_BACKOFF, MAX_BACKOFF).millis(care.searches);
+        let pause = if care.accompanied {
+            TOP_UP_INTERVAL
+        } else if care.quick_retries > 0 {
+            care.quick_retries -= 1;
+            backoff
+        } else {
+            backoff.max(shared_pause(self.absent))
+        };
+        let least = if first { 0 } else { pause / 2 };
+        self.searches
+            .set(account, now + least + self.rng.below(pause));
+        if members == 0 && care.searches > 0 {
+            // The providers from the last search are unreachable.
+            self.lookups.set(account, 0);
+        } else if members == 0 && pause > backoff {
+            // They may be, and no retry will show that soon.
+            self.fallbacks.set(account, now + DIAL_TIME);
+        }
+        care.searches = if care.accompanied {
+            0
+        } else {
+            care.searches + 1
+        };
+        if members >= TARGET_PEERS || first {
+            return None;
+        }
+        if care.voice == ProvideState::Silent {
+            care.voice = ProvideState::Firm;
+            self.unsaid.put(account, false, now, &mut self.rng);
+        }
+        Some(Task::Search(account))
+    }
+
     /// Adds tasks for due provider records. In a large swarm, only about 20 nodes publish one.
     fn say(&mut self, now: Millis, members: impl Fn(Account) -> usize, tasks: &mut Vec<Task>) {
-        while tasks.len() < BATCH_SIZE
-            && let Some(account) = self.unsaid.take(now, &mut self.rng)
+        while let Some(account) = self.unsaid.take(now)
             && let Some(care) = self.accounts.get_mut(&account)
         {
             let swarm = members(account) as u64 + 1;

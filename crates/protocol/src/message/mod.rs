@@ -7,6 +7,8 @@
 
 mod decode;
 mod encode;
+#[doc(hidden)]
+pub mod returned;
 
 use crate::{
     account::Account, cbor::CborError, hash::sha256, heads::Heads, limits, time::Millis,

@@ -11,4 +11,5 @@ pub(crate) mod root_pages;
 pub(crate) mod schema;
 pub(crate) mod settings;
 pub(crate) mod shared;
+pub(crate) mod step_counter;
 pub(crate) mod writer;

@@ -6,7 +6,7 @@ use ourspace_protocol::{
     account::Account,
     feed::model::{Item, ItemId, ItemKey},
 };
-use rusqlite::Connection;
+use rusqlite::{Connection, OptionalExtension as _};
 
 use crate::{
     db::{shared::Shared, writer::number},
@@ -46,9 +46,9 @@ pub struct Counts {
 impl<'s> Reader<'s> {
     pub(crate) fn begin(shared: &'s Shared) -> Result<Self, StoreError> {
         let conn = shared.connection()?;
-        conn.execute_batch("BEGIN")?;
+        conn.prepare_cached("BEGIN")?.execute([])?;
         // The snapshot starts at the first read, not at BEGIN.
-        let _: i64 = conn.query_row("SELECT count(*) FROM setting", [], |row| row.get(0))?;
+        conn.prepare_cached("SELECT 1 FROM setting")?.exists([])?;
         Ok(Self {
             shared,
             conn: Some(conn),
@@ -99,6 +99,7 @@ impl<'s> Reader<'s> {
         let view = self.view()?;
         let number = number(view.conn, account)?;
         Ok(Feed {
+            parsed: &self.shared.parsed,
             view,
             account,
             number,
@@ -180,33 +181,33 @@ impl<'s> Reader<'s> {
         search::find(self.view()?, &self.words(), search, true)
     }
 
-    /// Counts a feed's items. The time grows with the feed: on the order of 10 ms for a million
-    /// posts.
+    /// Counts a feed's items.
     ///
     /// # Errors
     /// [`StoreError`] on a database error.
     pub fn counts(&self, account: Account) -> Result<Counts, StoreError> {
         let conn = self.conn()?;
-        let Some(number) = number(conn, account)? else {
-            return Ok(Counts::default());
-        };
-        let count = |table: &str| -> Result<u64, StoreError> {
-            let sql = format!("SELECT count(*) FROM {table} WHERE account = ?");
-            let count: i64 = conn.query_row(&sql, [number], |row| row.get(0))?;
-            Ok(count.unsigned_abs())
-        };
-        Ok(Counts {
-            posts: count("post")?,
-            reactions: count("reaction")?,
-            tombstones: count("tombstone")?,
-        })
+        let mut find = conn
+            .prepare_cached("SELECT post, reaction, tombstone FROM item_count WHERE account = ?")?;
+        let counts = find.query_row([number(conn, account)?], |row| {
+            let count = |at| row.get(at).map(i64::unsigned_abs);
+            Ok(Counts {
+                posts: count(0)?,
+                reactions: count(1)?,
+                tombstones: count(2)?,
+            })
+        });
+        Ok(counts.optional()?.unwrap_or_default())
     }
 }
 
 impl Drop for Reader<'_> {
     fn drop(&mut self) {
         if let Some(conn) = self.conn.take()
-            && conn.execute_batch("ROLLBACK").is_ok()
+            && conn
+                .prepare_cached("ROLLBACK")
+                .and_then(|mut end| end.execute([]))
+                .is_ok()
         {
             self.shared.give_back(conn);
         }

@@ -42,10 +42,11 @@ const MIGRATIONS: &[&str] = &[
     ADDED[7],
     ADDED[8],
     ADDED[9],
+    ADDED[10],
 ];
 
-/// The migrations since release 0.1.0, which only add tables.
-const ADDED: [&str; 10] = [
+/// The migrations since release 0.1.0, which only add tables, up to any `WRITERS_ONLY`.
+const ADDED: [&str; 11] = [
     include_str!("../../migrations/0014_friends.sql"),
     include_str!("../../migrations/0015_messages.sql"),
     include_str!("../../migrations/0016_address_book.sql"),
@@ -56,7 +57,9 @@ const ADDED: [&str; 10] = [
     include_str!("../../migrations/0021_numeric_ids.sql"),
     include_str!("../../migrations/0022_copies.sql"),
     include_str!("../../migrations/0023_nostr_versions.sql"),
+    include_str!("../../migrations/0024_indexes.sql"),
 ];
+const WRITERS_ONLY: &str = "-- Writers only";
 /// The layouts of releases 0.1.0, 0.2.0 and 0.3.0. They can be read without the rest of [`ADDED`].
 pub(crate) const RELEASED: [i64; 3] = [13, 16, 21];
 
@@ -152,7 +155,9 @@ pub(crate) fn open_reader_since(path: &Path, oldest: i64) -> Result<Connection, 
     conn.execute_batch("PRAGMA temp_store = MEMORY")?;
     if RELEASED.contains(&layout) {
         let missing = MIGRATIONS.iter().skip(usize::try_from(layout).unwrap_or(0));
-        let missing: String = missing.copied().collect();
+        let missing: String = missing
+            .filter_map(|sql| sql.split(WRITERS_ONLY).next())
+            .collect();
         conn.execute_batch(&missing.replace("CREATE TABLE", "CREATE TEMP TABLE"))?;
     }
     conn.execute_batch("PRAGMA query_only = ON; PRAGMA cache_size = -4096;")?;

@@ -2,15 +2,17 @@
 
 use std::{
     path::{Path, PathBuf},
-    sync::{Mutex, MutexGuard, PoisonError},
+    sync::{Mutex, MutexGuard, OnceLock, PoisonError},
 };
 
 use rusqlite::Connection;
 
 use crate::{
-    db::schema,
+    db::{schema, step_counter::StepCounter},
     error::StoreError,
-    tables::{codec::Codec, tokenizer::Words, verified_cache::VerifiedCache},
+    tables::{
+        codec::Codec, parse_cache::ParseCache, tokenizer::Words, verified_cache::VerifiedCache,
+    },
 };
 
 /// Read connection pool size. Each connection caches up to 4 MiB of pages.
@@ -20,6 +22,8 @@ const READERS: usize = 3;
 pub(crate) struct Shared {
     home: PathBuf,
     pub(crate) codec: Codec,
+    pub(crate) parsed: ParseCache,
+    pub(crate) steps: OnceLock<StepCounter>,
     pub(crate) words: Mutex<Words>,
     known: Mutex<VerifiedCache>,
     readers: Mutex<Vec<Connection>>,
@@ -32,6 +36,8 @@ impl Shared {
         Ok(Self {
             home: home.to_owned(),
             codec: Codec::default(),
+            parsed: ParseCache::default(),
+            steps: OnceLock::new(),
             words: Mutex::new(Words::new()?),
             known: Mutex::default(),
             readers: Mutex::new(Vec::new()),
@@ -51,10 +57,14 @@ impl Shared {
     /// Takes a read connection from the pool, or opens a new one.
     pub(crate) fn connection(&self) -> Result<Connection, StoreError> {
         let kept = self.readers().pop();
-        match kept {
-            Some(conn) => Ok(conn),
-            None => schema::open_reader_since(&database(&self.home), self.oldest_layout),
+        let conn = match kept {
+            Some(conn) => conn,
+            None => schema::open_reader_since(&database(&self.home), self.oldest_layout)?,
+        };
+        if let Some(steps) = self.steps.get() {
+            steps.attach(&conn)?;
         }
+        Ok(conn)
     }
 
     pub(crate) fn give_back(&self, conn: Connection) {

@@ -29,6 +29,8 @@ pub struct Writer<'w> {
     pub(crate) volumes: &'w Volumes,
     pub(crate) files: &'w RefCell<FileChanges>,
     pub(crate) served: &'w RefCell<Pending>,
+    /// The connection's count of changed rows when the transaction began.
+    pub(crate) rows_before: u64,
 }
 
 impl Writer<'_> {
@@ -39,6 +41,12 @@ impl Writer<'_> {
         }
     }
 
+    /// Whether this transaction has changed any row.
+    #[doc(hidden)]
+    pub fn has_changes(&self) -> bool {
+        self.conn.total_changes() != self.rows_before
+    }
+
     /// An account's feed, created empty if needed.
     ///
     /// # Errors
@@ -46,6 +54,7 @@ impl Writer<'_> {
     pub fn feed(&self, account: Account) -> Result<Feed<'_>, StoreError> {
         let number = Some(self.number(account)?);
         Ok(Feed {
+            parsed: &self.shared.parsed,
             view: self.view(),
             account,
             number,

@@ -21,6 +21,7 @@ use crate::{
     error::StoreError,
     tables::{
         columns::{instant, key_and_source, key_at},
+        item_indexes,
         items::LABEL_MILLIS,
         search::Hit,
     },
@@ -212,6 +213,45 @@ impl Reader<'_> {
         }
         Ok(found)
     }
+
+    /// Like [`home_timeline`](Self::home_timeline), but it may leave out posts without attachments.
+    #[doc(hidden)]
+    pub fn media_timeline(
+        &self,
+        own: Account,
+        from: Option<Cursor>,
+        limit: usize,
+    ) -> Result<Timeline, StoreError> {
+        if self.setting::<bool>(item_indexes::FILLED)?.is_none() {
+            return self.home_timeline(own, from, limit);
+        }
+        let view = self.view()?;
+        let from = from.unwrap_or(Cursor::NEWEST);
+        let mut find = view.conn.prepare_cached(
+"SELECT post.date, id, source, address
+             FROM media_post CROSS JOIN post USING (account, id) CROSS JOIN account ON number = post.account
+             WHERE media_post.date <= ?1 AND (address = ?2
+               OR EXISTS (SELECT 1 FROM follow WHERE follow.account = number)
+               OR EXISTS (SELECT 1 FROM foreign_post AS one
+                          WHERE one.id = post.id AND one.address = account.address AND home))
+             ORDER BY media_post.date DESC, media_post.id DESC")?;
+        let mut walk = Walk::new(find.query(params![instant(from.key.date)?, own.0])?, from)?;
+        let mut found = Timeline::default();
+        while found.hits.len() < limit
+            && let Some(cursor) = walk.next
+            && let Some(row) = walk.rows.get()
+        {
+            let (key, source) = key_and_source(row)?;
+            found.hits.push(Hit {
+                account: cursor.account,
+                item: view.codec.decode(view.conn, key, source)?,
+            });
+            walk.step()?;
+            found.next = walk.next.map(|_| cursor);
+        }
+        Ok(found)
+    }
+
     /// Up to `limit` of the newest posts by `people` before `from`. Suits a hundred accounts, not
     /// thousands.
     ///

@@ -29,7 +29,7 @@ impl Reader<'_> {
     /// [`StoreError`] on a database error.
     pub fn locations(&self) -> Result<BTreeMap<Account, Named>, StoreError> {
         let mut find = self.conn()?.prepare_cached(
-            "SELECT address, url, said FROM location JOIN account ON number = account
+            "SELECT address, url, said FROM location CROSS JOIN account ON number = account
              ORDER BY address, url",
         )?;
         let mut rows = find.query([])?;

@@ -1,6 +1,6 @@
 //! The entries of group chats, their queue, and the members whose feeds are read.
 
-use std::collections::BTreeSet;
+use std::{cmp::Reverse, collections::BTreeSet};
 
 use ourspace_e2ee::{
     chat::MessageId,
@@ -52,6 +52,7 @@ pub struct QueuedEntry {
     /// The device that signed it, and its sequence number.
     pub origin: (Account, u32),
     pub is_superseded: bool,
+    pub is_join: bool,
     /// The devices that have it, if it disappears or is superseded.
     pub receipts: Vec<Account>,
 }
@@ -244,32 +245,56 @@ impl Private<'_> {
         limit: usize,
     ) -> Result<Vec<QueuedEntry>, StoreError> {
         let sql = format!(
-            "SELECT * FROM (SELECT {ENTRY}, recipient, queued, coalesce(timer, expires) IS NOT NULL,
+            "SELECT {ENTRY}, recipient, queued, coalesce(timer, expires) IS NOT NULL,
                chat_entry.number IN chat_superseded,
                (SELECT unhex(group_concat(hex(device), '')) FROM chat_receipt WHERE entry = chat_entry.number),
-               device, seq,
-               row_number() OVER (PARTITION BY coalesce(timer, expires) IS NOT NULL AND recipient = zeroblob(20)
-                                  ORDER BY queued DESC, chat_queue.entry DESC) AS place
+               device, seq, operation ->> '$.operation.type' IS 'join'
              FROM chat_queue CROSS JOIN chat_entry ON chat_entry.number = chat_queue.entry {CONTEXT} {UNHELD}
-             AND chat_queue.chat = ? AND chat_queue.entry > ? AND (payload IS NOT NULL OR expires <= ?))
-             WHERE place <= ? ORDER BY queued DESC, 1 DESC");
-        self.all(
-            &sql,
-            params![group.0, after, instant(now)?, most(limit)],
-            |row| {
-                let (devices, _) = row.get_ref(11)?.as_blob().unwrap_or_default().as_chunks();
-                let recipient = Some(Account(row.get(7)?)).filter(|one| *one != EVERYONE);
-                Ok(QueuedEntry {
-                    entry: entry_of(row)?,
-                    recipient,
-                    queued: uint(row, 8)?,
-                    disappears: row.get(9)?,
-                    origin: (Account(row.get(12)?), row.get(13)?),
-                    is_superseded: row.get(10)?,
-                    receipts: devices.iter().copied().map(Account).collect(),
-                })
-            },
-        )
+             AND chat_queue.chat = ? AND chat_queue.entry > ? AND (payload IS NOT NULL OR expires <= ?)");
+        let mut all = self.all(&sql, params![group.0, after, instant(now)?], |row| {
+            let (devices, _) = row.get_ref(11)?.as_blob().unwrap_or_default().as_chunks();
+            let recipient = Some(Account(row.get(7)?)).filter(|one| *one != EVERYONE);
+            Ok(QueuedEntry {
+                entry: entry_of(row)?,
+                recipient,
+                queued: uint(row, 8)?,
+                disappears: row.get(9)?,
+                origin: (Account(row.get(12)?), row.get(13)?),
+                is_superseded: row.get(10)?,
+                is_join: row.get(14)?,
+                receipts: devices.iter().copied().map(Account).collect(),
+            })
+        })?;
+        all.sort_by_key(|one| Reverse((one.queued, one.entry.number)));
+        let mut counts = [0; 2];
+        all.retain(|one| {
+            let count = &mut counts[usize::from(one.disappears && one.recipient.is_none())];
+            *count += 1;
+            *count <= limit
+        });
+        Ok(all)
+    }
+
+    /// Removes the user's oldest ordinary messages from the queue: those that were sent and are not among
+    /// the latest `bytes`, and any that are not among the latest `count`. Members can still ask for them.
+    pub fn trim_queue(&self, group: GroupId, bytes: usize, count: usize) -> Result<(), StoreError> {
+        let sql = format!("DELETE FROM chat_queue WHERE chat = ?1 AND recipient = zeroblob(20) AND entry IN
+               (SELECT entry FROM (SELECT entry, status, total(length(payload)) OVER latest AS bytes, count(*) OVER latest AS place
+                  FROM chat_queue CROSS JOIN chat_entry ON chat_entry.number = entry {UNHELD}
+                  AND chat_queue.chat = ?1 AND recipient = zeroblob(20) AND operation IS NULL AND coalesce(timer, expires) IS NULL
+                  WINDOW latest AS (ORDER BY entry DESC))
+                WHERE bytes > ?2 AND status > 0 OR place > ?3)");
+        match self.execute(&sql, params![group.0, most(bytes), most(count)])? {
+            0 => Ok(()),
+            _ => self.erase_superseded(),
+        }
+    }
+
+    /// When the latest device of any group's member was first seen.
+    pub fn last_member_device(&self) -> Result<Millis, StoreError> {
+        let sql =
+            "SELECT coalesce(max(seen), 0) FROM chat_member CROSS JOIN prekey USING (address)";
+        Ok(self.one(sql, [], |row| uint(row, 0))?.unwrap_or(0))
     }
 
     /// Whether a group message of the user's is on this device only.

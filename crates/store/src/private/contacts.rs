@@ -173,9 +173,8 @@ impl Private<'_> {
 
     /// The accounts that the user follows publicly, and that follow the user.
     pub fn mutual_follows(&self, own: Account) -> Result<Vec<Account>, StoreError> {
-        let sql =
-            "SELECT address FROM follow JOIN account ON number = follow.account WHERE quiet = 0
-                   AND EXISTS (SELECT 1 FROM edge WHERE follower = number AND followee = ?)";
+        let sql = "SELECT address FROM edge CROSS JOIN follow ON follow.account = follower
+                   CROSS JOIN account ON number = follower WHERE followee = ? AND quiet = 0";
         self.all(sql, [own.0], |row| Ok(Account(row.get(0)?)))
     }
 

@@ -105,6 +105,21 @@ impl Private<'_> {
         values::under(self.view.conn, prefix)
     }
 
+    /// Like [`settings_under`](Self::settings_under), for large values that are read often.
+    #[doc(hidden)]
+    pub fn cached_settings<T: DeserializeOwned + Clone + Send + 'static>(
+        &self,
+        prefix: &str,
+    ) -> Result<Vec<T>, StoreError> {
+        self.all(values::UNDER, [prefix], |row| {
+            let name: String = row.get(0)?;
+            self.shared
+                .parsed
+                .parse(&name, row.get(1)?)
+                .map_err(|error| StoreError::damaged(format!("setting {name} ({error})")))
+        })
+    }
+
     fn execute(&self, sql: &str, params: impl Params) -> Result<usize, StoreError> {
         Ok(self.view.conn.prepare_cached(sql)?.execute(params)?)
     }

@@ -8,14 +8,20 @@ use super::{Private, uint};
 use crate::{
     error::StoreError,
     social::notices::most,
-    tables::{columns::instant, items::NUMBERED, values},
+    tables::{
+        columns::instant,
+        items::{LABEL_MILLIS, NUMBERED},
+        values,
+    },
 };
 
 const STEP: i64 = 1 << 16;
 /// The latest date in an ID, which leaves room for counting on.
 const MAX_DATE: Millis = 1 << 46;
 /// The posts that one transaction numbers.
-const BATCH: i64 = 10_000;
+const BATCH: i64 = 2_000;
+/// The setting with the label below which posts may lack an ID. They are numbered newest first.
+const BACKLOG: &str = "store.numbered_from";
 const DAY: Millis = 86_400_000;
 
 /// The address and the item of a row.
@@ -87,9 +93,10 @@ impl Private<'_> {
 
     /// Numbers a batch of posts. One that was written since its author was followed is a live arrival.
     pub fn number_posts(&self, own: Account, now: Millis) -> Result<(), StoreError> {
-        let done = self.setting(NUMBERED)?.unwrap_or(-1);
-        if done != i64::MAX {
-            return self.backfill(done, now.min(MAX_DATE));
+        if self.setting(NUMBERED)? != Some(i64::MAX) {
+            values::put(self.view.conn, NUMBERED, &i64::MAX)?;
+            values::put(self.view.conn, BACKLOG, &i64::MAX)?;
+            self.backfill_ids(now)?;
         }
         let sql = "SELECT date, address, item, address = ?1 AND written > date OR written >= coalesce(
                 (SELECT since FROM account JOIN follow ON follow.account = number WHERE address = one.address), ?2)
@@ -109,21 +116,28 @@ impl Private<'_> {
         self.prune_ids(2 * queued.len(), now.saturating_sub(30 * DAY).min(MAX_DATE))
     }
 
-    /// Numbers the posts after a label by their dates. Collisions and future dates go to the queue.
-    fn backfill(&self, after: i64, now: Millis) -> Result<(), StoreError> {
+    /// The ID below which posts may lack one, unless all have one.
+    pub fn numbering_backlog(&self) -> Result<Option<i64>, StoreError> {
+        let label = self.setting::<i64>(BACKLOG)?.filter(|label| *label > 0);
+        Ok(label.map(|label| label.saturating_mul(STEP * LABEL_MILLIS.cast_signed())))
+    }
+
+    /// Numbers a batch of older posts by their dates. Collisions and future dates go to the queue.
+    pub fn backfill_ids(&self, now: Millis) -> Result<(), StoreError> {
         const POSTS: &str = "(SELECT label, date, address, id FROM post CROSS JOIN account ON number = account
-            UNION ALL SELECT label, date, address, id FROM private_item WHERE is_post) AS one WHERE label > ?1 AND label <= ?2";
-        let until = self
+            UNION ALL SELECT label, date, address, id FROM private_item WHERE is_post) AS one WHERE label >= ?1 AND label < ?2";
+        let until = self.setting(BACKLOG)?.unwrap_or(0);
+        let from = self
             .one(
-                "SELECT label FROM post WHERE label > ? ORDER BY label LIMIT 1 OFFSET ?",
-                [after, BATCH],
+                "SELECT label FROM post WHERE label < ? ORDER BY label DESC LIMIT 1 OFFSET ?",
+                [until, BATCH],
                 |row| Ok(row.get(0)?),
             )?
-            .unwrap_or(i64::MAX);
-        self.execute(&format!("INSERT OR IGNORE INTO numeric_id SELECT date * {STEP} + label % {STEP}, address, id FROM {POSTS} AND date BETWEEN 1 AND ?3"), [after, until, instant(now)?])?;
+            .unwrap_or(0);
+        self.execute(&format!("INSERT OR IGNORE INTO numeric_id SELECT date * {STEP} + label % {STEP}, address, id FROM {POSTS} AND date BETWEEN 1 AND ?3"), [from, until, instant(now.min(MAX_DATE))?])?;
         self.execute(&format!("INSERT OR IGNORE INTO unnumbered SELECT date, address, id, 0 FROM {POSTS}
-             AND NOT EXISTS (SELECT 1 FROM numeric_id WHERE item = one.id AND address = one.address)"), [after, until])?;
-        values::put(self.view.conn, NUMBERED, &until)
+             AND NOT EXISTS (SELECT 1 FROM numeric_id WHERE item = one.id AND address = one.address)"), [from, until])?;
+        values::put(self.view.conn, BACKLOG, &from)
     }
 
     /// Forgets those in a random sample of IDs that are older than a date, and whose post is gone.

@@ -1,14 +1,12 @@
 //! Follow-graph proximity: tests many accounts for being within two hops of a set of accounts.
 
-use std::collections::HashSet;
-
 use ourspace_protocol::account::Account;
 
-use crate::{db::reader::Reader, error::StoreError};
+use crate::{db::reader::Reader, error::StoreError, tables::edges::is_near};
 
-/// The public follows of a set of accounts, cached for repeated two-hop tests.
+/// The accounts whose public follows a two-hop test starts from.
 #[derive(Clone, Debug, Default)]
-pub struct Circle(HashSet<[u8; 20]>);
+pub struct Circle(Vec<Account>);
 
 impl Reader<'_> {
     /// Builds the circle of the given accounts from their stored feeds.
@@ -16,16 +14,7 @@ impl Reader<'_> {
     /// # Errors
     /// [`StoreError`] on a database error.
     pub fn circle(&self, of: &[Account]) -> Result<Circle, StoreError> {
-        let mut find = self.conn()?.prepare_cached(
-            "SELECT followee FROM account JOIN edge ON follower = number WHERE address = ?",
-        )?;
-        let mut all = HashSet::new();
-        for account in of {
-            for followee in find.query_map([account.0], |row| row.get(0))? {
-                all.insert(followee?);
-            }
-        }
-        Ok(Circle(all))
+        Ok(Circle(of.to_vec()))
     }
 
     /// Whether `who` is in the circle or is followed by an account in it.
@@ -33,14 +22,8 @@ impl Reader<'_> {
     /// # Errors
     /// [`StoreError`] on a database error.
     pub fn is_in(&self, circle: &Circle, who: Account) -> Result<bool, StoreError> {
-        if circle.0.contains(&who.0) {
-            return Ok(true);
-        }
-        let mut find = self.conn()?.prepare_cached(
-            "SELECT address FROM edge JOIN account ON number = follower WHERE followee = ?",
-        )?;
-        for follower in find.query_map([who.0], |row| row.get::<_, [u8; 20]>(0))? {
-            if circle.0.contains(&follower?) {
+        for account in &circle.0 {
+            if is_near(self.conn()?, *account, who)? {
                 return Ok(true);
             }
         }

@@ -1,6 +1,6 @@
 //! The accounts that this home follows.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_protocol::{account::Account, time::Millis};
 use rusqlite::{Connection, OptionalExtension, Row, params};
@@ -111,6 +111,50 @@ impl Reader<'_> {
     /// [`StoreError`] on a database error.
     pub fn follow(&self, account: Account) -> Result<Option<Follow>, StoreError> {
         follow(self.conn()?, account)
+    }
+}
+
+#[doc(hidden)]
+impl Reader<'_> {
+    /// A number that changes with the set of follows, and with which of them are quiet or served.
+    pub fn follows_revision(&self) -> Result<i64, StoreError> {
+        let mut find = self
+            .conn()?
+            .prepare_cached("SELECT value FROM follow_revision")?;
+        Ok(find.query_row([], |row| row.get(0))?)
+    }
+
+    /// The quiet follows, including web feeds.
+    pub fn quiet_follows(&self) -> Result<Vec<Follow>, StoreError> {
+        follows(
+            self.conn()?,
+            "WHERE number IN (SELECT account FROM follow WHERE quiet)",
+        )
+    }
+
+    /// The follows with a tree whose download has not ended.
+    pub fn unsettled_follows(&self) -> Result<Vec<Follow>, StoreError> {
+        follows(
+            self.conn()?,
+            "WHERE number IN (SELECT account FROM mirror WHERE state <> 2)",
+        )
+    }
+
+    /// A page of the follows and web feeds, latest first.
+    pub fn recent_follows(&self, offset: usize, limit: usize) -> Result<Vec<Follow>, StoreError> {
+        let mut find = self.conn()?.prepare_cached(&format!("SELECT {COLUMNS} FROM follow CROSS JOIN account ON number = account ORDER BY since DESC LIMIT ? OFFSET ?"))?;
+        let rows = find.query_map([int(limit as u64), int(offset as u64)], follow_of)?;
+        Ok(rows.collect::<Result<_, _>>()?)
+    }
+
+    /// The followed accounts whose feed has never arrived, and whether a record of each is known.
+    pub fn awaited_feeds(&self) -> Result<BTreeMap<Account, bool>, StoreError> {
+        let mut find = self.conn()?.prepare_cached(&format!(
+            "SELECT address, EXISTS (SELECT 1 FROM record WHERE record.account = number)
+             FROM account CROSS JOIN follow ON follow.account = number {PEOPLE} AND root IS NULL"
+        ))?;
+        let rows = find.query_map([], |row| Ok((Account(row.get(0)?), row.get(1)?)))?;
+        Ok(rows.collect::<Result<_, _>>()?)
     }
 }
 
@@ -244,6 +288,7 @@ impl Writer<'_> {
         put_edges(self.conn, number, std::iter::empty())?;
         for table in [
             "answer",
+            "web_answer",
             "reaction",
             "version",
             "tombstone",

@@ -34,8 +34,7 @@ impl Reader<'_> {
                   WHERE edge.followee = followed.followee) AS friend
              FROM followed
              WHERE followee <> ?1
-               AND followee NOT IN
-                 (SELECT address FROM follow JOIN account ON number = follow.account)
+               AND NOT EXISTS (SELECT 1 FROM account JOIN follow ON account = number WHERE address = followee)
                AND followee NOT IN (SELECT address FROM denied_account)
                AND friend IS NOT NULL
              ORDER BY people DESC, followee LIMIT ?2",
@@ -58,15 +57,15 @@ impl Reader<'_> {
     /// [`StoreError`] on a database error.
     pub fn spoken_of(&self, own: Account, limit: usize) -> Result<Vec<(Account, u64)>, StoreError> {
         let mut find = self.conn()?.prepare_cached(
-            "SELECT target, count(DISTINCT account) AS people FROM answer
-             WHERE target <> ?1
-               AND account NOT IN (SELECT number FROM account WHERE address = ?1)
-               AND target NOT IN
-                 (SELECT address FROM follow JOIN account ON number = follow.account)
+            "SELECT target, people - EXISTS (SELECT 1 FROM account JOIN answer ON account = number
+                                             WHERE address = ?1 AND target = top.target) AS others
+             FROM (SELECT * FROM discussed WHERE target <> ?1
+               AND NOT EXISTS (SELECT 1 FROM account JOIN follow ON account = number WHERE address = target)
                AND target NOT IN (SELECT address FROM denied_account)
                AND substr(target, 1, 7) <> x'00000000657874' -- placeholders of other networks
-             GROUP BY target ORDER BY people DESC, target LIMIT ?2",
-        )?;
+               ORDER BY people DESC, target LIMIT 4 * min(?2, 1000000)) AS top
+             WHERE others > 0 ORDER BY others DESC, target LIMIT ?2",
+)?;
         let rows = find.query_map(params![own.0, int(limit as u64)], |row| {
             let people: i64 = row.get(1)?;
             Ok((Account(row.get(0)?), people.unsigned_abs()))

@@ -18,8 +18,8 @@ pub(crate) fn is_near(
            EXISTS (SELECT 1 FROM edge WHERE followee = ?2 AND follower = own.number)
            OR EXISTS (
              SELECT 1 FROM edge AS last
-             JOIN account AS middle ON middle.number = last.follower
-             JOIN edge AS first ON first.followee = middle.address AND first.follower = own.number
+             CROSS JOIN account AS middle ON middle.number = last.follower
+             CROSS JOIN edge AS first ON first.followee = middle.address AND first.follower = own.number
              WHERE last.followee = ?2))",
     )?;
     let found: Option<i64> = find

@@ -4,9 +4,9 @@ use std::cell::RefCell;
 
 use ourspace_protocol::{
     account::Account,
-    dag::Cid,
+    dag::{Cid, Link},
     feed::{
-        model::{Followee, Follows, Item, ItemId, ItemKey, Profile, Tombstone, canonical},
+        model::{Followee, Follows, Item, ItemId, ItemKey, Profile, Target, Tombstone, canonical},
         pages::List,
         state::{FeedState, Span, StateError},
     },
@@ -20,8 +20,10 @@ use crate::{
         codec::Encoder,
         columns::instant,
         edges::put_edges,
+        item_indexes::url_hash,
         items,
         items::{list_number, table},
+        parse_cache::ParseCache,
         view::View,
     },
 };
@@ -32,6 +34,7 @@ use crate::{
 #[derive(Debug)]
 pub struct Feed<'v> {
     pub(crate) view: View<'v>,
+    pub(crate) parsed: &'v ParseCache,
     pub(crate) account: Account,
     /// The account's row ID; `None` if a snapshot does not know the account.
     pub(crate) number: Option<i64>,
@@ -41,6 +44,10 @@ pub struct Feed<'v> {
 
 /// The largest size that any reference declares for a file, before and after a change.
 type Uses = (Option<u64>, Option<u64>);
+
+/// The row with the path, CID and size of each file of the follow list, while that is unchanged.
+const FOLLOW_LINKS: &str = "follow_links";
+type FollowLinks = Vec<(String, String, u64)>;
 
 /// An account row ID that matches no row.
 const NO_ACCOUNT: i64 = -1;
@@ -60,6 +67,49 @@ impl Feed<'_> {
         self.account
     }
 
+    /// Changes with the public follow list. It is the root, unless the list has been rendered since.
+    #[doc(hidden)]
+    pub fn follows_version(&self) -> Result<Option<Cid>, StoreError> {
+        if let Some((_, cid, _)) = self.about::<FollowLinks>(FOLLOW_LINKS)?.first() {
+            return Ok(cid.parse().ok());
+        }
+        let mut find = self
+            .view
+            .conn
+            .prepare_cached("SELECT root FROM account WHERE number = ? AND root IS NOT NULL")?;
+        let root: Option<Vec<u8>> = find
+            .query_row([self.number()], |row| row.get(0))
+            .optional()?;
+        Ok(root.and_then(|root| Cid::from_bytes(&root).ok()))
+    }
+
+    /// Its likes and reposts of a target.
+    #[doc(hidden)]
+    pub fn responses_to(&self, target: &Target) -> Result<Vec<Item>, StoreError> {
+        let conn = self.view.conn;
+        let id = |row: &rusqlite::Row<'_>| row.get(0).map(ItemId);
+        let ids: Result<Vec<_>, _> = match target {
+Target::Item(account, item) => conn.prepare_cached("SELECT id FROM answer WHERE target = ? AND item = ? AND account = ? AND reason IN ('like', 'repost')")?
+.query_map(params![account.0, item.0, self.number()], id)?.collect(),
+Target::Url(url) => conn.prepare_cached("SELECT id FROM web_answer WHERE account = ? AND url = ?")?
+.query_map(params![self.number(), url_hash(url)], id)?.collect(),
+};
+        let mut all = Vec::new();
+        for id in ids? {
+            all.extend(
+                self.view
+                    .newest(self.number(), id)?
+                    .map(|newest| newest.item),
+            );
+        }
+        all.retain(|item| {
+            item.about
+                .as_ref()
+                .is_some_and(|about| about.target == *target)
+        });
+        Ok(all)
+    }
+
     fn number(&self) -> i64 {
         self.number.unwrap_or(NO_ACCOUNT)
     }
@@ -68,7 +118,10 @@ impl Feed<'_> {
         self.encoder.ok_or(StoreError::ReadersOnly)
     }
 
-    fn about<T: DeserializeOwned + Default>(&self, what: &str) -> Result<T, StoreError> {
+    fn about<T: DeserializeOwned + Default + Clone + Send + 'static>(
+        &self,
+        what: &str,
+    ) -> Result<T, StoreError> {
         let mut find = self
             .view
             .conn
@@ -78,18 +131,27 @@ impl Feed<'_> {
             .optional()?;
         match source {
             None => Ok(T::default()),
-            Some(source) => serde_json::from_str(&source)
+            Some(source) => self
+                .parsed
+                .parse(&format!("{what}/{}", self.number()), source)
                 .map_err(|error| StoreError::damaged(format!("{what} ({error})"))),
         }
     }
 
-    fn put_about<T: Serialize>(&self, what: &str, value: &T) -> Result<(), StoreError> {
+    fn put_about<T: Serialize + Clone + Send + 'static>(
+        &self,
+        what: &str,
+        value: &T,
+    ) -> Result<(), StoreError> {
         self.encoder()?;
         let mut put = self.view.conn.prepare_cached(
             "INSERT INTO about (account, what, source) VALUES (?1, ?2, ?3)
              ON CONFLICT DO UPDATE SET source = ?3",
         )?;
-        put.execute(params![self.number(), what, canonical(value)])?;
+        let source = canonical(value);
+        put.execute(params![self.number(), what, source])?;
+        self.parsed
+            .remember(&format!("{what}/{}", self.number()), source, value);
         Ok(())
     }
 
@@ -204,12 +266,34 @@ impl FeedState for Feed<'_> {
 
     fn put_follows(&mut self, follows: &Follows) -> Result<(), StateError> {
         self.put_about("follows", follows)?;
+        self.put_follow_links(&[])?;
         let followed = follows.iter().filter(|(_, row)| row.value.following);
         let accounts = followed.filter_map(|(followee, _)| match followee {
             Followee::Account(account) => Some(*account),
             Followee::Feed(_) => None,
         });
         Ok(put_edges(self.view.conn, self.number(), accounts)?)
+    }
+
+    fn follow_links(&self) -> Result<Vec<(String, Link)>, StateError> {
+        let all = self.about::<FollowLinks>(FOLLOW_LINKS)?.into_iter();
+        let links = all.map(|(path, cid, tsize)| {
+            Some((
+                path,
+                Link {
+                    cid: cid.parse().ok()?,
+                    tsize,
+                },
+            ))
+        });
+        Ok(links.collect::<Option<_>>().unwrap_or_default())
+    }
+
+    fn put_follow_links(&mut self, links: &[(String, Link)]) -> Result<(), StateError> {
+        let all = links
+            .iter()
+            .map(|(path, link)| (path.clone(), link.cid.to_string(), link.tsize));
+        Ok(self.put_about(FOLLOW_LINKS, &all.collect::<FollowLinks>())?)
     }
 
     fn pages(&self, list: List, span: Span) -> Result<Vec<ItemKey>, StateError> {

@@ -14,7 +14,7 @@ use crate::{
     tables::{
         codec::Encoder,
         columns::{instant, key_and_source, key_at},
-        replies, search,
+        item_indexes, replies, search,
         tokenizer::indexed,
         view::View,
     },
@@ -303,6 +303,7 @@ fn replace_newest(
     let kept = match old {
         Some(old) => {
             replies::remove(view.conn, account, &old.item)?;
+            item_indexes::set(view.conn, account, &old.item, false)?;
             encoder
                 .unlisted
                 .extend(super::carriers::remove(view.conn, account, &old.item)?);
@@ -312,6 +313,7 @@ fn replace_newest(
     };
     let Some(item) = new else { return Ok(()) };
     replies::add(view.conn, account, item)?;
+    item_indexes::set(view.conn, account, item, true)?;
     super::carriers::add(view.conn, account, item)?;
     let source = encoder.encode(item);
     let date = instant(item.date)?;
@@ -354,7 +356,7 @@ fn replace_newest(
     encoder.count(view.conn, view.codec)
 }
 
-/// The setting with the label up to which older posts have numeric IDs. Without it, no post gets one.
+/// The setting without which no post gets a numeric ID. Below `i64::MAX`, numbering starts anew.
 pub(crate) const NUMBERED: &str = "store.numbered";
 
 pub(crate) fn queue_for_numbering(

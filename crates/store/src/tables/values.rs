@@ -5,6 +5,9 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use crate::error::StoreError;
 
+pub(crate) const UNDER: &str =
+    "SELECT name, value FROM setting WHERE name >= ?1 AND name < ?1 || char(1114111) ORDER BY name";
+
 pub(crate) fn get<T: DeserializeOwned>(
     conn: &Connection,
     name: &str,
@@ -22,9 +25,7 @@ pub(crate) fn under<T: DeserializeOwned>(
     conn: &Connection,
     prefix: &str,
 ) -> Result<Vec<T>, StoreError> {
-    let mut find = conn.prepare_cached(
-        "SELECT name, value FROM setting WHERE name >= ?1 AND name < ?1 || char(1114111) ORDER BY name",
-    )?;
+    let mut find = conn.prepare_cached(UNDER)?;
     let rows = find.query_map([prefix], |row| Ok((row.get(0)?, row.get(1)?)))?;
     rows.map(|row| {
         let (name, value): (String, String) = row?;

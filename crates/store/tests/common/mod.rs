@@ -94,11 +94,15 @@ pub(crate) fn layout_13(home: &Path) -> rusqlite::Connection {
         include_str!("../../migrations/0020_chats.sql"),
         include_str!("../../migrations/0021_numeric_ids.sql"),
         include_str!("../../migrations/0022_copies.sql"),
-        include_str!("../../migrations/0023_nostr_versions.sql")
+        include_str!("../../migrations/0023_nostr_versions.sql"),
+        include_str!("../../migrations/0024_indexes.sql")
     );
-    for rest in migrations.split("CREATE TABLE ").skip(1) {
-        let table = rest.split(' ').next().unwrap();
-        conn.execute_batch(&format!("DROP TABLE {table}")).unwrap();
+    for kind in ["TRIGGER", "INDEX", "TABLE"] {
+        for rest in migrations.split(&format!("CREATE {kind} ")).skip(1) {
+            let name = rest.split(' ').next().unwrap();
+            conn.execute_batch(&format!("DROP {kind} IF EXISTS {name}"))
+                .unwrap();
+        }
     }
     conn.execute_batch("PRAGMA user_version = 13").unwrap();
     conn

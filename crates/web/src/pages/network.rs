@@ -24,6 +24,7 @@ use serde::Deserialize;
 
 use super::{
     error::PageError,
+    people::Paging,
     request::{PageRequest, Shell, go, html},
 };
 use crate::{
@@ -167,6 +168,7 @@ pub(super) fn addresses(network: Option<&NetworkView>, port: u16) -> Vec<String>
 /// Summary of the mirrored feeds.
 struct Kept {
     mirrors: Vec<Mirror>,
+    next: Option<usize>,
     /// Amounts downloaded since startup, by transport.
     brought: Vec<String>,
     used: String,
@@ -180,8 +182,10 @@ impl Kept {
         view: &View<'_>,
         transfers: Option<&BTreeMap<Account, Transfer>>,
         media_waiting: &[Account],
+        page: usize,
     ) -> Result<Self, PageError> {
-        let kept = mirror::mirrors(request.home())?;
+        let (follows, next) = view.snapshot.follows_page(page)?;
+        let kept = mirror::mirrors_of(request.home(), &follows)?;
         let mut mirrors = Vec::new();
         let others = kept.accounts.into_iter();
         for one in others.filter(|one| one.account != request.own()) {
@@ -205,6 +209,7 @@ impl Kept {
             brought: brought(request.words, all),
             used: request.words.size(&kept.media_bytes),
             quota: request.words.size(&kept.quota),
+            next,
             paused: kept.paused,
         })
     }
@@ -247,7 +252,7 @@ fn brought<'t>(words: Locale, transfers: impl Iterator<Item = &'t Transfer>) -> 
     all.into_iter().map(say).collect()
 }
 
-pub(super) async fn network(request: PageRequest) -> Response {
+pub(super) async fn network(request: PageRequest, Form(paging): Form<Paging>) -> Response {
     let network = request.node().daemon().network().await;
     let connectivity = request.node().daemon().connectivity().await;
     request
@@ -255,7 +260,13 @@ pub(super) async fn network(request: PageRequest) -> Response {
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             let transfers = network.as_ref().map(|network| &network.transfers);
-            let kept = Kept::new(request, &view, transfers, &connectivity.media_waiting)?;
+            let kept = Kept::new(
+                request,
+                &view,
+                transfers,
+                &connectivity.media_waiting,
+                paging.page,
+            )?;
 
             let followers = snapshot.followers(request.own(), FOLLOWERS)?;
             let notified = notices::notifications(request.home(), None, FOLLOWERS)?.into_iter();

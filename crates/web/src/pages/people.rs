@@ -29,7 +29,7 @@ use crate::{
 const SUGGESTED: usize = 8;
 /// Pending follows that are shown with their searches.
 const PENDING: usize = 20;
-/// Follows on other networks that are listed.
+/// Follows on other networks that are listed, on the last page.
 const FOLLOWED_ELSEWHERE: usize = 1_000;
 
 #[derive(Template)]
@@ -37,6 +37,7 @@ const FOLLOWED_ELSEWHERE: usize = 1_000;
 struct Page {
     shell: Shell,
     people: Vec<Followed>,
+    next: Option<usize>,
     suggestions: Suggestions,
     /// Starter packs with their authors.
     packs: Vec<(StarterPack, Person)>,
@@ -77,13 +78,21 @@ pub(super) struct Whom {
     look: Option<String>,
 }
 
-pub(super) async fn people(request: PageRequest) -> Response {
+/// The page of the follows, from 0.
+#[derive(Deserialize)]
+pub(super) struct Paging {
+    #[serde(default)]
+    pub(super) page: usize,
+}
+
+pub(super) async fn people(request: PageRequest, Form(paging): Form<Paging>) -> Response {
     request
         .answer(move |request| {
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             let mut people = Vec::new();
-            for follow in snapshot.follows()? {
+            let (follows, next) = snapshot.follows_page(paging.page)?;
+            for follow in follows {
                 let person = view.person(follow.account)?;
                 people.push(Followed {
                     here: snapshot.has_feed(follow.account)? || person.web.is_some(),
@@ -94,7 +103,11 @@ pub(super) async fn people(request: PageRequest) -> Response {
             for one in snapshot
                 .foreign_follows()?
                 .into_iter()
-                .take(FOLLOWED_ELSEWHERE)
+                .take(if next.is_none() {
+                    FOLLOWED_ELSEWHERE
+                } else {
+                    0
+                })
             {
                 people.push(Followed {
                     person: view.person(one.account)?,
@@ -115,6 +128,7 @@ pub(super) async fn people(request: PageRequest) -> Response {
             html(&Page {
                 shell: request.shell(&view, "people", request.words.t("people"))?,
                 people,
+                next,
                 suggestions: Suggestions::new(request, &view)?,
                 packs,
                 lists: snapshot.lists()?.into_keys().collect(),

@@ -189,7 +189,7 @@ fn section(request: &PageRequest, view: &View<'_>, tab: &str) -> Result<Section,
             }
         }
         "system" => {
-            let storage = mirror::mirrors(request.home())?;
+            let storage = mirror::mirrors_of(request.home(), &[])?;
             Section::System {
                 quota: storage.quota.div_ceil(GIGABYTE),
                 paused: storage.paused,
@@ -350,7 +350,7 @@ pub(super) async fn storage(request: PageRequest, Fields(sent): Fields<Storage>)
     request
         .answer(move |request| {
             let quota = sent.quota.clamp(1, MAX_GIGABYTES).saturating_mul(GIGABYTE);
-            let before = mirror::mirrors(request.home())?;
+            let before = mirror::mirrors_of(request.home(), &[])?;
             if before.quota.div_ceil(GIGABYTE) != sent.quota {
                 request.node().set_storage_limit(quota)?;
             }

@@ -210,7 +210,9 @@ pub(super) async fn timeline(request: PageRequest, Query(params): Query<Params>)
                 newest,
                 notes: params.before.is_none() && at == "/",
                 left: left.map(|(account, id)| format!("/?from={account}/{id}")),
-                start: match snapshot.follows()?.is_empty() && !snapshot.uses_other_networks()? {
+                start: match snapshot.follows_page(0)?.0.is_empty()
+                    && !snapshot.uses_other_networks()?
+                {
                     false => Start::None,
                     true if snapshot.is_tor_only()? => Start::TorOnly,
                     true => Start::Demo,

@@ -3,7 +3,7 @@
 //! Only current members are listened to, and `admission` limits what they can relay.
 
 use ourspace_e2ee::details::Event;
-use ourspace_e2ee::group::{Body, Entry, Have, Operation, Update};
+use ourspace_e2ee::group::{Body, Entry, Have, Held, Operation, Update};
 use ourspace_protocol::{account::Account, time::Millis, tox::Peer};
 use ourspace_store::{EntryRow, Private, StoreError, StoredMessage, Writer};
 
@@ -28,6 +28,8 @@ pub(in crate::messages) const MAX_QUEUED: usize = 1_000;
 const MAX_SUPPLIED: usize = 500;
 /// Members respond through their feeds one after another, so that usually only one has to.
 const TURN: Millis = 1_500;
+/// In a large group, the request that cancels the other responses comes later.
+const LONG_TURN: Millis = 4_000;
 
 /// The result of an update.
 #[derive(Default)]
@@ -150,11 +152,25 @@ pub(in crate::messages) fn receive(
         at = next;
     }
     follow_up(private, here, &mut group, &new)?;
+    // A new member's first request is answered by the operations that were queued with the invitation.
+    let is_first = group.is_large()
+        && update
+            .have
+            .as_ref()
+            .is_some_and(|have| have.held == Held::default())
+        && group
+            .roster
+            .members
+            .get(&sender.0)
+            .is_some_and(|one| one.by == own && !one.joined);
+    if is_first {
+        group.relay(private, here.now)?;
+    }
     group.save(writer, own, here.now)?;
     if sender.0 == own && !new.is_empty() {
         Conversation::load(private, group.id.peer())?.apply_reads(private)?;
     }
-    let have = update.have.as_ref().filter(|_| !via_tox);
+    let have = update.have.as_ref().filter(|_| !via_tox && !is_first);
     if let Some(have) = have {
         note_receipts(private, here, &group, sender.1, have)?;
         supply(private, here, &group, sender, have)?;
@@ -232,20 +248,36 @@ fn follow_up(
                 details.timer.is_some() || matches!(details.event, Some(Event::Edit { .. }));
         }
         if removes {
-            // Any member who hears from this device also learns of the removal.
-            private.queue_entry(entry.id, None, here.now)?;
+            group.pacing.relays.push((entry.id, here.now));
+            // Nobody reads the feed of a member who has left.
+            if !group.is_large() || !group.has(entry.author) && group.roster.owner == Some(here.own)
+            {
+                group.relay(private, here.now)?;
+            }
         }
         needs_request |= has_gap
-            || removes
+            || removes && (!group.is_large() || names_unknown_entry(private, entry)?)
             || group
                 .request
                 .as_ref()
                 .is_some_and(|(have, _)| entry.date <= have.until);
     }
     if needs_request {
-        group.request_missing(here.now);
+        group.request_soon(here.now);
     }
     Ok(())
+}
+
+/// Whether a removal's author may have had entries of the removed member that this device lacks.
+fn names_unknown_entry(private: Private<'_>, removal: &Entry) -> Result<bool, StoreError> {
+    let Some(context) = &removal.content.context else {
+        return Ok(true);
+    };
+    // A member lacks those from before it was added, so only the latest counts.
+    Ok(match context.seen.first() {
+        Some(id) => private.entry(*id)?.is_none(),
+        None => false,
+    })
 }
 
 /// Queues what a device lacks, in place of what it asked for before.
@@ -263,10 +295,16 @@ fn supply(
         .filter(|(_, one)| one.joined && to.0 != here.own)
         .count() as u64
         + 1;
+    let delay = turn
+        * if group.is_large() && to.0 != here.own {
+            LONG_TURN
+        } else {
+            TURN
+        };
     private.unqueue_entries(group.id, to.1)?;
     missing(private, here, group, to, have)?
         .iter()
-        .try_for_each(|one| private.queue_entry(one.id, Some(to.1), here.now + turn * TURN))
+        .try_for_each(|one| private.queue_entry(one.id, Some(to.1), here.now + delay))
 }
 
 /// The oldest entries that a device lacks and may read.
@@ -285,9 +323,11 @@ pub(in crate::messages) fn missing(
     let Some(reader) = reader.filter(|_| account == here.own || is_sending) else {
         return Ok(all);
     };
+    // Later operations come from their authors, and would not make the device withdraw its request.
+    let wants_all_operations = !group.is_large() || have.held == Held::default();
     for gap in group.held.missing_in(&have.held) {
         let is_wanted = |one: &EntryRow| {
-            (one.is_operation || one.date <= have.until)
+            (one.is_operation && wants_all_operations || one.date <= have.until)
                 && audience::may_read(group, here.own, &reader, one)
         };
         all.extend(private.entries_in(group.id, gap, MAX_SUPPLIED, is_wanted)?);

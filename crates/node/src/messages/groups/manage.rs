@@ -14,6 +14,7 @@ use ourspace_protocol::{account::Account, feed::clean, time::Millis};
 use ourspace_store::{MessageBody, Writer};
 
 use super::{
+    exchange::MAX_QUEUED,
     order::{Arrival, Source},
     state::{ChatState, Group},
 };
@@ -29,6 +30,10 @@ use crate::{
 };
 
 const MAX_GROUPS: usize = 20;
+/// The queue is cut to so many bytes of messages, which fit the outbox in Base64. That happens only once
+/// in `TRIM_INTERVAL` entries, because it encrypts the oldest envelope again.
+const MAX_QUEUED_BYTES: usize = 256 * 1024;
+const TRIM_INTERVAL: u32 = 32;
 /// After a restore, this device skips at least so many sequence numbers, and at most twice as many.
 const SEQ_GAP: u32 = 1 << 20;
 
@@ -193,6 +198,12 @@ impl Editor<'_> {
         self.writer
             .private()
             .queue_entry(entry.id, None, self.now)?;
+        self.group.relay(self.writer.private(), self.now)?;
+        if entry.content.seq % TRIM_INTERVAL == 0 {
+            self.writer
+                .private()
+                .trim_queue(self.group.id, MAX_QUEUED_BYTES, MAX_QUEUED)?;
+        }
         Ok(entry.id)
     }
 
@@ -297,6 +308,7 @@ impl Editor<'_> {
             ChatChange::Join => {
                 self.check_group_limit()?;
                 (self.group.accepted, self.group.request) = (Some(true), None);
+                self.group.pacing.owes_request = None;
                 self.maintain()
             }
             ChatChange::Leave => {

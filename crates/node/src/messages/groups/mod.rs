@@ -5,6 +5,7 @@
 //! manage    the user's messages and operations
 //! owners    handovers, and what happens when the owner leaves or moves
 //! upkeep    what a device signs or asks for without the user
+//! pacing    what a large group postpones, because every member reads what any member sends
 //! order     the place of each message
 //! audience  the devices that may read each entry
 //! exchange  receives entries, and supplies those that a member lacks
@@ -24,6 +25,7 @@ pub(super) mod exchange;
 pub(crate) mod manage;
 mod order;
 mod owners;
+mod pacing;
 mod state;
 pub(super) mod upkeep;
 pub(super) mod vault;

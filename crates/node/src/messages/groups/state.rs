@@ -8,7 +8,10 @@ use ourspace_store::{CarrierState, Contact, ContactState, Private, StoreError, W
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::order::{Arrival, Source};
+use super::{
+    order::{Arrival, Source},
+    pacing::{Pacing, SMALL},
+};
 use crate::messages::{contacts, conversation::GROUP, history::MAX_AHEAD};
 
 /// The most unanswered invitations, in all and from one account.
@@ -79,15 +82,16 @@ pub(crate) struct Group {
     pub(crate) accepted: Option<bool>,
     /// The request for missing entries in the outbox, and its time.
     pub(crate) request: Option<(Have, Millis)>,
+    pub(crate) pacing: Pacing,
 }
 
 impl Group {
     pub(crate) fn load(private: Private<'_>, peer: Peer) -> Result<Option<Self>, StoreError> {
-        private.setting(&format!("{GROUP}{peer}"))
+        Ok(private.cached_settings(&format!("{GROUP}{peer}"))?.pop())
     }
 
     pub(crate) fn all(private: Private<'_>) -> Result<Vec<Self>, StoreError> {
-        private.settings_under(GROUP)
+        private.cached_settings(GROUP)
     }
 
     /// Whether another invitation from an account is within the limits.
@@ -173,6 +177,32 @@ impl Group {
     pub(crate) fn request_missing(&mut self, now: Millis) {
         self.request = Some((self.have(now), now));
         self.owes_receipt = false;
+        self.pacing.owes_request = None;
+        self.pacing.asked = self.roster.audience();
+    }
+
+    pub(crate) fn is_large(&self) -> bool {
+        self.roster.members.len() > SMALL
+    }
+
+    /// Asks for missing entries, in a large group after those that are on their way have arrived.
+    pub(super) fn request_soon(&mut self, now: Millis) {
+        if !self.is_large() {
+            return self.request_missing(now);
+        }
+        self.pacing.owes_request.get_or_insert(now);
+        // This one was for the inviter. Every member would answer it.
+        self.request
+            .take_if(|(have, _)| have.held == Held::default());
+    }
+
+    /// Queues the removals that have arrived, so that a member who hears from this device learns of them.
+    pub(super) fn relay(&mut self, private: Private<'_>, now: Millis) -> Result<(), StoreError> {
+        self.vault.is_due |= !self.pacing.relays.is_empty();
+        self.pacing
+            .relays
+            .drain(..)
+            .try_for_each(|(id, _)| private.queue_entry(id, None, now))
     }
 
     /// Stores the state, and updates the feeds that are read if the members have changed.
@@ -287,7 +317,8 @@ impl Group {
             self.last_date = self.last_date.max(entry.date);
         }
         if let Body::Operation(operation) = &entry.content.body {
-            self.vault.is_due |= entry.author == own || operation.removed().is_some();
+            self.vault.is_due |= entry.author == own || operation.removed() == Some(own);
+            self.pacing.last_operation = now;
             return self.update_roster(private, own).map(|()| true);
         }
         if is_ahead {
@@ -317,6 +348,16 @@ impl Group {
             self.invitation = None;
         } else if old.members.contains_key(&own) {
             self.accepted = None;
+        }
+        let known = std::mem::take(&mut self.pacing.additions);
+        for id in BTreeSet::from_iter(self.roster.members.values().map(|one| one.operation)) {
+            let number = match known.get(&id) {
+                Some(number) => Some(*number),
+                None => private.entry(id)?.map(|row| row.number),
+            };
+            self.pacing
+                .additions
+                .extend(number.map(|number| (id, number)));
         }
         self.removals.clear();
         for (account, one) in &self.roster.former {

@@ -14,7 +14,7 @@ use crate::{
     messages::ChatError,
 };
 
-/// The shortest time between two requests that only serve as receipts.
+/// The shortest time between two requests that only serve as receipts; in a large group, for each member.
 const RECEIPT_INTERVAL: Millis = 10_000;
 /// How often a device asks for missing entries without a cause, and an admin repeats invitations.
 const REQUEST_INTERVAL: Millis = 7 * 24 * 3_600_000;
@@ -58,8 +58,13 @@ impl Editor<'_> {
         if !stale::affects_groups(self.writer.private())? {
             self.settle_owner()?;
         }
+        if self.group.pacing.must_relay(self.now) {
+            self.group.relay(self.writer.private(), self.now)?;
+        }
         if needs_request(&self.group, own, self.now) {
-            self.group.request_missing(self.now);
+            // A device that has been away first reads the feeds that it has missed.
+            self.group.pacing.last_operation = self.now;
+            self.group.request_soon(self.now);
             // Someone who was removed while away has no other way to learn of it.
             for (account, one) in &self.group.roster.former {
                 if one.by != *account && one.date.abs_diff(self.now) < REMOVAL_NOTICE {
@@ -77,7 +82,7 @@ impl Editor<'_> {
             {
                 self.queue_operations()?;
             }
-        } else if receipt_time(&self.group).is_some_and(|at| at <= self.now) {
+        } else if request_time(&self.group, self.now).is_some_and(|at| at <= self.now) {
             self.group.request_missing(self.now);
         }
         Ok(())
@@ -86,15 +91,26 @@ impl Editor<'_> {
 
 fn needs_request(group: &Group, own: Account, now: Millis) -> bool {
     group.state(own) == ChatState::Joined
+        && group.pacing.owes_request.is_none()
         && group
             .request
             .as_ref()
             .is_none_or(|(_, at)| at.abs_diff(now) >= REQUEST_INTERVAL)
 }
 
-fn receipt_time(group: &Group) -> Option<Millis> {
-    let (_, last) = group.request.as_ref().filter(|_| group.owes_receipt)?;
-    Some(last + RECEIPT_INTERVAL)
+/// When a receipt or a postponed request is due.
+fn request_time(group: &Group, now: Millis) -> Option<Millis> {
+    let factor = if group.is_large() {
+        group.roster.members.len() as u64
+    } else {
+        1
+    };
+    let last = group.request.as_ref().filter(|_| group.owes_receipt);
+    let receipt = last.map(|(_, at)| at + factor * RECEIPT_INTERVAL);
+    receipt
+        .into_iter()
+        .chain(group.pacing.request_time(now))
+        .min()
 }
 
 fn is_due(
@@ -106,15 +122,16 @@ fn is_due(
     Ok(group.accepted.is_some() && group.has(own)
         || !group.is_upgraded
         || needs_request(group, own, now)
-        || receipt_time(group).is_some_and(|at| at <= now)
+        || group.pacing.must_relay(now)
+        || request_time(group, now).is_some_and(|at| at <= now)
         || !stale::affects_groups(private)? && owners::duty(private, group, own)?.is_some())
 }
 
-/// When the next receipt is due.
+/// When the next request is due.
 pub(crate) fn deadline(private: Private<'_>, now: Millis) -> Result<Option<Millis>, StoreError> {
     Ok(Group::all(private)?
         .iter()
-        .filter_map(receipt_time)
+        .filter_map(|group| request_time(group, now))
         .filter(|at| *at > now)
         .min())
 }

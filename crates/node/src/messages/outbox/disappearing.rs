@@ -31,10 +31,9 @@ impl Due<'_> {
     /// Whether all its readers can open a carrier, or it cannot be encrypted again anyway.
     pub(super) fn stays_in(&self, slot: &Slot) -> bool {
         self.item.size == 0
-            || self
-                .readers
-                .iter()
-                .all(|(tag, reader)| slot.serial(*tag, reader).is_some())
+            || self.readers.iter().all(|(tag, reader)| {
+                slot.serial(*tag, reader).is_some() || self.item.optional.contains(&reader.account)
+            })
     }
 
     /// Whether everyone who awaits it still has a slot, or it cannot be encrypted again anyway.

@@ -1,5 +1,7 @@
 //! What the outbox should hold: items, grouped by the devices that read them.
 
+mod groups;
+
 use std::{
     cmp::Reverse,
     collections::{BTreeMap, BTreeSet},
@@ -17,10 +19,10 @@ use ourspace_protocol::{
 use ourspace_store::{Delivery, MessageBody, Private, StoreError, StoredMessage};
 
 use super::RETENTION;
-use crate::home::{copies, stale};
+use crate::home::copies;
 use crate::messages::{
     conversation::Conversation,
-    groups::{ChatState, Group, audience, exchange::MAX_QUEUED},
+    groups::Group,
     history,
     readers::{Here, Reader},
 };
@@ -47,6 +49,8 @@ pub(super) struct Item {
     pub(super) size: usize,
     /// For a disappearing entry, the devices that have it.
     pub(super) receipts: Option<Vec<Account>>,
+    /// The accounts for whose devices it is not encrypted again.
+    pub(super) optional: Vec<Account>,
     queued: Millis,
     part: Part,
 }
@@ -61,6 +65,8 @@ pub(super) struct Plan {
     clock: Millis,
     /// `None` if there is nothing to send.
     pub(super) fingerprint: Option<[u8; 32]>,
+    /// When the time alone changes it.
+    pub(super) deadline: Option<Millis>,
 }
 
 /// A short hash for this device's own bookkeeping.
@@ -99,6 +105,7 @@ impl Item {
             key,
             size,
             receipts: None,
+            optional: Vec::new(),
             queued,
             part,
         }
@@ -170,16 +177,26 @@ impl Item {
     }
 }
 
-/// Whether Tox cannot deliver something to all of these devices, or has had its time.
-fn is_due<'r>(
-    mut lacking: impl Iterator<Item = &'r Reader>,
-    connected: &BTreeSet<Account>,
-    age: Millis,
-) -> bool {
-    lacking.any(|one| age >= TOX_TIMEOUT || !connected.contains(&one.device))
-}
-
 impl Plan {
+    /// Whether Tox cannot deliver something to all of these devices, or has had its time.
+    fn is_due<'r>(
+        &mut self,
+        mut lacking: impl Iterator<Item = &'r Reader>,
+        connected: &BTreeSet<Account>,
+        queued: Millis,
+    ) -> bool {
+        let is_late = queued.abs_diff(self.clock) >= TOX_TIMEOUT;
+        let is_due = lacking.any(|one| is_late || !connected.contains(&one.device));
+        if !is_due && !is_late {
+            self.wait_until(queued + TOX_TIMEOUT);
+        }
+        is_due
+    }
+
+    fn wait_until(&mut self, at: Millis) {
+        self.deadline = Some(self.deadline.map_or(at, |old| old.min(at)));
+    }
+
     pub(super) fn new(
         private: Private<'_>,
         here: Here,
@@ -219,7 +236,11 @@ impl Plan {
                     ),
                 );
             }
-            state.extend(items.iter().flat_map(|one| one.key.to_be_bytes()));
+            state.extend(
+                items
+                    .iter()
+                    .flat_map(|one| (one.key ^ one.optional.len() as u64).to_be_bytes()),
+            );
             state.extend(
                 items
                     .iter()
@@ -295,12 +316,12 @@ impl Plan {
             } else {
                 &all
             };
-            if is_due(
+            if self.is_due(
                 readers
                     .iter()
                     .filter(|reader| !one.receipts.contains(&reader.device)),
                 connected,
-                one.queued.abs_diff(self.clock),
+                one.queued,
             ) {
                 let size = one.message.text.len() + 200;
                 self.add(
@@ -319,75 +340,6 @@ impl Plan {
                 self.add(
                     &current,
                     Item::new(Part::Conversation(one), to, size, changed),
-                );
-            }
-        }
-        Ok(())
-    }
-
-    fn add_group(
-        &mut self,
-        private: Private<'_>,
-        here: Here,
-        group: &Group,
-        connected: &BTreeSet<Account>,
-    ) -> Result<(), StoreError> {
-        let mut queue = private.queued_entries(group.id, (0, self.clock), MAX_QUEUED)?;
-        let state = group.state(here.own);
-        let request = group.request.as_ref().filter(|_| {
-            state == ChatState::Joined || state == ChatState::Invited && group.name().is_empty()
-        });
-        if queue.is_empty() && request.is_none() {
-            return Ok(());
-        }
-        let candidates = audience::candidates(private, here, group)?;
-        let peers = group.peers();
-        let those = |reads: &dyn Fn(&Reader) -> bool| {
-            candidates.iter().copied().filter(reads).collect::<Vec<_>>()
-        };
-        if let Some((have, at)) = request {
-            let readers = those(&|one| one.account == here.own || peers.contains(&one.account));
-            self.add(
-                &readers,
-                Item::new(Part::Have(group.id, have.clone()), here.own, 1_000, *at),
-            );
-        }
-        queue.sort_by_key(|one| {
-            (
-                !one.entry.is_operation,
-                one.entry.is_operation.then_some(one.entry.number),
-            )
-        });
-        queue.retain(|one| one.recipient.is_none() || one.queued <= self.clock);
-        if stale::affects_groups(private)? {
-            // No message is encrypted, but the envelopes of those that are about to disappear stay.
-            queue.retain(|one| one.entry.is_operation || one.disappears);
-            queue
-                .iter_mut()
-                .filter(|one| one.disappears)
-                .for_each(|one| one.entry.size = 0);
-        }
-        for one in queue {
-            let readers = those(&|reader| {
-                one.recipient.is_none_or(|device| device == reader.device)
-                    && audience::may_read(group, here.own, reader, &one.entry)
-            });
-            if one.recipient.is_some()
-                || one.entry.is_operation
-                || is_due(readers.iter(), connected, one.queued.abs_diff(self.clock))
-            {
-                let item = Item::new(
-                    Part::Entry(group.id, one.entry.id),
-                    one.recipient.unwrap_or(here.own),
-                    one.entry.size * 4 / 3,
-                    one.queued,
-                );
-                self.add(
-                    &readers,
-                    Item {
-                        receipts: one.disappears.then_some(one.receipts),
-                        ..item
-                    },
                 );
             }
         }

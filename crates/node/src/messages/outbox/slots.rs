@@ -247,7 +247,9 @@ impl<'s, 'a> Outbox<'s, 'a> {
             serials.insert(tag, used.unwrap_or(prekey.serial));
             keys.push(self.pair_key(reader, used.unwrap_or(prekey.serial)));
         }
-        for some in unpaired.chunks(pair::MAX_ENTRIES) {
+        // Blocks with room to spare can be ordered for their readers.
+        let blocks = unpaired.len().div_ceil(pair::MAX_ENTRIES).max(1);
+        for some in unpaired.chunks(unpaired.len().div_ceil(blocks).max(1)) {
             let mut to = Vec::new();
             for (reader, serial) in some {
                 to.push((

@@ -3,13 +3,12 @@
 use ourspace_protocol::{
     account::Account,
     feed::{
-        model::{About, Item, ItemId, ItemKey, Kind, Labels, Target},
-        pages::List,
+        model::{About, Item, ItemId, Kind, Labels, Target},
         set::Changes,
-        state::{FeedState, Span, StateError},
+        state::{FeedState, StateError},
     },
     foreign::restriction,
-    time::{MAX_MILLIS, Millis},
+    time::Millis,
 };
 use ourspace_store::{Feed, Stage};
 
@@ -36,12 +35,6 @@ const MAX_KEYS: usize = 256;
 
 /// Idempotency keys and their items.
 type Published = Vec<(Key, ItemId)>;
-
-/// A key that sorts after every item.
-const LAST: ItemKey = ItemKey {
-    date: MAX_MILLIS,
-    id: ItemId([0xff; 10]),
-};
 
 /// Publishes a new item and stores the files of `stage` that it references. Returns the existing ID
 /// instead for a duplicate repost, a like with the same emoji and `more`, or a recently used
@@ -173,36 +166,24 @@ fn under(all: &Published, key: Option<Key>) -> Result<Option<ItemId>, PublishErr
 }
 
 /// Finds an existing repost or like of the same item or web page.
-fn already(feed: &impl FeedState, item: &Item) -> Result<Option<ItemId>, StateError> {
-    let list = match item.kind {
-        Kind::Repost => List::Posts,
-        Kind::Like => List::Reactions,
-        _ => return Ok(None),
+fn already(feed: &Feed<'_>, item: &Item) -> Result<Option<ItemId>, StateError> {
+    let (Kind::Repost | Kind::Like, Some(about)) = (item.kind, &item.about) else {
+        return Ok(None);
     };
-    let same = |old: &Item| {
-        let about = |item: &Item| {
-            let about = item.about.as_ref();
-            about.map(|about| (about.target.clone(), about.value.clone()))
-        };
-        old.kind == item.kind && about(old) == about(item) && old.more == item.more
+    let is_same = |old: &Item| {
+        old.kind == item.kind
+            && old.more == item.more
+            && old
+                .about
+                .as_ref()
+                .is_some_and(|old| old.value == about.value)
     };
-    // Scan newest first, loading one page at a time.
-    let mut span = Span {
-        after: feed.end_before(list, LAST)?,
-        until: None,
-    };
-    loop {
-        if let Some(old) = feed.items(list, span)?.iter().rev().find(|old| same(old)) {
-            return Ok(Some(old.id));
-        }
-        let Some(end) = span.after else {
-            return Ok(None);
-        };
-        span = Span {
-            after: feed.end_before(list, end)?,
-            until: Some(end),
-        };
-    }
+    Ok(feed
+        .responses_to(&about.target)?
+        .into_iter()
+        .filter(is_same)
+        .max_by_key(Item::key)
+        .map(|old| old.id))
 }
 
 /// The item that a text would be published as, without an ID.

@@ -17,7 +17,6 @@ use ourspace_protocol::{
     seams::{BoxFuture, Presence},
     time::Millis,
 };
-use ourspace_store::StoreError;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::{
@@ -35,6 +34,8 @@ use crate::{
 /// How often the connected peers are checked while the user waits, and at most otherwise.
 const BUSY: Duration = Duration::from_millis(500);
 const MIN_INTERVAL: Duration = Duration::from_secs(2);
+/// A round looks at every followed account, so rounds that nobody asked for are further apart with more.
+const REST_PER_ACCOUNT: Duration = Duration::from_millis(10);
 /// The short interval holds so long after a person's request.
 const BUSY_FOR: Millis = 60_000;
 /// With fewer mirrors of an account, or no more remote peers than this, more are sought now and then.
@@ -295,13 +296,14 @@ impl Discovery {
                 .values()
                 .filter_map(Schedule::deadline)
                 .min();
+            let rest = REST_PER_ACCOUNT.mul_f64(self.state().presence.accounts.len() as f64);
             watcher.wake_at(deadline, (self.0.clock)());
             tokio::select! {
                 () = stop.cancelled() => return,
                 () = self.0.wake.notified() => {}
                 Some(_) = running.join_next() => {}
-                () = tokio::time::sleep(BUSY), if busy => {}
-                () = watcher.wait() => {}
+                () = tokio::time::sleep(BUSY.max(rest / 4)), if busy => {}
+                () = async { tokio::time::sleep(rest).await; watcher.wait().await } => {}
             }
         }
     }
@@ -315,13 +317,21 @@ impl Discovery {
         let unknown = presence.accounts.iter().filter(|(_, one)| !one.has_record);
         state.pending.extend(unknown.map(|(account, _)| *account));
         state.pending.remove(&own);
-        state.pending.retain(|account| {
-            let known = pending_record(&self.0.home, *account).unwrap_or(Some(true));
-            if known == Some(false) {
-                needs.insert(Some(*account), Need::Missing);
-            }
-            known.is_some()
-        });
+        if let Ok(awaited) = self
+            .0
+            .home
+            .store()
+            .read()
+            .and_then(|reader| reader.awaited_feeds())
+        {
+            state.pending.retain(|account| {
+                let has_record = awaited.get(account);
+                if has_record == Some(&false) {
+                    needs.insert(Some(*account), Need::Missing);
+                }
+                has_record.is_some()
+            });
+        }
         let State {
             attempts, pending, ..
         } = &mut *state;
@@ -412,16 +422,4 @@ fn needs(presence: &Presence, own: Account) -> BTreeMap<Target, Need> {
         _ => None,
     };
     accounts.chain(network).collect()
-}
-
-/// For a followed account whose feed has never arrived, whether any record of it is known.
-fn pending_record(home: &Home, account: Account) -> Result<Option<bool>, StoreError> {
-    let reader = home.store().read()?;
-    let pending = reader.follow(account)?.is_some()
-        && reader.root(account)?.is_none()
-        && reader.web_feed(account)?.is_none();
-    match pending {
-        true => Ok(Some(!reader.heads(account)?.is_empty())),
-        false => Ok(None),
-    }
 }

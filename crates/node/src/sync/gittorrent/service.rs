@@ -3,7 +3,10 @@
 use std::{
     collections::BTreeMap,
     net::{IpAddr, SocketAddr},
-    sync::{Arc, Mutex},
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicU64, Ordering},
+    },
     time::Duration,
 };
 
@@ -254,6 +257,7 @@ impl GitTorrent {
     async fn keep_watching(&self, connected: Connected) {
         let mut tasks = JoinSet::new();
         let mut pause = PRESENCE_INTERVAL.first;
+        let absent = Arc::new(AtomicU64::new(0));
         let mut changes = self
             .library()
             .home
@@ -278,6 +282,16 @@ impl GitTorrent {
                 watchers.retain(|account, _| presence.accounts.contains_key(account));
                 self.0.review.notify_one();
             }
+            absent.store(
+                presence
+                    .accounts
+                    .values()
+                    .filter(|one| one.connected == 0)
+                    .count() as u64,
+                Ordering::Relaxed,
+            );
+            // A few new follows are the user's request. Many are the node's start.
+            let is_requested = presence.accounts.len() <= watchers.len() + 16;
             for (account, mirrors) in presence.accounts {
                 let current = |changes| Conditions {
                     seeding,
@@ -285,8 +299,13 @@ impl GitTorrent {
                     changes,
                 };
                 let watcher = watchers.entry(account).or_insert_with(|| {
-                    let (sender, conditions) = watch::channel(current(0));
-                    tasks.spawn(watch(Arc::clone(&self.0.follower), account, conditions));
+                    let (sender, conditions) = watch::channel(current(is_requested.into()));
+                    tasks.spawn(watch(
+                        Arc::clone(&self.0.follower),
+                        account,
+                        conditions,
+                        Arc::clone(&absent),
+                    ));
                     sender
                 });
                 watcher.send_if_modified(|old| {

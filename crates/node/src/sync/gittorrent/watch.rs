@@ -1,8 +1,17 @@
 //! Keeps one public follow up to date over GitTorrent, while that is useful.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::Duration,
+};
 
-use ourspace_protocol::{account::Account, backoff::Backoff, gittorrent::request::WAIT_SECONDS};
+use ourspace_protocol::{
+    account::Account, backoff::Backoff, gittorrent::request::WAIT_SECONDS,
+    machine::upkeep::shared_pause,
+};
 use tokio::{
     sync::watch,
     time::{Instant, sleep, timeout},
@@ -16,6 +25,9 @@ const BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_sec
 const PAUSE: Duration = Duration::from_millis(100);
 /// How often the record of an account that is not on GitTorrent is checked again.
 const RECHECK: Duration = Duration::from_mins(10);
+
+/// For how long after a change or a request an account has only its own backoff.
+const URGENT: Duration = Duration::from_mins(2);
 
 /// What a watcher depends on. Any change ends a pause.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -34,18 +46,33 @@ impl Conditions {
     }
 }
 
-/// Runs until the sender of `conditions` is dropped.
+/// Runs until the sender of `conditions` is dropped. `absent` counts the follows without a connected mirror.
 pub(super) async fn watch(
     follower: Arc<Follower>,
     account: Account,
     mut conditions: watch::Receiver<Conditions>,
+    absent: Arc<AtomicU64>,
 ) {
     let mut backoff = BACKOFF.first;
     let mut notifier = None;
+    let mut changes = 0;
+    let mut urgent_until = Instant::now();
+    // The address spreads the attempts over time.
+    let jitter = 0.5 + f64::from(account.0[0]) / 256.0;
     while conditions.has_changed().is_ok() {
-        let is_needed = conditions.borrow_and_update().need_gittorrent();
-        if !is_needed || follower.is_listed(account) == Some(false) {
-            drop(timeout(RECHECK, conditions.changed()).await);
+        let current = *conditions.borrow_and_update();
+        if std::mem::replace(&mut changes, current.changes) != current.changes {
+            urgent_until = Instant::now() + URGENT;
+        }
+        let least = match Instant::now() < urgent_until {
+            true => Duration::ZERO,
+            false => {
+                Duration::from_millis(shared_pause(absent.load(Ordering::Relaxed))).mul_f64(jitter)
+            }
+        };
+        // Without any record, a search is a guess, which is made for few accounts only.
+        if !current.need_gittorrent() || !follower.is_listed(account).unwrap_or(least.is_zero()) {
+            drop(timeout(RECHECK.max(least), conditions.changed()).await);
             backoff = BACKOFF.first;
             continue;
         }
@@ -65,7 +92,7 @@ pub(super) async fn watch(
         }
         if notifier.is_none() && !has_waited {
             sleep(BACKOFF.first).await;
-            drop(timeout(backoff - BACKOFF.first, conditions.changed()).await);
+            drop(timeout(backoff.max(least) - BACKOFF.first, conditions.changed()).await);
             backoff = BACKOFF.after(backoff);
         } else {
             sleep(PAUSE.saturating_sub(started.elapsed())).await;

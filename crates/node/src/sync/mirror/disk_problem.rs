@@ -4,7 +4,7 @@ use std::fmt;
 
 use ourspace_store::PartialFile;
 
-use super::view::{MirrorView, mirrors};
+use super::view::{MirrorView, mirrors_of};
 use crate::{
     home::{Home, disk::Space},
     reading::read::ReadError,
@@ -32,7 +32,8 @@ impl DiskProblem {
         if space.is_full() {
             return Ok(Some(Self::Full));
         }
-        let all = mirrors(home)?;
+        let follows = home.store().read()?.unsettled_follows()?;
+        let all = mirrors_of(home, &follows)?;
         let missing = |one: &MirrorView| match one.text_only || one.state.settled {
             true => 0,
             false => one

@@ -74,4 +74,4 @@ pub use serve::Served;
 pub(crate) use serve::feed_block;
 pub(crate) use space::{Space, evict_to_quota};
 pub use space::{evict, has_room_again, limit};
-pub use view::{MediaView, MirrorView, MirrorsView, StateView, mirrors};
+pub use view::{MediaView, MirrorView, MirrorsView, StateView, mirrors, mirrors_of};

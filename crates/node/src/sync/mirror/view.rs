@@ -91,13 +91,26 @@ impl MirrorView {
 /// # Errors
 /// [`ReadError`].
 pub fn mirrors(home: &Home) -> Result<MirrorsView, ReadError> {
+    let follows = home.store().read()?.follows()?;
+    mirrors_of(home, &follows)
+}
+
+/// The same for some follows. Web feeds are left out.
+#[doc(hidden)]
+pub fn mirrors_of(
+    home: &Home,
+    follows: &[ourspace_store::Follow],
+) -> Result<MirrorsView, ReadError> {
     let reader = home.store().read()?;
     let quotas = Quotas::of(home)?;
     let mut accounts = Vec::new();
     let own = home.account()?;
     let mut named = reader.locations()?;
-    for follow in reader.follows()? {
+    for follow in follows {
         let account = follow.account;
+        if reader.web_feed(account)?.is_some() {
+            continue;
+        }
         let trees = reader.trees(account)?;
         let is_whole = |tree: &Tree| tree.state == TreeState::Whole;
         let heads = reader.heads(account)?;

@@ -13,6 +13,7 @@ use std::{
 use ourspace_protocol::{
     account::Account,
     backoff::Backoff,
+    machine::deadlines::Deadlines,
     record::SignedRecord,
     seams::{Resolver, Session as _, Transport},
     time::Millis,
@@ -57,8 +58,6 @@ pub(super) struct Done {
 pub(super) struct Retry {
     /// Attempts so far.
     tries: u32,
-    /// Time of the next attempt.
-    at: Millis,
 }
 
 const BACKOFF: Backoff = Backoff::from_millis(3_000, 15 * 60 * 1000);
@@ -70,51 +69,45 @@ const MAX_FALLBACK_POSTS: u64 = 2_000;
 /// Interval for checking that a running media download is still wanted.
 const RECHECK_INTERVAL: Duration = Duration::from_secs(1);
 
-impl Retry {
-    /// A first attempt, due immediately.
-    fn now(now: Millis) -> Self {
-        Self { tries: 0, at: now }
-    }
-
-    /// Backs off after a failure.
-    fn later(self, now: Millis) -> Self {
-        let pause = BACKOFF.millis(self.tries);
-        Self {
-            tries: self.tries + 1,
-            at: now.saturating_add(pause),
-        }
-    }
-}
-
 /// Accounts with missing data.
 #[derive(Debug, Default)]
 pub(super) struct Queue {
-    waiting: BTreeMap<Account, Retry>,
+    waiting: Deadlines<Account>,
+    retries: BTreeMap<Account, Retry>,
 }
 
 impl Queue {
     /// Schedules an account immediately, resetting its backoff. One that is due keeps its place.
     pub(super) fn push(&mut self, account: Account, now: Millis) {
-        let at = self
-            .waiting
-            .get(&account)
-            .map_or(now, |retry| retry.at.min(now));
-        self.waiting.insert(account, Retry::now(at));
+        self.waiting.hasten(account, now);
+        self.retries.remove(&account);
     }
 
     /// Schedules an account immediately, unless it is already queued.
     pub(super) fn push_new(&mut self, account: Account, now: Millis) {
-        self.waiting.entry(account).or_insert(Retry::now(now));
+        if self.waiting.get(account).is_none() {
+            self.push(account, now);
+        }
     }
 
     /// Removes an account from the queue.
     pub(super) fn forget(&mut self, account: &Account) {
-        self.waiting.remove(account);
+        self.waiting.remove(*account);
+        self.retries.remove(account);
     }
 
-    /// Schedules a retry.
+    /// Schedules a retry, unless the account is queued.
     pub(super) fn again(&mut self, account: Account, before: Retry, now: Millis) {
-        self.waiting.entry(account).or_insert(before.later(now));
+        if self.waiting.get(account).is_none() {
+            self.waiting
+                .set(account, now.saturating_add(BACKOFF.millis(before.tries)));
+            self.retries.insert(
+                account,
+                Retry {
+                    tries: before.tries + 1,
+                },
+            );
+        }
     }
 
     /// Pops the most overdue account. Busy accounts stay queued until their current job ends.
@@ -123,20 +116,18 @@ impl Queue {
         now: Millis,
         busy: impl Fn(&Account) -> bool,
     ) -> Option<(Account, Retry)> {
-        let waiting = self.waiting.iter();
-        let due = waiting.filter(|(account, retry)| retry.at <= now && !busy(account));
-        let (account, retry) = due.min_by_key(|(_, retry)| retry.at)?;
-        let account = *account;
-        let retry = *retry;
-        self.waiting.remove(&account);
-        Some((account, retry))
+        let (_, account) = self.first(busy).filter(|(at, _)| *at <= now)?;
+        self.waiting.remove(account);
+        Some((account, self.retries.remove(&account).unwrap_or_default()))
     }
 
     /// The earliest due time among accounts that are not busy.
     pub(super) fn wake(&self, busy: impl Fn(&Account) -> bool) -> Option<Millis> {
-        let waiting = self.waiting.iter();
-        let free = waiting.filter(|(account, _)| !busy(account));
-        free.map(|(_, retry)| retry.at).min()
+        self.first(busy).map(|(at, _)| at)
+    }
+
+    fn first(&self, busy: impl Fn(&Account) -> bool) -> Option<(Millis, Account)> {
+        self.waiting.iter().find(|(_, account)| !busy(account))
     }
 }
 

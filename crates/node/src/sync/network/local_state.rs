@@ -20,15 +20,28 @@ use crate::{
 /// Announcements read from the outbox per batch.
 const OUTBOX_BATCH: usize = 64;
 
-pub(super) struct LocalState {
+/// Identifies the follows that were last applied.
+#[derive(Debug, Default, PartialEq)]
+pub(super) struct Seen {
+    /// The public follow list of the user's feed.
+    list: Option<Cid>,
+    revision: Option<i64>,
+    friends: Vec<Account>,
+}
+
+pub(super) struct Follows {
     /// The user's account and public follows (true), and friends and contacts who are followed quietly (false).
     pub(super) pushed: BTreeMap<Account, bool>,
     /// The other quiet follows, which are polled.
     pub(super) quiet: BTreeSet<Account>,
+}
+
+pub(super) struct LocalState {
+    /// `None` if they have not changed.
+    pub(super) follows: Option<Follows>,
+    pub(super) seen: Seen,
     /// User-supplied feed locations.
     pub(super) named: BTreeMap<Account, Named>,
-    /// The root of the user's feed.
-    pub(super) root: Option<Cid>,
     /// Pending announcements, with their outbox numbers.
     pub(super) outgoing: Vec<(i64, Arc<Announcement>)>,
     /// Whether they have to wait, because this is a copy that may lack some of its own history.
@@ -37,36 +50,42 @@ pub(super) struct LocalState {
     pub(super) has_held: bool,
 }
 
-/// Reads the state. `seen` is the root whose public follows were last applied.
-pub(super) fn read(home: &Home, seen: Option<Cid>, now: Millis) -> Result<LocalState, HomeError> {
-    let own = home.account()?;
-    let root = home.store().read()?.root(own)?.map(|root| root.cid);
-    if root != seen {
-        // Another device, or another command, may have changed the public list.
-        reconcile(home, now);
-    }
-    let follows = {
-        let reader = home.store().read()?;
-        let web = reader.web_feeds()?.into_iter();
-        // Web feeds have synthetic accounts, which never publish.
-        let web: BTreeSet<Account> = web.map(|feed| feed.account).collect();
-        let mut follows = reader.follows()?;
-        follows.retain(|follow| !web.contains(&follow.account));
-        follows
-    };
+pub(super) fn follows(home: &Home, seen: &Seen) -> Result<Follows, HomeError> {
+    let follows = home.store().read()?.follows()?;
     let (quiet, public): (Vec<&Follow>, Vec<&Follow>) =
         follows.iter().partition(|follow| follow.quiet);
-    let public = public.iter().map(|follow| follow.account).chain([own]);
+    let public = public
+        .iter()
+        .map(|follow| follow.account)
+        .chain([home.account()?]);
     let mut pushed: BTreeMap<Account, bool> = public.map(|account| (account, true)).collect();
     let mut quiet: BTreeSet<Account> = quiet.iter().map(|follow| follow.account).collect();
     let subscribed = match home.is_mirror_only()? {
         true => quiet.iter().copied().collect(),
-        false => friends_and_contacts(&home.store().read()?)?,
+        false => seen.friends.clone(),
     };
     for friend in subscribed {
         pushed.extend(quiet.remove(&friend).then_some((friend, false)));
     }
+    Ok(Follows { pushed, quiet })
+}
+
+pub(super) fn read(home: &Home, before: &Seen, now: Millis) -> Result<LocalState, HomeError> {
+    let mut list = home
+        .store()
+        .read()?
+        .feed(home.account()?)?
+        .follows_version()?;
+    // Another device, or another command, may have changed the public list.
+    if list != before.list && !reconcile(home, now) {
+        list = None;
+    }
     let reader = home.store().read()?;
+    let seen = Seen {
+        list,
+        revision: Some(reader.follows_revision()?),
+        friends: friends_and_contacts(&reader)?,
+    };
     let waiting = reader.outbox(OUTBOX_BATCH)?;
     let outgoing = waiting.into_iter().filter_map(|outgoing| {
         // The stored record and delta matched when they were signed.
@@ -74,22 +93,23 @@ pub(super) fn read(home: &Home, seen: Option<Cid>, now: Millis) -> Result<LocalS
         Some((outgoing.number, Arc::new(announcement)))
     });
     Ok(LocalState {
-        pushed,
-        quiet,
+        follows: (seen != *before)
+            .then(|| follows(home, &seen))
+            .transpose()?,
+        seen,
         named: reader.locations()?,
         is_copy: copies::is_marked(reader.private()?)?,
         has_held: reader.setting::<Millis>(held::WITHDRAW)?.is_some(),
-        root,
         outgoing: outgoing.collect(),
     })
 }
 
-/// Applies the public follow list. Failures are logged and block nothing else.
-fn reconcile(home: &Home, now: Millis) {
-    if let Err(error) = follows::reconcile(home) {
-        tracing::warn!(%error, "could not apply your public follows");
-    }
-    if let Err(error) = webfeeds::reconcile(home, now) {
-        tracing::warn!(%error, "could not apply your public web feed follows");
-    }
+/// Applies the public follow list, and returns whether it could. Failures block nothing else.
+fn reconcile(home: &Home, now: Millis) -> bool {
+    let accounts = follows::reconcile(home)
+        .inspect_err(|error| tracing::warn!(%error, "could not apply your public follows"));
+    let feeds = webfeeds::reconcile(home, now).inspect_err(
+        |error| tracing::warn!(%error, "could not apply your public web feed follows"),
+    );
+    accounts.is_ok() && feeds.is_ok()
 }

@@ -15,7 +15,10 @@ use std::{
 use ourspace_store::{Named, StoreError, Writer};
 
 use ourspace_protocol::{
-    account::Account, announcement::Announcement, dag::Cid, heads::Heads, machine::rng::Rng,
+    account::Account,
+    announcement::Announcement,
+    heads::Heads,
+    machine::{deadlines::Deadlines, rng::Rng},
     time::Millis,
 };
 use tokio::{sync::mpsc, task::JoinHandle};
@@ -32,6 +35,9 @@ use crate::{
 
 /// Mean polling interval for a quiet follow, with 50% jitter.
 const QUIET_INTERVAL: Millis = 15 * 60 * 1000;
+/// Quiet follows share a budget of `QUIET_BURST` polls, and one more per `QUIET_GAP`.
+const QUIET_BURST: u64 = 90;
+const QUIET_GAP: Millis = 10_000;
 /// Mean polling interval for a feed's user-supplied web hosts, with 50% jitter.
 const HINT_INTERVAL: Millis = 15 * 60 * 1000;
 /// Timeout for a lookup.
@@ -48,7 +54,9 @@ const HINTS: usize = 8;
 /// The polling schedule.
 #[derive(Debug)]
 pub(super) struct Rounds {
-    quiet: BTreeMap<Account, Millis>,
+    quiet: Deadlines<Account>,
+    /// When the budget of polls of quiet follows is full again.
+    quiet_refilled: Millis,
     /// Each feed's user-supplied locations and next poll time.
     named: BTreeMap<Account, (Vec<String>, Millis)>,
     rng: Rng,
@@ -60,8 +68,6 @@ pub(super) struct Rounds {
     free_at: Arc<AtomicU64>,
     /// Bytes stored at the last check.
     kept: Arc<AtomicU64>,
-    /// The root of the user's feed when its follows were last applied.
-    pub(super) seen: Option<Cid>,
 }
 
 impl Rounds {
@@ -70,7 +76,8 @@ impl Rounds {
         // If this fails, the only harm is the same jitter on every start.
         getrandom::fill(&mut seed).unwrap_or_default();
         Self {
-            quiet: BTreeMap::new(),
+            quiet: Deadlines::default(),
+            quiet_refilled: 0,
             named: BTreeMap::new(),
             rng: Rng::new(u64::from_le_bytes(seed)),
             inputs: inputs.downgrade(),
@@ -79,21 +86,28 @@ impl Rounds {
             evict_at: 0,
             free_at: Arc::default(),
             kept: Arc::default(),
-            seen: None,
         }
     }
 
     /// Sets the quiet follows to poll.
     pub(super) fn set_quiet(&mut self, quiet: BTreeSet<Account>, now: Millis) {
-        self.quiet.retain(|account, _| quiet.contains(account));
+        let old = std::mem::take(&mut self.quiet);
         for account in quiet {
-            self.quiet.entry(account).or_insert(now);
+            self.quiet.set(account, old.get(account).unwrap_or(now));
         }
     }
 
     /// The quiet follows being polled.
-    pub(super) fn quiet(&self) -> impl Iterator<Item = &Account> {
-        self.quiet.keys()
+    pub(super) fn quiet(&self) -> impl Iterator<Item = Account> {
+        self.quiet.iter().map(|(_, account)| account)
+    }
+
+    fn next_quiet_poll(&self) -> Option<Millis> {
+        Some(
+            self.quiet
+                .earliest()?
+                .max(self.quiet_refilled.saturating_sub(QUIET_BURST * QUIET_GAP)),
+        )
     }
 
     /// Sets the user-supplied feed locations.
@@ -188,12 +202,16 @@ impl Rounds {
         watcher: &mut Watcher,
         now: Millis,
     ) -> Option<Account> {
-        let due = self.quiet.iter_mut().find(|(_, at)| **at <= now);
-        let quiet = due.map(|(account, at)| {
-            *at = now + QUIET_INTERVAL / 2 + self.rng.below(QUIET_INTERVAL);
-            *account
-        });
+        let quiet = self
+            .next_quiet_poll()
+            .filter(|at| *at <= now)
+            .and_then(|_| self.quiet.pop_due(now));
         if let Some(account) = quiet {
+            self.quiet.set(
+                account,
+                now + QUIET_INTERVAL / 2 + self.rng.below(QUIET_INTERVAL),
+            );
+            self.quiet_refilled = self.quiet_refilled.max(now) + QUIET_GAP;
             self.find(parts, account, Vec::new(), now);
         }
         let due = self.named.iter_mut().find(|(_, (_, at))| *at <= now);
@@ -203,7 +221,7 @@ impl Rounds {
             self.find(parts, account, Vec::new(), now);
         }
         let hosts = self.named.values().map(|(_, at)| at);
-        watcher.wake_at(self.quiet.values().chain(hosts).min().copied(), now);
+        watcher.wake_at(hosts.copied().chain(self.next_quiet_poll()).min(), now);
         watcher.wake_at(self.web_feeds.start_due(parts, now), now);
         match self.cleanup.as_ref().is_none_or(JoinHandle::is_finished) {
             true => self.cleanup = Some(self.start_cleanup(parts, now)),

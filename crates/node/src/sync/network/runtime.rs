@@ -18,8 +18,7 @@ use super::{
     announcements::Outcome,
     fetch_queue::Work,
     jobs::{Done, Tools},
-    local_state::{self, LocalState},
-    older, own_records,
+    local_state, older, own_records,
     polling::Rounds,
     rate_limit::Shares,
     restore_sync::RestoreSync,
@@ -54,6 +53,7 @@ pub struct Runtime {
     /// The accounts whose announcements are pushed here, and whether each is followed publicly.
     joined: BTreeMap<Account, bool>,
     work: Work,
+    seen: local_state::Seen,
     rounds: Rounds,
     shares: Shares,
     /// Records that could not be written, newest last.
@@ -90,6 +90,7 @@ impl Runtime {
             own,
             joined: BTreeMap::new(),
             work: Work::default(),
+            seen: Default::default(),
             rounds: Rounds::new(&give, events.clone()),
             shares: Shares::new(own),
             unwritten: Vec::new(),
@@ -350,45 +351,41 @@ impl Runtime {
     /// Rechecks all follows for missing data.
     fn recheck_all(&mut self) {
         let now = self.now();
-        for account in self.joined.keys().chain(self.rounds.quiet()) {
-            self.work.push(*account, now);
+        for account in self.joined.keys().copied().chain(self.rounds.quiet()) {
+            self.work.push(account, now);
         }
     }
 
     /// Picks up follows and posts that commands have changed.
     async fn reload(&mut self) -> Result<(), HomeError> {
         let home = Arc::clone(&self.parts.home);
-        let seen = self.rounds.seen;
+        let seen = std::mem::take(&mut self.seen);
         let now = self.now();
-        let looked = tokio::task::spawn_blocking(move || local_state::read(&home, seen, now)).await;
-        let Ok(looked) = looked else {
+        let looked =
+            tokio::task::spawn_blocking(move || local_state::read(&home, &seen, now)).await;
+        let Ok(state) = looked else {
             return Ok(());
         };
-        let LocalState {
-            pushed,
-            quiet,
-            named,
-            root,
-            outgoing,
-            is_copy,
-            has_held,
-        } = looked?;
-        self.rounds.seen = root;
-        self.rounds.set_quiet(quiet, self.now());
-        self.rounds.set_named(named, self.now());
+        let mut state = state?;
         if restore_guard::take_redated(&self.parts.home)? && self.joined.remove(&self.own).is_some()
         {
             self.parts.push.leave(self.own).await;
+            state.follows = Some(local_state::follows(&self.parts.home, &state.seen)?);
         }
-        let must_wait = self.must_ask || is_copy || has_held;
+        self.rounds.set_named(state.named, self.now());
+        let must_wait = self.must_ask || state.is_copy || state.has_held;
         if !self.joined.contains_key(&self.own) {
-            self.hides_heads = has_held || must_wait && !outgoing.is_empty();
+            self.hides_heads = state.has_held || must_wait && !state.outgoing.is_empty();
         }
-        self.subscribe(pushed).await?;
+        if let Some(follows) = state.follows {
+            self.rounds.set_quiet(follows.quiet, self.now());
+            self.subscribe(follows.pushed).await?;
+        }
+        self.seen = state.seen;
         if must_wait {
             return Ok(());
         }
-        self.announce(outgoing).await?;
+        self.announce(state.outgoing).await?;
         if std::mem::take(&mut self.hides_heads) {
             let heads = self.parts.home.store().read()?.heads(self.own)?;
             for one in heads

@@ -66,6 +66,8 @@ pub struct NoticeService {
     inputs: mpsc::Receiver<Letter>,
     events: EventBus,
     kept: BTreeSet<Account>,
+    /// The revision of the follows when `kept` was read.
+    revision: Option<i64>,
     deliveries: Deliveries,
     outgoing: Outgoing,
     rounds: Rounds,
@@ -113,6 +115,7 @@ impl NoticeService {
             inputs,
             events,
             kept: BTreeSet::new(),
+            revision: None,
             deliveries: Deliveries::default(),
             outgoing: Outgoing::default(),
             rounds: Rounds::new(now, rng),
@@ -164,11 +167,20 @@ impl NoticeService {
         (self.clock)()
     }
 
+    fn refresh_kept(&mut self) -> Result<(), HomeError> {
+        let revision = Some(self.home.store().read()?.follows_revision()?);
+        if self.revision != revision {
+            self.kept = kept(&self.home)?;
+            self.revision = revision;
+        }
+        Ok(())
+    }
+
     async fn run_due(&mut self, watcher: &mut Watcher) -> Result<(), HomeError> {
         let now = self.now();
         if self.rounds.kept_at <= now {
             self.rounds.kept_at = now + REFRESH_INTERVAL;
-            self.kept = kept(&self.home)?;
+            self.refresh_kept()?;
         } else {
             watcher.wake_at(Some(self.rounds.kept_at), now);
         }
@@ -192,7 +204,7 @@ impl NoticeService {
                 } => mail.push((from, origin, one)),
                 Letter::News(announcement) => mail.extend(self.heard(&announcement)?),
                 Letter::Met { peer, accounts } => {
-                    self.kept = kept(&self.home)?;
+                    self.refresh_kept()?;
                     self.met(peer, accounts).await?;
                 }
             }

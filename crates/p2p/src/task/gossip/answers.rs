@@ -1,4 +1,4 @@
-//! Responds to peers' requests for records.
+//! Responses to requests for records, in both directions.
 
 use libp2p::PeerId;
 use ourspace_protocol::{
@@ -7,7 +7,9 @@ use ourspace_protocol::{
     machine::rows,
     message::{Message, Short},
     record::SignedRecord,
-    verify::Verified,
+    seams::Candidate,
+    time::Millis,
+    verify::{Context, Verified, verify},
 };
 
 use super::{Action, Gossip, send};
@@ -36,6 +38,59 @@ impl Gossip {
             Some(record) => self.older.insert(account, record),
             None => self.older.remove(&account),
         };
+    }
+
+    pub(super) fn on_response(
+        &mut self,
+        peer: PeerId,
+        id: u64,
+        records: &[Vec<u8>],
+        last: bool,
+        now: Millis,
+    ) -> Vec<Action> {
+        let requested = self
+            .questions
+            .get(&id)
+            .filter(|requested| requested.peer == peer);
+        let Some(requested) = requested else {
+            return vec![Action::Count("answers_unasked")];
+        };
+        let accounts = requested.accounts.clone();
+        let found = requested.found.clone();
+        if last {
+            self.questions.remove(&id);
+        }
+        let mut out = Vec::new();
+        for bytes in records {
+            let context = Context {
+                now,
+                highest_epoch: 0,
+            };
+            let record = match verify(bytes, context, &mut self.known) {
+                Ok(record) => record,
+                Err(refusal) => {
+                    let why = rows::RowRefusal::Record(refusal);
+                    out.push(match why.is_fault() {
+                        true => Action::Fault(peer, refusal.name()),
+                        false => Action::Count(refusal.name()),
+                    });
+                    continue;
+                }
+            };
+            if !accounts.contains(&record.record().account) {
+                out.push(Action::Fault(peer, "answers_of_another_account"));
+                continue;
+            }
+            if let Some(found) = &found {
+                // A caller that has stopped reading needs no more results.
+                drop(found.try_send(Candidate {
+                    bytes: bytes.clone(),
+                    from: peer.to_string(),
+                }));
+            }
+            out.extend(self.learnt(&record, peer, now));
+        }
+        out
     }
 
     /// Responds from public follows and stored DHT entries.

@@ -3,7 +3,7 @@
 //! A record carries the node's addresses, so it is published again when the node gets a new one.
 //! Each announcement costs a walk of the DHT; those for other people's feeds are paced.
 
-use std::collections::BTreeMap;
+use std::{cell::OnceCell, collections::BTreeMap};
 
 use libp2p::kad::{QueryId, RecordKey};
 use ourspace_protocol::{account::Account, backoff::Backoff, time::Millis};
@@ -54,6 +54,8 @@ struct Entry {
 pub(super) struct Announcements {
     entries: BTreeMap<Subject, Entry>,
     mirrors_at: Millis,
+    /// The result of `wake`, which the event loop asks for far more often than entries change.
+    deadline: OnceCell<Option<Millis>>,
     moved: Retry,
 }
 
@@ -64,7 +66,10 @@ impl Announcements {
             return;
         }
         let is_account = |subject: &Subject| matches!(subject, Subject::Account(_));
-        let accounts = self.entries.keys().filter(|subject| is_account(subject));
+        let accounts = self
+            .entries
+            .keys()
+            .take_while(|subject| is_account(subject));
         if !own && is_account(&subject) && accounts.count() > MIRRORED_ACCOUNTS {
             return;
         }
@@ -75,11 +80,13 @@ impl Announcements {
             query: None,
             done: None,
         };
+        self.deadline.take();
         self.entries.insert(subject, entry);
     }
 
     /// Stops announcing; returns the key.
     pub(super) fn remove(&mut self, subject: Subject) -> Option<RecordKey> {
+        self.deadline.take();
         self.entries.remove(&subject).map(|entry| entry.key)
     }
 
@@ -98,7 +105,9 @@ impl Announcements {
 
     pub(super) fn wake(&self) -> Option<Millis> {
         let all = self.entries.values();
-        all.filter_map(|entry| self.time_of(entry)).min()
+        *self
+            .deadline
+            .get_or_init(|| all.filter_map(|entry| self.time_of(entry)).min())
     }
 
     /// Starts the announcements that are due.
@@ -115,6 +124,7 @@ impl Announcements {
             if !entry.own {
                 self.mirrors_at = now + MIRROR_PACE;
             }
+            self.deadline.take();
             entry.next.delay(now, RETRY);
             entry.query = provide(entry.key.clone());
         }
@@ -126,6 +136,7 @@ impl Announcements {
         let Some(entry) = all.find(|entry| entry.query == Some(query)) else {
             return;
         };
+        self.deadline.take();
         entry.query = None;
         if stored {
             entry.done = Some((now, true));
@@ -136,6 +147,7 @@ impl Announcements {
 
     /// The node has a new public address. Running announcements pick it up by themselves.
     pub(super) fn address_added(&mut self, now: Millis) {
+        self.deadline.take();
         if self.moved.at + STABLE < now {
             self.moved = Retry::default();
         }

@@ -153,6 +153,11 @@ impl<P: Copy + Ord> Push<P> {
         self.topics.members(Topic::of(account))
     }
 
+    #[doc(hidden)]
+    pub fn subscribers(&self, topic: Topic) -> Vec<P> {
+        self.topics.members(topic)
+    }
+
     /// Handles an input and returns its effects in order.
     pub fn handle(&mut self, input: Input<P>, now: Millis) -> Vec<Effect<P>> {
         let mut out = Out::new();

@@ -1,7 +1,10 @@
 //! A folder of Markdown files, such as the source of a Hugo or Jekyll site.
 
-use std::collections::{HashMap, HashSet};
-use std::{fs, path::Path};
+use std::{
+    collections::{HashMap, HashSet},
+    fs,
+    path::Path,
+};
 
 use ourspace_protocol::time::Millis;
 

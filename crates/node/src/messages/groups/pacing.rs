@@ -1,0 +1,54 @@
+//! Keeps a change to a large group from making every member publish (decision 0062).
+//!
+//! Every member mirrors every other's outbox, so anything that all of them send in reply to a change
+//! costs the square of the group's size. A small group can afford that, and repairs gaps sooner.
+
+use std::collections::BTreeMap;
+
+use ourspace_e2ee::{chat::MessageId, group::Audience};
+use ourspace_protocol::time::Millis;
+use serde::{Deserialize, Serialize};
+
+/// The most members of a small group.
+pub(super) const SMALL: usize = 5;
+/// A request waits for entries that are on their way: at least, after the last operation, and at most.
+const MIN_REQUEST_DELAY: Millis = 2_000;
+const QUIET_PERIOD: Millis = 10_000;
+const MAX_REQUEST_DELAY: Millis = 120_000;
+/// The longest that a removal waits to be relayed with something else.
+const MAX_RELAY_DELAY: Millis = 24 * 3_600_000;
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Pacing {
+    /// The entry number of each operation that has added a member.
+    pub(crate) additions: BTreeMap<MessageId, i64>,
+    /// The members at the time of the last request. It is not encrypted again for later ones.
+    pub(crate) asked: Audience,
+    /// When an operation was last stored.
+    pub(super) last_operation: Millis,
+    /// Since when a request is owed.
+    pub(super) owes_request: Option<Millis>,
+    /// The removals and dismissals that go out with this device's next entry, with their arrival times.
+    pub(super) relays: Vec<(MessageId, Millis)>,
+}
+
+impl Pacing {
+    pub(super) fn request_time(&self, now: Millis) -> Option<Millis> {
+        let since = self.owes_request?;
+        if since > now + MAX_REQUEST_DELAY {
+            // The clock was set back.
+            return Some(now);
+        }
+        Some(
+            (self.last_operation + QUIET_PERIOD)
+                .clamp(since + MIN_REQUEST_DELAY, since + MAX_REQUEST_DELAY),
+        )
+    }
+
+    pub(super) fn must_relay(&self, now: Millis) -> bool {
+        self.relays
+            .first()
+            .is_some_and(|(_, since)| since.abs_diff(now) >= MAX_RELAY_DELAY)
+    }
+}

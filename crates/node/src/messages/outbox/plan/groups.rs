@@ -1,0 +1,217 @@
+//! The items of a group: its queued entries, and the request for missing ones (spec 16.6).
+
+use std::collections::BTreeSet;
+
+use ourspace_e2ee::group::Member;
+use ourspace_protocol::{account::Account, time::Millis};
+use ourspace_store::{EntryRow, Private, QueuedEntry, StoreError};
+
+use super::{Item, Part, Plan};
+use crate::{
+    home::stale,
+    messages::{
+        groups::{ChatState, Group, audience, exchange::MAX_QUEUED},
+        readers::{Here, Reader},
+    },
+};
+
+/// While some members' devices are unknown, how long a large group waits for the next one to turn up.
+const GATHERING: Millis = 4_000;
+/// Takes the place of the recipient in the keys of the operations for new members.
+const NEW_MEMBERS: Account = Account([0; 20]);
+
+/// A group and the devices that may read some of it.
+struct Recipients<'g> {
+    group: &'g Group,
+    here: Here,
+    all: Vec<Reader>,
+    /// Whether more devices are about to be known, so that nothing is encrypted again for those so far.
+    is_gathering: bool,
+    /// The entry number after which every device was known.
+    known_after: i64,
+}
+
+impl Recipients<'_> {
+    fn those(&self, reads: impl Fn(&Reader) -> bool) -> Vec<Reader> {
+        self.all.iter().copied().filter(reads).collect()
+    }
+
+    fn of(&self, one: &QueuedEntry) -> Vec<Reader> {
+        self.those(|reader| {
+            one.recipient.is_none_or(|device| device == reader.device)
+                && audience::may_read(self.group, self.here.own, reader, &one.entry)
+        })
+    }
+
+    /// Whether two messages are sure to have the same readers.
+    fn are_alike(&self, a: &QueuedEntry, b: &QueuedEntry) -> bool {
+        let is_usual =
+            |one: &EntryRow| !one.is_operation && one.is_signed && one.number > self.known_after;
+        is_usual(&a.entry)
+            && is_usual(&b.entry)
+            && a.recipient == b.recipient
+            && a.entry.members == b.entry.members
+    }
+
+    /// The members for whom a large group does not encrypt something again.
+    fn optional(&self, is_later: impl Fn(Account, &Member) -> bool) -> Vec<Account> {
+        let members = self.group.roster.members.iter().filter(|(account, one)| {
+            self.group.is_large()
+                && **account != self.here.own
+                && (self.is_gathering || is_later(**account, one))
+        });
+        members.map(|(account, _)| *account).collect()
+    }
+
+    fn item(&self, one: &QueuedEntry, to: Account) -> Item {
+        Item {
+            receipts: one.disappears.then(|| one.receipts.clone()),
+            ..Item::new(
+                Part::Entry(self.group.id, one.entry.id),
+                one.recipient.unwrap_or(to),
+                one.entry.size * 4 / 3,
+                one.queued,
+            )
+        }
+    }
+}
+
+impl Plan {
+    pub(super) fn add_group(
+        &mut self,
+        private: Private<'_>,
+        here: Here,
+        group: &Group,
+        connected: &BTreeSet<Account>,
+    ) -> Result<(), StoreError> {
+        let queue = self.due_entries(private, group)?;
+        let state = group.state(here.own);
+        let request = group.request.as_ref().filter(|_| {
+            state == ChatState::Joined || state == ChatState::Invited && group.name().is_empty()
+        });
+        if queue.is_empty() && request.is_none() {
+            return Ok(());
+        }
+        let to = self.recipients(private, here, group)?;
+        if let Some((have, at)) = request {
+            let peers = group.peers();
+            let asked = &group.pacing.asked;
+            let item = Item {
+                optional: to.optional(|account, one| {
+                    !asked.is_empty() && !asked.contains(account, one.round)
+                }),
+                ..Item::new(Part::Have(group.id, have.clone()), here.own, 1_000, *at)
+            };
+            self.add(
+                &to.those(|one| one.account == here.own || peers.contains(&one.account)),
+                item,
+            );
+        }
+        for run in queue.chunk_by(|a, b| to.are_alike(a, b)) {
+            let readers = to.of(&run[0]);
+            for one in run {
+                if one.entry.is_operation && one.recipient.is_none() && group.is_large() {
+                    self.add_operation(&to, &readers, one);
+                } else if one.recipient.is_some()
+                    || one.entry.is_operation
+                    || self.is_due(readers.iter(), connected, one.queued)
+                {
+                    self.add(&readers, to.item(one, here.own));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Operations in the order in which they were stored, and then the newest messages.
+    fn due_entries(
+        &mut self,
+        private: Private<'_>,
+        group: &Group,
+    ) -> Result<Vec<QueuedEntry>, StoreError> {
+        let mut queue = private.queued_entries(group.id, (0, self.clock), MAX_QUEUED)?;
+        queue.sort_by_key(|one| {
+            (
+                !one.entry.is_operation,
+                one.entry.is_operation.then_some(one.entry.number),
+            )
+        });
+        let clock = self.clock;
+        for later in queue.extract_if(.., |one| one.recipient.is_some() && one.queued > clock) {
+            self.wait_until(later.queued);
+        }
+        if stale::affects_groups(private)? {
+            // No message is encrypted, but the envelopes of those that are about to disappear stay.
+            queue.retain(|one| one.entry.is_operation || one.disappears);
+            queue
+                .iter_mut()
+                .filter(|one| one.disappears)
+                .for_each(|one| one.entry.size = 0);
+        }
+        Ok(queue)
+    }
+
+    fn recipients<'g>(
+        &mut self,
+        private: Private<'_>,
+        here: Here,
+        group: &'g Group,
+    ) -> Result<Recipients<'g>, StoreError> {
+        let all = audience::candidates(private, here, group)?;
+        let known = BTreeSet::from_iter(all.iter().map(|one| one.account).chain([here.own]));
+        let mut is_gathering = false;
+        if group.is_large() && !group.peers().is_subset(&known) {
+            let seen = private.last_member_device()?;
+            is_gathering = seen.abs_diff(self.clock) < GATHERING;
+            if is_gathering {
+                self.wait_until(seen + GATHERING);
+            }
+        }
+        let known_after = all
+            .iter()
+            .filter_map(|one| Some(one.prekey?.after))
+            .max()
+            .unwrap_or(0);
+        Ok(Recipients {
+            group,
+            here,
+            all,
+            is_gathering,
+            known_after,
+        })
+    }
+
+    /// In a large group, a new member gets the earlier operations from the inviter alone, in envelopes
+    /// that the other members need not open.
+    fn add_operation(&mut self, to: &Recipients<'_>, readers: &[Reader], one: &QueuedEntry) {
+        let Recipients { group, here, .. } = *to;
+        let is_for_all = !one.is_join || one.origin.0 == here.device;
+        if is_for_all {
+            let is_later = |_, member: &Member| {
+                group.pacing.additions.get(&member.operation) >= Some(&one.entry.number)
+            };
+            self.add(
+                readers,
+                Item {
+                    optional: to.optional(is_later),
+                    ..to.item(one, here.own)
+                },
+            );
+        }
+        let is_new = |reader: &Reader| match reader.account == here.own {
+            true => !is_for_all,
+            false => group
+                .roster
+                .members
+                .get(&reader.account)
+                .is_some_and(|member| member.by == here.own && !member.joined),
+        };
+        self.add(
+            &to.those(is_new),
+            Item {
+                optional: to.optional(|_, _| false),
+                ..to.item(one, NEW_MEMBERS)
+            },
+        );
+    }
+}

@@ -1,0 +1,140 @@
+//! What a change to a group makes its members publish, and what a message costs its sender.
+
+use std::collections::BTreeSet;
+
+use ourspace_node::messages::ChatChange;
+use ourspace_protocol::tox::Peer;
+use ourspace_testkit::signing::DAY;
+
+use crate::{
+    chat::{create, invite, settle},
+    peer::root,
+    user::{Clock, User},
+};
+
+fn users(count: usize) -> Vec<User> {
+    (0..count)
+        .map(|number| User::named(&format!("member {number}")))
+        .collect()
+}
+
+fn joined(user: &User, id: Peer) -> usize {
+    user.group(id)
+        .members
+        .iter()
+        .filter(|one| one.joined)
+        .count()
+}
+
+/// The positions of those who publish anything.
+fn publishers(all: &[&User], change: impl FnOnce()) -> BTreeSet<usize> {
+    let roots = || all.iter().map(|one| root(one.home(), one.account()));
+    let before = Vec::from_iter(roots());
+    change();
+    settle(all);
+    roots()
+        .enumerate()
+        .filter(|(at, root)| before[*at] != *root)
+        .map(|(at, _)| at)
+        .collect()
+}
+
+fn only_the_authors_of_a_change_publish(size: usize) {
+    let users = users(size + 1);
+    let all = Vec::from_iter(&users);
+    let id = create(&all[..size]);
+    assert_eq!(
+        publishers(&all, || invite(id, all[0], all[size], &all[1..size])),
+        [0, size].into()
+    );
+    assert!(all.iter().all(|one| joined(one, id) == size + 1));
+    let removal = || all[0].change(id, ChatChange::Remove(all[1].account()));
+    assert_eq!(publishers(&all, removal), [0, 1].into());
+    assert_eq!(
+        publishers(&all, || {
+            all[2].say(id, "Hello");
+        }),
+        [2].into()
+    );
+    assert!(all[1].reads(id).is_empty());
+    assert!(
+        all[2..]
+            .iter()
+            .all(|one| joined(one, id) == size && one.reads(id) == ["Hello"])
+    );
+}
+
+#[test]
+fn only_the_authors_of_a_change_publish_among_6() {
+    only_the_authors_of_a_change_publish(6);
+}
+
+#[test]
+fn only_the_authors_of_a_change_publish_among_12() {
+    only_the_authors_of_a_change_publish(12);
+}
+
+#[test]
+fn a_large_group_relays_a_removal_with_the_next_message_or_after_a_day() {
+    let users = users(7);
+    let all = Vec::from_iter(&users);
+    let id = create(&all);
+    all[0].change(id, ChatChange::Remove(all[6].account()));
+    settle(&all[..3]);
+    all[1].say(id, "Hello");
+    settle(&[all[1], all[3]]);
+    assert_eq!(joined(all[3], id), 6);
+    Clock::advance(DAY);
+    settle(&[all[2], all[4]]);
+    assert_eq!(joined(all[4], id), 6);
+}
+
+#[test]
+fn a_large_group_repairs_what_a_new_member_has_missed() {
+    let users = users(8);
+    let all = Vec::from_iter(&users);
+    let id = all[0]
+        .create_chat(
+            "Family",
+            &Vec::from_iter(all[1..7].iter().map(|one| one.account())),
+        )
+        .unwrap()
+        .id;
+    settle(&all[..7]);
+    all[1..6]
+        .iter()
+        .for_each(|one| one.change(id, ChatChange::Join));
+    settle(&all[..7]);
+    // One joins while another is invited, and neither knows of the other.
+    all[6].change(id, ChatChange::Join);
+    settle(&all[1..7]);
+    invite(id, all[0], all[7], &[]);
+    (0..2).for_each(|_| settle(&all));
+    assert_eq!(
+        Vec::from_iter(all.iter().map(|one| joined(one, id))),
+        [8; 8]
+    );
+}
+
+#[test]
+fn a_message_takes_as_many_sql_steps_after_ten_times_as_many() {
+    let [ada, bea] = ["ada", "bea"].map(User::named);
+    let id = create(&[&ada, &bea]);
+    // Long ones fill the outbox sooner.
+    let send = |count| {
+        for _ in 0..count {
+            ada.say(id, &"word ".repeat(1_500));
+        }
+        ada.tick();
+    };
+    let [few, many] = [2, 18].map(|batches| {
+        (0..batches).for_each(|_| send(32));
+        ada.home().store().take_steps().unwrap();
+        send(1);
+        ada.home().store().take_steps().unwrap()
+    });
+    assert!(
+        many.values().sum::<u64>() < few.values().sum::<u64>() * 3 / 2,
+        "{few:#?} {many:#?}"
+    );
+}

@@ -1,0 +1,149 @@
+//! Everyday actions take no more work in a large account.
+
+use std::{collections::BTreeMap, ops::Range, time::Duration};
+
+use ourspace_node::{publishing::publish::publish, sync::follows};
+use ourspace_protocol::{
+    account::Account,
+    feed::{
+        error::Budget,
+        model::{About, Follow, Followee, Item, ItemId, Kind, Stamped, Target},
+        set::Changes,
+        tree::merge,
+    },
+};
+use ourspace_testkit::{
+    client::Client,
+    everyday::{ACTIONS, PAGES, act},
+};
+
+use crate::{
+    nodes::{Node, until},
+    support::Shell,
+};
+
+/// These read each follow once: for the signed follow list, for names that contain a text, and to leave
+/// followed accounts out of the suggestions.
+const LINEAR: [&str; 4] = ["follow", "unfollow", "/search?q=post", "/people"];
+
+fn account(number: u32) -> Account {
+    let mut bytes = [0; 20];
+    bytes[3..7].copy_from_slice(&(number + 1).to_le_bytes());
+    Account(bytes)
+}
+
+fn item(kind: Kind, number: u32) -> Item {
+    let id = ItemId::of_import(&format!("{kind:?} {number}"));
+    let mut item = Item::new(
+        id,
+        1_600_000_000_000 + u64::from(number) * 60_000,
+        if kind == Kind::Like { "" } else { "A post" },
+    );
+    item.kind = kind;
+    item.about = (kind != Kind::Post).then(|| About {
+        target: Target::Item(account(1_000_000 + number % 50), id),
+        thread: None,
+        value: None,
+    });
+    item
+}
+
+/// Adds a post, a like and a follow for each number. Each of the followed accounts has a reply.
+fn grow(user: &Node, numbers: Range<u32>) {
+    let node = user.daemon().node();
+    let row = Stamped {
+        value: Follow {
+            following: true,
+            title: None,
+        },
+        written: node.now(),
+    };
+    let changes = Changes {
+        items: numbers
+            .clone()
+            .flat_map(|number| [Kind::Post, Kind::Like].map(|kind| item(kind, number)))
+            .collect(),
+        follows: numbers
+            .clone()
+            .map(|number| (Followee::Account(account(number)), row.clone()))
+            .collect(),
+        ..Changes::default()
+    };
+    publish(node.home(), node.now(), |_| Ok(changes)).unwrap();
+    follows::reconcile(node.home()).unwrap();
+    node.home()
+        .store()
+        .write(|writer| {
+            numbers.into_iter().try_for_each(|number| {
+                let author = account(number);
+                let changes = Changes {
+                    items: vec![item(Kind::Reply, number)],
+                    ..Changes::default()
+                };
+                let paths =
+                    merge(&mut writer.feed(author)?, author, &changes, Budget::OWN).unwrap();
+                writer.update_tree(author, &paths).map(drop)
+            })
+        })
+        .unwrap();
+}
+
+/// The SQL steps of each action and page, with the statement that takes the most. Each is the least of three
+/// rounds, which leaves out unrelated background work.
+fn costs(user: &Node, first: usize) -> BTreeMap<&'static str, (u64, String)> {
+    let client = Client::sign_in(&user.app).unwrap();
+    let store = user.daemon().node().home().store();
+    store.take_steps().unwrap();
+    until("the new follows are joined", || {
+        std::thread::sleep(Duration::from_millis(500));
+        store.take_steps().unwrap().is_empty()
+    });
+    let cost = |name: &str, number| {
+        store.take_steps().unwrap();
+        if name.starts_with('/') {
+            client.get(name).unwrap();
+        } else {
+            act(&client, name, number).unwrap();
+        }
+        let steps = store.take_steps().unwrap();
+        (
+            steps.values().sum(),
+            steps.into_iter().max_by_key(|(_, count)| *count).unwrap().0,
+        )
+    };
+    PAGES
+        .into_iter()
+        .chain(ACTIONS)
+        .map(|name| {
+            (
+                name,
+                (first..first + 3)
+                    .map(|number| cost(name, number))
+                    .min()
+                    .unwrap(),
+            )
+        })
+        .collect()
+}
+
+#[test]
+fn ten_times_the_account_takes_no_more_sql_steps() {
+    let user = Node::in_process(Shell::new());
+    grow(&user, 0..200);
+    let usual = costs(&user, 0);
+    grow(&user, 200..2_000);
+    let mut grown = costs(&user, 10);
+    grown.retain(|name, (steps, _)| {
+        *steps > usual[name].0 * if LINEAR.contains(name) { 10 } else { 2 } + 2_000
+    });
+    assert!(
+        grown.is_empty(),
+        "{grown:#?} {:?}",
+        Vec::from_iter(grown.keys().map(|name| usual[name].0))
+    );
+    let client = Client::sign_in(&user.app).unwrap();
+    for (page, has_more) in [(9, true), (10, false)] {
+        let html = client.get(&format!("/people?page={page}")).unwrap();
+        assert_eq!(html.contains("/people?page="), has_more, "{page}");
+    }
+}

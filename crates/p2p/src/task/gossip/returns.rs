@@ -1,0 +1,139 @@
+//! Tells followers through a common peer that an author is back online, so that they need not poll.
+
+use std::collections::BTreeSet;
+
+use libp2p::PeerId;
+use ourspace_protocol::{
+    account::Account,
+    machine::rate::{Bucket, Rate},
+    message::{Topic, returned::Returned},
+    time::Millis,
+};
+
+use super::{Action, Gossip};
+
+/// How long after its first connection a node counts as returning.
+const WINDOW: Millis = 120_000;
+/// The hints that a node forwards for all its peers together.
+const FORWARDED: Rate = Rate {
+    burst: 100,
+    second: 1,
+};
+
+#[derive(Debug)]
+pub(super) struct Returns {
+    own: Option<Topic>,
+    until: Millis,
+    /// The peers whose own hint has arrived. Each may send one.
+    pub(super) heard: BTreeSet<PeerId>,
+    forwarded: Bucket,
+}
+
+impl Default for Returns {
+    fn default() -> Self {
+        Self {
+            own: None,
+            until: 0,
+            heard: BTreeSet::new(),
+            forwarded: Bucket::new(FORWARDED),
+        }
+    }
+}
+
+impl Gossip {
+    /// Names the user's account, and tells the peers that have connected already.
+    pub(in crate::task) fn set_own(&mut self, account: Account, now: Millis) -> Vec<Action> {
+        self.returns.own = Some(Topic::of(account));
+        self.push
+            .peers()
+            .into_iter()
+            .filter_map(|peer| self.announce_return(peer, now))
+            .collect()
+    }
+
+    pub(super) fn announce_return(&mut self, peer: PeerId, now: Millis) -> Option<Action> {
+        if self.push.peers() == [peer] {
+            self.returns.until = now + WINDOW;
+        }
+        let hint = Returned {
+            topic: self.returns.own?,
+            is_forwarded: false,
+        };
+        (now < self.returns.until).then(|| Action::Send(peer, hint.to_bytes().into()))
+    }
+
+    pub(super) fn on_return(&mut self, from: PeerId, frame: &[u8], now: Millis) -> Vec<Action> {
+        let Ok(hint) = Returned::from_bytes(frame) else {
+            return vec![Action::Fault(from, "messages_malformed")];
+        };
+        let account = self
+            .watched
+            .get(&hint.topic)
+            .filter(|one| self.heads.contains_key(one));
+        if hint.is_forwarded {
+            return Vec::from_iter(account.copied().map(Action::Returned));
+        }
+        // A follower passes on the author's announcements themselves.
+        if account.is_some() || !self.returns.heard.insert(from) {
+            return Vec::new();
+        }
+        let mut followers = self.push.subscribers(hint.topic);
+        followers.retain(|peer| *peer != from);
+        if followers.is_empty() || !self.returns.forwarded.take(1, now) {
+            return Vec::new();
+        }
+        let frame = Returned {
+            is_forwarded: true,
+            ..hint
+        }
+        .to_bytes();
+        followers
+            .into_iter()
+            .map(|peer| Action::Send(peer, frame[..].into()))
+            .collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ourspace_protocol::{
+        heads::Heads,
+        machine::{push::Input, rng::Rng},
+    };
+
+    use super::*;
+
+    #[test]
+    fn a_hint_reaches_the_followers_among_a_peers_peers_once() {
+        let account = Account([1; 20]);
+        let [mut author, mut peer, mut follower] =
+            [1, 2, 3].map(|seed| Gossip::new(Rng::new(seed)));
+        let [author_id, peer_id, follower_id, other_id] = [(); 4].map(|()| PeerId::random());
+        follower.join(account, Heads::new(), 0);
+        for id in [author_id, follower_id, other_id] {
+            peer.opened(id, 0);
+        }
+        peer.input(
+            Input::Interests {
+                peer: follower_id,
+                joined: vec![Topic::of(account)],
+                left: Vec::new(),
+            },
+            0,
+        );
+        author.set_own(account, 0);
+        let Some(Action::Send(_, hint)) = author.opened(peer_id, 0).pop() else {
+            panic!("no hint")
+        };
+        let [Action::Send(to, forwarded)] = &peer.on_return(author_id, &hint, 0)[..] else {
+            panic!("not forwarded to one peer")
+        };
+        assert_eq!(*to, follower_id);
+        assert!(
+            matches!(follower.on_return(peer_id, forwarded, 0)[..], [Action::Returned(one)] if one == account)
+        );
+        assert!(peer.on_return(author_id, &hint, 0).is_empty());
+        assert!(peer.on_return(other_id, forwarded, 0).is_empty());
+        assert!(author.announce_return(other_id, WINDOW).is_none());
+    }
+}
