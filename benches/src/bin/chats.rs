@@ -207,23 +207,39 @@ impl Group {
             change("PUT", new)?;
             self.join(std::slice::from_ref(new))?;
             have_roster(staying, staying.len() + 1)
+        })?;
+        self.measure("the first message of every member, at once", idle, || {
+            staying.iter().try_for_each(|one| {
+                one.client
+                    .json(
+                        &format!("POST {}", self.messages()),
+                        &json!({ "text": "Hi" }),
+                    )
+                    .map(drop)
+            })?;
+            staying.iter().try_for_each(|one| {
+                one.wait(&(self.messages() + "?limit=100"), "\"Hi\"", staying.len())
+            })
         })
         .map(drop)
     }
 
-    /// Sends so many messages, and then measures the sender's CPU time in the three seconds after another.
+    /// Sends so many messages, and then measures the sender's CPU time in the three seconds after another,
+    /// less that in the three before.
     fn sender(&self, history: usize) -> Result<()> {
         (0..history).try_for_each(|number| self.send(&format!("Message {number}")))?;
         sleep(AFTERMATH);
         let pids = &self.members[0].pids;
         let mut costs = Vec::new();
         for round in 0..7 {
+            let start = program::total_cpu(pids)?;
+            sleep(Duration::from_secs(3));
             let before = program::total_cpu(pids)?;
             self.send(&format!(
                 "{history}.{round}: see you all on Sunday at the lake"
             ))?;
             sleep(Duration::from_secs(3));
-            costs.push((program::total_cpu(pids)? - before) * 1e3);
+            costs.push((program::total_cpu(pids)? - before - (before - start)) * 1e3);
         }
         self.report(
             &format!(

@@ -138,3 +138,19 @@ fn a_message_takes_as_many_sql_steps_after_ten_times_as_many() {
         "{few:#?} {many:#?}"
     );
 }
+
+#[test]
+fn a_new_member_enters_a_large_group_whose_inviter_has_gone_offline() {
+    let users = users(7);
+    let all = Vec::from_iter(&users);
+    let id = create(&all[..6]);
+    all[0].change(id, ChatChange::Add(vec![all[6].account()]));
+    settle(&all);
+    all[6].change(id, ChatChange::Join);
+    all[1].say(id, "Welcome");
+    all[6].tick();
+    all[6].fetch(all[0], all[0].account());
+    (0..3).for_each(|_| settle(&all[1..]));
+    assert_eq!(joined(all[2], id), 7);
+    assert_eq!(all[6].reads(id), ["Welcome"]);
+}

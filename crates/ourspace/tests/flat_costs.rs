@@ -2,7 +2,11 @@
 
 use std::{collections::BTreeMap, ops::Range, time::Duration};
 
-use ourspace_node::{publishing::publish::publish, sync::follows};
+use ourspace_node::{
+    api::{Authors, IdRange},
+    publishing::publish::publish,
+    sync::follows,
+};
 use ourspace_protocol::{
     account::Account,
     feed::{
@@ -146,4 +150,34 @@ fn ten_times_the_account_takes_no_more_sql_steps() {
         let html = client.get(&format!("/people?page={page}")).unwrap();
         assert_eq!(html.contains("/people?page="), has_more, "{page}");
     }
+    numbers_the_newest_posts_first(&user);
+}
+
+fn numbers_the_newest_posts_first(user: &Node) {
+    let node = user.daemon().node();
+    let numbered = || {
+        let range = IdRange {
+            after: 0,
+            before: i64::MAX,
+            is_ascending: false,
+            limit: 10_000,
+        };
+        node.snapshot()
+            .unwrap()
+            .numbered_timeline(Authors::Profile(node.account()), range, |_| true)
+            .unwrap()
+    };
+    while node.number_posts().unwrap() {}
+    let first = numbered();
+    assert!((100..1_500).contains(&first.len()));
+    assert!(
+        !node
+            .snapshot()
+            .unwrap()
+            .lacks_ids_above(first[99].0)
+            .unwrap()
+    );
+    while node.number_older_posts().unwrap() {}
+    let all = numbered();
+    assert_eq!((all.len(), &all[..100]), (2_012, &first[..100]));
 }

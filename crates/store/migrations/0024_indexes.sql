@@ -29,6 +29,10 @@ CREATE TABLE web_answer (
   PRIMARY KEY (account, url, id)
 ) STRICT, WITHOUT ROWID;
 
+-- The accounts with an outbox that is read again when a group's roster changes.
+CREATE TABLE early_sender (address BLOB PRIMARY KEY NOT NULL) STRICT, WITHOUT ROWID;
+INSERT INTO early_sender SELECT DISTINCT address FROM carrier WHERE state = 4;
+
 -- One random number, which changes with the set of follows and with which of them are quiet or served.
 CREATE TABLE follow_revision (value INTEGER NOT NULL) STRICT;
 INSERT INTO follow_revision VALUES (random());

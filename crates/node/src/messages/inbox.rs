@@ -130,6 +130,9 @@ fn outbox(writer: &Writer<'_>, here: Here, keys: &Prekeys, id: PostId, payload: 
         }
     }
     private.put_acks(id, &acks)?;
+    if is_early {
+        private.put_early_sender(account)?;
+    }
     Ok(Ok(match is_early {
         true => CarrierState::Ignored,
         false if is_locked => CarrierState::OtherReaders,

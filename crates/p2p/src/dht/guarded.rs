@@ -3,6 +3,7 @@
 use std::{
     ops::{Deref, DerefMut},
     task::{Context, Poll},
+    time::Instant,
 };
 
 use libp2p::{
@@ -11,8 +12,8 @@ use libp2p::{
     kad::{self, KadPeer},
     multiaddr::Protocol,
     swarm::{
-        ConnectionDenied, ConnectionId, FromSwarm, NetworkBehaviour, THandler, THandlerInEvent,
-        THandlerOutEvent, ToSwarm,
+        ConnectionDenied, ConnectionId, DialError, DialFailure, FromSwarm, NetworkBehaviour,
+        THandler, THandlerInEvent, THandlerOutEvent, ToSwarm,
     },
 };
 use ourspace_protocol::machine::{
@@ -20,7 +21,7 @@ use ourspace_protocol::machine::{
     rows::{Key, thin_out},
 };
 
-use super::{RowStore, position, rate_limit::Budgeted};
+use super::{RowStore, position, rate_limit::Budgeted, unreachable::Unreachable};
 use crate::{ip_rate_limit::Meters, request_rate_limit::Paced};
 
 /// Request rate limit per IP prefix. With a sparse routing table, Kademlia scans every bucket,
@@ -37,6 +38,7 @@ type Order = THandlerInEvent<kad::Behaviour<RowStore>>;
 pub(crate) struct Guarded<S = RowStore> {
     inner: kad::Behaviour<S>,
     meters: Meters,
+    unreachable: Unreachable,
     /// This node's position in the keyspace.
     own: Key,
 }
@@ -46,6 +48,7 @@ impl<S> Guarded<S> {
         Self {
             inner,
             meters: Meters::new(REQUEST_RATE),
+            unreachable: Unreachable::default(),
             own: position(own),
         }
     }
@@ -131,6 +134,16 @@ impl<S: Budgeted> NetworkBehaviour for Guarded<S> {
         {
             self.inner.store_mut().budgets().gone(&closed.peer_id);
         }
+        match event {
+            FromSwarm::ConnectionEstablished(new) => self.unreachable.connected(new.peer_id),
+            FromSwarm::ConnectionClosed(_) => self.unreachable.disconnected(),
+            FromSwarm::DialFailure(DialFailure {
+                peer_id: Some(peer),
+                error: DialError::Transport(_) | DialError::WrongPeerId { .. },
+                ..
+            }) => self.unreachable.failed(peer, Instant::now()),
+            _ => {}
+        }
         self.inner.on_swarm_event(event);
     }
 
@@ -150,10 +163,23 @@ impl<S: Budgeted> NetworkBehaviour for Guarded<S> {
         &mut self,
         cx: &mut Context<'_>,
     ) -> Poll<ToSwarm<Self::ToSwarm, THandlerInEvent<Self>>> {
-        let own = self.own;
-        self.inner
-            .poll(cx)
-            .map(|what| what.map_in(|order| brief(order, &own)))
+        loop {
+            match std::task::ready!(self.inner.poll(cx)) {
+                ToSwarm::Dial { opts }
+                    if opts
+                        .get_peer_id()
+                        .is_some_and(|peer| self.unreachable.contains(peer, Instant::now())) =>
+                {
+                    self.inner
+                        .on_swarm_event(FromSwarm::DialFailure(DialFailure {
+                            peer_id: opts.get_peer_id(),
+                            error: &DialError::Aborted,
+                            connection_id: opts.connection_id(),
+                        }));
+                }
+                what => return Poll::Ready(what.map_in(|order| brief(order, &self.own))),
+            }
+        }
     }
 }
 

@@ -10,6 +10,7 @@ pub(crate) mod ipfs;
 mod providers;
 mod rate_limit;
 mod store;
+mod unreachable;
 
 pub(crate) use self::{guarded::Guarded, store::RowStore};
 

@@ -4,6 +4,7 @@
 //! requests. It does no I/O: frames go in and actions come out.
 
 mod answers;
+mod interests;
 mod returns;
 
 use std::{
@@ -19,7 +20,7 @@ use ourspace_protocol::{
     heads::{Heads, Insert},
     limits,
     machine::{
-        push::{Effect, Input, Known, Push},
+        push::{Effect, Input, Push},
         rng::Rng,
     },
     message::{Mail, Message, MessageError, Short, Topic, returned},
@@ -34,8 +35,6 @@ use crate::{behaviour::AGENT, dht::RowStore, handle::Event};
 
 /// Maximum pending requests; the oldest is evicted.
 const MAX_PENDING: usize = 512;
-/// Maximum watched accounts; at the limit, those not followed are evicted.
-const WATCHED: usize = 16 * 1024;
 
 /// Actions for the event loop.
 #[derive(Debug)]
@@ -84,6 +83,7 @@ pub(super) struct Gossip {
     /// Each peer's run ID, which changes when it restarts.
     runs: BTreeMap<PeerId, u64>,
     returns: returns::Returns,
+    unannounced: interests::Unannounced,
     /// This node's run ID.
     run: u64,
 }
@@ -101,13 +101,18 @@ impl Gossip {
             next: rng.roll() >> 32,
             runs: BTreeMap::new(),
             returns: returns::Returns::default(),
+            unannounced: interests::Unannounced::default(),
             run: RandomState::new().hash_one(()),
         }
     }
 
     /// The next timer deadline.
     pub(super) fn wake(&self) -> Option<Millis> {
-        self.push.wake()
+        self.push
+            .wake()
+            .into_iter()
+            .chain(self.unannounced.wake())
+            .min()
     }
 
     /// The known heads of a followed account.
@@ -130,68 +135,6 @@ impl Gossip {
         self.push.branches()
     }
 
-    pub(super) fn join(&mut self, account: Account, heads: Heads, now: Millis) -> Vec<Action> {
-        let known = heads.iter().map(|head| Known {
-            signer: head.signer(),
-            order: head.order(),
-        });
-        let known = known.collect();
-        let new = self.heads.insert(account, heads).is_none();
-        self.watch(account);
-        let mut out = self.input(Input::Join { account, known }, now);
-        if new {
-            let topic = Topic::of(account);
-            out.extend(self.tell_all(&Message::Interests {
-                joined: vec![topic],
-                left: Vec::new(),
-            }));
-        }
-        for member in self.members(account) {
-            let peer = member.to_string();
-            let accounts = vec![account];
-            out.push(Action::Tell(Event::Met { peer, accounts }));
-        }
-        out
-    }
-
-    pub(super) fn leave(&mut self, account: Account, now: Millis) -> Vec<Action> {
-        self.heads.remove(&account);
-        self.older.remove(&account);
-        self.unlisted.remove(&account);
-        self.watched.remove(&Topic::of(account));
-        let mut out = self.input(Input::Leave(account), now);
-        let topic = Topic::of(account);
-        out.extend(self.tell_all(&Message::Interests {
-            joined: Vec::new(),
-            left: vec![topic],
-        }));
-        out
-    }
-
-    /// Reports followers of this account as they connect.
-    pub(super) fn watch(&mut self, account: Account) {
-        if self.watched.len() >= WATCHED {
-            let heads = &self.heads;
-            self.watched.retain(|_, one| heads.contains_key(one));
-        }
-        self.watched.insert(Topic::of(account), account);
-    }
-
-    fn met(&self, peer: PeerId, topics: &[Topic]) -> Option<Action> {
-        let accounts = topics.iter().filter_map(|topic| self.watched.get(topic));
-        let accounts: BTreeSet<Account> = accounts.copied().collect();
-        let accounts: Vec<Account> = accounts.into_iter().collect();
-        let peer = peer.to_string();
-        (!accounts.is_empty()).then_some(Action::Tell(Event::Met { peer, accounts }))
-    }
-
-    fn tell_all(&self, message: &Message) -> Vec<Action> {
-        let frame: Arc<[u8]> = message.to_bytes().into();
-        let peers = self.push.peers().into_iter();
-        let send = |peer| Action::Send(peer, Arc::clone(&frame));
-        peers.map(send).collect()
-    }
-
     /// Handles a peer opening the protocol.
     pub(super) fn opened(&mut self, peer: PeerId, now: Millis) -> Vec<Action> {
         let mut out = self.input(Input::Connected(peer), now);
@@ -203,13 +146,7 @@ impl Gossip {
     /// Sends the greeting and this node's topic subscriptions.
     pub(super) fn introduce(&self, peer: PeerId, now: Millis) -> Vec<Action> {
         let mut out = vec![self.greet(peer, now)];
-        let interests = self.push.interests();
-        let parts = interests.chunks(limits::TOPICS_AT_ONCE);
-        out.extend(parts.map(|part| {
-            let joined = part.to_vec();
-            let left = Vec::new();
-            send(peer, &Message::Interests { joined, left })
-        }));
+        out.extend(interests::subscribe(peer, &self.push.interests()));
         out
     }
 
@@ -243,6 +180,7 @@ impl Gossip {
     fn forget(&mut self, peer: PeerId, now: Millis) -> Vec<Action> {
         self.questions.retain(|_, question| question.peer != peer);
         self.returns.heard.remove(&peer);
+        self.announce_orphans(peer);
         self.input(Input::Gone(peer), now)
     }
 
@@ -255,7 +193,9 @@ impl Gossip {
     }
 
     pub(super) fn awake(&mut self, now: Millis) -> Vec<Action> {
-        self.input(Input::Wake, now)
+        let mut out = self.announce_joins(now);
+        out.extend(self.input(Input::Wake, now));
+        out
     }
 
     /// Ingests a record obtained outside the broadcast, if it is new and its account is followed.
@@ -351,11 +291,14 @@ impl Gossip {
             Err(MessageError::Unknown(_)) => return vec![Action::Count("messages_unknown")],
             Err(_) => return vec![Action::Fault(peer, "messages_malformed")],
         };
-        match message {
+        let mut out = self.announce_leaves(peer);
+        out.extend(match message {
             Message::Hello { clock, run, .. } => self.hello(peer, clock, run, now),
             Message::Interests { joined, left } => {
                 let met = self.met(peer, &joined);
-                let mut out = self.input(Input::Interests { peer, joined, left }, now);
+                let mut out = Vec::from_iter(self.greet_follower(peer, &joined));
+                out.extend(self.reciprocate(peer, &joined));
+                out.extend(self.input(Input::Interests { peer, joined, left }, now));
                 out.extend(met);
                 out
             }
@@ -369,7 +312,8 @@ impl Gossip {
             Message::Ask { id, accounts } => self.answer(peer, id, &accounts, rows),
             Message::Told { id, records, last } => self.on_response(peer, id, &records, last, now),
             Message::Mail(mail) => vec![Action::Mail(peer, mail)],
-        }
+        });
+        out
     }
 
     fn on_announce(

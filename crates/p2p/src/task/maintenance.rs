@@ -17,6 +17,8 @@ const TICK_INTERVAL: Millis = 10_000;
 const ENTRY_TTL: Millis = 7 * 24 * 60 * 60 * 1000;
 /// How long DHT maintenance waits for the first peer in the routing table to connect.
 const BOOTSTRAP_DELAY: Millis = 250;
+/// DHT maintenance also waits while more queries run, because Kademlia polls all of them for each event.
+const MAX_QUERIES: usize = 64;
 /// Maximum sessions tracked.
 const SESSIONS: usize = 1_024;
 
@@ -32,7 +34,7 @@ impl Task {
         self.hear(heard);
         let is_alone = self.rows().kbuckets().all(|bucket| bucket.is_empty());
         self.upkeep_paused = is_alone;
-        if is_alone {
+        if is_alone || self.rows().iter_queries().count() > MAX_QUERIES {
             self.upkeep.wait(now + BOOTSTRAP_DELAY);
         }
         let gossip = &self.gossip;
@@ -127,6 +129,9 @@ impl Task {
         self.upkeep
             .mind(now, |account| gossip.members(account).len());
         self.catch_up();
+        while let Some(&session) = self.narrow_sessions.keys().next() {
+            self.widen(session);
+        }
         // Bound the tracked sessions by evicting the oldest.
         while self.sessions.len() > SESSIONS {
             self.sessions.pop_first();

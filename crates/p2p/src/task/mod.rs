@@ -108,6 +108,8 @@ pub struct Task {
     sessions: BTreeMap<u64, Option<Account>>,
     /// Sessions that requested providers before their account was known.
     early_sessions: BTreeSet<u64>,
+    /// Sessions that get their feed's other mirrors when they need them, or at the next tick.
+    narrow_sessions: BTreeMap<u64, Account>,
     /// Region search peers to query once they open the peer protocol.
     unasked: Vec<Unasked>,
     leases: conn_limit::Leases,
@@ -303,8 +305,37 @@ impl Task {
     }
 
     /// Adds the feed's connected mirrors to a session and returns whether there were any.
-    pub(super) fn give_members(&self, session: u64, account: Account) -> bool {
-        let members = self.gossip.members(account);
+    ///
+    /// The members of a group all want a new version at once, and each would ask all others in vain. So a
+    /// session for a quiet follow with many mirrors starts with its author, or else the latest announcer.
+    pub(super) fn give_members(&mut self, session: u64, account: Account) -> bool {
+        let mut members = self.gossip.members(account);
+        if members.len() > QUERY_FANOUT && self.gossip.unlisted.contains(&account) {
+            let mut likely = self.gossip.authors(account);
+            if likely.is_empty() {
+                likely.extend(
+                    self.leases
+                        .sources
+                        .get(&account)
+                        .filter(|peer| members.contains(peer)),
+                );
+            }
+            if !likely.is_empty() {
+                members = likely;
+                self.narrow_sessions.insert(session, account);
+            }
+        }
+        self.give(session, &members)
+    }
+
+    /// Adds the other mirrors to such a session.
+    pub(super) fn widen(&mut self, session: u64) {
+        if let Some(account) = self.narrow_sessions.remove(&session) {
+            self.give(session, &self.gossip.members(account));
+        }
+    }
+
+    fn give(&self, session: u64, members: &[PeerId]) -> bool {
         let members: Vec<String> = members.iter().map(PeerId::to_string).collect();
         let bitswap = self.swarm.behaviour().bitswap.handle();
         bitswap.add_providers(session, &members) > 0

@@ -95,6 +95,7 @@ impl Task {
             ipfs: ipfs::IpfsDht::new(config, bootstrap(internet)?, next_rng()),
             peers: Peers::default(),
             upkeep_paused: false,
+            narrow_sessions: BTreeMap::new(),
             searched_offline: BTreeSet::new(),
             changes: watch::Sender::default(),
             reconnect: Default::default(),

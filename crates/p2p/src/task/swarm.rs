@@ -349,6 +349,7 @@ impl Task {
                 let given =
                     alone && account.is_some_and(|account| self.give_members(session, account));
                 if !given {
+                    self.widen(session);
                     self.providers_wanted(session);
                 }
             }

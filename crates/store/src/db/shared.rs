@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// Read connection pool size. Each connection caches up to 4 MiB of pages.
-const READERS: usize = 3;
+const READERS: usize = 6;
 
 #[derive(Debug)]
 pub(crate) struct Shared {

@@ -306,6 +306,20 @@ impl Private<'_> {
         )
     }
 
+    /// Notes that an account has sent an update that depends on unknown operations.
+    pub fn put_early_sender(&self, account: Account) -> Result<(), StoreError> {
+        self.execute("INSERT OR IGNORE INTO early_sender VALUES (?)", [account.0])
+            .map(drop)
+    }
+
+    /// Queues an account's ignored carriers, if it has sent such an update.
+    pub fn retry_early_sender(&self, account: Account) -> Result<(), StoreError> {
+        match self.execute("DELETE FROM early_sender WHERE address = ?", [account.0])? {
+            0 => Ok(()),
+            _ => self.requeue(account, CarrierState::Ignored),
+        }
+    }
+
     pub fn chat_members(&self) -> Result<Vec<Account>, StoreError> {
         self.all("SELECT address FROM chat_member", [], |row| {
             Ok(Account(row.get(0)?))

@@ -2,7 +2,6 @@
 //!
 //! Only current members are listened to, and `admission` limits what they can relay.
 
-use ourspace_e2ee::details::Event;
 use ourspace_e2ee::group::{Body, Entry, Have, Held, Operation, Update};
 use ourspace_protocol::{account::Account, time::Millis, tox::Peer};
 use ourspace_store::{EntryRow, Private, StoreError, StoredMessage, Writer};
@@ -10,6 +9,7 @@ use ourspace_store::{EntryRow, Private, StoreError, StoredMessage, Writer};
 use super::{
     admission::Relay,
     audience,
+    follow_up::{follow_up, joins_now},
     order::{Arrival, Source},
     state::{ChatState, Group, Invitation},
 };
@@ -115,6 +115,8 @@ pub(in crate::messages) fn receive(
     });
     let mut unknown = Vec::new();
     for (entry, payload) in entries {
+        group.pacing.is_introduced |=
+            sender.0 != own && entry.author == own && joins_now(&group, &entry);
         if private
             .entry(entry.id)?
             .is_none_or(|known| known.id != entry.id)
@@ -223,63 +225,6 @@ fn note_receipts(
     Ok(())
 }
 
-/// Relays new removals, and updates the request for missing entries.
-fn follow_up(
-    private: Private<'_>,
-    here: Here,
-    group: &mut Group,
-    new: &[Entry],
-) -> Result<(), StoreError> {
-    let mut needs_request = group.request.is_none();
-    for entry in new {
-        let has_gap = entry
-            .content
-            .seq
-            .checked_sub(1)
-            .is_some_and(|seq| !group.held.contains(entry.device, seq));
-        let removes = matches!(
-            entry.content.body,
-            Body::Operation(
-                Operation::Remove { .. } | Operation::Retire { .. } | Operation::Dismiss { .. }
-            )
-        );
-        if let Body::Message { details, .. } = &entry.content.body {
-            group.owes_receipt |=
-                details.timer.is_some() || matches!(details.event, Some(Event::Edit { .. }));
-        }
-        if removes {
-            group.pacing.relays.push((entry.id, here.now));
-            // Nobody reads the feed of a member who has left.
-            if !group.is_large() || !group.has(entry.author) && group.roster.owner == Some(here.own)
-            {
-                group.relay(private, here.now)?;
-            }
-        }
-        needs_request |= has_gap
-            || removes && (!group.is_large() || names_unknown_entry(private, entry)?)
-            || group
-                .request
-                .as_ref()
-                .is_some_and(|(have, _)| entry.date <= have.until);
-    }
-    if needs_request {
-        group.request_soon(here.now);
-    }
-    Ok(())
-}
-
-/// Whether a removal's author may have had entries of the removed member that this device lacks.
-fn names_unknown_entry(private: Private<'_>, removal: &Entry) -> Result<bool, StoreError> {
-    let Some(context) = &removal.content.context else {
-        return Ok(true);
-    };
-    // A member lacks those from before it was added, so only the latest counts.
-    Ok(match context.seen.first() {
-        Some(id) => private.entry(*id)?.is_none(),
-        None => false,
-    })
-}
-
 /// Queues what a device lacks, in place of what it asked for before.
 fn supply(
     private: Private<'_>,
@@ -295,6 +240,12 @@ fn supply(
         .filter(|(_, one)| one.joined && to.0 != here.own)
         .count() as u64
         + 1;
+    // The inviter may be the only one who was asked.
+    let turn = if group.is_large() && group.inviter(to.0) == Some(here.own) {
+        1
+    } else {
+        turn
+    };
     let delay = turn
         * if group.is_large() && to.0 != here.own {
             LONG_TURN
@@ -302,8 +253,26 @@ fn supply(
             TURN
         };
     private.unqueue_entries(group.id, to.1)?;
-    missing(private, here, group, to, have)?
-        .iter()
+    let mut all = missing(private, here, group, to, have)?;
+    if group.is_large()
+        && group.inviter(to.0) == Some(here.own)
+        && all.iter().any(|one| one.is_operation)
+    {
+        // Those since the invitation that are in the outbox reach the member anyway.
+        let added = group
+            .roster
+            .members
+            .get(&to.0)
+            .and_then(|one| group.pacing.additions.get(&one.operation));
+        let mut queue = private.queued_entries(
+            group.id,
+            (added.copied().unwrap_or(i64::MAX), 0),
+            MAX_QUEUED,
+        )?;
+        queue.retain(|one| one.recipient.is_none() && one.entry.is_operation);
+        all.retain(|one| queue.iter().all(|queued| queued.entry.id != one.id));
+    }
+    all.iter()
         .try_for_each(|one| private.queue_entry(one.id, Some(to.1), here.now + delay))
 }
 

@@ -32,7 +32,7 @@ use crate::{
 const MAX_GROUPS: usize = 20;
 /// The queue is cut to so many bytes of messages, which fit the outbox in Base64. That happens only once
 /// in `TRIM_INTERVAL` entries, because it encrypts the oldest envelope again.
-const MAX_QUEUED_BYTES: usize = 256 * 1024;
+const MAX_QUEUED_BYTES: usize = 320 * 1024;
 const TRIM_INTERVAL: u32 = 32;
 /// After a restore, this device skips at least so many sequence numbers, and at most twice as many.
 const SEQ_GAP: u32 = 1 << 20;
@@ -171,6 +171,9 @@ impl Editor<'_> {
 
     fn sign(&mut self, body: Body, file: MessageBody) -> Result<MessageId, ChatError> {
         let own = self.own();
+        if !matches!(body, Body::Operation(Operation::Join { .. })) {
+            self.group.enter(self.now);
+        }
         let date = self.date(&body)?;
         let content = Content {
             group: self.group.id,
@@ -308,7 +311,7 @@ impl Editor<'_> {
             ChatChange::Join => {
                 self.check_group_limit()?;
                 (self.group.accepted, self.group.request) = (Some(true), None);
-                self.group.pacing.owes_request = None;
+                self.group.pacing.accept(self.now);
                 self.maintain()
             }
             ChatChange::Leave => {
@@ -392,6 +395,7 @@ impl Editor<'_> {
             .round;
         self.operate(Operation::Remove { account, round })?;
         // Others may have accepted more of their messages.
+        self.group.pacing.has_narrow_request = false;
         self.group.request_missing(self.now);
         Ok(())
     }

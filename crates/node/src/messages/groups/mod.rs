@@ -9,6 +9,7 @@
 //! order     the place of each message
 //! audience  the devices that may read each entry
 //! exchange  receives entries, and supplies those that a member lacks
+//! follow_up what is relayed and asked for in reply
 //! admission the entries that are taken from a member who only relays them
 //! vault     keeps the operations in the user's own feed, for a restored device
 //! ```
@@ -22,10 +23,11 @@
 mod admission;
 pub(super) mod audience;
 pub(super) mod exchange;
+mod follow_up;
 pub(crate) mod manage;
 mod order;
 mod owners;
-mod pacing;
+pub(super) mod pacing;
 mod state;
 pub(super) mod upkeep;
 pub(super) mod vault;

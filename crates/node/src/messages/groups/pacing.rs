@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use ourspace_e2ee::{chat::MessageId, group::Audience};
-use ourspace_protocol::time::Millis;
+use ourspace_protocol::{account::Account, time::Millis};
 use serde::{Deserialize, Serialize};
 
 /// The most members of a small group.
@@ -15,6 +15,9 @@ pub(super) const SMALL: usize = 5;
 const MIN_REQUEST_DELAY: Millis = 2_000;
 const QUIET_PERIOD: Millis = 10_000;
 const MAX_REQUEST_DELAY: Millis = 120_000;
+/// How long a new member waits for the inviter to relay its join, and how long the inviter collects joins.
+const INTRODUCTION_TIMEOUT: Millis = 45_000;
+pub(crate) const JOIN_BATCH: Millis = 2_000;
 /// The longest that a removal waits to be relayed with something else.
 const MAX_RELAY_DELAY: Millis = 24 * 3_600_000;
 
@@ -25,8 +28,17 @@ pub(crate) struct Pacing {
     pub(crate) additions: BTreeMap<MessageId, i64>,
     /// The members at the time of the last request. It is not encrypted again for later ones.
     pub(crate) asked: Audience,
+    /// When the user accepted the invitation, while the other members' feeds are not read yet.
+    pub(super) accepted: Option<Millis>,
+    /// Whether the user's join, and whether requests, go only to the inviter and the owner.
+    pub(crate) has_narrow_join: bool,
+    pub(crate) has_narrow_request: bool,
+    /// Whether the join has come back from another member.
+    pub(super) is_introduced: bool,
     /// When an operation was last stored.
     pub(super) last_operation: Millis,
+    /// The device and number of entries that are missing, and since when. Envelopes are read in any order.
+    pub(super) gaps: Vec<(Account, u32, Millis)>,
     /// Since when a request is owed.
     pub(super) owes_request: Option<Millis>,
     /// The removals and dismissals that go out with this device's next entry, with their arrival times.
@@ -35,7 +47,9 @@ pub(crate) struct Pacing {
 
 impl Pacing {
     pub(super) fn request_time(&self, now: Millis) -> Option<Millis> {
-        let since = self.owes_request?;
+        let since = self
+            .owes_request
+            .or(self.gaps.first().map(|(.., since)| *since))?;
         if since > now + MAX_REQUEST_DELAY {
             // The clock was set back.
             return Some(now);
@@ -44,6 +58,25 @@ impl Pacing {
             (self.last_operation + QUIET_PERIOD)
                 .clamp(since + MIN_REQUEST_DELAY, since + MAX_REQUEST_DELAY),
         )
+    }
+
+    pub(super) fn accept(&mut self, now: Millis) {
+        self.accepted = Some(now);
+        self.owes_request = None;
+        self.has_narrow_join = true;
+        self.has_narrow_request = true;
+        self.is_introduced = false;
+    }
+
+    /// When a new member starts reading the other members' feeds. Until the joins have ceased, those change
+    /// faster than they can be fetched.
+    pub(super) fn entry_time(&self, now: Millis) -> Option<Millis> {
+        let since = self.accepted?;
+        Some(match self.is_introduced {
+            _ if since > now + MAX_REQUEST_DELAY => now,
+            true => (self.last_operation + 2 * JOIN_BATCH).min(since + MAX_REQUEST_DELAY),
+            false => since + INTRODUCTION_TIMEOUT,
+        })
     }
 
     pub(super) fn must_relay(&self, now: Millis) -> bool {

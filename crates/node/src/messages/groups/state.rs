@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_e2ee::group::{Body, GroupId, Have, Held, Roster};
 use ourspace_protocol::{account::Account, time::Millis, tox::Peer};
-use ourspace_store::{CarrierState, Contact, ContactState, Private, StoreError, Writer};
+use ourspace_store::{Contact, ContactState, Private, StoreError, Writer};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -178,6 +178,9 @@ impl Group {
         self.request = Some((self.have(now), now));
         self.owes_receipt = false;
         self.pacing.owes_request = None;
+        if !self.pacing.has_narrow_request {
+            self.pacing.gaps.clear();
+        }
         self.pacing.asked = self.roster.audience();
     }
 
@@ -187,13 +190,44 @@ impl Group {
 
     /// Asks for missing entries, in a large group after those that are on their way have arrived.
     pub(super) fn request_soon(&mut self, now: Millis) {
-        if !self.is_large() {
+        if !self.is_large() || self.pacing.has_narrow_request {
             return self.request_missing(now);
         }
         self.pacing.owes_request.get_or_insert(now);
         // This one was for the inviter. Every member would answer it.
         self.request
             .take_if(|(have, _)| have.held == Held::default());
+    }
+
+    /// Whether a new member of a large group deals with this account from the start.
+    pub(crate) fn is_host(&self, own: Account, account: Account) -> bool {
+        [Some(own), self.inviter(own), self.roster.owner].contains(&Some(account))
+    }
+
+    /// The accounts whose feeds are read.
+    fn followed(&self, own: Account) -> BTreeSet<Account> {
+        let mut all = self.peers();
+        all.retain(|one| {
+            *one != own
+                && (!self.is_large() || self.pacing.accepted.is_none() || self.is_host(own, *one))
+        });
+        all
+    }
+
+    /// Starts reading the other members' feeds. If the inviter has not introduced the user, this device does.
+    pub(super) fn enter(&mut self, now: Millis) {
+        if self.pacing.accepted.take().is_some() && !self.pacing.is_introduced {
+            self.pacing.has_narrow_join = false;
+            self.widen_request(now);
+        }
+    }
+
+    /// Makes the next request go to all members.
+    pub(super) fn widen_request(&mut self, now: Millis) {
+        if std::mem::take(&mut self.pacing.has_narrow_request) && self.is_large() {
+            self.request = None;
+            self.request_soon(now);
+        }
     }
 
     /// Queues the removals that have arrived, so that a member who hears from this device learns of them.
@@ -220,6 +254,7 @@ impl Group {
         }
         if (&old.roster, &old.invitation, old.accepted)
             == (&self.roster, &self.invitation, self.accepted)
+            && old.pacing.accepted == self.pacing.accepted
         {
             return Ok(());
         }
@@ -241,17 +276,12 @@ impl Group {
             self.peers()
                 .into_iter()
                 .chain([own])
-                .try_for_each(|account| private.requeue(account, CarrierState::Ignored))?;
+                .try_for_each(|account| private.retry_early_sender(account))?;
         }
         let joined = Self::all(private)?
             .into_iter()
             .filter(|one| one.state(own) == ChatState::Joined);
-        private.put_chat_members(
-            &joined
-                .flat_map(|one| one.peers())
-                .filter(|account| *account != own)
-                .collect(),
-        )
+        private.put_chat_members(&joined.flat_map(|one| one.followed(own)).collect())
     }
 
     /// Whether an account has reached its limit of operations.

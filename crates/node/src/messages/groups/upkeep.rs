@@ -48,9 +48,14 @@ impl Editor<'_> {
         let own = self.own();
         if let Some(member) = self.group.roster.members.get(&own).copied() {
             match self.group.accepted.take() {
-                Some(true) if !member.joined => self.operate(Operation::Join {
-                    round: member.round,
-                })?,
+                Some(true) if !member.joined => {
+                    self.operate(Operation::Join {
+                        round: member.round,
+                    })?;
+                    if self.group.is_large() {
+                        self.group.pacing.accept(self.now);
+                    }
+                }
                 Some(false) => self.leave()?,
                 _ => {}
             }
@@ -58,12 +63,18 @@ impl Editor<'_> {
         if !stale::affects_groups(self.writer.private())? {
             self.settle_owner()?;
         }
+        if must_enter(&self.group, own, self.now) {
+            self.group.enter(self.now);
+        }
         if self.group.pacing.must_relay(self.now) {
             self.group.relay(self.writer.private(), self.now)?;
         }
         if needs_request(&self.group, own, self.now) {
             // A device that has been away first reads the feeds that it has missed.
             self.group.pacing.last_operation = self.now;
+            if self.group.request.is_some() {
+                self.group.widen_request(self.now);
+            }
             self.group.request_soon(self.now);
             // Someone who was removed while away has no other way to learn of it.
             for (account, one) in &self.group.roster.former {
@@ -83,6 +94,7 @@ impl Editor<'_> {
                 self.queue_operations()?;
             }
         } else if request_time(&self.group, self.now).is_some_and(|at| at <= self.now) {
+            self.group.pacing.has_narrow_request = false;
             self.group.request_missing(self.now);
         }
         Ok(())
@@ -96,6 +108,13 @@ fn needs_request(group: &Group, own: Account, now: Millis) -> bool {
             .request
             .as_ref()
             .is_none_or(|(_, at)| at.abs_diff(now) >= REQUEST_INTERVAL)
+}
+
+fn must_enter(group: &Group, own: Account, now: Millis) -> bool {
+    group
+        .pacing
+        .entry_time(now)
+        .is_some_and(|at| at <= now || group.has(own) && !group.is_large())
 }
 
 /// When a receipt or a postponed request is due.
@@ -123,6 +142,7 @@ fn is_due(
         || !group.is_upgraded
         || needs_request(group, own, now)
         || group.pacing.must_relay(now)
+        || must_enter(group, own, now)
         || request_time(group, now).is_some_and(|at| at <= now)
         || !stale::affects_groups(private)? && owners::duty(private, group, own)?.is_some())
 }
@@ -131,7 +151,8 @@ fn is_due(
 pub(crate) fn deadline(private: Private<'_>, now: Millis) -> Result<Option<Millis>, StoreError> {
     Ok(Group::all(private)?
         .iter()
-        .filter_map(|group| request_time(group, now))
+        .flat_map(|group| [request_time(group, now), group.pacing.entry_time(now)])
+        .flatten()
         .filter(|at| *at > now)
         .min())
 }

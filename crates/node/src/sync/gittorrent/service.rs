@@ -264,6 +264,10 @@ impl GitTorrent {
             .changes()
             .watch_all(PRESENCE_INTERVAL.max);
         loop {
+            // A round looks at every follow, so rounds are further apart with more.
+            let rest = Duration::from_millis(5 * lock(&self.0.watchers).len() as u64);
+            sleep(rest).await;
+            pause = pause.max(rest);
             tokio::select! {
                 () = self.0.presence.notified() => pause = PRESENCE_INTERVAL.first,
                 () = sleep(pause), if pause < PRESENCE_INTERVAL.max => {

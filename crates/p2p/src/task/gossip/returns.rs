@@ -1,6 +1,6 @@
 //! Tells followers through a common peer that an author is back online, so that they need not poll.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use libp2p::PeerId;
 use ourspace_protocol::{
@@ -24,8 +24,8 @@ const FORWARDED: Rate = Rate {
 pub(super) struct Returns {
     own: Option<Topic>,
     until: Millis,
-    /// The peers whose own hint has arrived. Each may send one.
-    pub(super) heard: BTreeSet<PeerId>,
+    /// The topic that each peer says is its own. Only its first hint is forwarded.
+    pub(super) heard: BTreeMap<PeerId, Topic>,
     forwarded: Bucket,
 }
 
@@ -34,7 +34,7 @@ impl Default for Returns {
         Self {
             own: None,
             until: 0,
-            heard: BTreeSet::new(),
+            heard: BTreeMap::new(),
             forwarded: Bucket::new(FORWARDED),
         }
     }
@@ -62,6 +62,26 @@ impl Gossip {
         (now < self.returns.until).then(|| Action::Send(peer, hint.to_bytes().into()))
     }
 
+    /// Tells a new subscriber of the user's topic where its newest version is sure to be.
+    pub(super) fn greet_follower(&self, peer: PeerId, joined: &[Topic]) -> Option<Action> {
+        let hint = Returned {
+            topic: self.returns.own.filter(|own| joined.contains(own))?,
+            is_forwarded: false,
+        };
+        Some(Action::Send(peer, hint.to_bytes().into()))
+    }
+
+    /// The connected peers that say they are an account's own nodes.
+    pub(in crate::task) fn authors(&self, account: Account) -> Vec<PeerId> {
+        let topic = Topic::of(account);
+        self.returns
+            .heard
+            .iter()
+            .filter(|(_, own)| **own == topic)
+            .map(|(peer, _)| *peer)
+            .collect()
+    }
+
     pub(super) fn on_return(&mut self, from: PeerId, frame: &[u8], now: Millis) -> Vec<Action> {
         let Ok(hint) = Returned::from_bytes(frame) else {
             return vec![Action::Fault(from, "messages_malformed")];
@@ -74,7 +94,7 @@ impl Gossip {
             return Vec::from_iter(account.copied().map(Action::Returned));
         }
         // A follower passes on the author's announcements themselves.
-        if account.is_some() || !self.returns.heard.insert(from) {
+        if self.returns.heard.insert(from, hint.topic).is_some() || account.is_some() {
             return Vec::new();
         }
         let mut followers = self.push.subscribers(hint.topic);

@@ -10,7 +10,7 @@ use super::{Item, Part, Plan};
 use crate::{
     home::stale,
     messages::{
-        groups::{ChatState, Group, audience, exchange::MAX_QUEUED},
+        groups::{ChatState, Group, audience, exchange::MAX_QUEUED, pacing::JOIN_BATCH},
         readers::{Here, Reader},
     },
 };
@@ -94,7 +94,10 @@ impl Plan {
         }
         let to = self.recipients(private, here, group)?;
         if let Some((have, at)) = request {
-            let peers = group.peers();
+            let mut peers = group.peers();
+            if group.is_large() && group.pacing.has_narrow_request {
+                peers.retain(|one| group.is_host(here.own, *one));
+            }
             let asked = &group.pacing.asked;
             let item = Item {
                 optional: to.optional(|account, one| {
@@ -116,7 +119,18 @@ impl Plan {
                     || one.entry.is_operation
                     || self.is_due(readers.iter(), connected, one.queued)
                 {
-                    self.add(&readers, to.item(one, here.own));
+                    let optional = if to.is_gathering {
+                        to.optional(|_, _| true)
+                    } else {
+                        Vec::new()
+                    };
+                    self.add(
+                        &readers,
+                        Item {
+                            optional,
+                            ..to.item(one, here.own)
+                        },
+                    );
                 }
             }
         }
@@ -137,7 +151,11 @@ impl Plan {
             )
         });
         let clock = self.clock;
-        for later in queue.extract_if(.., |one| one.recipient.is_some() && one.queued > clock) {
+        let is_later = |one: &mut QueuedEntry| {
+            one.queued > clock
+                && (one.recipient.is_some() || one.is_join && one.queued <= clock + JOIN_BATCH)
+        };
+        for later in queue.extract_if(.., is_later) {
             self.wait_until(later.queued);
         }
         if stale::affects_groups(private)? {
@@ -185,33 +203,35 @@ impl Plan {
     /// that the other members need not open.
     fn add_operation(&mut self, to: &Recipients<'_>, readers: &[Reader], one: &QueuedEntry) {
         let Recipients { group, here, .. } = *to;
-        let is_for_all = !one.is_join || one.origin.0 == here.device;
-        if is_for_all {
-            let is_later = |_, member: &Member| {
-                group.pacing.additions.get(&member.operation) >= Some(&one.entry.number)
-            };
-            self.add(
-                readers,
-                Item {
-                    optional: to.optional(is_later),
-                    ..to.item(one, here.own)
-                },
-            );
+        let number = Some(&one.entry.number);
+        let is_later = |member: &Member| group.pacing.additions.get(&member.operation) >= number;
+        let mut readers = readers.to_vec();
+        if one.is_join && one.origin.0 == here.device && group.pacing.has_narrow_join {
+            readers.retain(|reader| group.is_host(here.own, reader.account));
         }
-        let is_new = |reader: &Reader| match reader.account == here.own {
-            true => !is_for_all,
-            false => group
+        self.add(
+            &readers,
+            Item {
+                optional: to.optional(|_, member| is_later(member)),
+                ..to.item(one, here.own)
+            },
+        );
+        let invited = |reader: &Reader| {
+            group
                 .roster
                 .members
                 .get(&reader.account)
-                .is_some_and(|member| member.by == here.own && !member.joined),
+                .filter(|member| member.by == here.own && !member.joined)
         };
-        self.add(
-            &to.those(is_new),
-            Item {
-                optional: to.optional(|_, _| false),
-                ..to.item(one, NEW_MEMBERS)
-            },
-        );
+        let new = to.those(|reader| invited(reader).is_some());
+        if new.iter().filter_map(invited).any(is_later) {
+            self.add(
+                &new,
+                Item {
+                    optional: to.optional(|_, _| false),
+                    ..to.item(one, NEW_MEMBERS)
+                },
+            );
+        }
     }
 }

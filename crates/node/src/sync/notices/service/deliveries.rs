@@ -6,6 +6,7 @@ use ourspace_protocol::{
     account::Account,
     backoff::Backoff,
     hash::sha256,
+    machine::upkeep::shared_pause,
     message::{Answer, Mail, Short},
     notice::Notice,
     seams::Member,
@@ -91,7 +92,7 @@ impl NoticeService {
         let name = (target, Short::of(&sha256(&owed.record)));
         let mut members = self.mailer.members(target).await;
         let sent = self.deliveries.sent.entry(name).or_default();
-        if sent.marks.is_empty() {
+        if sent.marks.is_empty() && !members.is_empty() {
             sent.marks = marks(&owed);
         }
         members.retain(|member| {
@@ -116,14 +117,27 @@ impl NoticeService {
         for member in chosen {
             self.mailer.send(member.peer, notice.clone()).await;
         }
+        // A followed account's mirrors are searched for anyway, and get the notice when they connect.
+        let least = match self
+            .home
+            .store()
+            .read()?
+            .is_open(self.home.account()?, target)?
+        {
+            true => shared_pause(self.deliveries.sent.len() as u64),
+            false => 0,
+        };
         let pause = match found {
             true => RESPONSE_TIMEOUT,
             false => {
                 self.mailer.seek_members(target).await;
-                if owed.tries >= MAX_FAILURES && self.deliveries.words.insert(target) {
+                if (owed.tries >= MAX_FAILURES || least > 0) && self.deliveries.words.insert(target)
+                {
                     self.mailer.leave_word(target, true).await;
                 }
-                BACKOFF.millis(owed.tries)
+                BACKOFF
+                    .millis(owed.tries)
+                    .max(least / 2 + self.rounds.rng.below(least + 1))
             }
         };
         self.note(move |writer| writer.owed_again(&owed, now + pause))

@@ -1,12 +1,12 @@
 //! Periodic notice work: mailbox reconciliation, lookups of providers with pending notices, and
 //! expiry.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use ourspace_protocol::{
     account::Account,
     limits,
-    machine::rng::Rng,
+    machine::{deadlines::Deadlines, rng::Rng},
     message::{Mail, Topic},
     time::Millis,
 };
@@ -32,7 +32,7 @@ const EXPIRY_INTERVAL: Millis = 60 * 60 * 1000;
 #[derive(Debug)]
 pub(super) struct Rounds {
     pub(super) rng: Rng,
-    compare: BTreeMap<Account, Millis>,
+    compare: Deadlines<Account>,
     /// When to refresh the set of mailboxes that this node holds.
     pub(super) kept_at: Millis,
     senders_at: Millis,
@@ -46,7 +46,7 @@ impl Rounds {
     pub(super) fn new(now: Millis, rng: Rng) -> Self {
         Self {
             rng,
-            compare: BTreeMap::new(),
+            compare: Deadlines::default(),
             kept_at: 0,
             senders_at: now + STARTUP_DELAY,
             others_at: now + MIRRORED_DELAY,
@@ -58,14 +58,13 @@ impl Rounds {
     /// When the next work is due.
     pub(super) fn deadline(&self) -> Option<Millis> {
         let fixed = [self.senders_at, self.others_at, self.expire_at];
-        self.compare.values().copied().chain(fixed).min()
+        self.compare.earliest().into_iter().chain(fixed).min()
     }
 
     /// Schedules an early reconciliation of a changed mailbox.
     pub(super) fn changed(&mut self, account: Account, now: Millis) {
         let at = now + CHANGED_DELAY + self.rng.below(2 * CHANGED_DELAY);
-        let next = self.compare.entry(account).or_insert(at);
-        *next = at.min(*next);
+        self.compare.hasten(account, at);
     }
 }
 
@@ -78,8 +77,11 @@ impl NoticeService {
     ) -> Result<(), HomeError> {
         let mut sums = Vec::new();
         let accounts: BTreeSet<Account> = accounts.into_iter().collect();
+        let has_notices = self.home.store().read()?.next_notice_delivery()?.is_some();
         for account in accounts {
-            self.deliver_to(account).await?;
+            if has_notices {
+                self.deliver_to(account).await?;
+            }
             if self.kept.contains(&account)
                 && let Some(sum) = compare::sum(&self.home.store().read()?, account)?
             {
@@ -99,11 +101,9 @@ impl NoticeService {
             self.rounds.expire_at = now + EXPIRY_INTERVAL;
             self.expire(now).await?;
         }
-        let all = self.rounds.compare.iter();
-        let due = all.filter(|(_, at)| **at <= now).min_by_key(|(_, at)| **at);
-        if let Some(account) = due.map(|(account, _)| *account) {
+        if let Some(account) = self.rounds.compare.pop_due(now) {
             let again = now + UNCHANGED_DELAY / 2 + self.rounds.rng.below(UNCHANGED_DELAY);
-            self.rounds.compare.insert(account, again);
+            self.rounds.compare.set(account, again);
             self.compare(account).await?;
         }
         if self.rounds.senders_at <= now {
@@ -126,7 +126,7 @@ impl NoticeService {
     /// Reconciles a mailbox with a random swarm member.
     async fn compare(&mut self, account: Account) -> Result<(), HomeError> {
         if !self.kept.contains(&account) {
-            self.rounds.compare.remove(&account);
+            self.rounds.compare.remove(account);
             return Ok(());
         }
         let members = self.mailer.members(account).await;
@@ -154,7 +154,7 @@ impl NoticeService {
         }
         for account in &self.kept {
             let at = now + self.rounds.rng.below(UNCHANGED_DELAY);
-            self.rounds.compare.entry(*account).or_insert(at);
+            self.rounds.compare.hasten(*account, at);
         }
         Ok(())
     }

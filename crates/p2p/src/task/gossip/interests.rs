@@ -1,0 +1,257 @@
+//! Joins and leaves topics, and tells the peers.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use libp2p::PeerId;
+use ourspace_protocol::{
+    account::Account,
+    heads::Heads,
+    limits,
+    machine::push::{Input, Known},
+    message::{Message, Topic},
+    time::Millis,
+};
+
+use super::{Action, Gossip, send};
+use crate::handle::Event;
+
+/// Maximum watched accounts; at the limit, those not followed are evicted.
+const WATCHED: usize = 16 * 1024;
+/// Topics that are joined within this time of the last announcement share the next one.
+const BATCH_INTERVAL: Millis = 200;
+
+/// With more peers and more quiet topics than this, a change to one is not sent to every peer. In a group,
+/// each member would send it to each other.
+const MANY: usize = 6;
+
+/// The changes of topics that peers have not been told of.
+#[derive(Debug, Default)]
+pub(super) struct Unannounced {
+    accounts: BTreeSet<Account>,
+    last: Millis,
+    /// The topics that only their subscribers know of, and which of those.
+    partial: BTreeMap<Topic, BTreeSet<PeerId>>,
+    /// The topics that each peer learns were left when it next sends something.
+    left: BTreeMap<PeerId, BTreeSet<Topic>>,
+}
+
+impl Unannounced {
+    pub(super) fn wake(&self) -> Option<Millis> {
+        (!self.accounts.is_empty()).then_some(self.last + BATCH_INTERVAL)
+    }
+}
+
+impl Gossip {
+    pub(in crate::task) fn join(
+        &mut self,
+        account: Account,
+        heads: Heads,
+        now: Millis,
+    ) -> Vec<Action> {
+        let known = heads.iter().map(|head| Known {
+            signer: head.signer(),
+            order: head.order(),
+        });
+        let known = known.collect();
+        self.heads.insert(account, heads);
+        self.watch(account);
+        let mut out = self.input(Input::Join { account, known }, now);
+        self.unannounced.accounts.insert(account);
+        let topic = Topic::of(account);
+        for left in self.unannounced.left.values_mut() {
+            left.remove(&topic);
+        }
+        out.extend(self.announce_joins(now));
+        out
+    }
+
+    pub(super) fn announce_joins(&mut self, now: Millis) -> Vec<Action> {
+        let mut out = Vec::new();
+        if self.unannounced.accounts.is_empty()
+            || self.unannounced.last.abs_diff(now) < BATCH_INTERVAL
+        {
+            return out;
+        }
+        self.unannounced.last = now;
+        let peers = self.push.peers();
+        let mut joined = BTreeMap::<PeerId, Vec<Topic>>::new();
+        let mut shared = BTreeMap::<PeerId, Vec<Account>>::new();
+        for account in std::mem::take(&mut self.unannounced.accounts) {
+            let topic = Topic::of(account);
+            let members = self.members(account);
+            let is_partial = self.is_crowded(account) && !members.is_empty();
+            if is_partial {
+                self.unannounced
+                    .partial
+                    .insert(topic, members.iter().copied().collect());
+            }
+            for peer in if is_partial { &members } else { &peers } {
+                joined.entry(*peer).or_default().push(topic);
+            }
+            for member in members {
+                shared.entry(member).or_default().push(account);
+            }
+        }
+        out.extend(
+            joined
+                .iter()
+                .flat_map(|(peer, topics)| subscribe(*peer, topics)),
+        );
+        out.extend(shared.into_iter().map(|(peer, accounts)| {
+            Action::Tell(Event::Met {
+                peer: peer.to_string(),
+                accounts,
+            })
+        }));
+        out
+    }
+
+    fn is_crowded(&self, account: Account) -> bool {
+        self.unlisted.contains(&account)
+            && self.unlisted.len() > MANY
+            && self.push.peers().len() > MANY
+    }
+
+    /// Tells a new subscriber of the topics that only subscribers are told of.
+    pub(super) fn reciprocate(&mut self, peer: PeerId, joined: &[Topic]) -> Vec<Action> {
+        let mut topics = joined.to_vec();
+        topics.retain(|topic| {
+            self.unannounced
+                .partial
+                .get_mut(topic)
+                .is_some_and(|told| told.insert(peer))
+        });
+        subscribe(peer, &topics).collect()
+    }
+
+    /// Tells all peers of the topics that have lost their last subscriber with this one.
+    pub(super) fn announce_orphans(&mut self, gone: PeerId) {
+        self.unannounced.left.remove(&gone);
+        let orphans = self
+            .unannounced
+            .partial
+            .extract_if(.., |_, told| told.remove(&gone) && told.is_empty());
+        self.unannounced
+            .accounts
+            .extend(orphans.filter_map(|(topic, _)| self.watched.get(&topic)));
+    }
+
+    pub(super) fn announce_leaves(&mut self, peer: PeerId) -> Vec<Action> {
+        let topics = Vec::from_iter(self.unannounced.left.remove(&peer).unwrap_or_default());
+        topics
+            .chunks(limits::TOPICS_AT_ONCE)
+            .map(|some| {
+                send(
+                    peer,
+                    &Message::Interests {
+                        joined: Vec::new(),
+                        left: some.to_vec(),
+                    },
+                )
+            })
+            .collect()
+    }
+
+    pub(in crate::task) fn leave(&mut self, account: Account, now: Millis) -> Vec<Action> {
+        let topic = Topic::of(account);
+        // It is still crowded while the rest of a group is left.
+        let may_wait = self.is_crowded(account)
+            || self.unlisted.contains(&account) && !self.unannounced.left.is_empty();
+        self.heads.remove(&account);
+        self.unannounced.accounts.remove(&account);
+        self.unannounced.partial.remove(&topic);
+        self.older.remove(&account);
+        self.unlisted.remove(&account);
+        self.watched.remove(&topic);
+        let mut out = self.input(Input::Leave(account), now);
+        for peer in self.push.peers() {
+            self.unannounced.left.entry(peer).or_default().insert(topic);
+            if !may_wait {
+                out.extend(self.announce_leaves(peer));
+            }
+        }
+        out
+    }
+
+    /// Reports followers of this account as they connect.
+    pub(in crate::task) fn watch(&mut self, account: Account) {
+        if self.watched.len() >= WATCHED {
+            let heads = &self.heads;
+            self.watched.retain(|_, one| heads.contains_key(one));
+        }
+        self.watched.insert(Topic::of(account), account);
+    }
+
+    pub(super) fn met(&self, peer: PeerId, topics: &[Topic]) -> Option<Action> {
+        let accounts = topics.iter().filter_map(|topic| self.watched.get(topic));
+        let accounts: BTreeSet<Account> = accounts.copied().collect();
+        let accounts: Vec<Account> = accounts.into_iter().collect();
+        let peer = peer.to_string();
+        (!accounts.is_empty()).then_some(Action::Tell(Event::Met { peer, accounts }))
+    }
+}
+
+/// The messages that tell a peer of joined topics.
+pub(super) fn subscribe(peer: PeerId, topics: &[Topic]) -> impl Iterator<Item = Action> {
+    topics.chunks(limits::TOPICS_AT_ONCE).map(move |some| {
+        send(
+            peer,
+            &Message::Interests {
+                joined: some.to_vec(),
+                left: Vec::new(),
+            },
+        )
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use ourspace_protocol::machine::rng::Rng;
+
+    use super::*;
+
+    fn told(actions: &[Action]) -> Vec<PeerId> {
+        let peer = |action: &Action| match action {
+            Action::Send(peer, frame)
+                if matches!(Message::from_bytes(frame), Ok(Message::Interests { .. })) =>
+            {
+                Some(*peer)
+            }
+            _ => None,
+        };
+        actions.iter().filter_map(peer).collect()
+    }
+
+    #[test]
+    fn a_new_group_member_costs_one_message_however_many_peers_there_are() {
+        for size in [10, 100] {
+            let mut gossip = Gossip::new(Rng::new(1));
+            let peers = Vec::from_iter((0..size).map(|_| PeerId::random()));
+            let account = Account([0; 20]);
+            let topics = [Topic::of(account)];
+            gossip
+                .unlisted
+                .extend((0..size).map(|number| Account([number; 20])));
+            for peer in &peers {
+                gossip.opened(*peer, 0);
+            }
+            gossip.input(
+                Input::Interests {
+                    peer: peers[0],
+                    joined: topics.into(),
+                    left: Vec::new(),
+                },
+                0,
+            );
+            assert_eq!(told(&gossip.join(account, Heads::new(), 1_000)), peers[..1]);
+            assert_eq!(told(&gossip.reciprocate(peers[1], &topics)), peers[1..2]);
+            assert_eq!(told(&gossip.reciprocate(peers[1], &topics)), []);
+            for peer in &peers[..2] {
+                gossip.closed(*peer, 2_000);
+            }
+            assert_eq!(told(&gossip.awake(2_000)).len(), peers.len() - 2);
+            assert_eq!(told(&gossip.leave(account, 3_000)), []);
+            assert_eq!(told(&gossip.announce_leaves(peers[2])), peers[2..3]);
+        }
+    }
+}
