@@ -70,30 +70,55 @@ impl NoticeService {
     /// Delivers the notices that are due.
     pub(super) async fn deliver_due(&mut self, now: Millis) -> Result<(), HomeError> {
         let due = self.home.store().read()?.owed(now, BATCH)?;
-        for owed in due {
-            self.deliver(owed, now, true).await?;
-        }
-        Ok(())
+        self.deliver_all(due, now, true).await
     }
 
     /// Delivers an account's pending notices once one of its mirrors connects.
     pub(super) async fn deliver_to(&mut self, target: Account) -> Result<(), HomeError> {
         let owed = self.home.store().read()?.owed_to(target, BATCH)?;
-        let now = self.now();
-        for owed in owed {
-            self.deliver(owed, now, false).await?;
-        }
-        Ok(())
+        self.deliver_all(owed, self.now(), false).await
     }
 
-    /// Delivers one notice. If it is `due` and all connected mirrors were tried, looks for more.
-    async fn deliver(&mut self, owed: Owed, now: Millis, due: bool) -> Result<(), HomeError> {
+    async fn deliver_all(
+        &mut self,
+        all: Vec<Owed>,
+        now: Millis,
+        due: bool,
+    ) -> Result<(), HomeError> {
+        let mut retries = Vec::new();
+        for owed in all {
+            retries.extend(
+                self.deliver(&owed, now, due)
+                    .await?
+                    .map(|pause| (owed, now + pause)),
+            );
+        }
+        if retries.is_empty() {
+            return Ok(());
+        }
+        self.note(move |writer| {
+            retries
+                .iter()
+                .try_for_each(|(owed, at)| writer.owed_again(owed, *at))
+        })
+        .await
+    }
+
+    /// Delivers one notice, and returns the pause before the next attempt. If it is `due` and all connected
+    /// mirrors were tried, looks for more.
+    async fn deliver(
+        &mut self,
+        owed: &Owed,
+        now: Millis,
+        due: bool,
+    ) -> Result<Option<Millis>, HomeError> {
         let target = owed.target;
         let name = (target, Short::of(&sha256(&owed.record)));
         let mut members = self.mailer.members(target).await;
+        let is_backlog = owed.tries > 0 && !self.deliveries.sent.contains_key(&name);
         let sent = self.deliveries.sent.entry(name).or_default();
         if sent.marks.is_empty() && !members.is_empty() {
-            sent.marks = marks(&owed);
+            sent.marks = marks(owed);
         }
         members.retain(|member| {
             let response = sent.asked.get(&member.peer);
@@ -107,7 +132,7 @@ impl NoticeService {
         }
         let found = !chosen.is_empty();
         if !found && !due {
-            return Ok(());
+            return Ok(None);
         }
         let notice = Mail::Notice {
             target,
@@ -129,6 +154,8 @@ impl NoticeService {
         };
         let pause = match found {
             true => RESPONSE_TIMEOUT,
+            // After a start, all of them are overdue.
+            false if is_backlog && least > 0 => least + self.rounds.rng.below(least),
             false => {
                 self.mailer.seek_members(target).await;
                 if (owed.tries >= MAX_FAILURES || least > 0) && self.deliveries.words.insert(target)
@@ -140,8 +167,7 @@ impl NoticeService {
                     .max(least / 2 + self.rounds.rng.below(least + 1))
             }
         };
-        self.note(move |writer| writer.owed_again(&owed, now + pause))
-            .await
+        Ok(Some(pause))
     }
 
     /// Handles a mirror's response to a notice.

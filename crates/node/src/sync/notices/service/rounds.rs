@@ -102,7 +102,8 @@ impl NoticeService {
             self.expire(now).await?;
         }
         if let Some(account) = self.rounds.compare.pop_due(now) {
-            let again = now + UNCHANGED_DELAY / 2 + self.rounds.rng.below(UNCHANGED_DELAY);
+            let delay = self.unchanged_delay();
+            let again = now + delay / 2 + self.rounds.rng.below(delay);
             self.rounds.compare.set(account, again);
             self.compare(account).await?;
         }
@@ -121,6 +122,11 @@ impl NoticeService {
             }
         }
         Ok(())
+    }
+
+    /// With hundreds of mailboxes, one is reconciled every ten seconds.
+    fn unchanged_delay(&self) -> Millis {
+        UNCHANGED_DELAY.max(self.kept.len() as u64 * 10_000)
     }
 
     /// Reconciles a mailbox with a random swarm member.
@@ -152,9 +158,13 @@ impl NoticeService {
         if let Ok(expired) = expired.await {
             expired?;
         }
-        for account in &self.kept {
-            let at = now + self.rounds.rng.below(UNCHANGED_DELAY);
-            self.rounds.compare.hasten(*account, at);
+        let delay = self.unchanged_delay();
+        for &account in &self.kept {
+            if self.rounds.compare.get(account).is_none() {
+                self.rounds
+                    .compare
+                    .set(account, now + self.rounds.rng.below(delay));
+            }
         }
         Ok(())
     }
