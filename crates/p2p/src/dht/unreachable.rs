@@ -65,10 +65,15 @@ mod tests {
         let dead = PeerId::random();
         let start = Instant::now();
         let dials = |peers: &mut Unreachable| {
-            let seconds = (0..3_600).map(|second| start + Duration::from_secs(second));
-            seconds
-                .filter_map(|now| (!peers.contains(dead, now)).then(|| peers.failed(dead, now)))
-                .count()
+            let mut count = 0;
+            for second in 0..3_600 {
+                let now = start + Duration::from_secs(second);
+                if !peers.contains(dead, now) {
+                    peers.failed(dead, now);
+                    count += 1;
+                }
+            }
+            count
         };
         let mut peers = Unreachable::default();
         assert_eq!(dials(&mut peers), 3_600);
