@@ -64,7 +64,7 @@ fn tweets(program: &Path, home: &Path) -> Result<()> {
             "in_reply_to_status_id_str": id.is_multiple_of(4).then(|| (id - 1).to_string()),
             "entities": {"urls": [{"url": "https://t.co/a", "expanded_url": format!("https://blog.example/{id}")}]},
             "edit_info": {"initial": {"editTweetIds": [id.to_string()], "editsRemaining": "5", "isEditEligible": true}},
-            "display_text_range": ["0", "140"], "favorite_count": "3", "retweet_count": "0", "source": "x".repeat(90),
+            "display_text_range": ["0", "140"], "favorite_count": "3", "retweet_count": (id % 2).to_string(), "source": "x".repeat(90),
         }})
     };
     let archive = tempfile::tempdir()?;

@@ -192,6 +192,30 @@ fn x_circles_are_never_imported() {
 }
 
 #[test]
+fn x_holds_back_an_account_that_nobody_could_retweet() {
+    let shell = Shell::new();
+    let tweets = (1..=23).map(|id| {
+        let (text, count) = match id {
+            1 => ("Open", "0"),
+            2 => ("Shared", "4"),
+            23 => ("RT @bo: Hi", "9"),
+            _ => ("MAYBE", "0"),
+        };
+        tweet(id, "Thu Jan 02 2020", text, json!({"retweet_count": count}))
+    });
+    write(
+        &shell,
+        &[
+            ("data/tweets.js", script(&tweets.collect())),
+            ("data/protected-history.js", script(&json!([]))),
+        ],
+    );
+    let report = shell.json(&["import", "archive", "--yes"]);
+    assert_eq!([&report["added"], &report["review"]["held_back"]], [2, 20]);
+    assert!(!publishes(&shell, "MAYBE"));
+}
+
+#[test]
 fn instagram() {
     let post = |title, seconds: u64, uri| json!({"media": [{"uri": uri, "title": title, "creation_timestamp": seconds}]});
     let private = json!([post("CANARY", 1_500_000_000, "")]).to_string();

@@ -151,6 +151,33 @@ fn a_translation_that_is_imported_later_replaces_nothing() {
 }
 
 #[test]
+fn the_namesake_of_a_deleted_post_can_be_chosen_once() {
+    let shell = Shell::new();
+    write(&shell, "old/content/a.md", page("", "The text"));
+    write(&shell, "new/content/a.md", page("", "Der Inhalt"));
+    import(&shell, "old");
+    let delete = || {
+        shell
+            .run(&["delete", text(&posts(&shell)[0]["id"]), "--yes"])
+            .ok();
+    };
+    delete();
+    assert_eq!(import(&shell, "new")["added"], 0);
+    let preview = shell.json(&["import", "new", "--dry-run"]);
+    let choose = [
+        "import",
+        "new",
+        "--yes",
+        "--include",
+        text(&preview["review"]["posts"][0]["key"]),
+    ];
+    assert_eq!(shell.json(&choose)["added"], 1);
+    assert_eq!(shell.json(&choose)["added"], 0);
+    delete();
+    assert_eq!(shell.json(&choose)["added"], 0);
+}
+
+#[test]
 fn article_and_import_read_a_file_alike() {
     let fields =
         "slug: sets\ntags: \"#wood #garden\"\ncover:\n  alt: A lake at St. Moritz\n  image: a.jpg";

@@ -137,6 +137,9 @@ impl<'b> Collector<'b> {
         }
         let entry = self.gathered.tally.entries.len();
         let choice = self.list(&draft);
+        if let Some(file) = &mut draft.file {
+            file.is_chosen = draft.excluded.is_none().then_some(choice == Some(true));
+        }
         let is_wanted = match draft.excluded {
             None => true,
             Some(why) => why != Excluded::Private && self.config.choices.include_held_back,

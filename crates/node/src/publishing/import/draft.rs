@@ -64,6 +64,8 @@ pub(super) struct SourceFile {
     pub(super) is_in_site: bool,
     /// Whether another file of the site has its name, as a translation does.
     pub(super) has_namesake: bool,
+    /// Whether the user has chosen it. `None` unless it is public, because the choice then has another reason.
+    pub(super) is_chosen: Option<bool>,
 }
 
 impl Draft {

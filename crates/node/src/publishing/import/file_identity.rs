@@ -12,7 +12,7 @@ use ourspace_protocol::feed::{
     state::{FeedState, Span, StateError},
 };
 
-use super::{convert::Ready, draft::SourceFile};
+use super::{convert::Ready, draft::SourceFile, report::Tally};
 
 fn titled_id(file: &SourceFile, title: &str) -> ItemId {
     ItemId::of_import(format!("urn:markdown:{}:{}:{title}", file.date, file.name).trim())
@@ -69,6 +69,7 @@ fn retitled(feed: &dyn FeedState, file: &SourceFile) -> Result<Vec<ItemId>, Stat
 pub(super) fn assign<'p>(
     posts: impl Iterator<Item = &'p mut Ready>,
     feed: &dyn FeedState,
+    tally: &mut Tally,
 ) -> Result<(), StateError> {
     let mut posts: Vec<_> = posts
         .filter_map(|post| Some((post.file.take()?, post)))
@@ -118,13 +119,24 @@ pub(super) fn assign<'p>(
         post.item.id = found
             .get(&at)
             .map_or_else(|| new_id(feed, &file, &taken), |id| Ok(*id))?;
+        let exact = titled_id(&file, &file.title);
+        if let Some(is_chosen) = file.is_chosen
+            && post.item.id != exact
+            && feed.tombstone(post.item.id)?.is_some()
+        {
+            if is_chosen {
+                post.item.id = exact;
+            } else {
+                tally.deleted_namesakes.insert(post.entry);
+            }
+        }
         post.bare = None;
         taken.insert(post.item.id);
     }
     Ok(())
 }
 
-/// A deleted post cannot be compared, so a file that may have been it stays deleted.
+/// A deleted post cannot be compared, so a file that may have been it stays deleted unless it is chosen.
 fn new_id(
     feed: &dyn FeedState,
     file: &SourceFile,

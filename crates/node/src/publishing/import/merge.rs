@@ -169,8 +169,7 @@ impl Planner<'_> {
             missing,
         };
         if !self.fresh && self.feed.tombstone(item.id)?.is_some() {
-            self.tally.deleted += 1;
-            self.tally.skip(entry, "you deleted it here");
+            self.tally.skip_deleted(entry);
             return Ok(None);
         }
         let mut versions = self.versions(item.id)?;

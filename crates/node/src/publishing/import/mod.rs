@@ -320,8 +320,12 @@ fn compare(
     let reader = home.store().read()?;
     let feed = reader.feed(account)?;
     let mut ready = std::mem::take(&mut gathered.ready);
-    file_identity::assign(ready.iter_mut().chain(&mut gathered.withheld), &feed)
-        .map_err(of_state)?;
+    file_identity::assign(
+        ready.iter_mut().chain(&mut gathered.withheld),
+        &feed,
+        &mut gathered.tally,
+    )
+    .map_err(of_state)?;
     let own = std::mem::take(&mut gathered.own.items);
     let mut planner = Planner {
         feed: &feed,

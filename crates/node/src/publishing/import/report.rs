@@ -48,6 +48,8 @@ pub(super) struct Tally {
     pub(super) cut_tags: u64,
     pub(super) before: u64,
     pub(super) deleted: u64,
+    /// The entries that may only share their file name with a deleted post.
+    pub(super) deleted_namesakes: std::collections::HashSet<usize>,
     pub(super) twice: u64,
     pub(super) private: u64,
     pub(super) not_posts: u64,
@@ -99,6 +101,23 @@ impl Tally {
             entry.action = Action::Skip;
             entry.reason = Some(reason.to_owned());
             entry.key = None;
+        }
+    }
+
+    pub(super) fn skip_deleted(&mut self, at: usize) {
+        self.deleted += 1;
+        match self
+            .entries
+            .get_mut(at)
+            .filter(|_| self.deleted_namesakes.contains(&at))
+        {
+            Some(entry) => {
+                entry.action = Action::Skip;
+                entry.reason = Some(
+                    "you deleted a post with this file name; select it if it is another".to_owned(),
+                );
+            }
+            None => self.skip(at, "you deleted it here"),
         }
     }
 

@@ -365,6 +365,7 @@ impl Folder<'_> {
                     .or_else(|| date_in(name))
                     .unwrap_or(0),
                 title: fields.first("title").unwrap_or_default().to_owned(),
+                is_chosen: None,
                 is_in_site: self.has_content,
                 has_namesake: is_index(name) || self.namesakes.get(name) > Some(&1),
             })),

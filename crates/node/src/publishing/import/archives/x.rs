@@ -28,6 +28,11 @@ const CIRCLE: Excluded = Excluded::Uncertain(
 const PROTECTED: Excluded =
     Excluded::Uncertain("the account was protected when the archive was made");
 const LIMITED: Excluded = Excluded::Uncertain("it has a field that may limit who can read it");
+const UNSHARED: Excluded = Excluded::Uncertain(
+    "the account may be protected: neither it nor any later tweet was retweeted",
+);
+/// So many tweets in a row without a retweet suggest a protected account.
+const UNSHARED_RUN: usize = 20;
 /// The files that say more about the tweets.
 const LISTS: [&str; 5] = [
     "twitter-circle-tweet",
@@ -68,6 +73,9 @@ struct Archive<'n> {
     marks_circles: bool,
     /// When the account became protected or public.
     protected: BTreeMap<Millis, bool>,
+    /// The newest tweet that was retweeted, which a protected one cannot be, and all that were not.
+    last_shared: u64,
+    unshared: Vec<u64>,
     /// The full texts of long tweets, by date.
     notes: BTreeMap<Millis, Vec<String>>,
     files: HashMap<u64, Vec<&'n str>>,
@@ -97,6 +105,7 @@ pub(super) fn read(names: &[String], collector: &mut Collector<'_>) -> Result<()
             Ok(())
         })?;
     }
+    archive.hold_back_unshared();
     for (reply, parent) in replies {
         if let Some(why) = archive
             .private
@@ -182,6 +191,12 @@ fn date(tweet: &Value) -> Option<Millis> {
     parsed
         .and_then(|at| at.as_millisecond().try_into().ok())
         .or_else(|| dates::parse(text))
+}
+
+fn is_retweet(tweet: &Value) -> bool {
+    ["full_text", "text"]
+        .iter()
+        .any(|field| string(&tweet[field]).starts_with("RT @"))
 }
 
 /// The IDs of all versions of a tweet.
@@ -274,6 +289,11 @@ impl<'n> Archive<'n> {
         if let Some(why) = why {
             self.private.entry(own).or_insert(why);
         }
+        match id(&tweet["retweet_count"]).filter(|_| !is_retweet(tweet)) {
+            Some(0) => self.unshared.push(own),
+            Some(_) => self.last_shared = self.last_shared.max(own),
+            None => {}
+        }
         self.originals.extend(
             versions(tweet)
                 .first()
@@ -282,6 +302,16 @@ impl<'n> Archive<'n> {
                 .map(|first| (own, first)),
         );
         Some(own)
+    }
+
+    /// An archive lists only changes of protection. Without any, retweets are the only evidence.
+    fn hold_back_unshared(&mut self) {
+        self.unshared.retain(|id| *id > self.last_shared);
+        if self.protected.is_empty() && self.unshared.len() >= UNSHARED_RUN {
+            for id in &self.unshared {
+                self.private.entry(*id).or_insert(UNSHARED);
+            }
+        }
     }
 
     fn is_limited(&mut self, tweet: &Value) -> bool {
@@ -314,7 +344,7 @@ impl<'n> Archive<'n> {
             .last()
             .and_then(id)
             .is_some_and(|last| last != own);
-        if short.starts_with("RT @") || is_replaced || excluded == Some(Excluded::NotAPost) {
+        if is_retweet(tweet) || is_replaced || excluded == Some(Excluded::NotAPost) {
             return None;
         }
         let identity = |id| Some(url(self.originals.get(&id).copied().unwrap_or(id)));
