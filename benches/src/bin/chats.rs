@@ -31,6 +31,15 @@ struct Member {
 }
 
 impl Member {
+    /// Fails unless a response has a text so many times.
+    fn check(&self, path: &str, text: &str, times: usize) -> Result<()> {
+        ensure!(
+            self.client.get(path)?.matches(text).count() == times,
+            "{text} has not arrived in time"
+        );
+        Ok(())
+    }
+
     /// Waits until a response has a text so many times.
     fn wait(&self, path: &str, text: &str, times: usize) -> Result<()> {
         let start = Instant::now();
@@ -138,9 +147,9 @@ impl Group {
             Some(60.0),
         );
         self.report("the same", start.elapsed().as_secs_f64(), "s", None);
-        sleep(AFTERMATH * 2);
+        sleep(AFTERMATH * 3);
         self.report(
-            "the same, with the next 40 s",
+            "the same, with the next 60 s",
             self.cpu()? - before,
             "CPU s",
             None,
@@ -192,22 +201,29 @@ impl Group {
                 &json!({}),
             )
         };
-        let idle = self.measure("20 idle seconds", 0.0, || Ok(()))?;
-        self.measure("a message", idle, || {
-            self.send("Hello")?;
+        let idle = self.measure("40 idle seconds", 0.0, || {
+            sleep(AFTERMATH);
+            Ok(())
+        })?;
+        self.measure("five messages", idle, || {
+            (0..5).try_for_each(|_| {
+                sleep(Duration::from_secs(4));
+                self.send("Hello")
+            })
+        })?;
+        staying
+            .iter()
+            .try_for_each(|one| one.check(&self.messages(), "\"Hello\"", 5))?;
+        let check_roster = |size| {
             staying
                 .iter()
-                .try_for_each(|one| one.wait(&self.messages(), "\"Hello\"", 1))
-        })?;
-        self.measure("a removal", idle, || {
-            change("DELETE", removed)?;
-            have_roster(staying, staying.len())
-        })?;
-        self.measure("an invitation and its join", idle, || {
-            change("PUT", new)?;
-            self.join(std::slice::from_ref(new))?;
-            have_roster(staying, staying.len() + 1)
-        })?;
+                .try_for_each(|one| one.check("/api/v1/chats", "\"joined\":true", size))
+        };
+        self.measure("a removal", idle, || change("DELETE", removed).map(drop))?;
+        check_roster(staying.len())?;
+        self.measure("an invitation", idle, || change("PUT", new).map(drop))?;
+        self.measure("its join", idle, || self.join(std::slice::from_ref(new)))?;
+        check_roster(staying.len() + 1)?;
         self.measure("the first message of every member, at once", idle, || {
             staying.iter().try_for_each(|one| {
                 one.client
@@ -231,7 +247,7 @@ impl Group {
         sleep(AFTERMATH);
         let pids = &self.members[0].pids;
         let mut costs = Vec::new();
-        for round in 0..7 {
+        for round in 0..11 {
             let start = program::total_cpu(pids)?;
             sleep(Duration::from_secs(3));
             let before = program::total_cpu(pids)?;

@@ -90,6 +90,77 @@ fn a_large_group_relays_a_removal_with_the_next_message_or_after_a_day() {
 }
 
 #[test]
+fn a_new_member_sends_the_others_nothing_about_the_groups_past() {
+    let users = users(8);
+    let all = Vec::from_iter(&users);
+    let id = create(&all[..7]);
+    all[0].say(id, "Before");
+    all[0].change(id, ChatChange::Remove(all[6].account()));
+    settle(&all);
+    invite(id, all[0], all[7], &all[1..6]);
+    settle(&all);
+    assert_eq!(joined(all[1], id), 7);
+    let reader = all[7].home().store().read().unwrap();
+    let slots: Vec<serde_json::Value> = reader.settings_under("chat.outbox/").unwrap();
+    assert_eq!(
+        slots
+            .iter()
+            .map(|slot| slot["readers"].as_object().unwrap().len())
+            .max(),
+        Some(1)
+    );
+}
+
+#[test]
+fn a_member_reads_an_invited_feed_only_after_a_pause_or_to_write() {
+    let users = users(7);
+    let all = Vec::from_iter(&users);
+    let id = create(&all[..6]);
+    let new = all[6].account();
+    let reads = |user: &User| {
+        user.home()
+            .store()
+            .read()
+            .unwrap()
+            .private()
+            .unwrap()
+            .is_chat_member(new)
+            .unwrap()
+    };
+    all[0].change(id, ChatChange::Add(vec![new]));
+    settle(&all[..1]);
+    for one in &all[1..3] {
+        one.fetch(all[0], all[0].account());
+        one.tick();
+        assert_eq!((one.group(id).members.len(), reads(one)), (7, false));
+    }
+    all[1].say(id, "Welcome");
+    Clock::advance(45_000);
+    all[2].tick();
+    assert!(reads(all[1]) && reads(all[2]));
+}
+
+#[test]
+fn a_burst_that_overflows_the_outbox_is_repaired_only_after_its_time_in_transit() {
+    let users = users(6);
+    let all = Vec::from_iter(&users);
+    let id = create(&all);
+    let burst = || {
+        for _ in 0..3 {
+            for _ in 0..22 {
+                all[0].say(id, &"word ".repeat(1_500));
+            }
+            all[0].tick();
+        }
+    };
+    assert_eq!(publishers(&all[..2], burst), [0].into());
+    assert!(all[1].last_entry() < all[0].last_entry());
+    Clock::advance(90_000);
+    settle(&all[..2]);
+    assert_eq!(all[1].last_entry(), all[0].last_entry());
+}
+
+#[test]
 fn a_large_group_repairs_what_a_new_member_has_missed() {
     let users = users(8);
     let all = Vec::from_iter(&users);

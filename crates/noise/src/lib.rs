@@ -5,7 +5,9 @@
 
 use std::{fmt, iter::Once};
 
-use futures::{AsyncRead, AsyncWrite, FutureExt as _, TryFutureExt as _, future::BoxFuture};
+use futures::{
+    AsyncRead, AsyncWrite, FutureExt as _, TryFutureExt as _, future::BoxFuture, io::BufReader,
+};
 use libp2p::{
     PeerId,
     core::{
@@ -15,6 +17,9 @@ use libp2p::{
     identity::Keypair,
     noise::{Config, Error},
 };
+
+/// Noise would make a system call for every 8 KiB.
+const READ_BYTES: usize = 32 * 1024;
 
 /// A byte stream.
 pub trait Connection: AsyncRead + AsyncWrite + Send + Unpin + 'static {}
@@ -36,14 +41,18 @@ impl Noise {
     }
 
     fn respond(self, connection: Box<dyn Connection>, protocol: &'static str) -> Handshake {
-        let handshake = self.0.upgrade_inbound(connection, protocol);
+        let handshake = self
+            .0
+            .upgrade_inbound(BufReader::with_capacity(READ_BYTES, connection), protocol);
         handshake
             .map_ok(|(peer, output)| erase(peer, output))
             .boxed()
     }
 
     fn initiate(self, connection: Box<dyn Connection>, protocol: &'static str) -> Handshake {
-        let handshake = self.0.upgrade_outbound(connection, protocol);
+        let handshake = self
+            .0
+            .upgrade_outbound(BufReader::with_capacity(READ_BYTES, connection), protocol);
         handshake
             .map_ok(|(peer, output)| erase(peer, output))
             .boxed()

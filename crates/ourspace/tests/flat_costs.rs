@@ -26,9 +26,8 @@ use crate::{
     support::Shell,
 };
 
-/// These read each follow once: for the signed follow list, for names that contain a text, and to leave
-/// followed accounts out of the suggestions.
-const LINEAR: [&str; 4] = ["follow", "unfollow", "/search?q=post", "/people"];
+/// These write the signed follow list, which is one file.
+const LINEAR: [&str; 2] = ["follow", "unfollow"];
 
 fn account(number: u32) -> Account {
     let mut bytes = [0; 20];
@@ -151,6 +150,16 @@ fn ten_times_the_account_takes_no_more_sql_steps() {
         assert_eq!(html.contains("/people?page="), has_more, "{page}");
     }
     numbers_the_newest_posts_first(&user);
+    assert!(!client.get("/search?q=zebr").unwrap().contains("Zebra"));
+    user.shell.run(&["profile", "--name", "Zebra"]).ok();
+    let names = user
+        .daemon()
+        .node()
+        .snapshot()
+        .unwrap()
+        .known_names_where(|one| one.may_contain("zebr"))
+        .unwrap();
+    assert_eq!(names.len(), 1);
 }
 
 fn numbers_the_newest_posts_first(user: &Node) {
@@ -180,4 +189,58 @@ fn numbers_the_newest_posts_first(user: &Node) {
     while node.number_older_posts().unwrap() {}
     let all = numbered();
     assert_eq!((all.len(), &all[..100]), (2_012, &first[..100]));
+}
+
+#[test]
+fn a_public_follow_beyond_the_limit_is_refused() {
+    let shell = Shell::new();
+    let home = ourspace_node::Home::open(&shell.home()).unwrap();
+    let now = std::time::UNIX_EPOCH.elapsed().unwrap().as_millis() as u64;
+    let row = Stamped {
+        value: Follow {
+            following: true,
+            title: None,
+        },
+        written: now,
+    };
+    let follows = (1..10_000)
+        .map(|number| (Followee::Account(account(number)), row.clone()))
+        .collect();
+    publish(&home, now, |_| {
+        Ok(Changes {
+            follows,
+            ..Changes::default()
+        })
+    })
+    .unwrap();
+    let follow = |number| follows::follow(&home, now, account(number), Default::default());
+    follow(10_000).unwrap();
+    follow(1).unwrap();
+    assert!(
+        follow(10_001)
+            .unwrap_err()
+            .to_string()
+            .contains("at most 10000")
+    );
+}
+
+#[test]
+fn a_returning_author_is_found_through_a_common_peer_among_many_absent_ones() {
+    let [mut author, mut follower] = [(); 2].map(|()| Node::in_process(Shell::new()));
+    author.stop();
+    // Accounts are joined in order, and the first few get quick retries.
+    grow(&follower, 0..200);
+    follower.shell.run(&["follow", &author.account]).ok();
+    follower.stop();
+    follower.start();
+    let peer = Node::in_process(Shell::new());
+    follower.dial(&peer);
+    // By then its first search for each has failed, and the next is an hour away.
+    std::thread::sleep(Duration::from_secs(30));
+    author.post(&["Back again"]);
+    author.start();
+    author.dial(&peer);
+    until("the post", || {
+        follower.texts(&author.account) == ["Back again"]
+    });
 }

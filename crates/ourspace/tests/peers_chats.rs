@@ -150,6 +150,29 @@ fn members_exchange_messages_and_a_large_file_over_tox() {
 }
 
 #[test]
+fn a_group_of_more_than_ten_uses_tox_only_for_a_large_file() {
+    let network = Network::start();
+    let [ada, bea] = ["Ada", "Bea"].map(|name| network.node(name));
+    let id = &create(&[&ada, &bea]);
+    for digit in 1..=9 {
+        chat(
+            &ada,
+            &["add", id, &format!("0x{}", digit.to_string().repeat(40))],
+        );
+    }
+    send(&ada, id, "Hello");
+    show(&[&bea], id, &["Hello"]);
+    assert_ne!(last(&bea, id)["via"], "tox");
+    let bytes = noise(17 << 20);
+    send_file(&ada, id, "large.bin", &bytes);
+    show(&[&bea], id, &["Hello", "large.bin"]);
+    bea.shell
+        .run(&["message", "download", id, &conversation(&bea, id, "id")[1]])
+        .ok();
+    assert!(received(&bea, id, "large.bin") == bytes);
+}
+
+#[test]
 fn a_browser_creates_a_group_and_records_a_voice_note() {
     let [ada, bea] = ["Ada", "Bea"].map(|name| {
         let node = owner::node();

@@ -3,7 +3,7 @@
 //! Text forms: EIP-55 (`0x` and 40 hex digits whose case is a checksum), CAIP-10 (`eip155:1:0x…`)
 //! and DID (`did:pkh:eip155:1:0x…`).
 
-use std::{array, fmt, str::FromStr};
+use std::{fmt, str::FromStr, sync::Mutex};
 
 use data_encoding::HEXLOWER_PERMISSIVE;
 
@@ -55,28 +55,49 @@ impl Account {
     #[must_use]
     pub fn short(&self) -> String {
         let text = self.to_string();
-        format!("{}…{}", &text[..6], &text[38..])
+        [&text[..6], "…", &text[38..]].concat()
     }
 }
 
 impl fmt::Display for Account {
     /// EIP-55.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        const DIGITS: &[u8; 16] = b"0123456789abcdef";
-        let nibble = |bytes: &[u8], at: usize| match at % 2 {
-            0 => bytes[at / 2] >> 4,
-            _ => bytes[at / 2] & 0xf,
-        };
-        let mut hex: [u8; 40] = array::from_fn(|at| DIGITS[usize::from(nibble(&self.0, at))]);
-        let hash = keccak256(&hex);
-        for (at, digit) in hex.iter_mut().enumerate() {
-            if nibble(&hash, at) >= 8 {
-                digit.make_ascii_uppercase();
-            }
+        let mut text = [b'0'; 42];
+        text[1] = b'x';
+        let digits = &mut text[2..];
+        HEXLOWER_PERMISSIVE.encode_mut(&self.0, digits);
+        let checksum = checksum(*self, digits);
+        for (at, digit) in digits.iter_mut().enumerate() {
+            // Only letters have bit 6, and bit 5 is their case. A branch would be mispredicted half the time.
+            *digit ^= ((checksum >> at) as u8 & (*digit >> 6)) << 5;
         }
-        f.write_str("0x")?;
-        f.write_str(str::from_utf8(&hex).map_err(|_| fmt::Error)?)
+        f.write_str(str::from_utf8(&text).map_err(|_| fmt::Error)?)
     }
+}
+
+/// One bit for each digit that EIP-55 capitalizes. They are cached, because follow lists and rosters
+/// are written in full for every change.
+fn checksum(account: Account, lowercase: &[u8]) -> u64 {
+    const SLOTS: usize = 1 << 13;
+    static CACHE: Mutex<[(Account, u64); SLOTS]> = Mutex::new([(Account([0; 20]), 0); SLOTS]);
+    let compute = || {
+        let hash = keccak256(lowercase);
+        (0..40)
+            .map(|at| u64::from(hash[at / 2] >> (7 - at % 2 * 4) & 1) << at)
+            .sum()
+    };
+    let Ok(mut cache) = CACHE.try_lock() else {
+        return compute();
+    };
+    let slot = account.0.iter().fold(0_usize, |sum, byte| {
+        sum.wrapping_mul(31).wrapping_add(usize::from(*byte))
+    });
+    let entry = &mut cache[slot % SLOTS];
+    // An empty slot is right for the zero address, which has no letters.
+    if entry.0 != account {
+        *entry = (account, compute());
+    }
+    entry.1
 }
 
 impl fmt::Debug for Account {

@@ -3,14 +3,15 @@
 //! Devices publish without coordinating. Readers show the union of the heads, so no device's record
 //! is lost. The result is independent of arrival order.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 use crate::{account::Account, limits, record::SignedRecord, verify::Verified};
 
 /// The heads of one account.
 #[derive(Debug, Clone, Default)]
 pub struct Heads {
-    by_signer: BTreeMap<Account, Verified<SignedRecord>>,
+    /// A map allocates room for eleven values, and most accounts have one.
+    by_signer: BTreeMap<Account, Arc<Verified<SignedRecord>>>,
 }
 
 /// The result of inserting a record.
@@ -44,8 +45,7 @@ impl Heads {
     /// The epoch of the heads; 0 when there are none.
     #[must_use]
     pub fn epoch(&self) -> u64 {
-        self.by_signer
-            .values()
+        self.iter()
             .map(|head| head.record().epoch)
             .max()
             .unwrap_or(0)
@@ -56,11 +56,7 @@ impl Heads {
     /// A higher epoch revokes and removes all heads of lower epochs.
     pub fn insert(&mut self, record: Verified<SignedRecord>) -> Insert {
         let account = record.record().account;
-        if self
-            .by_signer
-            .values()
-            .any(|head| head.record().account != account)
-        {
+        if self.iter().any(|head| head.record().account != account) {
             return Insert::AnotherAccount;
         }
         let epoch = record.record().epoch;
@@ -79,9 +75,9 @@ impl Heads {
         }
         let signer = record.signer();
         let digest = record.digest();
-        self.by_signer.insert(signer, record);
+        self.by_signer.insert(signer, Arc::new(record));
         if self.by_signer.len() > limits::SIGNERS {
-            let oldest = self.by_signer.values().min_by_key(|head| head.order());
+            let oldest = self.iter().min_by_key(|head| head.order());
             if let Some(oldest) = oldest.map(Verified::signer) {
                 self.by_signer.remove(&oldest);
             }
@@ -95,13 +91,13 @@ impl Heads {
 
     /// Iterates over the heads, ordered by signer.
     pub fn iter(&self) -> impl Iterator<Item = &Verified<SignedRecord>> {
-        self.by_signer.values()
+        self.by_signer.values().map(Arc::as_ref)
     }
 
     /// The newest head.
     #[must_use]
     pub fn newest(&self) -> Option<&Verified<SignedRecord>> {
-        self.by_signer.values().max_by_key(|head| head.order())
+        self.iter().max_by_key(|head| head.order())
     }
 
     /// The heads that no other head lists as a parent, newest first. Readers show the union of
@@ -109,15 +105,10 @@ impl Heads {
     #[must_use]
     pub fn frontier(&self) -> Vec<&Verified<SignedRecord>> {
         let merged = |digest: [u8; 32]| {
-            self.by_signer
-                .values()
+            self.iter()
                 .any(|head| head.record().parents.contains(&digest))
         };
-        let mut heads: Vec<_> = self
-            .by_signer
-            .values()
-            .filter(|head| !merged(head.digest()))
-            .collect();
+        let mut heads: Vec<_> = self.iter().filter(|head| !merged(head.digest())).collect();
         heads.sort_by_key(|head| std::cmp::Reverse(head.order()));
         heads
     }
@@ -140,8 +131,7 @@ impl Heads {
     #[must_use]
     pub fn parents(&self, signer: Account, included: &[[u8; 32]]) -> Vec<[u8; 32]> {
         let mut heads: Vec<_> = self
-            .by_signer
-            .values()
+            .iter()
             .filter(|head| head.signer() == signer || included.contains(&head.digest()))
             .collect();
         heads.sort_by_key(|head| std::cmp::Reverse((head.signer() == signer, head.order())));

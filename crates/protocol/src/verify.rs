@@ -4,8 +4,10 @@
 //! future-dated records, so an abandoned feed stays valid forever. Checks run in a fixed order,
 //! cheapest first, so every implementation reports the same error.
 
-use std::collections::{HashMap, VecDeque};
+mod known;
 
+pub use self::known::KnownGrants;
+use self::known::Recalled;
 use crate::{
     account::Account,
     cbor::{self, CborError},
@@ -222,13 +224,20 @@ pub fn verify(
         check_grant_signature(grant, recalled, known)?;
     }
     let digest = signed.record.digest();
-    check_signature(
-        &signed.record,
-        &digest,
-        signed.scheme,
-        signed.signature,
-        signed.claimed_signer(),
-    )?;
+    let key = known.records.is_some().then(|| sha256(bytes));
+    if key
+        .zip(known.records.as_ref())
+        .is_none_or(|(key, all)| !all.contains(&key))
+    {
+        check_signature(
+            &signed.record,
+            &digest,
+            signed.scheme,
+            signed.signature,
+            signed.claimed_signer(),
+        )?;
+        known.remember_record(key);
+    }
     if signed.record.epoch < context.highest_epoch {
         return Err(Refusal::EpochSuperseded);
     }
@@ -410,84 +419,4 @@ fn check_not_ahead(timestamp: Millis, now: Millis) -> Result<(), Refusal> {
         return Err(Refusal::FromTheFuture);
     }
     Ok(())
-}
-
-/// A cache of the last 4,096 grants with verified signatures.
-#[derive(Debug, Default)]
-pub struct KnownGrants {
-    /// Maps the SHA-256 of an encoded grant, including its signature, to its digest.
-    good: HashMap<[u8; 32], [u8; 32]>,
-    order: VecDeque<[u8; 32]>,
-}
-
-/// The result of a grant cache lookup.
-#[derive(Clone, Copy, Debug)]
-struct Recalled {
-    key: [u8; 32],
-    digest: [u8; 32],
-    good: bool,
-}
-
-/// Capacity of the grant cache, at about 100 bytes per entry.
-const KNOWN_GRANTS: usize = 4096;
-
-impl KnownGrants {
-    /// Creates an empty cache.
-    #[must_use]
-    pub fn new() -> Self {
-        Self::default()
-    }
-
-    fn recall(&self, encoded: &[u8], grant: &Grant) -> Recalled {
-        let key = sha256(encoded);
-        match self.good.get(&key) {
-            Some(digest) => Recalled {
-                key,
-                digest: *digest,
-                good: true,
-            },
-            None => Recalled {
-                key,
-                digest: grant.digest(),
-                good: false,
-            },
-        }
-    }
-
-    fn remember(&mut self, Recalled { key, digest, .. }: Recalled) {
-        if self.good.insert(key, digest).is_none() {
-            self.order.push_back(key);
-        }
-        if self.order.len() > KNOWN_GRANTS
-            && let Some(oldest) = self.order.pop_front()
-        {
-            self.good.remove(&oldest);
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn grant_cache_is_bounded() {
-        let mut known = KnownGrants::new();
-        for number in 0..5_000_u64 {
-            let key = sha256(&number.to_be_bytes());
-            let recalled = Recalled {
-                key,
-                digest: [1; 32],
-                good: false,
-            };
-            known.remember(recalled);
-            known.remember(recalled);
-        }
-        assert_eq!(
-            (known.good.len(), known.order.len()),
-            (KNOWN_GRANTS, KNOWN_GRANTS)
-        );
-        assert!(known.good.contains_key(&sha256(&4_999_u64.to_be_bytes())));
-        assert!(!known.good.contains_key(&sha256(&0_u64.to_be_bytes())));
-    }
 }

@@ -64,6 +64,8 @@ pub use private::{
 };
 pub use salvage::Salvage;
 pub use snapshot::SnapshotFile;
+#[doc(hidden)]
+pub use social::follows::FollowModes;
 pub use social::{
     circle::Circle,
     deny::denied_name,

@@ -88,10 +88,10 @@ impl Salvage {
         let copy = into.join("damaged.db");
         let mut new = schema::open_writer(&path, &crate::steps::Nobody)?;
         new.execute_batch("PRAGMA wal_checkpoint(TRUNCATE); PRAGMA foreign_keys = OFF")?;
-        // The search index is rebuilt, and triggers fill the counts.
+        // The search index and the counts are rebuilt.
         let sql = "SELECT name FROM sqlite_schema WHERE type = 'table'
                    AND name NOT GLOB 'search*' AND name NOT GLOB 'sqlite_*' AND name NOT IN
-                     ('followed', 'item_count', 'discussed', 'follow_revision')";
+                     ('followed', 'item_count', 'discussed', 'follow_revision', 'name_revision')";
         let tables = texts(&new, sql)?;
         let mut old = self.open_copy(&copy, &path)?;
         if tables
@@ -111,6 +111,11 @@ impl Salvage {
         }
         tx.execute(
             "DELETE FROM setting WHERE name = 'store.search' OR NOT json_valid(value)",
+            [],
+        )?;
+        tx.execute(
+            "INSERT INTO item_count (account, post) SELECT account, count(*) FROM post GROUP BY 1
+             ON CONFLICT DO UPDATE SET post = excluded.post",
             [],
         )?;
         tx.commit()?;

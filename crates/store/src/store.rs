@@ -7,19 +7,20 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ourspace_platform::fs::create_private_dir;
 use rusqlite::{Connection, TransactionBehavior};
 
 use crate::{
     blobs::{
         stage::Stage,
-        volume::{Folder, Volumes, sync_folder},
+        volume::{Folder, Volumes},
     },
     db::{
         compact,
         lock::{HomeLock, Residence, Turns},
         reader::{Aside, Reader},
-        schema, shared,
+        schema,
+        setup::{guest, make_folder, renew_search},
+        shared,
         shared::Shared,
         writer::Writer,
     },
@@ -29,8 +30,7 @@ use crate::{
     tables::{
         carriers,
         codec::{Codec, Encoder},
-        item_indexes, replies, search, tokenizer, values,
-        view::View,
+        item_indexes, replies,
     },
 };
 
@@ -293,6 +293,27 @@ impl Store {
         &self,
         change: impl FnOnce(&Writer<'_>) -> Result<T, E>,
     ) -> Result<T, E> {
+        self.write_and_then(change, &self.on_change.0)
+    }
+
+    /// Removes sent announcements from the outbox. No service waits for that, so the [hook](Self::on_change) is not called.
+    #[doc(hidden)]
+    pub fn announced(&self, numbers: &[i64]) -> Result<(), StoreError> {
+        self.write_and_then(
+            |writer| {
+                numbers
+                    .iter()
+                    .try_for_each(|number| writer.announced(*number))
+            },
+            &|| {},
+        )
+    }
+
+    fn write_and_then<T, E: From<StoreError>>(
+        &self,
+        change: impl FnOnce(&Writer<'_>) -> Result<T, E>,
+        on_change: &dyn Fn(),
+    ) -> Result<T, E> {
         let Writing {
             side,
             volumes,
@@ -312,7 +333,7 @@ impl Store {
         if result.is_err() {
             side.clear_caches();
         } else if side.conn.total_changes() != rows {
-            self.on_change.0();
+            on_change();
         }
         result
     }
@@ -444,44 +465,4 @@ impl WriteSide {
 fn data_version(conn: &Connection) -> Result<i64, StoreError> {
     let mut ask = conn.prepare_cached("PRAGMA data_version")?;
     Ok(ask.query_row([], |row| row.get(0))?)
-}
-
-/// Checks that a guest can write without migrating the schema, which would break the running node.
-fn guest(home: &Path) -> Result<Folder, StoreError> {
-    match schema::open_reader(&shared::database(home)) {
-        Err(StoreError::Older { .. }) => Err(StoreError::InUse {
-            home: home.to_owned(),
-            holder: "a node running an older version, which must be restarted".to_owned(),
-        }),
-        _ => Ok(Folder::Guests),
-    }
-}
-
-fn make_folder(path: &Path) -> Result<(), StoreError> {
-    if path.is_dir() {
-        return Ok(());
-    }
-    let made = create_private_dir(path);
-    made.map_err(|error| match error.kind() {
-        std::io::ErrorKind::PermissionDenied => StoreError::ReadOnly,
-        _ => StoreError::file("create", path)(error),
-    })?;
-    // The directory's own entry must be as durable as its contents.
-    match path.parent() {
-        Some(parent) if !parent.as_os_str().is_empty() => sync_folder(parent),
-        _ => sync_folder(Path::new(".")),
-    }
-}
-
-/// Rebuilds the search index if a different tokenizer version built it.
-fn renew_search(conn: &Connection, codec: &Codec) -> Result<(), StoreError> {
-    const NAME: &str = "store.search";
-    if values::get(conn, NAME)? == Some(tokenizer::VERSION) {
-        return Ok(());
-    }
-    let tx = conn.unchecked_transaction()?;
-    search::rebuild(View { conn: &tx, codec })?;
-    values::put(&tx, NAME, &tokenizer::VERSION)?;
-    tx.commit()?;
-    Ok(())
 }

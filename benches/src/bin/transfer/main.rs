@@ -115,12 +115,12 @@ fn report(rounds: &[[Figures; 2]]) {
         let goal = (name != "Kubo").then_some(Goal::AtMost(100.0));
         line(&format!("{name}: peak memory"), peak / 1e6, "MB", goal);
     }
-    let goal = Some(Goal::AtMost(0.7));
+    let goal = Some(Goal::AtMost(0.6));
     line(
         "wall time",
         ours[0] / kubo[0],
         "× Kubo",
-        Some(Goal::AtMost(0.5)),
+        Some(Goal::AtMost(0.7)),
     );
     line(
         "CPU time",

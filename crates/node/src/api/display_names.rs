@@ -56,6 +56,17 @@ impl Snapshot<'_> {
         Ok(self.reader.known_names(self.own, strangers)?)
     }
 
+    /// Those among everyone that pass a test.
+    #[doc(hidden)]
+    pub fn known_names_where(
+        &self,
+        matches: impl Fn(&KnownName) -> bool,
+    ) -> Result<Vec<KnownName>, ReadError> {
+        Ok(self
+            .reader
+            .known_names_where(self.own, MAX_STRANGERS, matches)?)
+    }
+
     /// The one account whose display name contains these whole words, in any letter case, and
     /// that name.
     pub fn account_named(

@@ -1,6 +1,6 @@
 //! What the user has read: the position in the timeline, and what is new since the last visit.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, hash_map::Entry};
 
 use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
 use serde::{Deserialize, Serialize};
@@ -13,13 +13,14 @@ use crate::{
 
 /// The setting with the [`ReadPosition`].
 const POSITION: &str = "web.read";
-/// The setting with the date of each account's newest post at the last visit. One date for all
-/// would miss posts that sync late.
-const SEEN: &str = "web.here";
+/// The posts that a visit takes into account.
+const RECENT_POSTS: usize = 500;
 /// The setting with the current [`Visit`].
 const VISIT: &str = "web.visit";
 /// A visit ends after this long without activity.
 const VISIT_TIMEOUT: Millis = 30 * 60 * 1000;
+/// On the first visit, posts up to this age are new.
+const FIRST_VISIT: Millis = 24 * 60 * 60 * 1000;
 
 /// What had been read before the current visit. It outlasts the page loads of that visit.
 #[derive(Debug, Serialize, Deserialize)]
@@ -28,7 +29,7 @@ pub struct Visit {
     left: Millis,
     /// The date of the newest post.
     pub newest: Option<Millis>,
-    /// The date of each account's newest post.
+    /// The date of each recent author's newest post. One date for all would miss posts that sync late.
     #[serde(rename = "here")]
     pub seen: HashMap<Account, Millis>,
 }
@@ -50,26 +51,38 @@ impl Snapshot<'_> {
 
     /// The current visit, or one that starts now.
     pub fn visit(&self) -> Result<Visit, ReadError> {
+        self.visit_among(&self.newest_dates()?)
+    }
+
+    fn visit_among(&self, authors: &HashMap<Account, Millis>) -> Result<Visit, ReadError> {
         let left = self.now;
-        Ok(match self.reader.setting::<Visit>(VISIT)? {
+        let mut visit = match self.reader.setting::<Visit>(VISIT)? {
             Some(visit) if left.abs_diff(visit.left) < VISIT_TIMEOUT => Visit { left, ..visit },
             _ => Visit {
                 left,
                 newest: self.read_position()?.map(|position| position.newest),
-                seen: self.reader.setting(SEEN)?.unwrap_or_default(),
+                seen: HashMap::new(),
             },
-        })
+        };
+        for account in authors.keys() {
+            if let Entry::Vacant(entry) = visit.seen.entry(*account) {
+                let read = self
+                    .reader
+                    .follow(*account)?
+                    .map(|follow| follow.read)
+                    .filter(|read| *read > 0);
+                entry.insert(
+                    read.or(visit.newest)
+                        .unwrap_or(left.saturating_sub(FIRST_VISIT)),
+                );
+            }
+        }
+        Ok(visit)
     }
 
     fn newest_dates(&self) -> Result<HashMap<Account, Millis>, ReadError> {
-        let mut dates = HashMap::new();
-        for follow in self.reader.follows_and_web_feeds()? {
-            let newest = self.reader.timeline(follow.account, None, 1)?;
-            let private = self.private_posts(follow.account, None, 1)?;
-            let newest = newest.iter().chain(private.iter().map(|hit| &hit.item));
-            dates.extend(newest.map(|item| (follow.account, item.date)).max());
-        }
-        Ok(dates)
+        let hits = self.home_timeline(None, RECENT_POSTS)?.hits.into_iter();
+        Ok(hits.rev().map(|hit| (hit.account, hit.item.date)).collect())
     }
 }
 
@@ -88,14 +101,13 @@ impl Node {
         let newest = snapshot.item(first.0, first.1)?;
         let newest = newest.map_or(0, |item| item.date);
         let seen = snapshot.newest_dates()?;
-        let visit = snapshot.visit()?;
+        let visit = snapshot.visit_among(&seen)?;
         drop(snapshot);
         Ok(self.home().store().write(|writer| {
             writer.put_setting(VISIT, &visit)?;
             let before: ReadPosition = writer.setting(POSITION)?.unwrap_or_default();
             // A page that starts further down did not show the newest posts.
             if newest >= before.newest {
-                writer.put_setting(SEEN, &seen)?;
                 mark_read(writer, &seen)?;
             }
             let newest = newest.max(before.newest);
@@ -110,15 +122,12 @@ impl Node {
     pub fn mark_caught_up(&self, until: &HashMap<Account, Millis>) -> Result<(), ReadError> {
         let mut visit = self.snapshot()?.visit()?;
         Ok(self.home().store().write(|writer| {
-            let mut seen: HashMap<Account, Millis> = writer.setting(SEEN)?.unwrap_or_default();
-            for dates in [&mut seen, &mut visit.seen] {
-                for (account, until) in until {
-                    let date = dates.entry(*account).or_default();
-                    *date = (*date).max(*until);
-                }
+            for (account, until) in until {
+                let date = visit.seen.entry(*account).or_default();
+                *date = (*date).max(*until);
             }
             mark_read(writer, until)?;
-            writer.put_setting(SEEN, &seen)?;
+
             writer.put_setting(VISIT, &visit)
         })?)
     }

@@ -22,7 +22,7 @@ pub(super) use super::readers::Here;
 use super::{
     MessageError,
     conversation::{self, Conversation},
-    groups::Group,
+    groups::{Group, vault},
 };
 use crate::{
     home::{Home, held::WITHDRAW},
@@ -76,6 +76,9 @@ pub(super) fn publish(
             session.writer.put_setting(PUBLISHED, &plan.fingerprint)?;
             restored::withdraw_held(session)?;
             let published = seal::write(session, &plan)?;
+            if !session.changes.is_empty() {
+                vault::write(session)?;
+            }
             Ok(plan.record_delivery(session.private, here.own, &published)?)
         })?;
     }

@@ -25,21 +25,15 @@ pub(super) struct Reader {
 }
 
 fn all(private: Private<'_>, account: Account, now: Millis) -> Result<Vec<Reader>, StoreError> {
-    // The vault has the account's address, and gets no messages.
-    let devices = private
-        .recipients_of(account)?
-        .into_iter()
-        .filter(|one| one.expires >= now && one.device != account);
-    devices
-        .map(|one| {
-            Ok(Reader {
-                account,
-                device: one.device,
-                created: one.created,
-                prekey: private.prekey(account, one.device)?,
-            })
+    let devices = private.current_devices(account, now)?.into_iter();
+    Ok(devices
+        .map(|(device, created, prekey)| Reader {
+            account,
+            device,
+            created,
+            prekey,
         })
-        .collect()
+        .collect())
 }
 
 /// How many of an account's devices have a prekey, and how many have none.
@@ -62,7 +56,10 @@ impl Here {
     ) -> Result<Vec<Reader>, StoreError> {
         let mut devices = all(private, account, self.now)?;
         devices.retain(|one| one.device != self.device);
-        if account != self.own && successors::suspension(private, account)?.is_some() {
+        if account != self.own
+            && !devices.is_empty()
+            && successors::suspension(private, account)?.is_some()
+        {
             devices.clear();
         } else if account == self.own && !devices.is_empty() {
             let own = OwnDevices::load(private, account)?;

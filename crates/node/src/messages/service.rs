@@ -2,6 +2,7 @@
 
 mod events;
 mod publishing;
+mod sleep;
 
 use std::{
     collections::BTreeMap,
@@ -9,7 +10,6 @@ use std::{
         Arc,
         mpsc::{Receiver, RecvTimeoutError},
     },
-    time::Duration,
 };
 
 use ourspace_protocol::{seams::Tox, time::Millis, tox::ToxKey};
@@ -30,13 +30,6 @@ use super::{
 };
 use crate::{home::Home, identity::Identity, people::friends::FriendError};
 
-/// The tick for a while after an input, and while a timer runs.
-const ACTIVE_TICK: Duration = Duration::from_secs(2);
-const BUSY_TICK: Duration = Duration::from_millis(250);
-/// The longest delay between retries of a lasting error, as on a revoked device.
-const MAX_BACKOFF: Duration = Duration::from_secs(60);
-/// The tick while a download is being stored.
-const STORING_TICK: Duration = Duration::from_millis(20);
 /// How often progress is reported, and how often downloads are checked without a cause.
 const PROGRESS_INTERVAL: Millis = 250;
 /// The most inputs between two rounds of sending.
@@ -92,9 +85,10 @@ struct Schedule {
     next_upkeep: Millis,
     next_erasure: Millis,
     planned: Option<publishing::Planned>,
-    /// The store's commits when contacts were last refreshed, and at the last upkeep.
+    /// The store's commits at the last refresh of contacts, upkeep and check of downloads.
     refreshed: Option<u64>,
     maintained: Option<u64>,
+    files_checked: Option<u64>,
     /// When a message disappears, or a response to a group member is due.
     next_timer: Option<Millis>,
     /// The store's generation when the prekey was last checked.
@@ -180,41 +174,6 @@ impl Service<'_> {
         while self.round(&inputs) {}
     }
 
-    /// How long to wait for the next input.
-    fn timeout(&self) -> Duration {
-        let now = self.here.now;
-        let is_busy = self.link.is_busy()
-            || self.calls.is_busy()
-            || !self.progress.is_empty()
-            || self.due.next_publish + MIN_INTERVAL > now;
-        let is_active = now < self.due.awake_until
-            || self.downloads.is_waiting() && !self.link.connections.is_empty()
-            || !self.home.changes().is_monitored();
-        if self.downloads.is_storing() {
-            STORING_TICK
-        } else if is_busy {
-            BUSY_TICK
-        } else if is_active {
-            ACTIVE_TICK
-        } else if let Some(since) = self.due.failing_since {
-            Duration::from_millis(now.saturating_sub(since)).clamp(ACTIVE_TICK, MAX_BACKOFF)
-        } else {
-            Duration::from_millis(
-                self.due
-                    .next_expiry
-                    .min(self.due.next_timer.unwrap_or(Millis::MAX))
-                    .min(
-                        self.due
-                            .planned
-                            .as_ref()
-                            .and_then(|one| one.deadline)
-                            .unwrap_or(Millis::MAX),
-                    )
-                    .saturating_sub(now),
-            )
-        }
-    }
-
     /// Sends what is due, then waits for inputs and handles them. False once it is stopped.
     fn round(&mut self, inputs: &Receiver<Input>) -> bool {
         let results = [
@@ -249,10 +208,7 @@ impl Service<'_> {
             match input {
                 Input::Committed => {}
                 Input::Stop => return false,
-                Input::Changed => {
-                    self.due.next_files = 0;
-                    self.due.forget_state();
-                }
+                Input::Changed => self.due.next_files = 0,
                 Input::Call(client, action, reply) => {
                     let result = self.calls.act(&self.link, self.here, client, action);
                     log(self.sync_call());
@@ -429,6 +385,7 @@ impl Service<'_> {
 
     fn sync_files(&mut self) -> Result<(), MessageError> {
         if self.here.now >= self.due.next_files || self.downloads.is_storing() {
+            self.due.files_checked = self.commits();
             self.due.next_files = self.here.now + PROGRESS_INTERVAL;
             self.uploads
                 .prune(&self.link, self.home.store().read()?.private()?);

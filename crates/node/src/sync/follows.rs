@@ -10,6 +10,7 @@ use ourspace_protocol::{
         set::Changes,
         state::FeedState as _,
     },
+    limits,
     time::{Millis, rfc3339},
 };
 use ourspace_store::{Feed, Follow, Private, Reader, StoreError, Writer};
@@ -288,6 +289,9 @@ pub fn list_all(home: &Home) -> Result<Vec<FollowedView>, FollowError> {
 /// [`FollowError`]; nothing is changed.
 pub fn reconcile(home: &Home) -> Result<bool, FollowError> {
     let own = home.account()?;
+    if is_reconciled(&home.store().read()?, own)? {
+        return Ok(false);
+    }
     home.store().write(|writer| {
         let rows = writer.feed(own)?.follows()?;
         let local = writer.follows()?;
@@ -312,6 +316,18 @@ pub fn reconcile(home: &Home) -> Result<bool, FollowError> {
         }
         Ok(changed)
     })
+}
+
+fn is_reconciled(reader: &Reader<'_>, own: Account) -> Result<bool, FollowError> {
+    let listed = reader
+        .feed(own)?
+        .follows()?
+        .into_iter()
+        .filter_map(|(who, row)| match who {
+            Followee::Account(account) if row.value.following => Some(account),
+            _ => None,
+        });
+    Ok(listed.eq(reader.follow_modes()?.public.iter().copied()))
 }
 
 /// The prefix of the settings that list the follows made for a friendship or a group chat.
@@ -365,10 +381,18 @@ fn list(
     let announced = announced.collect::<Result<Vec<_>, _>>()?;
     let change = |feed: &Feed<'_>| {
         let mut current = feed.follows()?;
+        let mut count = current.values().filter(|row| row.value.following).count();
         let mut follows = Follows::new();
         for (&(account, following, title), announced) in rows.iter().zip(announced) {
             let who = Followee::Account(account);
             let old = current.remove(&who);
+            count += usize::from(following && old.as_ref().is_none_or(|old| !old.value.following));
+            if count > limits::FOLLOWS {
+                return Err(PublishError::AccountOptions(format!(
+                    "you can follow at most {} accounts and feeds publicly; unfollow one first",
+                    limits::FOLLOWS
+                )));
+            }
             let before = old.as_ref().map_or(0, |old| old.written);
             let kept = old.as_ref().and_then(|old| old.value.title.clone());
             let title = match title {

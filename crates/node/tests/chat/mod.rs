@@ -69,6 +69,17 @@ impl User {
             .collect()
     }
 
+    pub(crate) fn last_entry(&self) -> i64 {
+        self.home()
+            .store()
+            .read()
+            .unwrap()
+            .private()
+            .unwrap()
+            .last_entry()
+            .unwrap()
+    }
+
     pub(crate) fn group(&self, id: Peer) -> ChatView {
         self.snapshot().unwrap().chat(id).unwrap()
     }
@@ -137,15 +148,20 @@ pub(crate) fn bring_back(saved: &TempDir, is_image: bool, daemon: Arc<dyn Daemon
 
 /// Lets devices exchange feeds and messages until none of them has anything more to publish.
 pub(crate) fn settle(all: &[&User]) {
-    let roots = || Vec::from_iter(all.iter().map(|one| root(one.home(), one.account())));
+    let state = || {
+        Vec::from_iter(
+            all.iter()
+                .map(|one| (root(one.home(), one.account()), one.last_entry())),
+        )
+    };
     let mut quiet = 0;
     let settles = (0..30).any(|_| {
-        let before = roots();
+        let before = state();
         // Responses and receipts wait for some seconds.
         Clock::advance(11_000);
         sync(all);
         all.iter().for_each(|one| one.tick());
-        quiet = if before == roots() { quiet + 1 } else { 0 };
+        quiet = if before == state() { quiet + 1 } else { 0 };
         quiet == 2
     });
     assert!(settles, "the devices keep publishing");

@@ -31,6 +31,29 @@ fn released_members_take_part_in_a_current_owners_group() {
 }
 
 #[test]
+fn a_large_group_of_both_releases_works_with_either_as_its_owner() {
+    for old in [0, 1] {
+        let nodes = Vec::from_iter((0..7).map(|at| {
+            if at % 3 == old {
+                without_tox(released())
+            } else {
+                owner::node()
+            }
+        }));
+        let all = Vec::from_iter(&nodes);
+        let id = &chats::create(&all);
+        chats::chat(all[0], &["remove", id, &all[6].account]);
+        chats::agree(&all[..6]);
+        let texts = ["one", "two", "three"];
+        for (at, node) in all[3..6].iter().enumerate() {
+            send(node, id, texts[at]);
+            chats::show(&all[..6], id, &texts[..=at]);
+        }
+        until("the removal", || chats::group(all[6])["state"] == "removed");
+    }
+}
+
+#[test]
 fn a_released_member_stays_through_a_handover_and_gets_disappearing_and_edited_messages() {
     let [ada, bea] = [(); 2].map(|()| owner::node());
     let mut old = without_tox(released());

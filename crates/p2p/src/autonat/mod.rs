@@ -38,6 +38,8 @@ use crate::{address::is_onion, dial_filter, dial_filter::is_relayed};
 
 /// Interval between checks for due probes.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
+/// For so long after an event, those checks have a timer. Later ones wait until the node wakes anyway.
+const ACTIVE_TIME: Duration = Duration::from_secs(90);
 
 /// The result of probing one of this node's addresses.
 #[derive(Debug)]
@@ -54,6 +56,8 @@ pub(crate) struct Client {
     listening: ListenAddresses,
     candidates: Candidates,
     look: Delay,
+    next_check: Instant,
+    last_event: Instant,
     events: VecDeque<ToSwarm<ProbeResult, THandlerInEvent<Self>>>,
 }
 
@@ -63,12 +67,15 @@ impl Client {
             listening: ListenAddresses::default(),
             candidates: Candidates::default(),
             look: Delay::new(POLL_INTERVAL),
+            next_check: Instant::now() + POLL_INTERVAL,
+            last_event: Instant::now(),
             events: VecDeque::new(),
         }
     }
 
     /// Has an address probed as soon as possible; says whether a server is there to do it.
     pub(crate) fn probe(&mut self, address: &Multiaddr) -> bool {
+        self.last_event = Instant::now();
         self.candidates.probe(address, Instant::now())
     }
 
@@ -139,6 +146,7 @@ impl NetworkBehaviour for Client {
             FromSwarm::ExternalAddrConfirmed(new) if is_onion(new.addr) => {}
             FromSwarm::NewExternalAddrCandidate(new) if is_onion(new.addr) => {}
             FromSwarm::NewExternalAddrCandidate(new) if self.is_able(new.addr) => {
+                self.last_event = now;
                 self.candidates.seen(new.addr, now);
             }
             FromSwarm::ExternalAddrConfirmed(new) => self.candidates.confirmed(new.addr, now),
@@ -163,6 +171,7 @@ impl NetworkBehaviour for Client {
         connection: ConnectionId,
         event: THandlerOutEvent<Self>,
     ) {
+        self.last_event = Instant::now();
         match event {
             Either::Left(HandlerEvent::Serves(ip)) => self.candidates.serves(Server {
                 peer,
@@ -187,10 +196,20 @@ impl NetworkBehaviour for Client {
             if let Some(event) = self.events.pop_front() {
                 return Poll::Ready(event);
             }
-            if self.look.poll_unpin(cx).is_pending() {
+            let now = Instant::now();
+            let is_active = now < self.last_event + ACTIVE_TIME;
+            let is_due = if is_active {
+                self.look.poll_unpin(cx).is_ready()
+            } else {
+                now >= self.next_check
+            };
+            if !is_due {
                 return Poll::Pending;
             }
-            self.look.reset(POLL_INTERVAL);
+            if is_active {
+                self.look.reset(POLL_INTERVAL);
+            }
+            self.next_check = now + POLL_INTERVAL;
             self.ask();
         }
     }

@@ -137,7 +137,7 @@ impl Payload {
     /// Hashes the data to compute its CID, regardless of which block the sender intended.
     #[must_use]
     pub fn into_block(self) -> Block {
-        Block::new(self.codec, self.data.to_vec())
+        Block::new(self.codec, self.data.into())
     }
 }
 

@@ -12,6 +12,10 @@ use prost::bytes::Bytes;
 
 use super::message::{Message, Version};
 
+/// Each write is a Yamux frame, for which the receiver allocates zeroed memory. Above this size, jemalloc
+/// gets that from the kernel, with a fault for every page.
+const MAX_WRITE: usize = 14 * 1024;
+
 /// A queued message and the number of block bytes in it.
 pub(super) type Outgoing = (Message, usize);
 
@@ -62,7 +66,9 @@ impl<W: AsyncWrite + Unpin> Writer<W> {
         while let Some(piece) = self.pieces.front_mut() {
             if !piece.is_empty() {
                 self.flushed = false;
-                let written = ready!(Pin::new(&mut self.stream).poll_write(cx, piece))?;
+                let written = ready!(
+                    Pin::new(&mut self.stream).poll_write(cx, &piece[..piece.len().min(MAX_WRITE)])
+                )?;
                 if written == 0 {
                     return Poll::Ready(Err(io::ErrorKind::WriteZero.into()));
                 }

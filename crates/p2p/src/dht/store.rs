@@ -50,6 +50,8 @@ pub(crate) struct RowStore {
     followed: BTreeSet<Key>,
     budgets: Budgets,
     refused: Vec<Refused>,
+    /// The saved entries that have yet to be verified.
+    unloaded: std::collections::BTreeMap<Key, Vec<u8>>,
 }
 
 impl RowStore {
@@ -64,7 +66,8 @@ impl RowStore {
             own,
             rows: Rows::new(position(&own), room),
             providers: Providers::default(),
-            shelf: None,
+            unloaded: shelf.iter().flat_map(|shelf| shelf.load()).collect(),
+            shelf,
             clock,
             known: Vec::new(),
             spacing: None,
@@ -72,14 +75,35 @@ impl RowStore {
             budgets: Budgets::default(),
             refused: Vec::new(),
         };
-        for (key, value) in shelf.iter().flat_map(|shelf| shelf.load()) {
-            // Entries from disk are verified like those from untrusted peers.
-            if let Err(why) = store.take(key, &value) {
-                tracing::debug!(%why, "skipping a saved DHT entry");
-            }
-        }
-        store.shelf = shelf;
+        store.load_more();
         store
+    }
+
+    pub(crate) fn is_loading(&self) -> bool {
+        !self.unloaded.is_empty()
+    }
+
+    /// Loads a few saved entries, so that thousands do not delay the start.
+    pub(crate) fn load_more(&mut self) {
+        const BATCH: usize = 64;
+        for key in Vec::from_iter(self.unloaded.keys().copied().take(BATCH)) {
+            self.load(key);
+        }
+    }
+
+    /// Entries from disk are verified like those from untrusted peers.
+    fn load(&mut self, key: Key) {
+        let Some(value) = self.unloaded.remove(&key) else {
+            return;
+        };
+        let situation = Situation {
+            now: (self.clock)(),
+            nearer: 0,
+            followed: self.followed.contains(&key),
+        };
+        if let Err(why) = self.rows.put(key, &value, situation, &mut Vec::new()) {
+            tracing::debug!(%why, "skipping a saved DHT entry");
+        }
     }
 
     /// Updates the known nodes and the estimated distance between nodes.
@@ -132,6 +156,7 @@ impl RowStore {
 
     /// Accepts an entry, persisting it before it is acknowledged.
     pub(crate) fn take(&mut self, key: Key, value: &[u8]) -> std::result::Result<Put, RowRefusal> {
+        self.load(key);
         let own = position(&self.own);
         let row = key_position(&key);
         let nearer = density::nearer(&own, &row, &self.known, self.spacing);
@@ -238,6 +263,21 @@ mod tests {
         value.array(1);
         value.bytes(&sign_record(record(author), None, author).to_bytes());
         Record::new(key_of(author.address()).to_vec(), value.finish())
+    }
+
+    #[test]
+    fn a_saved_entry_is_loaded_before_a_put_can_replace_it() {
+        let mut store = RowStore::new(PeerId::random(), Room::default(), None, Arc::new(|| NOW));
+        let authors = (0..100).map(|number| TestKey::named(&number.to_string()));
+        store
+            .unloaded
+            .extend(authors.map(|one| (key_of(one.address()), row(&one).value)));
+        let (key, value) = store.unloaded.clone().pop_last().unwrap();
+        store.load_more();
+        assert!(store.is_loading());
+        assert_eq!(store.take(key, &value).unwrap(), Put::Known);
+        store.load_more();
+        assert_eq!(store.len(), 100);
     }
 
     /// Only a limited number of a flooder's entries are verified, and all other peers' entries are

@@ -43,6 +43,8 @@ pub(super) enum Action {
     Send(PeerId, Arc<[u8]>),
     /// Emit an event.
     Tell(Event),
+    /// Report that a peer's clock or subscriptions have changed.
+    PeerChanged,
     /// Handle a mailbox message.
     Mail(PeerId, Mail),
     /// Search for an account whose author is said to be back online.
@@ -292,6 +294,9 @@ impl Gossip {
             Err(_) => return vec![Action::Fault(peer, "messages_malformed")],
         };
         let mut out = self.announce_leaves(peer);
+        if matches!(message, Message::Hello { .. } | Message::Interests { .. }) {
+            out.push(Action::PeerChanged);
+        }
         out.extend(match message {
             Message::Hello { clock, run, .. } => self.hello(peer, clock, run, now),
             Message::Interests { joined, left } => {

@@ -50,6 +50,7 @@ impl Task {
         if self.reconnect.wake().is_some_and(|at| at <= now) {
             self.redial_due(now);
         }
+        self.rows().store_mut().load_more();
         if self.next_maintenance <= now {
             self.next_maintenance = now + TICK_INTERVAL;
             self.run_maintenance(now);

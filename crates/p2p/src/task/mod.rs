@@ -156,7 +156,11 @@ impl Task {
                 self.awake();
                 awake = Instant::now();
             }
-            let wait = self.until_wake();
+            let wait = if self.rows().store_mut().is_loading() {
+                MIN_SLEEP
+            } else {
+                self.until_wake()
+            };
             tokio::select! {
                 () = stop.cancelled() => return,
                 command = self.commands.recv() => match command {
@@ -217,10 +221,7 @@ impl Task {
 
     fn command(&mut self, command: Command) {
         let now = self.now();
-        if matches!(
-            command,
-            Command::Join(..) | Command::Leave(_) | Command::Learnt(_)
-        ) {
+        if matches!(command, Command::Join(..) | Command::Leave(_)) {
             self.changes.send_replace(());
         }
         match command {
@@ -363,6 +364,7 @@ impl Task {
                     self.swarm.behaviour_mut().peer_protocol.send(peer, frame);
                 }
                 Action::Tell(event) => self.tell(event),
+                Action::PeerChanged => self.changes.send_replace(()),
                 Action::Mail(peer, mail) => self.mail(peer, mail),
                 Action::Returned(account) => {
                     self.upkeep

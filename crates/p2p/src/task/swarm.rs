@@ -22,6 +22,7 @@ use crate::{
 fn changes_status(event: &SwarmEvent<BehaviourEvent>) -> bool {
     use BehaviourEvent::{Identify, PeerProtocol, Reach, Successions};
     match event {
+        SwarmEvent::Behaviour(PeerProtocol(peer_protocol::Event::Frame(..))) => false,
         SwarmEvent::Behaviour(event) => matches!(
             event,
             Identify(_) | PeerProtocol(_) | Reach(_) | Successions(_)

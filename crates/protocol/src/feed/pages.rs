@@ -16,6 +16,16 @@ pub trait Entry {
     fn weight(&self) -> usize;
 }
 
+impl Entry for (ItemKey, usize) {
+    fn key(&self) -> ItemKey {
+        self.0
+    }
+
+    fn weight(&self) -> usize {
+        self.1
+    }
+}
+
 impl Entry for Item {
     fn key(&self) -> ItemKey {
         Self::key(self)

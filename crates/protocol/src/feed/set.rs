@@ -50,7 +50,8 @@ impl Changes {
 /// Likes and votes have no history, so only the newest is kept, and none if any version is a post.
 /// Otherwise one device could keep a history that another drops.
 #[must_use]
-pub fn merge_versions(versions: Vec<Item>) -> Vec<Item> {
+pub fn merge_versions(mut versions: Vec<Item>) -> Vec<Item> {
+    versions.dedup();
     // Skip ranking, which serializes and hashes each version.
     if versions.len() < 2 {
         return versions;

@@ -48,6 +48,12 @@ pub trait FeedState {
     /// [`List::Reactions`]) within `span`, ascending.
     fn items(&self, list: List, span: Span) -> Result<Vec<Item>, StateError>;
 
+    /// The keys of [`items`](Self::items).
+    #[doc(hidden)]
+    fn keys(&self, list: List, span: Span) -> Result<Vec<ItemKey>, StateError> {
+        Ok(self.items(list, span)?.iter().map(Item::key).collect())
+    }
+
     /// The tombstones within `span`, ascending.
     fn tombstones(&self, span: Span) -> Result<Vec<Tombstone>, StateError>;
 

@@ -14,7 +14,7 @@ use super::{
     live::{live_files, renderer, with_head},
     model::{File, Item, ItemId, ItemKey},
     page::Archive,
-    pages::{List, cut},
+    pages::{Entry as _, List, cut},
     render,
     set::{Changes, merge_follows, merge_profiles, merge_tombstones, merge_versions},
     state::{FeedState, Span},
@@ -66,6 +66,8 @@ pub fn gather(
 struct Work {
     account: Account,
     renders: bool,
+    /// The weights of the new items, unless it renders.
+    weights: BTreeMap<ItemKey, usize>,
     budget: Budget,
     pages_left: usize,
     paths: PathChanges,
@@ -82,6 +84,7 @@ impl Work {
         Self {
             account,
             renders: true,
+            weights: BTreeMap::new(),
             budget,
             pages_left: budget.pages,
             paths: PathChanges::new(),
@@ -180,6 +183,8 @@ impl Work {
             .entry(List::of(item))
             .or_default()
             .insert(item.key());
+        self.weights
+            .extend((!self.renders).then(|| (item.key(), item.weight())));
         self.use_files(item.files(), 1);
     }
 
@@ -286,6 +291,16 @@ impl Work {
                 self.write(render::tombstone_file(1, &self.account, &key, page)?)?;
             }
             return self.rename_pages(state, list, span, pages.iter().map(|page| page[0].key()));
+        }
+        // A first download has just stored all of them, and need not read them back.
+        if !self.renders
+            && let Some(all) = state
+                .keys(list, span)?
+                .into_iter()
+                .map(|key| Some((key, *self.weights.get(&key)?)))
+                .collect::<Option<Vec<_>>>()
+        {
+            return self.rename_pages(state, list, span, cut(&all).into_iter().map(|at| all[at].0));
         }
         let all = state.items(list, span)?;
         let pages = split(&all, &cut(&all));

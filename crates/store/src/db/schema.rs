@@ -43,10 +43,11 @@ const MIGRATIONS: &[&str] = &[
     ADDED[8],
     ADDED[9],
     ADDED[10],
+    ADDED[11],
 ];
 
 /// The migrations since release 0.1.0, which only add tables, up to any `WRITERS_ONLY`.
-const ADDED: [&str; 11] = [
+const ADDED: [&str; 12] = [
     include_str!("../../migrations/0014_friends.sql"),
     include_str!("../../migrations/0015_messages.sql"),
     include_str!("../../migrations/0016_address_book.sql"),
@@ -58,6 +59,7 @@ const ADDED: [&str; 11] = [
     include_str!("../../migrations/0022_copies.sql"),
     include_str!("../../migrations/0023_nostr_versions.sql"),
     include_str!("../../migrations/0024_indexes.sql"),
+    include_str!("../../migrations/0025_members.sql"),
 ];
 const WRITERS_ONLY: &str = "-- Writers only";
 /// The layouts of releases 0.1.0, 0.2.0 and 0.3.0. They can be read without the rest of [`ADDED`].
@@ -159,6 +161,9 @@ pub(crate) fn open_reader_since(path: &Path, oldest: i64) -> Result<Connection, 
             .filter_map(|sql| sql.split(WRITERS_ONLY).next())
             .collect();
         conn.execute_batch(&missing.replace("CREATE TABLE", "CREATE TEMP TABLE"))?;
+        conn.execute_batch(
+            "CREATE TEMP VIEW followed AS SELECT *, 0 AS is_followed FROM main.followed",
+        )?;
     }
     conn.execute_batch("PRAGMA query_only = ON; PRAGMA cache_size = -4096;")?;
     keep_statements(&conn)?;

@@ -5,11 +5,13 @@ use std::{
     sync::{Mutex, MutexGuard, OnceLock, PoisonError},
 };
 
+use ourspace_protocol::account::Account;
 use rusqlite::Connection;
 
 use crate::{
-    db::{schema, step_counter::StepCounter},
+    db::{memo::Memo, schema, step_counter::StepCounter},
     error::StoreError,
+    social::{follows::FollowModes, known_names::KnownName},
     tables::{
         codec::Codec, parse_cache::ParseCache, tokenizer::Words, verified_cache::VerifiedCache,
     },
@@ -23,6 +25,8 @@ pub(crate) struct Shared {
     home: PathBuf,
     pub(crate) codec: Codec,
     pub(crate) parsed: ParseCache,
+    pub(crate) follows: Memo<i64, FollowModes>,
+    pub(crate) names: Memo<(i64, Account, usize), Vec<KnownName>>,
     pub(crate) steps: OnceLock<StepCounter>,
     pub(crate) words: Mutex<Words>,
     known: Mutex<VerifiedCache>,
@@ -37,12 +41,19 @@ impl Shared {
             home: home.to_owned(),
             codec: Codec::default(),
             parsed: ParseCache::default(),
+            follows: Memo::new(),
+            names: Memo::new(),
             steps: OnceLock::new(),
             words: Mutex::new(Words::new()?),
             known: Mutex::default(),
             readers: Mutex::new(Vec::new()),
             oldest_layout: schema::known(),
         })
+    }
+
+    /// False for a released layout that is read without a migration.
+    pub(crate) fn is_migrated(&self) -> bool {
+        self.oldest_layout == schema::known()
     }
 
     pub(crate) fn home(&self) -> &Path {

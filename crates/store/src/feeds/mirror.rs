@@ -450,6 +450,10 @@ impl Writer<'_> {
         let mut before = None;
         loop {
             let some = self.view().timeline(account, before, 500)?;
+            self.encoder
+                .borrow_mut()
+                .fresh
+                .unindex(self.conn, account, &some)?;
             let mut feed = self.feed(Account(address))?;
             for item in &some {
                 feed.put_versions(item.id, &[]).map_err(state)?;

@@ -270,10 +270,15 @@ impl Private<'_> {
         recipient: Peer,
         only: Option<MessageId>,
     ) -> Result<Vec<Pending>, StoreError> {
-        let sql = "SELECT message.*, queued, (SELECT unhex(group_concat(hex(device), '')) FROM message_receipt
+        let condition = if only.is_some() {
+            "id = ?2"
+        } else {
+            "?2 IS NULL AND number NOT IN held_message"
+        };
+        let sql = &format!("SELECT message.*, queued, (SELECT unhex(group_concat(hex(device), '')) FROM message_receipt
                      WHERE recipient = ?1 AND message_receipt.message = number)
                    FROM message_outbox JOIN message ON number = message_outbox.message
-                   WHERE recipient = ?1 AND coalesce(id = ?2, number NOT IN held_message) ORDER BY date, id";
+                   WHERE recipient = ?1 AND {condition} ORDER BY date, id");
         self.all(
             sql,
             params![recipient.as_bytes(), only.map(|id| id.0)],

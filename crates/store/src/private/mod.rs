@@ -120,6 +120,18 @@ impl Private<'_> {
         })
     }
 
+    /// Stores one of the [`cached_settings`](Self::cached_settings).
+    #[doc(hidden)]
+    pub fn put_cached_setting<T: serde::Serialize + Clone + Send + 'static>(
+        &self,
+        name: &str,
+        value: &T,
+    ) -> Result<(), StoreError> {
+        let text = values::put_json(self.view.conn, name, value)?;
+        self.shared.parsed.remember(name, text, value);
+        Ok(())
+    }
+
     fn execute(&self, sql: &str, params: impl Params) -> Result<usize, StoreError> {
         Ok(self.view.conn.prepare_cached(sql)?.execute(params)?)
     }

@@ -33,6 +33,32 @@ impl Private<'_> {
         })
     }
 
+    /// An account's devices with a current grant, each with the date of its key and its prekey. The vault is not one.
+    pub fn current_devices(
+        &self,
+        account: Account,
+        now: Millis,
+    ) -> Result<Vec<(Account, Millis, Option<Prekey>)>, StoreError> {
+        // The planner would prefer the primary key.
+        let index = if self.shared.is_migrated() {
+            "INDEXED BY prekey_summary"
+        } else {
+            ""
+        };
+        let sql = format!("SELECT device, created, serial, after FROM device_key LEFT JOIN prekey {index} USING (address, device)
+             WHERE address = ? AND device <> address AND expires >= ? ORDER BY device");
+        self.all(&sql, params![account.0, instant(now)?], |row| {
+            let prekey = match row.get(3)? {
+                Some(after) => Some(Prekey {
+                    serial: uint(row, 2)?,
+                    after,
+                }),
+                None => None,
+            };
+            Ok((Account(row.get(0)?), uint(row, 1)?, prekey))
+        })
+    }
+
     pub fn public_prekey(&self, account: Account, device: Account) -> Result<Vec<u8>, StoreError> {
         let sql = "SELECT public FROM prekey WHERE address = ? AND device = ?";
         self.one(sql, [account.0, device.0], |row| Ok(row.get(0)?))?

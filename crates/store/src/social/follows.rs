@@ -1,6 +1,9 @@
 //! The accounts that this home follows.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use ourspace_protocol::{account::Account, time::Millis};
 use rusqlite::{Connection, OptionalExtension, Row, params};
@@ -49,6 +52,16 @@ impl Follow {
             read: 0,
         }
     }
+}
+
+/// The followed accounts, without web feeds.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct FollowModes {
+    pub public: BTreeSet<Account>,
+    pub quiet: BTreeSet<Account>,
+    /// The quiet ones that are served to peers.
+    pub shared: BTreeSet<Account>,
 }
 
 const COLUMNS: &str = "address, quiet, text_only, pinned, quota, since, read";
@@ -122,6 +135,27 @@ impl Reader<'_> {
             .conn()?
             .prepare_cached("SELECT value FROM follow_revision")?;
         Ok(find.query_row([], |row| row.get(0))?)
+    }
+
+    /// It is read once for each [revision](Self::follows_revision).
+    pub fn follow_modes(&self) -> Result<Arc<FollowModes>, StoreError> {
+        let accounts = |condition: &str| {
+            let mut find = self.conn()?.prepare_cached(&format!("SELECT address FROM follow CROSS JOIN account ON number = account {PEOPLE} AND {condition}"))?;
+            let rows = find.query_map([], |row| row.get(0).map(Account))?;
+            Ok::<_, StoreError>(rows.collect::<Result<_, _>>()?)
+        };
+        self.shared.follows.get(
+            self.shared
+                .is_migrated()
+                .then_some(self.follows_revision()?),
+            || {
+                Ok(FollowModes {
+                    public: accounts("NOT quiet")?,
+                    quiet: accounts("quiet")?,
+                    shared: accounts("quiet AND number IN shared_feed")?,
+                })
+            },
+        )
     }
 
     /// The quiet follows, including web feeds.

@@ -13,7 +13,8 @@ pub struct KnownName {
     pub account: Account,
     /// The display name in its profile, or else in its notices. May be empty.
     pub name: String,
-    /// The domain and ENS names that it claims, as a JSON array, and a web feed's URL.
+    lowercase_name: String,
+    /// The domain and ENS names that it claims, as a JSON array, and a web feed's URL, in lowercase.
     aliases: String,
 }
 
@@ -22,8 +23,8 @@ impl KnownName {
     /// or the host, handle or short address that replaces a missing name. Has false positives.
     #[must_use]
     pub fn may_contain(&self, text: &str) -> bool {
-        let aliases = self.aliases.to_lowercase();
-        self.name.to_lowercase().contains(text)
+        let aliases = &self.aliases;
+        self.lowercase_name.contains(text)
             || aliases.contains(text.trim_start_matches('@'))
             // Punycode is shown decoded.
             || aliases.contains("xn--")
@@ -45,6 +46,33 @@ impl Reader<'_> {
         own: Account,
         strangers: usize,
     ) -> Result<Vec<KnownName>, StoreError> {
+        self.known_names_where(own, strangers, |_| true)
+    }
+
+    /// Those of [`known_names`](Self::known_names) that pass a test.
+    #[doc(hidden)]
+    pub fn known_names_where(
+        &self,
+        own: Account,
+        strangers: usize,
+        matches: impl Fn(&KnownName) -> bool,
+    ) -> Result<Vec<KnownName>, StoreError> {
+        let names: i64 = self
+            .conn()?
+            .prepare_cached("SELECT value FROM name_revision")?
+            .query_row([], |row| row.get(0))?;
+        let key =
+            self.shared
+                .is_migrated()
+                .then_some((names ^ self.follows_revision()?, own, strangers));
+        let all = self
+            .shared
+            .names
+            .get(key, || self.read_names(own, strangers))?;
+        Ok(all.iter().filter(|one| matches(one)).cloned().collect())
+    }
+
+    fn read_names(&self, own: Account, strangers: usize) -> Result<Vec<KnownName>, StoreError> {
         let mut find = self.conn()?.prepare_cached(
             "WITH known (tier, address, number) AS (
                SELECT 0, address, number FROM follow CROSS JOIN account ON number = account
@@ -68,7 +96,8 @@ impl Reader<'_> {
             let name = KnownName {
                 account: Account(row.get(0)?),
                 name: row.get(1)?,
-                aliases: row.get(2)?,
+                lowercase_name: row.get::<_, String>(1)?.to_lowercase(),
+                aliases: row.get::<_, String>(2)?.to_lowercase(),
             };
             Ok((row.get(3)?, name))
         })?;

@@ -33,7 +33,7 @@ impl Reader<'_> {
                   JOIN account ON number = follower
                   WHERE edge.followee = followed.followee) AS friend
              FROM followed
-             WHERE followee <> ?1
+             WHERE NOT is_followed AND followee <> ?1
                AND NOT EXISTS (SELECT 1 FROM account JOIN follow ON account = number WHERE address = followee)
                AND followee NOT IN (SELECT address FROM denied_account)
                AND friend IS NOT NULL
@@ -59,7 +59,7 @@ impl Reader<'_> {
         let mut find = self.conn()?.prepare_cached(
             "SELECT target, people - EXISTS (SELECT 1 FROM account JOIN answer ON account = number
                                              WHERE address = ?1 AND target = top.target) AS others
-             FROM (SELECT * FROM discussed WHERE target <> ?1
+             FROM (SELECT * FROM discussed WHERE NOT is_followed AND target <> ?1
                AND NOT EXISTS (SELECT 1 FROM account JOIN follow ON account = number WHERE address = target)
                AND target NOT IN (SELECT address FROM denied_account)
                AND substr(target, 1, 7) <> x'00000000657874' -- placeholders of other networks

@@ -6,7 +6,7 @@ use ourspace_protocol::{
     account::Account,
     dag::{Cid, Link},
     feed::{
-        model::{Followee, Follows, Item, ItemId, ItemKey, Profile, Target, Tombstone, canonical},
+        model::{Followee, Follows, Item, ItemId, ItemKey, Profile, Target, Tombstone},
         pages::List,
         state::{FeedState, Span, StateError},
     },
@@ -148,7 +148,8 @@ Target::Url(url) => conn.prepare_cached("SELECT id FROM web_answer WHERE account
             "INSERT INTO about (account, what, source) VALUES (?1, ?2, ?3)
              ON CONFLICT DO UPDATE SET source = ?3",
         )?;
-        let source = canonical(value);
+        let source = serde_json::to_string(value)
+            .map_err(|error| StoreError::damaged(format!("{what} ({error})")))?;
         put.execute(params![self.number(), what, source])?;
         self.parsed
             .remember(&format!("{what}/{}", self.number()), source, value);
@@ -238,6 +239,10 @@ impl FeedState for Feed<'_> {
 
     fn items(&self, list: List, span: Span) -> Result<Vec<Item>, StateError> {
         Ok(self.view.items(self.number(), list, span)?)
+    }
+
+    fn keys(&self, list: List, span: Span) -> Result<Vec<ItemKey>, StateError> {
+        Ok(self.view.keys(self.number(), table(list), "", span)?)
     }
 
     fn tombstones(&self, span: Span) -> Result<Vec<Tombstone>, StateError> {

@@ -117,17 +117,32 @@ impl View<'_> {
         list: List,
         span: Span,
     ) -> Result<Vec<ItemKey>, StoreError> {
+        self.keys(
+            account,
+            "page",
+            &format!("AND list = {}", list_number(list)),
+            span,
+        )
+    }
+
+    /// The keys of a table's rows within `span`, ascending.
+    pub(crate) fn keys(
+        &self,
+        account: i64,
+        table: &str,
+        condition: &str,
+        span: Span,
+    ) -> Result<Vec<ItemKey>, StoreError> {
         let sql = format!(
-            "SELECT date, id FROM page WHERE account = ?1 AND list = {} \
-             AND (date, id) > (?2, ?3) AND (date, id) <= (?4, ?5) ORDER BY date, id",
-            list_number(list)
+            "SELECT date, id FROM {table} WHERE account = ?1 {condition}
+             AND (date, id) > (?2, ?3) AND (date, id) <= (?4, ?5) ORDER BY date, id"
         );
-        let mut pages = Vec::new();
+        let mut keys = Vec::new();
         self.scan(&sql, account, span, &mut |row| {
-            pages.push(key_at(row, 0)?);
+            keys.push(key_at(row, 0)?);
             Ok(())
         })?;
-        Ok(pages)
+        Ok(keys)
     }
 
     /// Runs `sql` with an account and a key, and returns the first key found.
@@ -349,11 +364,19 @@ fn replace_newest(
             item.id.ends_page(),
             source
         ])?;
+        count_posts(view.conn, account, 1)?;
         queue_for_numbering(view.conn, label, item)?;
         label
     };
     encoder.fresh.add(view.conn, label, indexed(item))?;
     encoder.count(view.conn, view.codec)
+}
+
+/// A trigger would give each statement a journal, and flush the search index.
+fn count_posts(conn: &Connection, account: i64, change: i64) -> Result<(), StoreError> {
+    let sql = "INSERT OR FAIL INTO item_count (account, post) VALUES (?1, ?2) ON CONFLICT DO UPDATE SET post = post + ?2";
+    conn.prepare_cached(sql)?.execute([account, change])?;
+    Ok(())
 }
 
 /// The setting without which no post gets a numeric ID. Below `i64::MAX`, numbering starts anew.
@@ -404,6 +427,7 @@ fn take_out(
     }
     let mut drop = conn.prepare_cached("DELETE FROM post WHERE label = ?")?;
     drop.execute([label])?;
+    count_posts(conn, account, -1)?;
     Ok(None)
 }
 

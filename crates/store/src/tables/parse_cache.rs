@@ -13,7 +13,7 @@ use serde::de::DeserializeOwned;
 /// Shorter texts are parsed each time.
 const MIN_BYTES: usize = 2 * 1024;
 /// The most text, apart from the value that was used last.
-const MAX_BYTES: usize = 512 * 1024;
+const MAX_BYTES: usize = 1024 * 1024;
 
 struct Entry {
     name: String,

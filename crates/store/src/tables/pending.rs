@@ -107,7 +107,11 @@ pub(crate) fn file_prefix(digest: &Digest) -> i64 {
 }
 
 /// A post's row ID.
-fn label(conn: &Connection, account: i64, id: ItemId) -> Result<Option<i64>, StoreError> {
+pub(crate) fn label(
+    conn: &Connection,
+    account: i64,
+    id: ItemId,
+) -> Result<Option<i64>, StoreError> {
     let mut find = conn.prepare_cached("SELECT label FROM post WHERE account = ? AND id = ?")?;
     Ok(find
         .query_row(params![account, id.0], |row| row.get(0))

@@ -4,8 +4,10 @@
 
 use std::collections::BTreeMap;
 
+use ourspace_protocol::feed::model::Item;
 use rusqlite::{Connection, params};
 
+use super::{pending, search};
 use crate::error::StoreError;
 
 /// Buffer capacity in bytes.
@@ -41,6 +43,26 @@ impl SearchBuffer {
         };
         self.bytes -= words.len();
         true
+    }
+
+    /// Takes posts that are about to be deleted out of the index, in label order. They count as buffered.
+    pub(crate) fn unindex(
+        &mut self,
+        conn: &Connection,
+        account: i64,
+        items: &[Item],
+    ) -> Result<(), StoreError> {
+        let mut sorted = BTreeMap::new();
+        for item in items {
+            sorted.extend(pending::label(conn, account, item.id)?.map(|label| (label, item)));
+        }
+        for (label, item) in sorted {
+            if !self.remove(label) {
+                search::remove(conn, label, item)?;
+            }
+            self.posts.insert(label, String::new());
+        }
+        Ok(())
     }
 
     /// Flushes the buffer to the index.

@@ -40,11 +40,20 @@ pub(crate) fn put<T: Serialize>(
     name: &str,
     value: &T,
 ) -> Result<(), StoreError> {
+    put_json(conn, name, value).map(drop)
+}
+
+/// Returns the JSON that it has stored.
+pub(crate) fn put_json<T: Serialize>(
+    conn: &Connection,
+    name: &str,
+    value: &T,
+) -> Result<String, StoreError> {
     let value = serde_json::to_string(value)
         .map_err(|error| StoreError::damaged(format!("setting {name} ({error})")))?;
     let mut put = conn.prepare_cached(
         "INSERT INTO setting (name, value) VALUES (?1, ?2) ON CONFLICT DO UPDATE SET value = ?2",
     )?;
     put.execute(params![name, value])?;
-    Ok(())
+    Ok(value)
 }

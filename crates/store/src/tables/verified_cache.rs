@@ -13,8 +13,8 @@ use ourspace_protocol::{
     verify::{Context, KnownGrants, Refusal, Verified, verify},
 };
 
-/// Cache capacity. Each record takes about a kilobyte.
-const RECORDS: usize = 1_024;
+/// The most parsed records, of about a kilobyte each. Of others, only the hash is kept.
+const RECORDS: usize = 256;
 
 /// Skips the clock and epoch checks, which a record passed when it was stored.
 const STORED: Context = Context {
@@ -23,12 +23,22 @@ const STORED: Context = Context {
 };
 
 /// Recently verified records and grants.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct VerifiedCache {
     pub(crate) grants: KnownGrants,
     /// Keyed by the SHA-256 of the encoded record.
     records: HashMap<[u8; 32], Verified<SignedRecord>>,
     order: VecDeque<[u8; 32]>,
+}
+
+impl Default for VerifiedCache {
+    fn default() -> Self {
+        Self {
+            grants: KnownGrants::with_records(),
+            records: HashMap::new(),
+            order: VecDeque::new(),
+        }
+    }
 }
 
 impl VerifiedCache {

@@ -95,7 +95,8 @@ pub(crate) fn layout_13(home: &Path) -> rusqlite::Connection {
         include_str!("../../migrations/0021_numeric_ids.sql"),
         include_str!("../../migrations/0022_copies.sql"),
         include_str!("../../migrations/0023_nostr_versions.sql"),
-        include_str!("../../migrations/0024_indexes.sql")
+        include_str!("../../migrations/0024_indexes.sql"),
+        include_str!("../../migrations/0025_members.sql")
     );
     for kind in ["TRIGGER", "INDEX", "TABLE"] {
         for rest in migrations.split(&format!("CREATE {kind} ")).skip(1) {
@@ -104,6 +105,9 @@ pub(crate) fn layout_13(home: &Path) -> rusqlite::Connection {
                 .unwrap();
         }
     }
-    conn.execute_batch("PRAGMA user_version = 13").unwrap();
+    conn.execute_batch("DROP TRIGGER edge_gone; DROP TABLE followed; PRAGMA user_version = 13")
+        .unwrap();
+    conn.execute_batch(include_str!("../../migrations/0008_followed.sql"))
+        .unwrap();
     conn
 }

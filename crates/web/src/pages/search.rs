@@ -3,7 +3,7 @@
 use askama::Template;
 use axum::{Form, extract::Query, response::Response};
 use ourspace_node::{
-    api::{Among, DisplayNameError, SearchCursor},
+    api::{DisplayNameError, SearchCursor},
     publishing::compose::leading_tag,
 };
 use ourspace_protocol::{account::Account, feed::model::Target};
@@ -151,10 +151,12 @@ fn people(view: &View<'_>, query: &str) -> Result<Vec<Person>, PageError> {
         return Ok(Vec::new());
     }
     let mut found = Vec::new();
-    for known in view.snapshot.known_names(Among::Everyone)? {
+    for known in view
+        .snapshot
+        .known_names_where(|one| one.may_contain(&query) || view.preview(one.account).is_some())?
+    {
         let account = known.account;
-        let is_candidate = known.may_contain(&query) || view.preview(account).is_some();
-        if is_candidate && found.len() < PEOPLE && view.name_contains(account, &query)? {
+        if found.len() < PEOPLE && view.name_contains(account, &query)? {
             found.push(view.person(account)?);
         }
     }

@@ -11,6 +11,7 @@ use super::{
     audience,
     follow_up::{follow_up, joins_now},
     order::{Arrival, Source},
+    pacing::IN_TRANSIT,
     state::{ChatState, Group, Invitation},
 };
 use crate::{
@@ -30,6 +31,8 @@ const MAX_SUPPLIED: usize = 500;
 const TURN: Millis = 1_500;
 /// In a large group, the request that cancels the other responses comes later.
 const LONG_TURN: Millis = 4_000;
+/// The same for messages, of which a response can have hundreds.
+const MESSAGE_TURN: Millis = 15_000;
 
 /// The result of an update.
 #[derive(Default)]
@@ -272,8 +275,23 @@ fn supply(
         queue.retain(|one| one.recipient.is_none() && one.entry.is_operation);
         all.retain(|one| queue.iter().all(|queued| queued.entry.id != one.id));
     }
-    all.iter()
-        .try_for_each(|one| private.queue_entry(one.id, Some(to.1), here.now + delay))
+    // Messages go together, so that the device renews its request once.
+    let newest = all
+        .iter()
+        .filter(|one| !one.is_operation)
+        .map(|one| one.date.min(here.now))
+        .max();
+    let late = newest
+        .filter(|_| group.is_large() && to.0 != here.own)
+        .map(|date| (here.now + LONG_TURN).max(date + IN_TRANSIT) + (turn - 1) * MESSAGE_TURN);
+    all.iter().try_for_each(|one| {
+        private.queue_entry(
+            one.id,
+            Some(to.1),
+            late.filter(|_| !one.is_operation)
+                .unwrap_or(here.now + delay),
+        )
+    })
 }
 
 /// The oldest entries that a device lacks and may read.

@@ -6,11 +6,14 @@ use ourspace_e2ee::{
 };
 use ourspace_store::{Private, StoreError};
 
-use super::{pacing::JOIN_BATCH, state::Group};
+use super::{
+    pacing::{IN_TRANSIT, JOIN_BATCH},
+    state::Group,
+};
 use crate::messages::readers::Here;
 
 /// The most gaps that are given time to close.
-const MAX_GAPS: usize = 64;
+const MAX_GAPS: usize = 256;
 
 /// Whether an entry accepts its author's current invitation.
 pub(super) fn joins_now(group: &Group, entry: &Entry) -> bool {
@@ -29,6 +32,20 @@ pub(super) fn follow_up(
     let mut has_gap = false;
     let mut needs_request = group.request.is_none();
     for entry in new {
+        // A new member gets the earlier operations from its inviter, and none of the messages between them.
+        let is_history = is_large
+            && entry.operation().is_some()
+            && (group.pacing.accepted.is_some() || !group.has_joined(here.own))
+            && group
+                .roster
+                .members
+                .get(&here.own)
+                .is_none_or(|own| entry.date <= own.date)
+            && !group.roster.former.contains_key(&here.own);
+        if is_history && entry.author != here.own {
+            needs_request = true;
+            continue;
+        }
         if let Some(seq) = entry
             .content
             .seq
@@ -36,7 +53,11 @@ pub(super) fn follow_up(
             .filter(|seq| !group.held.contains(entry.device, *seq))
         {
             match is_large && group.pacing.gaps.len() < MAX_GAPS {
-                true => group.pacing.gaps.push((entry.device, seq, here.now)),
+                true => group.pacing.gaps.push((
+                    entry.device,
+                    seq,
+                    here.now + entry.operation().map_or(IN_TRANSIT, |_| 0),
+                )),
                 false => has_gap = true,
             }
         }

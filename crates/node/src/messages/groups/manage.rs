@@ -173,6 +173,7 @@ impl Editor<'_> {
         let own = self.own();
         if !matches!(body, Body::Operation(Operation::Join { .. })) {
             self.group.enter(self.now);
+            self.group.pacing.stop_awaiting();
         }
         let date = self.date(&body)?;
         let content = Content {

@@ -3,7 +3,7 @@
 //! Every member mirrors every other's outbox, so anything that all of them send in reply to a change
 //! costs the square of the group's size. A small group can afford that, and repairs gaps sooner.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_e2ee::{chat::MessageId, group::Audience};
 use ourspace_protocol::{account::Account, time::Millis};
@@ -15,11 +15,21 @@ pub(super) const SMALL: usize = 5;
 const MIN_REQUEST_DELAY: Millis = 2_000;
 const QUIET_PERIOD: Millis = 10_000;
 const MAX_REQUEST_DELAY: Millis = 120_000;
+/// For so long a message may be on its way in its author's feed, and is neither asked for nor supplied.
+/// Otherwise the members who lag behind a burst would all ask, and the answers would make more of them lag.
+pub(super) const IN_TRANSIT: Millis = 90_000;
 /// How long a new member waits for the inviter to relay its join, and how long the inviter collects joins.
 const INTRODUCTION_TIMEOUT: Millis = 45_000;
 pub(crate) const JOIN_BATCH: Millis = 2_000;
 /// The longest that a removal waits to be relayed with something else.
 const MAX_RELAY_DELAY: Millis = 24 * 3_600_000;
+/// How long a new member's first envelopes wait for the group's operations, and the vault for the outbox.
+const JOIN_DELAY: Millis = 1_000;
+const VAULT_DELAY: Millis = 6_000;
+/// The most members who all connect over Tox, which searches for and pings each friend all the time.
+pub(super) const TOX_MESH: usize = 10;
+/// For how long the members of a larger group connect to the sender of a large file.
+const FILE_TIME: Millis = 30 * 24 * 3_600_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -43,13 +53,18 @@ pub(crate) struct Pacing {
     pub(super) owes_request: Option<Millis>,
     /// The removals and dismissals that go out with this device's next entry, with their arrival times.
     pub(super) relays: Vec<(MessageId, Millis)>,
+    /// Those whom someone else has just invited. Their feeds are read once they have joined, or have had the time to.
+    pub(super) awaited: BTreeSet<Account>,
+    pub(super) awaited_since: Option<Millis>,
+    /// When each member's latest large file arrived.
+    pub(super) file_senders: BTreeMap<Account, Millis>,
 }
 
 impl Pacing {
     pub(super) fn request_time(&self, now: Millis) -> Option<Millis> {
         let since = self
             .owes_request
-            .or(self.gaps.first().map(|(.., since)| *since))?;
+            .or(self.gaps.iter().map(|(.., since)| *since).min())?;
         if since > now + MAX_REQUEST_DELAY {
             // The clock was set back.
             return Some(now);
@@ -79,9 +94,42 @@ impl Pacing {
         })
     }
 
+    pub(super) fn awaited_until(&self, now: Millis) -> Option<Millis> {
+        Some(after(self.awaited_since?, INTRODUCTION_TIMEOUT, now))
+    }
+
+    pub(super) fn stop_awaiting(&mut self) {
+        self.awaited.clear();
+        self.awaited_since = None;
+    }
+
+    /// When a member who has just accepted may publish, if that is not yet.
+    pub(crate) fn silent_until(&self, now: Millis) -> Option<Millis> {
+        Some(after(self.accepted?, JOIN_DELAY, now)).filter(|at| *at > now)
+    }
+
+    pub(super) fn vault_time(&self, now: Millis) -> Millis {
+        after(self.last_operation, VAULT_DELAY, now)
+    }
+
+    pub(super) fn offers_file(&self, account: Account, now: Millis) -> bool {
+        self.file_senders
+            .get(&account)
+            .is_some_and(|at| now < at + FILE_TIME)
+    }
+
     pub(super) fn must_relay(&self, now: Millis) -> bool {
         self.relays
             .first()
             .is_some_and(|(_, since)| since.abs_diff(now) >= MAX_RELAY_DELAY)
+    }
+}
+
+/// The end of a delay, or `now` if the clock has been set back since it began.
+fn after(since: Millis, delay: Millis, now: Millis) -> Millis {
+    if since > now + delay {
+        now
+    } else {
+        since + delay
     }
 }

@@ -2,7 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ourspace_e2ee::group::{Body, GroupId, Have, Held, Roster};
+use ourspace_e2ee::{
+    chat::SMALL_FILE,
+    group::{Body, GroupId, Have, Held, Operation, Roster},
+};
 use ourspace_protocol::{account::Account, time::Millis, tox::Peer};
 use ourspace_store::{Contact, ContactState, Private, StoreError, Writer};
 use schemars::JsonSchema;
@@ -10,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     order::{Arrival, Source},
-    pacing::{Pacing, SMALL},
+    pacing::{Pacing, SMALL, TOX_MESH},
 };
 use crate::messages::{contacts, conversation::GROUP, history::MAX_AHEAD};
 
@@ -114,6 +117,13 @@ impl Group {
         self.roster.members.contains_key(&account)
     }
 
+    pub(super) fn has_joined(&self, account: Account) -> bool {
+        self.roster
+            .members
+            .get(&account)
+            .is_some_and(|one| one.joined)
+    }
+
     pub(crate) fn inviter(&self, own: Account) -> Option<Account> {
         self.roster
             .members
@@ -140,9 +150,7 @@ impl Group {
         match self.accepted {
             Some(false) => ChatState::Left,
             Some(true) => ChatState::Joined,
-            None if self.roster.members.get(&own).is_some_and(|one| one.joined) => {
-                ChatState::Joined
-            }
+            None if self.has_joined(own) => ChatState::Joined,
             None if self.inviter(own).is_some() => ChatState::Invited,
             None if self
                 .roster
@@ -209,9 +217,22 @@ impl Group {
         let mut all = self.peers();
         all.retain(|one| {
             *one != own
+                && !self.pacing.awaited.contains(one)
                 && (!self.is_large() || self.pacing.accepted.is_none() || self.is_host(own, *one))
         });
         all
+    }
+
+    /// The members to connect to over Tox. Those who are only invited do not learn the user's IP address.
+    pub(crate) fn tox_members(&self, own: Account, now: Millis) -> impl Iterator<Item = Account> {
+        let wants_all = self.roster.members.len() <= TOX_MESH || self.pacing.offers_file(own, now);
+        let joined = self
+            .roster
+            .members
+            .iter()
+            .filter(|(_, one)| one.joined)
+            .map(|(account, _)| *account);
+        joined.filter(move |one| *one != own && (wants_all || self.pacing.offers_file(*one, now)))
     }
 
     /// Starts reading the other members' feeds. If the inviter has not introduced the user, this device does.
@@ -250,11 +271,13 @@ impl Group {
         let peer = self.id.peer();
         let old = Self::load(private, peer)?.unwrap_or_default();
         if old != *self {
-            writer.put_setting(&format!("{GROUP}{peer}"), self)?;
+            private.put_cached_setting(&format!("{GROUP}{peer}"), self)?;
         }
         if (&old.roster, &old.invitation, old.accepted)
             == (&self.roster, &self.invitation, self.accepted)
             && old.pacing.accepted == self.pacing.accepted
+            && old.pacing.awaited == self.pacing.awaited
+            && old.pacing.file_senders == self.pacing.file_senders
         {
             return Ok(());
         }
@@ -291,7 +314,7 @@ impl Group {
         author: Account,
     ) -> Result<bool, StoreError> {
         let all = private.operations(self.id)?;
-        let appointment = ourspace_e2ee::group::Operation::Appoint { account: author };
+        let appointment = Operation::Appoint { account: author };
         let was_admin = self.roster.has_owned(author)
             || all
                 .iter()
@@ -349,7 +372,27 @@ impl Group {
         if let Body::Operation(operation) = &entry.content.body {
             self.vault.is_due |= entry.author == own || operation.removed() == Some(own);
             self.pacing.last_operation = now;
+            if let Operation::Add { members } = operation
+                && self.is_large()
+                && entry.author != own
+                && self.roster.owner != Some(own)
+                && self.has_joined(own)
+            {
+                self.pacing.awaited.extend(
+                    members
+                        .keys()
+                        .filter(|one| !self.roster.members.contains_key(one)),
+                );
+                self.pacing.awaited_since.get_or_insert(now);
+            }
             return self.update_roster(private, own).map(|()| true);
+        }
+        if let Body::Message {
+            file: Some(file), ..
+        } = &entry.content.body
+            && file.size > SMALL_FILE
+        {
+            self.pacing.file_senders.insert(entry.author, now);
         }
         if is_ahead {
             // Its author is only sure to have known those who were added no later.
@@ -379,6 +422,12 @@ impl Group {
         } else if old.members.contains_key(&own) {
             self.accepted = None;
         }
+        self.pacing
+            .awaited
+            .retain(|one| self.roster.members.get(one).is_some_and(|one| !one.joined));
+        self.pacing
+            .awaited_since
+            .take_if(|_| self.pacing.awaited.is_empty());
         let known = std::mem::take(&mut self.pacing.additions);
         for id in BTreeSet::from_iter(self.roster.members.values().map(|one| one.operation)) {
             let number = match known.get(&id) {

@@ -66,6 +66,14 @@ impl Editor<'_> {
         if must_enter(&self.group, own, self.now) {
             self.group.enter(self.now);
         }
+        if self
+            .group
+            .pacing
+            .awaited_until(self.now)
+            .is_some_and(|at| at <= self.now)
+        {
+            self.group.pacing.stop_awaiting();
+        }
         if self.group.pacing.must_relay(self.now) {
             self.group.relay(self.writer.private(), self.now)?;
         }
@@ -142,6 +150,7 @@ fn is_due(
         || !group.is_upgraded
         || needs_request(group, own, now)
         || group.pacing.must_relay(now)
+        || group.pacing.awaited_until(now).is_some_and(|at| at <= now)
         || must_enter(group, own, now)
         || request_time(group, now).is_some_and(|at| at <= now)
         || !stale::affects_groups(private)? && owners::duty(private, group, own)?.is_some())
@@ -151,7 +160,14 @@ fn is_due(
 pub(crate) fn deadline(private: Private<'_>, now: Millis) -> Result<Option<Millis>, StoreError> {
     Ok(Group::all(private)?
         .iter()
-        .flat_map(|group| [request_time(group, now), group.pacing.entry_time(now)])
+        .flat_map(|group| {
+            [
+                request_time(group, now),
+                group.pacing.entry_time(now),
+                group.pacing.awaited_until(now),
+                group.vault.is_due.then(|| group.pacing.vault_time(now)),
+            ]
+        })
         .flatten()
         .filter(|at| *at > now)
         .min())

@@ -45,16 +45,26 @@ fn due(private: Private<'_>, own: Account) -> Result<Vec<Group>, StoreError> {
 
 /// Publishes the operations that are due, and returns whether there were any.
 pub(crate) fn publish(home: &Home, own: Account, now: Millis) -> Result<bool, FriendError> {
-    if due(home.store().read()?.private()?, own)?.is_empty() {
+    let all = due(home.store().read()?.private()?, own)?;
+    // A large group's operations usually go with the outbox, which saves every member a version.
+    if all
+        .iter()
+        .all(|one| one.is_large() && one.pacing.vault_time(now) > now)
+    {
         return Ok(false);
     }
     session::run(home, now, None, |session| {
         session.publish_device_key()?;
-        due(session.private, own)?
-            .into_iter()
-            .try_for_each(|group| send(session, group))
+        write(session)
     })?;
     Ok(true)
+}
+
+/// Adds the operations that are due to a version.
+pub(crate) fn write(session: &mut Session<'_>) -> Result<(), FriendError> {
+    due(session.private, session.own)?
+        .into_iter()
+        .try_for_each(|group| send(session, group))
 }
 
 fn send(session: &mut Session<'_>, mut group: Group) -> Result<(), FriendError> {

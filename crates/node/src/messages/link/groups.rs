@@ -27,7 +27,6 @@ use crate::{
 const PACKET_BYTES: usize = 24_000;
 
 impl Link {
-    /// Those who are only invited do not learn the user's IP address.
     pub(super) fn load_members(
         &mut self,
         reader: &Reader<'_>,
@@ -39,10 +38,8 @@ impl Link {
         let groups = Group::all(private)?
             .into_iter()
             .filter(|one| one.state(here.own) == ChatState::Joined);
-        for (account, member) in groups.flat_map(|one| one.roster.members) {
-            if member.joined
-                && account != here.own
-                && !reader.denies_account(account)?
+        for account in groups.flat_map(|one| Vec::from_iter(one.tox_members(here.own, here.now))) {
+            if !reader.denies_account(account)?
                 && successors::suspension(private, account)?.is_none()
             {
                 for one in private

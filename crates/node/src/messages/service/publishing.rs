@@ -13,7 +13,7 @@ use crate::messages::{
 
 /// What the last plan depends on.
 pub(super) struct Planned {
-    commits: Option<u64>,
+    pub(super) commits: Option<u64>,
     connected: BTreeSet<Account>,
     pub(super) deadline: Option<Millis>,
 }
@@ -70,11 +70,15 @@ impl Service<'_> {
         }
         let outcome = result?;
         self.due.planned = Some(Planned {
-            commits,
+            // Its own commit does not change the plan.
+            commits: commits.map(|count| count + u64::from(outcome.has_published)),
             connected,
             deadline: outcome.deadline,
         });
         if outcome.has_published {
+            for seen in [&mut self.due.refreshed, &mut self.due.files_checked] {
+                *seen = seen.filter(|_| *seen == commits).map(|count| count + 1);
+            }
             self.due.next_publish = now + MIN_INTERVAL;
             self.host.published();
             self.messenger.notify();

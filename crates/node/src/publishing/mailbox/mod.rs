@@ -22,13 +22,8 @@ pub(crate) const DEMO_SETTING: &str = "web.neighbours";
 
 /// The accounts whose mailboxes this node holds: those whose feeds it serves.
 pub(crate) fn kept(home: &Home) -> Result<BTreeSet<Account>, HomeError> {
-    let reader = home.store().read()?;
-    let own = home.account()?;
-    let mut kept = BTreeSet::from([own]);
-    for follow in reader.follows()? {
-        if !follow.quiet || reader.is_open(own, follow.account)? {
-            kept.insert(follow.account);
-        }
-    }
+    let follows = home.store().read()?.follow_modes()?;
+    let mut kept = &follows.public | &follows.shared;
+    kept.insert(home.account()?);
     Ok(kept)
 }

@@ -77,12 +77,13 @@ pub(super) async fn watch(
             continue;
         }
         let from = notifier.take();
-        let progressed = follower.sync(account, from).await;
+        // Boxed, because there is a watcher for each follow and most only sleep.
+        let progressed = Box::pin(follower.sync(account, from)).await;
         let started = Instant::now();
         // A seeder that has reported a commit in vain is not asked again before a pause.
         if progressed || from.is_none() {
             notifier = tokio::select! {
-                seeder = follower.wait(account) => seeder,
+                seeder = Box::pin(follower.wait(account)) => seeder,
                 _ = conditions.wait_for(|now| !now.need_gittorrent()) => None,
             };
         }

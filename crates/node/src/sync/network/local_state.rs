@@ -6,7 +6,7 @@ use std::{
 };
 
 use ourspace_protocol::{account::Account, announcement::Announcement, dag::Cid, time::Millis};
-use ourspace_store::{Follow, Named};
+use ourspace_store::Named;
 
 use crate::{
     HomeError,
@@ -51,15 +51,10 @@ pub(super) struct LocalState {
 }
 
 pub(super) fn follows(home: &Home, seen: &Seen) -> Result<Follows, HomeError> {
-    let follows = home.store().read()?.follows()?;
-    let (quiet, public): (Vec<&Follow>, Vec<&Follow>) =
-        follows.iter().partition(|follow| follow.quiet);
-    let public = public
-        .iter()
-        .map(|follow| follow.account)
-        .chain([home.account()?]);
-    let mut pushed: BTreeMap<Account, bool> = public.map(|account| (account, true)).collect();
-    let mut quiet: BTreeSet<Account> = quiet.iter().map(|follow| follow.account).collect();
+    let follows = home.store().read()?.follow_modes()?;
+    let mut pushed = BTreeMap::from_iter(follows.public.iter().map(|account| (*account, true)));
+    pushed.insert(home.account()?, true);
+    let mut quiet = follows.quiet.clone();
     let subscribed = match home.is_mirror_only()? {
         true => quiet.iter().copied().collect(),
         false => seen.friends.clone(),

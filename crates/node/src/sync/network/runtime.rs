@@ -1,6 +1,10 @@
 //! The node's event loop.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Duration,
+};
 
 use ourspace_protocol::{
     account::Account, announcement::Announcement, heads::Heads, record::SignedRecord, time::Millis,
@@ -410,10 +414,7 @@ impl Runtime {
         self.events.tell(NodeEvent::Feed(self.own));
         // The node now owns delivery, and keeps checking that the DHT has the record.
         let home = Arc::clone(&self.parts.home);
-        let removed = tokio::task::spawn_blocking(move || {
-            let remove = |number| home.store().write(|writer| writer.announced(number));
-            numbers.into_iter().try_for_each(remove)
-        });
+        let removed = tokio::task::spawn_blocking(move || home.store().announced(&numbers));
         match removed.await {
             Ok(removed) => Ok(removed?),
             Err(_) => Ok(()),
@@ -422,16 +423,13 @@ impl Runtime {
 
     /// Joins and leaves gossip topics.
     async fn subscribe(&mut self, wanted: BTreeMap<Account, bool>) -> Result<(), HomeError> {
-        for (account, public) in self.joined.clone() {
-            if wanted.get(&account) != Some(&public) {
-                self.parts.push.leave(account).await;
-                self.joined.remove(&account);
-            }
+        let old = BTreeSet::from_iter(self.joined.clone());
+        let wanted = BTreeSet::from_iter(wanted);
+        for (account, _) in old.difference(&wanted) {
+            self.parts.push.leave(*account).await;
+            self.joined.remove(account);
         }
-        for (account, public) in wanted {
-            if self.joined.contains_key(&account) {
-                continue;
-            }
+        for &(account, public) in wanted.difference(&old) {
             let heads = match self.hides_heads && account == self.own {
                 true => Heads::new(),
                 false => self.parts.home.store().read()?.heads(account)?,

@@ -20,11 +20,19 @@ use ourspace_store::{Reader, StoreError};
 
 /// Maximum notices per exchange. The rest follow in the next reconciliation.
 const MAX_NOTICES: usize = 256;
+const MAX_UNCROWDED: usize = 6;
 
-/// A mailbox's checksum, or `None` if it is empty.
-pub(super) fn sum(reader: &Reader<'_>, target: Account) -> Result<Option<Short>, StoreError> {
-    let mailbox = reader.mailbox(target)?;
-    Ok((!mailbox.is_empty()).then(|| mailbox.sum()))
+/// The accounts whose mailboxes are held only for a large group. On meeting, these are compared with their
+/// owners alone, or a new member would get every mailbox from every other.
+pub(super) fn crowded(reader: &Reader<'_>) -> Result<BTreeSet<Account>, StoreError> {
+    let mut members = BTreeSet::from_iter(reader.private()?.chat_members()?);
+    let follows = reader.follow_modes()?;
+    members.retain(|one| follows.quiet.contains(one));
+    Ok(if members.len() > MAX_UNCROWDED {
+        members
+    } else {
+        BTreeSet::new()
+    })
 }
 
 /// The opening message, with the bucket checksums.

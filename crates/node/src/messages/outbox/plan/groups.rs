@@ -29,6 +29,8 @@ struct Recipients<'g> {
     is_gathering: bool,
     /// The entry number after which every device was known.
     known_after: i64,
+    /// The devices whose joins are about to be relayed. Their envelopes are removed in the same version.
+    joining: Vec<Account>,
 }
 
 impl Recipients<'_> {
@@ -84,7 +86,14 @@ impl Plan {
         group: &Group,
         connected: &BTreeSet<Account>,
     ) -> Result<(), StoreError> {
-        let queue = self.due_entries(private, group)?;
+        if let Some(at) = group.pacing.silent_until(self.clock)
+            && (group.is_large() || group.roster.members.is_empty())
+        {
+            self.wait_until(at);
+            return Ok(());
+        }
+        let mut joining = Vec::new();
+        let mut queue = self.due_entries(private, group, &mut joining)?;
         let state = group.state(here.own);
         let request = group.request.as_ref().filter(|_| {
             state == ChatState::Joined || state == ChatState::Invited && group.name().is_empty()
@@ -92,7 +101,11 @@ impl Plan {
         if queue.is_empty() && request.is_none() {
             return Ok(());
         }
-        let to = self.recipients(private, here, group)?;
+        let to = Recipients {
+            joining,
+            ..self.recipients(private, here, group)?
+        };
+        self.postpone_invitation(&to, &mut queue);
         if let Some((have, at)) = request {
             let mut peers = group.peers();
             if group.is_large() && group.pacing.has_narrow_request {
@@ -137,11 +150,38 @@ impl Plan {
         Ok(())
     }
 
+    /// Lets the latest entry wait for a device of those whom it invites, so that their envelopes go in the same version.
+    fn postpone_invitation(&mut self, to: &Recipients<'_>, queue: &mut Vec<QueuedEntry>) {
+        let Some((at, last)) = queue
+            .iter()
+            .enumerate()
+            .max_by_key(|(_, one)| one.entry.number)
+        else {
+            return;
+        };
+        let mut invited = to
+            .group
+            .roster
+            .members
+            .iter()
+            .filter(|(_, one)| one.operation == last.entry.id)
+            .peekable();
+        if to.group.is_large()
+            && last.queued.abs_diff(self.clock) < GATHERING
+            && invited.peek().is_some()
+            && invited.all(|(account, _)| to.all.iter().all(|one| one.account != *account))
+        {
+            self.wait_until(last.queued + GATHERING);
+            queue.remove(at);
+        }
+    }
+
     /// Operations in the order in which they were stored, and then the newest messages.
     fn due_entries(
         &mut self,
         private: Private<'_>,
         group: &Group,
+        joining: &mut Vec<Account>,
     ) -> Result<Vec<QueuedEntry>, StoreError> {
         let mut queue = private.queued_entries(group.id, (0, self.clock), MAX_QUEUED)?;
         queue.sort_by_key(|one| {
@@ -157,6 +197,7 @@ impl Plan {
         };
         for later in queue.extract_if(.., is_later) {
             self.wait_until(later.queued);
+            joining.extend(later.recipient.is_none().then_some(later.origin.0));
         }
         if stale::affects_groups(private)? {
             // No message is encrypted, but the envelopes of those that are about to disappear stay.
@@ -196,6 +237,7 @@ impl Plan {
             all,
             is_gathering,
             known_after,
+            joining: Vec::new(),
         })
     }
 
@@ -209,19 +251,29 @@ impl Plan {
         if one.is_join && one.origin.0 == here.device && group.pacing.has_narrow_join {
             readers.retain(|reader| group.is_host(here.own, reader.account));
         }
+        let mut optional = to.optional(|_, member| is_later(member));
+        // A former member who has signed anything has had the operations from before its invitation.
+        let informed = readers.iter().filter(|reader| {
+            reader.account != here.own
+                && group
+                    .roster
+                    .former
+                    .get(&reader.account)
+                    .is_some_and(|former| former.operation != one.entry.id)
+                && group.held.next(reader.device) > 0
+        });
+        optional.extend(informed.map(|reader| reader.account));
         self.add(
             &readers,
             Item {
-                optional: to.optional(|_, member| is_later(member)),
+                optional,
                 ..to.item(one, here.own)
             },
         );
         let invited = |reader: &Reader| {
-            group
-                .roster
-                .members
-                .get(&reader.account)
-                .filter(|member| member.by == here.own && !member.joined)
+            group.roster.members.get(&reader.account).filter(|member| {
+                member.by == here.own && (!member.joined || to.joining.contains(&reader.device))
+            })
         };
         let new = to.those(|reader| invited(reader).is_some());
         if new.iter().filter_map(invited).any(is_later) {

@@ -156,6 +156,9 @@ impl NoticeService {
             true => RESPONSE_TIMEOUT,
             // After a start, all of them are overdue.
             false if is_backlog && least > 0 => least + self.rounds.rng.below(least),
+            false if !owed.keepers.is_empty() && self.kept.contains(&target) => {
+                BACKOFF.millis(owed.tries).max(RESPONSE_TIMEOUT).max(least)
+            }
             false => {
                 self.mailer.seek_members(target).await;
                 if (owed.tries >= MAX_FAILURES || least > 0) && self.deliveries.words.insert(target)

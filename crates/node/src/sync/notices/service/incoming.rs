@@ -160,9 +160,14 @@ impl Work {
                 let topics: BTreeMap<Topic, Account> = topics.collect();
                 let mut out = Vec::new();
                 let entries: BTreeMap<Topic, Short> = entries.into_iter().collect();
+                let crowded = compare::crowded(&reader)?;
                 for (topic, sum) in entries {
                     if let Some(target) = topics.get(&topic) {
-                        let begins = self.me.as_str() < from;
+                        let is_crowded = crowded.contains(target);
+                        if is_crowded && reader.mailbox(*target)?.is_empty() {
+                            continue;
+                        }
+                        let begins = is_crowded || self.me.as_str() < from;
                         out.extend(compare::differs(&reader, *target, sum, begins)?);
                     }
                 }

@@ -78,14 +78,17 @@ impl NoticeService {
         let mut sums = Vec::new();
         let accounts: BTreeSet<Account> = accounts.into_iter().collect();
         let has_notices = self.home.store().read()?.next_notice_delivery()?.is_some();
+        let crowded = compare::crowded(&self.home.store().read()?)?;
         for account in accounts {
             if has_notices {
                 self.deliver_to(account).await?;
             }
-            if self.kept.contains(&account)
-                && let Some(sum) = compare::sum(&self.home.store().read()?, account)?
-            {
-                sums.push((Topic::of(account), sum));
+            if !self.kept.contains(&account) || crowded.contains(&account) {
+                continue;
+            }
+            let mailbox = self.home.store().read()?.mailbox(account)?;
+            if !mailbox.is_empty() || account == self.home.account()? {
+                sums.push((Topic::of(account), mailbox.sum()));
             }
         }
         for part in sums.chunks(limits::MAILBOXES_AT_ONCE) {
