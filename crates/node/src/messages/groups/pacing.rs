@@ -5,7 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ourspace_e2ee::{chat::MessageId, group::Audience};
+use ourspace_e2ee::{
+    chat::MessageId,
+    group::{Audience, Roster},
+};
 use ourspace_protocol::{account::Account, time::Millis};
 use serde::{Deserialize, Serialize};
 
@@ -21,6 +24,8 @@ pub(super) const IN_TRANSIT: Millis = 90_000;
 /// How long a new member waits for the inviter to relay its join, and how long the inviter collects joins.
 const INTRODUCTION_TIMEOUT: Millis = 45_000;
 pub(crate) const JOIN_BATCH: Millis = 2_000;
+/// While many are still invited, joins count as having ceased only after so long.
+const CROWD_PAUSE: Millis = 15_000;
 /// The longest that a removal waits to be relayed with something else.
 const MAX_RELAY_DELAY: Millis = 24 * 3_600_000;
 /// How long a new member's first envelopes wait for the group's operations, and the vault for the outbox.
@@ -85,11 +90,17 @@ impl Pacing {
 
     /// When a new member starts reading the other members' feeds. Until the joins have ceased, those change
     /// faster than they can be fetched.
-    pub(super) fn entry_time(&self, now: Millis) -> Option<Millis> {
+    pub(super) fn entry_time(&self, roster: &Roster, now: Millis) -> Option<Millis> {
+        let invited = roster.members.values().filter(|one| !one.joined).count();
+        let pause = if invited > SMALL {
+            CROWD_PAUSE
+        } else {
+            2 * JOIN_BATCH
+        };
         let since = self.accepted?;
         Some(match self.is_introduced {
             _ if since > now + MAX_REQUEST_DELAY => now,
-            true => (self.last_operation + 2 * JOIN_BATCH).min(since + MAX_REQUEST_DELAY),
+            true => (self.last_operation + pause).min(since + MAX_REQUEST_DELAY),
             false => since + INTRODUCTION_TIMEOUT,
         })
     }

@@ -121,7 +121,7 @@ fn needs_request(group: &Group, own: Account, now: Millis) -> bool {
 fn must_enter(group: &Group, own: Account, now: Millis) -> bool {
     group
         .pacing
-        .entry_time(now)
+        .entry_time(&group.roster, now)
         .is_some_and(|at| at <= now || group.has(own) && !group.is_large())
 }
 
@@ -163,7 +163,7 @@ pub(crate) fn deadline(private: Private<'_>, now: Millis) -> Result<Option<Milli
         .flat_map(|group| {
             [
                 request_time(group, now),
-                group.pacing.entry_time(now),
+                group.pacing.entry_time(&group.roster, now),
                 group.pacing.awaited_until(now),
                 group.vault.is_due.then(|| group.pacing.vault_time(now)),
             ]

@@ -18,8 +18,6 @@ use crate::{
 
 /// Maximum topics tracked per peer. Further subscriptions are ignored.
 const TOPICS_PER_PEER: usize = 10_240;
-/// The most pruned links that get the author's IHAVE. Each has another source.
-const PRUNED_FANOUT: usize = 4;
 /// Guaranteed forwarding rate per topic.
 const TOPIC_RATE: Rate = Rate {
     burst: 10,
@@ -237,16 +235,14 @@ impl<P: Copy + Ord> Topics<P> {
 
     /// Returns the author's fanout and all other links. Promotes lazy links until `most` are
     /// eager, and never omits an eager link, which may be a subtree's only source.
-    pub(super) fn fan(&mut self, topic: Topic, most: usize, rng: &mut Rng) -> (Vec<P>, Vec<P>) {
+    pub(super) fn fan(&mut self, topic: Topic, most: usize) -> (Vec<P>, Vec<P>) {
         let Some(tree) = self.trees.get_mut(&topic) else {
             return Default::default();
         };
         let more = most.saturating_sub(tree.of(Link::Eager, None).len());
         let lazy = tree.links.values_mut().filter(|link| **link == Link::Lazy);
         lazy.take(more).for_each(|link| *link = Link::Eager);
-        let mut rest = tree.of(Link::Lazy, None);
-        rest.extend(rng.take(tree.of(Link::Pruned, None), PRUNED_FANOUT));
-        (self.eager(topic, None), rest)
+        (self.eager(topic, None), self.lazy(topic, None))
     }
 
     pub(super) fn members(&self, topic: Topic) -> Vec<P> {

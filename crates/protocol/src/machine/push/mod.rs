@@ -246,7 +246,7 @@ impl<P: Copy + Ord> Push<P> {
             self.last_word(self.topics.members(topic), (topic, short), now);
             return;
         }
-        let (fan, rest) = self.topics.fan(topic, AUTHOR_FANOUT, &mut self.rng);
+        let (fan, rest) = self.topics.fan(topic, AUTHOR_FANOUT);
         let sent = |peer| Effect::News(peer, Arc::clone(announcement));
         out.effects.extend(fan.into_iter().map(sent));
         // The rest get an IHAVE, since they may have no other source.
