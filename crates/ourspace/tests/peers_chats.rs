@@ -154,20 +154,33 @@ fn a_group_of_more_than_ten_uses_tox_only_for_a_large_file() {
     let network = Network::start();
     let [ada, bea] = ["Ada", "Bea"].map(|name| network.node(name));
     let id = &create(&[&ada, &bea]);
+    let uses_tox = || {
+        let count = conversation(&bea, id, "id").len();
+        send(&ada, id, "Hello");
+        wait("the message", || conversation(&bea, id, "id").len() > count);
+        last(&bea, id)["via"] == "tox"
+    };
+    wait("a connection", uses_tox);
     for digit in 1..=9 {
         chat(
             &ada,
             &["add", id, &format!("0x{}", digit.to_string().repeat(40))],
         );
     }
-    send(&ada, id, "Hello");
-    show(&[&bea], id, &["Hello"]);
-    assert_ne!(last(&bea, id)["via"], "tox");
+    wait("the invitations", || {
+        group(&bea)["members"].as_array().unwrap().len() == 11
+    });
+    assert!((0..3).all(|_| !uses_tox()));
     let bytes = noise(17 << 20);
     send_file(&ada, id, "large.bin", &bytes);
-    show(&[&bea], id, &["Hello", "large.bin"]);
+    wait("the offer", || last(&bea, id)["text"] == "large.bin");
     bea.shell
-        .run(&["message", "download", id, &conversation(&bea, id, "id")[1]])
+        .run(&[
+            "message",
+            "download",
+            id,
+            conversation(&bea, id, "id").last().unwrap(),
+        ])
         .ok();
     assert!(received(&bea, id, "large.bin") == bytes);
 }
