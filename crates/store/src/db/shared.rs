@@ -11,7 +11,6 @@ use rusqlite::Connection;
 use crate::{
     db::{memo::Memo, schema, step_counter::StepCounter},
     error::StoreError,
-    social::{follows::FollowModes, known_names::KnownName},
     tables::{
         codec::Codec, parse_cache::ParseCache, tokenizer::Words, verified_cache::VerifiedCache,
     },
@@ -25,8 +24,8 @@ pub(crate) struct Shared {
     home: PathBuf,
     pub(crate) codec: Codec,
     pub(crate) parsed: ParseCache,
-    pub(crate) follows: Memo<i64, FollowModes>,
-    pub(crate) names: Memo<(i64, Account, usize), Vec<KnownName>>,
+    pub(crate) follows: Memo<i64>,
+    pub(crate) names: Memo<(i64, Account, usize)>,
     pub(crate) steps: OnceLock<StepCounter>,
     pub(crate) words: Mutex<Words>,
     known: Mutex<VerifiedCache>,

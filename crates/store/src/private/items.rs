@@ -21,6 +21,7 @@ use crate::{
         columns::instant,
         items::{free_label, queue_for_numbering},
         search::{self, Hit, decrypted},
+        search_buffer,
     },
 };
 
@@ -246,7 +247,7 @@ impl Private<'_> {
             Ok((row.get(0)?, decrypted(row, 1)?))
         })?;
         let mut posts = removed.iter().filter(|(_, item)| item.kind.is_post());
-        posts.try_for_each(|(label, item)| search::remove(self.view.conn, *label, item))
+        posts.try_for_each(|(label, item)| search_buffer::remove(self.view.conn, *label, item))
     }
 
     /// Deletes an item with the keys of its files.

@@ -14,7 +14,7 @@ use crate::{
     tables::{
         codec::Encoder,
         columns::{instant, key_and_source, key_at},
-        item_indexes, replies, search,
+        item_indexes, replies, search_buffer,
         tokenizer::indexed,
         view::View,
     },
@@ -420,7 +420,7 @@ fn take_out(
         return Ok(None);
     };
     if !encoder.fresh.remove(label) {
-        search::remove(conn, label, &old.item)?;
+        search_buffer::remove(conn, label, &old.item)?;
     }
     if new.is_some_and(|new| new.kind.is_post() && new.date == old.item.date) {
         return Ok(Some(label));

@@ -70,14 +70,6 @@ pub(crate) fn add(conn: &Connection, label: i64, item: &Item) -> Result<(), Stor
     Ok(())
 }
 
-/// Removes a post from the index. `item` must be identical to the one added.
-pub(crate) fn remove(conn: &Connection, label: i64, item: &Item) -> Result<(), StoreError> {
-    let mut remove =
-        conn.prepare_cached("INSERT INTO search (search, rowid, text) VALUES ('delete', ?, ?)")?;
-    remove.execute(params![label, indexed(item)])?;
-    Ok(())
-}
-
 /// Sets whether deleted posts' terms may stay in the index until the next merge. Erasing them
 /// immediately costs a lookup per term.
 pub(crate) fn leave_words(conn: &Connection, leave: bool) -> Result<(), StoreError> {

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use ourspace_protocol::feed::model::Item;
 use rusqlite::{Connection, params};
 
-use super::{pending, search};
+use super::{pending, tokenizer::indexed};
 use crate::error::StoreError;
 
 /// Buffer capacity in bytes.
@@ -58,7 +58,7 @@ impl SearchBuffer {
         }
         for (label, item) in sorted {
             if !self.remove(label) {
-                search::remove(conn, label, item)?;
+                remove(conn, label, item)?;
             }
             self.posts.insert(label, String::new());
         }
@@ -74,4 +74,12 @@ impl SearchBuffer {
         self.bytes = 0;
         Ok(())
     }
+}
+
+/// Removes a post from the index. `item` must be identical to the one added.
+pub(crate) fn remove(conn: &Connection, label: i64, item: &Item) -> Result<(), StoreError> {
+    let mut remove =
+        conn.prepare_cached("INSERT INTO search (search, rowid, text) VALUES ('delete', ?, ?)")?;
+    remove.execute(params![label, indexed(item)])?;
+    Ok(())
 }
