@@ -37,7 +37,7 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
         println!("\n== {name}");
         // It runs Cargo, which would rebuild dependencies because of our package variables.
         let mut bench = run::like_cargo(build(package, name, is_dev)?);
-        bench.args(passed_on);
+        bench.args(passed_on).env_remove("MALLOC_CONF");
         peers.lend(&mut bench)?;
         beside::lend(name, &mut bench)?;
         run::succeed(&mut bench)?;

@@ -158,6 +158,7 @@ impl Bootstrap {
             return std::future::pending().await;
         }
         let mut watcher = home.changes().watch_all(CHECK_INTERVAL);
+        watcher.set_dormant(true);
         let started = Instant::now();
         let mut last: Option<(Option<Endpoint>, Instant)> = None;
         let mut turn = 0;

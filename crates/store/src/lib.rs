@@ -26,6 +26,8 @@ mod tables;
 mod wal;
 
 pub use blobs::{incoming::Incoming, kept::KeptFile, partial::PartialFile, stage::Stage};
+#[doc(hidden)]
+pub use db::writer::ChangeScope;
 pub use db::{
     holdings::{Info, Kept},
     reader::{Aside, Counts, Reader},
@@ -64,8 +66,6 @@ pub use private::{
 };
 pub use salvage::Salvage;
 pub use snapshot::SnapshotFile;
-#[doc(hidden)]
-pub use social::follows::FollowModes;
 pub use social::{
     circle::Circle,
     deny::denied_name,
@@ -77,6 +77,8 @@ pub use social::{
     webfeed::WebFeed,
 };
 pub use store::Store;
+#[doc(hidden)]
+pub use tables::follow_modes::FollowModes;
 #[doc(hidden)]
 pub use tables::phrase::Searchable;
 pub use tables::{

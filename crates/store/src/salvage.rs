@@ -23,6 +23,7 @@ use crate::{
     tables::{
         codec::Codec,
         columns::{key_and_source, key_at},
+        feed::RECENT_FOLLOWS,
     },
 };
 
@@ -91,7 +92,7 @@ impl Salvage {
         // The search index and the counts are rebuilt.
         let sql = "SELECT name FROM sqlite_schema WHERE type = 'table'
                    AND name NOT GLOB 'search*' AND name NOT GLOB 'sqlite_*' AND name NOT IN
-                     ('followed', 'item_count', 'discussed', 'follow_revision', 'name_revision')";
+                     ('followed', 'item_count', 'discussed', 'follow_change', 'name_revision')";
         let tables = texts(&new, sql)?;
         let mut old = self.open_copy(&copy, &path)?;
         if tables
@@ -293,9 +294,13 @@ fn read_feed(conn: &Connection, account: Account) -> Result<Changes, StoreError>
     changes.profile = serde_json::from_str(&about("profile"))
         .ok()
         .filter(|one| check::profile(one).is_ok());
-    let follows = serde_json::from_str(&about("follows")).ok();
-    changes.follows = follows
-        .filter(|all| check::follows(all).is_ok())
-        .unwrap_or_default();
+    for row in ["follows", RECENT_FOLLOWS] {
+        let follows = serde_json::from_str(&about(row)).ok();
+        changes.follows.extend(
+            follows
+                .filter(|all| check::follows(all).is_ok())
+                .unwrap_or_default(),
+        );
+    }
     Ok(changes)
 }

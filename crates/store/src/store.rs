@@ -1,7 +1,7 @@
 //! Opens a data directory's store and provides its single write path and read path.
 
 use std::{
-    cell::RefCell,
+    cell::{Cell, RefCell},
     path::Path,
     sync::{Arc, Mutex, PoisonError, TryLockError},
     time::{Duration, Instant},
@@ -22,7 +22,7 @@ use crate::{
         setup::{guest, make_folder, renew_search},
         shared,
         shared::Shared,
-        writer::Writer,
+        writer::{ChangeScope, Writer},
     },
     error::StoreError,
     feeds::served,
@@ -49,7 +49,7 @@ pub struct Store {
     on_change: ChangeHook,
 }
 
-struct ChangeHook(Box<dyn Fn() + Send + Sync>);
+struct ChangeHook(Box<dyn Fn(ChangeScope) + Send + Sync>);
 
 impl std::fmt::Debug for ChangeHook {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -224,14 +224,28 @@ impl Store {
         Ok(Self {
             shared: Shared::new(home)?,
             writing,
-            on_change: ChangeHook(Box::new(|| {})),
+            on_change: ChangeHook(Box::new(|_| {})),
         })
     }
 
     /// Calls `hook` after each transaction that changes a row, and when another process's commit is
     /// detected. The hook must not block or use the store.
     pub fn on_change(&mut self, hook: impl Fn() + Send + Sync + 'static) {
+        self.on_scoped_change(move |_| hook());
+    }
+
+    #[doc(hidden)]
+    pub fn on_scoped_change(&mut self, hook: impl Fn(ChangeScope) + Send + Sync + 'static) {
         self.on_change = ChangeHook(Box::new(hook));
+    }
+
+    /// Frees the page caches and the spare read connections.
+    #[doc(hidden)]
+    pub fn release_memory(&self) -> Result<(), StoreError> {
+        if let Ok(side) = self.writing()?.side.try_lock() {
+            side.conn.release_memory()?;
+        }
+        self.shared.shrink_readers()
     }
 
     /// Calls the [hook](Self::on_change) if another process has committed. It reads one counter
@@ -305,14 +319,14 @@ impl Store {
                     .iter()
                     .try_for_each(|number| writer.announced(*number))
             },
-            &|| {},
+            &|_| {},
         )
     }
 
     fn write_and_then<T, E: From<StoreError>>(
         &self,
         change: impl FnOnce(&Writer<'_>) -> Result<T, E>,
-        on_change: &dyn Fn(),
+        on_change: &dyn Fn(ChangeScope),
     ) -> Result<T, E> {
         let Writing {
             side,
@@ -329,11 +343,14 @@ impl Store {
         let _turn = turns.next()?;
         side.refresh(&self.on_change)?;
         let rows = side.conn.total_changes();
-        let result = self.change(&mut side, volumes, change);
+        let mut scope = ChangeScope::Any;
+        let result = self.change(&mut side, volumes, |writer| {
+            change(writer).inspect(|_| scope = writer.scope.get())
+        });
         if result.is_err() {
             side.clear_caches();
         } else if side.conn.total_changes() != rows {
-            on_change();
+            on_change(scope);
         }
         result
     }
@@ -369,6 +386,7 @@ impl Store {
             files: &files,
             served: &served,
             rows_before: tx.total_changes(),
+            scope: &Cell::new(ChangeScope::Any),
         };
         let value = change(&writer).and_then(|value| {
             encoder.borrow_mut().fresh.write(&tx)?;
@@ -450,7 +468,7 @@ impl WriteSide {
         if version != self.version {
             self.version = version;
             self.clear_caches();
-            on_change.0();
+            on_change.0(ChangeScope::Any);
         }
         Ok(())
     }

@@ -65,6 +65,7 @@ impl MastodonServer {
 
     pub(crate) async fn run(self, stop: CancellationToken) -> Result<()> {
         let mut watcher = self.node.home().changes().watch_store(MIN_INTERVAL);
+        watcher.set_dormant(true);
         while !stop.is_cancelled() {
             let settings = self.settings()?;
             let restart = stop.child_token();

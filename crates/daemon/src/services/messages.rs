@@ -59,7 +59,12 @@ impl Messages {
         let messenger = Arc::clone(&self.messenger);
         let inputs = messenger.reset();
         let _reset = ResetOnDrop(Arc::clone(&messenger));
-        let watcher = self.node.home().changes().watch_store(COMMIT_INTERVAL);
+        let watcher = self
+            .node
+            .home()
+            .changes()
+            .watch_store(COMMIT_INTERVAL)
+            .ignoring_messages();
         let mut thread = spawn_blocking(move || self.serve(inputs));
         tokio::select! {
             result = &mut thread => return result?,

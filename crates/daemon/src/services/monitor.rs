@@ -3,7 +3,7 @@
 
 use std::{
     sync::mpsc::{self, RecvTimeoutError},
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use ourspace_node::sync::network::Input;
@@ -14,6 +14,8 @@ use tokio_util::sync::CancellationToken;
 use crate::{clock::now, control::Control, error::Result};
 
 const INTERVAL: Duration = Duration::from_secs(2);
+/// How often the caches that a burst of work has filled are freed.
+const RELEASE_INTERVAL: Duration = Duration::from_mins(3);
 /// After a longer gap between two beats, peers have timed the node's connections out.
 const SLEEP_THRESHOLD: Millis = 30_000;
 /// A clock that is set back by less is waited out.
@@ -25,6 +27,7 @@ pub(super) async fn run(control: Control, stop: CancellationToken) -> Result<()>
     let thread = spawn_blocking(move || {
         let mut previous = now();
         let mut latest = now();
+        let mut last_release = Instant::now();
         while ended.recv_timeout(INTERVAL) == Err(RecvTimeoutError::Timeout) {
             let now = now();
             let parts = &control.parts;
@@ -39,6 +42,12 @@ pub(super) async fn run(control: Control, stop: CancellationToken) -> Result<()>
             }
             (previous, latest) = (now, latest.max(now));
             control.detect_changes();
+            if last_release.elapsed() >= RELEASE_INTERVAL {
+                last_release = Instant::now();
+                if let Err(error) = parts.home.store().release_memory() {
+                    tracing::debug!(%error, "could not free the store's caches");
+                }
+            }
         }
     });
     Ok(stop.run_until_cancelled(thread).await.unwrap_or(Ok(()))?)

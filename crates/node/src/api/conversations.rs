@@ -12,6 +12,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{Addressee, FileOptions, Node, Snapshot};
+use crate::home::changes::of_messages;
 use crate::messages::{
     ChatError, ChatStatus, MAX_TEXT, MessageError, MessageId, MessageView, changes, conversation,
     files,
@@ -166,7 +167,7 @@ impl Node {
     ) -> Result<T, ChatError> {
         let group = conversation::group_id(self.home().store().read()?.private()?, to.peer)?;
         if group.is_some() {
-            self.change_messages(job)
+            self.change_messages(|writer| of_messages(writer, || job(writer)))
         } else {
             self.with_contact(to, job)
         }

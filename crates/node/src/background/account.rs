@@ -47,7 +47,11 @@ impl Node {
     pub(super) async fn watch_account(self: &Arc<Self>) {
         self.run_job(Self::search_successors).await;
         let memory = Arc::new(Mutex::new(Memory::default()));
-        let mut watcher = self.home().changes().watch_all(INTERVAL);
+        let mut watcher = self
+            .home()
+            .changes()
+            .watch_all(INTERVAL)
+            .ignoring_messages();
         loop {
             let memory = Arc::clone(&memory);
             let round = self.run_job(move |node| {

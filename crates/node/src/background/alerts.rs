@@ -29,20 +29,22 @@ impl Node {
             let round = self.run_job(move |node| {
                 let triggers = &mut *triggers.lock().unwrap_or_else(PoisonError::into_inner);
                 match node.home().is_mirror_only()? {
-                    true => node.alert_users(triggers),
+                    true => node.alert_users(triggers).map(Some),
                     false => node.alert_owner(triggers),
                 }
             });
-            watcher.wake_in(round.await.unwrap_or_default());
+            let delay = round.await.unwrap_or(Some(Duration::ZERO));
+            watcher.set_dormant(delay.is_none());
+            watcher.wake_in(delay.unwrap_or(Duration::MAX));
             watcher.wait().await;
         }
     }
 
-    /// Alerts when the number of unread notifications and messages rises. Mutes apply.
-    fn alert_owner(&self, triggers: &mut Triggers) -> Result<Duration, HostError> {
+    /// Alerts when the number of unread notifications and messages rises. Mutes apply. `None` if alerts are off.
+    fn alert_owner(&self, triggers: &mut Triggers) -> Result<Option<Duration>, HostError> {
         if !self.phone_alerts()?.enabled {
             triggers.clear();
-            return Ok(Duration::MAX);
+            return Ok(None);
         }
         let unread = self.count_unread()?;
         let before = self.home().store().read()?.setting(UNREAD)?.unwrap_or(0);
@@ -55,7 +57,9 @@ impl Node {
             .entry((self.account(), String::new()))
             .or_insert(Trigger::since(before));
         trigger.update(unread, unread > 0);
-        Ok(trigger.poll(Instant::now(), || self.send_phone_alert().is_ok()))
+        Ok(Some(
+            trigger.poll(Instant::now(), || self.send_phone_alert().is_ok()),
+        ))
     }
 
     /// On a mirror: alerts for each offline device when a notice reaches its user's mailbox.

@@ -81,7 +81,9 @@ impl Node {
         let mut schedules = HashMap::<Job, Schedule>::new();
         let mut tasks = JoinSet::new();
         loop {
-            for (job, delay) in self.run_job(Self::foreign_jobs).await.unwrap_or_default() {
+            let jobs = self.run_job(Self::foreign_jobs).await.unwrap_or_default();
+            watcher.set_dormant(jobs.is_empty());
+            for (job, delay) in jobs {
                 let schedule = schedules.entry(job).or_default();
                 let delay = delay.max(schedule.last.map_or(Duration::ZERO, |last| {
                     schedule.pause.saturating_sub(last.elapsed())

@@ -41,6 +41,7 @@ impl Node {
                 tokio::time::sleep(RETRY).await;
                 continue;
             };
+            watcher.set_dormant(next.is_none());
             watcher.wake_at(next, self.now());
             watcher.wait().await;
         }

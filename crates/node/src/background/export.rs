@@ -28,6 +28,7 @@ impl Node {
         let mut watcher = self.home().changes().watch_store(INTERVAL);
         loop {
             let version = self.export_version().ok().flatten();
+            watcher.set_dormant(version.is_none());
             let is_done = |new: &Version| {
                 last.as_ref().is_some_and(|(old, at)| {
                     old == new && (new.0.problem.is_none() || at.elapsed() < RETRY)

@@ -44,6 +44,7 @@ impl Node {
     /// Runs one loop for each mirror, so that an unreachable one delays no other.
     pub(super) async fn watch_hosts(self: &Arc<Self>) {
         let mut watcher = self.home().changes().watch_store(MIN_INTERVAL);
+        watcher.set_dormant(true);
         let mut loops = FuturesUnordered::new();
         let mut running = BTreeMap::new();
         loop {

@@ -33,7 +33,11 @@ impl Node {
     pub(super) async fn watch_payments(self: &Arc<Self>, mut events: Receiver<NodeEvent>) {
         let notices = NodeEvent::Notices(self.account());
         // A payment that was just made is still tracked by its command or page.
-        let watcher = self.home().changes().watch_store(PAYMENT_INTERVAL);
+        let watcher = self
+            .home()
+            .changes()
+            .watch_store(PAYMENT_INTERVAL)
+            .ignoring_messages();
         let mut watcher = watcher.with_debounce(PAYMENT_INTERVAL / 2);
         let mut has_notices = true;
         let mut checked_old = None::<Instant>;

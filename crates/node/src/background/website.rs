@@ -27,6 +27,7 @@ impl Node {
                 .await
             {
                 Some(version) => {
+                    watcher.set_dormant(version.is_none());
                     written = version;
                     watcher.wait().await;
                 }

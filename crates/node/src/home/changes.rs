@@ -9,6 +9,7 @@ use std::{
 };
 
 use ourspace_protocol::time::Millis;
+use ourspace_store::{ChangeScope, StoreError, Writer};
 use tokio::{
     sync::watch,
     time::{Instant, sleep_until},
@@ -22,8 +23,9 @@ const DEBOUNCE: Duration = Duration::from_millis(100);
 /// Signals changes to a data directory and to its node's connections. Clones share their state.
 #[derive(Clone, Debug, Default)]
 pub struct Changes {
-    store: watch::Sender<()>,
-    all: watch::Sender<()>,
+    /// For each scope, the signal of the changes that are at least that wide.
+    store: [watch::Sender<()>; 3],
+    all: [watch::Sender<()>; 3],
     is_starting: watch::Sender<bool>,
     is_monitored: Arc<AtomicBool>,
     commits: Arc<AtomicU64>,
@@ -31,11 +33,18 @@ pub struct Changes {
 }
 
 impl Changes {
-    /// Wakes all watchers. The store calls this after each commit.
+    /// Wakes all watchers.
     pub fn notify(&self) {
+        self.notify_within(ChangeScope::Any);
+    }
+
+    /// The store calls this after each commit.
+    pub(crate) fn notify_within(&self, scope: ChangeScope) {
         self.commits.fetch_add(1, Ordering::SeqCst);
-        self.store.send_replace(());
-        self.all.send_replace(());
+        for (store, all) in self.store.iter().zip(&self.all).take(scope as usize + 1) {
+            store.send_replace(());
+            all.send_replace(());
+        }
     }
 
     /// Counts the calls of [`notify`](Self::notify).
@@ -45,7 +54,7 @@ impl Changes {
 
     /// Reports a change of peers or addresses.
     pub fn notify_network(&self) {
-        self.all.send_replace(());
+        self.all.iter().for_each(|signal| signal.send_replace(()));
     }
 
     /// Promises that network changes, clock jumps and other processes' commits will be reported.
@@ -97,14 +106,15 @@ impl Changes {
         self.watch(&self.all, min_interval)
     }
 
-    fn watch(&self, signal: &watch::Sender<()>, min_interval: Duration) -> Watcher {
+    fn watch(&self, signals: &[watch::Sender<()>; 3], min_interval: Duration) -> Watcher {
         let max_interval = if self.is_monitored() {
             MAX_SLEEP
         } else {
             min_interval
         };
         Watcher {
-            changes: signal.subscribe(),
+            changes: signals.each_ref().map(watch::Sender::subscribe),
+            scope: ChangeScope::Messages,
             min_interval,
             max_interval,
             debounce: DEBOUNCE,
@@ -115,11 +125,30 @@ impl Changes {
     }
 }
 
+/// Runs a transaction's job that sends or receives messages, and sets the scope of its commit.
+pub(crate) fn of_messages<T, E: From<StoreError>>(
+    writer: &Writer<'_>,
+    job: impl FnOnce() -> Result<T, E>,
+) -> Result<T, E> {
+    if writer.has_changes() {
+        return job();
+    }
+    let generation = writer.private().generation()?;
+    let value = job()?;
+    writer.set_scope(match writer.private().generation()? == generation {
+        true => ChangeScope::Messages,
+        false => ChangeScope::People,
+    });
+    Ok(value)
+}
+
 /// The timer of a service that does its work, sets its deadlines, and then calls
 /// [`wait`](Self::wait). A change during the work causes another round.
 #[derive(Debug)]
 pub struct Watcher {
-    changes: watch::Receiver<()>,
+    changes: [watch::Receiver<()>; 3],
+    /// The narrowest scope of the commits that wake it.
+    scope: ChangeScope,
     min_interval: Duration,
     max_interval: Duration,
     debounce: Duration,
@@ -133,6 +162,26 @@ impl Watcher {
     #[must_use]
     pub fn with_debounce(self, debounce: Duration) -> Self {
         Self { debounce, ..self }
+    }
+
+    /// Sleeps through commits that only send or receive messages.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn ignoring_messages(self) -> Self {
+        Self {
+            scope: ChangeScope::People,
+            ..self
+        }
+    }
+
+    /// Sets whether it sleeps through all messages and other people's changes, as a service does that is off.
+    #[doc(hidden)]
+    pub fn set_dormant(&mut self, is_dormant: bool) {
+        self.scope = if is_dormant {
+            ChangeScope::Any
+        } else {
+            ChangeScope::Messages
+        };
     }
 
     /// Sets a deadline for the next wait, unless it has an earlier one.
@@ -158,7 +207,7 @@ impl Watcher {
     pub async fn wait(&mut self) {
         tokio::select! {
             () = sleep_until(self.deadline.max(self.earliest)) => {}
-            Ok(()) = self.changes.changed() => {
+            Ok(()) = self.changes[self.scope as usize].changed() => {
                 self.wake_in(self.debounce);
                 if let Some(delay) = self.max_delay {
                     self.wake_in(delay);
@@ -167,7 +216,9 @@ impl Watcher {
             }
         }
         sleep_until(self.deadline.max(self.earliest)).await;
-        self.changes.mark_unchanged();
+        self.changes
+            .iter_mut()
+            .for_each(watch::Receiver::mark_unchanged);
         self.earliest = Instant::now() + self.min_interval;
         self.deadline = Instant::now() + self.max_interval;
     }
@@ -208,6 +259,25 @@ mod tests {
         assert!(wakes(&mut store).await && sleeps(&mut store).await);
         store.wake_in(SHORT);
         assert!(wakes(&mut store).await && sleeps(&mut store).await);
+    }
+
+    #[tokio::test]
+    async fn a_watcher_sleeps_through_narrower_changes_until_it_needs_them() {
+        let changes = Changes::default();
+        changes.set_monitored();
+        let mut watcher = changes.watch_store(SHORT).ignoring_messages();
+        changes.notify_within(ChangeScope::Messages);
+        assert!(sleeps(&mut watcher).await);
+        changes.notify_within(ChangeScope::People);
+        assert!(wakes(&mut watcher).await);
+        watcher.set_dormant(true);
+        changes.notify_within(ChangeScope::People);
+        assert!(sleeps(&mut watcher).await);
+        changes.notify();
+        assert!(wakes(&mut watcher).await);
+        changes.notify_within(ChangeScope::Messages);
+        watcher.set_dormant(false);
+        assert!(wakes(&mut watcher).await && sleeps(&mut watcher).await);
     }
 
     #[tokio::test]

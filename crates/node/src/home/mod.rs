@@ -172,7 +172,7 @@ impl Home {
     pub fn of_store(mut store: Store) -> Self {
         let changes = Changes::default();
         let hook = changes.clone();
-        store.on_change(move || hook.notify());
+        store.on_scoped_change(move |scope| hook.notify_within(scope));
         Self {
             store,
             changes,

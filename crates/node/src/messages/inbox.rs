@@ -13,7 +13,7 @@ use ourspace_store::{CarrierState, Writer};
 
 use super::{MessageError, groups::exchange, history, readers::Here};
 use crate::{
-    home::Home,
+    home::{Home, changes::of_messages},
     people::friends::{prekeys::Prekeys, receive::VAULT},
 };
 
@@ -32,35 +32,37 @@ pub(super) fn read(home: &Home, here: Here) -> Result<bool, MessageError> {
     {
         any = true;
         home.store().write(|writer| {
-            let private = writer.private();
-            let keys = Prekeys::load(home)?;
-            let mut all = Vec::new();
-            for id in private.carriers(CarrierState::Chat, BATCH)? {
-                let item = private.carrier(id)?;
-                let payload = item
-                    .as_ref()
-                    .and_then(Carrier::read)
-                    .map(|one| one.payload)
-                    .unwrap_or_default();
-                all.push((
-                    payload.first() != Some(&prekey::PAIRS_TYPE),
-                    item.map(|one| one.written()),
-                    id,
-                    payload,
-                ));
-            }
-            // Keys come first, and a member's last messages before their leaving.
-            all.sort_unstable();
-            for (_, _, id, payload) in all {
-                private.set_state(
-                    id,
-                    Some(
-                        carrier(writer, here, &keys, id, &payload)?
-                            .unwrap_or(CarrierState::Invalid),
-                    ),
-                )?;
-            }
-            Ok::<_, MessageError>(())
+            of_messages(writer, || {
+                let private = writer.private();
+                let keys = Prekeys::load(home)?;
+                let mut all = Vec::new();
+                for id in private.carriers(CarrierState::Chat, BATCH)? {
+                    let item = private.carrier(id)?;
+                    let payload = item
+                        .as_ref()
+                        .and_then(Carrier::read)
+                        .map(|one| one.payload)
+                        .unwrap_or_default();
+                    all.push((
+                        payload.first() != Some(&prekey::PAIRS_TYPE),
+                        item.map(|one| one.written()),
+                        id,
+                        payload,
+                    ));
+                }
+                // Keys come first, and a member's last messages before their leaving.
+                all.sort_unstable();
+                for (_, _, id, payload) in all {
+                    private.set_state(
+                        id,
+                        Some(
+                            carrier(writer, here, &keys, id, &payload)?
+                                .unwrap_or(CarrierState::Invalid),
+                        ),
+                    )?;
+                }
+                Ok::<_, MessageError>(())
+            })
         })?;
     }
     Ok(any)

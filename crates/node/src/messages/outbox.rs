@@ -25,7 +25,7 @@ use super::{
     groups::{Group, vault},
 };
 use crate::{
-    home::{Home, held::WITHDRAW},
+    home::{Home, changes::of_messages, held::WITHDRAW},
     identity::device_trust::{self, OwnDevices},
     people::friends::{prekeys::Prekeys, session},
     publishing::attach,
@@ -69,17 +69,19 @@ pub(super) fn publish(
     drop(reader);
     if has_published {
         session::run(home, here.now, None, |session| {
-            session.publish_device_key()?;
-            if home.changes().commits() != commits || session.writer.has_changes() {
-                plan = Plan::new(session.private, here, clock, connected)?;
-            }
-            session.writer.put_setting(PUBLISHED, &plan.fingerprint)?;
-            restored::withdraw_held(session)?;
-            let published = seal::write(session, &plan)?;
-            if !session.changes.is_empty() {
-                vault::write(session)?;
-            }
-            Ok(plan.record_delivery(session.private, here.own, &published)?)
+            of_messages(session.writer, || {
+                session.publish_device_key()?;
+                if home.changes().commits() != commits || session.writer.has_changes() {
+                    plan = Plan::new(session.private, here, clock, connected)?;
+                }
+                session.writer.put_setting(PUBLISHED, &plan.fingerprint)?;
+                restored::withdraw_held(session)?;
+                let published = seal::write(session, &plan)?;
+                if !session.changes.is_empty() {
+                    vault::write(session)?;
+                }
+                Ok(plan.record_delivery(session.private, here.own, &published)?)
+            })
         })?;
     }
     Ok(Outcome {

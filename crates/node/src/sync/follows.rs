@@ -363,9 +363,7 @@ pub(crate) fn friends_and_contacts(reader: &Reader<'_>) -> Result<Vec<Account>, 
 /// Whether an account is in the user's public follow list.
 fn is_listed(home: &Home, account: Account) -> Result<bool, FollowError> {
     let reader = home.store().read()?;
-    let follows = reader.feed(home.account()?)?.follows()?;
-    let row = follows.get(&Followee::Account(account));
-    Ok(row.is_some_and(|row| row.value.following))
+    Ok(reader.feed(home.account()?)?.is_following(account)?)
 }
 
 /// Publishes, for each account, whether it is followed and its title. Without a title, a row keeps

@@ -33,13 +33,20 @@ impl ItemId {
     /// one in 64.
     #[must_use]
     pub fn ends_page(&self) -> bool {
-        sha256(self.to_string().as_bytes())[0] >> 2 == 0
+        sha256(&self.base32())[0] >> 2 == 0
+    }
+
+    fn base32(&self) -> [u8; 16] {
+        let mut text = [0; 16];
+        BASE32_NOPAD.encode_mut(&self.0, &mut text);
+        text.make_ascii_lowercase();
+        text
     }
 }
 
 impl fmt::Display for ItemId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&BASE32_NOPAD.encode(&self.0).to_ascii_lowercase())
+        f.write_str(str::from_utf8(&self.base32()).map_err(|_| fmt::Error)?)
     }
 }
 

@@ -75,6 +75,27 @@ pub trait FeedState {
     /// Replaces the public follows.
     fn put_follows(&mut self, follows: &Follows) -> Result<(), StateError>;
 
+    /// Merges entries into the public follows.
+    #[doc(hidden)]
+    fn merge_follows(&mut self, changes: &Follows) -> Result<(), StateError> {
+        let merged = super::set::merge_follows(self.follows()?, changes.clone());
+        self.put_follows(&merged)
+    }
+
+    /// Whether it is known to have no item and no tombstone.
+    #[doc(hidden)]
+    fn is_blank(&self) -> Result<bool, StateError> {
+        Ok(false)
+    }
+
+    /// Adds items whose IDs have no version yet.
+    #[doc(hidden)]
+    fn add_items(&mut self, items: &[&Item]) -> Result<(), StateError> {
+        items
+            .iter()
+            .try_for_each(|item| self.put_versions(item.id, std::slice::from_ref(item)))
+    }
+
     /// The links last given to `put_follow_links`, or none if the follows have been replaced since.
     #[doc(hidden)]
     fn follow_links(&self) -> Result<Vec<(String, Link)>, StateError> {

@@ -16,7 +16,7 @@ use super::{
     page::Archive,
     pages::{Entry as _, List, cut},
     render,
-    set::{Changes, merge_follows, merge_profiles, merge_tombstones, merge_versions},
+    set::{Changes, merge_profiles, merge_tombstones, merge_versions},
     state::{FeedState, Span},
 };
 use crate::{
@@ -139,14 +139,26 @@ impl Work {
         let mut groups: Vec<&[&Item]> = incoming.chunk_by(|a, b| a.id == b.id).collect();
         // List order is the most efficient insertion order for the store.
         groups.sort_by_key(|versions| versions.first().map(|item| item.key()));
+        let is_blank = groups.len() > 1 && state.is_blank()?;
+        let mut added = Vec::new();
         for versions in groups {
             let Some(id) = versions.first().map(|item| item.id) else {
                 continue;
             };
-            if state.tombstone(id)?.is_some() {
+            if !is_blank && state.tombstone(id)?.is_some() {
                 continue;
             }
-            let old = state.versions(id)?;
+            let old = if is_blank {
+                Vec::new()
+            } else {
+                state.versions(id)?
+            };
+            if let ([], &[item]) = (&old[..], versions) {
+                self.enter(item);
+                self.changed.insert(id, Vec::new());
+                added.push(item);
+                continue;
+            }
             let all = versions.iter().copied().chain(&old).cloned().collect();
             let new = merge_versions(all);
             if new == old {
@@ -161,7 +173,7 @@ impl Work {
                 self.changed.insert(id, older.to_vec());
             }
         }
-        Ok(())
+        Ok(state.add_items(&added)?)
     }
 
     /// Records that this version of an item is no longer shown.
@@ -214,8 +226,7 @@ impl Work {
             state.put_profile(&new)?;
         }
         if !changes.follows.is_empty() {
-            let follows = merge_follows(state.follows()?, changes.follows.clone());
-            state.put_follows(&follows)?;
+            state.merge_follows(&changes.follows)?;
         }
         Ok(())
     }

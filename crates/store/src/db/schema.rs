@@ -44,10 +44,11 @@ const MIGRATIONS: &[&str] = &[
     ADDED[9],
     ADDED[10],
     ADDED[11],
+    ADDED[12],
 ];
 
 /// The migrations since release 0.1.0, which only add tables, up to any `WRITERS_ONLY`.
-const ADDED: [&str; 12] = [
+const ADDED: [&str; 13] = [
     include_str!("../../migrations/0014_friends.sql"),
     include_str!("../../migrations/0015_messages.sql"),
     include_str!("../../migrations/0016_address_book.sql"),
@@ -60,6 +61,7 @@ const ADDED: [&str; 12] = [
     include_str!("../../migrations/0023_nostr_versions.sql"),
     include_str!("../../migrations/0024_indexes.sql"),
     include_str!("../../migrations/0025_members.sql"),
+    include_str!("../../migrations/0026_follow_changes.sql"),
 ];
 const WRITERS_ONLY: &str = "-- Writers only";
 /// The layouts of releases 0.1.0, 0.2.0 and 0.3.0. They can be read without the rest of [`ADDED`].

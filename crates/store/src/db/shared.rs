@@ -2,7 +2,7 @@
 
 use std::{
     path::{Path, PathBuf},
-    sync::{Mutex, MutexGuard, OnceLock, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
 };
 
 use ourspace_protocol::account::Account;
@@ -12,7 +12,8 @@ use crate::{
     db::{memo::Memo, schema, step_counter::StepCounter},
     error::StoreError,
     tables::{
-        codec::Codec, parse_cache::ParseCache, tokenizer::Words, verified_cache::VerifiedCache,
+        codec::Codec, follow_modes::FollowModes, parse_cache::ParseCache, tokenizer::Words,
+        verified_cache::VerifiedCache,
     },
 };
 
@@ -24,7 +25,7 @@ pub(crate) struct Shared {
     home: PathBuf,
     pub(crate) codec: Codec,
     pub(crate) parsed: ParseCache,
-    pub(crate) follows: Memo<i64>,
+    pub(crate) follows: Mutex<Option<Arc<FollowModes>>>,
     pub(crate) names: Memo<(i64, Account, usize)>,
     pub(crate) steps: OnceLock<StepCounter>,
     pub(crate) words: Mutex<Words>,
@@ -40,7 +41,7 @@ impl Shared {
             home: home.to_owned(),
             codec: Codec::default(),
             parsed: ParseCache::default(),
-            follows: Memo::new(),
+            follows: Mutex::default(),
             names: Memo::new(),
             steps: OnceLock::new(),
             words: Mutex::new(Words::new()?),
@@ -86,6 +87,14 @@ impl Shared {
 
     pub(crate) fn close_readers(&self) {
         self.readers().clear();
+    }
+
+    /// Keeps one idle read connection, without its cached pages.
+    pub(crate) fn shrink_readers(&self) -> Result<(), StoreError> {
+        let mut readers = self.readers();
+        let surplus = readers.len().saturating_sub(1);
+        readers.drain(..surplus);
+        Ok(readers.iter().try_for_each(Connection::release_memory)?)
     }
 
     fn readers(&self) -> MutexGuard<'_, Vec<Connection>> {

@@ -1,6 +1,6 @@
 //! Write transaction: atomic and durable.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 
 use ourspace_protocol::account::Account;
 use rusqlite::{Connection, OptionalExtension};
@@ -17,6 +17,18 @@ use crate::{
     },
 };
 
+/// What a commit may have changed. Each scope includes those before it.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ChangeScope {
+    /// Conversations, and the outbox carriers in the user's feed.
+    Messages,
+    /// Other people's feeds, keys, contacts, and the follows that friends and groups need.
+    People,
+    /// Anything, such as the user's settings and posts.
+    Any,
+}
+
 /// A write transaction, created by [`Store::write`](crate::Store::write).
 ///
 /// Reads see the transaction's own writes.
@@ -31,6 +43,7 @@ pub struct Writer<'w> {
     pub(crate) served: &'w RefCell<Pending>,
     /// The connection's count of changed rows when the transaction began.
     pub(crate) rows_before: u64,
+    pub(crate) scope: &'w Cell<ChangeScope>,
 }
 
 impl Writer<'_> {
@@ -39,6 +52,12 @@ impl Writer<'_> {
             conn: self.conn,
             codec: self.codec,
         }
+    }
+
+    /// Promises that this transaction stays within a scope, so that its commit wakes fewer services.
+    #[doc(hidden)]
+    pub fn set_scope(&self, scope: ChangeScope) {
+        self.scope.set(scope);
     }
 
     /// Whether this transaction has changed any row.

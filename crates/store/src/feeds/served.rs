@@ -171,7 +171,7 @@ impl Writer<'_> {
     pub fn drop_foreign(&self, account: Account) -> Result<(), StoreError> {
         let number = self.number(account)?;
         let drop = "DELETE FROM foreign_file WHERE account = ?";
-        self.conn.execute(drop, [number])?;
+        self.conn.prepare_cached(drop)?.execute([number])?;
         Ok(())
     }
 }

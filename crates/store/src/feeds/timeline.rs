@@ -22,7 +22,7 @@ use crate::{
     tables::{
         columns::{instant, key_and_source, key_at},
         item_indexes,
-        items::LABEL_MILLIS,
+        item_writes::LABEL_MILLIS,
         search::Hit,
     },
 };

@@ -19,7 +19,7 @@ use crate::{
     social::notices::most,
     tables::{
         columns::instant,
-        items::{free_label, queue_for_numbering},
+        item_writes::{free_label, queue_for_numbering},
         search::{self, Hit, decrypted},
         search_buffer,
     },

@@ -10,7 +10,7 @@ use crate::{
     social::notices::most,
     tables::{
         columns::instant,
-        items::{LABEL_MILLIS, NUMBERED},
+        item_writes::{LABEL_MILLIS, NUMBERED},
         values,
     },
 };

@@ -2,7 +2,7 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::Arc,
+    sync::{Arc, PoisonError},
 };
 
 use ourspace_protocol::{account::Account, time::Millis};
@@ -16,7 +16,12 @@ use crate::{
     },
     error::StoreError,
     feeds::tree::put_root,
-    tables::{columns::instant, edges::put_edges, search},
+    tables::{
+        columns::instant,
+        edges::put_edges,
+        follow_modes::{self, FollowModes},
+        search,
+    },
 };
 
 /// A followed account and its settings.
@@ -52,16 +57,6 @@ impl Follow {
             read: 0,
         }
     }
-}
-
-/// The followed accounts, without web feeds.
-#[doc(hidden)]
-#[derive(Debug)]
-pub struct FollowModes {
-    pub public: BTreeSet<Account>,
-    pub quiet: BTreeSet<Account>,
-    /// The quiet ones that are served to peers.
-    pub shared: BTreeSet<Account>,
 }
 
 const COLUMNS: &str = "address, quiet, text_only, pinned, quota, since, read";
@@ -131,31 +126,20 @@ impl Reader<'_> {
 impl Reader<'_> {
     /// A number that changes with the set of follows, and with which of them are quiet or served.
     pub fn follows_revision(&self) -> Result<i64, StoreError> {
-        let mut find = self
-            .conn()?
-            .prepare_cached("SELECT value FROM follow_revision")?;
-        Ok(find.query_row([], |row| row.get(0))?)
+        follow_modes::revision(self.conn()?)
     }
 
-    /// It is read once for each [revision](Self::follows_revision).
     pub fn follow_modes(&self) -> Result<Arc<FollowModes>, StoreError> {
-        let accounts = |condition: &str| {
-            let mut find = self.conn()?.prepare_cached(&format!("SELECT address FROM follow CROSS JOIN account ON number = account {PEOPLE} AND {condition}"))?;
-            let rows = find.query_map([], |row| row.get(0).map(Account))?;
-            Ok::<_, StoreError>(rows.collect::<Result<_, _>>()?)
-        };
-        self.shared.follows.get(
-            self.shared
-                .is_migrated()
-                .then_some(self.follows_revision()?),
-            || {
-                Ok(FollowModes {
-                    public: accounts("NOT quiet")?,
-                    quiet: accounts("quiet")?,
-                    shared: accounts("quiet AND number IN shared_feed")?,
-                })
-            },
-        )
+        let mut last = self
+            .shared
+            .follows
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        // A released layout has no log.
+        let known = last.take().filter(|_| self.shared.is_migrated());
+        Ok(Arc::clone(
+            last.insert(FollowModes::load(self.conn()?, known)?),
+        ))
     }
 
     /// The quiet follows, including web feeds.
@@ -300,7 +284,7 @@ impl Writer<'_> {
             "follow",
         ] {
             let sql = format!("DELETE FROM {table} WHERE account = ?");
-            self.conn.execute(&sql, [number])?;
+            self.conn.prepare_cached(&sql)?.execute([number])?;
         }
         self.private().forget_foreign_person(account)?;
         let waiting = "DELETE FROM notice WHERE target = ? AND standing <> 0";
@@ -336,7 +320,7 @@ impl Writer<'_> {
             "unindexed",
         ] {
             let sql = format!("DELETE FROM {table} WHERE account = ?");
-            self.conn.execute(&sql, [number])?;
+            self.conn.prepare_cached(&sql)?.execute([number])?;
         }
         Ok(())
     }

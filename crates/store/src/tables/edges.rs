@@ -39,16 +39,27 @@ pub(crate) fn put_edges(
         let rows = find.query_map([follower], |row| row.get(0))?;
         rows.collect::<Result<BTreeSet<[u8; 20]>, _>>()?
     };
-    let mut put =
-        conn.prepare_cached("INSERT OR IGNORE INTO edge (follower, followee) VALUES (?, ?)")?;
     for followee in followees {
         if !old.remove(&followee.0) {
-            put.execute(params![follower, followee.0])?;
+            put_edge(conn, follower, followee, true)?;
         }
     }
-    let mut drop = conn.prepare_cached("DELETE FROM edge WHERE follower = ? AND followee = ?")?;
-    for followee in old {
-        drop.execute(params![follower, followee])?;
-    }
+    old.into_iter()
+        .try_for_each(|followee| put_edge(conn, follower, Account(followee), false))
+}
+
+/// Adds or removes one edge.
+pub(crate) fn put_edge(
+    conn: &Connection,
+    follower: i64,
+    followee: Account,
+    exists: bool,
+) -> Result<(), StoreError> {
+    let sql = match exists {
+        true => "INSERT OR IGNORE INTO edge (follower, followee) VALUES (?, ?)",
+        false => "DELETE FROM edge WHERE follower = ? AND followee = ?",
+    };
+    conn.prepare_cached(sql)?
+        .execute(params![follower, followee.0])?;
     Ok(())
 }

@@ -8,8 +8,10 @@ use ourspace_protocol::{
     feed::{
         model::{Followee, Follows, Item, ItemId, ItemKey, Profile, Target, Tombstone},
         pages::List,
+        set::merge_follows,
         state::{FeedState, Span, StateError},
     },
+    limits,
 };
 use rusqlite::{OptionalExtension, params};
 use serde::{Serialize, de::DeserializeOwned};
@@ -19,9 +21,9 @@ use crate::{
     tables::{
         codec::Encoder,
         columns::instant,
-        edges::put_edges,
+        edges::{put_edge, put_edges},
         item_indexes::url_hash,
-        items,
+        item_writes,
         items::{list_number, table},
         parse_cache::ParseCache,
         view::View,
@@ -48,6 +50,10 @@ type Uses = (Option<u64>, Option<u64>);
 /// The row with the path, CID and size of each file of the follow list, while that is unchanged.
 const FOLLOW_LINKS: &str = "follow_links";
 type FollowLinks = Vec<(String, String, u64)>;
+
+/// The row with the entries that have changed since the whole follow list was written.
+pub(crate) const RECENT_FOLLOWS: &str = "recent_follows";
+const MAX_RECENT_FOLLOWS: usize = 32;
 
 /// An account row ID that matches no row.
 const NO_ACCOUNT: i64 = -1;
@@ -81,6 +87,16 @@ impl Feed<'_> {
             .query_row([self.number()], |row| row.get(0))
             .optional()?;
         Ok(root.and_then(|root| Cid::from_bytes(&root).ok()))
+    }
+
+    /// Whether its public list follows an account.
+    #[doc(hidden)]
+    pub fn is_following(&self, account: Account) -> Result<bool, StoreError> {
+        let mut find = self
+            .view
+            .conn
+            .prepare_cached("SELECT 1 FROM edge WHERE follower = ? AND followee = ?")?;
+        Ok(find.exists(params![self.number(), account.0])?)
     }
 
     /// Its likes and reposts of a target.
@@ -211,7 +227,7 @@ Target::Url(url) => conn.prepare_cached("SELECT id FROM web_answer WHERE account
 
     fn replace_versions(&self, id: ItemId, versions: &[Item]) -> Result<(), StoreError> {
         let mut encoder = self.encoder()?.borrow_mut();
-        items::put_versions(self.view, &mut encoder, self.number(), id, versions)
+        item_writes::put_versions(self.view, &mut encoder, self.number(), id, versions)
     }
 }
 
@@ -230,7 +246,7 @@ impl FeedState for Feed<'_> {
 
     fn put_tombstone(&mut self, tombstone: Tombstone) -> Result<(), StateError> {
         self.encoder()?;
-        Ok(items::put_tombstone(
+        Ok(item_writes::put_tombstone(
             self.view.conn,
             self.number(),
             tombstone,
@@ -266,11 +282,53 @@ impl FeedState for Feed<'_> {
     }
 
     fn follows(&self) -> Result<Follows, StateError> {
-        Ok(self.about("follows")?)
+        let mut follows: Follows = self.about("follows")?;
+        follows.extend(self.about::<Follows>(RECENT_FOLLOWS)?);
+        Ok(follows)
+    }
+
+    fn merge_follows(&mut self, changes: &Follows) -> Result<(), StateError> {
+        let old = self.follows()?;
+        let mut recent: Follows = self.about(RECENT_FOLLOWS)?;
+        let is_small = recent.len() + changes.len() <= MAX_RECENT_FOLLOWS.min(old.len());
+        let merged = merge_follows(old, changes.clone());
+        // A full list may have dropped entries.
+        if !is_small || merged.len() == limits::FOLLOWS {
+            return self.put_follows(&merged);
+        }
+        for (followee, row) in changes.keys().filter_map(|one| merged.get_key_value(one)) {
+            recent.insert(followee.clone(), row.clone());
+            if let Followee::Account(account) = followee {
+                put_edge(self.view.conn, self.number(), *account, row.value.following)?;
+            }
+        }
+        self.put_about(RECENT_FOLLOWS, &recent)?;
+        self.put_follow_links(&[])
+    }
+
+    fn is_blank(&self) -> Result<bool, StateError> {
+        let sql = "SELECT 1 FROM post WHERE account = ?1 UNION ALL SELECT 1 FROM reaction WHERE account = ?1
+            UNION ALL SELECT 1 FROM tombstone WHERE account = ?1";
+        let has_any = self
+            .view
+            .conn
+            .prepare_cached(sql)
+            .and_then(|mut find| find.exists([self.number()]));
+        Ok(!has_any.map_err(StoreError::from)?)
+    }
+
+    fn add_items(&mut self, new: &[&Item]) -> Result<(), StateError> {
+        Ok(item_writes::add_all(
+            self.view,
+            &mut self.encoder()?.borrow_mut(),
+            self.number(),
+            new,
+        )?)
     }
 
     fn put_follows(&mut self, follows: &Follows) -> Result<(), StateError> {
         self.put_about("follows", follows)?;
+        self.put_about(RECENT_FOLLOWS, &Follows::new())?;
         self.put_follow_links(&[])?;
         let followed = follows.iter().filter(|(_, row)| row.value.following);
         let accounts = followed.filter_map(|(followee, _)| match followee {

@@ -78,6 +78,7 @@ impl PhoneServer {
     /// Follows the switches and the computer's addresses until the node stops.
     pub(crate) async fn run(self: Arc<Self>, stop: CancellationToken) -> Result<()> {
         let mut watcher = self.home.changes().watch_all(MIN_INTERVAL);
+        watcher.set_dormant(true);
         while !stop.is_cancelled() {
             watcher.retry_if(self.refresh().await.error.is_some());
             stop.run_until_cancelled(watcher.wait()).await;

@@ -395,9 +395,12 @@ impl Editor<'_> {
             .ok_or(ChatError::NotAMember(account))?
             .round;
         self.operate(Operation::Remove { account, round })?;
-        // Others may have accepted more of their messages.
-        self.group.pacing.has_narrow_request = false;
-        self.group.request_missing(self.now);
+        // Another admin may have accepted more of their messages. A large group leaves those to the next
+        // request, because this one would make the version too large to be pushed.
+        if !self.group.is_large() {
+            self.group.pacing.has_narrow_request = false;
+            self.group.request_missing(self.now);
+        }
         Ok(())
     }
 

@@ -328,7 +328,7 @@ async fn repeat<F: Future<Output = Result<Duration, ContactError>>>(
     wake: &Notify,
     step: impl Fn() -> F,
 ) {
-    let mut watcher = changes.watch_store(MIN_INTERVAL);
+    let mut watcher = changes.watch_store(MIN_INTERVAL).ignoring_messages();
     loop {
         let pause = step().await.unwrap_or_else(|error| {
             tracing::warn!(%error, "contact discovery failed; retrying");

@@ -20,6 +20,7 @@ use ourspace_protocol::{
     time::Millis,
     tox::Peer,
 };
+use ourspace_store::ChangeScope;
 use ourspace_store::{CarrierState, PrivateNotice, StoreError, Writer};
 
 use super::{
@@ -61,7 +62,13 @@ pub(crate) fn carriers(home: &Home, now: Millis) -> Result<BTreeSet<Account>, Fr
         return Ok(BTreeSet::new());
     }
     let own = home.account()?;
-    home.write(|writer| Ok(Receiver::new(writer, own, now).batch()?))
+    home.write(|writer| {
+        let feeds = Receiver::new(writer, own, now).batch()?;
+        if !feeds.contains(&own) {
+            writer.set_scope(ChangeScope::People);
+        }
+        Ok(feeds)
+    })
 }
 
 /// Processes all carriers as part of a transaction.

@@ -7,6 +7,7 @@ use ourspace_e2ee::{
     message::{AudienceId, AudienceKey, Message},
 };
 use ourspace_protocol::{account::Account, feed::model::Tombstone, hash::sha256, time::Millis};
+use ourspace_store::ChangeScope;
 use ourspace_store::{CarrierState, Private, Recipient, SendingKey, StoreError};
 
 use super::{
@@ -47,7 +48,14 @@ pub(crate) fn publish_due(
     if !is_due(home.store().read()?.private()?, home.account()?, now)? {
         return Ok(false);
     }
-    session::run(home, signing_time(), None, everything)?;
+    session::run(home, signing_time(), None, |session| {
+        let was_untouched = !session.writer.has_changes();
+        everything(session)?;
+        if was_untouched && session.changes.is_empty() {
+            session.writer.set_scope(ChangeScope::People);
+        }
+        Ok(())
+    })?;
     Ok(true)
 }
 

@@ -34,7 +34,7 @@ use crate::{
 /// How often the connected peers are checked while the user waits, and at most otherwise.
 const BUSY: Duration = Duration::from_millis(500);
 const MIN_INTERVAL: Duration = Duration::from_secs(2);
-/// A round looks at every followed account, so rounds that nobody asked for are further apart with more.
+/// A round looks at every followed account, so rounds are further apart with more. Requested ones wait a fraction.
 const REST_PER_ACCOUNT: Duration = Duration::from_millis(10);
 /// The short interval holds so long after a person's request.
 const BUSY_FOR: Millis = 60_000;
@@ -272,7 +272,12 @@ impl Discovery {
         // A run that has panicked leaves its searches marked as running.
         self.state().schedules.clear();
         let mut running = JoinSet::new();
-        let mut watcher = self.0.home.changes().watch_all(MIN_INTERVAL);
+        let mut watcher = self
+            .0
+            .home
+            .changes()
+            .watch_all(MIN_INTERVAL)
+            .ignoring_messages();
         while let Some(presence) = connected().await {
             let requests = std::mem::take(&mut self.state().requests);
             let this = self.clone();
@@ -298,6 +303,8 @@ impl Discovery {
                 .min();
             let rest = REST_PER_ACCOUNT.mul_f64(self.state().presence.accounts.len() as f64);
             watcher.wake_at(deadline, (self.0.clock)());
+            stop.run_until_cancelled(tokio::time::sleep(rest / 32))
+                .await;
             tokio::select! {
                 () = stop.cancelled() => return,
                 () = self.0.wake.notified() => {}

@@ -221,6 +221,7 @@ impl GitTorrent {
             let library = self.library();
             let now = self.now();
             let on = self.server().is_some();
+            watcher.set_dormant(!on);
             let turned_off = std::mem::replace(&mut was_on, on) && !on;
             let before = library.get(library.own).map(|own| own.manifest.version());
             let step = spawn_blocking(move || {
@@ -263,6 +264,7 @@ impl GitTorrent {
             .home
             .changes()
             .watch_all(PRESENCE_INTERVAL.max);
+        changes.set_dormant(true);
         loop {
             // A round looks at every follow, so rounds are further apart with more.
             let rest = Duration::from_millis(5 * lock(&self.0.watchers).len() as u64);

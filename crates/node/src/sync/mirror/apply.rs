@@ -15,6 +15,7 @@ use ourspace_protocol::{
     record::SignedRecord,
     verify::Verified,
 };
+use ourspace_store::ChangeScope;
 use ourspace_store::{StoreError, Writer};
 
 use super::{
@@ -69,6 +70,7 @@ pub fn apply(
             if !taken.is_new() {
                 return Ok(Applied::Nothing(taken));
             }
+            writer.set_scope(ChangeScope::People);
             recompute(writer, record, delta)
         });
         match done {

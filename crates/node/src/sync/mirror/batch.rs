@@ -10,6 +10,7 @@ use ourspace_protocol::{
     time::Millis,
     verify::Verified,
 };
+use ourspace_store::ChangeScope;
 use ourspace_store::Writer;
 
 use super::{
@@ -98,6 +99,9 @@ impl Batch {
 pub fn commit(home: &Home, batches: Vec<Batch>) -> Result<(), MirrorError> {
     let own = home.account()?;
     home.store().write(|writer| {
+        if batches.iter().all(|batch| batch.account() != own) {
+            writer.set_scope(ChangeScope::People);
+        }
         for batch in batches {
             let account = batch.account();
             let since = writer.follow(account)?.map(|follow| follow.since);

@@ -7,6 +7,7 @@ use ourspace_protocol::{
     record::SignedRecord,
     verify::{KnownGrants, Verified, verify_grant},
 };
+use ourspace_store::ChangeScope;
 use ourspace_store::{Reader, StoreError, Tree, TreeState, Writer};
 
 use super::error::MirrorError;
@@ -41,6 +42,10 @@ impl Taken {
 /// [`MirrorError::Store`], [`MirrorError::Home`]; nothing is stored.
 pub fn take(home: &Home, records: &[Verified<SignedRecord>]) -> Result<Vec<Taken>, MirrorError> {
     home.store().write(|writer| {
+        let own = home.account()?;
+        if records.iter().all(|one| one.record().account != own) {
+            writer.set_scope(ChangeScope::People);
+        }
         let take = |record| take_one(writer, home, record);
         records.iter().map(take).collect()
     })

@@ -136,7 +136,11 @@ impl NoticeService {
     /// Like [`run`](Self::run), but it can be called again after a panic, with the same input
     /// channel.
     pub async fn serve(&mut self, stop: CancellationToken) {
-        let mut watcher = self.home.changes().watch_store(ROUND_INTERVAL);
+        let mut watcher = self
+            .home
+            .changes()
+            .watch_store(ROUND_INTERVAL)
+            .ignoring_messages();
         let mut inputs = Vec::new();
         let mut events = self.events.hear();
         let own = self.home.account().ok();
