@@ -26,9 +26,6 @@ use crate::{
     support::Shell,
 };
 
-/// These write the signed follow list, which is one file.
-const LINEAR: [&str; 2] = ["follow", "unfollow"];
-
 fn account(number: u32) -> Account {
     let mut bytes = [0; 20];
     bytes[3..7].copy_from_slice(&(number + 1).to_le_bytes());
@@ -136,9 +133,7 @@ fn ten_times_the_account_takes_no_more_sql_steps() {
     let usual = costs(&user, 0);
     grow(&user, 200..2_000);
     let mut grown = costs(&user, 10);
-    grown.retain(|name, (steps, _)| {
-        *steps > usual[name].0 * if LINEAR.contains(name) { 10 } else { 2 } + 2_000
-    });
+    grown.retain(|name, (steps, _)| *steps > usual[name].0 * 2 + 2_000);
     assert!(
         grown.is_empty(),
         "{grown:#?} {:?}",

@@ -3,7 +3,12 @@
 //! Text forms: EIP-55 (`0x` and 40 hex digits whose case is a checksum), CAIP-10 (`eip155:1:0x…`)
 //! and DID (`did:pkh:eip155:1:0x…`).
 
-use std::{fmt, str::FromStr, sync::Mutex};
+use std::{
+    collections::HashMap,
+    fmt,
+    str::FromStr,
+    sync::{LazyLock, Mutex},
+};
 
 use data_encoding::HEXLOWER_PERMISSIVE;
 
@@ -62,42 +67,34 @@ impl Account {
 impl fmt::Display for Account {
     /// EIP-55.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut text = [b'0'; 42];
-        text[1] = b'x';
-        let digits = &mut text[2..];
-        HEXLOWER_PERMISSIVE.encode_mut(&self.0, digits);
-        let checksum = checksum(*self, digits);
-        for (at, digit) in digits.iter_mut().enumerate() {
-            // Only letters have bit 6, and bit 5 is their case. A branch would be mispredicted half the time.
-            *digit ^= ((checksum >> at) as u8 & (*digit >> 6)) << 5;
-        }
+        // Follow lists and rosters are written in full for every change.
+        const MAX_CACHED: usize = 14_000;
+        static CACHE: LazyLock<Mutex<HashMap<Account, [u8; 42]>>> = LazyLock::new(Mutex::default);
+        let text = match CACHE.try_lock() {
+            Ok(mut cache) => {
+                if cache.len() == MAX_CACHED {
+                    cache.clear();
+                }
+                *cache.entry(*self).or_insert_with(|| checksummed(*self))
+            }
+            Err(_) => checksummed(*self),
+        };
         f.write_str(str::from_utf8(&text).map_err(|_| fmt::Error)?)
     }
 }
 
-/// One bit for each digit that EIP-55 capitalizes. They are cached, because follow lists and rosters
-/// are written in full for every change.
-fn checksum(account: Account, lowercase: &[u8]) -> u64 {
-    const SLOTS: usize = 1 << 13;
-    static CACHE: Mutex<[(Account, u64); SLOTS]> = Mutex::new([(Account([0; 20]), 0); SLOTS]);
-    let compute = || {
-        let hash = keccak256(lowercase);
-        (0..40)
-            .map(|at| u64::from(hash[at / 2] >> (7 - at % 2 * 4) & 1) << at)
-            .sum()
-    };
-    let Ok(mut cache) = CACHE.try_lock() else {
-        return compute();
-    };
-    let slot = account.0.iter().fold(0_usize, |sum, byte| {
-        sum.wrapping_mul(31).wrapping_add(usize::from(*byte))
-    });
-    let entry = &mut cache[slot % SLOTS];
-    // An empty slot is right for the zero address, which has no letters.
-    if entry.0 != account {
-        *entry = (account, compute());
+fn checksummed(account: Account) -> [u8; 42] {
+    let mut text = [b'0'; 42];
+    text[1] = b'x';
+    let digits = &mut text[2..];
+    HEXLOWER_PERMISSIVE.encode_mut(&account.0, digits);
+    let hash = keccak256(digits);
+    for (at, digit) in digits.iter_mut().enumerate() {
+        if hash[at / 2] >> (7 - at % 2 * 4) & 1 == 1 {
+            digit.make_ascii_uppercase();
+        }
     }
-    entry.1
+    text
 }
 
 impl fmt::Debug for Account {

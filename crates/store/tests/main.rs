@@ -9,6 +9,7 @@ mod common;
 mod crash;
 mod feed_state;
 mod files;
+mod follows;
 mod full;
 mod integrity;
 mod known_names;

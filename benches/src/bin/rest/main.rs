@@ -185,7 +185,7 @@ fn at_rest(lab: &Lab, running: &Running) -> Result<()> {
     };
     rest("nodes connected", peers as f64, "", None);
     rest("of a core", share, "%", Some(Goal::AtMost(1.0)));
-    rest("memory", resident / 1e6, "MB", Some(Goal::AtMost(100.0)));
+    rest("memory", resident / 1e6, "MB", Some(Goal::AtMost(65.0)));
     rest("of it anonymous", anonymous / 1e6, "MB", None);
     rest("memory, at most until then", most / 1e6, "MB", None);
     let goal = Some(Goal::AtMost(2_000.0));

@@ -233,7 +233,10 @@ async fn route(parts: &Parts, event: Event) {
             Letter::News(announcement)
         }
         Event::Mail { from, origin, mail } => Letter::Mail { from, origin, mail },
-        Event::Met { peer, accounts } => Letter::Met { peer, accounts },
+        Event::Met { peer, accounts } => {
+            parts.home.changes().note_provider(&accounts);
+            Letter::Met { peer, accounts }
+        }
     };
     if parts.notices.try_send(input).is_err() {
         tracing::debug!("dropped a notification message");

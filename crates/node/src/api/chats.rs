@@ -57,10 +57,13 @@ impl Node {
     pub(super) fn new_chat_members(&self) -> Result<Vec<Account>, ourspace_store::StoreError> {
         let reader = self.home().store().read()?;
         let mut new = Vec::new();
+        let follows = reader.follow_modes()?;
         for account in reader.private()?.chat_members()? {
             new.extend(
-                (reader.follow(account)?.is_none() && !reader.denies_account(account)?)
-                    .then_some(account),
+                (!follows.quiet.contains(&account)
+                    && !follows.public.contains(&account)
+                    && !reader.denies_account(account)?)
+                .then_some(account),
             );
         }
         if !new.is_empty() {

@@ -1,14 +1,15 @@
 //! Change notifications, which let background services sleep until they have work (decision 0049).
 
 use std::{
+    collections::BTreeSet,
     sync::{
-        Arc, OnceLock,
+        Arc, Mutex, OnceLock, PoisonError,
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::Duration,
 };
 
-use ourspace_protocol::time::Millis;
+use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::{ChangeScope, StoreError, Writer};
 use tokio::{
     sync::watch,
@@ -29,6 +30,7 @@ pub struct Changes {
     is_starting: watch::Sender<bool>,
     is_monitored: Arc<AtomicBool>,
     commits: Arc<AtomicU64>,
+    new_providers: Arc<Mutex<BTreeSet<Account>>>,
     max_delay: Arc<OnceLock<Duration>>,
 }
 
@@ -55,6 +57,25 @@ impl Changes {
     /// Reports a change of peers or addresses.
     pub fn notify_network(&self) {
         self.all.iter().for_each(|signal| signal.send_replace(()));
+    }
+
+    /// Notes that a peer mirrors these accounts. Its connection or subscription is reported separately.
+    #[doc(hidden)]
+    pub fn note_provider(&self, accounts: &[Account]) {
+        self.new_providers
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .extend(accounts);
+    }
+
+    /// The accounts that have had a new provider since the last call.
+    pub(crate) fn take_providers(&self) -> BTreeSet<Account> {
+        std::mem::take(
+            &mut self
+                .new_providers
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner),
+        )
     }
 
     /// Promises that network changes, clock jumps and other processes' commits will be reported.

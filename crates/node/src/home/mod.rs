@@ -22,12 +22,12 @@ pub(crate) mod stale;
 use std::{
     io,
     path::{Path, PathBuf},
-    sync::OnceLock,
+    sync::{Mutex, MutexGuard, OnceLock, PoisonError},
     time::{Duration, Instant},
 };
 
 use ourspace_platform::fs::disk_space;
-use ourspace_protocol::account::Account;
+use ourspace_protocol::{account::Account, dag::Cid};
 use ourspace_store::{Store, StoreError};
 
 use crate::home::{changes::Changes, reservation::Reservations};
@@ -77,6 +77,8 @@ pub struct Home {
     reservations: Reservations,
     /// Cached on first use; never changes.
     account: OnceLock<Account>,
+    /// The version of the public follow list that the local follows are known to match.
+    reconciled: Mutex<Option<Cid>>,
 }
 
 impl Home {
@@ -167,6 +169,12 @@ impl Home {
         disk_space(path).map(|(free, _)| free)
     }
 
+    pub(crate) fn reconciled(&self) -> MutexGuard<'_, Option<Cid>> {
+        self.reconciled
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// Wraps a store that is already open: for tests with an observer.
     #[must_use]
     pub fn of_store(mut store: Store) -> Self {
@@ -178,6 +186,7 @@ impl Home {
             changes,
             reservations: Reservations::default(),
             account: OnceLock::new(),
+            reconciled: Mutex::default(),
         }
     }
 

@@ -48,14 +48,24 @@ pub(crate) fn count(
 }
 
 impl Here {
-    /// An account's devices. Of the user's own, these are the other approved ones.
-    pub(super) fn readers(
+    /// An account's devices except this one, even if they are unapproved or it is suspended.
+    pub(super) fn other_devices(
         self,
         private: Private<'_>,
         account: Account,
     ) -> Result<Vec<Reader>, StoreError> {
         let mut devices = all(private, account, self.now)?;
         devices.retain(|one| one.device != self.device);
+        Ok(devices)
+    }
+
+    /// An account's devices. Of the user's own, these are the other approved ones.
+    pub(super) fn readers(
+        self,
+        private: Private<'_>,
+        account: Account,
+    ) -> Result<Vec<Reader>, StoreError> {
+        let mut devices = self.other_devices(private, account)?;
         if account != self.own
             && !devices.is_empty()
             && successors::suspension(private, account)?.is_some()

@@ -143,7 +143,10 @@ fn device_invitations(
             .iter()
             .filter(|(to, one)| one.joined && **to != own)
         {
-            let devices = private.recipients_of(to)?.into_iter().map(|one| one.device);
+            let devices = private
+                .current_devices(to, 0)?
+                .into_iter()
+                .map(|(device, ..)| device);
             for device in devices.filter(|one| group.held.next(*one) == 0) {
                 let setting = format!("{SENT}{to}/{}/{device}", group.id.peer());
                 if private.setting::<Sent>(&setting)?.is_none()

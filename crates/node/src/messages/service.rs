@@ -89,6 +89,8 @@ struct Schedule {
     refreshed: Option<u64>,
     maintained: Option<u64>,
     files_checked: Option<u64>,
+    /// The same for the check of what is due to be signed.
+    signed: Option<u64>,
     /// When a message disappears, or a response to a group member is due.
     next_timer: Option<Millis>,
     /// The store's generation when the prekey was last checked.
@@ -107,6 +109,7 @@ impl Schedule {
         self.planned = None;
         self.refreshed = None;
         self.maintained = None;
+        self.signed = None;
     }
 }
 
@@ -349,7 +352,8 @@ impl Service<'_> {
             (self.due.last_input.0, self.due.awake_until) = (now, now + ACTIVE);
             self.changed();
         }
-        if !self.is_paused {
+        if !self.is_paused && (has_fired || self.has_changed_since(self.due.signed)) {
+            self.due.signed = self.commits();
             self.sign_due()?;
         }
         maintained.map(drop)

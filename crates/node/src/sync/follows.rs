@@ -130,7 +130,9 @@ pub fn follow(
             return Err(FollowError::Denied(account));
         }
         if let Some(identity) = &identity {
-            list(writer, identity, now, &[(account, public, options.title)])?;
+            keeping_reconciled(home, writer, || {
+                list(writer, identity, now, &[(account, public, options.title)])
+            })?;
         }
         let known = writer.follow(account)?;
         let follow = Follow {
@@ -214,7 +216,9 @@ pub fn unfollow(home: &Home, now: Millis, account: Account) -> Result<(), Follow
     };
     home.store().write(|writer| {
         if let Some(identity) = &identity {
-            list(writer, identity, now, &[(account, false, None)])?;
+            keeping_reconciled(home, writer, || {
+                list(writer, identity, now, &[(account, false, None)])
+            })?;
         }
         Ok(writer.forget(account)?)
     })
@@ -328,6 +332,22 @@ fn is_reconciled(reader: &Reader<'_>, own: Account) -> Result<bool, FollowError>
             _ => None,
         });
     Ok(listed.eq(reader.follow_modes()?.public.iter().copied()))
+}
+
+/// Changes the public list in a transaction that changes the local follows alike, so they need no comparison.
+fn keeping_reconciled(
+    home: &Home,
+    writer: &Writer<'_>,
+    change: impl FnOnce() -> Result<(), PublishError>,
+) -> Result<(), FollowError> {
+    let feed = writer.feed(home.account()?)?;
+    let before = feed.follows_version()?;
+    change()?;
+    let mut reconciled = home.reconciled();
+    if before.is_some() && *reconciled == before {
+        *reconciled = feed.follows_version()?;
+    }
+    Ok(())
 }
 
 /// The prefix of the settings that list the follows made for a friendship or a group chat.

@@ -153,7 +153,10 @@ impl Work {
             } else {
                 state.versions(id)?
             };
-            if let ([], &[item]) = (&old[..], versions) {
+            // The newest items come twice, from the live feed and from their page.
+            if let ([], &[item, ref others @ ..]) = (&old[..], versions)
+                && others.iter().all(|other| *other == item)
+            {
                 self.enter(item);
                 self.changed.insert(id, Vec::new());
                 added.push(item);

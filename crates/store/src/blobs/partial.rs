@@ -1,6 +1,6 @@
 //! Unfinished downloads of large files, kept as `partial/ACCOUNT.CID` so that they can resume.
 //!
-//! The database knows nothing of them and they are never synced: every piece is checked against its
+//! The database knows nothing of them and they need not be durable: every piece is checked against its
 //! CID before it is used again.
 
 use std::{

@@ -8,6 +8,7 @@ use std::{
     fs::File,
     io::{self, Read},
     path::Path,
+    thread::{self, JoinHandle},
 };
 
 use ourspace_platform::fs::{FileExt as _, open_direct, read_at};
@@ -17,6 +18,8 @@ use crate::error::StoreError;
 
 /// Buffer alignment: the largest that current disks require.
 const ALIGNMENT: usize = 4096;
+/// The drive's cache is flushed after so many bytes, so that the final sync has little to wait for.
+const FLUSH_BYTES: u64 = 16 << 20;
 
 /// An aligned 1 MiB buffer.
 #[derive(Debug)]
@@ -76,6 +79,8 @@ pub(crate) struct Output {
     file: File,
     /// Direct I/O handle to the same file, if supported.
     direct: Option<File>,
+    /// The sync that runs beside the writes.
+    flush: Option<JoinHandle<io::Result<()>>>,
     size: u64,
 }
 
@@ -84,6 +89,7 @@ impl Output {
         Self {
             file,
             direct: open_direct(path),
+            flush: None,
             size: 0,
         }
     }
@@ -96,7 +102,21 @@ impl Output {
             self.file.write_all_at(bytes, self.size)?;
         }
         self.size += bytes.len() as u64;
+        if self.size.is_multiple_of(FLUSH_BYTES)
+            && self.flush.as_ref().is_none_or(JoinHandle::is_finished)
+        {
+            self.join_flush()?;
+            let file = self.file.try_clone()?;
+            self.flush = thread::Builder::new().spawn(move || file.sync_data()).ok();
+        }
         Ok(())
+    }
+
+    /// The system reports a failed write to only one sync, so this result matters.
+    fn join_flush(&mut self) -> io::Result<()> {
+        self.flush.take().map_or(Ok(()), |flush| {
+            flush.join().unwrap_or(Err(io::ErrorKind::Other.into()))
+        })
     }
 
     /// Tries a direct write. Returns false if the chunk needs a buffered write instead.
@@ -131,10 +151,18 @@ impl Output {
     }
 
     /// Syncs the file to disk.
-    pub(crate) fn sync(&self) -> io::Result<()> {
+    pub(crate) fn sync(&mut self) -> io::Result<()> {
+        self.join_flush()?;
         // A crash may have left more than was reused.
         self.file.set_len(self.size)?;
         self.file.sync_data()
+    }
+}
+
+impl Drop for Output {
+    fn drop(&mut self) {
+        // Its handle shares the file's lock.
+        drop(self.join_flush());
     }
 }
 

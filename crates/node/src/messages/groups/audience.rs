@@ -6,7 +6,10 @@ use ourspace_protocol::account::Account;
 use ourspace_store::{EntryRow, Private, StoreError};
 
 use super::state::Group;
-use crate::messages::readers::{Here, Reader};
+use crate::{
+    identity::successors,
+    messages::readers::{Here, Reader},
+};
 
 /// The most devices of one member, so that all fit an envelope of 256 slots.
 const MAX_DEVICES: usize = 5;
@@ -17,11 +20,14 @@ pub(in crate::messages) fn devices(
     here: Here,
     account: Account,
 ) -> Result<Vec<Reader>, StoreError> {
-    let mut all = here.readers(private, account)?;
+    here.readers(private, account).map(eligible)
+}
+
+fn eligible(mut all: Vec<Reader>) -> Vec<Reader> {
     all.retain(|one| one.prekey.is_some());
     all.sort_by_key(|one| Reverse(one.created));
     all.truncate(MAX_DEVICES);
-    Ok(all)
+    all
 }
 
 /// The devices of the members, the former members and the user.
@@ -33,8 +39,12 @@ pub(in crate::messages) fn candidates(
     let mut accounts = group.peers();
     let mut all = Vec::new();
     accounts.extend(group.roster.former.keys().chain([&here.own]));
+    let has_moves = !successors::all(private)?.is_empty();
     for account in accounts {
-        all.extend(devices(private, here, account)?);
+        all.extend(match has_moves || account == here.own {
+            true => devices(private, here, account)?,
+            false => eligible(here.other_devices(private, account)?),
+        });
     }
     Ok(all)
 }

@@ -84,6 +84,8 @@ pub(super) fn follow_up(
                 may_be_response &= !group.pacing.has_narrow_request;
                 if group.inviter(entry.author) == Some(here.own) {
                     private.queue_entry(entry.id, None, here.now.next_multiple_of(JOIN_BATCH))?;
+                    // Otherwise they would pile up, and make a later version too large to be pushed.
+                    group.vault.is_due = true;
                 }
             }
             Body::Operation(_) => {}

@@ -76,7 +76,11 @@ impl Service<'_> {
             deadline: outcome.deadline,
         });
         if outcome.has_published {
-            for seen in [&mut self.due.refreshed, &mut self.due.files_checked] {
+            for seen in [
+                &mut self.due.refreshed,
+                &mut self.due.files_checked,
+                &mut self.due.signed,
+            ] {
                 *seen = seen.filter(|_| *seen == commits).map(|count| count + 1);
             }
             self.due.next_publish = now + MIN_INTERVAL;

@@ -303,7 +303,7 @@ impl Discovery {
                 .min();
             let rest = REST_PER_ACCOUNT.mul_f64(self.state().presence.accounts.len() as f64);
             watcher.wake_at(deadline, (self.0.clock)());
-            stop.run_until_cancelled(tokio::time::sleep(rest / 32))
+            stop.run_until_cancelled(tokio::time::sleep(rest / 16))
                 .await;
             tokio::select! {
                 () = stop.cancelled() => return,

@@ -47,6 +47,12 @@ impl Work {
         }
     }
 
+    /// Retries an incomplete feed soon, because a peer that may have it has connected.
+    pub(super) fn hasten_retry(&mut self, account: Account, now: Millis) {
+        self.trees.queue.hasten_retry(account, now);
+        self.media.queue.hasten_retry(account, now);
+    }
+
     /// Notifies an account's running job of an announcement.
     pub(super) fn notify_job(&self, account: &Account) {
         if let Some((_, job)) = self.tried.get(account) {

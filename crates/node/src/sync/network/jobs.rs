@@ -13,7 +13,7 @@ use std::{
 use ourspace_protocol::{
     account::Account,
     backoff::Backoff,
-    machine::deadlines::Deadlines,
+    machine::{deadlines::Deadlines, upkeep::shared_pause},
     record::SignedRecord,
     seams::{Resolver, Session as _, Transport},
     time::Millis,
@@ -61,6 +61,8 @@ pub(super) struct Retry {
 }
 
 const BACKOFF: Backoff = Backoff::from_millis(3_000, 15 * 60 * 1000);
+/// Later retries share one rate with those of all other accounts.
+const QUICK_RETRIES: u32 = 3;
 /// After stalling for this long, a fetch is abandoned in favor of a newer tree.
 const STALL_TIMEOUT: Duration = Duration::from_secs(2);
 /// Maximum posts for rebuilding a merge locally: before fetching, and if no peer has the tree.
@@ -99,14 +101,24 @@ impl Queue {
     /// Schedules a retry, unless the account is queued.
     pub(super) fn again(&mut self, account: Account, before: Retry, now: Millis) {
         if self.waiting.get(account).is_none() {
-            self.waiting
-                .set(account, now.saturating_add(BACKOFF.millis(before.tries)));
+            let mut pause = BACKOFF.millis(before.tries);
+            if before.tries >= QUICK_RETRIES {
+                pause = pause.max(shared_pause(self.retries.len() as u64));
+            }
+            self.waiting.set(account, now.saturating_add(pause));
             self.retries.insert(
                 account,
                 Retry {
                     tries: before.tries + 1,
                 },
             );
+        }
+    }
+
+    /// Brings an account's retry forward, if it has one.
+    pub(super) fn hasten_retry(&mut self, account: Account, now: Millis) {
+        if self.retries.contains_key(&account) {
+            self.waiting.hasten(account, now + BACKOFF.millis(0));
         }
     }
 
@@ -418,6 +430,30 @@ impl Tools {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn unavailable_feeds_share_one_rate_of_retries_until_a_peer_has_one() {
+        const DAY: Millis = 24 * 3_600_000;
+        let account = |number: u16| Account(std::array::from_fn(|at| number.to_le_bytes()[at % 2]));
+        for size in [200, 2_000] {
+            let mut queue = Queue::default();
+            let mut retries = 0;
+            (0..size).for_each(|number| queue.push(account(number), 0));
+            while let Some(now) = queue.wake(|_| false).filter(|at| *at < 4 * DAY) {
+                let (account, retry) = queue.pop(now, |_| false).unwrap();
+                retries += u64::from(now >= DAY);
+                queue.again(account, retry, now);
+            }
+            assert!(retries < 4 * 3 * DAY / 60_000, "{retries} for {size}");
+            for number in [7, size] {
+                queue.hasten_retry(account(number), 4 * DAY);
+            }
+            let soon = Vec::from_iter(std::iter::from_fn(|| {
+                Some(queue.pop(4 * DAY + 3_000, |_| false)?.0)
+            }));
+            assert_eq!(soon, [account(7)]);
+        }
+    }
 
     #[test]
     fn scheduling_an_account_again_does_not_starve_it() {

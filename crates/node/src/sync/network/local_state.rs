@@ -5,7 +5,7 @@ use std::{
     sync::Arc,
 };
 
-use ourspace_protocol::{account::Account, announcement::Announcement, dag::Cid, time::Millis};
+use ourspace_protocol::{account::Account, announcement::Announcement, time::Millis};
 use ourspace_store::Named;
 
 use crate::{
@@ -23,8 +23,6 @@ const OUTBOX_BATCH: usize = 64;
 /// Identifies the follows that were last applied.
 #[derive(Debug, Default, PartialEq)]
 pub(super) struct Seen {
-    /// The public follow list of the user's feed.
-    list: Option<Cid>,
     revision: Option<i64>,
     friends: Vec<Account>,
 }
@@ -66,18 +64,18 @@ pub(super) fn follows(home: &Home, seen: &Seen) -> Result<Follows, HomeError> {
 }
 
 pub(super) fn read(home: &Home, before: &Seen, now: Millis) -> Result<LocalState, HomeError> {
-    let mut list = home
+    let list = home
         .store()
         .read()?
         .feed(home.account()?)?
         .follows_version()?;
     // Another device, or another command, may have changed the public list.
-    if list != before.list && !reconcile(home, now) {
-        list = None;
+    let reconciled = *home.reconciled();
+    if list != reconciled && reconcile(home, now) {
+        *home.reconciled() = list;
     }
     let reader = home.store().read()?;
     let seen = Seen {
-        list,
         revision: Some(reader.follows_revision()?),
         friends: friends_and_contacts(&reader)?,
     };

@@ -1,10 +1,6 @@
 //! The node's event loop.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-    time::Duration,
-};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use ourspace_protocol::{
     account::Account, announcement::Announcement, heads::Heads, record::SignedRecord, time::Millis,
@@ -162,6 +158,9 @@ impl Runtime {
     /// Does the work that is due, and sets the next deadline.
     async fn maintain(&mut self, watcher: &mut Watcher) {
         watcher.retry_if(has_failed(self.reload().await));
+        for account in self.parts.home.changes().take_providers() {
+            self.work.hasten_retry(account, self.now());
+        }
         self.apply_deferred().await;
         self.sync_after_restore().await;
         watcher.wake_at(
@@ -422,14 +421,13 @@ impl Runtime {
     }
 
     /// Joins and leaves gossip topics.
-    async fn subscribe(&mut self, wanted: BTreeMap<Account, bool>) -> Result<(), HomeError> {
-        let old = BTreeSet::from_iter(self.joined.clone());
-        let wanted = BTreeSet::from_iter(wanted);
-        for (account, _) in old.difference(&wanted) {
-            self.parts.push.leave(*account).await;
-            self.joined.remove(account);
+    async fn subscribe(&mut self, mut wanted: BTreeMap<Account, bool>) -> Result<(), HomeError> {
+        let left = Vec::from_iter(self.joined.extract_if(.., is_outside(&wanted)));
+        for (account, _) in left {
+            self.parts.push.leave(account).await;
         }
-        for &(account, public) in wanted.difference(&old) {
+        let new = Vec::from_iter(wanted.extract_if(.., is_outside(&self.joined)));
+        for (account, public) in new {
             let heads = match self.hides_heads && account == self.own {
                 true => Heads::new(),
                 false => self.parts.home.store().read()?.heads(account)?,
@@ -484,6 +482,16 @@ impl Runtime {
             Ok(record) => self.parts.push.offer_older(done.account, record).await,
             Err(error) => tracing::warn!(%error, "could not offer an older version of a feed"),
         }
+    }
+}
+
+/// Tests whether a map lacks each of an ascending sequence of entries, in one pass.
+fn is_outside(map: &BTreeMap<Account, bool>) -> impl FnMut(&Account, &mut bool) -> bool {
+    let mut rest = map.iter().peekable();
+    move |account, public| {
+        while rest.next_if(|(one, _)| *one < account).is_some() {}
+        rest.next_if(|(one, mode)| *one == account && **mode == *public)
+            .is_none()
     }
 }
 
