@@ -50,6 +50,11 @@ fn only_the_authors_of_a_change_publish(size: usize) {
     assert!(all.iter().all(|one| joined(one, id) == size + 1));
     let removal = || all[0].change(id, ChatChange::Remove(all[1].account()));
     assert_eq!(publishers(&all, removal), [0, 1].into());
+    let versions = all[0].home().store().read().unwrap().outbox(1_000).unwrap();
+    assert!(
+        versions.last().unwrap().delta.is_some(),
+        "the removal is small enough to be pushed"
+    );
     assert_eq!(
         publishers(&all, || {
             all[2].say(id, "Hello");
@@ -224,4 +229,21 @@ fn a_new_member_enters_a_large_group_whose_inviter_has_gone_offline() {
     (0..3).for_each(|_| settle(&all[1..]));
     assert_eq!(joined(all[2], id), 7);
     assert_eq!(all[6].reads(id), ["Welcome"]);
+}
+
+#[test]
+fn a_new_member_does_not_wait_for_an_inviter_who_has_left() {
+    let users = users(7);
+    let all = Vec::from_iter(&users);
+    let id = create(&all[..6]);
+    all[0].change(id, ChatChange::Add(vec![all[6].account()]));
+    settle(&all);
+    all[0].change(id, ChatChange::Leave);
+    settle(&all);
+    all[6].change(id, ChatChange::Join);
+    all[6].tick();
+    all[6].fetch(all[0], all[0].account());
+    (0..2).for_each(|_| all[6].tick());
+    let reader = all[6].home().store().read().unwrap();
+    assert_eq!(reader.private().unwrap().chat_members().unwrap().len(), 5);
 }

@@ -248,3 +248,42 @@ fn the_api_manages_a_group_with_the_messages_scope() {
         );
     }
 }
+
+#[test]
+fn the_outbox_gains_each_new_message_and_loses_a_deleted_one() {
+    let [ada, mut bea] = [(); 2].map(|()| Node::in_process(Shell::new()));
+    let id = &create(&[&ada, &bea]);
+    bea.stop();
+    let node = ada.daemon().node();
+    let to = id.parse().unwrap();
+    let outbox_after = |text: &str| {
+        node.send_reply(to, text, None).unwrap();
+        until("it is sent", || last(&ada, id)["status"] == "sent");
+        let slots: Vec<Value> = node
+            .home()
+            .store()
+            .read()
+            .unwrap()
+            .settings_under("chat.outbox/")
+            .unwrap();
+        BTreeSet::from_iter(
+            slots
+                .iter()
+                .flat_map(|slot| slot["items"].as_array().unwrap())
+                .map(Value::as_u64),
+        )
+    };
+    let first = outbox_after("one");
+    let second = outbox_after("two");
+    assert_eq!(second.len(), first.len() + 1);
+    ada.shell
+        .run(&[
+            "message",
+            "delete",
+            id,
+            text(&last(&ada, id)["id"]),
+            "--everyone",
+        ])
+        .ok();
+    assert!(outbox_after("three").is_disjoint(&(&second - &first)));
+}

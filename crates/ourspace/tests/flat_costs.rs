@@ -140,7 +140,7 @@ fn ten_times_the_account_takes_no_more_sql_steps() {
         Vec::from_iter(grown.keys().map(|name| usual[name].0))
     );
     let client = Client::sign_in(&user.app).unwrap();
-    for (page, has_more) in [(9, true), (10, false)] {
+    for (page, has_more) in [(9, true), (10, false), (11, true)] {
         let html = client.get(&format!("/people?page={page}")).unwrap();
         assert_eq!(html.contains("/people?page="), has_more, "{page}");
     }

@@ -7,6 +7,7 @@ use ourspace_e2ee::{
     details::{Details, Event, MAX_TIMER},
 };
 use ourspace_protocol::tox::Peer;
+use ourspace_store::ChangeScope;
 use ourspace_store::{MessageBody, Private, Stage, StoredMessage, Writer};
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -126,6 +127,12 @@ impl Node {
                 .reply_to
                 .map(|id| find(private, to.peer, id))
                 .transpose()?;
+            if stage.is_none()
+                && details.event.is_none()
+                && Group::load(private, to.peer)?.is_some_and(|group| group.only_appends())
+            {
+                writer.set_scope(ChangeScope::Append);
+            }
             match stage {
                 Some(stage) => writer.keep(stage)?,
                 None => conversation::put_draft(writer, to.peer, "")?,

@@ -61,6 +61,10 @@ impl Snapshot<'_> {
         let mut follows = self
             .reader
             .recent_follows(page.saturating_mul(SIZE), SIZE + 1)?;
+        if follows.is_empty() && page > 0 {
+            // The last follow of that page may just have ended.
+            return self.follows_page(0);
+        }
         let next = (follows.len() > SIZE).then(|| page + 1);
         follows.truncate(SIZE);
         Ok((follows, next))

@@ -2,6 +2,7 @@
 
 mod disappearing;
 mod plan;
+mod queue_cache;
 mod restored;
 mod seal;
 pub(super) mod slots;
@@ -31,6 +32,7 @@ use crate::{
     publishing::attach,
 };
 use plan::Plan;
+pub(super) use queue_cache::QueueCache;
 
 const DAY: Millis = 24 * 3_600_000;
 /// How long a message that one device has waits for the others.
@@ -51,19 +53,25 @@ pub(super) struct Outcome {
     pub(super) has_published: bool,
     /// When the outbox changes even if the store does not.
     pub(super) deadline: Option<Millis>,
+    pub(super) queues: QueueCache,
 }
 
 /// Publishes the outbox if its content has changed. `connected` are the
 /// devices that Tox reaches. `here` has the time to sign with, and `clock` is the uncorrected one.
+/// `known` has the queues of the last outcome, and the count of edits then.
 pub(super) fn publish(
     home: &Home,
     here: Here,
     clock: Millis,
     connected: &BTreeSet<Account>,
+    known: Option<(u64, QueueCache)>,
 ) -> Result<Outcome, MessageError> {
     let commits = home.changes().commits();
+    let (_, queues) = known
+        .filter(|(edits, _)| *edits == home.changes().edits())
+        .unwrap_or_default();
     let reader = home.store().read()?;
-    let mut plan = Plan::new(reader.private()?, here, clock, connected)?;
+    let mut plan = Plan::new(reader.private()?, here, clock, connected, queues)?;
     let has_published = plan.fingerprint != reader.setting(PUBLISHED)?.flatten()
         || reader.setting::<Millis>(WITHDRAW)?.is_some();
     drop(reader);
@@ -72,7 +80,13 @@ pub(super) fn publish(
             of_messages(session.writer, || {
                 session.publish_device_key()?;
                 if home.changes().commits() != commits || session.writer.has_changes() {
-                    plan = Plan::new(session.private, here, clock, connected)?;
+                    plan = Plan::new(
+                        session.private,
+                        here,
+                        clock,
+                        connected,
+                        QueueCache::default(),
+                    )?;
                 }
                 session.writer.put_setting(PUBLISHED, &plan.fingerprint)?;
                 restored::withdraw_held(session)?;
@@ -87,6 +101,7 @@ pub(super) fn publish(
     Ok(Outcome {
         has_published,
         deadline: plan.deadline,
+        queues: plan.queues,
     })
 }
 

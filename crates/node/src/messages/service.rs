@@ -85,7 +85,7 @@ struct Schedule {
     next_upkeep: Millis,
     next_erasure: Millis,
     planned: Option<publishing::Planned>,
-    /// The store's commits at the last refresh of contacts, upkeep and check of downloads.
+    /// The store's edits at the last refresh of contacts, upkeep and check of downloads.
     refreshed: Option<u64>,
     maintained: Option<u64>,
     files_checked: Option<u64>,
@@ -235,8 +235,13 @@ impl Service<'_> {
         changes.is_monitored().then(|| changes.commits())
     }
 
-    fn has_changed_since(&self, commits: Option<u64>) -> bool {
-        commits.is_none() || commits != self.commits()
+    /// The same, except for appended group messages, which concern only the outbox and Tox.
+    fn edits(&self) -> Option<u64> {
+        self.commits().map(|_| self.home.changes().edits())
+    }
+
+    fn has_changed_since(&self, edits: Option<u64>) -> bool {
+        edits.is_none() || edits != self.edits()
     }
 
     fn changed(&self) {
@@ -264,7 +269,7 @@ impl Service<'_> {
             )?;
         }
         if here.now >= self.due.next_refresh && self.has_changed_since(self.due.refreshed) {
-            self.due.refreshed = self.commits();
+            self.due.refreshed = self.edits();
             self.due.next_refresh = here.now + MIN_INTERVAL;
             if contacts::refresh(home, here.own, here.now)? {
                 self.messenger.notify();
@@ -319,7 +324,7 @@ impl Service<'_> {
         {
             return Ok(());
         }
-        self.due.maintained = self.commits();
+        self.due.maintained = self.edits();
         self.due.next_upkeep = now + MIN_INTERVAL;
         let has_expired = changes::run_timers(home, now)?;
         self.due.next_timer = home.store().read()?.private()?.next_message_timer(now)?;
@@ -353,7 +358,7 @@ impl Service<'_> {
             self.changed();
         }
         if !self.is_paused && (has_fired || self.has_changed_since(self.due.signed)) {
-            self.due.signed = self.commits();
+            self.due.signed = self.edits();
             self.sign_due()?;
         }
         maintained.map(drop)
@@ -389,7 +394,7 @@ impl Service<'_> {
 
     fn sync_files(&mut self) -> Result<(), MessageError> {
         if self.here.now >= self.due.next_files || self.downloads.is_storing() {
-            self.due.files_checked = self.commits();
+            self.due.files_checked = self.edits();
             self.due.next_files = self.here.now + PROGRESS_INTERVAL;
             self.uploads
                 .prune(&self.link, self.home.store().read()?.private()?);

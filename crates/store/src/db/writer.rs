@@ -21,6 +21,8 @@ use crate::{
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ChangeScope {
+    /// A group has a new text of the user's. Earlier entries may have left its queue, but are unchanged.
+    Append,
     /// Conversations, and the outbox carriers in the user's feed.
     Messages,
     /// Other people's feeds, keys, contacts, and the follows that friends and groups need.

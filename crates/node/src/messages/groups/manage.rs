@@ -33,7 +33,7 @@ const MAX_GROUPS: usize = 20;
 /// The queue is cut to so many bytes of messages, which fit the outbox in Base64. That happens only once
 /// in `TRIM_INTERVAL` entries, because it encrypts the oldest envelope again.
 const MAX_QUEUED_BYTES: usize = 320 * 1024;
-const TRIM_INTERVAL: u32 = 32;
+pub(crate) const TRIM_INTERVAL: u32 = 32;
 /// After a restore, this device skips at least so many sequence numbers, and at most twice as many.
 const SEQ_GAP: u32 = 1 << 20;
 

@@ -192,6 +192,11 @@ impl Group {
         self.pacing.asked = self.roster.audience();
     }
 
+    /// Whether the user's next text starts no timer, and releases nothing that has been waiting for it.
+    pub(crate) fn only_appends(&self) -> bool {
+        self.timer() == 0 && self.pacing.relays.is_empty() && self.pacing.accepted.is_none()
+    }
+
     pub(crate) fn is_large(&self) -> bool {
         self.roster.members.len() > SMALL
     }

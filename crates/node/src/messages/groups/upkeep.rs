@@ -123,10 +123,11 @@ fn needs_request(group: &Group, own: Account, now: Millis) -> bool {
 }
 
 fn must_enter(group: &Group, own: Account, now: Millis) -> bool {
+    let awaits_inviter = group.is_large() && group.inviter(own).is_some_and(|one| group.has(one));
     group
         .pacing
         .entry_time(&group.roster, now)
-        .is_some_and(|at| at <= now || group.has(own) && !group.is_large())
+        .is_some_and(|at| at <= now || group.has(own) && !awaits_inviter)
 }
 
 /// When a receipt or a postponed request is due.

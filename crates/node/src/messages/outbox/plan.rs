@@ -18,7 +18,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::{Delivery, MessageBody, Private, StoreError, StoredMessage};
 
-use super::RETENTION;
+use super::{RETENTION, queue_cache::QueueCache};
 use crate::home::copies;
 use crate::messages::{
     conversation::Conversation,
@@ -67,6 +67,7 @@ pub(super) struct Plan {
     pub(super) fingerprint: Option<[u8; 32]>,
     /// When the time alone changes it.
     pub(super) deadline: Option<Millis>,
+    pub(super) queues: QueueCache,
 }
 
 /// A short hash for this device's own bookkeeping.
@@ -202,9 +203,11 @@ impl Plan {
         here: Here,
         clock: Millis,
         connected: &BTreeSet<Account>,
+        queues: QueueCache,
     ) -> Result<Self, StoreError> {
         let mut plan = Self {
             clock,
+            queues,
             ..Self::default()
         };
         let mut acks = BTreeMap::from([(here.own, Vec::new())]);
@@ -263,11 +266,14 @@ impl Plan {
     }
 
     fn add(&mut self, readers: &[Reader], item: Item) {
+        self.add_all(readers, vec![item]);
+    }
+
+    fn add_all(&mut self, readers: &[Reader], new: Vec<Item>) {
         match self.channels.get_mut(readers) {
-            Some(items) => items.push(item),
-            None => self
-                .channels
-                .extend((!readers.is_empty()).then(|| (readers.to_vec(), vec![item]))),
+            Some(items) => items.extend(new),
+            None if readers.is_empty() || new.is_empty() => {}
+            None => self.channels.extend([(readers.to_vec(), new)]),
         }
     }
 

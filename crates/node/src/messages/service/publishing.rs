@@ -7,7 +7,7 @@ use ourspace_protocol::{account::Account, time::Millis};
 use super::{ACTIVE, IDLE_INTERVAL, MIN_INTERVAL, Service};
 use crate::messages::{
     MessageError,
-    outbox::{self, Here},
+    outbox::{self, Here, QueueCache},
     view,
 };
 
@@ -16,12 +16,14 @@ pub(super) struct Planned {
     pub(super) commits: Option<u64>,
     connected: BTreeSet<Account>,
     pub(super) deadline: Option<Millis>,
+    queues: Option<(u64, QueueCache)>,
 }
 
 impl Service<'_> {
     pub(super) fn publish(&mut self) -> Result<(), MessageError> {
         let now = self.here.now;
         let commits = self.commits();
+        let edits = self.edits();
         let connected = self.link.connected_devices();
         if self
             .due
@@ -58,6 +60,7 @@ impl Service<'_> {
             },
             now,
             &connected,
+            self.due.planned.as_mut().and_then(|old| old.queues.take()),
         );
         if result.is_err() != was_blocked {
             if let Err(error) = &result {
@@ -74,6 +77,7 @@ impl Service<'_> {
             commits: commits.map(|count| count + u64::from(outcome.has_published)),
             connected,
             deadline: outcome.deadline,
+            queues: edits.map(|count| (count + u64::from(outcome.has_published), outcome.queues)),
         });
         if outcome.has_published {
             for seen in [
@@ -81,7 +85,7 @@ impl Service<'_> {
                 &mut self.due.files_checked,
                 &mut self.due.signed,
             ] {
-                *seen = seen.filter(|_| *seen == commits).map(|count| count + 1);
+                *seen = seen.filter(|_| *seen == edits).map(|count| count + 1);
             }
             self.due.next_publish = now + MIN_INTERVAL;
             self.host.published();

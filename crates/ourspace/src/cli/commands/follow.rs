@@ -30,8 +30,8 @@ use crate::{
 #[command(after_help = "\
 Follows are public by default: they appear in your feed, and your node announces that it
 mirrors the account. A quiet follow is not published or announced, so new posts can take up
-to 25 minutes to arrive. The peers and DHT servers that your node queries can still see
-which account it is looking up.
+to 25 minutes to arrive, or longer with over 150 quiet follows. The peers and DHT servers
+that your node queries can still see which account it is looking up.
 
 A domain that names an account follows that account; any other follows its website's feed.
 Write https://example.org to always mean the website.

@@ -10,7 +10,7 @@ use super::{Item, Part, Plan};
 use crate::{
     home::stale,
     messages::{
-        groups::{ChatState, Group, audience, exchange::MAX_QUEUED, pacing::JOIN_BATCH},
+        groups::{ChatState, Group, audience, pacing::JOIN_BATCH},
         readers::{Here, Reader},
     },
 };
@@ -125,6 +125,7 @@ impl Plan {
         }
         for run in queue.chunk_by(|a, b| to.are_alike(a, b)) {
             let readers = to.of(&run[0]);
+            let mut items = Vec::new();
             for one in run {
                 if one.entry.is_operation && one.recipient.is_none() && group.is_large() {
                     self.add_operation(&to, &readers, one);
@@ -137,15 +138,13 @@ impl Plan {
                     } else {
                         Vec::new()
                     };
-                    self.add(
-                        &readers,
-                        Item {
-                            optional,
-                            ..to.item(one, here.own)
-                        },
-                    );
+                    items.push(Item {
+                        optional,
+                        ..to.item(one, here.own)
+                    });
                 }
             }
+            self.add_all(&readers, items);
         }
         Ok(())
     }
@@ -183,7 +182,7 @@ impl Plan {
         group: &Group,
         joining: &mut Vec<Account>,
     ) -> Result<Vec<QueuedEntry>, StoreError> {
-        let mut queue = private.queued_entries(group.id, (0, self.clock), MAX_QUEUED)?;
+        let mut queue = self.queues.get(private, group.id, self.clock)?;
         queue.sort_by_key(|one| {
             (
                 !one.entry.is_operation,
