@@ -22,3 +22,6 @@ CREATE TRIGGER web_feed_added AFTER INSERT ON web_feed BEGIN INSERT INTO follow_
 DROP TRIGGER web_feed_removed;
 CREATE TRIGGER web_feed_removed AFTER DELETE ON web_feed BEGIN INSERT INTO follow_change VALUES (NULL, old.account); END;
 DROP TABLE follow_revision;
+
+-- An unfollow would otherwise scan the files of all feeds.
+CREATE INDEX served_file_account ON served_file (account);
