@@ -217,6 +217,14 @@ fn a_public_follow_beyond_the_limit_is_refused() {
             .to_string()
             .contains("at most 10000")
     );
+    follows::unfollow(&home, now + 5, account(7)).unwrap();
+    follows::follow(&home, now + 10, account(10_001), Default::default()).unwrap();
+    let reader = home.store().read().unwrap();
+    let feed = reader.feed(home.account().unwrap()).unwrap();
+    assert_eq!(
+        Vec::from_iter((1..=10_001).filter(|number| !feed.is_following(account(*number)).unwrap())),
+        [7]
+    );
 }
 
 #[test]

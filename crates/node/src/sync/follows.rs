@@ -403,7 +403,7 @@ fn list(
         let mut follows = Follows::new();
         for (&(account, following, title), announced) in rows.iter().zip(announced) {
             let who = Followee::Account(account);
-            let old = current.remove(&who);
+            let old = current.get(&who).cloned();
             count += usize::from(following && old.as_ref().is_none_or(|old| !old.value.following));
             if count > limits::FOLLOWS {
                 return Err(PublishError::AccountOptions(format!(
@@ -430,6 +430,7 @@ fn list(
                 follows.insert(who, Stamped { value, written });
             }
         }
+        keep_oldest(current, &mut follows, now);
         Ok(Changes {
             follows,
             ..Changes::default()
@@ -437,6 +438,32 @@ fn list(
     };
     publish_as(writer, identity, When::at(now), None, change)?;
     Ok(())
+}
+
+/// A full list drops its oldest entries, and unfollows stay in it. This dates the follows again that
+/// would be dropped before those.
+fn keep_oldest(mut current: Follows, changes: &mut Follows, now: Millis) {
+    changes.keys().for_each(|who| drop(current.remove(who)));
+    let Some(excess) = (current.len() + changes.len()).checked_sub(limits::FOLLOWS + 1) else {
+        return;
+    };
+    let mut ended = Vec::from_iter(
+        current
+            .values()
+            .filter(|row| !row.value.following)
+            .map(|row| row.written),
+    );
+    ended.sort_unstable();
+    let Some(&last) = ended.get(excess) else {
+        return;
+    };
+    let written = now.max(last.saturating_add(1));
+    current.retain(|_, row| row.value.following && row.written <= last);
+    changes.extend(
+        current
+            .into_iter()
+            .map(|(who, row)| (who, Stamped { written, ..row })),
+    );
 }
 
 #[doc(hidden)]
