@@ -398,7 +398,7 @@ fn list(
     let announced = rows.iter().map(|(account, ..)| writer.told_name(*account));
     let announced = announced.collect::<Result<Vec<_>, _>>()?;
     let change = |feed: &Feed<'_>| {
-        let mut current = feed.follows()?;
+        let current = feed.follows()?;
         let mut count = current.values().filter(|row| row.value.following).count();
         let mut follows = Follows::new();
         for (&(account, following, title), announced) in rows.iter().zip(announced) {

@@ -106,3 +106,13 @@ fn reconcile(home: &Home, now: Millis) -> bool {
     );
     accounts.is_ok() && feeds.is_ok()
 }
+
+/// Tests whether a map lacks each of an ascending sequence of entries, in one pass.
+pub(super) fn is_outside(map: &BTreeMap<Account, bool>) -> impl FnMut(&Account, &mut bool) -> bool {
+    let mut rest = map.iter().peekable();
+    move |account, public| {
+        while rest.next_if(|(one, _)| *one < account).is_some() {}
+        rest.next_if(|(one, mode)| *one == account && **mode == *public)
+            .is_none()
+    }
+}

@@ -18,7 +18,8 @@ use super::{
     announcements::Outcome,
     fetch_queue::Work,
     jobs::{Done, Tools},
-    local_state, older, own_records,
+    local_state::{self, is_outside},
+    older, own_records,
     polling::Rounds,
     rate_limit::Shares,
     restore_sync::RestoreSync,
@@ -482,16 +483,6 @@ impl Runtime {
             Ok(record) => self.parts.push.offer_older(done.account, record).await,
             Err(error) => tracing::warn!(%error, "could not offer an older version of a feed"),
         }
-    }
-}
-
-/// Tests whether a map lacks each of an ascending sequence of entries, in one pass.
-fn is_outside(map: &BTreeMap<Account, bool>) -> impl FnMut(&Account, &mut bool) -> bool {
-    let mut rest = map.iter().peekable();
-    move |account, public| {
-        while rest.next_if(|(one, _)| *one < account).is_some() {}
-        rest.next_if(|(one, mode)| *one == account && **mode == *public)
-            .is_none()
     }
 }
 
