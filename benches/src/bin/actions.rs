@@ -7,7 +7,7 @@ use std::{fs, ops::Range, path::Path, process::Command, thread::sleep, time::Dur
 
 use anyhow::Result;
 use ourspace_bench::{
-    TABLE, line,
+    TABLE, line, median,
     program::{self, ALONE, Running},
 };
 use ourspace_testkit::{
@@ -51,6 +51,15 @@ fn grow(program: &Path, home: &Path, numbers: Range<usize>) -> Result<()> {
     node.stop()
 }
 
+/// Milliseconds from starting to the first page.
+fn time_start(program: &Path, home: &Path) -> Result<f64> {
+    let node = start(program, home)?;
+    Client::sign_in(&node.app)?.get("/")?;
+    let elapsed = node.began.elapsed();
+    node.stop()?;
+    Ok(elapsed.as_secs_f64() * 1e3)
+}
+
 fn measure(label: &str, node: &Running, size: usize) -> Result<()> {
     let report = |what: &str, seconds: f64| {
         line(
@@ -61,13 +70,6 @@ fn measure(label: &str, node: &Running, size: usize) -> Result<()> {
         )
     };
     let client = Client::sign_in(&node.app)?;
-    client.get("/")?;
-    line(
-        &format!("{label}, {size}: from starting to the first page"),
-        node.began.elapsed().as_secs_f64() * 1e3,
-        "ms",
-        None,
-    );
     sleep(Duration::from_secs(5));
     report("the first five seconds", node.cpu()?);
     for page in PAGES {
@@ -94,6 +96,15 @@ fn main() -> Result<()> {
         program::init(&program, &home)?;
         for numbers in [0..USUAL, USUAL..10 * USUAL] {
             grow(&program, &home, numbers.clone())?;
+            let starts = (0..7)
+                .map(|_| time_start(&program, &home))
+                .collect::<Result<Vec<_>>>()?;
+            line(
+                &format!("{label}, {}: from starting to the first page", numbers.end),
+                median(starts),
+                "ms",
+                None,
+            );
             measure(label, &start(&program, &home)?, numbers.end)?;
         }
     }

@@ -21,6 +21,8 @@ use serde_json::json;
 const TIMEOUT: Duration = Duration::from_mins(10);
 /// Longer than any request or first response is postponed.
 const AFTERMATH: Duration = Duration::from_secs(20);
+/// How many members are replaced, one at a time.
+const REPLACED: usize = 3;
 
 struct Member {
     node: Running,
@@ -77,7 +79,14 @@ fn start(program: &Path, folder: &Path, count: usize, tox: &str) -> Result<Vec<M
     Ok(all)
 }
 
-/// The first member owns it. The last is invited after one has been removed.
+/// What all nodes have used in some time.
+struct Cost {
+    cpu: f64,
+    seconds: f64,
+    bytes: u64,
+}
+
+/// The first member owns it. The last few are invited, each after another has been removed.
 struct Group {
     label: &'static str,
     members: Vec<Member>,
@@ -131,7 +140,7 @@ impl Group {
     fn create(&mut self) -> Result<()> {
         let start = Instant::now();
         let before = self.cpu()?;
-        let all = &self.members[..self.members.len() - 1];
+        let all = &self.members[..self.members.len() - REPLACED];
         let accounts = Vec::from_iter(all[1..].iter().map(|one| &one.account));
         let group = all[0].client.json(
             "POST /api/v1/chats",
@@ -157,9 +166,8 @@ impl Group {
         Ok(())
     }
 
-    /// Prints what a change and its aftermath cost each member, less `idle` CPU seconds a second in all.
-    /// Returns that rate during it.
-    fn measure(&self, what: &str, idle: f64, change: impl FnOnce() -> Result<()>) -> Result<f64> {
+    /// Measures a change and its aftermath.
+    fn measure(&self, change: impl FnOnce() -> Result<()>) -> Result<Cost> {
         let written = || {
             self.members
                 .iter()
@@ -171,27 +179,27 @@ impl Group {
         let bytes = written();
         change()?;
         sleep(AFTERMATH);
-        let cpu = self.cpu()? - before;
-        let seconds = start.elapsed().as_secs_f64();
-        let count = (self.members.len() - 1) as f64;
-        self.report(
-            what,
-            (cpu - idle * seconds) / count * 1e3,
-            "CPU ms per member",
-            None,
-        );
-        self.report(
-            "the same",
-            (written() - bytes) as f64 / count / 1e3,
-            "kB written per member",
-            None,
-        );
-        Ok(cpu / seconds)
+        Ok(Cost {
+            cpu: self.cpu()? - before,
+            seconds: start.elapsed().as_secs_f64(),
+            bytes: written() - bytes,
+        })
+    }
+
+    /// Prints the median cost for each member, less `idle` CPU seconds a second in all.
+    fn report_costs(&self, what: &str, idle: f64, costs: &[Cost]) {
+        let per_member = |total: &dyn Fn(&Cost) -> f64| {
+            median(costs.iter().map(total).collect()) / (self.members.len() - REPLACED) as f64
+        };
+        let cpu = per_member(&|one| one.cpu - idle * one.seconds);
+        let bytes = per_member(&|one| one.bytes as f64);
+        self.report(what, cpu * 1e3, "CPU ms per member", None);
+        self.report("the same", bytes / 1e3, "kB written per member", None);
     }
 
     fn changes(&self) -> Result<()> {
-        let (staying, [removed, new]) =
-            self.members.split_last_chunk().context("too few members")?;
+        let (first, new) = self.members.split_at(self.members.len() - REPLACED);
+        let (staying, removed) = first.split_at(first.len() - REPLACED);
         let change = |method: &str, whom: &Member| {
             staying[0].client.json(
                 &format!(
@@ -201,30 +209,37 @@ impl Group {
                 &json!({}),
             )
         };
-        let idle = self.measure("40 idle seconds", 0.0, || {
-            sleep(AFTERMATH);
-            Ok(())
-        })?;
-        self.measure("five messages", idle, || {
-            (0..5).try_for_each(|_| {
-                sleep(Duration::from_secs(4));
-                self.send("Hello")
-            })
-        })?;
-        staying
-            .iter()
-            .try_for_each(|one| one.check(&self.messages(), "\"Hello\"", 5))?;
         let check_roster = |size| {
             staying
                 .iter()
                 .try_for_each(|one| one.check("/api/v1/chats", "\"joined\":true", size))
         };
-        self.measure("a removal", idle, || change("DELETE", removed).map(drop))?;
-        check_roster(staying.len())?;
-        self.measure("an invitation", idle, || change("PUT", new).map(drop))?;
-        self.measure("its join", idle, || self.join(std::slice::from_ref(new)))?;
-        check_roster(staying.len() + 1)?;
-        self.measure("the first message of every member, at once", idle, || {
+        let [
+            mut pauses,
+            mut messages,
+            mut removals,
+            mut invitations,
+            mut joins,
+        ] = [const { Vec::new() }; 5];
+        for (removed, new) in removed.iter().zip(new) {
+            pauses.push(self.measure(|| Ok(()))?);
+            messages.push(self.measure(|| self.send("Hello"))?);
+            staying
+                .iter()
+                .try_for_each(|one| one.check(&self.messages(), "\"Hello\"", messages.len()))?;
+            removals.push(self.measure(|| change("DELETE", removed).map(drop))?);
+            check_roster(first.len() - 1)?;
+            invitations.push(self.measure(|| change("PUT", new).map(drop))?);
+            joins.push(self.measure(|| self.join(std::slice::from_ref(new)))?);
+            check_roster(first.len())?;
+        }
+        let idle = median(pauses.iter().map(|one| one.cpu / one.seconds).collect());
+        self.report_costs("20 idle seconds", 0.0, &pauses);
+        self.report_costs("a message", idle, &messages);
+        self.report_costs("a removal", idle, &removals);
+        self.report_costs("an invitation", idle, &invitations);
+        self.report_costs("its join", idle, &joins);
+        let burst = self.measure(|| {
             staying.iter().try_for_each(|one| {
                 one.client
                     .json(
@@ -236,8 +251,9 @@ impl Group {
             staying.iter().try_for_each(|one| {
                 one.wait(&(self.messages() + "?limit=100"), "\"Hi\"", staying.len())
             })
-        })
-        .map(drop)
+        })?;
+        self.report_costs("the first message of every member, at once", idle, &[burst]);
+        Ok(())
     }
 
     /// Sends so many messages, and then measures the sender's CPU time in the three seconds after another,
@@ -278,6 +294,7 @@ fn have_roster(those: &[Member], size: usize) -> Result<()> {
 
 fn main() -> Result<()> {
     let size = option("--members").map_or(Ok(50), |text| text.parse::<usize>())?;
+    ensure!(size > REPLACED, "too few members");
     let history = option("--history").map_or(Ok(30_000), |text| text.parse())?;
     let bootstrap = std::env::args()
         .any(|flag| flag == "--tox")
@@ -291,7 +308,7 @@ fn main() -> Result<()> {
         let folder = tempfile::tempdir()?;
         let mut group = Group {
             label,
-            members: start(&program, folder.path(), size + 1, &tox)?,
+            members: start(&program, folder.path(), size + REPLACED, &tox)?,
             id: String::new(),
         };
         group.create()?;

@@ -33,7 +33,10 @@ pub(crate) async fn run(parts: &Parts) -> Result<()> {
         network_store,
         ..
     } = parts;
-    let mut watcher = home.changes().watch_all(SAVE_INTERVAL.first);
+    let mut watcher = home
+        .changes()
+        .watch_all(SAVE_INTERVAL.first)
+        .ignoring_messages();
     let mut pause = SAVE_INTERVAL.first;
     dial_linked(node, network_store.take_linked(STARTUP_DIALS)?).await;
     let mut saved = BTreeSet::new();

@@ -216,6 +216,25 @@ fn a_message_takes_as_many_sql_steps_after_ten_times_as_many() {
 }
 
 #[test]
+fn a_change_of_members_takes_as_many_sql_steps_after_ten_times_as_many_messages() {
+    let [few, many] = [30, 300].map(|count| {
+        let [ada, bea, cem] = ["ada", "bea", "cem"].map(User::named);
+        let id = create(&[&ada, &bea]);
+        for _ in 0..count {
+            ada.say(id, "Hello");
+        }
+        ada.home().store().take_steps().unwrap();
+        ada.change(id, ChatChange::Add(vec![cem.account()]));
+        ada.change(id, ChatChange::Remove(bea.account()));
+        ada.home().store().take_steps().unwrap()
+    });
+    assert!(
+        many.values().sum::<u64>() < few.values().sum::<u64>() * 5 / 4,
+        "{few:#?} {many:#?}"
+    );
+}
+
+#[test]
 fn a_new_member_enters_a_large_group_whose_inviter_has_gone_offline() {
     let users = users(7);
     let all = Vec::from_iter(&users);

@@ -89,11 +89,15 @@ impl Task {
 
     pub(super) fn presence(&self) -> Presence {
         let bitswap = &self.swarm.behaviour().bitswap;
+        let has_limited = self.peers.iter().any(|(id, _)| bitswap.is_limited(id));
         let accounts = self.gossip.heads.iter().map(|(account, heads)| {
             let members = self.gossip.members(*account);
             let mirrors = Mirrors {
                 connected: members.len(),
-                limited: members.iter().filter(|id| bitswap.is_limited(id)).count(),
+                limited: members
+                    .iter()
+                    .filter(|id| has_limited && bitswap.is_limited(id))
+                    .count(),
                 has_record: !heads.is_empty(),
             };
             (*account, mirrors)

@@ -227,9 +227,8 @@ impl Private<'_> {
         author: Account,
         limit: usize,
     ) -> Result<Vec<MessageId>, StoreError> {
-        let sql = "SELECT id FROM chat_entry CROSS JOIN message USING (id)
-                   CROSS JOIN message_detail ON message_detail.number = message.number
-                   WHERE chat = ? AND author = ? ORDER BY chat_entry.number DESC LIMIT ?";
+        let sql = "SELECT id FROM message_detail CROSS JOIN message USING (number) CROSS JOIN chat_entry USING (id)
+                   WHERE chat = ? AND author = ? ORDER BY message_detail.number DESC LIMIT ?";
         self.all(sql, params![group.0, author.0, most(limit)], |row| {
             Ok(MessageId(row.get(0)?))
         })

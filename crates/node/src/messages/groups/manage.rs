@@ -370,8 +370,8 @@ impl Editor<'_> {
             return Err(ChatError::Full);
         }
         if !members.is_empty() {
-            self.group
-                .close_history(self.writer.private(), self.own())?;
+            let own = self.own();
+            self.group.close_history(self.writer.private(), own)?;
             self.operate(Operation::Add { members })?;
         }
         self.queue_operations()

@@ -80,6 +80,8 @@ pub(crate) struct Group {
     pub(crate) vault: VaultProgress,
     /// Whether the stored operations have been parsed by a release that knows handovers.
     pub(crate) is_upgraded: bool,
+    /// Whether every stored message is known to have an audience.
+    pub(crate) is_history_closed: bool,
     pub(crate) invitation: Option<Invitation>,
     /// The user's answer to the invitation, until it can be signed.
     pub(crate) accepted: Option<bool>,
@@ -334,14 +336,15 @@ impl Group {
 
     /// Fixes the audience of the messages that have none, before members are added.
     pub(super) fn close_history(
-        &self,
+        &mut self,
         private: Private<'_>,
         own: Account,
     ) -> Result<(), StoreError> {
-        match self.has(own) {
-            true => private.restrict_entries(self.id, None, &self.roster.audience()),
-            false => Ok(()),
+        if self.has(own) && !self.is_history_closed {
+            private.restrict_entries(self.id, None, &self.roster.audience())?;
+            self.is_history_closed = true;
         }
+        Ok(())
     }
 
     /// Stores an entry and applies it. False if it is known.
@@ -368,6 +371,7 @@ impl Group {
         if !private.put_entry(entry, date, payload)? {
             return Ok(false);
         }
+        self.is_history_closed |= self.held == Held::default();
         self.held.insert(entry.device, entry.content.seq);
         self.updated.extend((!is_legacy).then_some(entry.author));
         self.latest = entry.date;
@@ -392,6 +396,9 @@ impl Group {
             }
             return self.update_roster(private, own).map(|()| true);
         }
+        self.is_history_closed &= private
+            .entry(entry.id)?
+            .is_some_and(|row| row.members.is_some());
         if let Body::Message {
             file: Some(file), ..
         } = &entry.content.body

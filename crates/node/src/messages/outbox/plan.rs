@@ -239,11 +239,11 @@ impl Plan {
                     ),
                 );
             }
-            state.extend(
-                items
-                    .iter()
-                    .flat_map(|one| (one.key ^ one.optional.len() as u64).to_be_bytes()),
-            );
+            let accounts = BTreeSet::from_iter(readers.iter().map(|one| one.account));
+            for item in items {
+                let optional = item.optional.iter().filter(|one| accounts.contains(one));
+                state.extend((item.key ^ optional.count() as u64).to_be_bytes());
+            }
             state.extend(
                 items
                     .iter()

@@ -196,7 +196,9 @@ impl GitTorrent {
         loop {
             match events.recv().await {
                 Ok(NodeEvent::Feed(account)) if account == self.library().own => {
-                    self.0.publish.notify_one();
+                    if self.server().is_some() {
+                        self.0.publish.notify_one();
+                    }
                 }
                 Ok(NodeEvent::Feed(account)) => {
                     self.retry(account);

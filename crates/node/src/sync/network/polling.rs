@@ -89,12 +89,26 @@ impl Rounds {
         }
     }
 
-    /// Sets the quiet follows to poll.
-    pub(super) fn set_quiet(&mut self, quiet: BTreeSet<Account>, now: Millis) {
+    /// Sets the quiet follows to poll. One whose announcements were pushed until now is up to date.
+    pub(super) fn set_quiet(
+        &mut self,
+        quiet: BTreeSet<Account>,
+        was_pushed: impl Fn(&Account) -> bool,
+        now: Millis,
+    ) {
         let old = std::mem::take(&mut self.quiet);
         for account in quiet {
-            self.quiet.set(account, old.get(account).unwrap_or(now));
+            let at = match old.get(account) {
+                Some(at) => at,
+                None if was_pushed(&account) => now + self.quiet_interval(),
+                None => now,
+            };
+            self.quiet.set(account, at);
         }
+    }
+
+    fn quiet_interval(&mut self) -> Millis {
+        QUIET_INTERVAL / 2 + self.rng.below(QUIET_INTERVAL)
     }
 
     /// The quiet follows being polled.
@@ -207,10 +221,8 @@ impl Rounds {
             .filter(|at| *at <= now)
             .and_then(|_| self.quiet.pop_due(now));
         if let Some(account) = quiet {
-            self.quiet.set(
-                account,
-                now + QUIET_INTERVAL / 2 + self.rng.below(QUIET_INTERVAL),
-            );
+            let next = now + self.quiet_interval();
+            self.quiet.set(account, next);
             self.quiet_refilled = self.quiet_refilled.max(now) + QUIET_GAP;
             self.find(parts, account, Vec::new(), now);
         }
@@ -282,4 +294,18 @@ fn note_trouble(home: Arc<Home>, account: Account, trouble: Option<String>) {
             tracing::warn!(%account, %error, "could not save a feed's sync status");
         }
     });
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_member_who_has_just_been_removed_is_not_looked_up() {
+        let mut rounds = Rounds::new(&mpsc::channel(1).0, EventBus::new());
+        let [removed, new] = [1, 2].map(|byte| Account([byte; 20]));
+        rounds.set_quiet([removed, new].into(), |one| *one == removed, 0);
+        let due = [0, 60_000, 2 * QUIET_INTERVAL].map(|now| rounds.quiet.pop_due(now));
+        assert_eq!(due, [Some(new), None, Some(removed)]);
+    }
 }

@@ -382,7 +382,8 @@ impl Runtime {
             self.hides_heads = state.has_held || must_wait && !state.outgoing.is_empty();
         }
         if let Some(follows) = state.follows {
-            self.rounds.set_quiet(follows.quiet, self.now());
+            let was_pushed = |account: &Account| self.joined.contains_key(account);
+            self.rounds.set_quiet(follows.quiet, was_pushed, now);
             self.subscribe(follows.pushed).await?;
         }
         self.seen = state.seen;
