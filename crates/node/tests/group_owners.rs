@@ -80,3 +80,13 @@ fn without_a_vault_a_new_device_is_invited_to_its_groups() {
     assert_owner(id, &[&ada, &bea], &ada);
     assert_eq!(ada.reads(id), ["welcome back"]);
 }
+
+#[test]
+fn a_second_invitation_is_accepted_once_if_the_first_was_never_answered() {
+    let [ada, bea] = ["ada", "bea"].map(User::named);
+    let id = ada.create_chat("Family", &[bea.account()]).unwrap().id;
+    settle(&[&ada, &bea]);
+    ada.change(id, ChatChange::Remove(bea.account()));
+    invite(id, &ada, &bea, &[]);
+    assert!(ada.group(id).members.iter().all(|one| one.joined));
+}

@@ -429,11 +429,7 @@ impl Group {
         own: Account,
     ) -> Result<(), StoreError> {
         let old = std::mem::replace(&mut self.roster, Roster::of(&private.operations(self.id)?));
-        if self.has(own) {
-            self.invitation = None;
-        } else if old.members.contains_key(&own) {
-            self.accepted = None;
-        }
+        self.review_invitation(own, old.members.get(&own));
         self.pacing
             .awaited
             .retain(|one| self.roster.members.get(one).is_some_and(|one| !one.joined));
