@@ -1,18 +1,18 @@
 //! Group chats (spec 16.4 to 16.6).
 //!
 //! ```text
-//! state     a group on this device, and the storing of its entries
-//! manage    the user's messages and operations
+//! state      a group on this device, and the storing of its entries
+//! manage     the user's messages and operations
 //! invitation the answer to an invitation, until it is signed
-//! owners    handovers, and what happens when the owner leaves or moves
-//! upkeep    what a device signs or asks for without the user
-//! pacing    what a large group postpones, because every member reads what any member sends
-//! order     the place of each message
-//! audience  the devices that may read each entry
-//! exchange  receives entries, and supplies those that a member lacks
-//! follow_up what is relayed and asked for in reply
-//! admission the entries that are taken from a member who only relays them
-//! vault     keeps the operations in the user's own feed, for a restored device
+//! owners     handovers, and what happens when the owner leaves or moves
+//! upkeep     what a device signs or asks for without the user
+//! pacing     what a large group postpones, because every member reads what any member sends
+//! order      the place of each message
+//! audience   the devices that may read each entry
+//! exchange   receives entries, and supplies those that a member lacks
+//! follow_up  what is relayed and asked for in reply
+//! admission  the entries that are taken from a member who only relays them
+//! vault      keeps the operations in the user's own feed, for a restored device
 //! ```
 //!
 //! A group has a row among the contacts, for its unread messages. That row is never active.
