@@ -27,6 +27,12 @@ use crate::{
     tor::{self, arrives, host, link, online, soon},
 };
 
+/// A host has only one, because the client picks one of the nodes that share an IP address. A reader could
+/// otherwise ask another node than the seeder has announced to.
+fn dht_node(host: Host) -> MainlineNodes {
+    MainlineNodes::start_with(host, 1).unwrap()
+}
+
 /// A home on a host whose node knows only the lab's Mainline DHT.
 fn shell_on(host: Host, dht: &MainlineNodes) -> Shell {
     let mut shell = Shell::new();
@@ -143,7 +149,7 @@ fn announce_junk(from: &Host, nodes: &[String], seeder: &Node, ports: Range<u16>
 #[test]
 fn a_node_follows_and_seeds_over_bittorrent_alone_and_stock_programs_need_only_the_dht() {
     let mut lab = Lab::new(Weather::FINE).unwrap();
-    let dht = MainlineNodes::start(lab.host(Nat::Open).unwrap()).unwrap();
+    let dht = dht_node(lab.host(Nat::Open).unwrap());
     let [ada, bea, cat] = [Nat::Open, Nat::Open, Nat::Symmetric].map(|nat| {
         let shell = shell_on(lab.host(nat).unwrap(), &dht);
         firewall(&shell, &NO_LIBP2P);
@@ -207,9 +213,8 @@ fn a_node_follows_and_seeds_over_bittorrent_alone_and_stock_programs_need_only_t
 #[test]
 fn a_seeder_is_found_among_hundreds_of_junk_announcers() {
     let mut lab = Lab::new(Weather::FINE).unwrap();
-    // Each reply is a random quarter of the addresses, so a lookup needs all eight nodes. Each has
-    // its own host, because the client ignores most nodes that share an IP address.
-    let dht = [(); 8].map(|()| MainlineNodes::start_with(lab.host(Nat::Open).unwrap(), 1).unwrap());
+    // Each reply is a random quarter of the addresses, so a lookup needs all eight nodes.
+    let dht = [(); 8].map(|()| dht_node(lab.host(Nat::Open).unwrap()));
     let nodes = dht.each_ref().map(MainlineNodes::bootstrap);
     let [mut ada, junk] = [(); 2].map(|()| shell_on(lab.host(Nat::Open).unwrap(), &dht[0]));
     ada.run_options
@@ -236,7 +241,7 @@ fn a_seeder_is_found_among_hundreds_of_junk_announcers() {
 #[test]
 fn each_of_the_four_transports_alone_carries_a_feed_and_a_new_photo() {
     let network = TorNetwork::start().unwrap();
-    let dht = MainlineNodes::start(network.host().unwrap()).unwrap();
+    let dht = dht_node(network.host().unwrap());
     let shell = || {
         let shell = shell_on(network.host().unwrap(), &dht);
         let host = Arc::clone(shell.host.as_ref().unwrap());
@@ -300,7 +305,7 @@ fn each_of_the_four_transports_alone_carries_a_feed_and_a_new_photo() {
 fn a_transport_that_dies_halfway_through_a_large_file_hands_over() {
     const SIZE: u64 = 200_000_000;
     let mut lab = Lab::new(Weather::FINE).unwrap();
-    let dht = MainlineNodes::start(lab.host(Nat::Open).unwrap()).unwrap();
+    let dht = dht_node(lab.host(Nat::Open).unwrap());
     let ada = seeder(shell_on(lab.host(Nat::Open).unwrap(), &dht));
     ada.post(&[
         "Large",
