@@ -207,9 +207,10 @@ fn deb(work: &Path, prefix: &Path, cross: Option<&str>, out: &Path) -> Result<Pa
     succeed(command("chmod").arg("+x").arg(script))?;
     normalize_modes(&root)?;
     let package = out.join(format!("ourspace_{VERSION}_{architecture}.deb"));
+    let level = if cross.is_some() { "-z9" } else { "-z3" };
     output(
         command("dpkg-deb")
-            .args(["--root-owner-group", "-Zxz", "-z3", "--build"])
+            .args(["--root-owner-group", "-Zxz", level, "--build"])
             .arg(root)
             .arg(&package),
     )?;
