@@ -57,8 +57,7 @@ impl Resolution {
         let reader = home.store().read()?;
         let heads = reader.heads(account)?;
         let newest = heads.newest().map(|head| head.record().locations.clone());
-        let named = reader.locations()?.remove(&account);
-        locations.extend(named.into_iter().flat_map(|named| named.urls));
+        locations.extend(reader.locations_of(account)?.urls);
         locations.extend(newest.unwrap_or_default());
         let followed = reader.follow(account)?.is_some();
         let mut all: Vec<Arc<dyn Resolver>> = vec![Arc::new(LocalResolver(heads))];

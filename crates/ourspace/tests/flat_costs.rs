@@ -247,3 +247,21 @@ fn a_returning_author_is_found_through_a_common_peer_among_many_absent_ones() {
         follower.texts(&author.account) == ["Back again"]
     });
 }
+
+#[test]
+fn the_onion_addresses_of_a_follow_are_read_without_those_of_the_others() {
+    let shell = Shell::new();
+    let home = ourspace_node::Home::open(&shell.home()).unwrap();
+    let [usual, large] = [0..200, 200..2_000].map(|mut numbers| {
+        let urls = ["https://blog.example/".to_owned()];
+        home.store()
+            .write(|writer| {
+                numbers.try_for_each(|number| writer.put_locations(account(number), &urls))
+            })
+            .unwrap();
+        home.store().take_steps().unwrap();
+        ourspace_node::sync::tor::onions_of(&home, account(7)).unwrap();
+        home.store().take_steps().unwrap().values().sum::<u64>()
+    });
+    assert!(usual > 0 && large < 2 * usual, "{usual} {large}");
+}

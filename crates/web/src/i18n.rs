@@ -2,7 +2,10 @@
 //!
 //! Missing translations fall back to English; a test detects them.
 
-use std::{collections::BTreeMap, sync::LazyLock};
+use std::{
+    collections::BTreeMap,
+    sync::{LazyLock, OnceLock},
+};
 
 use axum::http::{HeaderMap, header::ACCEPT_LANGUAGE};
 use fluent_bundle::{FluentArgs, FluentResource, FluentValue, concurrent::FluentBundle};
@@ -20,26 +23,35 @@ const LANGUAGES: [(&str, &str, bool, &str); 4] = [
 struct Language {
     tag: &'static str,
     rtl: bool,
-    texts: FluentBundle<FluentResource>,
+    source: &'static str,
+    texts: OnceLock<FluentBundle<FluentResource>>,
+}
+
+impl Language {
+    /// Parses the messages on first use.
+    fn texts(&self) -> &FluentBundle<FluentResource> {
+        self.texts.get_or_init(|| {
+            let id: LanguageIdentifier = self.tag.parse().unwrap_or_default();
+            let mut bundle = FluentBundle::new_concurrent(vec![id]);
+            // Pages apply bidi isolation to names themselves.
+            bundle.set_use_isolating(false);
+            // Skip entries that fail to parse; a test checks that there are none.
+            let texts = FluentResource::try_new(self.source.to_owned());
+            bundle.add_resource_overriding(texts.unwrap_or_else(|(texts, _)| texts));
+            bundle
+        })
+    }
 }
 
 static ALL: LazyLock<Vec<Language>> = LazyLock::new(|| {
-    let languages = LANGUAGES.iter();
-    let made = languages.map(|(tag, _, rtl, texts)| {
-        let id: LanguageIdentifier = tag.parse().unwrap_or_default();
-        let mut bundle = FluentBundle::new_concurrent(vec![id]);
-        // Pages apply bidi isolation to names themselves.
-        bundle.set_use_isolating(false);
-        // Skip entries that fail to parse; a test checks that there are none.
-        let texts = FluentResource::try_new((*texts).to_owned());
-        bundle.add_resource_overriding(texts.unwrap_or_else(|(texts, _)| texts));
-        Language {
+    LANGUAGES
+        .map(|(tag, _, rtl, source)| Language {
             tag,
-            rtl: *rtl,
-            texts: bundle,
-        }
-    });
-    made.collect()
+            rtl,
+            source,
+            texts: OnceLock::new(),
+        })
+        .into()
 });
 
 /// Message keys of the public web page, which verifies a feed in the visitor's browser. Its hosts
@@ -190,7 +202,7 @@ impl Locale {
 
     fn say(self, key: &str, args: Option<&FluentArgs<'_>>) -> String {
         for language in [self, Self::english()] {
-            let texts = &language.0.texts;
+            let texts = language.0.texts();
             let pattern = texts.get_message(key).and_then(|message| message.value());
             if let Some(pattern) = pattern {
                 return texts

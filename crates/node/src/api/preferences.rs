@@ -239,11 +239,7 @@ impl Node {
         self.home().store().write(|writer| {
             let private = writer.private();
             let known = writer.follow(account)?;
-            let row = writer
-                .feed(self.account())?
-                .follows()?
-                .remove(&Followee::Account(account));
-            let quiet = !row.is_some_and(|row| row.value.following);
+            let quiet = !writer.feed(self.account())?.is_following(account)?;
             match (options, known) {
                 _ if writer.denies_account(account)? => {}
                 (

@@ -97,6 +97,9 @@ impl Node {
 
     /// Finds the proof of the successors that release 0.2.0 stored without it.
     fn search_successors(&self) -> Result<(), MoveError> {
+        if !successors::any_stored_by_0_2(&self.home().store().read()?)? {
+            return Ok(());
+        }
         let follows = self.home().store().read()?.follows()?;
         for follow in follows {
             if successors::stored_by_0_2(&self.home().store().read()?, follow.account)?.is_some() {

@@ -23,7 +23,7 @@ const LAG_PAUSE: Duration = Duration::from_secs(10);
 impl Node {
     pub(super) async fn watch_names(self: &Arc<Self>, mut events: Receiver<NodeEvent>) {
         loop {
-            self.run_job(|node| node.check_names(node.known_accounts()?))
+            self.run_job(|node| node.check_names(node.claimants()?))
                 .await;
             let deadline = Instant::now() + NAME_INTERVAL;
             let of_feed = |event| match event {
@@ -34,17 +34,21 @@ impl Node {
                 let accounts = changed(&mut events, deadline, of_feed).await;
                 self.run_job(|node| match accounts {
                     Some(accounts) => node.check_names(accounts),
-                    None => node.check_names(node.known_accounts()?),
+                    None => node.check_names(node.claimants()?),
                 })
                 .await;
             }
         }
     }
 
-    fn known_accounts(&self) -> Result<BTreeSet<Account>, LookupError> {
-        let follows = self.home().store().read()?.follows()?;
-        let accounts = follows.iter().map(|follow| follow.account);
-        Ok(accounts.chain([self.account()]).collect())
+    fn claimants(&self) -> Result<BTreeSet<Account>, LookupError> {
+        Ok(self
+            .home()
+            .store()
+            .read()?
+            .accounts_with_names()?
+            .into_iter()
+            .collect())
     }
 
     fn check_names(&self, accounts: BTreeSet<Account>) -> Result<(), LookupError> {

@@ -143,6 +143,10 @@ pub(crate) fn stored_by_0_2(
     reader.setting(&format!("successor/{account}"))
 }
 
+pub(crate) fn any_stored_by_0_2(reader: &Reader<'_>) -> Result<bool, StoreError> {
+    Ok(!reader.settings_under::<Account>("successor/")?.is_empty())
+}
+
 /// Searches an account's mailbox and its stored followers' profiles for claims.
 pub(crate) fn search(home: &Home, account: Account, now: Millis) -> Result<(), ReadError> {
     let reader = home.store().read()?;

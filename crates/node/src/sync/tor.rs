@@ -136,8 +136,7 @@ pub fn set_location(home: &Home, now: Millis, onion: Option<Onion>) -> Result<bo
 /// [`StoreError`].
 pub fn onions_of(home: &Home, account: Account) -> Result<Vec<Onion>, StoreError> {
     let reader = home.store().read()?;
-    let named = reader.locations()?.remove(&account);
-    let mut all = named.map_or_else(Vec::new, |named| named.urls);
+    let mut all = reader.locations_of(account)?.urls;
     if let Some(newest) = reader.heads(account)?.newest() {
         all.extend_from_slice(&newest.record().locations);
     }

@@ -41,6 +41,19 @@ impl Reader<'_> {
         }
         Ok(all)
     }
+
+    /// The user-supplied locations of one account.
+    #[doc(hidden)]
+    pub fn locations_of(&self, account: Account) -> Result<Named, StoreError> {
+        let mut find = self.conn()?.prepare_cached("SELECT url, said FROM account CROSS JOIN location ON account = number WHERE address = ? ORDER BY url")?;
+        let mut rows = find.query([account.0])?;
+        let mut named = Named::default();
+        while let Some(row) = rows.next()? {
+            named.urls.push(row.get(0)?);
+            named.trouble = row.get(1)?;
+        }
+        Ok(named)
+    }
 }
 
 impl Writer<'_> {

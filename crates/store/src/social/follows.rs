@@ -165,6 +165,15 @@ impl Reader<'_> {
         Ok(rows.collect::<Result<_, _>>()?)
     }
 
+    /// The accounts whose stored profile claims a domain or an ENS name.
+    pub fn accounts_with_names(&self) -> Result<Vec<Account>, StoreError> {
+        let mut find = self.conn()?.prepare_cached("SELECT address FROM about CROSS JOIN account ON number = account
+             WHERE what = 'profile' AND iif(json_valid(source), json_array_length(source, '$.names.value'), 0)")?;
+        Ok(find
+            .query_map([], |row| row.get(0).map(Account))?
+            .collect::<Result<_, _>>()?)
+    }
+
     /// The followed accounts whose feed has never arrived, and whether a record of each is known.
     pub fn awaited_feeds(&self) -> Result<BTreeMap<Account, bool>, StoreError> {
         let mut find = self.conn()?.prepare_cached(&format!(

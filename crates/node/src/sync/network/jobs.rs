@@ -333,8 +333,7 @@ impl Tools {
             "{}: some of the feed's files are missing",
             self.hints.join(", ")
         );
-        let known = self.home.store().read()?.locations()?.remove(&account);
-        let known = known.and_then(|known| known.trouble);
+        let known = self.home.store().read()?.locations_of(account)?.trouble;
         let message = match (trouble, known) {
             (Some(trouble), _) => Some(trouble),
             (None, None) if missing => Some(lacking),
