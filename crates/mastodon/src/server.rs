@@ -97,7 +97,7 @@ fn base(origins: &Origins, request: &Parts) -> Result<String> {
         _ if is_local => Ok(format!("http://{host}")),
         _ => Err(Error::new(
             StatusCode::MISDIRECTED_REQUEST,
-            "Unknown host; set it as the external URL in OurSpace, under Settings, Apps",
+            "Unknown host; set it as the external URL in OurSpace, under Settings > Advanced > Apps",
         )),
     }
 }

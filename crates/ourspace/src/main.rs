@@ -52,6 +52,14 @@ fn main() -> ExitCode {
     }
     let arguments = match Arguments::try_parse() {
         Ok(arguments) => arguments,
+        Err(error) if cli::hints::is_full_help(&error) => return print_help(&error),
+        Err(error)
+            if error.use_stderr()
+                && let Some(hint) =
+                    cli::hints::for_refused(&Vec::from_iter(env::args_os().skip(1))) =>
+        {
+            return Failure::usage(hint).report(asks_for_json());
+        }
         // Parsing failed, so look for `--json` in the raw arguments.
         Err(error) if error.use_stderr() && asks_for_json() => {
             return Failure::arguments(&error).report(true);

@@ -187,7 +187,7 @@ fn invalid_arguments_are_rejected() {
     // The help documents the exit codes.
     assert!(
         shell
-            .run(&["help"])
+            .run(&["help", "--all"])
             .ok()
             .contains("Exit codes:\n  0  Success\n  1  The command failed or was refused")
     );

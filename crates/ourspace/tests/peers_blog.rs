@@ -41,6 +41,15 @@ fn a_browser_makes_a_friend_in_three_clicks_and_is_notified() {
 }
 
 #[test]
+fn a_browser_finds_settings_help_and_errors_beside_their_fields() {
+    let ada = owner::node();
+    run(
+        include_str!("peers/navigation.mjs"),
+        json!({"ada": ada.app, "password": crate::support::PASSWORD}),
+    );
+}
+
+#[test]
 fn a_browser_writes_an_article_and_a_poll() {
     let (ada, bob) = pair();
     run(

@@ -118,7 +118,8 @@ for (const form of all("form[data-stay]"))
     const body = form.enctype === "multipart/form-data" ? data : new URLSearchParams(data);
     try {
       const answer = await fetch(form.action, { method: "POST", headers: { "X-Part": "1" }, body });
-      if (!answer.ok) throw new Error(await answer.text());
+      if (!answer.ok) return (await import("./field-error.js")).showError(form, await answer.text(), answer.headers.get("X-Fields") ?? "");
+      if ("download" in form.dataset) return form.submit();
       if ("kept" in form.dataset) localStorage.removeItem("edit:" + location.pathname);
       // Loading the page again would discard what was typed into its other forms.
       edited.delete(form);

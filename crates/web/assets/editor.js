@@ -1,11 +1,12 @@
 // The article editor: autosave, formatting buttons, and images by choosing, pasting or dropping.
 import { say, why } from "./app.js";
+import { toMarkdown } from "./paste.js";
 import { decodable } from "./photo.js";
 
 const AUTOSAVE_MS = 800;
 const RETRY_MS = 5000;
 /** @type {Record<string, string[]>} */
-const MARKS = { heading: ["## ", ""], quote: ["> ", ""], bold: ["**", "**"], italic: ["*", "*"], link: ["[", "](https://)"], code: ["\n```\n", "\n```\n"] };
+const MARKS = { heading: ["## ", ""], quote: ["> ", ""], list: ["- ", ""], bold: ["**", "**"], italic: ["*", "*"], link: ["[", "](https://)"], code: ["\n```\n", "\n```\n"] };
 
 const form = /** @type {HTMLFormElement} */ (document.querySelector("#editor"));
 /** @param {string} selector */
@@ -106,8 +107,9 @@ function format(kind) {
   if (!after) start = text.value.slice(0, start).lastIndexOf("\n") + 1;
   const selected = text.value.slice(start, end).trimEnd();
   text.setSelectionRange(start, start + selected.length);
-  insert(before + selected + after);
-  const caret = start + before.length + selected.length;
+  const marked = before + (after ? selected : selected.replace(/\n(?=.)/g, `\n${before}`));
+  insert(marked + after);
+  const caret = start + marked.length;
   text.setSelectionRange(caret, caret);
 }
 
@@ -135,6 +137,28 @@ form.addEventListener("input", (event) => {
 });
 // Word processors put a picture of the text on the clipboard too.
 text.addEventListener("paste", (event) => event.clipboardData?.types.includes("text/rtf") || addImages(event, event.clipboardData?.files));
+// The plain text goes in first, so Undo brings it back. Its Markdown replaces it unless the user has typed on.
+text.addEventListener("paste", async (event) => {
+  const html = event.clipboardData?.getData("text/html");
+  const plain = event.clipboardData?.getData("text/plain");
+  const start = text.selectionStart ?? 0;
+  const isInCode = text.value.slice(0, start).split("```").length % 2 === 0;
+  if (!html || !plain || event.defaultPrevented || isInCode || /^https?:\S+$/.test(plain)) return;
+  event.preventDefault();
+  insert(plain);
+  const { value, selectionEnd } = text;
+  const markdown = await toMarkdown(html);
+  if (!markdown || text.value !== value) return;
+  text.setSelectionRange(start, selectionEnd);
+  insert(markdown);
+});
+text.addEventListener("keydown", (event) => {
+  const kind = { b: "bold", i: "italic", k: "link" }[event.key.toLowerCase()];
+  const hasModifier = /Mac|iP/.test(navigator.platform) ? event.metaKey : event.ctrlKey;
+  if (!kind || !hasModifier || event.shiftKey || event.altKey) return;
+  event.preventDefault();
+  format(kind);
+});
 text.addEventListener("drop", (event) => addImages(event, event.dataTransfer?.files));
 field("title").addEventListener("keydown", (event) => {
   if (event.key !== "Enter" || event.isComposing) return;

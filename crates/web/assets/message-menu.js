@@ -83,7 +83,37 @@ function openMenu(bubble, anchor) {
   menu.style.left = `${Math.max(8, Math.min(anchor.left, innerWidth - menu.offsetWidth - 24))}px`;
   menu.style.top = `${Math.max(8, Math.min(anchor.bottom, innerHeight - menu.offsetHeight - 8))}px`;
 }
-menu.addEventListener("click", ({ target }) => target === menu && menu.close());
+// The release of a long press must not count as a click in the menu that it has opened.
+let isHeld = false;
+for (const type of ["pointerdown", "keydown"]) menu.addEventListener(type, () => (isHeld = false));
+menu.addEventListener("close", () => (isHeld = false));
+menu.addEventListener("click", (event) => (isHeld ? event.preventDefault() : event.target === menu && menu.close()));
+
+/**
+ * Links, media and selected text keep the browser's own menu.
+ * @param {MouseEvent} event
+ */
+function openMenuAt(event) {
+  const target = /** @type {HTMLElement} */ (event.target);
+  const bubble = /** @type {HTMLElement | null} */ (target.closest(".bubble"));
+  if (!bubble || target.closest("a, audio, video") || /\s/.test(String(getSelection()))) return;
+  event.preventDefault();
+  if (!menu.open) openMenu(bubble, new DOMRect(event.clientX, event.clientY));
+}
+chat.addEventListener("contextmenu", openMenuAt);
+
+// Safari on iOS sends no contextmenu event. Scrolling cancels the pointer.
+const LONG_PRESS_MS = 450;
+/** @type {number | undefined} */
+let pressTimer;
+for (const type of ["pointerdown", "pointerup", "pointercancel"]) chat.addEventListener(type, () => clearTimeout(pressTimer));
+chat.addEventListener("pointerdown", (event) => {
+  if (event.pointerType !== "touch") return;
+  pressTimer = setTimeout(() => {
+    openMenuAt(event);
+    isHeld = menu.open;
+  }, LONG_PRESS_MS);
+});
 
 chat.addEventListener("click", (event) => {
   const target = /** @type {HTMLElement} */ (event.target);

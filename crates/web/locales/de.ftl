@@ -55,12 +55,12 @@ thread-root-absent = Der erste Beitrag in diesem Thread ist nicht verfügbar.
 more-answers = Weitere Antworten anzeigen
 thread-whole = Alle Antworten anzeigen
 thread-far = { $n ->
-    [one] 1 Antwort von außerhalb deines Netzwerks
-   *[other] { $n } Antworten von außerhalb deines Netzwerks
+    [one] 1 Antwort von außerhalb deines Umfelds
+   *[other] { $n } Antworten von außerhalb deines Umfelds
 }
 original = Original ansehen
 delete = Löschen
-delete-sure = Diesen Beitrag löschen? Peers, die deinen Feed spiegeln, werden aufgefordert, ihn ebenfalls zu löschen.
+delete-sure = Diesen Beitrag löschen? Peers, die eine Kopie deines Feeds speichern, werden aufgefordert, ihn ebenfalls zu löschen.
 edited = bearbeitet
 answers = Antwort an
 passes-on = Geteilter Beitrag von
@@ -89,16 +89,16 @@ posts-count = { $n ->
    *[other] { $n } Beiträge
 }
 
-people-whom = Suche nach Namen oder gib eine Einladung, eine Adresse, einen Domainnamen, eine Website, eine E-Mail-Adresse, eine Telefonnummer, ein Mastodon- oder Bluesky-Handle, einen npub oder nostr:name@domain ein
+people-whom = Name, Einladung, Adresse oder Handle
 people-empty = Du folgst noch niemandem.
 people-coming = wird synchronisiert
 people-quiet = still gefolgt
-people-nobody = Das ist kein Einladungslink, keine Adresse, kein Domainname, keine URL, keine E-Mail-Adresse und keine Telefonnummer. Prüfe die Eingabe oder wähle eine der vorgeschlagenen Personen.
+people-nobody = Personen, die du noch nicht kennst, lassen sich nicht über ihren Namen finden. Gib stattdessen Einladung, Adresse, Domainnamen, Website, E-Mail-Adresse, Telefonnummer, Mastodon- oder Bluesky-Handle, npub oder nostr:name@domain ein.
 
-spoken-of = Beliebt in deinem Netzwerk
+spoken-of = Beliebt in deinem Umfeld
 spoken-of-why = { $n ->
-    [one] 1 Person in deinem Netzwerk hat Beiträge dieses Kontos beantwortet oder geteilt
-   *[other] { $n } Personen in deinem Netzwerk haben Beiträge dieses Kontos beantwortet oder geteilt
+    [one] 1 Person in deinem Umfeld hat Beiträge dieses Kontos beantwortet oder geteilt
+   *[other] { $n } Personen in deinem Umfeld haben Beiträge dieses Kontos beantwortet oder geteilt
 }
 scan = QR-Code aus einem Bild scannen
 scan-camera = Kamera verwenden
@@ -106,8 +106,8 @@ scan-nothing = Kein QR-Code in diesem Bild gefunden. Fotografiere den ganzen Cod
 alerts-empty = Noch keine Benachrichtigungen.
 alerts-read = Alle als gelesen markieren
 alerts-strangers = { $n ->
-    [one] 1 von außerhalb deines Netzwerks
-   *[other] { $n } von außerhalb deines Netzwerks
+    [one] 1 von außerhalb deines Umfelds
+   *[other] { $n } von außerhalb deines Umfelds
 }
 reason-reply = hat dir geantwortet
 reason-thread = hat in deinem Thread geantwortet
@@ -129,16 +129,16 @@ network-peers = { $n ->
    *[other] Mit { $n } Peers verbunden
 }
 network-friends = { $n ->
-    [one] 1 Peer spiegelt deinen Feed oder Feeds, denen du folgst.
-   *[other] { $n } Peers spiegeln deinen Feed oder Feeds, denen du folgst.
+    [one] 1 Peer speichert eine Kopie deines Feeds oder von Feeds, denen du folgst.
+   *[other] { $n } Peers speichern eine Kopie deines Feeds oder von Feeds, denen du folgst.
 }
-network-no-friends = Kein verbundener Peer spiegelt die Feeds, denen du folgst.
+network-no-friends = Kein verbundener Peer speichert eine Kopie der Feeds, denen du folgst.
 network-kept-by = { $n ->
-    [one] Mindestens 1 Person spiegelt deine Beiträge.
-   *[other] Mindestens { $n } Personen spiegeln deine Beiträge.
+    [one] Mindestens 1 Person speichert eine Kopie deiner Beiträge.
+   *[other] Mindestens { $n } Personen speichern eine Kopie deiner Beiträge.
 }
-network-kept-by-nobody = Noch ist kein Peer bekannt, der deine Beiträge spiegelt.
-network-waits = Deine neuesten Beiträge werden zugestellt, sobald ein Peer online ist, der deinen Feed spiegelt.
+network-kept-by-nobody = Noch ist kein Peer bekannt, der eine Kopie deiner Beiträge speichert.
+network-waits = Deine neuesten Beiträge werden zugestellt, sobald ein Peer online ist, der eine Kopie deines Feeds speichert.
 network-off = Dein Knoten läuft nicht
 network-off-text = OurSpace ist im Lesemodus und kann weder synchronisieren noch posten.
 network-listen = Netzwerkadressen deines Knotens
@@ -179,7 +179,7 @@ door-foreign-text = Eine andere Website hat versucht, Änderungen an deinem Kont
 door-locked = Anmeldung erforderlich
 
 start-title = Willkommen bei OurSpace
-start-text = Deine Beiträge werden auf deinem Computer gespeichert und von deinen Followern gespiegelt. Kein Server, keine Firma: Nur du hast den Schlüssel zu deinem Konto.
+start-text = Deine Beiträge werden auf deinem Computer gespeichert, und deine Follower behalten eine Kopie. Kein Server, keine Firma: Nur du hast den Schlüssel zu deinem Konto.
 start-return = Bestehendes Konto verwenden
 start-return-text = Wähle, wie du dein Konto auf diesem Computer einrichten möchtest.
 start-list = Wiederherstellungsphrase
@@ -275,7 +275,7 @@ authorize-warning = Jede App kann diesen Namen verwenden. Autorisiere sie nur, w
 authorize-destination = Zugriff erhält:
 authorize-approve = Autorisieren
 authorize-deny = Ablehnen
-authorize-wait = Öffne in OurSpace die Einstellungen, dann Apps, und gib diesen Code ein:
+authorize-wait = Öffne in OurSpace Einstellungen > Erweitert > Apps und gib diesen Code ein:
 authorize-here = OurSpace läuft auf diesem Computer
 authorize-code = Füge diesen Code in die App ein:
 authorize-approved = Autorisiert. Mach auf deinem anderen Gerät weiter.
@@ -392,7 +392,7 @@ moving-updated = { $n ->
 }
 moving-followed = Still abonnierte Feeds: { $n }.
 moving-nothing = Wähle eine Datei zum Importieren.
-connections = Netzwerke
+connections = Verbundene Konten
 connect = Verbinden
 connect-first = Konto verbinden
 connect-again = Erneut anmelden
@@ -424,7 +424,7 @@ connect-link-text = Fügt deiner Bio dort deine OurSpace-Adresse und deinem Prof
 connect-read = Zur Timeline
 connect-outbox = Postausgang
 connect-cache = Cache:
-connect-needed = Verbinde zuerst ein Konto in diesem Netzwerk.
+connect-needed = Verbinde zuerst ein Konto bei diesem Dienst.
 copy-pending = Wird an { $x } gesendet …
 copy-deleting = Wird auf { $x } gelöscht …
 copy-failed = Auf { $x } fehlgeschlagen
@@ -520,7 +520,7 @@ return-no-file = Wähle zuerst eine Datei.
 look-coming = Demokonten werden eingerichtet
 look-coming-text = Ihre Beiträge erscheinen in wenigen Sekunden.
 timeline-returned = Deine Beiträge werden gesucht
-timeline-returned-text = Sie werden synchronisiert, sobald dein anderes Gerät oder ein Peer online ist, der sie spiegelt. Schneller geht es, wenn du unter „Personen“ den Einladungslink eines Kontakts einfügst.
+timeline-returned-text = Sie werden synchronisiert, sobald dein anderes Gerät oder ein Peer online ist, der eine Kopie davon speichert. Schneller geht es, wenn du unter „Personen“ den Einladungslink eines Kontakts einfügst.
 away = OurSpace läuft nicht. Starte es erneut, dann verbindet sich diese Seite wieder. Dein Entwurf bleibt erhalten.
 saved = Gespeichert.
 scan-no-camera = Keine Kamera verfügbar. Wähle stattdessen ein Bild des QR-Codes.
@@ -631,7 +631,7 @@ balances = Guthaben
 balances-show = Guthaben anzeigen
 balance-unknown = Nicht verfügbar
 receive = Geld empfangen
-receive-text = Dein Konto ist eine Ethereum-Adresse. Alle können Geld dorthin senden, über Ethereum und kompatible Netzwerke.
+receive-text = Dein Konto ist eine Ethereum-Adresse. Alle können Geld dorthin senden, über Ethereum und kompatible Blockchains.
 copy-address = Adresse kopieren
 remove = Entfernen
 payments-history = Verlauf
@@ -648,9 +648,9 @@ pay-name = Name
 pay-address = Adresse
 pay-amount = Betrag
 pay-asset = Asset
-pay-chain = Netzwerk
-pay-fee = Netzwerkgebühr
-pay-max-fee = Maximale Netzwerkgebühr
+pay-chain = Blockchain
+pay-fee = Transaktionsgebühr
+pay-max-fee = Maximale Transaktionsgebühr
 pay-max-total = Maximaler Gesamtbetrag
 pay-status = Status
 pay-transaction = Transaktion
@@ -674,15 +674,15 @@ pay-canceled = Ich habe sie in meiner Wallet abgebrochen
 pay-nonce = Nonce
 pay-resumed = Du hast diese Zahlung bereits gestartet, daher wurde nichts Neues gesendet. Sobald sie bestätigt ist, kannst du denselben Betrag erneut senden.
 pay-rejected = Du hast die Anfrage abgelehnt. Es wurde nichts gesendet.
-pay-wrong-chain = Deine Wallet verwendet ein anderes Netzwerk, daher wurde nichts gesendet. Wechsle dort zu { $x } und versuche es erneut.
+pay-wrong-chain = Deine Wallet verwendet eine andere Blockchain, daher wurde nichts gesendet. Wechsle dort zu { $x } und versuche es erneut.
 pay-recipient = An diesen Empfänger kann nicht gezahlt werden.
-pay-funds = Dein Konto hat in diesem Netzwerk nicht genug Guthaben.
-pay-fee-funds = Dein Konto hat nicht genug Guthaben für die Netzwerkgebühr.
+pay-funds = Dein Konto hat auf dieser Blockchain nicht genug Guthaben.
+pay-fee-funds = Dein Konto hat nicht genug Guthaben für die Transaktionsgebühr.
 pay-unaccepted = Wegen einer Warnung wurde nichts gesendet.
 pay-stale = Die Gebührenschätzung ist abgelaufen, daher wurde nichts gesendet. Lade die Seite neu und überprüfe die Zahlung erneut.
 pay-sent = Diese Zahlung wurde bereits gestartet. Lade die Seite neu, um ihren Status zu sehen.
 pay-hash-wrong = Das ist nicht der Transaktions-Hash dieser Zahlung.
-pay-hash-unknown = Diese Transaktion ist in diesem Netzwerk noch nicht bestätigt. Prüfe den Hash oder versuche es gleich noch einmal.
+pay-hash-unknown = Diese Transaktion ist auf dieser Blockchain noch nicht bestätigt. Prüfe den Hash oder versuche es gleich noch einmal.
 amount-wrong = Das ist kein Betrag. Gib eine Zahl wie 0.5 ein.
 amount-zero = Der Betrag muss größer als null sein.
 amount-ambiguous = Dieser Betrag ist mehrdeutig, weil sein Komma oder Punkt Tausender oder Dezimalstellen abtrennen könnte. Gib 1000 oder 1.0 ein.
@@ -708,30 +708,30 @@ warn-successor = Dieses Konto ist zu { $x } umgezogen. Sein Schlüssel ist mögl
 warn-look-alike = Der Name dieses Kontos ähnelt { $x }, es ist aber ein anderes Konto. Möglicherweise gibt sich jemand als diese Person aus.
 warn-name-moved = Der Domainname { $x } verweist auf ein anderes Konto als früher. Möglicherweise hat er den Inhaber gewechselt.
 warn-maybe-paid = Dieselbe Zahlung wurde in den letzten 24 Stunden gesendet und durch eine andere Transaktion ersetzt. Möglicherweise ist sie damit schon bezahlt.
-warn-high-fee = Die Netzwerkgebühr ist ungewöhnlich hoch.
+warn-high-fee = Die Transaktionsgebühr ist ungewöhnlich hoch.
 warn-unverified = { $x } verweist auf diese Adresse, aber kein signiertes Profil bestätigt den Domainnamen.
 warn-unlisted-token = Das Token { $x } ist nicht in deinen Einstellungen eingetragen. Es könnte wertlos sein.
 handles = Zahlungslinks
 handles-text = Weitere Wege, dir Geld zu senden. Sie erscheinen als Links in deinem öffentlichen Profil.
 handle-wrong = Das ist weder ein gültiger Benutzername noch eine gültige Adresse für { $x }.
-chains = Netzwerke und Tokens
-chains-text = Guthabenabfragen und Zahlungen laufen über den RPC-Endpunkt des jeweiligen Netzwerks, der dabei deine Adresse und deine IP-Adresse erfährt. Keiner wird kontaktiert, bevor du eine Zahlungsfunktion oder einen ENS-Namen verwendest.
-chains-reset = Voreingestellte Netzwerke wiederherstellen
+chains = Blockchains und Tokens
+chains-text = Guthabenabfragen und Zahlungen laufen über den RPC-Endpunkt der jeweiligen Blockchain, der dabei deine Adresse und deine IP-Adresse erfährt. Keiner wird kontaktiert, bevor du eine Zahlungsfunktion oder einen ENS-Namen verwendest.
+chains-reset = Voreingestellte Blockchains wiederherstellen
 chain-id = Chain-ID { $x }
 chain-default = Standard
 chain-make-default = Als Standard festlegen
-chain-remove = Netzwerk entfernen
-chain-add = Netzwerk hinzufügen
+chain-remove = Blockchain entfernen
+chain-add = Blockchain hinzufügen
 chain-name = Name
 chain-currency = Währungssymbol
 chain-rpc = RPC-Endpunkt
 chain-advanced = Erweitert
 chain-ens = Eigene ENS-Registry
 token-add = Token über seine Contract-Adresse hinzufügen
-token-unknown = Dieses Token gibt es in diesem Netzwerk nicht.
-rpc-down = Der RPC-Endpunkt des Netzwerks funktioniert nicht. Versuche es später erneut oder ändere ihn in den Einstellungen.
-rpc-wrong-chain = Der RPC-Endpunkt gehört zu einem anderen Netzwerk. Korrigiere ihn in den Einstellungen.
-reader-pay-fee = Deine Wallet zeigt die Netzwerkgebühr und den Gesamtbetrag an, bevor du bestätigst.
+token-unknown = Dieses Token gibt es auf dieser Blockchain nicht.
+rpc-down = Der RPC-Endpunkt der Blockchain funktioniert nicht. Versuche es später erneut oder ändere ihn unter Einstellungen > Erweitert > Blockchains und Tokens.
+rpc-wrong-chain = Der RPC-Endpunkt gehört zu einer anderen Blockchain. Korrigiere ihn unter Einstellungen > Erweitert > Blockchains und Tokens.
+reader-pay-fee = Deine Wallet zeigt die Transaktionsgebühr und den Gesamtbetrag an, bevor du bestätigst.
 reader-pay-sent = Gesendet. Transaktion: { $x }
 
 ## Names
@@ -773,7 +773,6 @@ step-invalid = Ungültig
 
 ## Friends and audiences
 friends = Freunde
-friends-link = Teile verschlüsselte Beiträge, die nur deine Freunde lesen können.
 friends-text = Freunde können die Beiträge lesen, die du für die Zielgruppe „Freunde“ postest. Diese sind Ende-zu-Ende-verschlüsselt, und deine Freundesliste wird nicht veröffentlicht.
 friends-yours = Deine Freunde
 friends-empty = Du hast noch keine Freunde hinzugefügt.
@@ -1032,7 +1031,7 @@ magnet = Magnet-Link
 magnet-text = Jeder BitTorrent-Client kann dies herunterladen, solange dein Knoten oder ein anderer Seeder online ist. Der Link kann deine IP-Adresse enthalten.
 magnet-bundle = Die Datei ist ein Git-Bundle mit dem aktuellen Stand des Feeds, ohne Medien. Öffne sie mit git clone.
 magnet-open = In einem BitTorrent-Client öffnen ({ $x })
-magnet-off = Magnet-Links brauchen GitTorrent. Aktiviere es auf der Seite „Netzwerk“.
+magnet-off = Magnet-Links brauchen GitTorrent. Aktiviere es unter Einstellungen > Erweitert > Netzwerk.
 magnet-unavailable = Dein Knoten kann dies nicht seeden. Er seedet nur öffentliche Feeds und Dateien, die er heruntergeladen hat.
 
 people-look = Nachschlagen
@@ -1111,23 +1110,21 @@ pack-size = Konten in diesem Startpaket: { $n }
 pack-follow = Allen folgen ({ $n })
 pack-followed = Es gibt niemanden mehr zu folgen.
 
-door-misdirected-text = Die App ist unter diesem Namen nicht erreichbar. Führe auf deinem Computer „ourspace open“ aus. Verwende auf dem Smartphone die Adresse unter Einstellungen > Smartphone.
+door-misdirected-text = Die App ist unter diesem Namen nicht erreichbar. Führe auf deinem Computer „ourspace open“ aus. Verwende auf dem Smartphone die Adresse unter Einstellungen > Konto > Smartphone.
 sign-in = Anmelden
 sign-in-already = Ich bin bereits angemeldet
 sign-in-local = Du kannst dich ohne Passwort anmelden: Öffne OurSpace über dein Anwendungsmenü oder führe „ourspace open“ aus.
-sign-in-remote = Du kannst dich ohne Passwort anmelden: Öffne auf deinem Computer Einstellungen > Smartphone und scanne den Kopplungscode.
+sign-in-remote = Du kannst dich ohne Passwort anmelden: Öffne auf deinem Computer Einstellungen > Konto > Smartphone und scanne den Kopplungscode.
 sign-in-weak = Dieses Passwort ist falsch oder für die Anmeldung von einem anderen Gerät zu leicht zu erraten. Die Anmeldung ist auch mit einem Kopplungscode möglich.
 backup-local = Das Backup lässt sich nur auf dem Computer herunterladen, auf dem OurSpace läuft.
 pair-title = Diesen Browser koppeln
-pair-text = Dieser Browser erhält vollen Zugriff auf dein Konto, bis du ihn unter Einstellungen > Smartphone abmeldest. Kopple nur deine eigenen Geräte.
+pair-text = Dieser Browser erhält vollen Zugriff auf dein Konto, bis du ihn unter Einstellungen > Konto > Smartphone abmeldest. Kopple nur deine eigenen Geräte.
 pair-confirm = Koppeln
 pair-invalid = Dieser Kopplungscode ist abgelaufen oder wurde bereits verwendet. Erstelle auf deinem Computer einen neuen.
 
 preferences = Allgemein
 appearance = Erscheinungsbild
-moderation = Moderation
 account = Konto
-system = System
 phone = Smartphone
 phone-title = OurSpace auf dem Smartphone nutzen
 phone-text = Der Browser deines Smartphones verbindet sich mit diesem Computer. Dazu muss der Computer eingeschaltet sein und OurSpace laufen.
@@ -1226,15 +1223,15 @@ followers-count = { $n ->
 }
 reader-reply = Antwort auf einen anderen Beitrag
 
-## Replacing payments, and networks
+## Replacing payments, and blockchains
 pay-cancel-pending = Zahlung abbrechen
 pay-cancel-pending-text = Damit wird anstelle der Zahlung eine leere Transaktion gesendet. Wird die Zahlung zuerst bestätigt, lässt sie sich nicht mehr abbrechen.
 pay-speed-up = Beschleunigen
 pay-speed-up-text = Damit wird dieselbe Transaktion mit einer höheren Gebühr erneut gesendet. Der Empfänger erhält das Geld nur einmal.
 pay-not-replaceable = Nur eine ausstehende Zahlung, die auf diesem Gerät signiert wurde, lässt sich abbrechen oder beschleunigen.
-pay-qr-check = Manche Wallets lesen aus diesem Code nur die Adresse. Prüfe den Betrag und das Netzwerk in deiner Wallet:
-warn-no-address-on-chain = { $x } hat keine Adresse für dieses Netzwerk. Der Inhaber hat hier möglicherweise keine Kontrolle über die zugehörige Ethereum-Adresse, und das Geld könnte verloren gehen.
-warn-contract-elsewhere = Diese Adresse ist auf Ethereum ein Contract, in diesem Netzwerk aber nicht. Möglicherweise hat hier niemand die Kontrolle über sie, und das Geld könnte verloren gehen.
+pay-qr-check = Manche Wallets lesen aus diesem Code nur die Adresse. Prüfe den Betrag und die Blockchain in deiner Wallet:
+warn-no-address-on-chain = { $x } hat keine Adresse für diese Blockchain. Der Inhaber hat hier möglicherweise keine Kontrolle über die zugehörige Ethereum-Adresse, und das Geld könnte verloren gehen.
+warn-contract-elsewhere = Diese Adresse ist auf Ethereum ein Contract, auf dieser Blockchain aber nicht. Möglicherweise hat hier niemand die Kontrolle über sie, und das Geld könnte verloren gehen.
 
 ## Moves
 moves = Umgezogene Konten
@@ -1328,7 +1325,7 @@ release-cancel = Anfrage abbrechen
 release-codes = Wiederherstellungscode
 release-codes-text = Gib diesen Code nur deinem Freund. Er gibt ihn zusammen mit den Codes seiner anderen Vertrauenspersonen unter „Verlorenes oder gestohlenes Konto wiederherstellen“ ein.
 repair = Reparatur
-repair-text = Prüft jede gespeicherte Datei und lädt beschädigte erneut von Peers, die sie spiegeln.
+repair-text = Prüft jede gespeicherte Datei und lädt beschädigte erneut von Peers, die eine Kopie davon speichern.
 repair-clock = Auch Datumsangaben einer vorgehenden Uhr korrigieren (die Uhr muss jetzt richtig gehen)
 repair-start = Prüfen und reparieren
 repair-intact = Alle gespeicherten Dateien sind intakt.
@@ -1399,7 +1396,7 @@ host-skipped = Feeds über dem Limit: { $n }
 host-code-invalid = Das ist kein Kopplungscode eines Spiegels, oder ein Teil fehlt. Kopiere ihn noch einmal.
 host-code-used = Dieser Kopplungscode wurde schon verwendet oder ist abgelaufen. Bitte um einen neuen.
 host-no-room = Der Spiegel hat keinen Platz für weitere Nutzer.
-host-code-text = Sende dies privat an eine Person, die es unter Einstellungen › Spiegel einfügt. Es gilt 7 Tage lang für ein Konto.
+host-code-text = Sende dies privat an eine Person, die es unter Einstellungen > Erweitert > Spiegel einfügt. Es gilt 7 Tage lang für ein Konto.
 host-code-lan = Der Spiegel hat noch keine öffentliche Adresse und kein Relay, daher gilt dieser Code nur in seinem lokalen Netzwerk.
 host-users = Nutzer:
 host-feeds = Feeds: { $n }
@@ -1468,7 +1465,7 @@ reactions-quotes = Zitate
 reactions-known = Diese Reaktionen haben deinen Knoten erreicht. Es kann weitere geben.
 reposts-hide = Geteilte Beiträge dieser Person ausblenden
 reposts-show = Geteilte Beiträge dieser Person anzeigen
-hashtag-text = Ein Hashtag, dem du folgst, erscheint als Tab in deiner Timeline, mit Beiträgen aus deinem Netzwerk.
+hashtag-text = Ein Hashtag, dem du folgst, erscheint als Tab in deiner Timeline, mit Beiträgen aus deinem Umfeld.
 search-from = Ergänze from:name oder from:me, um die Beiträge einer Person zu durchsuchen.
 search-from-nobody = Niemand, dem du folgst, hat den Namen, der hinter from: steht.
 search-from-many = Mehrere Personen haben diesen Namen. Verwende from:"vollständiger Name" oder die Adresse der Person.
@@ -1510,6 +1507,7 @@ format-heading = Überschrift
 format-bold = Fett
 format-italic = Kursiv
 format-link = Link
+format-list = Aufzählung
 format-quote = Blockzitat
 format-code = Codeblock
 format-footnote = Fußnote
@@ -1533,7 +1531,7 @@ website-hide = Von deiner Website entfernen
 start-create = Konto erstellen
 start-more = Weitere Optionen
 start-ip = Alle, die dein Konto kennen, können deine IP-Adresse herausfinden, außer du wählst „Nur Tor“ unter „Weitere Optionen“.
-problem-phrases = Schreib deine Wiederherstellungsphrase auf. Ohne sie ist dein Konto verloren, wenn du diesen Computer oder dein Passwort verlierst.
+problem-phrases = Schreib deine Wiederherstellungsphrase und deine Nachfolgephrase auf. Ohne diese beiden Phrasen ist dein Konto verloren, wenn du diesen Computer oder dein Passwort verlierst.
 phrases-text = Halte Stift und Papier bereit. Nach einer kurzen Prüfung werden beide Phrasen von diesem Computer gelöscht.
 phrases-show = Meine Wiederherstellungsphrase anzeigen
 phrases-first = Schreib deine Wiederherstellungsphrase auf, bevor du Geld empfängst. Ohne sie ist das Geld verloren, wenn du diesen Computer oder dein Passwort verlierst.
@@ -1562,3 +1560,17 @@ notify-reactions = „Gefällt mir“-Angaben, geteilte Beiträge, Stimmen und n
 notify-preview = Text von Nachrichten und Beiträgen anzeigen
 notify-message = Nachricht von { $x }
 notify-message-request = Nachrichtenanfrage von { $x }
+
+## Help, first steps and the recovery checklist
+
+help = Hilfe
+advanced = Erweitert
+first-title = Finde deine Leute
+first-paste = Hast du eine Einladung? Füge sie hier ein
+first-invite = Lade jemanden ein
+first-follows = Bring die Konten mit, denen du folgst
+first-import = Datei importieren
+step-done = Erledigt
+step-open = Nicht eingerichtet
+phrases-done = Du musst keine Phrase mehr aufschreiben. Bewahre deine Phrasen sicher auf: OurSpace kann sie nicht noch einmal anzeigen.
+recovery-trouble = Wenn etwas schiefgeht

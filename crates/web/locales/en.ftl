@@ -55,12 +55,12 @@ thread-root-absent = The first post in this thread is unavailable.
 more-answers = Show more replies
 thread-whole = Show all replies
 thread-far = { $n ->
-    [one] 1 reply from outside your network
-   *[other] { $n } replies from outside your network
+    [one] 1 reply from outside your circle
+   *[other] { $n } replies from outside your circle
 }
 original = View original
 delete = Delete
-delete-sure = Delete this post? Peers that mirror your feed will be asked to delete it too.
+delete-sure = Delete this post? Peers that keep a copy of your feed will be asked to delete it too.
 edited = edited
 answers = Replying to
 passes-on = Reposted from
@@ -89,16 +89,16 @@ posts-count = { $n ->
    *[other] { $n } posts
 }
 
-people-whom = Search by name, or enter an invitation, address, domain name, website, email address, phone number, Mastodon or Bluesky handle, npub or nostr:name@domain
+people-whom = Name, invitation, address or handle
 people-empty = You're not following anyone yet.
 people-coming = syncing
 people-quiet = quiet follow
-people-nobody = That isn't an invite link, an address, a domain name, a URL, an email address or a phone number. Check it, or choose one of the suggested people.
+people-nobody = People you don't know yet can't be found by name. Enter their invitation, address, domain name, website, email address, phone number, Mastodon or Bluesky handle, npub or nostr:name@domain.
 
-spoken-of = Popular in your network
+spoken-of = Popular in your circle
 spoken-of-why = { $n ->
-    [one] 1 person in your network replied to or reposted them
-   *[other] { $n } people in your network replied to or reposted them
+    [one] 1 person in your circle replied to or reposted them
+   *[other] { $n } people in your circle replied to or reposted them
 }
 scan = Scan a QR code from an image
 scan-camera = Use camera
@@ -106,8 +106,8 @@ scan-nothing = No QR code found in this image. Try a closer photo that shows the
 alerts-empty = No notifications yet.
 alerts-read = Mark all as read
 alerts-strangers = { $n ->
-    [one] 1 from outside your network
-   *[other] { $n } from outside your network
+    [one] 1 from outside your circle
+   *[other] { $n } from outside your circle
 }
 reason-reply = replied to you
 reason-thread = replied in your thread
@@ -129,16 +129,16 @@ network-peers = { $n ->
    *[other] Connected to { $n } peers
 }
 network-friends = { $n ->
-    [one] 1 peer mirrors your feed or feeds you follow.
-   *[other] { $n } peers mirror your feed or feeds you follow.
+    [one] 1 peer keeps a copy of your feed or of feeds you follow.
+   *[other] { $n } peers keep a copy of your feed or of feeds you follow.
 }
-network-no-friends = No connected peer mirrors the feeds you follow.
+network-no-friends = No connected peer keeps a copy of the feeds you follow.
 network-kept-by = { $n ->
-    [one] At least 1 person mirrors your posts.
-   *[other] At least { $n } people mirror your posts.
+    [one] At least 1 person keeps a copy of your posts.
+   *[other] At least { $n } people keep a copy of your posts.
 }
-network-kept-by-nobody = Your posts have no known mirrors yet.
-network-waits = Your latest posts will be delivered when a mirror comes online.
+network-kept-by-nobody = Nobody is known to keep a copy of your posts yet.
+network-waits = Your latest posts will be delivered when a peer that keeps a copy of your feed comes online.
 network-off = Your node is not running
 network-off-text = OurSpace is in read-only mode, so it cannot sync or post.
 network-listen = Listening addresses
@@ -179,7 +179,7 @@ door-foreign-text = Another website tried to make changes to your account. Nothi
 door-locked = Sign in required
 
 start-title = Welcome to OurSpace
-start-text = Your posts are stored on your computer and mirrored by your followers. There is no server and no company: only you hold the key to your account.
+start-text = Your posts are stored on your computer, and your followers keep a copy. There is no server and no company: only you hold the key to your account.
 start-return = Use an existing account
 start-return-text = Choose how to set up your account on this computer.
 start-list = Recovery phrase
@@ -275,7 +275,7 @@ authorize-warning = Any app can use this name. Authorize it only if you just sta
 authorize-destination = Access goes to:
 authorize-approve = Authorize
 authorize-deny = Deny
-authorize-wait = In OurSpace, open Settings, then Apps, and enter this code:
+authorize-wait = In OurSpace, open Settings > Advanced > Apps and enter this code:
 authorize-here = OurSpace runs on this computer
 authorize-code = Paste this code into the app:
 authorize-approved = Authorized. Continue on your other device.
@@ -392,7 +392,7 @@ moving-updated = { $n ->
 }
 moving-followed = Feeds followed quietly: { $n }.
 moving-nothing = Choose a file to import.
-connections = Networks
+connections = Connected accounts
 connect = Connect
 connect-first = Connect an account
 connect-again = Sign in again
@@ -424,7 +424,7 @@ connect-link-text = Adds your OurSpace address to your bio there, and a link to 
 connect-read = Go to your timeline
 connect-outbox = Outbox
 connect-cache = Cache:
-connect-needed = Connect an account on this network first.
+connect-needed = Connect an account on this service first.
 copy-pending = Sending to { $x }…
 copy-deleting = Deleting on { $x }…
 copy-failed = Failed on { $x }
@@ -520,7 +520,7 @@ return-no-file = Choose a file first.
 look-coming = Setting up demo accounts
 look-coming-text = Their posts will appear in a few seconds.
 timeline-returned = Looking for your posts
-timeline-returned-text = They will sync when your other device or a peer that mirrors them comes online. To speed this up, paste a friend's invite link under People.
+timeline-returned-text = They will sync when your other device or a peer that keeps a copy of them comes online. To speed this up, paste a friend's invite link under People.
 away = OurSpace is not running. Start it again and this page will reconnect. Your draft won't be lost.
 saved = Saved.
 scan-no-camera = No camera available. Choose an image of the QR code instead.
@@ -553,7 +553,7 @@ feed-behind = Your latest posts need to sync first so that none are lost. Try ag
 
 reader-checking = Verifying this feed…
 reader-genuine = Verified by your browser: signed by this account on { $x }.
-reader-altered = Verification failed. This copy was changed after its author signed it, so it is not shown. Another mirror may have an intact copy.
+reader-altered = Verification failed. This copy was changed after its author signed it, so it is not shown. Another peer may have an intact copy.
 reader-unchecked = This feed could not be verified, so it is not shown. Reload the page later.
 reader-file-altered = This file failed verification and is not shown.
 reader-file-absent = This file is unavailable.
@@ -631,7 +631,7 @@ balances = Balances
 balances-show = Show balances
 balance-unknown = Unavailable
 receive = Receive money
-receive-text = Your account is an Ethereum address. Anyone can send money to it, on Ethereum and compatible networks.
+receive-text = Your account is an Ethereum address. Anyone can send money to it, on Ethereum and compatible blockchains.
 copy-address = Copy address
 remove = Remove
 payments-history = History
@@ -648,9 +648,9 @@ pay-name = Name
 pay-address = Address
 pay-amount = Amount
 pay-asset = Asset
-pay-chain = Network
-pay-fee = Network fee
-pay-max-fee = Maximum network fee
+pay-chain = Blockchain
+pay-fee = Transaction fee
+pay-max-fee = Maximum transaction fee
 pay-max-total = Maximum total
 pay-status = Status
 pay-transaction = Transaction
@@ -674,15 +674,15 @@ pay-canceled = I canceled it in my wallet
 pay-nonce = Nonce
 pay-resumed = You already started this payment, so nothing new was sent. Once it is confirmed, you can send the same amount again.
 pay-rejected = You rejected the request, so nothing was sent.
-pay-wrong-chain = Your wallet is on another network, so nothing was sent. Switch it to { $x } and try again.
+pay-wrong-chain = Your wallet is on another blockchain, so nothing was sent. Switch it to { $x } and try again.
 pay-recipient = This recipient cannot be paid.
-pay-funds = Your account does not have enough on this network.
-pay-fee-funds = Your account does not have enough to cover the network fee.
+pay-funds = Your account does not have enough on this blockchain.
+pay-fee-funds = Your account does not have enough to cover the transaction fee.
 pay-unaccepted = Nothing was sent, because of a warning.
 pay-stale = The fee estimate has expired, so nothing was sent. Reload the page and review the payment again.
 pay-sent = This payment was already started. Reload the page to see its status.
 pay-hash-wrong = That is not the transaction hash of this payment.
-pay-hash-unknown = That transaction is not confirmed on this network yet. Check the hash, or try again shortly.
+pay-hash-unknown = That transaction is not confirmed on this blockchain yet. Check the hash, or try again shortly.
 amount-wrong = That isn't an amount. Enter a number like 0.5.
 amount-zero = The amount must be greater than zero.
 amount-ambiguous = That amount is ambiguous, because its comma or point could separate thousands or decimals. Enter 1000 or 1.0.
@@ -708,30 +708,30 @@ warn-successor = This account has moved to { $x }. Its key may be lost or stolen
 warn-look-alike = This account's name looks like { $x }, but it is a different account. It may be an impersonator.
 warn-name-moved = The domain name { $x } points to a different account than it used to. It may have changed hands.
 warn-maybe-paid = You sent the same payment in the last day, and another transaction replaced it. Check whether that one has paid it.
-warn-high-fee = The network fee is unusually high.
+warn-high-fee = The transaction fee is unusually high.
 warn-unverified = { $x } points to this address, but no signed profile confirms the name.
 warn-unlisted-token = The token { $x } is not in your settings. It may be worthless.
 handles = Payment links
 handles-text = Other ways to pay you. They appear as links on your public profile.
 handle-wrong = That isn't a valid username or address for { $x }.
-chains = Networks and tokens
-chains-text = Balances and payments go through each network's RPC endpoint, which learns your address and your IP address. None is contacted until you use a payment feature or an ENS name.
-chains-reset = Restore the built-in networks
+chains = Blockchains and tokens
+chains-text = Balances and payments go through each blockchain's RPC endpoint, which learns your address and your IP address. None is contacted until you use a payment feature or an ENS name.
+chains-reset = Restore the built-in blockchains
 chain-id = Chain ID { $x }
 chain-default = Default
 chain-make-default = Make default
-chain-remove = Remove network
-chain-add = Add network
+chain-remove = Remove blockchain
+chain-add = Add blockchain
 chain-name = Name
 chain-currency = Currency symbol
 chain-rpc = RPC endpoint
 chain-advanced = Advanced
 chain-ens = Custom ENS registry
 token-add = Add a token by its contract address
-token-unknown = That token does not exist on this network.
-rpc-down = The network's RPC endpoint is not working. Try again later, or change it in Settings.
-rpc-wrong-chain = The RPC endpoint belongs to another network. Correct it in Settings.
-reader-pay-fee = Your wallet shows the network fee and the total before you confirm.
+token-unknown = That token does not exist on this blockchain.
+rpc-down = The blockchain's RPC endpoint is not working. Try again later, or change it in Settings > Advanced > Blockchains and tokens.
+rpc-wrong-chain = The RPC endpoint belongs to another blockchain. Correct it in Settings > Advanced > Blockchains and tokens.
+reader-pay-fee = Your wallet shows the transaction fee and the total before you confirm.
 reader-pay-sent = Sent. Transaction: { $x }
 
 ## Names
@@ -773,7 +773,6 @@ step-invalid = Invalid
 
 ## Friends and audiences
 friends = Friends
-friends-link = Share encrypted posts that only your friends can read.
 friends-text = Friends can read the posts that you publish for Friends. These are end-to-end encrypted, and your friend list is not published.
 friends-yours = Your friends
 friends-empty = You haven't added any friends yet.
@@ -1033,7 +1032,7 @@ magnet = Magnet link
 magnet-text = Any BitTorrent client can download this while your node, or another seeder, is online. The link may contain your IP address.
 magnet-bundle = The file is a git bundle of the feed as it is now, without media. Open it with git clone.
 magnet-open = Open in a BitTorrent client ({ $x })
-magnet-off = Magnet links need GitTorrent. Turn it on from the Network page.
+magnet-off = Magnet links need GitTorrent. Turn it on in Settings > Advanced > Network.
 magnet-unavailable = Your node cannot seed this. It seeds only public feeds and files that it has downloaded.
 
 people-look = Look up
@@ -1112,23 +1111,21 @@ pack-size = Accounts in this starter pack: { $n }
 pack-follow = Follow all ({ $n })
 pack-followed = There is no one left to follow.
 
-door-misdirected-text = The app is not available under this name. On your computer, run “ourspace open”. On a phone, use the address shown in Settings > Phone.
+door-misdirected-text = The app is not available under this name. On your computer, run “ourspace open”. On a phone, use the address shown in Settings > Account > Phone.
 sign-in = Sign in
 sign-in-already = I'm already signed in
 sign-in-local = You can sign in without a password: open OurSpace from your applications menu, or run “ourspace open”.
-sign-in-remote = You can sign in without a password: on your computer, go to Settings > Phone and scan the pairing code.
+sign-in-remote = You can sign in without a password: on your computer, go to Settings > Account > Phone and scan the pairing code.
 sign-in-weak = This password is incorrect, or too easy to guess for signing in from another device. You can use a pairing code instead.
 backup-local = Download the backup on the computer that runs OurSpace.
 pair-title = Pair this browser
-pair-text = This browser will have full access to your account until you sign it out in Settings > Phone. Pair only a device of your own.
+pair-text = This browser will have full access to your account until you sign it out in Settings > Account > Phone. Pair only a device of your own.
 pair-confirm = Pair
 pair-invalid = This pairing code has expired or was already used. Create a new one on your computer.
 
 preferences = Preferences
 appearance = Appearance
-moderation = Moderation
 account = Account
-system = System
 phone = Phone
 phone-title = Use OurSpace on your phone
 phone-text = Your phone's browser connects to this computer, which must be on and running OurSpace.
@@ -1227,15 +1224,15 @@ followers-count = { $n ->
 }
 reader-reply = Replying to another post
 
-## Replacing payments, and networks
+## Replacing payments, and blockchains
 pay-cancel-pending = Cancel payment
 pay-cancel-pending-text = This sends an empty transaction in place of the payment. If the payment is confirmed first, it can't be canceled.
 pay-speed-up = Speed up
 pay-speed-up-text = This sends the same transaction again with a higher fee. The recipient is paid only once.
 pay-not-replaceable = Only a pending payment that was signed on this device can be canceled or sped up.
-pay-qr-check = Some wallets read only the address from this code. Check the amount and the network in your wallet:
-warn-no-address-on-chain = { $x } has no address for this network. Its owner may not control its Ethereum address here, and the money could be lost.
-warn-contract-elsewhere = This address is a contract on Ethereum, but not on this network. Nobody may control it here, and the money could be lost.
+pay-qr-check = Some wallets read only the address from this code. Check the amount and the blockchain in your wallet:
+warn-no-address-on-chain = { $x } has no address for this blockchain. Its owner may not control its Ethereum address here, and the money could be lost.
+warn-contract-elsewhere = This address is a contract on Ethereum, but not on this blockchain. Nobody may control it here, and the money could be lost.
 
 ## Moves
 moves = Moved accounts
@@ -1329,7 +1326,7 @@ release-cancel = Cancel request
 release-codes = Recovery code
 release-codes-text = Give this only to your friend. They enter it under “Recover a lost or stolen account”, with their other guardians' codes.
 repair = Repair
-repair-text = Checks every stored file, and fetches damaged ones again from other people's mirrors.
+repair-text = Checks every stored file, and fetches damaged ones again from other people's copies.
 repair-clock = Also correct dates from a clock that was ahead (the clock must be right now)
 repair-start = Check and repair
 repair-intact = All stored files are intact.
@@ -1400,7 +1397,7 @@ host-skipped = Feeds over the limit: { $n }
 host-code-invalid = That isn't a mirror's pairing code, or part of it is missing. Copy it again.
 host-code-used = That pairing code was already used or has expired. Ask for a new one.
 host-no-room = The mirror has no room for another user.
-host-code-text = Send this privately to one person, who pastes it under Settings › Mirror. It works for one account, within 7 days.
+host-code-text = Send this privately to one person, who pastes it under Settings > Advanced > Mirror. It works for one account, within 7 days.
 host-code-lan = The mirror has no public address or relay yet, so this code works only in its local network.
 host-users = Users:
 host-feeds = Feeds: { $n }
@@ -1469,7 +1466,7 @@ reactions-quotes = Quotes
 reactions-known = These are the reactions that have reached your node. There may be more.
 reposts-hide = Hide their reposts
 reposts-show = Show their reposts
-hashtag-text = A hashtag you follow is a tab of your timeline, with posts from your network.
+hashtag-text = A hashtag you follow is a tab of your timeline, with posts from your circle.
 search-from = Add from:name or from:me to search one person's posts.
 search-from-nobody = Nobody you follow has the name after from:.
 search-from-many = Several people have that name. Use from:"full name" or their address.
@@ -1511,6 +1508,7 @@ format-heading = Heading
 format-bold = Bold
 format-italic = Italic
 format-link = Link
+format-list = Bulleted list
 format-quote = Block quote
 format-code = Code block
 format-footnote = Footnote
@@ -1534,7 +1532,7 @@ website-hide = Remove from your website
 start-create = Create account
 start-more = More options
 start-ip = Anyone who knows your account can look up your IP address, unless you choose Tor-only under More options.
-problem-phrases = Write down your recovery phrase. Without it, losing this computer or your password means losing your account.
+problem-phrases = Write down your recovery phrase and your successor phrase. Without these two phrases, losing this computer or your password means losing your account.
 phrases-text = Have a pen and paper ready. After a short check, both phrases are erased from this computer.
 phrases-show = Show my recovery phrase
 phrases-first = Write down your recovery phrase before you receive money. Without it, losing this computer or your password means losing the money.
@@ -1563,3 +1561,17 @@ notify-reactions = Likes, reposts, votes and follows
 notify-preview = Include the text of messages and posts
 notify-message = Message from { $x }
 notify-message-request = Message request from { $x }
+
+## Help, first steps and the recovery checklist
+
+help = Help
+advanced = Advanced
+first-title = Find your people
+first-paste = Got an invitation? Paste it here
+first-invite = Invite someone
+first-follows = Bring your follows
+first-import = Import a file
+step-done = Done
+step-open = Not set up
+phrases-done = No phrase is waiting to be written down. Keep the ones you have in a safe place: OurSpace cannot show them again.
+recovery-trouble = If something goes wrong

@@ -55,12 +55,12 @@ thread-root-absent = La primera publicación de este hilo no está disponible.
 more-answers = Mostrar más respuestas
 thread-whole = Mostrar todas las respuestas
 thread-far = { $n ->
-    [one] 1 respuesta de fuera de tu red
-   *[other] { $n } respuestas de fuera de tu red
+    [one] 1 respuesta de fuera de tu círculo
+   *[other] { $n } respuestas de fuera de tu círculo
 }
 original = Ver original
 delete = Eliminar
-delete-sure = ¿Eliminar esta publicación? Se pedirá a los pares que replican tu feed que también la eliminen.
+delete-sure = ¿Eliminar esta publicación? Se pedirá a los pares que guardan una copia de tu feed que también la eliminen.
 edited = editada
 answers = En respuesta a
 passes-on = Republicado de
@@ -89,16 +89,16 @@ posts-count = { $n ->
    *[other] { $n } publicaciones
 }
 
-people-whom = Busca por nombre o escribe una invitación, una dirección, un nombre de dominio, un sitio web, un correo, un teléfono, un usuario de Mastodon o Bluesky, un npub o nostr:nombre@dominio
+people-whom = Nombre, invitación, dirección o usuario
 people-empty = Todavía no sigues a nadie.
 people-coming = sincronizando
 people-quiet = seguimiento silencioso
-people-nobody = No es un enlace de invitación, una dirección, un nombre de dominio, una URL, un correo ni un teléfono. Revísalo o elige a una de las personas sugeridas.
+people-nobody = No puedes encontrar por su nombre a quien aún no conoces. Escribe su invitación, dirección, nombre de dominio, sitio web, correo, teléfono, usuario de Mastodon o Bluesky, npub o nostr:nombre@dominio.
 
-spoken-of = Popular en tu red
+spoken-of = Popular en tu círculo
 spoken-of-why = { $n ->
-    [one] 1 persona de tu red le ha respondido o ha republicado sus publicaciones
-   *[other] { $n } personas de tu red le han respondido o han republicado sus publicaciones
+    [one] 1 persona de tu círculo le ha respondido o ha republicado sus publicaciones
+   *[other] { $n } personas de tu círculo le han respondido o han republicado sus publicaciones
 }
 scan = Escanear un código QR de una imagen
 scan-camera = Usar la cámara
@@ -106,8 +106,8 @@ scan-nothing = No se ha encontrado ningún código QR en esta imagen. Prueba con
 alerts-empty = Aún no tienes notificaciones.
 alerts-read = Marcar todo como leído
 alerts-strangers = { $n ->
-    [one] 1 de fuera de tu red
-   *[other] { $n } de fuera de tu red
+    [one] 1 de fuera de tu círculo
+   *[other] { $n } de fuera de tu círculo
 }
 reason-reply = te ha respondido
 reason-thread = ha respondido en tu hilo
@@ -129,16 +129,16 @@ network-peers = { $n ->
    *[other] Conectado a { $n } pares
 }
 network-friends = { $n ->
-    [one] 1 par replica tu feed o feeds que sigues.
-   *[other] { $n } pares replican tu feed o feeds que sigues.
+    [one] 1 par guarda una copia de tu feed o de feeds que sigues.
+   *[other] { $n } pares guardan una copia de tu feed o de feeds que sigues.
 }
-network-no-friends = Ningún par conectado replica los feeds que sigues.
+network-no-friends = Ningún par conectado guarda una copia de los feeds que sigues.
 network-kept-by = { $n ->
-    [one] Al menos 1 persona replica tus publicaciones.
-   *[other] Al menos { $n } personas replican tus publicaciones.
+    [one] Al menos 1 persona guarda una copia de tus publicaciones.
+   *[other] Al menos { $n } personas guardan una copia de tus publicaciones.
 }
-network-kept-by-nobody = Aún no se conocen réplicas de tus publicaciones.
-network-waits = Tus últimas publicaciones se entregarán cuando se conecte un par que replique tu feed.
+network-kept-by-nobody = Aún no se conocen copias de tus publicaciones.
+network-waits = Tus últimas publicaciones se entregarán cuando se conecte un par que guarde una copia de tu feed.
 network-off = Tu nodo no está en marcha
 network-off-text = OurSpace está en modo de solo lectura, así que no puede sincronizar ni publicar.
 network-listen = Direcciones de escucha
@@ -179,7 +179,7 @@ door-foreign-text = Otro sitio web ha intentado hacer cambios en tu cuenta. No s
 door-locked = Debes iniciar sesión
 
 start-title = Te damos la bienvenida a OurSpace
-start-text = Tus publicaciones se guardan en tu ordenador y tus seguidores las replican. Sin servidor ni empresa: solo tú tienes la clave de tu cuenta.
+start-text = Tus publicaciones se guardan en tu ordenador y tus seguidores guardan una copia. Sin servidor ni empresa: solo tú tienes la clave de tu cuenta.
 start-return = Usar una cuenta existente
 start-return-text = Elige cómo configurar tu cuenta en este ordenador.
 start-list = Frase de recuperación
@@ -275,7 +275,7 @@ authorize-warning = Cualquier aplicación puede usar este nombre. Autorízala so
 authorize-destination = El acceso se concede a:
 authorize-approve = Autorizar
 authorize-deny = Denegar
-authorize-wait = En OurSpace, abre Ajustes, luego Aplicaciones, e introduce este código:
+authorize-wait = En OurSpace, abre Ajustes > Avanzado > Aplicaciones e introduce este código:
 authorize-here = OurSpace se ejecuta en este ordenador
 authorize-code = Pega este código en la aplicación:
 authorize-approved = Aplicación autorizada. Continúa en tu otro dispositivo.
@@ -392,7 +392,7 @@ moving-updated = { $n ->
 }
 moving-followed = Feeds seguidos en silencio: { $n }.
 moving-nothing = Elige un archivo para importar.
-connections = Redes
+connections = Cuentas conectadas
 connect = Conectar
 connect-first = Conectar una cuenta
 connect-again = Volver a iniciar sesión
@@ -424,7 +424,7 @@ connect-link-text = Añade tu dirección de OurSpace a tu biografía allí y un 
 connect-read = Ir a tu cronología
 connect-outbox = Bandeja de salida
 connect-cache = Caché:
-connect-needed = Primero conecta una cuenta de esta red.
+connect-needed = Primero conecta una cuenta de este servicio.
 copy-pending = Enviando a { $x }…
 copy-deleting = Eliminando en { $x }…
 copy-failed = Error en { $x }
@@ -520,7 +520,7 @@ return-no-file = Elige primero un archivo.
 look-coming = Preparando las cuentas demo
 look-coming-text = Sus publicaciones aparecerán aquí en unos segundos.
 timeline-returned = Buscando tus publicaciones
-timeline-returned-text = Se sincronizarán cuando se conecte tu otro dispositivo o un par que las replique. Para acelerarlo, pega el enlace de invitación de un amigo en Personas.
+timeline-returned-text = Se sincronizarán cuando se conecte tu otro dispositivo o un par que guarde una copia. Para acelerarlo, pega el enlace de invitación de un amigo en Personas.
 away = OurSpace no está en marcha. Inícialo de nuevo y esta página se reconectará. Tu borrador no se perderá.
 saved = Guardado.
 scan-no-camera = No hay ninguna cámara disponible. Elige una imagen del código QR.
@@ -553,7 +553,7 @@ feed-behind = Primero deben sincronizarse tus últimas publicaciones para que no
 
 reader-checking = Verificando este feed…
 reader-genuine = Verificado por tu navegador: firmado por esta cuenta el { $x }.
-reader-altered = La verificación ha fallado. Esta copia se modificó después de que su autor la firmara, así que no se muestra. Puede que otra réplica esté intacta.
+reader-altered = La verificación ha fallado. Esta copia se modificó después de que su autor la firmara, así que no se muestra. Puede que otra copia esté intacta.
 reader-unchecked = No se ha podido verificar este feed, así que no se muestra. Recarga la página más tarde.
 reader-file-altered = Este archivo no ha superado la verificación y no se muestra.
 reader-file-absent = Este archivo no está disponible.
@@ -631,7 +631,7 @@ balances = Saldos
 balances-show = Mostrar saldos
 balance-unknown = No disponible
 receive = Recibir dinero
-receive-text = Tu cuenta es una dirección de Ethereum. Cualquiera puede enviarle dinero, en Ethereum y en redes compatibles.
+receive-text = Tu cuenta es una dirección de Ethereum. Cualquiera puede enviarle dinero, en Ethereum y en blockchains compatibles.
 copy-address = Copiar dirección
 remove = Quitar
 payments-history = Historial
@@ -648,9 +648,9 @@ pay-name = Nombre
 pay-address = Dirección
 pay-amount = Importe
 pay-asset = Activo
-pay-chain = Red
-pay-fee = Tarifa de red
-pay-max-fee = Tarifa de red máxima
+pay-chain = Blockchain
+pay-fee = Tarifa de transacción
+pay-max-fee = Tarifa de transacción máxima
 pay-max-total = Total máximo
 pay-status = Estado
 pay-transaction = Transacción
@@ -674,15 +674,15 @@ pay-canceled = Lo cancelé en mi monedero
 pay-nonce = Nonce
 pay-resumed = Ya habías iniciado este pago, así que no se ha enviado nada nuevo. Cuando se confirme, podrás volver a enviar el mismo importe.
 pay-rejected = Has rechazado la solicitud, así que no se ha enviado nada.
-pay-wrong-chain = Tu monedero está en otra red, así que no se ha enviado nada. Cámbialo a { $x } e inténtalo de nuevo.
+pay-wrong-chain = Tu monedero está en otra blockchain, así que no se ha enviado nada. Cámbialo a { $x } e inténtalo de nuevo.
 pay-recipient = No se puede pagar a este destinatario.
-pay-funds = Tu cuenta no tiene saldo suficiente en esta red.
-pay-fee-funds = Tu cuenta no tiene saldo suficiente para cubrir la tarifa de red.
+pay-funds = Tu cuenta no tiene saldo suficiente en esta blockchain.
+pay-fee-funds = Tu cuenta no tiene saldo suficiente para cubrir la tarifa de transacción.
 pay-unaccepted = No se ha enviado nada debido a una advertencia.
 pay-stale = La estimación de la tarifa ha caducado, así que no se ha enviado nada. Recarga la página y revisa el pago de nuevo.
 pay-sent = Este pago ya se ha iniciado. Recarga la página para ver su estado.
 pay-hash-wrong = Ese no es el hash de la transacción de este pago.
-pay-hash-unknown = Esa transacción aún no está confirmada en esta red. Revisa el hash o inténtalo de nuevo en unos instantes.
+pay-hash-unknown = Esa transacción aún no está confirmada en esta blockchain. Revisa el hash o inténtalo de nuevo en unos instantes.
 amount-wrong = Eso no es un importe. Introduce un número como 0.5.
 amount-zero = El importe debe ser mayor que cero.
 amount-ambiguous = Ese importe es ambiguo, porque la coma o el punto podrían separar miles o decimales. Introduce 1000 o 1.0.
@@ -708,30 +708,30 @@ warn-successor = Esta cuenta se ha trasladado a { $x }. Puede que su clave se ha
 warn-look-alike = El nombre de esta cuenta se parece a { $x }, pero es una cuenta distinta. Podría ser una suplantación de identidad.
 warn-name-moved = El nombre de dominio { $x } apunta a una cuenta distinta de la de antes. Puede que haya cambiado de manos.
 warn-maybe-paid = El mismo pago se envió en las últimas 24 horas y otra transacción lo reemplazó. Puede que ya esté pagado.
-warn-high-fee = La tarifa de red es inusualmente alta.
+warn-high-fee = La tarifa de transacción es inusualmente alta.
 warn-unverified = { $x } apunta a esta dirección, pero ningún perfil firmado confirma el nombre de dominio.
 warn-unlisted-token = El token { $x } no está en tus ajustes. Puede que no tenga ningún valor.
 handles = Enlaces de pago
 handles-text = Otras formas de pagarte. Aparecen como enlaces en tu perfil público.
 handle-wrong = Eso no es un nombre de usuario ni una dirección válidos para { $x }.
-chains = Redes y tokens
-chains-text = Las consultas de saldo y los pagos pasan por el endpoint RPC de cada red, que así conoce tu dirección y tu dirección IP. No se contacta con ninguno hasta que usas una función de pago o un nombre ENS.
-chains-reset = Restaurar las redes predefinidas
+chains = Blockchains y tokens
+chains-text = Las consultas de saldo y los pagos pasan por el endpoint RPC de cada blockchain, que así conoce tu dirección y tu dirección IP. No se contacta con ninguno hasta que usas una función de pago o un nombre ENS.
+chains-reset = Restaurar las blockchains predefinidas
 chain-id = ID de cadena { $x }
 chain-default = Predeterminada
 chain-make-default = Usar como predeterminada
-chain-remove = Quitar red
-chain-add = Añadir red
+chain-remove = Quitar blockchain
+chain-add = Añadir blockchain
 chain-name = Nombre
 chain-currency = Símbolo de moneda
 chain-rpc = Endpoint RPC
 chain-advanced = Opciones avanzadas
 chain-ens = Contrato de registro ENS personalizado
 token-add = Añadir un token por su dirección de contrato
-token-unknown = Ese token no existe en esta red.
-rpc-down = El endpoint RPC de la red no funciona. Inténtalo de nuevo más tarde o cámbialo en Ajustes.
-rpc-wrong-chain = El endpoint RPC pertenece a otra red. Corrígelo en Ajustes.
-reader-pay-fee = Tu monedero muestra la tarifa de red y el total antes de que confirmes.
+token-unknown = Ese token no existe en esta blockchain.
+rpc-down = El endpoint RPC de la blockchain no funciona. Inténtalo de nuevo más tarde o cámbialo en Ajustes > Avanzado > Blockchains y tokens.
+rpc-wrong-chain = El endpoint RPC pertenece a otra blockchain. Corrígelo en Ajustes > Avanzado > Blockchains y tokens.
+reader-pay-fee = Tu monedero muestra la tarifa de transacción y el total antes de que confirmes.
 reader-pay-sent = Enviado. Transacción: { $x }
 
 ## Names
@@ -773,7 +773,6 @@ step-invalid = No válido
 
 ## Friends and audiences
 friends = Amigos
-friends-link = Comparte publicaciones cifradas que solo tus amigos pueden leer.
 friends-text = Tus amigos pueden leer lo que publiques para «Amigos». Estas publicaciones están cifradas de extremo a extremo, y tu lista de amigos no se publica.
 friends-yours = Tus amigos
 friends-empty = Todavía no has añadido a ningún amigo.
@@ -1032,7 +1031,7 @@ magnet = Enlace magnet
 magnet-text = Cualquier cliente de BitTorrent puede descargar esto mientras tu nodo u otra semilla esté en línea. El enlace puede contener tu dirección IP.
 magnet-bundle = El archivo es un bundle de git con el estado actual del feed, sin archivos multimedia. Ábrelo con git clone.
 magnet-open = Abrir en un cliente de BitTorrent ({ $x })
-magnet-off = Los enlaces magnet necesitan GitTorrent. Actívalo en la página Red.
+magnet-off = Los enlaces magnet necesitan GitTorrent. Actívalo en Ajustes > Avanzado > Red.
 magnet-unavailable = Tu nodo no puede compartir esto. Solo comparte feeds y archivos públicos que ya ha descargado.
 
 people-look = Buscar
@@ -1111,23 +1110,21 @@ pack-size = Cuentas en este paquete de inicio: { $n }
 pack-follow = Seguir a todos ({ $n })
 pack-followed = No queda nadie por seguir.
 
-door-misdirected-text = La aplicación no está disponible con este nombre. En tu ordenador, ejecuta «ourspace open». En un móvil, usa la dirección que aparece en Ajustes > Móvil.
+door-misdirected-text = La aplicación no está disponible con este nombre. En tu ordenador, ejecuta «ourspace open». En un móvil, usa la dirección que aparece en Ajustes > Cuenta > Móvil.
 sign-in = Iniciar sesión
 sign-in-already = Ya he iniciado sesión
 sign-in-local = Puedes iniciar sesión sin contraseña: abre OurSpace desde el menú de aplicaciones o ejecuta «ourspace open».
-sign-in-remote = Puedes iniciar sesión sin contraseña: en tu ordenador, ve a Ajustes > Móvil y escanea el código de vinculación.
+sign-in-remote = Puedes iniciar sesión sin contraseña: en tu ordenador, ve a Ajustes > Cuenta > Móvil y escanea el código de vinculación.
 sign-in-weak = Esta contraseña es incorrecta o demasiado fácil de adivinar para iniciar sesión desde otro dispositivo. Puedes usar un código de vinculación.
 backup-local = Descarga la copia de seguridad en el equipo que ejecuta OurSpace.
 pair-title = Vincular este navegador
-pair-text = Este navegador tendrá acceso total a tu cuenta hasta que cierres su sesión en Ajustes > Móvil. Vincula solo tus propios dispositivos.
+pair-text = Este navegador tendrá acceso total a tu cuenta hasta que cierres su sesión en Ajustes > Cuenta > Móvil. Vincula solo tus propios dispositivos.
 pair-confirm = Vincular
 pair-invalid = Este código de vinculación ha caducado o ya se ha usado. Crea uno nuevo en tu ordenador.
 
 preferences = Preferencias
 appearance = Apariencia
-moderation = Moderación
 account = Cuenta
-system = Sistema
 phone = Móvil
 phone-title = Usa OurSpace en tu móvil
 phone-text = El navegador de tu móvil se conecta a este ordenador, que debe estar encendido y con OurSpace en marcha.
@@ -1226,15 +1223,15 @@ followers-count = { $n ->
 }
 reader-reply = En respuesta a otra publicación
 
-## Replacing payments, and networks
+## Replacing payments, and blockchains
 pay-cancel-pending = Cancelar pago
 pay-cancel-pending-text = Esto envía una transacción vacía en lugar del pago. Si el pago se confirma antes, no se puede cancelar.
 pay-speed-up = Acelerar
 pay-speed-up-text = Esto vuelve a enviar la misma transacción con una tarifa más alta. El destinatario solo recibe el pago una vez.
 pay-not-replaceable = Solo se puede cancelar o acelerar un pago pendiente que se haya firmado en este dispositivo.
-pay-qr-check = Algunos monederos solo leen la dirección de este código. Comprueba el importe y la red en tu monedero:
-warn-no-address-on-chain = { $x } no tiene dirección para esta red. Puede que su titular no controle aquí su dirección de Ethereum, y el dinero podría perderse.
-warn-contract-elsewhere = Esta dirección es un contrato en Ethereum, pero no en esta red. Puede que aquí nadie la controle, y el dinero podría perderse.
+pay-qr-check = Algunos monederos solo leen la dirección de este código. Comprueba el importe y la blockchain en tu monedero:
+warn-no-address-on-chain = { $x } no tiene dirección para esta blockchain. Puede que su titular no controle aquí su dirección de Ethereum, y el dinero podría perderse.
+warn-contract-elsewhere = Esta dirección es un contrato en Ethereum, pero no en esta blockchain. Puede que aquí nadie la controle, y el dinero podría perderse.
 
 ## Moves
 moves = Cuentas trasladadas
@@ -1328,7 +1325,7 @@ release-cancel = Cancelar solicitud
 release-codes = Código de recuperación
 release-codes-text = Dáselo solo a tu amigo. Debe introducirlo en «Recuperar una cuenta perdida o robada», junto con los códigos de sus otros custodios.
 repair = Reparación
-repair-text = Comprueba todos los archivos guardados y vuelve a descargar los dañados desde las réplicas de otras personas.
+repair-text = Comprueba todos los archivos guardados y vuelve a descargar los dañados desde las copias de otras personas.
 repair-clock = Corregir también las fechas de un reloj que iba adelantado (ahora debe estar en hora)
 repair-start = Comprobar y reparar
 repair-intact = Todos los archivos guardados están intactos.
@@ -1399,7 +1396,7 @@ host-skipped = Feeds por encima del límite: { $n }
 host-code-invalid = Eso no es el código de vinculación de una réplica, o falta una parte. Cópialo de nuevo.
 host-code-used = Ese código de vinculación ya se usó o ha caducado. Pide otro.
 host-no-room = La réplica no admite más usuarios.
-host-code-text = Envía esto en privado a una persona, que lo pegará en Ajustes › Réplica. Sirve para una cuenta, durante 7 días.
+host-code-text = Envía esto en privado a una persona, que lo pegará en Ajustes > Avanzado > Réplica. Sirve para una cuenta, durante 7 días.
 host-code-lan = La réplica aún no tiene dirección pública ni relé, así que este código solo sirve en su red local.
 host-users = Usuarios:
 host-feeds = Feeds: { $n }
@@ -1468,7 +1465,7 @@ reactions-quotes = Citas
 reactions-known = Estas son las reacciones que han llegado a tu nodo. Puede haber más.
 reposts-hide = Ocultar sus republicaciones
 reposts-show = Mostrar sus republicaciones
-hashtag-text = Cada etiqueta que sigues es una pestaña de tu cronología, con publicaciones de tu red.
+hashtag-text = Cada etiqueta que sigues es una pestaña de tu cronología, con publicaciones de tu círculo.
 search-from = Añade from:name o from:me para buscar en las publicaciones de una persona.
 search-from-nobody = El nombre que va después de from: no es de nadie a quien sigas.
 search-from-many = Hay varias personas con ese nombre. Usa from:"nombre completo" o su dirección.
@@ -1510,6 +1507,7 @@ format-heading = Encabezado
 format-bold = Negrita
 format-italic = Cursiva
 format-link = Enlace
+format-list = Lista con viñetas
 format-quote = Cita en bloque
 format-code = Bloque de código
 format-footnote = Nota al pie
@@ -1533,7 +1531,7 @@ website-hide = Quitar de tu sitio web
 start-create = Crear cuenta
 start-more = Más opciones
 start-ip = Cualquiera que conozca tu cuenta puede averiguar tu dirección IP, a menos que elijas «Solo Tor» en «Más opciones».
-problem-phrases = Anota tu frase de recuperación. Sin ella, si pierdes este ordenador o tu contraseña, perderás tu cuenta.
+problem-phrases = Anota tu frase de recuperación y tu frase de sucesión. Sin estas dos frases, si pierdes este ordenador o tu contraseña, perderás tu cuenta.
 phrases-text = Ten a mano papel y bolígrafo. Tras una breve comprobación, las dos frases se borran de este ordenador.
 phrases-show = Mostrar mi frase de recuperación
 phrases-first = Anota tu frase de recuperación antes de recibir dinero. Sin ella, si pierdes este ordenador o tu contraseña, perderás el dinero.
@@ -1562,3 +1560,17 @@ notify-reactions = «Me gusta», republicaciones, votos y nuevos seguidores
 notify-preview = Incluir el texto de los mensajes y las publicaciones
 notify-message = Mensaje de { $x }
 notify-message-request = Solicitud de mensaje de { $x }
+
+## Help, first steps and the recovery checklist
+
+help = Ayuda
+advanced = Avanzado
+first-title = Encuentra a tu gente
+first-paste = ¿Tienes una invitación? Pégala aquí
+first-invite = Invita a alguien
+first-follows = Trae las cuentas que sigues
+first-import = Importar un archivo
+step-done = Hecho
+step-open = Sin configurar
+phrases-done = No queda ninguna frase por anotar. Guarda las que tienes en un lugar seguro: OurSpace no puede volver a mostrarlas.
+recovery-trouble = Si algo sale mal

@@ -22,6 +22,12 @@ const SVG: &str = "image/svg+xml";
 /// Name, media type and content of each asset.
 static FILES: &[(&str, &str, &[u8])] = &[
     ("notify.js", JS, include_bytes!("../assets/notify.js")),
+    (
+        "field-error.js",
+        JS,
+        include_bytes!("../assets/field-error.js"),
+    ),
+    ("paste.js", JS, include_bytes!("../assets/paste.js")),
     ("picker.js", JS, include_bytes!("../assets/picker.js")),
     ("editor.js", JS, include_bytes!("../assets/editor.js")),
     ("emoji.js", JS, include_bytes!("../assets/emoji.js")),

@@ -168,7 +168,7 @@ impl View<'_> {
         );
         for follow in self.snapshot.follows()? {
             all.extend(
-                (!self.snapshot.is_followed_for_group(follow.account)?).then_some(follow.account),
+                (!self.snapshot.is_internal_follow(follow.account)?).then_some(follow.account),
             );
         }
         Ok(Vec::from_iter(all))
@@ -186,7 +186,7 @@ impl View<'_> {
     pub(crate) fn relationship(&self, account: Account) -> Result<Relationship> {
         let snapshot = &self.snapshot;
         let following = snapshot.follow(account)?.is_some()
-            && !snapshot.is_followed_for_group(account)?
+            && !snapshot.is_internal_follow(account)?
             || snapshot
                 .foreign_person(account)?
                 .is_some_and(|one| one.followed);

@@ -10,7 +10,6 @@ use crate::{
         groups::{Group, manage},
     },
     reading::read::ReadError,
-    sync::follows,
 };
 
 /// Methods fail with a [`ChatError`], and change nothing then.
@@ -164,11 +163,6 @@ impl Snapshot<'_> {
 
     /// Whether an account's feed is stored only because it shares a group with the user.
     pub fn is_followed_for_group(&self, account: Account) -> Result<bool, ReadError> {
-        let private = self.reader.private()?;
-        Ok(private.is_chat_member(account)?
-            && self
-                .reader
-                .follow(account)?
-                .map_or(Ok(false), |follow| follows::is_for_group(private, &follow))?)
+        Ok(self.reader.private()?.is_chat_member(account)? && self.is_internal_follow(account)?)
     }
 }

@@ -255,7 +255,12 @@ impl Node {
             return self.follow_web_feed(&url, options);
         }
         let known = follows::options_of(self.home(), account)?.unwrap_or_default();
-        let quiet = quiet(options, known.quiet)?;
+        // To the user, an internal follow is none, so following is public. Changing its storage is not.
+        let is_new = options.text_only.is_none()
+            && options.pinned.is_none()
+            && options.quota.is_none()
+            && self.is_internal_follow(account)?;
+        let quiet = quiet(options, known.quiet && !is_new)?;
         let merged = AccountOptions {
             quiet,
             text_only: options.text_only.unwrap_or(known.text_only),
@@ -419,6 +424,10 @@ impl Node {
             self.daemon().wake(Wake::Resync);
         }
         Ok(())
+    }
+
+    pub(super) fn is_internal_follow(&self, account: Account) -> Result<bool, LookupError> {
+        Ok(self.snapshot()?.is_internal_follow(account)?)
     }
 
     fn web_feed_url(&self, account: Account) -> Result<Option<String>, StoreError> {

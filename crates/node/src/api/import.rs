@@ -206,7 +206,9 @@ impl Node {
     fn subscribe(&self, target: &FollowTarget, dry_run: bool) -> Result<bool, FollowsError> {
         let known = match target {
             FollowTarget::Account(account) => {
-                *account == self.account() || follows::options_of(self.home(), *account)?.is_some()
+                *account == self.account()
+                    || follows::options_of(self.home(), *account)?.is_some()
+                        && !self.is_internal_follow(*account)?
             }
             FollowTarget::WebFeed(url) => webfeeds::options_of(self.home(), url)?.is_some(),
             _ => true,

@@ -49,6 +49,18 @@ impl Snapshot<'_> {
         Ok(self.reader.follow(account)?)
     }
 
+    /// Whether an account's feed is stored only to receive its messages.
+    #[doc(hidden)]
+    pub fn is_internal_follow(&self, account: Account) -> Result<bool, ReadError> {
+        let Some(follow) = self.reader.follow(account)? else {
+            return Ok(false);
+        };
+        Ok(crate::sync::internal_follows::is_internal(
+            self.reader.private()?,
+            &follow,
+        )?)
+    }
+
     /// Everything that the user follows, including quiet follows and web feeds.
     pub fn follows(&self) -> Result<Vec<Follow>, ReadError> {
         Ok(self.reader.follows_and_web_feeds()?)

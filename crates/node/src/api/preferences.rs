@@ -21,11 +21,11 @@ use crate::{
     identity::device_trust::OwnDevices,
     people::friends::{
         FriendError,
-        follows::AUTOMATIC,
         preferences::{self, Values},
     },
     publishing::mailbox::DEMO_SETTING,
     sync::{
+        internal_follows::{self, AUTOMATIC},
         mirror::Purge,
         webfeeds::{self, WebFeedOptions},
     },
@@ -71,6 +71,10 @@ fn quiet_follows(reader: &Reader<'_>, own: Account) -> Result<Values, FriendErro
             .unwrap_or_default(),
     );
     let mut values = Values::new();
+    for account in reader.private()?.internal_follows()? {
+        skipped.insert(account);
+        values.insert(format!("contact-feed/{account}"), String::new());
+    }
     let feeds = reader.web_feeds()?;
     let listed = if feeds.is_empty() {
         Default::default()
@@ -206,6 +210,13 @@ impl Node {
         ) {
             ("feed", _) => self.apply_web_feed(subject, options)?,
             ("follow", Some(account)) => self.apply_follow(account, options)?,
+            ("contact-feed", Some(account))
+                if value.is_some() && !store.read()?.denies_account(account)? =>
+            {
+                store.write(|writer| internal_follows::add(writer, account, now))?;
+                self.daemon().wake(Wake::Changed);
+                self.daemon().find(account, Vec::new());
+            }
             ("block", Some(account)) if value.is_some() => self.block(Purge::Account(account))?,
             ("block", Some(account)) => self.unblock(Purge::Account(account))?,
             ("removed-contact", Some(account)) => store.write(|writer| {
@@ -250,13 +261,16 @@ impl Node {
                     }),
                     _,
                 ) => {
-                    writer.put_follow(&Follow {
-                        quiet,
-                        text_only,
-                        pinned,
-                        quota,
-                        ..known.unwrap_or(Follow::new(account, self.now()))
-                    })?;
+                    internal_follows::put_chosen(
+                        writer,
+                        &Follow {
+                            quiet,
+                            text_only,
+                            pinned,
+                            quota,
+                            ..known.unwrap_or(Follow::new(account, self.now()))
+                        },
+                    )?;
                 }
                 (None, Some(known)) if !quiet => writer.put_follow(&Follow { quiet, ..known })?,
                 (None, Some(_))
@@ -265,6 +279,9 @@ impl Node {
                         && !private.is_contact(Peer::Account(account))? =>
                 {
                     writer.forget(account)?
+                }
+                (None, Some(_)) if private.is_contact(Peer::Account(account))? => {
+                    private.mark_internal(account, true)?
                 }
                 (None, _) => {}
             }

@@ -209,7 +209,7 @@ impl Snapshot<'_> {
         Ok(account != self.own
             && !is_hidden
             && crate::foreign::Network::of(account).is_none()
-            && self.follow(account)?.is_none()
+            && (self.follow(account)?.is_none() || self.is_internal_follow(account)?)
             && !self.is_blocked(account)?)
     }
 

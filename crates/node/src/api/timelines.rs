@@ -87,7 +87,7 @@ impl Snapshot<'_> {
         account: Account,
         item: &Item,
     ) -> Result<bool, ReadError> {
-        Ok(self.is_cross_post(account, item)? || self.is_followed_for_group(account)?)
+        Ok(self.is_cross_post(account, item)? || self.is_internal_follow(account)?)
     }
 
     /// Posts by the members of a list, newest first; `None` if there is no such list.

@@ -11,13 +11,14 @@ use ourspace_protocol::{
     time::Millis,
     tox::{Peer, ToxId, ToxKey},
 };
-use ourspace_store::{Contact, ContactState, Follow, Private, StoreError, Writer};
+use ourspace_store::{Contact, ContactState, Private, StoreError, Writer};
 
 use super::{MessageError, conversation};
 use crate::{
     home::Home,
     identity::successors,
     people::friends::{FriendState, roster::Roster},
+    sync::internal_follows,
 };
 
 /// Starts the text of a request from an OurSpace device. Its signed Tox ID and a name follow.
@@ -109,19 +110,14 @@ pub(crate) fn add(
         Peer::Account(account) if let Some(moved) = successors::suspension(private, account)? => {
             return Err(MessageError::Target(moved.refusal("nothing was sent")));
         }
-        Peer::Account(account) if writer.follow(account)?.is_none() => {
-            writer.put_follow(&Follow {
-                quiet: true,
-                ..Follow::new(account, now)
-            })?;
-        }
+        Peer::Account(account) => internal_follows::add(writer, account, now)?,
         Peer::Tox(_) if conversation::group_id(private, peer)?.is_some() => {
             return Err(MessageError::NotAPerson);
         }
         Peer::Tox(_) if id.is_none() && private.contact(peer)?.is_none() => {
             return Err(MessageError::NotFound);
         }
-        _ => {}
+        Peer::Tox(_) => {}
     }
     let old = get(private, peer, now)?;
     if old.state.is_active() && id.is_none_or(|id| old.tox_id == Some(id)) {

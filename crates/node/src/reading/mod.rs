@@ -4,3 +4,6 @@ pub mod item_ref;
 pub mod read;
 pub mod sources;
 pub mod view;
+
+#[doc(hidden)]
+pub mod manual;

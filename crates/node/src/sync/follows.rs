@@ -13,10 +13,11 @@ use ourspace_protocol::{
     limits,
     time::{Millis, rfc3339},
 };
-use ourspace_store::{Feed, Follow, Private, Reader, StoreError, Writer};
+use ourspace_store::{Feed, Follow, Reader, StoreError, Writer};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::internal_follows;
 use crate::{
     home::{Home, HomeError},
     identity::{Identity, IdentityError},
@@ -142,10 +143,7 @@ pub fn follow(
             quota: options.quota,
             ..known.unwrap_or_else(|| Follow::new(account, now))
         };
-        if is_for_group(writer.private(), &follow)? {
-            writer.remove_setting(&format!("{AUTOMATIC}{account}"))?;
-        }
-        Ok(writer.put_follow(&follow)?)
+        Ok(internal_follows::put_chosen(writer, &follow)?)
     })
 }
 
@@ -200,7 +198,7 @@ pub fn found_at(home: &Home, account: Account, urls: &[String]) -> Result<(), Fo
         .write(|writer| Ok(writer.put_locations(account, urls)?))
 }
 
-/// Unfollows an account and deletes its mirrored feed.
+/// Unfollows an account and deletes its mirrored feed, unless that carries a contact's messages.
 ///
 /// # Errors
 /// [`FollowError`]; nothing is changed.
@@ -220,7 +218,7 @@ pub fn unfollow(home: &Home, now: Millis, account: Account) -> Result<(), Follow
                 list(writer, identity, now, &[(account, false, None)])
             })?;
         }
-        Ok(writer.forget(account)?)
+        Ok(internal_follows::end(writer, account)?)
     })
 }
 
@@ -259,13 +257,13 @@ pub fn mark_read<'a>(
     Ok(())
 }
 
-/// All followed accounts, ordered by address.
+/// All followed accounts, ordered by address, without those that are stored only for their messages.
 ///
 /// # Errors
 /// [`FollowError`] if the store fails.
 pub fn list_all(home: &Home) -> Result<Vec<FollowedView>, FollowError> {
     let reader = home.store().read()?;
-    let follows = reader.follows()?.into_iter();
+
     let listed = reader.feed(home.account()?)?.follows()?;
     let view = |follow: Follow| -> Result<FollowedView, FollowError> {
         let row = listed.get(&Followee::Account(follow.account));
@@ -283,7 +281,13 @@ pub fn list_all(home: &Home) -> Result<Vec<FollowedView>, FollowError> {
             since: rfc3339(follow.since),
         })
     };
-    follows.map(view).collect()
+    let mut all = Vec::new();
+    for follow in reader.follows()? {
+        if !internal_follows::is_internal(reader.private()?, &follow)? {
+            all.push(view(follow)?);
+        }
+    }
+    Ok(all)
 }
 
 /// Applies the follows and unfollows in the user's feed locally, after another device has published
@@ -313,8 +317,16 @@ pub fn reconcile(home: &Home) -> Result<bool, FollowError> {
             if begins && !writer.denies_account(account)? {
                 writer.put_follow(&Follow::new(account, row.written))?;
                 changed = true;
+            } else if let Some(known) = known.filter(|one| row.value.following && one.quiet)
+                && internal_follows::is_internal(writer.private(), &known)?
+            {
+                writer.put_follow(&Follow {
+                    quiet: false,
+                    ..known
+                })?;
+                changed = true;
             } else if ends {
-                writer.forget(account)?;
+                internal_follows::end(writer, account)?;
                 changed = true;
             }
         }
@@ -348,22 +360,6 @@ fn keeping_reconciled(
         *reconciled = feed.follows_version()?;
     }
     Ok(())
-}
-
-/// The prefix of the settings that list the follows made for a friendship or a group chat.
-pub(crate) const AUTOMATIC: &str = "friends.follow/";
-
-/// Whether a follow exists only for a group chat, so that its posts stay out of the timeline.
-pub(crate) fn is_for_group(private: Private<'_>, follow: &Follow) -> Result<bool, StoreError> {
-    let account = follow.account;
-    Ok(follow.quiet
-        && private.is_chat_member(account)?
-        && private
-            .setting::<Account>(&format!("{AUTOMATIC}{account}"))?
-            .is_some()
-        && private
-            .membership(account, ourspace_e2ee::message::AudienceId::FRIENDS)?
-            .is_none_or(|one| !one.active))
 }
 
 /// The accounts whose feeds carry keys and messages for the user.

@@ -6,6 +6,7 @@ pub mod connectivity;
 pub mod discovery;
 pub mod follows;
 pub mod gittorrent;
+pub(crate) mod internal_follows;
 pub mod mirror;
 pub mod network;
 pub mod notices;

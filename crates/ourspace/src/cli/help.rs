@@ -1,10 +1,35 @@
-//! Groups the commands in `ourspace --help`, which clap cannot do itself.
+//! The short `ourspace --help` and the full `ourspace help --all`. clap cannot group commands itself.
 
 use std::ffi::OsString;
 
 use clap::{Command, builder::StyledStr};
 
-/// Each heading with its commands.
+/// The commands of the short help.
+const COMMON: [(&str, &[&str]); 5] = [
+    ("Getting started", &["open", "init", "demo", "invite"]),
+    (
+        "Posting and reading",
+        &[
+            "post",
+            "reply",
+            "timeline",
+            "notifications",
+            "search",
+            "profile",
+        ],
+    ),
+    ("People", &["follow", "friend", "message", "chat", "pay"]),
+    ("Your data", &["backup", "restore", "import"]),
+    ("Running", &["run", "stop", "status", "doctor"]),
+];
+
+const MORE: &str = "
+Every command takes --json to print JSON, and --home DIR for another data directory.
+
+Run `ourspace help COMMAND` for its options and examples.
+Run `ourspace help --all` for all commands, options and exit codes.";
+
+/// Each heading of the full help, with its commands.
 const GROUPS: [(&str, &[&str]); 15] = [
     (
         "Getting started",
@@ -102,7 +127,8 @@ pub(crate) fn of_program(program: Command, arguments: &[OsString]) -> Option<Sty
     let header = *styles.get_header();
     let literal = *styles.get_literal();
     let mut template = "{about-with-newline}\n{usage-heading} {usage} [COMMAND]\n".to_owned();
-    for (heading, names) in GROUPS {
+    let is_full = arguments.iter().any(|word| word == "--all");
+    for &(heading, names) in if is_full { &GROUPS[..] } else { &COMMON } {
         template.push_str(&format!("\n{header}{heading}:{header:#}\n"));
         for name in names {
             let about = program.find_subcommand(name).and_then(Command::get_about);
@@ -110,7 +136,11 @@ pub(crate) fn of_program(program: Command, arguments: &[OsString]) -> Option<Sty
             template.push_str(&format!("  {literal}{name:<15}{literal:#}{about}\n"));
         }
     }
-    template.push_str("\n{all-args}{after-help}");
+    template.push_str(if is_full {
+        "\n{all-args}{after-help}"
+    } else {
+        MORE
+    });
     // With its commands hidden, clap lists only the options.
     let program = program
         .help_template(template)
@@ -132,7 +162,7 @@ mod tests {
     #[test]
     fn every_command_is_listed_once_under_a_heading() {
         let help = |word: &str| of_program(Arguments::command(), &[word.into()]);
-        let text = help("--help").unwrap().to_string();
+        let text = help("--all").unwrap().to_string();
         for command in Arguments::command().get_subcommands() {
             let line = format!(
                 "\n  {:<15}{}\n",

@@ -13,6 +13,9 @@ use crate::{
     failure::Failure,
 };
 
+const EXTENSIONS: &str =
+    "jpg jpeg png gif webp avif heic mp4 m4v mov webm mp3 m4a ogg opus flac wav";
+
 /// The files of a post.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct MediaArgs {
@@ -38,6 +41,30 @@ pub(crate) struct Ready {
 impl MediaArgs {
     pub(crate) fn is_empty(&self) -> bool {
         self.files.is_empty()
+    }
+
+    /// Offers to attach the words of a text that name media files, and removes those that are accepted.
+    pub(crate) fn take_from(&mut self, words: &mut Vec<String>) -> Result<(), Failure> {
+        for word in std::mem::take(words) {
+            let path = PathBuf::from(&word);
+            let is_media = path.extension().is_some_and(|one| {
+                EXTENSIONS
+                    .split(' ')
+                    .any(|known| one.eq_ignore_ascii_case(known))
+            });
+            if is_media
+                && path.is_file()
+                && prompt::choose(
+                    &format!("Attach the file {word}? Otherwise its name is posted as text. [y/n]"),
+                    None,
+                )?
+            {
+                self.files.push(Wanted { path, alt: None });
+            } else {
+                words.push(word);
+            }
+        }
+        Ok(())
     }
 
     /// Reports any usage error. Call it before other work.
@@ -109,6 +136,7 @@ impl Args for MediaArgs {
     fn augment_args(command: Command) -> Command {
         let media = Arg::new("media")
             .long("media")
+            .aliases(["image", "photo", "video", "attach"])
             .value_name("FILE")
             .value_parser(value_parser!(PathBuf))
             .action(ArgAction::Append)

@@ -6,6 +6,7 @@ pub(crate) mod context;
 pub(crate) mod format;
 pub(crate) mod git_remote;
 pub(crate) mod help;
+pub(crate) mod hints;
 pub(crate) mod launch;
 pub(crate) mod media_args;
 pub(crate) mod output;

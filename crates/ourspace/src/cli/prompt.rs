@@ -34,10 +34,16 @@ pub(crate) fn hidden(question: &str) -> Result<Zeroizing<String>, Failure> {
 
 /// Asks a yes/no question; the default is no.
 pub(crate) fn yes(question: &str) -> Result<bool, Failure> {
+    choose(&format!("{question} [y/N]"), Some(false))
+}
+
+/// Asks until the answer is yes or no, or is empty and has a default.
+pub(crate) fn choose(question: &str, default: Option<bool>) -> Result<bool, Failure> {
     loop {
-        match line(&format!("{question} [y/N] "))?.to_lowercase().as_str() {
+        match line(&format!("{question} "))?.to_lowercase().as_str() {
             "y" | "yes" => return Ok(true),
-            "" | "n" | "no" => return Ok(false),
+            "n" | "no" => return Ok(false),
+            "" if let Some(default) = default => return Ok(default),
             _ => writeln!(io::stderr().lock(), "Please answer y or n.")?,
         }
     }

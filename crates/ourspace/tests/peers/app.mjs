@@ -146,7 +146,7 @@ await inAllLooks({ timeline: '/', thread, people: '/people', invite: '/invite', 
   alerts: '/alerts', bookmarks: '/bookmarks', 'catch-up': '/catch-up', search: '/search?q=rain', network: '/network',
   settings: '/settings', devices: '/devices', moving: '/moving', api: '/api/v1', write: '/write',
   phone: '/settings/phone', friends: '/friends', messages: '/messages', pay: '/pay',
-  ...Object.fromEntries(['preferences', 'moderation', 'account', 'system'].map((tab) => [tab, `/settings?tab=${tab}`])) })
+  ...Object.fromEntries(['preferences', 'account', 'advanced'].map((tab) => [tab, `/settings?tab=${tab}`])) })
 
 // Without a script: reading, posting with a picture, liking.
 const plain = await browser.newContext({ storageState: await context.storageState(), javaScriptEnabled: false })

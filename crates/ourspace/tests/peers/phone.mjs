@@ -20,6 +20,7 @@ assert.equal(tracks, 2)
 
 await page.tap('.rail summary')
 await page.getByRole('link', { name: 'Settings' }).tap()
+await page.getByRole('link', { name: 'Account', exact: true }).tap()
 await page.getByRole('link', { name: 'Phone', exact: true }).tap()
 await page.getByRole('button', { name: 'Show pairing code' }).tap()
 const spare = await page.textContent('.pairing code.link')

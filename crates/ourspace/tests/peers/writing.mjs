@@ -7,7 +7,30 @@ const go = (page, path) => page.goto(new URL(path, page.url()).href)
 const [ada, bob] = [await open(browser, job.ada), await open(browser, job.bob)]
 const press = (page, name) => page.getByRole('button', { name, exact: true }).click()
 
+await ada.fill('#text', '2*3*4 = 24, __init__.py')
+await ada.click('#composer .send .button')
+await go(ada, await ada.locator('.post', { hasText: '2*3*4' }).locator('[href^="/edit/"]').getAttribute('href'))
+assert.equal(await ada.inputValue('[name=text]'), '2*3*4 = 24, __init__.py')
+
 await go(ada, '/articles/new')
+for (const [html, markdown] of [
+  ['<h2>Oak</h2><p><b>Hard</b> <a href="javascript:x()">wood</a><script>x()</script> <img src="https://a.example/o.png" alt="grain" onerror="x()">', '## Oak\n\n**Hard** wood [grain](https://a.example/o.png)'],
+  ['<b style="font-weight:normal;" id="docs-internal-guid-1"><p><span>Soft </span><span style="font-weight:700;">pine</span></p></b>', 'Soft **pine**'],
+]) {
+  await ada.locator('[name=text]').evaluate((field, html) => {
+    const clipboardData = new DataTransfer()
+    clipboardData.setData('text/html', html)
+    clipboardData.setData('text/plain', 'plain')
+    field.select()
+    field.dispatchEvent(new ClipboardEvent('paste', { clipboardData, cancelable: true }))
+  }, html)
+  await ada.waitForFunction(() => document.querySelector('[name=text]').value !== 'plain')
+  assert.equal(await ada.inputValue('[name=text]'), markdown)
+}
+await ada.fill('[name=text]', 'Saw\nGlue')
+for (const key of ['Shift+Home', 'Control+b', 'Control+a']) await ada.keyboard.press(key)
+await press(ada, 'Bulleted list')
+assert.equal(await ada.inputValue('[name=text]'), '- Saw\n- **Glue**')
 await ada.fill('[name=text]', 'I wanted a bench that two people could carry.')
 await press(ada, 'Publish')
 await ada.getByText('needs a title').waitFor()

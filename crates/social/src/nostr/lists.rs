@@ -20,7 +20,7 @@ use crate::client::{Client, Result, refused};
 const MANY_ENTRIES: usize = 10;
 /// The store keeps more than this many of the newest versions.
 const RECENT: usize = 16;
-const HOW_TO_RESTORE: &str = "put back the right version, which may be the current one, under Settings > Networks, or with `ourspace connections versions`";
+const HOW_TO_RESTORE: &str = "put back the right version, which may be the current one, under Settings > Account > Connected accounts, or with `ourspace connections versions`";
 
 fn name(kind: u32) -> &'static str {
     if kind == FOLLOWS {
@@ -155,7 +155,7 @@ async fn survey(client: &mut Client<'_>, kind: u32, wait: Wait) -> Result<Survey
     );
     if wait == Wait::ForAll && !failures.is_empty() {
         return Err(refused(format!(
-            "your {} was not changed, because a relay that did not answer may have a newer one ({}); try again later, or if that relay is gone for good, skip it under Settings > Networks, or with `ourspace connections skip-relay URL`",
+            "your {} was not changed, because a relay that did not answer may have a newer one ({}); try again later, or if that relay is gone for good, skip it under Settings > Account > Connected accounts, or with `ourspace connections skip-relay URL`",
             name(kind),
             failures.join("; ")
         )));

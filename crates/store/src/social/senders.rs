@@ -11,12 +11,12 @@ use crate::{
 };
 
 fn told_name(conn: &Connection, account: Account) -> Result<Option<String>, StoreError> {
-    let mut find = conn.prepare_cached("SELECT name FROM stranger WHERE address = ?")?;
+    let mut find = conn.prepare_cached("SELECT name FROM stranger WHERE address = ?1 UNION ALL SELECT name FROM former_name WHERE address = ?1")?;
     Ok(find.query_row([account.0], |row| row.get(0)).optional()?)
 }
 
 impl Reader<'_> {
-    /// The display name from an account's notices, if any.
+    /// The display name from an account's notices, or else the last one of a former contact or group member.
     ///
     /// # Errors
     /// [`StoreError`] on a database error.
@@ -37,7 +37,7 @@ impl Reader<'_> {
 }
 
 impl Writer<'_> {
-    /// The display name from an account's notices, if any.
+    /// The display name from an account's notices, or else the last one of a former contact or group member.
     ///
     /// # Errors
     /// [`StoreError`] on a database error.

@@ -18,8 +18,6 @@ use serde::Deserialize;
 use super::{
     error::PageError,
     request::{PageRequest, Shell, go, html},
-    settings,
-    timeline::Tab,
 };
 use crate::state::AppState;
 
@@ -45,7 +43,6 @@ impl From<AppError> for PageError {
 #[template(path = "apps.html")]
 struct Page {
     shell: Shell,
-    tabs: Vec<Tab>,
     server: ServerView,
     tokens: Vec<Token>,
 }
@@ -64,9 +61,8 @@ async fn page(request: PageRequest) -> Response {
                 shell: request.shell(
                     &request.view(&snapshot)?,
                     "settings",
-                    request.words.t("settings"),
+                    request.words.t("apps"),
                 )?,
-                tabs: settings::tabs(request.words, "apps"),
                 server: request.node().mastodon_api()?,
                 tokens: request.node().tokens()?,
             })

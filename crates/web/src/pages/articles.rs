@@ -28,6 +28,7 @@ pub(super) fn router() -> Router<Arc<AppState>> {
             get(list).post(submit).layer(DefaultBodyLimit::disable()),
         )
         .route("/articles/new", get(new))
+        .route("/articles/paste", post(paste))
         .route("/articles/{id}", get(edit))
         .route("/articles/{id}/delete", post(delete))
         .route("/articles/{id}/preview", get(preview))
@@ -63,7 +64,7 @@ struct Preview {
 fn shell(request: &PageRequest, title: &str) -> Result<Shell, PageError> {
     request.shell(
         &request.view(&request.snapshot()?)?,
-        "articles",
+        "own",
         request.words.t(title),
     )
 }
@@ -270,4 +271,13 @@ fn act(request: &PageRequest, form: &Form, id: ItemId) -> Result<Option<String>,
     };
     request.node().schedule_draft(id, at)?;
     Ok(Some("/articles".to_owned()))
+}
+
+/// Converts the HTML in the request body to Markdown.
+async fn paste(request: PageRequest, html: String) -> Response {
+    request
+        .answer(move |_| {
+            Ok(ourspace_node::publishing::import::pasted_markdown(&html).into_response())
+        })
+        .await
 }

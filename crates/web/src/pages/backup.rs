@@ -5,7 +5,10 @@ use std::{fs::File, io};
 use axum::{
     Form,
     body::{Body, Bytes},
-    http::header::{CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_TYPE},
+    http::{
+        StatusCode,
+        header::{CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_TYPE},
+    },
     response::{IntoResponse as _, Response},
 };
 use futures::stream;
@@ -39,9 +42,13 @@ pub(super) async fn backup(request: PageRequest, Form(wanted): Form<Wanted>) -> 
             }
             // The keys in a backup outlast the revocation of a stolen phone's login.
             match request.channel {
-                Channel::Loopback => {}
+                Channel::Loopback if !(request.swaps && has_key) => {}
                 _ if has_key => drop(request.unlock(&wanted.password)?),
                 _ => return Err(PageError::known("backup-local")),
+            }
+            // A script only checks the form, and leaves the download to the browser.
+            if request.swaps {
+                return Ok(StatusCode::NO_CONTENT.into_response());
             }
             let folder = tempfile::tempdir_in(home.path())?;
             let path = folder.path().join("backup");

@@ -50,7 +50,7 @@ pub(super) async fn bookmarks(request: PageRequest, Query(params): Query<Params>
                 return html(&posts);
             }
             html(&Page {
-                shell: request.shell(&view, "bookmarks", request.words.t("bookmarks"))?,
+                shell: request.shell(&view, "own", request.words.t("bookmarks"))?,
                 posts,
             })
         })

@@ -24,8 +24,6 @@ use super::{
     beginning,
     error::PageError,
     request::{PageRequest, Shell, go, html},
-    settings,
-    timeline::Tab,
 };
 use crate::{
     assets,
@@ -49,7 +47,6 @@ pub(super) fn router() -> Router<Arc<AppState>> {
 #[template(path = "connections.html")]
 struct Page {
     shell: Shell,
-    tabs: Vec<Tab>,
     state: Connections,
     tor_only: bool,
     has_password: bool,
@@ -111,8 +108,11 @@ fn render(request: &PageRequest, keys: Vec<NostrKey>) -> Result<Response, PageEr
     let mut state = request.node().connections()?;
     state.outbox.retain(|copy| copy.state != CopyState::Sent);
     html(&Page {
-        shell: request.shell(&request.view(&snapshot)?, "settings", words.t("settings"))?,
-        tabs: settings::tabs(words, "connections"),
+        shell: request.shell(
+            &request.view(&snapshot)?,
+            "settings",
+            words.t("connections"),
+        )?,
         tor_only: snapshot.is_tor_only()?,
         has_password: request.node().has_password(),
         state,

@@ -10,7 +10,10 @@ use axum::{
 };
 use ourspace_node::{
     blog::articles::Article,
-    publishing::{compose::Edit, polls},
+    publishing::{
+        compose::{Edit, as_typed},
+        polls,
+    },
 };
 use ourspace_protocol::{
     feed::model::{Item, ItemId},
@@ -65,7 +68,7 @@ pub(super) async fn edit(request: PageRequest, Path(id): Path<String>) -> Respon
             if Article::of(&item).is_some() {
                 return Ok(go(&format!("/articles/{id}")));
             }
-            item.text = polls::question(&item).to_owned();
+            item.text = as_typed(polls::question(&item));
             let view = request.view(&snapshot)?;
             html(&Page {
                 shell: request.shell(&view, "", request.words.t("edit"))?,

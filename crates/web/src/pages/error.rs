@@ -103,6 +103,19 @@ impl PageError {
         }
     }
 
+    /// The names of the form fields that it may be about, the likeliest first.
+    pub(super) fn fields(&self) -> &'static str {
+        match self.key.unwrap_or_default() {
+            "password-wrong" => "current password",
+            "password-too-weak" => "password",
+            "password-differs" => "again",
+            "backups-no-folder" => "folder",
+            "guardians-numbers" => "number",
+            "guardians-wrong-phrase" => "phrase",
+            _ => "",
+        }
+    }
+
     /// The status and the message to show.
     pub(super) fn said(self, words: Locale) -> (StatusCode, String) {
         let text = match (self.key, self.text.is_empty(), self.status) {

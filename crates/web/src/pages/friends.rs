@@ -60,7 +60,7 @@ pub(super) async fn page(request: PageRequest) -> Response {
                 all.push((view.person(one.account)?, one));
             }
             html(&Page {
-                shell: request.shell(&view, "friends", request.words.t("friends"))?,
+                shell: request.shell(&view, "people", request.words.t("people"))?,
                 all,
                 groups: snapshot.audiences()?.into_iter().skip(1).collect(),
                 stats: snapshot.friend_stats()?,

@@ -5,11 +5,7 @@ use axum::{Form, response::Response};
 use ourspace_node::hosting::HostView;
 use serde::Deserialize;
 
-use super::{
-    request::{PageRequest, Shell, go, html},
-    settings,
-    timeline::Tab,
-};
+use super::request::{PageRequest, Shell, go, html};
 use crate::explain::{Explain, Finding};
 
 const PATH: &str = "/settings/mirror";
@@ -18,7 +14,6 @@ const PATH: &str = "/settings/mirror";
 #[template(path = "hosts.html")]
 struct Page {
     shell: Shell,
-    tabs: Vec<Tab>,
     tor_only: bool,
     /// Each mirror, after its state and details.
     hosts: Vec<(Finding, Vec<String>, HostView)>,
@@ -50,9 +45,8 @@ pub(super) async fn page(request: PageRequest) -> Response {
                 )
             };
             html(&Page {
-                shell: request.shell(&request.view(&snapshot)?, "settings", words.t("settings"))?,
+                shell: request.shell(&request.view(&snapshot)?, "settings", words.t("mirror"))?,
                 tor_only: snapshot.is_tor_only()?,
-                tabs: settings::tabs(words, "mirror"),
                 hosts: request
                     .node()
                     .hosting()?

@@ -45,7 +45,7 @@ pub(super) async fn create(request: PageRequest, Form(wanted): Form<Wanted>) -> 
             html(&Page {
                 shell: request.shell(
                     &request.view(&snapshot)?,
-                    "network",
+                    "settings",
                     request.words.t("magnet"),
                 )?,
                 magnets,

@@ -31,6 +31,7 @@ mod feeds;
 mod friends;
 mod handles;
 mod held;
+mod help;
 mod hosts;
 mod import_export;
 mod import_preview;
@@ -42,6 +43,7 @@ mod messages;
 mod mirror_status;
 mod moves;
 mod name;
+mod navigation;
 pub(crate) mod network;
 mod notifications;
 mod password;
@@ -187,6 +189,8 @@ fn settings_and_access() -> Router<Arc<AppState>> {
             "/settings",
             get(settings::settings).post(settings::save).layer(files()),
         )
+        .route("/help", get(help::page))
+        .route("/help/{name}", get(help::page))
         .route("/settings/storage", post(settings::storage))
         .route("/settings/muted", post(settings::mute))
         .route("/settings/password", post(password::change))

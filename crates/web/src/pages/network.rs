@@ -275,7 +275,7 @@ pub(super) async fn network(request: PageRequest, Form(paging): Form<Paging>) ->
 
             let peers = network.iter().flat_map(|network| &network.peers);
             html(&Page {
-                shell: request.shell(&view, "network", request.words.t("network"))?,
+                shell: request.shell(&view, "settings", request.words.t("network"))?,
                 peers: peers.clone().filter(|peer| peer.ourspace).count(),
                 report: Report::new(request, &connectivity)?,
                 friends: peers.filter(|peer| peer.overlap > 0).count(),

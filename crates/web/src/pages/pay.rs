@@ -64,7 +64,7 @@ pub(super) async fn page(
             });
             html(&Page {
                 excerpt: tipped.transpose()?.flatten(),
-                shell: request.shell(&view, "payments", title)?,
+                shell: request.shell(&view, "own", title)?,
                 to,
                 person,
                 post,

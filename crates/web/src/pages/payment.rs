@@ -106,7 +106,7 @@ pub(super) async fn page(
             });
             let warnings = payment.quote.warnings.iter().filter(|_| is_prepared);
             let page = html(&Page {
-                shell: request.shell(&view, "payments", title)?,
+                shell: request.shell(&view, "own", title)?,
                 person: view.person(payment.recipient.account)?,
                 view: PaymentView::sent(request.own(), &payment),
                 warnings: warnings
@@ -252,7 +252,7 @@ pub(super) async fn ask_replace(
                 "pay-speed-up"
             });
             html(&ReplacePage {
-                shell: request.shell(&request.view(&snapshot)?, "payments", title)?,
+                shell: request.shell(&request.view(&snapshot)?, "own", title)?,
                 payment: request.node().stored_payment(&id)?,
                 cancels,
                 limit,

@@ -60,7 +60,7 @@ pub(super) async fn page(request: PageRequest, Query(wanted): Query<Wanted>) -> 
                 .into_iter()
                 .map(|one| view.payment(one));
             html(&Page {
-                shell: request.shell(&view, "payments", request.words.t("payments"))?,
+                shell: request.shell(&view, "own", request.words.t("payments"))?,
                 balances,
                 qr: match node.has_pending_phrases()? {
                     true => None,

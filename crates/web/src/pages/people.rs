@@ -93,11 +93,14 @@ pub(super) async fn people(request: PageRequest, Form(paging): Form<Paging>) -> 
             let mut people = Vec::new();
             let (follows, next) = snapshot.follows_page(paging.page)?;
             for follow in follows {
+                if follow.quiet && snapshot.is_internal_follow(follow.account)? {
+                    continue;
+                }
                 let person = view.person(follow.account)?;
                 people.push(Followed {
                     here: snapshot.has_feed(follow.account)? || person.web.is_some(),
                     person,
-                    quiet: follow.quiet,
+                    quiet: follow.quiet && snapshot.friend_state(follow.account)?.is_none(),
                 });
             }
             for one in snapshot
@@ -117,7 +120,11 @@ pub(super) async fn people(request: PageRequest, Form(paging): Form<Paging>) -> 
             }
             people.sort_by_key(|one| one.person.name.to_lowercase());
             let mut pending = Vec::new();
-            for (account, tried) in request.pending(|_| true).take(PENDING) {
+            for (account, tried) in request
+                .pending(|_| true)
+                .filter(|(account, _)| !snapshot.is_internal_follow(*account).unwrap_or(false))
+                .take(PENDING)
+            {
                 pending.push((view.person(account)?, tried));
             }
             let mut packs = Vec::new();
@@ -216,7 +223,9 @@ pub(super) async fn follow(request: PageRequest, Form(sent): Form<Whom>) -> Resp
             if let Ok(Target::Item(account, id)) = sent.whom.trim().parse() {
                 return Ok(go(&format!("/at/{account}/{id}")));
             }
-            if let Some(link) = FollowTarget::link_in(&sent.whom) {
+            let bare = Some(sent.whom.trim())
+                .filter(|text| sent.look.is_some() && text.starts_with("ourspace:0x"));
+            if let Some(link) = FollowTarget::link_in(&sent.whom).or(bare) {
                 return super::invite::show_link(request, link);
             }
             if let Some(address) = devices::address(sent.whom.trim()) {

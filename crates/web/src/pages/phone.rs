@@ -13,8 +13,6 @@ use serde::Deserialize;
 use super::{
     error::PageError,
     request::{PageRequest, Shell, go, html},
-    settings,
-    timeline::Tab,
 };
 use crate::{auth::Session, explain::Explain};
 
@@ -22,7 +20,6 @@ use crate::{auth::Session, explain::Explain};
 #[template(path = "phone.html")]
 struct Page {
     shell: Shell,
-    tabs: Vec<Tab>,
     phone: PhoneView,
     alerts: AlertsView,
     tor_only: bool,
@@ -136,8 +133,7 @@ fn render(
         .into_iter()
         .map(|link| Qr::of(&link.url).map(|code| (link, code.svg())));
     html(&Page {
-        shell: request.shell(&request.view(&snapshot)?, "settings", words.t("settings"))?,
-        tabs: settings::tabs(words, "phone"),
+        shell: request.shell(&request.view(&snapshot)?, "settings", words.t("phone"))?,
         now: request.node().now(),
         tor_only: snapshot.is_tor_only()?,
         tor_status: phone

@@ -318,7 +318,7 @@ fn about(
         },
         follow: snapshot
             .follow(account)?
-            .filter(|_| !snapshot.is_followed_for_group(account).unwrap_or(false)),
+            .filter(|_| !snapshot.is_internal_follow(account).unwrap_or(false)),
         friend: snapshot.friend_state(account)?,
         pinned: pinned
             .map(|item| view.post(account, &item))

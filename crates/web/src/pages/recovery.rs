@@ -82,6 +82,8 @@ struct Page {
     shell: Shell,
     tabs: Vec<Tab>,
     has_key: bool,
+    /// Whether the recovery phrase has yet to be written down.
+    has_pending_phrases: bool,
     clock_needs_password: bool,
     backups: BackupSchedule,
     vault: VaultState,
@@ -110,6 +112,7 @@ impl Page {
         Ok(Self {
             shell: request.shell(&view, "settings", request.words.t("settings"))?,
             tabs: settings::tabs(request.words, "recovery"),
+            has_pending_phrases: request.node().has_pending_phrases()?,
             has_key: request.node().has_password(),
             clock_needs_password: request.node().clock_repair_needs_password()?,
             backups: snapshot.backups()?,

@@ -31,7 +31,7 @@ use ourspace_node::{
 use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
 use ourspace_wallet::SecretKey;
 
-use super::{composer_state::Typed, error::PageError};
+use super::{composer_state::Typed, error::PageError, navigation::Navigation};
 use crate::{
     assets,
     explain::{Explain, Finding},
@@ -48,6 +48,8 @@ pub(super) const UNREAD: usize = 100;
 const RECENT_AGE: Millis = 60_000;
 /// Request header that asks for a page fragment.
 pub(super) const PART_HEADER: HeaderName = HeaderName::from_static("x-part");
+/// Response header that names the form fields which an error may be about.
+const FIELDS_HEADER: HeaderName = HeaderName::from_static("x-fields");
 /// Request header that distinguishes navigations from other fetches.
 const MODE: HeaderName = HeaderName::from_static("sec-fetch-mode");
 
@@ -67,6 +69,7 @@ pub(crate) struct PageRequest {
     /// Path of the referring page.
     from: Option<String>,
     pub(super) channel: Channel,
+    navigation: Navigation,
 }
 
 impl FromRequestParts<Arc<AppState>> for PageRequest {
@@ -96,6 +99,7 @@ impl FromRequestParts<Arc<AppState>> for PageRequest {
             posted,
             alone: !peers.any(|peer| peer.overlap > 0),
             from: from(parts),
+            navigation: Navigation::of(parts.uri.path()),
             channel: app.auth.session(parts).browser.channel,
         })
     }
@@ -108,6 +112,7 @@ pub(super) struct Shell {
     pub(super) title: String,
     /// The active section of the app.
     pub(super) part: &'static str,
+    pub(super) navigation: Navigation,
     pub(super) own: Person,
     /// The numbers of unread notifications and conversations.
     pub(super) unread: (usize, usize),
@@ -184,9 +189,13 @@ impl PageRequest {
 
     /// Renders an error as a page, or as plain text for a fragment request.
     fn error(&self, error: PageError) -> Response {
+        let fields = error.fields();
         let (status, text) = error.said(self.words);
         if self.swaps {
-            let kind = [(CONTENT_TYPE, "text/plain; charset=utf-8")];
+            let kind = [
+                (CONTENT_TYPE, "text/plain; charset=utf-8"),
+                (FIELDS_HEADER, fields),
+            ];
             return (status, kind, text).into_response();
         }
         let page = self.trouble_page(text.clone()).unwrap_or(text);
@@ -325,6 +334,7 @@ impl PageRequest {
             words: self.words,
             title,
             part,
+            navigation: self.navigation,
             own: view.person(self.own())?,
             unread: (
                 view.snapshot.unread_count(UNREAD)?,

@@ -61,14 +61,14 @@ enum Section {
         language: String,
         /// Each reason for a notification, and whether it is on.
         alerts: Vec<(&'static str, bool)>,
+        unseen: Unseen,
     },
-    Moderation(Unseen),
     Account {
         has_key: bool,
         encryption: Encryption,
         expires: Option<String>,
     },
-    System {
+    Advanced {
         /// In gigabytes.
         quota: u64,
         paused: bool,
@@ -77,25 +77,14 @@ enum Section {
 }
 
 /// The tabs' names, which are also the keys of their titles.
-const TABS: [&str; 10] = [
-    "profile",
-    "connections",
-    "preferences",
-    "moderation",
-    "phone",
-    "apps",
-    "mirror",
-    "account",
-    "recovery",
-    "system",
-];
+const TABS: [&str; 5] = ["profile", "preferences", "account", "recovery", "advanced"];
 
 pub(super) fn tabs(words: Locale, open: &str) -> Vec<Tab> {
     let tab = |name| Tab {
         name: words.t(name),
         open: name == open,
         href: match name {
-            "connections" | "phone" | "apps" | "mirror" | "recovery" => format!("/settings/{name}"),
+            "recovery" => format!("/settings/{name}"),
             _ => format!("/settings?tab={name}"),
         },
     };
@@ -141,7 +130,13 @@ pub(super) async fn settings(request: PageRequest, Query(open): Query<Open>) -> 
     request
         .answer(move |request| {
             let snapshot = request.snapshot()?;
-            let tab = open.tab.as_deref().unwrap_or("profile");
+            // Links of earlier releases name other tabs.
+            let tab = match open.tab.as_deref() {
+                None => "profile",
+                Some("moderation") => "preferences",
+                Some("system") => "advanced",
+                Some(tab) => tab,
+            };
             let view = request.view(&snapshot)?;
             let warnings = account::warnings(request.home(), request.node().now());
             html(&Page {
@@ -172,14 +167,14 @@ fn section(request: &PageRequest, view: &View<'_>, tab: &str) -> Result<Section,
             Section::Preferences {
                 language: snapshot.setting(&LANGUAGE)?,
                 alerts: alerts.to_vec(),
+                unseen: Unseen {
+                    muted: hidden(view)?,
+                    blocked: view.people(snapshot.blocked(BLOCKED)?)?,
+                    advisers: view.people(snapshot.subscriptions()?)?,
+                    exempted: view.people(snapshot.exemptions()?)?,
+                },
             }
         }
-        "moderation" => Section::Moderation(Unseen {
-            muted: hidden(view)?,
-            blocked: view.people(snapshot.blocked(BLOCKED)?)?,
-            advisers: view.people(snapshot.subscriptions()?)?,
-            exempted: view.people(snapshot.exemptions()?)?,
-        }),
         "account" => {
             let status = status::status(request.home(), node.now()).map_err(PageError::failed)?;
             Section::Account {
@@ -188,9 +183,9 @@ fn section(request: &PageRequest, view: &View<'_>, tab: &str) -> Result<Section,
                 expires: status.grant.expires,
             }
         }
-        "system" => {
+        "advanced" => {
             let storage = mirror::mirrors_of(request.home(), &[])?;
-            Section::System {
+            Section::Advanced {
                 quota: storage.quota.div_ceil(GIGABYTE),
                 paused: storage.paused,
                 service: node

@@ -8,7 +8,7 @@ use ourspace_protocol::{account::Account, tox::Peer};
 use ourspace_store::{ContactState, Follow};
 
 use super::{FriendError, pending, session::Session};
-pub(crate) use crate::sync::follows::AUTOMATIC;
+use crate::sync::internal_follows::{self, AUTOMATIC};
 
 /// Follows friends and the members of groups quietly, and serves their feeds. Such a follow ends with
 /// the friendship or the group, unless it holds encrypted posts that the user already has.
@@ -35,12 +35,14 @@ pub(super) fn sync(session: &Session<'_>, roster: &Roster) -> Result<(), FriendE
             continue;
         }
         writer.remove_setting(&format!("{AUTOMATIC}{account}"))?;
-        let has_posts = session.private.count_posts(account)? > 0;
-        if !has_posts
-            && !is_added(session, account)?
-            && writer.follow(account)?.is_some_and(|follow| follow.quiet)
+        release(session, account)?;
+    }
+    for account in session.private.internal_follows()? {
+        let contact = session.private.contact(Peer::Account(account))?;
+        if !friends.contains(&account)
+            && contact.is_some_and(|one| one.state == ContactState::Removed)
         {
-            writer.forget(account)?;
+            release(session, account)?;
         }
     }
     let is_mutual = |account: &Account| roster.state(*account) == Some(FriendState::Friends);
@@ -53,10 +55,18 @@ pub(super) fn sync(session: &Session<'_>, roster: &Roster) -> Result<(), FriendE
     )?)
 }
 
-/// Whether the user has added an account as a contact, whose messages need the follow too.
-fn is_added(session: &Session<'_>, account: Account) -> Result<bool, FriendError> {
-    let contact = session.private.contact(Peer::Account(account))?;
-    Ok(contact.is_some_and(|one| one.state == ContactState::Added))
+/// Ends a quiet follow that holds no encrypted posts. Conversations keep the account's name.
+fn release(session: &Session<'_>, account: Account) -> Result<(), FriendError> {
+    if session.private.count_posts(account)? == 0
+        && session
+            .writer
+            .follow(account)?
+            .is_some_and(|follow| follow.quiet)
+    {
+        session.private.keep_name(account)?;
+        internal_follows::end(session.writer, account)?;
+    }
+    Ok(())
 }
 
 /// Removes friends who have been blocked.

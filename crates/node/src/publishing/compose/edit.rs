@@ -160,3 +160,19 @@ fn describe(item: &mut Item, position: usize, alt: &str) -> Result<(), PublishEr
     attachment.alt = ourspace_protocol::feed::clean::text(alt.trim());
     Ok(())
 }
+
+/// A published text without its escapes, if publishing that gives the same text again.
+#[must_use]
+pub fn as_typed(text: &str) -> String {
+    let typed =
+        crate::publishing::markdown_source::replace_outside_code(text, &['\\'], |_, rest| {
+            rest.chars()
+                .nth(1)
+                .filter(char::is_ascii_punctuation)
+                .map(|mark| (2, mark.to_string()))
+        });
+    match fit::text(&typed).is_ok_and(|again| again == text) {
+        true => typed,
+        false => text.to_owned(),
+    }
+}

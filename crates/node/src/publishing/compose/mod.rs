@@ -17,6 +17,8 @@ mod profile;
 
 pub use delete::delete;
 pub use draft::{Draft, Edit, Key, Posted, Relation};
+#[doc(hidden)]
+pub use edit::as_typed;
 pub use edit::edit;
 pub(crate) use edit::{NamedMentions, edit_mentioning, edited};
 pub(crate) use fit::{after, options as refusal};

@@ -17,13 +17,19 @@ use ourspace_protocol::{feed::markdown::is_safe_link, web_links};
 use url::Url;
 
 use super::plain;
-use crate::publishing::html::{self, Urls};
+use crate::publishing::{
+    html::{self, Urls},
+    markdown_source,
+};
 
 /// Maximum nesting depth, checked by tag count and in the tree. Both the parser's and the tree
 /// walker's stacks grow with it. Real pages stay below 30.
 const DEPTH: usize = 96;
 /// Maximum bytes of HTML to convert. Larger input is reduced to plain text.
 const BYTES: usize = 2 * 1024 * 1024;
+
+/// Maximum bytes of a pasted image's alt text and URL.
+const MAX_IMAGE: usize = 4_096;
 
 /// State shared by the element handlers.
 #[derive(Debug, Default)]
@@ -161,6 +167,26 @@ impl Converter {
         }
         Some(unescape_urls(&self.html.tree_to_markdown(&tree)))
     }
+}
+
+/// Converts pasted HTML to Markdown. Scripts and unsafe links are dropped, and images become links.
+#[must_use]
+pub fn pasted_markdown(html: &str) -> String {
+    let Markdown { text, .. } = Converter::new().convert(html, None);
+    markdown_source::replace_outside_code(&text, &['!'], |before, rest| {
+        let image = rest.strip_prefix("![")?;
+        let (alt, target) = image
+            .get(..image.floor_char_boundary(MAX_IMAGE))?
+            .split_once("](")?;
+        let (url, _) = target.split_once(')')?;
+        let label = if alt.is_empty() { url } else { alt };
+        let link = if before.ends_with('[') {
+            label.to_owned()
+        } else {
+            format!("[{label}]({url})")
+        };
+        Some(("![]()".len() + alt.len() + url.len(), link))
+    })
 }
 
 fn lock(page: &Mutex<Page>) -> MutexGuard<'_, Page> {

@@ -68,6 +68,8 @@ use ourspace_protocol::{
 };
 use ourspace_store::Stage;
 
+#[doc(hidden)]
+pub use self::markup::pasted_markdown;
 pub(crate) use self::{
     archives::markdown::{dialect_of, slug_of_path},
     chapters::{of_file as chapters_of, written as written_chapters},

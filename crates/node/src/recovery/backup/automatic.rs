@@ -126,10 +126,15 @@ pub(super) fn note_backup(home: &Home, now: Millis) -> Result<(), StoreError> {
 /// Makes a first backup and, if that works, turns automatic ones on.
 pub(crate) fn turn_on(
     home: &Home,
-    options: ScheduleOptions,
+    mut options: ScheduleOptions,
     password: &str,
     now: Millis,
 ) -> Result<(), ScheduleError> {
+    if let Ok(rest) = options.folder.strip_prefix("~")
+        && let Some(user_home) = std::env::home_dir()
+    {
+        options.folder = user_home.join(rest);
+    }
     let is_inside = |folder: PathBuf| {
         home.path()
             .canonicalize()

@@ -201,6 +201,9 @@ fn carry(home: &Home, now: Millis, old: Account, successor: Account) -> Result<(
         follows::follow(home, now, successor, options)?;
     }
     home.store().write(|writer| {
+        if options.is_some() && writer.private().is_marked_internal(old)? {
+            writer.private().mark_internal(successor, true)?;
+        }
         if is_blocked && is_new {
             writer.deny_account(successor, true)?;
         }

@@ -170,7 +170,7 @@ pub(crate) fn restore(arguments: &RestoreArguments, context: &Context) -> Outcom
     if !context.read_only_node()?.tokens()?.is_empty() {
         context.output.say(
             "The API tokens in this backup are suspended, in case you have revoked them since. \
-             Enable those that you still use in Settings > System.",
+             Enable those that you still use in Settings > Advanced > Apps.",
         );
     }
     Ok(ExitCode::SUCCESS)

@@ -167,8 +167,9 @@ fn change(arguments: &Arguments, whom: Account, context: &Context) -> Result<(),
     if node.account() == whom {
         return Err(own(whom));
     }
-    follows::options_of(node.home(), whom)?.ok_or_else(|| not_followed(whom))?;
+    let known = follows::options_of(node.home(), whom)?.ok_or_else(|| not_followed(whom))?;
     let options = FollowOptions {
+        quiet: Some(known.quiet),
         pinned: parse::switch(arguments.pin, arguments.unpin),
         text_only: parse::switch(arguments.text_only, arguments.with_media),
         quota: arguments.quota.map(Some),

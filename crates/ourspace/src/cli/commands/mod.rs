@@ -144,6 +144,7 @@ pub(crate) enum Command {
     /// Show or edit your profile
     Profile(Box<profile::Arguments>),
     /// Show your timeline, newest first
+    #[command(aliases = ["home"])]
     Timeline(timeline::Arguments),
     /// Show your notifications
     Notifications(notifications::Arguments),
@@ -174,6 +175,7 @@ pub(crate) enum Command {
     /// Unfollow an account or a web feed
     Unfollow(unfollow::Arguments),
     /// List the accounts and web feeds you follow
+    #[command(aliases = ["following"])]
     Follows(follows::Arguments),
     /// Find people by email address or phone number
     Contacts(contacts::Arguments),
@@ -184,12 +186,15 @@ pub(crate) enum Command {
     /// List, share or follow starter packs
     Pack(pack::Arguments),
     /// List, add or remove friends
+    #[command(aliases = ["friends"])]
     Friend(friend::Arguments),
     /// List or edit groups of friends to post to
     Audience(audience::Arguments),
     /// Send and read direct messages
+    #[command(aliases = ["dm", "msg", "messages"])]
     Message(message::Arguments),
     /// Create, join and manage group chats
+    #[command(aliases = ["group", "groups"])]
     Chat(chat::Arguments),
     /// Send money to an account, or tip a post
     Pay(pay::Arguments),
@@ -230,6 +235,7 @@ pub(crate) enum Command {
     /// Verify your data or an exported feed, offline
     Verify(verify::Arguments),
     /// List, link, renew and revoke devices
+    #[command(aliases = ["devices"])]
     Device(device::Arguments),
     /// Restore from a backup
     Restore(backup::RestoreArguments),

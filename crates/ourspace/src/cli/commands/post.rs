@@ -193,7 +193,10 @@ impl Arguments {
     }
 }
 
-pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
+pub(crate) fn run(mut arguments: Arguments, context: &Context) -> Outcome {
+    if context.can_ask() {
+        arguments.media.take_from(&mut arguments.text)?;
+    }
     arguments.check()?;
     let now = context.now()?;
     if let Some(date) = date(arguments.date, context)?.filter(|date| *date > now) {
