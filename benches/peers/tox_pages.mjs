@@ -46,11 +46,43 @@ async function call(kind) {
   };
 }
 
+/**
+ * Runs in the sending page: the time from an action to the frame that shows its result.
+ * @param {string} action
+ */
+async function respond(action) {
+  const state = () => location.pathname + document.querySelectorAll(".bubble").length;
+  const before = state();
+  const start = performance.now();
+  const form = /** @type {HTMLFormElement} */ (document.querySelector("#send"));
+  if (action === "send") {
+    form.text.value = "Hello";
+    form.requestSubmit();
+  } else /** @type {HTMLElement} */ (document.querySelector("#conversations a:not([aria-current])")).click();
+  while (state() === before) await new Promise((done) => setTimeout(done));
+  await new Promise((done) => requestAnimationFrame(() => setTimeout(done)));
+  return performance.now() - start;
+}
+
+/** @param {string} action */
+async function responses(action) {
+  const all = [];
+  for (let count = 0; count < 20; count++) {
+    await ada.waitForTimeout(1000);
+    all.push(await ada.evaluate(respond, action));
+  }
+  return all;
+}
+
 await bea.evaluate(watch);
 for (let count = 0; count < 50; count++) {
   await ada.evaluate(write);
   await ada.waitForTimeout(500);
 }
 const delays = await bea.evaluate(() => [.../** @type {any} */ (window).delays.values()].filter(Number.isFinite));
-console.log(JSON.stringify({ message: median(delays), voice: await call("Voice call"), video: await call("Video call") }));
+await ada.evaluate(() => fetch("/chats", { method: "POST", body: new URLSearchParams({ name: "Notes" }) }).then(() => {}));
+const sent = median(await responses("send"));
+// Every other switch opens the conversation that has the messages.
+const switched = median((await responses("switch")).filter((_, at) => at % 2));
+console.log(JSON.stringify({ message: median(delays), sent, switched, voice: await call("Voice call"), video: await call("Video call") }));
 for (const page of [ada, bea]) await page.quit();

@@ -1,5 +1,6 @@
 //! Fuzz targets for data received from peers.
 
+use ourspace_e2ee::invitation::Invitation;
 use ourspace_p2p::bitswap::{
     message::{Message, Version},
     messages_of,
@@ -134,11 +135,17 @@ pub fn row(bytes: &[u8]) {
     }
 }
 
-/// An invite link, which must round-trip.
+/// An invite link or an invitation, which must round-trip.
 pub fn link(bytes: &[u8]) {
     let Ok(text) = core::str::from_utf8(bytes) else {
         return;
     };
+    if let Some(found) = Invitation::find(text) {
+        assert_eq!(
+            Invitation::find(&found.encode()).map(|again| again.ticket),
+            Some(found.ticket)
+        );
+    }
     if let Ok(link) = text.parse::<Link>() {
         let again = link.to_string();
         assert!(again.len() <= link::BYTES && link.peers().len() <= link::PEERS);

@@ -158,6 +158,18 @@ fn pages(ada: &User, bea: &User) -> Result<()> {
             Goal::AtMost(30.0),
         ),
         (
+            "a sent message appears",
+            &seen["sent"],
+            "ms",
+            Goal::AtMost(50.0),
+        ),
+        (
+            "switching conversations",
+            &seen["switched"],
+            "ms",
+            Goal::AtMost(100.0),
+        ),
+        (
             "voice call: delay",
             &seen["voice"]["delay"],
             "ms",

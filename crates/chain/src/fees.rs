@@ -59,7 +59,7 @@ pub(crate) async fn estimate(
     let native_balance = units(rpc.value(native)?);
     let (balance, typical) = match transfer.token {
         Some(token) => {
-            let absent = || ChainError::Other(format!("{token} is not a token on this network"));
+            let absent = || ChainError::Other(format!("{token} is not a token on this blockchain"));
             (erc20::balance(rpc, held)?.ok_or_else(absent)?, TOKEN_GAS)
         }
         None => (native_balance, TRANSFER_GAS),

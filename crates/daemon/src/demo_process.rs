@@ -13,11 +13,14 @@ use ourspace_protocol::{account::Account, feed::model::Target};
 use serde::Deserialize;
 
 /// Handle to the demo child process. Dropping it closes the child's standard input, which stops it.
-#[derive(Debug)]
 pub(crate) struct DemoAccounts {
     process: Option<Child>,
     pub(crate) people: Vec<Account>,
+    /// The sign-in link of the first one.
+    pub(crate) app: Option<String>,
 }
+
+ourspace_store::redacted_debug!(DemoAccounts);
 
 impl DemoAccounts {
     /// Asks one of them to reply to a post.
@@ -47,14 +50,15 @@ impl Drop for DemoAccounts {
 }
 
 /// A demo account.
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize)]
 struct Person {
     account: Account,
+    app: String,
     /// Its node's listen addresses.
     listen: Vec<String>,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize)]
 struct Startup {
     people: Vec<Person>,
 }
@@ -71,6 +75,7 @@ pub(crate) fn start(program: &Path) -> io::Result<(DemoAccounts, Vec<String>)> {
     let mut demo_accounts = DemoAccounts {
         process: Some(child),
         people: Vec::new(),
+        app: None,
     };
     let mut line = String::new();
     if let Some(out) = out {
@@ -78,6 +83,7 @@ pub(crate) fn start(program: &Path) -> io::Result<(DemoAccounts, Vec<String>)> {
     }
     let said: Startup = serde_json::from_str(&line)?;
     demo_accounts.people = said.people.iter().map(|one| one.account).collect();
+    demo_accounts.app = said.people.first().map(|one| one.app.clone());
     let addresses = said.people.into_iter().map(|one| one.listen);
     let addresses = addresses.filter_map(|listen| listen.into_iter().next());
     Ok((demo_accounts, addresses.collect()))

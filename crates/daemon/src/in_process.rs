@@ -269,6 +269,10 @@ impl Daemon for InProcess {
         }
     }
 
+    fn demo_link(&self) -> Option<String> {
+        self.demo_accounts().as_ref()?.app.clone()
+    }
+
     fn stop_demo(&self) {
         *self.demo_accounts() = None;
     }

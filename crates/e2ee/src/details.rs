@@ -1,7 +1,8 @@
 //! Replies, voice notes, timers, and the events that change earlier messages (spec 16.2).
 
-use std::fmt;
+use std::{fmt, str::FromStr};
 
+use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
 
 use crate::chat::{MAX_TEXT, MessageId};
@@ -24,6 +25,42 @@ pub struct Details {
     /// A message with an event has no text and no file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub event: Option<Event>,
+    /// The same number on an author's consecutive files, and on the caption after them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub album: Option<u32>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub forwarded: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub waveform: Option<Waveform>,
+}
+
+/// The length and loudness of a voice note. Its sender measures them, so readers decode nothing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Waveform {
+    seconds: u16,
+    #[serde(with = "crate::encoding::base64")]
+    levels: [u8; 32],
+}
+
+impl FromStr for Waveform {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let parse = || {
+            let (seconds, levels) = text.split_once('-')?;
+            Some(Self {
+                seconds: seconds.parse().ok()?,
+                levels: HEXLOWER.decode(levels.as_bytes()).ok()?.try_into().ok()?,
+            })
+        };
+        parse().ok_or("a waveform is the seconds, a hyphen and 32 bytes in hexadecimal")
+    }
+}
+
+impl fmt::Display for Waveform {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}-{}", self.seconds, HEXLOWER.encode(&self.levels))
+    }
 }
 
 /// A change to a message or to a conversation.

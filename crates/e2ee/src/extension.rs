@@ -11,6 +11,7 @@ use crate::{
     details::{Details, MAX_TIMER},
     encoding,
     group::{GroupId, Update},
+    invitation::Ticket,
 };
 
 /// The most messages that are named as read in one conversation.
@@ -40,6 +41,9 @@ pub struct Extension {
     /// Only in a notice.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub request: Option<Request>,
+    /// In a friend request, the invitation that it accepts. In an envelope, one that was refused.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ticket: Option<Ticket>,
 }
 
 /// The state of a conversation that the user's devices share. Each field's greatest value counts.
@@ -51,6 +55,11 @@ pub struct Shared {
     /// A version and a value.
     pub muted: (Millis, bool),
     pub timer: (Millis, u32),
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pinned: Option<(Millis, bool)>,
+    /// While it is archived, the value is the date of its last message at that time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub archived: Option<(Millis, Option<Millis>)>,
 }
 
 /// A first message or an invitation, for someone who does not read the sender's feed.
@@ -67,6 +76,8 @@ pub enum Request {
         name: String,
         round: u32,
     },
+    /// Asks the admin who issued a group's link for an invitation.
+    Join { group: GroupId, ticket: Ticket },
 }
 
 /// A Tox packet with an extension.

@@ -29,6 +29,8 @@ pub mod extension;
 pub mod file;
 #[doc(hidden)]
 pub mod group;
+#[doc(hidden)]
+pub mod invitation;
 mod key;
 pub mod message;
 pub mod pair;

@@ -28,6 +28,9 @@ impl Drop for Demo {
 fn demo_runs_five_connected_nodes_and_cleans_up() {
     let shell = Shell::empty();
     let mut command = shell.command(&["demo", "--json"]);
+    let abandoned = tempfile::TempDir::with_prefix_in("ourspace-demo-", shell.folder()).unwrap();
+    std::fs::write(abandoned.path().join("demo.lock"), "").unwrap();
+    command.env("TMPDIR", shell.folder());
     let log = shell.folder().join("demo.log");
     command.stderr(std::fs::File::create(&log).unwrap());
     let mut demo = Demo(command.stdout(Stdio::piped()).spawn().unwrap());
@@ -62,6 +65,14 @@ fn demo_runs_five_connected_nodes_and_cleans_up() {
     let answered = page.split("class=\"answers\">").nth(1).unwrap();
     let answered = answered.split("href=\"").nth(1).unwrap();
     guest.page(answered.split('"').next().unwrap());
+    until("the conversations", || {
+        let page = guest.page("/messages");
+        page.contains("Teo Okafor")
+            && page.contains("mentioned you")
+            && guest.page("/").contains("The old forest")
+    });
+    until("the friends", || guest.page(&all[0]).contains("2 friends"));
+    assert!(!abandoned.path().exists());
     // Their data directories work with ordinary commands.
     let home = people[0]["home"].as_str().unwrap();
     let told = Command::new(env!("CARGO_BIN_EXE_ourspace"))

@@ -90,3 +90,34 @@ fn a_member_who_leaves_keeps_their_name() {
             .contains("Beatrix")
     );
 }
+
+#[test]
+fn an_address_shows_only_beside_a_name_that_could_mislead() {
+    let [ada, bea] = [(); 2].map(|()| without_tox(Shell::new()));
+    ada.shell.run(&["profile", "--name", "Ada"]).ok();
+    ada.follow(&bea.account, &bea);
+    let guest = Guest::enter(&ada.app);
+    for (name, shows) in [
+        ("Zoë 🌻", false),
+        ("ADA", true),
+        ("\u{410}da", true),
+        ("Ольга", false),
+        ("Beatrix", false),
+    ] {
+        bea.shell.run(&["profile", "--name", name]).ok();
+        catches_up(&ada, &bea, name);
+        assert_eq!(
+            guest.page("/").contains("class=\"short\">0x"),
+            shows,
+            "{name}"
+        );
+    }
+    ada.shell.run(&["purge", &bea.account]).ok();
+    assert!(guest.page("/settings?tab=preferences").contains("Beatrix"));
+    assert!(
+        ada.shell
+            .run(&["resolve", &bea.account])
+            .refused(1)
+            .contains("is blocked")
+    );
+}

@@ -22,7 +22,7 @@ pub(crate) fn run(script: &str, mut job: Value) {
 }
 
 #[test]
-fn a_browser_makes_a_friend_in_three_clicks_and_is_notified() {
+fn a_browser_makes_a_friend_in_two_clicks_and_is_notified() {
     let shell = Shell::empty();
     let bob = owner::node();
     bob.shell
@@ -32,7 +32,7 @@ fn a_browser_makes_a_friend_in_three_clicks_and_is_notified() {
     let opened = shell.json(&[
         "open",
         "--no-browser",
-        text(&bob.shell.json(&["invite"])["link"]),
+        text(&bob.shell.json(&["invite", "create"])["link"]),
     ]);
     run(
         include_str!("peers/first_day.mjs"),
@@ -59,9 +59,11 @@ fn a_browser_writes_an_article_and_a_poll() {
 }
 
 #[test]
-fn firefox_reads_an_article_and_posts_a_photo_without_its_canvas() {
+fn firefox_posts_reads_makes_a_friend_and_chats_without_its_canvas() {
     let ada = owner::node();
     bench(&ada.shell);
+    let bob = crate::nodes::Node::new();
+    ada.shell.run(&["chat", "create", "Notes"]).ok();
     let photo = ada.shell.folder().join("a.avif");
     image::RgbImage::from_pixel(64, 64, [200, 30, 30].into())
         .save(photo.with_extension("png"))
@@ -76,7 +78,7 @@ fn firefox_reads_an_article_and_posts_a_photo_without_its_canvas() {
     .ok();
     run(
         include_str!("peers/firefox.mjs"),
-        json!({"ada": ada.app, "photo": photo}),
+        json!({"ada": ada.app, "photo": photo, "invitation": bob.shell.json(&["invite", "create"])["link"]}),
     );
     ada.shell.run(&["export", "site"]).ok();
     let file = ada.shell.folder().join("site").join(text(

@@ -99,12 +99,12 @@ fn bad_input_gets_a_clear_error_and_moves_no_money() {
         ("TO -1", "greater than zero"),
         ("TO 0", "greater than zero"),
         ("TO 1,000", "ambiguous"),
-        ("TO 10", "network fee"),
+        ("TO 10", "transaction fee"),
         ("TO 11", "insufficient funds"),
         ("TO 101 --token TUSD", "you have 100 TUSD"),
         ("TO 1 --token DOGE", "unknown token"),
         ("TO 1 --token TO", "unknown token"),
-        ("TO 1 --chain moon", "unknown network"),
+        ("TO 1 --chain moon", "unknown blockchain"),
         (
             "TO 1 --rpc http://127.0.0.1:2/secret",
             "127.0.0.1:2 is not working",
@@ -124,9 +124,12 @@ fn bad_input_gets_a_clear_error_and_moves_no_money() {
         (&format!("{request} 1"), "amount 0.000001"),
         (
             "ethereum:TO@31337?value=2e18 1",
-            "another network or amount",
+            "another blockchain or amount",
         ),
-        ("ethereum:TO@1 1 --chain local", "another network or amount"),
+        (
+            "ethereum:TO@1 1 --chain local",
+            "another blockchain or amount",
+        ),
     ] {
         let arguments = format!("pay --yes {}", arguments.replace("TO", STRANGER));
         let done = shell.run(&arguments.split(' ').collect::<Vec<_>>());

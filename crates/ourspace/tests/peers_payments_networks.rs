@@ -96,7 +96,7 @@ fn an_address_that_may_be_nobodys_on_the_paying_network_needs_consent() {
             .refused(1)
             .to_owned()
     };
-    assert!(refusal("ada.eth").contains("no address for this network"));
+    assert!(refusal("ada.eth").contains("no address for this blockchain"));
     ethereum.call("rpc", json!(["anvil_setCode", STRANGER, "0x00"]));
     assert!(refusal(STRANGER).contains("contract on Ethereum"));
     assert!(base.received(STRANGER).is_empty());

@@ -170,6 +170,18 @@ pub fn parse_record(text: &str) -> Option<Result<Account, AccountError>> {
     })
 }
 
+/// Whether a display name could pass for a different one (UTS 39): it has invisible characters, or a
+/// word that mixes scripts, or it only looks like ASCII.
+#[doc(hidden)]
+#[must_use]
+pub fn may_imitate(name: &str) -> bool {
+    let is_symbol = |c: char| matches!(c, '\u{2600}'..='\u{27bf}' | '\u{1f300}'..='\u{1faff}');
+    let mut words = name.split(|c: char| c.is_ascii() && !c.is_alphabetic() || is_symbol(c));
+    !name.is_ascii()
+        && (skeleton(name).all(|c| c.is_ascii())
+            || words.any(|word| !word.check_restriction_level(RestrictionLevel::HighlyRestrictive)))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

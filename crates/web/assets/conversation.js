@@ -63,6 +63,14 @@ document.addEventListener("keydown", ({ key, target }) => {
   if (key === "Enter" && target instanceof Element && target.matches("[data-post]")) openThread(target);
 });
 
+// Buttons that ask first.
+document.addEventListener("submit", (event) => {
+  const question = event.submitter?.dataset.sure;
+  if (!question || confirm(question)) return;
+  event.preventDefault();
+  event.stopPropagation();
+}, true);
+
 // Exact times, in the reader's time zone.
 /** @param {HTMLTimeElement} time */
 const exact = (time) => new Date(time.dateTime).toLocaleString(document.documentElement.lang, { dateStyle: "long", timeStyle: "short" });

@@ -1,5 +1,6 @@
 // The article editor: autosave, formatting buttons, and images by choosing, pasting or dropping.
 import { say, why } from "./app.js";
+import { blocks, markdown, showImages } from "./editor-blocks.js";
 import { toMarkdown } from "./paste.js";
 import { decodable } from "./photo.js";
 
@@ -13,7 +14,11 @@ const form = /** @type {HTMLFormElement} */ (document.querySelector("#editor"));
 const find = (selector) => /** @type {HTMLInputElement} */ (form.querySelector(selector));
 /** @param {string} name */
 const field = (name) => find(`[name="${name}"]`);
-const [text, status, problem, chooser] = [field("text"), find("[role=status]"), find("[role=alert]"), find(".toolbar input")];
+/** The text field that had the caret last. */
+let text = /** @type {HTMLTextAreaElement} */ (blocks.firstElementChild);
+blocks.addEventListener("focusin", ({ target }) => target instanceof HTMLTextAreaElement && (text = target));
+form.addEventListener("formdata", ({ formData }) => formData.set("text", markdown()));
+const [status, problem, chooser] = [find("[role=status]"), find("[role=alert]"), find(".toolbar input")];
 
 // Input stays in the browser until the node has saved it.
 const backupKey = () => `article:${field("draft").value}`;
@@ -68,12 +73,11 @@ async function send(action, files) {
   if (saved.next) location.assign(saved.next);
 }
 
-/** @param {string} markdown */
-function placeImages(markdown) {
-  const at = (text.selectionStart = text.selectionEnd ?? 0) + markdown.indexOf("]");
-  insert(`${markdown}\n\n`);
-  text.setSelectionRange(at, at);
-  say(form.dataset.alt);
+/** @param {string} images */
+function placeImages(images) {
+  text.setRangeText(`${images}\n\n`, text.selectionEnd, text.selectionEnd);
+  showImages(text, field("draft").value)?.focus();
+  changed();
 }
 
 /**
@@ -97,9 +101,10 @@ function format(kind) {
   const end = text.selectionEnd ?? 0;
   if (kind === "footnote") {
     let number = 1;
-    while (text.value.includes(`[^${number}]`)) number++;
+    while (markdown().includes(`[^${number}]`)) number++;
     text.selectionStart = end;
     insert(`[^${number}]`);
+    text = /** @type {HTMLTextAreaElement} */ (blocks.lastElementChild);
     text.selectionStart = text.value.length;
     return insert(`\n\n[^${number}]: `);
   }
@@ -136,30 +141,30 @@ form.addEventListener("input", (event) => {
   input.value = "";
 });
 // Word processors put a picture of the text on the clipboard too.
-text.addEventListener("paste", (event) => event.clipboardData?.types.includes("text/rtf") || addImages(event, event.clipboardData?.files));
+blocks.addEventListener("paste", (event) => event.clipboardData?.types.includes("text/rtf") || addImages(event, event.clipboardData?.files));
 // The plain text goes in first, so Undo brings it back. Its Markdown replaces it unless the user has typed on.
-text.addEventListener("paste", async (event) => {
+blocks.addEventListener("paste", async (event) => {
   const html = event.clipboardData?.getData("text/html");
   const plain = event.clipboardData?.getData("text/plain");
   const start = text.selectionStart ?? 0;
   const isInCode = text.value.slice(0, start).split("```").length % 2 === 0;
-  if (!html || !plain || event.defaultPrevented || isInCode || /^https?:\S+$/.test(plain)) return;
+  if (event.target !== text || !html || !plain || event.defaultPrevented || isInCode || /^https?:\S+$/.test(plain)) return;
   event.preventDefault();
   insert(plain);
   const { value, selectionEnd } = text;
-  const markdown = await toMarkdown(html);
-  if (!markdown || text.value !== value) return;
+  const converted = await toMarkdown(html);
+  if (!converted || text.value !== value) return;
   text.setSelectionRange(start, selectionEnd);
-  insert(markdown);
+  insert(converted);
 });
-text.addEventListener("keydown", (event) => {
+blocks.addEventListener("keydown", (event) => {
   const kind = { b: "bold", i: "italic", k: "link" }[event.key.toLowerCase()];
   const hasModifier = /Mac|iP/.test(navigator.platform) ? event.metaKey : event.ctrlKey;
-  if (!kind || !hasModifier || event.shiftKey || event.altKey) return;
+  if (event.target !== text || !kind || !hasModifier || event.shiftKey || event.altKey) return;
   event.preventDefault();
   format(kind);
 });
-text.addEventListener("drop", (event) => addImages(event, event.dataTransfer?.files));
+blocks.addEventListener("drop", (event) => addImages(event, event.dataTransfer?.files));
 field("title").addEventListener("keydown", (event) => {
   if (event.key !== "Enter" || event.isComposing) return;
   event.preventDefault();
@@ -168,7 +173,7 @@ field("title").addEventListener("keydown", (event) => {
 field("at").addEventListener("keydown", (event) => {
   if (event.key !== "Enter") return;
   event.preventDefault();
-  submit("schedule");
+  form.requestSubmit(find("[value=schedule]"));
 });
 form.addEventListener("submit", (event) => {
   event.preventDefault();
@@ -178,4 +183,5 @@ addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
 
 const unsaved = JSON.parse(localStorage.getItem(backupKey()) ?? "[]");
 for (const [name, value] of unsaved) field(name).value = value;
+showImages(text, field("draft").value);
 if (unsaved.length) changed();

@@ -28,7 +28,7 @@ function unfold(old, fresh) {
   if (was && is) is.open = was.open;
 }
 
-async function get(url, headers) {
+export async function get(url, headers) {
   const answer = await fetch(url, { headers });
   const page = document.createElement("template");
   page.innerHTML = answer.ok ? await answer.text() : "";
@@ -97,6 +97,7 @@ function parts(page) {
       patch(part, fresh);
       continue;
     }
+    if (part.dataset.state && part.dataset.state === fresh?.dataset.state) continue;
     if (!fresh || fresh.outerHTML === part.outerHTML || busy(part) || $("details[open]:not(.far), [data-pinned]", part)) continue;
     unfold(part, fresh);
     part.replaceWith(fresh);
@@ -105,7 +106,7 @@ function parts(page) {
 }
 
 // Replaces only the children that have changed, so that images do not reload and players keep playing.
-function patch(part, fresh) {
+export function patch(part, fresh) {
   const old = new Map([...part.children].map((child) => [child.id, child]));
   let last;
   for (const child of [...fresh.children]) {
@@ -114,7 +115,9 @@ function patch(part, fresh) {
     const keeps = shown && (shown.outerHTML === child.outerHTML || inUse(shown));
     if (!shown) last ? last.after(child) : part.prepend(child);
     else if (!keeps) replace(shown, child);
-    last = keeps ? shown : child;
+    const placed = keeps ? shown : child;
+    if (last && placed.compareDocumentPosition(last) & Node.DOCUMENT_POSITION_FOLLOWING) last.after(placed);
+    last = placed;
   }
   for (const gone of old.values()) gone.remove();
 }
@@ -143,9 +146,15 @@ async function again(path = location.href) {
   }
   return page;
 }
-const look = posts ? newer : $("[data-thread]") ? again : $("[data-part]") && (async () => parts(await get(location.href)));
+const look = posts ? newer : $("[data-thread]") ? again : $("[data-part]") && current;
+// Another conversation may have been opened meanwhile.
+async function current() {
+  const path = location.pathname;
+  const page = await get(location.href);
+  if (path === location.pathname) parts(page);
+}
 let asking = Promise.resolve();
-const happened = () => (asking = asking.then(() => look?.()).catch(() => {}));
+export const happened = () => (asking = asking.then(() => look?.()).catch(() => {}));
 // What is on its way is looked at again and again.
 setInterval(() => $("[data-soon]") && happened(), 2000);
 // The post that was published from here just now: nothing else is asked for.
@@ -210,10 +219,12 @@ export async function counted() {
 }
 // In a conversation the badges wait, so that they do not delay its messages.
 let counting;
-function countLater() {
+export function countLater() {
+  dispatchEvent(new Event("conversations"));
   counting ??= setTimeout(() => (counting = void counted().catch(() => {})), 200);
 }
-const title = $(".rail .badge") ? document.title.replace(/^\(\d+\) /, "") : document.title;
+export const retitle = (text) => (title = document.title = text);
+let title = $(".rail .badge") ? document.title.replace(/^\(\d+\) /, "") : document.title;
 function setBadge(link, count) {
   $(".badge", link)?.remove();
   if (count === 0) return;

@@ -15,7 +15,7 @@ export async function post(path, fields, subject = "") {
   const body = fields instanceof FormData ? fields : new URLSearchParams(fields);
   try {
     const keepalive = body instanceof URLSearchParams && String(body).length < 30_000;
-    const response = await fetch(location.pathname + path, { method: "POST", headers: { "X-Part": "1" }, body, keepalive });
+    const response = await fetch(find("#send").getAttribute("action") + path, { method: "POST", headers: { "X-Part": "1" }, body, keepalive });
     if (!response.ok) throw new Error(await response.text());
     return true;
   } catch (error) {
@@ -57,14 +57,20 @@ function react(bubble, emoji) {
  * @param {HTMLButtonElement} button
  */
 async function act(bubble, button) {
-  const [id, text, action] = [bubble.id.slice(2), bubble.querySelector("p")?.textContent ?? "", button.value];
+  const id = bubble.id.slice(2);
+  const album = [...bubble.querySelectorAll("[id^=m-]"), bubble].map((one) => one.id.slice(2));
+  const text = [...bubble.querySelectorAll("p")].at(-1)?.textContent ?? bubble.querySelector(".files img")?.getAttribute("alt") ?? "";
+  const action = button.value;
   menu.close();
   if (button.dataset.confirm && !confirm(button.dataset.confirm)) return;
   if (action === "react") react(bubble, button.textContent ?? "");
   else if (action === "pick") (await import("./emoji.js")).choose(button, (emoji) => react(bubble, emoji));
   else if (action === "copy") navigator.clipboard.writeText(text);
-  else if (action === "delete") post("/delete", { id });
-  else if (action === "retract") post("/change", { id, change: "delete" });
+  else if (action === "delete") for (const id of album) await post("/delete", { id });
+  else if (action === "retract") for (const id of album) await post("/change", { id, change: "delete" });
+  else if (action === "forward") location.assign(`${location.pathname}/forward?ids=${album.join("+")}`);
+  else if (action === "save")
+    for (const file of bubble.querySelectorAll("[data-file]")) Object.assign(document.createElement("a"), { href: file.getAttribute("data-file"), download: "" }).click();
   else chat.dispatchEvent(new CustomEvent("compose", { detail: { action, id, text } }));
 }
 
@@ -90,13 +96,13 @@ menu.addEventListener("close", () => (isHeld = false));
 menu.addEventListener("click", (event) => (isHeld ? event.preventDefault() : event.target === menu && menu.close()));
 
 /**
- * Links, media and selected text keep the browser's own menu.
+ * Links, players and selected text keep the browser's own menu.
  * @param {MouseEvent} event
  */
 function openMenuAt(event) {
   const target = /** @type {HTMLElement} */ (event.target);
   const bubble = /** @type {HTMLElement | null} */ (target.closest(".bubble"));
-  if (!bubble || target.closest("a, audio, video") || /\s/.test(String(getSelection()))) return;
+  if (!bubble?.id || target.closest("a:not([data-zoom]), audio, video") || /\s/.test(String(getSelection()))) return;
   event.preventDefault();
   if (!menu.open) openMenu(bubble, new DOMRect(event.clientX, event.clientY));
 }
@@ -130,5 +136,5 @@ chat.addEventListener("click", (event) => {
 chat.addEventListener("submit", (event) => {
   event.preventDefault();
   const button = /** @type {HTMLButtonElement} */ (event.submitter);
-  post(`/files/${button.closest(".bubble")?.id.slice(2)}`, { wanted: button.value });
+  post(`/files/${button.form?.action.split("/").pop()}`, { wanted: button.value });
 });

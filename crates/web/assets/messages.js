@@ -1,6 +1,11 @@
 // The composer of a conversation: text, drafts, replies, edits, files and voice notes. Enter sends, except on a touch screen; Shift+Enter adds a line.
 import { say } from "./app.js";
+import { enableSwitching } from "./inbox.js";
+import { happened } from "./live.js";
+import "./mentions.js";
 import { find, post } from "./message-menu.js";
+import { showPending } from "./pending.js";
+import { clock } from "./voice-note.js";
 
 const TYPING_INTERVAL_MS = 2000;
 const DRAFT_DELAY_MS = 500;
@@ -18,7 +23,7 @@ let draftTimer = 0;
 let nextTyping = 0;
 /** One request at a time keeps the order. @type {Promise<unknown>} */
 let sending = Promise.resolve();
-/** The files to send, by the button that removes each. @type {Map<HTMLButtonElement, {file: File, isVoice: boolean}>} */
+/** The files to send, by the button that removes each. @type {Map<HTMLButtonElement, {file: File, waveform?: string}>} */
 const staged = new Map();
 /** @type {(() => Promise<File>) | undefined} */
 let stopRecording;
@@ -35,12 +40,13 @@ function setContext(next) {
   find("#context").hidden = !next;
   find("#context b").textContent = find("#context").dataset[next?.action ?? ""] ?? "";
   find("#context span").textContent = next?.text ?? "";
+  find("#mentions").replaceChildren();
   input.focus();
 }
 
 /** @param {HTMLButtonElement} button */
 function unstage(button) {
-  URL.revokeObjectURL(button.querySelector("img")?.src ?? "");
+  URL.revokeObjectURL(button.parentElement?.querySelector("[src]")?.getAttribute("src") ?? "");
   button.parentElement?.remove();
   staged.delete(button);
   find("#staged").hidden = !staged.size;
@@ -49,25 +55,34 @@ function unstage(button) {
 
 /**
  * @param {File} file
- * @param {boolean} isVoice
+ * @param {string} [waveform] Only for a voice note, which can be played before it is sent.
  */
-function stage(file, isVoice = false) {
-  const button = Object.assign(document.createElement("button"), { type: "button", textContent: `× ${file.name}`, title: form.dataset.remove });
-  if (file.type.startsWith("image/")) button.prepend(Object.assign(new Image(), { alt: "", src: URL.createObjectURL(file) }));
+function stage(file, waveform) {
+  const item = find("#staged ul").appendChild(document.createElement("li"));
+  if (waveform !== undefined) {
+    const player = document.createElement("voice-note");
+    player.dataset.waveform = waveform;
+    player.append(new Audio(URL.createObjectURL(file)));
+    item.append(player);
+  } else if (file.type.startsWith("image/")) item.append(Object.assign(new Image(), { alt: file.name, src: URL.createObjectURL(file) }));
+  else item.append(file.name);
+  const button = Object.assign(document.createElement("button"), { type: "button", textContent: "×", ariaLabel: `${form.dataset.remove}: ${file.name}` });
   button.addEventListener("click", () => unstage(button));
-  find("#staged ul").appendChild(document.createElement("li")).append(button);
+  item.append(button);
   find("#staged").hidden = false;
-  staged.set(button, { file, isVoice });
+  staged.set(button, { file, waveform });
 }
 
 /**
  * Queues the staged files. One that cannot be sent stays staged.
  * @param {string} replyTo
+ * @param {string} album
  */
-function sendFiles(replyTo) {
-  for (const [button, { file, isVoice }] of [...staged].filter(([button]) => !button.disabled)) {
+function sendFiles(replyTo, album) {
+  for (const [button, { file, waveform }] of [...staged].filter(([button]) => !button.disabled)) {
     const body = new FormData();
-    for (const name of [isVoice && "voice", original.checked && "original", replyTo && `reply-${replyTo}`]) if (name) body.set(name, "1");
+    const options = [waveform !== undefined && "voice", waveform && `waveform-${waveform}`, album && `album-${album}`, original.checked && "original", replyTo && `reply-${replyTo}`];
+    for (const name of options) if (name) body.set(name, "1");
     body.set("file", file);
     button.disabled = true;
     sending = sending.then(async () => ((await post("/files", body, `${file.name}: `)) ? unstage(button) : (button.disabled = false)));
@@ -75,16 +90,28 @@ function sendFiles(replyTo) {
 }
 
 /**
- * Sends one text, and puts it back into the field if that fails.
- * @param {string} text
- * @param {string} replyTo
- * @param {HTMLButtonElement[]} files
+ * Queues a text, and puts it back into the field if that fails. A caption waits for its files.
+ * @param {{text: string, reply_to: string, album: string}} fields
  */
-async function sendText(text, replyTo, files) {
-  // A caption waits for its file.
-  if (!files.some((button) => staged.has(button)) && (await post("", { text, reply_to: replyTo }))) savedDraft = "";
-  else input.value = draft = [text, draft].filter(Boolean).join("\n");
-  await saveDraft();
+function sendText(fields) {
+  const files = [...staged.keys()];
+  const bubble = files.length ? undefined : showPending(fields.text);
+  sending = sending.then(async () => {
+    if (!files.some((button) => staged.has(button)) && (await post("", fields))) {
+      savedDraft = "";
+      happened().then(() => bubble?.remove());
+    } else {
+      bubble?.remove();
+      input.value = draft = [fields.text, draft].filter(Boolean).join("\n");
+    }
+    await saveDraft();
+  });
+}
+
+/** @param {Promise<File> | undefined} recording */
+async function stageRecording(recording) {
+  const file = await recording;
+  if (file) stage(file, await (await import("./voice.js")).measure(file));
 }
 
 function endRecording() {
@@ -97,16 +124,16 @@ form.addEventListener("submit", async (event) => {
   event.preventDefault();
   const [recording, replyTo] = [endRecording(), context?.action === "reply" ? context.id : ""];
   const text = recording ? "" : input.value.trim();
-  if (recording) stage(await recording, true);
+  if (recording) await (sending = sending.then(() => stageRecording(recording)));
   else if (context?.action === "edit") {
     if (text === context.text || (await post("/change", { id: context.id, change: "edit", text }))) setContext();
     return;
   } else draft = "";
   nextTyping = 0;
   setContext();
-  const files = [...staged.keys()];
-  sendFiles(text ? "" : replyTo);
-  if (text) sending = sending.then(() => sendText(text, replyTo, files));
+  const album = staged.size > (text ? 0 : 1) ? String(crypto.getRandomValues(new Uint32Array(1))) : "";
+  sendFiles(text ? "" : replyTo, album);
+  if (text) sendText({ text, reply_to: replyTo, album });
   // The live update then shows the latest page.
   if (location.search) history.replaceState(null, "", location.pathname);
   find(".chat").scrollTop = 0;
@@ -140,7 +167,8 @@ addEventListener("beforeunload", (event) => {
 function stageAll(event, files) {
   if (!files?.length) return;
   event.preventDefault();
-  for (const file of files) stage(file);
+  if (staged.size + files.length > Number(form.dataset.maxFiles)) say(form.dataset.tooMany);
+  else for (const file of files) stage(file);
   picker.value = "";
   input.focus();
 }
@@ -154,7 +182,7 @@ find("#record").addEventListener("click", async ({ target }) => {
   const button = Object.assign(/** @type {HTMLButtonElement} */ (target), { disabled: true });
   try {
     stopRecording = await (await import("./voice.js")).record((seconds, isAtLimit) => {
-      find("#recording span").textContent = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
+      find("#recording span").textContent = clock(seconds);
       if (isAtLimit) say(find("#recording").dataset.limit);
     });
     find("#recording").hidden = false;
@@ -165,6 +193,11 @@ find("#record").addEventListener("click", async ({ target }) => {
   button.disabled = false;
 });
 find("#recording button").addEventListener("click", endRecording);
+find("#stop").addEventListener("click", () => {
+  const recording = endRecording();
+  sending = sending.then(() => stageRecording(recording));
+  find("#send .submit").focus();
+});
 find("#attach").addEventListener("click", () => picker.click());
 find("#emoji").addEventListener("click", async () => (await import("./emoji.js")).pick(find("#emoji"), input));
 find("#context button").addEventListener("click", () => setContext());
@@ -174,6 +207,19 @@ document.querySelector("#explained")?.addEventListener("submit", async (event) =
   event.preventDefault();
   if (await post("/../explained", {})) find("#explained").remove();
 });
+
+enableSwitching(
+  async () => {
+    clearTimeout(draftTimer);
+    await (sending = sending.then(saveDraft));
+    return !staged.size && !stopRecording && draft === savedDraft;
+  },
+  (text) => {
+    draft = savedDraft = text;
+    find("#pending").replaceChildren();
+    setContext();
+  },
+);
 
 for (const button of document.querySelectorAll("[data-script]")) button.removeAttribute("hidden");
 input.setSelectionRange(input.value.length, input.value.length);

@@ -30,6 +30,7 @@ if (input) {
     const chosen = /** @type {Element} */ (target).closest("button");
     if (!chosen) return;
     input.value = chosen.value;
+    if ("submit" in input.dataset) return input.form?.requestSubmit();
     list.replaceChildren(chosen);
     input.focus();
   });
@@ -40,7 +41,8 @@ if (input) {
     event.preventDefault();
     event.stopPropagation();
     if (second) first.focus();
-    else first.click();
+    // A form cannot be submitted from within its own submit event.
+    else setTimeout(() => first.click());
   }, true);
 }
 

@@ -1,4 +1,6 @@
 // Records a voice note. At the limit it stops, and can still be sent.
+import { BARS } from "./voice-note.js";
+
 const MAX_SECONDS = 15 * 60;
 const BITS_PER_SECOND = 32_000;
 
@@ -30,4 +32,18 @@ export async function record(onTick) {
     if (recorder.state !== "inactive") recorder.stop();
     return file;
   };
+}
+
+/**
+ * The waveform of a recording (spec 16.2); empty if the browser cannot decode it.
+ * @param {File} file
+ */
+export async function measure(file) {
+  const sound = await file.arrayBuffer().then((bytes) => new OfflineAudioContext(1, 1, 8000).decodeAudioData(bytes)).catch(() => undefined);
+  if (!sound) return "";
+  const energy = new Float64Array(BARS);
+  sound.getChannelData(0).forEach((sample, at) => (energy[Math.floor((at * BARS) / sound.length)] += sample ** 2));
+  const loudest = Math.max(...energy) || 1;
+  const levels = [...energy].map((one) => Math.round(255 * Math.sqrt(one / loudest)).toString(16).padStart(2, "0"));
+  return `${Math.round(sound.duration)}-${levels.join("")}`;
 }

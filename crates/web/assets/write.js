@@ -87,8 +87,24 @@ export function attach(composer, parent, signal) {
     text.style.height = "auto";
     text.style.height = text.scrollHeight + "px";
   };
+  // The further posts of a thread. An empty one is left out.
+  const thread = $("[data-then]", composer);
+  function addPost(value) {
+    const label = thread.dataset.then;
+    return thread.appendChild(Object.assign(document.createElement("textarea"), { name: "then", dir: "auto", ariaLabel: label, placeholder: label, value }));
+  }
+  const threadTexts = () => [...thread.children].map((field) => field.value).filter(Boolean);
+  for (const more of all(".continue", composer)) {
+    more.hidden = false;
+    more.addEventListener("click", () => addPost("").focus());
+  }
+  const button = $(".send .button", composer);
+  const verb = button.textContent;
+  const relabel = () => (button.textContent = composer.elements.at?.value ? button.dataset.later : verb);
   // Also what was written on another page: beside this one, or before one came back.
-  function take({ text: said = "", warning: why = "", to, options = {} }) {
+  function take({ text: said = "", warning: why = "", to, options = {}, then = [] }) {
+    thread.replaceChildren();
+    then.forEach(addPost);
     for (const field of all("[data-draft]", composer)) {
       const initial = field.getAttribute("value") ?? $("[selected]", field)?.value ?? "";
       field.value = options[field.name] ?? initial;
@@ -99,6 +115,7 @@ export function attach(composer, parent, signal) {
     warning.value = why;
     if (why) warning.closest("details").open = true;
     if (said) grow();
+    relabel();
   }
   if (!text.defaultValue) take(saved);
   addEventListener("storage", ({ key, newValue }) => {
@@ -169,10 +186,11 @@ export function attach(composer, parent, signal) {
   function keep() {
     for (const alt of all("[data-number]", composer)) alts[alt.dataset.number] = alt.value;
     const options = Object.fromEntries(all("[data-draft]:enabled", composer).map((field) => [field.name, field.value]));
-    localStorage.setItem(draft, JSON.stringify({ text: text.value, warning: warning.value, people: [...people], alts, unwanted, to: audience?.value, options }));
+    localStorage.setItem(draft, JSON.stringify({ text: text.value, warning: warning.value, people: [...people], alts, unwanted, to: audience?.value, options, then: threadTexts() }));
   }
   composer.addEventListener("input", () => {
     grow();
+    relabel();
     keep();
   });
 
@@ -232,6 +250,7 @@ export function attach(composer, parent, signal) {
     return alt;
   }
   async function choose(chosen) {
+    if (files.children.length + chosen.length > composer.dataset.maxFiles) return say(composer.dataset.tooMany);
     let first;
     for (const file of chosen) {
       const one = { draft, file };
@@ -338,6 +357,7 @@ export function attach(composer, parent, signal) {
   function fields() {
     const body = new FormData(composer);
     body.set("text", written());
+    if (body.get("at")) body.set("at", new Date(body.get("at")).toISOString());
     if (unwanted && text.value.includes(unwanted.replace("https://", ""))) body.set("no-card", "1");
     return body;
   }
@@ -353,7 +373,6 @@ export function attach(composer, parent, signal) {
       say(composer.dataset.ask);
       return bare.focus();
     }
-    const button = $(".send .button", composer);
     button.disabled = true;
     const before = failed;
     await others();
@@ -382,6 +401,7 @@ export function attach(composer, parent, signal) {
         return location.assign(path);
       }
       composer.reset();
+      thread.replaceChildren();
       if (poll) poll.open = false;
       names.replaceChildren();
       toggle.ariaPressed = false;

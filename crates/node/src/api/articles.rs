@@ -58,7 +58,9 @@ impl Node {
             if !(self.now() + 1..MAX_MILLIS).contains(&at) {
                 return Err(ArticleError::Past);
             }
-            self.prepare_draft(id, at)?;
+            if self.snapshot()?.draft(id)?.post.is_none() {
+                self.prepare_draft(id, at)?;
+            }
         }
         self.home()
             .store()
@@ -92,6 +94,15 @@ impl Node {
 
     /// A scheduled article is dated as it was `due`, so that every device makes the same item.
     pub(crate) fn publish_draft_at(&self, id: ItemId, due: Option<Millis>) -> Result<Posted> {
+        let stored = drafts::get(self.home().store().read()?.private()?, id)?;
+        if let Some(draft) = stored
+            && let Some(post) = draft.post.clone()
+        {
+            return match due.is_none() || draft.scheduled {
+                true => self.publish_planned(draft, post),
+                false => Err(ArticleError::Conflict),
+            };
+        }
         let (draft, prepared) = self.prepare_draft(id, due.unwrap_or_else(|| self.now()))?;
         let now = if due.is_some() {
             self.safe_time()

@@ -1,6 +1,9 @@
 //! New posts. The audience is fixed before any file is staged, so plaintext is never staged for an
 //! encrypted post.
 
+mod schedule;
+mod thread;
+
 use ourspace_e2ee::post::PostId;
 use ourspace_protocol::{
     feed::model::{Target, canonical},
@@ -31,7 +34,6 @@ use crate::{
 };
 
 /// A post that is being written, from [`Node::composer`].
-#[derive(Debug)]
 pub struct Composer<'n> {
     node: &'n Node,
     relation: Relation,
@@ -43,6 +45,15 @@ pub struct Composer<'n> {
     copying: CopyOptions,
     poll: Option<Poll>,
     replies: ReplyPolicy,
+    audience: String,
+    /// The texts of further posts.
+    thread: Vec<String>,
+}
+
+impl std::fmt::Debug for Composer<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_tuple("Composer").field(&self.relation).finish()
+    }
 }
 
 /// The post of another network that a relation is about.
@@ -87,6 +98,8 @@ impl Node {
             copying: CopyOptions::default(),
             poll: None,
             replies: ReplyPolicy::Everyone,
+            audience: audience.unwrap_or("public").to_owned(),
+            thread: Vec::new(),
         })
     }
 
@@ -140,7 +153,7 @@ impl<'n> Composer<'n> {
         for network in networks {
             if self.is_private() {
                 return Err(ForeignError::refused(
-                    "a friends-only post is never sent to other networks; make it public, or turn them off",
+                    "a friends-only post is never sent to other services; make it public, or turn them off",
                 ));
             }
             match foreign_target(&self.relation) {
@@ -151,7 +164,7 @@ impl<'n> Composer<'n> {
                 }
                 _ => {
                     return Err(ForeignError::refused(
-                        "a reply, like or repost goes to the network of its post, and to no other",
+                        "a reply, like or repost goes to the service of its post, and to no other",
                     ));
                 }
             }
@@ -235,12 +248,7 @@ impl<'n> Composer<'n> {
         draft
     }
 
-    /// Publishes a draft, with the composer's relation. Names in an encrypted post are not looked
-    /// up, because a DNS query would reveal them.
-    ///
-    /// # Errors
-    /// [`FriendError`]; nothing is published then.
-    pub fn publish(self, draft: Draft) -> Result<Posted, FriendError> {
+    fn publish_one(self, draft: Draft) -> Result<Posted, FriendError> {
         let node = self.node;
         let draft = self.complete(draft);
         let (stage, keys) = self.attacher.finish_with_keys();

@@ -47,6 +47,10 @@ pub struct ConversationChange {
     pub timer: Option<u64>,
     /// The unsent text on this device.
     pub draft: Option<String>,
+    /// Whether it comes first in the list, on all of the user's devices.
+    pub pinned: Option<bool>,
+    /// Whether it is in the archive, likewise. A new message takes it out, unless it is muted.
+    pub archived: Option<bool>,
 }
 
 ourspace_store::redacted_debug!(MessageChange, ConversationChange);
@@ -68,12 +72,25 @@ impl Node {
         text: &str,
         reply_to: Option<MessageId>,
     ) -> Result<MessageView, ChatError> {
+        self.send_text(to, text, reply_to, None)
+    }
+
+    /// The same, optionally as the caption of the album that was just sent.
+    #[doc(hidden)]
+    pub fn send_text(
+        &self,
+        to: Addressee,
+        text: &str,
+        reply_to: Option<MessageId>,
+        album: Option<u32>,
+    ) -> Result<MessageView, ChatError> {
         self.queue(
             to,
             history::checked(text)?,
             MessageBody::Text,
             Details {
                 reply_to,
+                album,
                 ..Details::default()
             },
             None,
@@ -92,25 +109,92 @@ impl Node {
             original,
             voice,
             reply_to,
+            album,
+            waveform,
         } = options;
-        let (stage, body, extension) = if voice {
+        self.queue_file(
+            to,
+            name,
+            input,
+            original,
+            Details {
+                reply_to,
+                voice,
+                album,
+                waveform,
+                ..Details::default()
+            },
+        )
+    }
+
+    /// Sends a copy of a message, without its author. A file loses its metadata, and gets a new key.
+    #[doc(hidden)]
+    pub fn forward_message(
+        &self,
+        from: Peer,
+        id: MessageId,
+        to: Addressee,
+    ) -> Result<MessageView, ChatError> {
+        let reader = self.home().store().read()?;
+        let private = reader.private()?;
+        let message = find(private, from, id)?;
+        if private
+            .expired_messages(self.now())?
+            .contains(&message.number)
+        {
+            return Err(MessageError::NotFound.into());
+        }
+        let Details {
+            voice,
+            album,
+            waveform,
+            ..
+        } = private
+            .details(message.number)?
+            .map(|one| one.details)
+            .unwrap_or_default();
+        let details = Details {
+            voice,
+            album,
+            waveform,
+            forwarded: true,
+            ..Details::default()
+        };
+        let file = files::open(&reader, &message)?;
+        drop(reader);
+        if message.body == MessageBody::Text {
+            return self.queue(
+                to,
+                history::checked(&message.text)?,
+                message.body,
+                details,
+                None,
+            );
+        }
+        let mut copy = tempfile::tempfile_in(self.home().path())?;
+        std::io::copy(
+            &mut file.ok_or(MessageError::NotDownloaded)?.reader(0),
+            &mut copy,
+        )?;
+        self.queue_file(to, &message.text, copy, false, details)
+    }
+
+    fn queue_file(
+        &self,
+        to: Addressee,
+        name: &str,
+        input: impl Read + Seek,
+        original: bool,
+        details: Details,
+    ) -> Result<MessageView, ChatError> {
+        let (stage, body, extension) = if details.voice {
             files::stage_voice(self.home(), input)?
         } else {
             files::stage(self.home(), input, original)?
         };
         let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
         let name = extension.map_or_else(|| name.to_owned(), |new| format!("{stem}.{new}"));
-        self.queue(
-            to,
-            files::name(&name),
-            body,
-            Details {
-                reply_to,
-                voice,
-                ..Details::default()
-            },
-            Some(stage),
-        )
+        self.queue(to, files::name(&name), body, details, Some(stage))
     }
 
     fn queue(
@@ -135,6 +219,7 @@ impl Node {
             }
             match stage {
                 Some(stage) => writer.keep(stage)?,
+                None if details.forwarded => {}
                 None => conversation::put_draft(writer, to.peer, "")?,
             }
             let message = find(
@@ -316,6 +401,9 @@ impl Node {
                     state.muted = (now.max(state.muted.0 + 1), muted)
                 })?;
             }
+            if change.pinned.or(change.archived).is_some() {
+                conversation::arrange(writer, peer, now, change.pinned, change.archived)?;
+            }
             match (seconds, Group::load(writer.private(), peer)?) {
                 (Some(seconds), Some(group)) => {
                     manage::edit(self.home(), writer, group, now, |editor| {
@@ -326,7 +414,7 @@ impl Node {
                 (None, _) => Ok(()),
             }
         };
-        match (seconds, change.muted) {
+        match (seconds, change.muted.or(change.pinned).or(change.archived)) {
             (Some(_), _) => self.in_conversation(peer.into(), job),
             (None, Some(_)) => self.change_messages(job),
             (None, None) => self.home().store().write(job),

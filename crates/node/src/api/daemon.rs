@@ -110,6 +110,12 @@ pub trait Daemon: Send + Sync + 'static {
     /// Asks a demo account to reply to a post.
     fn request_demo_reply(&self, _account: Account, _post: ItemId) {}
 
+    /// The link that signs in to a demo account's app, on this computer.
+    #[doc(hidden)]
+    fn demo_link(&self) -> Option<String> {
+        None
+    }
+
     /// Stops the demo accounts' nodes.
     fn stop_demo(&self) {}
 

@@ -56,6 +56,21 @@ impl Snapshot<'_> {
         Ok(self.reader.known_names(self.own, strangers)?)
     }
 
+    /// Whether a name alone identifies an account: the user's own, a follow or a friend, whose name
+    /// nobody else has. A name that could imitate another never does.
+    #[doc(hidden)]
+    pub fn is_known_by_name(&self, account: Account, name: &str) -> Result<bool, ReadError> {
+        let is_chosen = match self.reader.follow(account)? {
+            Some(follow) => {
+                !crate::sync::internal_follows::is_internal(self.reader.private()?, &follow)?
+            }
+            None => account == self.own,
+        };
+        Ok(is_chosen
+            && !ourspace_protocol::name::may_imitate(name)
+            && self.reader.is_unique_name(name)?)
+    }
+
     /// Those among everyone that pass a test.
     #[doc(hidden)]
     pub fn known_names_where(

@@ -74,6 +74,9 @@ impl Node {
         if self.home().is_paused()? {
             return Ok(());
         }
+        if let Err(error) = self.invitations().answer() {
+            tracing::debug!(%error, "could not answer an accepted invitation yet");
+        }
         let members = self.new_chat_members()?;
         if share::publish_due(self.home(), self.now(), || self.safe_time())? {
             self.daemon().wake(Wake::Changed);
@@ -118,6 +121,17 @@ impl Snapshot<'_> {
     /// Incoming requests, sent requests and friends, each by name.
     pub fn friends(&self) -> Result<Vec<FriendView>, ReadError> {
         view::friends(&self.reader, self.own, None)
+    }
+
+    /// The number of friends, without requests.
+    #[doc(hidden)]
+    pub fn friend_count(&self) -> Result<usize, ReadError> {
+        let states = roster::Roster::load(self.reader.private()?, self.own)?
+            .accounts()
+            .into_values();
+        Ok(states
+            .filter(|state| *state == FriendState::Friends)
+            .count())
     }
 
     /// The friendship with one account.

@@ -179,7 +179,7 @@ fn describe(reader: &Reader<'_>, one: &Held) -> Result<HeldItem, HeldError> {
             item("cross-post", to, text.unwrap_or_default(), copy.state.date)
         }
         Held::Article(id, at) => {
-            let title = drafts::get(private, *id)?.map(|draft| draft.content.title);
+            let title = drafts::get(private, *id)?.map(|draft| draft.label());
             item("article", String::new(), title.unwrap_or_default(), *at)
         }
         Held::Payment(payment) => item(

@@ -43,6 +43,11 @@ pub struct FileOptions {
     pub voice: bool,
     /// The message that it answers.
     pub reply_to: Option<MessageId>,
+    /// Any number that the other files of its album have too.
+    pub album: Option<u32>,
+    /// The length and loudness of a voice note.
+    #[doc(hidden)]
+    pub waveform: Option<ourspace_e2ee::details::Waveform>,
 }
 
 impl From<Peer> for Addressee {
@@ -297,7 +302,7 @@ impl Snapshot<'_> {
                 .1)
     }
 
-    /// Contacts, requests and earlier conversations, the latest conversation first.
+    /// Contacts, requests and earlier conversations: the pinned ones, then the latest first.
     pub fn contacts(&self, status: &ChatStatus) -> Result<Vec<ContactView>, ReadError> {
         let mut all = self.conversations(status)?;
         all.retain(|one| one.details.chat.is_none());
@@ -321,6 +326,7 @@ impl Snapshot<'_> {
         }
         all.sort_by_cached_key(|one| {
             (
+                !one.details.placement.pinned,
                 Reverse(one.last.as_ref().map(|last| last.date.clone())),
                 !one.online,
                 one.display_name.to_lowercase(),
@@ -358,6 +364,21 @@ impl Snapshot<'_> {
             .into_iter()
             .rev();
         Ok(self.message_views(messages, status)?)
+    }
+
+    /// Like [`messages`](Self::messages), but only those with a file.
+    #[doc(hidden)]
+    pub fn shared_files(
+        &self,
+        peer: Peer,
+        before: Option<MessageId>,
+        limit: usize,
+    ) -> Result<Vec<MessageView>, MessageError> {
+        let files = self
+            .reader
+            .private()?
+            .messages_with_files(peer, before, limit)?;
+        Ok(self.message_views(files.into_iter().rev(), &ChatStatus::default())?)
     }
 
     fn message_views(

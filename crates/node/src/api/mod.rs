@@ -31,6 +31,7 @@ mod gittorrent;
 mod held;
 mod hosting;
 mod import;
+mod invitations;
 mod messages;
 mod moderation;
 mod mute_rules;
@@ -81,6 +82,10 @@ pub use export::KeepError;
 pub use follows::{FollowOptions, Followed, FollowsError};
 pub use held::{HeldError, HeldItem, HeldItems, HeldView};
 pub use import::{Imported, ReviewedImport};
+#[doc(hidden)]
+pub use invitations::{
+    InvitationError, InvitationState, InvitationView, Invitations, NewInvitation,
+};
 pub use messages::{Addressee, FileOptions};
 pub use moderation::ModerationError;
 pub use mute_rules::{MuteKind, MuteRule};

@@ -25,7 +25,7 @@ use crate::{
 pub enum ModerationError {
     /// Web feeds cannot be on the public block list.
     #[error(
-        "this is a web feed or an account on another network, and your public block list would reveal that you read it: mute it instead"
+        "this is a web feed or an account on another service, and your public block list would reveal that you read it: mute it instead"
     )]
     WebFeed,
     /// See [`MirrorError`].

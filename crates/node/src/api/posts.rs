@@ -14,6 +14,7 @@ use crate::{
     publishing::{
         compose::{self, Draft, Edit, NamedMentions, Posted, ProfileEdit, Relation},
         publish::{PublishError, Published},
+        reply_policy::ReplyPolicy,
         site::KeptExport,
     },
     reading::read::ReadError,
@@ -103,6 +104,17 @@ impl Node {
     /// # Errors
     /// [`PublishError`]; nothing is changed then.
     pub fn edit(&self, id: ItemId, edit: Edit) -> Result<Posted, PublishError> {
+        self.edit_with(id, edit, None)
+    }
+
+    /// The same, optionally with a new limit on replies.
+    #[doc(hidden)]
+    pub fn edit_with(
+        &self,
+        id: ItemId,
+        edit: Edit,
+        replies: Option<ReplyPolicy>,
+    ) -> Result<Posted, PublishError> {
         if let Some(network) =
             outbox::author(self.home().store().read()?.private()?, id)?.and_then(Network::of)
         {
@@ -122,6 +134,7 @@ impl Node {
                 self.now(),
                 id,
                 edit,
+                replies,
             )?));
         }
         let mut named = NamedMentions::default();
@@ -136,6 +149,7 @@ impl Node {
             id,
             edit,
             &named,
+            replies,
         ))
     }
 

@@ -1,5 +1,5 @@
-//! Keeps quiet follows, mutes, blocks and removed contacts the same on the user's devices and in the
-//! vault. Local changes are found by comparison, so the code that makes them need not know of this.
+//! Keeps quiet follows, hashtags, mutes, blocks and removed contacts the same on the user's devices and
+//! in the vault. Local changes are found by comparison, so the code that makes them need not know of this.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +16,7 @@ use ourspace_protocol::{
 use ourspace_store::{Contact, ContactState, Follow, Muted, Reader};
 use serde::{Deserialize, Serialize};
 
-use super::{Node, Wake};
+use super::{Node, TimelineOptions, Wake, timeline_options};
 use crate::{
     identity::device_trust::OwnDevices,
     people::friends::{
@@ -144,7 +144,21 @@ fn current(reader: &Reader<'_>, own: Account) -> Result<Values, FriendError> {
         .denied_accounts(MAX_BLOCKS)?
         .into_iter()
         .map(|account| format!("block/{account}"));
-    values.extend(blocked.chain(removed).map(|key| (key, String::new())));
+    let options: TimelineOptions = reader
+        .setting(timeline_options::SETTING)?
+        .unwrap_or_default();
+    let tags = options.hashtags.iter().map(|tag| format!("hashtag/{tag}"));
+    let reposts = options
+        .hidden_reposts
+        .iter()
+        .map(|account| format!("hide-reposts/{account}"));
+    values.extend(
+        blocked
+            .chain(removed)
+            .chain(tags)
+            .chain(reposts)
+            .map(|key| (key, String::new())),
+    );
     Ok(values)
 }
 
@@ -208,6 +222,8 @@ impl Node {
                 .ok()
                 .filter(|account| *account != self.account()),
         ) {
+            ("hashtag", _) => self.follow_hashtag(subject, value.is_some())?,
+            ("hide-reposts", Some(account)) => self.hide_reposts(account, value.is_some())?,
             ("feed", _) => self.apply_web_feed(subject, options)?,
             ("follow", Some(account)) => self.apply_follow(account, options)?,
             ("contact-feed", Some(account))

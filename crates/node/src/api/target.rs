@@ -2,6 +2,7 @@
 
 use std::{net::Ipv4Addr, str::FromStr};
 
+use ourspace_e2ee::invitation::Invitation;
 use ourspace_protocol::{
     account::{Account, AccountError},
     feed::model::Target,
@@ -100,6 +101,9 @@ impl FromStr for FollowTarget {
     type Err = TargetError;
 
     fn from_str(text: &str) -> Result<Self, TargetError> {
+        if let Some(invitation) = Invitation::find(text) {
+            return Ok(Self::Invite(invitation.link));
+        }
         let text = Self::link_in(text).unwrap_or(text).trim_matches(is_blank);
         if PaymentRequest::is_meant(text) {
             return match payment_uri(text).parse() {
@@ -202,7 +206,7 @@ pub(super) fn payment_link(text: &str) -> Result<Option<PaymentRequest>, String>
         .trim_start_matches("eip155:");
     let short = SHORT_NAMES.iter().find(|(name, _)| *name == network);
     let chain_id = short.map(|(_, id)| *id).or_else(|| id.parse().ok()).ok_or_else(|| {
-        format!("the address names the unknown network {network:?}; remove that part and choose the network yourself")
+        format!("the address names the unknown blockchain {network:?}; remove that part and choose the blockchain yourself")
     })?;
     Ok(Some(PaymentRequest {
         to: address

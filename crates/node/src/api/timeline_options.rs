@@ -1,4 +1,4 @@
-//! Followed hashtags, and the accounts whose reposts are hidden. Both stay on this device.
+//! Followed hashtags, and the accounts whose reposts are hidden.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ use crate::{
     reading::read::ReadError,
 };
 
-const SETTING: &str = "timeline.options";
+pub(super) const SETTING: &str = "timeline.options";
 const MAX_HASHTAGS: usize = 100;
 const MAX_ACCOUNTS: usize = 1_000;
 

@@ -61,9 +61,10 @@ pub(crate) fn mark(writer: &Writer<'_>, own: Account, device: Account) -> Result
     writer.put_setting(COPIED, &true)
 }
 
-/// Ensures that no audience key, sequence number or outbox carrier of the other history is reused.
+/// Ensures that no invitation, audience key, sequence number or outbox carrier of the other history is reused.
 pub(crate) fn note_rollback(writer: &Writer<'_>) -> Result<(), StoreError> {
     writer.private().clear_sending_keys()?;
+    super::ticket_keys::revoke_all(writer)?;
     writer.put_setting(ROLLBACKS, &(rollbacks(writer.private())? + 1))
 }
 

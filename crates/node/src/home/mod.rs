@@ -18,6 +18,7 @@ pub(crate) mod held;
 pub(crate) mod reservation;
 pub mod running;
 pub(crate) mod stale;
+pub(crate) mod ticket_keys;
 
 use std::{
     io,

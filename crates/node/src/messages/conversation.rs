@@ -1,4 +1,4 @@
-//! The draft, the mute, the timer and the read position of each conversation.
+//! The draft, the settings and the read position of each conversation.
 
 use ourspace_e2ee::{
     chat::MessageId,
@@ -82,6 +82,48 @@ pub(crate) fn change(
     state.save(writer)
 }
 
+/// Pins or archives a conversation, or undoes that. Each ends the other.
+pub(crate) fn arrange(
+    writer: &Writer<'_>,
+    peer: Peer,
+    now: Millis,
+    pinned: Option<bool>,
+    archived: Option<bool>,
+) -> Result<(), StoreError> {
+    fn set<T>(field: &mut Option<(Millis, T)>, now: Millis, value: T) {
+        let version = field.as_ref().map_or(0, |(old, _)| old.saturating_add(1));
+        *field = Some((version.max(now), value));
+    }
+    let last = last_date(writer.private(), peer)?;
+    change(writer, peer, now, |state| {
+        if let Some(pinned) = pinned.or((archived == Some(true)).then_some(false)) {
+            set(&mut state.pinned, now, pinned);
+        }
+        if let Some(archived) = archived.or((pinned == Some(true)).then_some(false)) {
+            set(&mut state.archived, now, archived.then_some(last));
+        }
+    })
+}
+
+/// A new message takes a conversation out of the archive, unless it is muted.
+pub(super) fn is_archived(
+    private: Private<'_>,
+    peer: Peer,
+    state: &Shared,
+) -> Result<bool, StoreError> {
+    Ok(match state.archived {
+        Some((_, Some(until))) => state.muted.1 || last_date(private, peer)? <= until,
+        _ => false,
+    })
+}
+
+fn last_date(private: Private<'_>, peer: Peer) -> Result<Millis, StoreError> {
+    Ok(private
+        .messages(peer, None, 1)?
+        .pop()
+        .map_or(0, |one| one.date))
+}
+
 /// Records that all messages are read, for the user's other devices.
 pub(crate) fn note_read(writer: &Writer<'_>, peer: Peer, now: Millis) -> Result<(), StoreError> {
     let private = writer.private();
@@ -111,6 +153,8 @@ pub(super) fn merge(
     let mut state = Conversation::load(writer.private(), peer)?;
     state.shared.muted = state.shared.muted.max(theirs.muted);
     state.shared.timer = state.shared.timer.max(theirs.timer);
+    state.shared.pinned = state.shared.pinned.max(theirs.pinned);
+    state.shared.archived = state.shared.archived.max(theirs.archived);
     match read {
         Some(read) => state.read_there.clone_from(read),
         None => state.read_elsewhere = state.read_elsewhere.max(theirs.read),

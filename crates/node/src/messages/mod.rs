@@ -67,4 +67,6 @@ pub use ourspace_store::{CallOutcome, CallRecord, ContactState, Delivery};
 pub(crate) use outbox::DEVICES as KNOWN_DEVICES;
 pub(crate) use retired::tidy as tidy_retired_devices;
 pub use view::{AccountChanges, ContactView, Download, FileView, MessageView, parse_id};
-pub use view_details::{ConversationDetails, MessageExtras, Quote, ReactionView};
+pub use view_details::{
+    ConversationDetails, MessageDisplay, MessageExtras, Placement, Quote, ReactionView,
+};

@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     MessageError, changes, contacts,
-    groups::{ChatState, Group, Invitation},
+    groups::{ChatState, Group, Invitation, links},
     history,
 };
 use crate::{
@@ -191,10 +191,24 @@ fn due(
             all.extend(first_message(private, own, peer)?.map(|request| (to, setting, request)));
         }
     }
+    let mut joins = Vec::new();
     for group in Group::all(private)?
         .iter()
         .filter(|one| one.state(own) == ChatState::Joined)
     {
+        if let Some((admin, ticket)) = links::unanswered(private, own, group)? {
+            let setting = links::request_setting(admin, group.id);
+            if is_due(private, admin, &setting, now)? {
+                joins.push((
+                    admin,
+                    setting,
+                    Request::Join {
+                        group: group.id,
+                        ticket,
+                    },
+                ));
+            }
+        }
         for (&to, member) in group
             .roster
             .members
@@ -222,6 +236,7 @@ fn due(
         let mutual = contacts::mutual(private, own)?;
         all.retain(|(to, ..)| !mutual.contains(to));
     }
+    all.extend(joins);
     all.extend(device_invitations(private, own)?);
     Ok(all)
 }
@@ -350,6 +365,7 @@ pub(crate) fn receive(
                 history::accept(writer, own, now, &message, None, false)?;
             }
         }
+        Request::Join { group, .. } => links::apply(writer, group, from)?,
         Request::Invitation { group, name, round } => {
             let name = clean::line(&name, MAX_NAME).unwrap_or_default();
             if !invite(writer, own, now, group, Invitation { from, round, name })? {

@@ -23,6 +23,8 @@ use crate::reading::read::ReadError;
 
 /// The most characters of a quoted message.
 const QUOTE: usize = 200;
+/// The most unread messages that are searched for a mention.
+const MAX_SEARCHED: usize = 100;
 
 /// The optional parts of a message.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, JsonSchema)]
@@ -50,6 +52,39 @@ pub struct MessageExtras {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("format" = "date-time"))]
     pub expires: Option<String>,
+    /// How it is shown.
+    #[serde(flatten)]
+    pub display: MessageDisplay,
+}
+
+/// How a message is shown.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct MessageDisplay {
+    /// The same number on an author's consecutive files, and on the caption after them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub album: Option<u32>,
+    /// Whether it is a copy of another message.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub forwarded: bool,
+    /// A voice note's seconds, a hyphen, and 32 levels of one byte each in hexadecimal.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub waveform: Option<String>,
+}
+
+/// A conversation's place in the list.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct Placement {
+    /// Whether it comes first.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub pinned: bool,
+    /// Whether it is in the archive.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub archived: bool,
+    /// Whether one of its last 100 unread messages mentions the user.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub mentioned: bool,
 }
 
 /// The message that another one answers.
@@ -96,6 +131,9 @@ pub struct ConversationDetails {
     /// The group, if it is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub chat: Option<ChatView>,
+    /// Its place in the list.
+    #[serde(flatten)]
+    pub placement: Placement,
 }
 
 ourspace_store::redacted_debug!(MessageExtras, Quote, ConversationDetails);
@@ -150,6 +188,11 @@ impl MessageExtras {
         Ok(Self {
             voice: stored.details.voice && message.body.file().is_some(),
             timer: stored.details.timer,
+            display: MessageDisplay {
+                album: stored.details.album,
+                forwarded: stored.details.forwarded,
+                waveform: stored.details.waveform.map(|one| one.to_string()),
+            },
             expires: stored.expires.map(rfc3339),
             ..extras
         })
@@ -171,16 +214,38 @@ impl ConversationDetails {
         for account in peer.account().into_iter().flat_map(|other| [other, own]) {
             old_devices.extend((readers::count(private, account, now)?.1 > 0).then_some(account));
         }
+        let chat = group
+            .as_ref()
+            .map(|group| ChatView::new(reader, own, now, group))
+            .transpose()?;
+        let mut mentioned = false;
+        if let Some(chat) = &chat {
+            let unread = usize::try_from(private.unread_messages(peer, contact.read)?.0)
+                .unwrap_or(usize::MAX);
+            mentioned = private
+                .messages(peer, None, unread.min(MAX_SEARCHED))?
+                .iter()
+                .any(|one| {
+                    !one.outgoing
+                        && chat
+                            .mentions(&one.text)
+                            .iter()
+                            .any(|(_, account)| *account == own)
+                });
+        }
         Ok(Self {
+            placement: Placement {
+                pinned: state.pinned.is_some_and(|(_, is_set)| is_set),
+                archived: conversation::is_archived(private, peer, &state)?,
+                mentioned,
+            },
             muted: state.muted.1,
             timer: Some(group.as_ref().map_or(state.timer.1, Group::timer))
                 .filter(|seconds| *seconds > 0),
             draft: conversation::draft(private, peer)?,
             requested: contacts::is_unanswered(private, contact)?,
             old_devices,
-            chat: group
-                .map(|group| ChatView::new(reader, own, now, &group))
-                .transpose()?,
+            chat,
         })
     }
 }

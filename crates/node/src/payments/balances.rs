@@ -75,7 +75,7 @@ async fn of_chain(online: Online<'_>, chain: &Chain, own: Account) -> ChainBalan
             }),
             None => {
                 error = Some(format!(
-                    "{} has no working contract on this network",
+                    "{} has no working contract on this blockchain",
                     asset.symbol
                 ))
             }

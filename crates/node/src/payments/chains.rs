@@ -120,7 +120,7 @@ impl fmt::Debug for ChainEdit {
 #[derive(Debug, thiserror::Error)]
 pub enum ChainsError {
     /// No network has this name or ID.
-    #[error("unknown network {name:?}; the configured ones are: {known}")]
+    #[error("unknown blockchain {name:?}; the configured ones are: {known}")]
     UnknownChain {
         /// What was asked for.
         name: String,
@@ -399,17 +399,17 @@ fn new_chain(
     name: &str,
     url: &str,
 ) -> Result<Chain, ChainsError> {
-    let name = label("network name", name)?;
+    let name = label("blockchain name", name)?;
     let chain = Chain::unlisted(probe(online, url, None)?);
     if let Some(other) = others.iter().find(|other| other.id() == chain.id()) {
         let other = &other.name;
         return Err(invalid(format!(
-            "that endpoint is on {other}; edit that network instead"
+            "that endpoint is on {other}; edit that blockchain instead"
         )));
     }
     if others.len() >= MAX_ENTRIES {
         return Err(invalid(format!(
-            "there can be at most {MAX_ENTRIES} networks"
+            "there can be at most {MAX_ENTRIES} blockchains"
         )));
     }
     Ok(Chain { name, ..chain })
@@ -428,7 +428,7 @@ fn add_token(online: Online<'_>, chain: &mut Chain, address: Account) -> Result<
     }
     if chain.tokens.len() >= MAX_ENTRIES {
         return Err(invalid(format!(
-            "a network can have at most {MAX_ENTRIES} tokens"
+            "a blockchain can have at most {MAX_ENTRIES} tokens"
         )));
     }
     chain.tokens.push(token);
@@ -456,7 +456,7 @@ pub(crate) fn remove(home: &Home, name: &str) -> Result<(), ChainsError> {
     let mut chains = all(&home.store().read()?)?;
     chains.remove(position(&chains, name)?);
     if chains.is_empty() {
-        return Err(invalid("the last network cannot be removed".to_owned()));
+        return Err(invalid("the last blockchain cannot be removed".to_owned()));
     }
     home.write(|writer| Ok(writer.put_setting(CHAINS, &chains)?))
 }

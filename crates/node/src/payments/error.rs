@@ -39,7 +39,7 @@ pub enum PayError {
     },
     /// The account cannot pay the fee as well.
     #[error(
-        "not enough for the network fee: you have {have} on {chain}, and need {need} including the fee"
+        "not enough for the transaction fee: you have {have} on {chain}, and need {need} including the fee"
     )]
     FeeFunds {
         /// The native balance, with its symbol.
@@ -72,7 +72,7 @@ pub enum PayError {
     Mismatch,
     /// A transaction that the user named is not in a block.
     #[error(
-        "that transaction is not confirmed on this network yet; check the hash, or try again shortly"
+        "that transaction is not confirmed on this blockchain yet; check the hash, or try again shortly"
     )]
     NotMined,
     /// See [`TxHashError`].

@@ -63,7 +63,8 @@ pub(crate) fn abandon(
     payment.progress.status = Status::Failed;
     payment.progress.since = now;
     payment.progress.error = Some(
-        "you discarded it after a restore; it may still be mined if the network has it".to_owned(),
+        "you discarded it after a restore; it may still be mined if the blockchain has it"
+            .to_owned(),
     );
     put(writer, &payment, now)
 }

@@ -221,7 +221,7 @@ fn check_recipient(online: Online<'_>, account: Account) -> Result<(), PayError>
     let why = if account.0.starts_with(&[0; 18]) {
         "that is the zero address or a reserved one: money sent to it is lost"
     } else if ourspace_protocol::foreign::Network::of(account).is_some() {
-        "that is an account on another network, which has no wallet: money sent to it is lost"
+        "that is an account on another service, which has no wallet: money sent to it is lost"
     } else if online.home.store().read()?.web_feed(account)?.is_some() {
         "that is a web feed, not an account: money sent to it is lost"
     } else if chains::is_token(&online.home.store().read()?, account)? {
@@ -254,7 +254,7 @@ fn check_consistency(
             format!("that post is by {author}, not by {to}: a tip goes to the post's author")
         }
         (Payee::Request(link), _) if contradicts(link) => format!(
-            "that link asks for another network or amount ({}): choose those, or use the address {to}",
+            "that link asks for another blockchain or amount ({}): choose those, or use the address {to}",
             asked_for(link, asset)
         ),
         _ => return Ok(()),

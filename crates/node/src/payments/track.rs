@@ -130,7 +130,9 @@ pub(crate) fn refresh(
         }
         (None, Status::Pending) if age > DAY => {
             let why = match payment.progress.signed {
-                Some(_) => "it did not reach the network within a day, and is no longer being sent",
+                Some(_) => {
+                    "it did not reach the blockchain within a day, and is no longer being sent"
+                }
                 None => "the transaction was not found; the wallet may have replaced it",
             };
             give_up(online, &payment, Status::Failed, why)

@@ -199,7 +199,7 @@ impl PaymentView {
             .into_iter()
             .find(|chain| chain.id() == chain_id);
         let unchecked = listed.is_none() && received.status == Status::Unconfirmed;
-        let error = unchecked.then(|| format!("chain {chain_id} is not among your networks"));
+        let error = unchecked.then(|| format!("chain {chain_id} is not among your blockchains"));
         let url = String::new();
         let chain = listed.unwrap_or_else(|| Chain::unlisted(Endpoint { url, chain_id }));
         let unlisted = tip

@@ -93,14 +93,14 @@ impl fmt::Display for Warning {
             ),
             Self::NoAddressOnChain { name } => write!(
                 f,
-                "{name} has no address for this network, and its owner may not control its \
+                "{name} has no address for this blockchain, and its owner may not control its \
                  Ethereum address here"
             ),
             Self::ContractElsewhere => f.write_str(
                 "this address is a contract on Ethereum but not on this network, where nobody may \
                  control it",
             ),
-            Self::HighFee => f.write_str("the network fee is unusually high"),
+            Self::HighFee => f.write_str("the transaction fee is unusually high"),
             Self::UnverifiedName { name } => write!(
                 f,
                 "{name} points to this address, but is not verified by a signed profile"

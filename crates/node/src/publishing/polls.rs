@@ -47,7 +47,7 @@ pub enum PollError {
 }
 
 /// The options and the end of a poll.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Poll {
     pub(crate) options: Vec<String>,
     pub(crate) ends: Millis,

@@ -115,9 +115,14 @@ pub fn follow(
     if home.account()? == account {
         return Err(FollowError::Own);
     }
+    if account == Account([0; 20]) {
+        return Err(
+            PublishError::AccountOptions("the zero address is not an account".to_owned()).into(),
+        );
+    }
     if ourspace_protocol::foreign::Network::of(account).is_some() {
         return Err(PublishError::AccountOptions(
-            "that account is on another network; follow it by its handle".to_owned(),
+            "that account is on another service; follow it by its handle".to_owned(),
         )
         .into());
     }

@@ -102,6 +102,10 @@ fn describe(path: &std::path::Path) -> Result<String, Failure> {
 }
 
 impl Ready {
+    pub(crate) fn into_parts(self) -> (File, String) {
+        (self.file, self.alt)
+    }
+
     /// Takes the file into the home. Returns the warning about it too, if there is one.
     pub(crate) fn attach(
         self,

@@ -109,6 +109,29 @@ impl Private<'_> {
         )
     }
 
+    /// The same for those with a file.
+    #[doc(hidden)]
+    pub fn messages_with_files(
+        &self,
+        peer: Peer,
+        before: Option<MessageId>,
+        limit: usize,
+    ) -> Result<Vec<StoredMessage>, StoreError> {
+        // The expression keeps the planner from the index of all messages.
+        let sql =
+            "SELECT * FROM message WHERE peer = ? AND file_state IS NOT NULL AND length(text) > 0
+                   AND (date, id) < (?, ?) ORDER BY date DESC, id DESC LIMIT ?";
+        let (date, id) = match before.map_or(Ok(None), |id| self.message(peer, id))? {
+            Some(one) => (instant(one.date)?, one.id.0),
+            None => (i64::MAX, [0; 16]),
+        };
+        self.all(
+            sql,
+            params![peer.as_bytes(), date, id, most(limit)],
+            message_of,
+        )
+    }
+
     /// A message of a conversation, even if it was deleted.
     pub fn message(&self, peer: Peer, id: MessageId) -> Result<Option<StoredMessage>, StoreError> {
         self.one(

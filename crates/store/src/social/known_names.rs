@@ -72,6 +72,16 @@ impl Reader<'_> {
         Ok(all.iter().filter(|one| matches(one)).cloned().collect())
     }
 
+    /// Whether exactly one stored profile has a display name, apart from spaces and ASCII case.
+    #[doc(hidden)]
+    pub fn is_unique_name(&self, name: &str) -> Result<bool, StoreError> {
+        let mut count = self.conn()?.prepare_cached(
+"SELECT count(*) = 1 FROM (SELECT 1 FROM about WHERE what = 'profile'
+               AND lower(replace(iif(json_valid(source), source ->> '$.display_name.value', ''), ' ', ''))
+                 = lower(replace(?, ' ', '')) LIMIT 2)")?;
+        Ok(count.query_row([name], |row| row.get(0))?)
+    }
+
     fn read_names(&self, own: Account, strangers: usize) -> Result<Vec<KnownName>, StoreError> {
         let mut find = self.conn()?.prepare_cached(
             "WITH known (tier, address, number) AS (

@@ -51,6 +51,16 @@ pub(super) const ROUTES: &[Route] = &[
         ),
         "article_content",
     ),
+    taking(
+        route(
+            "POST",
+            "/scheduled-posts",
+            "Schedule a post. Until it is published, it is a draft.",
+            Some("article-draft"),
+            super::write::schedule,
+        ),
+        "scheduled_post",
+    ),
     route("DELETE", "/drafts/{id}", "Delete a draft.", None, delete),
     taking(
         route(

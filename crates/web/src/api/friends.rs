@@ -130,6 +130,7 @@ fn add(call: &ApiCall) -> Result<Answer, Problem> {
     call.needs_friends()?;
     let node = &call.app.node;
     let Request { whom, history } = call.object()?;
+    node.invitations().accept_friendship(&whom)?;
     let account = node.friend_target(&whom.parse()?)?;
     node.add_friends(&[account], history)?;
     Ok(Answer::of(

@@ -42,6 +42,8 @@ struct Options {
     #[serde(default)]
     voice: bool,
     reply_to: Option<String>,
+    album: Option<u32>,
+    waveform: Option<String>,
 }
 
 async fn send(
@@ -59,6 +61,13 @@ async fn send(
             options.voice,
             message_id(options.reply_to.as_ref())?,
         );
+        how.album = options.album;
+        how.waveform = options
+            .waveform
+            .as_deref()
+            .map(str::parse)
+            .transpose()
+            .map_err(Problem::refused)?;
         let file = spool(body.into_data_stream(), app.node.home().path(), MAX_FILE).await?;
         let send = move || {
             app.node
@@ -105,6 +114,8 @@ pub(super) fn described(problem: &Value, message: &Value) -> [(&'static str, Val
             { "name": "name", "in": "query", "required": true, "description": "Its name.", "schema": { "type": "string" } },
             { "name": "original", "in": "query", "description": "Keep the metadata of a photo or video.", "schema": { "type": "boolean" } },
             { "name": "voice", "in": "query", "description": "Send audio as a voice note.", "schema": { "type": "boolean" } },
+            { "name": "album", "in": "query", "description": "Any number that the other files of its album have too.", "schema": { "type": "integer", "minimum": 0, "maximum": u32::MAX } },
+            { "name": "waveform", "in": "query", "description": "That of a voice note, as in a message.", "schema": { "type": "string" } },
             { "name": "reply_to", "in": "query", "description": "The ID of the message that it answers.", "schema": { "type": "string" } },
         ],
         "requestBody": { "content": { "application/octet-stream": bytes } },

@@ -53,6 +53,29 @@ pub(super) const ROUTES: &[Route] = &[
             ("around", "The messages around the one with this ID."),
         ],
     ),
+    asking(
+        route(
+            "GET",
+            "/contacts/{contact}/gallery",
+            "Get the latest messages that have a file, oldest first.",
+            Some("message-list"),
+            gallery,
+        ),
+        &[
+            LIMIT,
+            ("before", "Only messages before the one with this ID."),
+        ],
+    ),
+    taking(
+        route(
+            "POST",
+            "/contacts/{contact}/messages/{message_id}/forward",
+            "Send a copy of a message to another contact or group.",
+            Some("message"),
+            forward,
+        ),
+        "forwarding",
+    ),
     taking(
         route(
             "POST",
@@ -88,7 +111,7 @@ pub(super) const ROUTES: &[Route] = &[
         route(
             "PATCH",
             "/contacts/{contact}",
-            "Mute a conversation, make its messages disappear, or save a draft.",
+            "Mute, pin or archive a conversation, make its messages disappear, or save a draft.",
             Some("message-contact"),
             configure,
         ),
@@ -185,6 +208,15 @@ pub(super) struct NewMessage {
     text: String,
     /// The ID of the message that it answers.
     reply_to: Option<String>,
+    /// The number of the album that it is the caption of.
+    album: Option<u32>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Forwarding {
+    /// A contact, or a group's ID.
+    to: String,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -314,14 +346,35 @@ fn list(call: &ApiCall) -> Result<Answer, Problem> {
 
 fn send(call: &ApiCall) -> Result<Answer, Problem> {
     let to = call.addressee()?;
-    let NewMessage { text, reply_to } = call.object()?;
+    let NewMessage {
+        text,
+        reply_to,
+        album,
+    } = call.object()?;
     Ok(Answer::of(
         &call
             .app
             .node
-            .send_reply(to, &text, message_id(reply_to.as_ref())?)?,
+            .send_text(to, &text, message_id(reply_to.as_ref())?, album)?,
     )?
     .made())
+}
+
+fn forward(call: &ApiCall) -> Result<Answer, Problem> {
+    let node = &call.app.node;
+    let from = call.addressee()?.peer;
+    let id = message_id(call.path.get("message_id"))?.ok_or_else(Problem::absent)?;
+    let Forwarding { to } = call.object()?;
+    Ok(Answer::of(&node.forward_message(from, id, node.addressee(&to)?)?)?.made())
+}
+
+fn gallery(call: &ApiCall) -> Result<Answer, Problem> {
+    let peer = call.addressee()?.peer;
+    Answer::of(&call.snapshot()?.shared_files(
+        peer,
+        message_id(call.query.get("before"))?,
+        call.limit()?,
+    )?)
 }
 
 fn delete(call: &ApiCall) -> Result<Answer, Problem> {

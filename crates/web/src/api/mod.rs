@@ -23,6 +23,7 @@ mod held;
 mod hosts;
 mod import;
 mod interact;
+mod invitations;
 mod message_files;
 mod messages;
 mod names;
@@ -142,6 +143,7 @@ fn routes() -> impl Iterator<Item = &'static Route> {
         .chain(payments::ROUTES)
         .chain(names::ROUTES)
         .chain(friends::ROUTES)
+        .chain(invitations::ROUTES)
         .chain(messages::ROUTES)
         .chain(chats::ROUTES)
         .chain(held::ROUTES)

@@ -19,9 +19,9 @@ pub(super) const TAGS: [(&str, bool, &str); 10] = [
     (
         "friends",
         false,
-        "friends audiences discovery unreadable invite",
+        "friends audiences discovery unreadable invite invitations",
     ),
-    ("blog", false, "drafts website export imports"),
+    ("blog", false, "drafts scheduled website export imports"),
     ("payments", false, "payments balance chains names"),
     (
         "account",

@@ -22,7 +22,7 @@ pub(super) const ROUTES: &[Route] = &[
     route(
         "GET",
         "/chains",
-        "List the networks and their tokens. The first is the default.",
+        "List the blockchains and their tokens. The first is the default.",
         Some("chain"),
         chains,
     ),
@@ -30,11 +30,11 @@ pub(super) const ROUTES: &[Route] = &[
         route(
             "GET",
             "/balance",
-            "Get your balances from each network's RPC endpoint.",
+            "Get your balances from each blockchain's RPC endpoint.",
             Some("balance"),
             balance,
         ),
-        &[("chain", "Only this network, by name or chain ID.")],
+        &[("chain", "Only this blockchain, by name or chain ID.")],
     ),
     asking(
         route(

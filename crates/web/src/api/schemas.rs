@@ -116,6 +116,10 @@ const SHARED: &[Entry] = schemas! {
     "import" as ImportReport: api::ReviewedImport;
     /// Output of `ourspace invite --json`. The invite link that others use to follow this account.
     "invite" as Invite: responses::Invitation<'_>;
+    /// Output of `ourspace invite create --json`. A new invitation.
+    "invite-create" as NewInvitation: api::NewInvitation;
+    /// Output of `ourspace invite accept --json` and `invite show`. A received invitation.
+    "invitation" as Invitation: api::InvitationView;
     /// A post, reply, repost, quote, like or vote.
     "item" as Item: api::PostDetails, view::ItemView, super::write::Published;
     /// Output of `ourspace gittorrent magnet --json`. Magnet links: one for a feed, or one for each
@@ -273,6 +277,14 @@ const REQUESTS: &[Entry] = schemas! {
     "findable" as Findable: super::contacts::Findable;
     /// The friends to confirm.
     "friend_confirmation" as FriendConfirmation: super::friends::Confirmation;
+    /// What invitations are for.
+    "invitation_purpose" as InvitationPurpose: super::invitations::Purpose;
+    /// An invitation from someone else.
+    "received_invitation" as ReceivedInvitation: super::invitations::Received;
+    /// The recipient of a forwarded message.
+    "forwarding" as Forwarding: super::messages::Forwarding;
+    /// A post to publish later.
+    "scheduled_post" as ScheduledPost: super::write::Scheduled;
     /// The account to add as a friend.
     "friend_request" as FriendRequest: super::friends::Request;
     /// The position of the GitTorrent switch.

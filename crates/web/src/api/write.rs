@@ -58,6 +58,16 @@ pub(super) struct Draft {
     poll: Option<NewPoll>,
     /// Who may reply, besides the author.
     replies: ReplyPolicy,
+    /// The texts of up to 24 further posts, each a reply to the one before.
+    thread: Vec<String>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Scheduled {
+    /// When to publish it (RFC 3339).
+    at: String,
+    post: Draft,
 }
 
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -148,6 +158,8 @@ pub(super) struct Change {
     #[serde(deserialize_with = "removing")]
     warning: Option<String>,
     tags: Option<Vec<String>>,
+    /// Who may reply. It applies to earlier replies too.
+    replies: Option<ReplyPolicy>,
 }
 
 /// Deserializes `null` as an empty string, which clears the field.
@@ -259,6 +271,7 @@ impl Draft {
             .as_ref()
             .map(|poll| Poll::new(&poll.options, poll.seconds, now));
         composer.configure(poll.transpose().map_err(Problem::refused)?, self.replies)?;
+        composer.continue_with(self.thread.clone())?;
         if self.no_card {
             composer.omit_card();
         }
@@ -292,9 +305,9 @@ struct Prepared<'n> {
     warnings: Vec<String>,
 }
 
-fn prepare(call: &ApiCall) -> Result<Prepared<'_>, Problem> {
+fn prepare(call: &ApiCall, draft: Draft) -> Result<Prepared<'_>, Problem> {
     let home = call.app.node.home();
-    let draft: Draft = call.sent()?;
+
     let now = call.app.node.now();
     let audience = draft.audience.as_deref();
     if audience.is_some_and(|audience| audience != "public") {
@@ -337,8 +350,26 @@ fn prepare(call: &ApiCall) -> Result<Prepared<'_>, Problem> {
     })
 }
 
+pub(super) fn schedule(call: &ApiCall) -> Result<Answer, Problem> {
+    call.needs_friends()?;
+    let Scheduled { at, mut post } = call.object()?;
+    let at = ourspace_protocol::time::parse_rfc3339(&at)
+        .ok_or_else(|| Problem::refused("`at` is not an RFC 3339 time"))?;
+    let mut uploads = Vec::new();
+    let mut files = Vec::new();
+    for file in std::mem::take(&mut post.files) {
+        files.push((file.open(call.app.node.home(), &mut uploads)?, file.alt));
+    }
+    let Prepared {
+        composer, draft, ..
+    } = prepare(call, post)?;
+    let scheduled = composer.schedule(draft, files, at)?;
+    uploads.iter().for_each(Upload::forget);
+    Ok(Answer::of(&scheduled)?.made())
+}
+
 pub(super) fn preview_copies(call: &ApiCall) -> Result<Answer, Problem> {
-    let post = prepare(call)?;
+    let post = prepare(call, call.sent()?)?;
     Answer::of(&post.composer.preview_copies(post.draft)?)
 }
 
@@ -347,6 +378,14 @@ pub(super) fn publish(call: &ApiCall) -> Result<Answer, Problem> {
     let key = call.key();
     // Check for a retry first: the original request's uploads may be gone.
     if let Some(id) = compose::published(home, key)? {
+        let sent = Draft {
+            files: Vec::new(),
+            ..call.sent()?
+        };
+        if !sent.thread.is_empty() {
+            let mut post = prepare(call, sent)?;
+            post.composer.rest_of_thread(&post.draft.labels)(id)?;
+        }
         return call.shown(id);
     }
     let Prepared {
@@ -354,7 +393,7 @@ pub(super) fn publish(call: &ApiCall) -> Result<Answer, Problem> {
         draft,
         uploads,
         warnings,
-    } = prepare(call)?;
+    } = prepare(call, call.sent()?)?;
     let posted = composer.publish(draft)?;
     uploads.iter().for_each(Upload::forget);
     let item = call.view(call.snapshot()?.author_of(posted.id)?, posted.id)?;
@@ -375,7 +414,7 @@ pub(super) fn edit(call: &ApiCall) -> Result<Answer, Problem> {
         tags: change.tags,
         ..Edit::default()
     };
-    call.app.node.edit(id, edit)?;
+    call.app.node.edit_with(id, edit, change.replies)?;
     call.shown(id)
 }
 

@@ -11,7 +11,7 @@ use axum::{
     routing::{get, post},
 };
 use ourspace_node::blog::articles::{ArticleDraft, Content};
-use ourspace_protocol::{feed::model::ItemId, time::parse_rfc3339};
+use ourspace_protocol::feed::model::ItemId;
 use serde_json::json;
 
 use super::{
@@ -29,7 +29,7 @@ pub(super) fn router() -> Router<Arc<AppState>> {
         )
         .route("/articles/new", get(new))
         .route("/articles/paste", post(paste))
-        .route("/articles/{id}", get(edit))
+        .route("/articles/{id}", get(edit).post(change_post))
         .route("/articles/{id}/delete", post(delete))
         .route("/articles/{id}/preview", get(preview))
         .route("/articles/{id}/{image}", get(image))
@@ -117,7 +117,26 @@ async fn edit(request: PageRequest, Path(id): Path<ItemId>) -> Response {
     request
         .answer(move |request| {
             let draft = request.snapshot()?.draft(id)?;
-            editor(request, Some(draft), None)
+            match draft.post {
+                Some(_) => Ok(go("/articles")),
+                None => editor(request, Some(draft), None),
+            }
+        })
+        .await
+}
+
+/// Saves the text of a scheduled post, or publishes it now.
+async fn change_post(request: PageRequest, Path(id): Path<ItemId>, body: Multipart) -> Response {
+    let form = Form::read(body, request.home().path()).await;
+    request
+        .answer(move |request| {
+            let form = form?;
+            let mut draft = request.snapshot()?.draft(id)?;
+            draft.content.text = content(&form).text;
+            request.node().save_draft(Some(id), None, draft.content)?;
+            Ok(go(act(request, &form, id)?
+                .as_deref()
+                .unwrap_or("/articles")))
         })
         .await
 }
@@ -260,12 +279,7 @@ fn act(request: &PageRequest, form: &Form, id: ItemId) -> Result<Option<String>,
             )));
         }
         "preview" => return Ok(Some(format!("/articles/{id}/preview"))),
-        "publish" | "schedule" => {
-            // Without a script, the time is in UTC.
-            let at = parse_rfc3339(form.text("at"))
-                .or_else(|| parse_rfc3339(&format!("{}:00Z", form.text("at"))));
-            Some(at.ok_or_else(|| PageError::known("article-past"))?)
-        }
+        "publish" | "schedule" => Some(form.time()?),
         "unschedule" => None,
         _ => return Ok(None),
     };

@@ -16,16 +16,18 @@ use ourspace_node::{
         ChatState, ContactState, Delivery, Download, MessageView, ToxState, ToxStatus, parse_id,
     },
 };
-use ourspace_protocol::web_links;
+
 use ourspace_protocol::{account::Account, tox::Peer};
 use serde::Deserialize;
 
 use super::{
+    bubbles::{Bubble, Piece, bubbles, is_media, names, pieces},
     error::PageError,
-    messages::{PAGE, Row, Tox, peer, text},
+    message_files::MAX_FILES,
+    messages::{Inbox, PAGE, Row, Tox, peer, text},
     request::{PageRequest, Shell, html},
 };
-use crate::{files::media_path, i18n::Locale, site, state::AppState, view::View};
+use crate::{i18n::Locale, state::AppState, view::View};
 
 /// The most followers that are searched for people whom the user follows.
 const MAX_FOLLOWERS: usize = 200;
@@ -34,19 +36,6 @@ pub(super) fn router() -> Router<Arc<AppState>> {
     Router::new()
         .route("/messages/{peer}", get(conversation).post(send))
         .route("/messages/{peer}/change", post(change))
-}
-
-/// Splits a text into pieces, each with its URL if it is a link.
-fn links(text: &str) -> Vec<(String, Option<String>)> {
-    let mut pieces = Vec::new();
-    let mut done = 0;
-    for link in web_links::find(text) {
-        pieces.push((text[done..link.range.start].to_owned(), None));
-        pieces.push((link.text.to_owned(), Some(link.url())));
-        done = link.range.end;
-    }
-    pieces.push((text[done..].to_owned(), None));
-    pieces
 }
 
 /// A timer in words.
@@ -58,85 +47,31 @@ pub(super) fn timer_text(words: Locale, seconds: u32) -> String {
     }
 }
 
-/// A message with the names that it shows.
-struct Bubble {
-    message: MessageView,
-    /// In a group, above the first of an author's consecutive messages: their name and short address.
-    author: Option<(String, String)>,
-    quoted: String,
-    /// Each with its emoji, its count, its authors' names, and whether it is the user's.
-    reactions: Vec<(&'static str, usize, String, bool)>,
-}
-
-fn names(
-    view: &View<'_>,
-    accounts: impl IntoIterator<Item = Account>,
-) -> Result<String, PageError> {
-    let all = accounts
-        .into_iter()
-        .map(|account| view.person(account).map(|one| one.name));
-    Ok(all.collect::<Result<Vec<_>, _>>()?.join(", "))
-}
-
-fn bubbles(
-    view: &View<'_>,
-    messages: Vec<MessageView>,
-    is_group: bool,
-) -> Result<Vec<Bubble>, PageError> {
-    let mut all: Vec<Bubble> = Vec::new();
-    for message in messages {
-        let starts_run = is_group
-            && !message.extras.outgoing
-            && all
-                .last()
-                .is_none_or(|last| last.message.from != message.from);
-        let author = message
-            .from
-            .account()
-            .filter(|_| starts_run)
-            .map(|account| view.person(account))
-            .transpose()?;
-        let mut reactions = Vec::new();
-        for one in &message.extras.reactions {
-            reactions.push((
-                one.emoji,
-                one.from.len(),
-                names(view, one.from.clone())?,
-                one.from.contains(&view.own),
-            ));
-        }
-        let quoted = names(
-            view,
-            message
-                .extras
-                .reply_to
-                .as_ref()
-                .and_then(|quote| quote.from?.account()),
-        )?;
-        all.push(Bubble {
-            author: author.map(|one| (one.name, one.short)),
-            quoted,
-            reactions,
-            message,
-        });
-    }
-    Ok(all)
-}
-
 fn lines(
     view: &View<'_>,
-    peer: Peer,
-    messages: &[MessageView],
+    row: &Row,
+    bubbles: &[Bubble],
+    has_older: bool,
 ) -> Result<Vec<(usize, Account, String)>, PageError> {
     let mut all = Vec::new();
-    for (date, account, state) in view.snapshot.membership_changes(peer)? {
+    for (date, account, state) in view.snapshot.membership_changes(row.contact.id)? {
+        let mut members = row
+            .contact
+            .details
+            .chat
+            .iter()
+            .flat_map(|chat| &chat.members);
         let key = match state {
             ChatState::Left => "chat-line-left",
             ChatState::Removed => "chat-line-removed",
+            _ if members.any(|one| one.account == account && one.joined) => "chat-line-joined",
             _ => "chat-line-added",
         };
-        let at = messages.iter().take_while(|one| one.date < date).count();
-        if at > 0 || messages.len() < PAGE {
+        let at = bubbles
+            .iter()
+            .take_while(|one| one.message.date < date)
+            .count();
+        if at > 0 || !has_older {
             all.push((at, account, view.words.x(key, &view.person(account)?.name)));
         }
     }
@@ -155,7 +90,7 @@ fn introduction(view: &View<'_>, row: &Row) -> Result<String, PageError> {
         let person = view.person(by)?;
         return Ok(view.words.x(
             "chat-invited-by",
-            &format!("{} ({})", person.name, person.short),
+            format!("{} {}", person.name, person.label()).trim_end(),
         ));
     }
     let mut mutual = Vec::new();
@@ -187,12 +122,18 @@ struct Conversation {
     bubbles: Vec<Bubble>,
     /// The changes of membership: each with the index of the message below it.
     lines: Vec<(usize, Account, String)>,
+    has_older: bool,
     has_newer: bool,
+    /// Empty in a background request, because a script updates the list on its own.
+    inbox: Inbox,
 }
 
 impl Conversation {
-    fn pieces(&self, message: &MessageView) -> Vec<(String, Option<String>)> {
-        links(&text(self.shell.words, message))
+    fn pieces(&self, message: &MessageView) -> Vec<(String, Piece)> {
+        pieces(
+            &text(self.shell.words, message),
+            self.row.contact.details.chat.as_ref(),
+        )
     }
 
     fn waiting(&self, message: &MessageView) -> String {
@@ -217,16 +158,11 @@ impl Conversation {
         self.row.contact.account.is_some() || self.row.contact.details.chat.is_some()
     }
 
-    /// Whether a file's name stands for an `image`, `audio` or `video` that browsers show.
-    fn is_media(name: &str, kind: &str) -> bool {
-        site::kind(&media_path(name)).mime.starts_with(kind)
-    }
-
     fn older(&self) -> Option<&str> {
         self.bubbles
             .first()
-            .filter(|_| self.bubbles.len() == PAGE)
-            .map(|one| one.message.id.as_str())
+            .filter(|_| self.has_older)
+            .map(|one| one.first().id.as_str())
     }
 
     fn newer(&self) -> Option<&str> {
@@ -247,6 +183,7 @@ struct Fields {
     id: String,
     change: String,
     reply_to: String,
+    album: String,
 }
 
 async fn conversation(
@@ -272,10 +209,17 @@ async fn conversation(
             let view = request.view(&snapshot)?;
             let row = Row::new(&view, contact)?;
             let messages = snapshot.messages(peer, before, PAGE, &status)?;
+            let has_older = messages.len() == PAGE;
+            let bubbles = bubbles(&view, &messages, is_group)?;
             html(&Conversation {
-                lines: lines(&view, row.contact.id, &messages)?,
+                lines: lines(&view, &row, &bubbles, has_older)?,
+                has_older,
+                inbox: match request.visits {
+                    true => Inbox::new(&view, &status, Some(peer), false)?,
+                    false => Inbox::default(),
+                },
                 shell: request.shell(&view, "messages", row.name.clone())?,
-                bubbles: bubbles(&view, messages, is_group)?,
+                bubbles,
                 tox: Tox {
                     status: status.tox,
                     explained: snapshot.setting(&TOX_EXPLAINED)?,
@@ -306,9 +250,12 @@ async fn send(
             {
                 return Err(PageError::known("move-suspended"));
             }
-            request
-                .node()
-                .send_reply(to, &fields.text, parse_id(&fields.reply_to))?;
+            request.node().send_text(
+                to,
+                &fields.text,
+                parse_id(&fields.reply_to),
+                fields.album.parse().ok(),
+            )?;
             Ok(request.lead(&format!("/messages/{}", to.peer)))
         })
         .await

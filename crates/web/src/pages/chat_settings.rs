@@ -123,6 +123,8 @@ async fn configure(
             let page = format!("/messages/{}", peer(&id)?);
             Ok(if change.draft.is_some() {
                 request.lead(&page)
+            } else if change.archived == Some(true) {
+                go("/messages")
             } else {
                 go(&page)
             })

@@ -251,6 +251,24 @@ fn post(request: &PageRequest, form: &Form) -> Result<Response, PageError> {
         return Err(PageError::known("write-long"));
     }
     let mut composer = composer(request, form)?;
+    composer.continue_with(form.thread.clone())?;
+    if form.given("at").is_some() {
+        let card = form.given(CARD).and_then(Card::read).map(|mut card| {
+            card.picture = None;
+            (CARD.to_owned(), card.written())
+        });
+        let files = form.files.iter().map(|(file, alt)| (file, alt.clone()));
+        composer.schedule(
+            Draft {
+                more: card.into_iter().collect(),
+                ..typed
+            },
+            files.collect(),
+            form.time()?,
+        )?;
+        form.done();
+        return Ok(request.lead("/articles"));
+    }
     let mut attachments = Vec::new();
     let mut warning = None;
     for (file, alt) in &form.files {
@@ -268,6 +286,10 @@ fn post(request: &PageRequest, form: &Form) -> Result<Response, PageError> {
     };
     let posted = composer.publish(draft)?;
     form.done();
+    // Undo would delete only the first post.
+    if form.thread.iter().any(|text| !text.trim().is_empty()) {
+        return Ok(request.lead(&format!("/at/{}/{}", posted.account, posted.id)));
+    }
     let back = form.given("back").unwrap_or("/");
     let more = if back.contains('?') { '&' } else { '?' };
     let note = warning.map(|warning| format!("note={}&", warning.number()));

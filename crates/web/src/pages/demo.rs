@@ -1,7 +1,10 @@
 //! Starts and removes the demo accounts.
 
-use axum::{Form, response::Response};
-use ourspace_node::api::settings::DEMO_ACCOUNTS;
+use axum::{
+    Form,
+    response::{IntoResponse as _, Redirect, Response},
+};
+use ourspace_node::{account::access::Channel, api::settings::DEMO_ACCOUNTS};
 use serde::Deserialize;
 use tokio::sync::Mutex;
 
@@ -54,4 +57,21 @@ async fn start(request: PageRequest) -> Response {
 fn remove(request: &PageRequest) -> Result<Response, PageError> {
     request.node().remove_demo()?;
     Ok(go("/"))
+}
+
+/// Opens a demo account's own app. Its friends and messages thereby stay out of the user's feed.
+pub(super) async fn enter(request: PageRequest) -> Response {
+    request
+        .answer(|request| {
+            let link = request
+                .node()
+                .daemon()
+                .demo_link()
+                .filter(|_| request.channel == Channel::Loopback);
+            Ok(
+                Redirect::to(&link.ok_or_else(|| PageError::known("look-elsewhere"))?)
+                    .into_response(),
+            )
+        })
+        .await
 }

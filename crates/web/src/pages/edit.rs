@@ -13,10 +13,11 @@ use ourspace_node::{
     publishing::{
         compose::{Edit, as_typed},
         polls,
+        reply_policy::ReplyPolicy,
     },
 };
 use ourspace_protocol::{
-    feed::model::{Item, ItemId},
+    feed::model::{Item, ItemId, Kind},
     time::{Millis, rfc3339},
 };
 
@@ -166,7 +167,12 @@ fn change(request: &PageRequest, id: ItemId, sent: &Fields) -> Result<Response, 
     if bare(&edit.text) && bare(&edit.title) && !files {
         return Err(PageError::known("write-nothing"));
     }
-    request.node().edit(id, edit)?;
+    request.node().edit_with(
+        id,
+        edit,
+        sent.get("replies")
+            .map(|who| who.parse().unwrap_or_default()),
+    )?;
     Ok(go(&format!("/at/{}/{id}", request.own())))
 }
 

@@ -152,11 +152,7 @@ macro_rules! refusals {
 }
 
 failures!(HomeError, ReadError, FindError, std::io::Error);
-refusals!(
-    ourspace_node::blog::website::WebsiteError,
-    FollowError,
-    MirrorError
-);
+refusals!(ourspace_node::blog::website::WebsiteError, MirrorError);
 
 /// Maps common errors to localized messages. Rare ones keep their English text.
 macro_rules! known {
@@ -199,6 +195,11 @@ known!(
         PollError::Options => Some("poll-invalid"),
         PollError::Ended => Some("poll-ended"),
         PollError::Voted => Some("poll-voted"),
+        _ => None,
+    },
+    FollowError: |error| match error {
+        FollowError::Own => Some("follow-own"),
+        FollowError::Denied(_) => Some("blocked-them"),
         _ => None,
     },
     JoinError: |_| Some("device-code-wrong"),
@@ -300,6 +301,7 @@ impl From<FollowsError> for PageError {
     fn from(error: FollowsError) -> Self {
         match error {
             FollowsError::Store(error) => Self::failed(error),
+            FollowsError::Follow(error) => error.into(),
             FollowsError::Web(error) => error.into(),
             FollowsError::Name(error) => error.into(),
             FollowsError::Friend(error) => error.into(),

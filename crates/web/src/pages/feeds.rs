@@ -31,7 +31,7 @@ impl From<FeedError> for PageError {
         match error {
             FeedError::Unknown => Self::absent(),
             FeedError::Publish(error) => error.into(),
-            error => Self::refused(error),
+            error => Self::known("feed-invalid").because(&error),
         }
     }
 }

@@ -83,6 +83,9 @@ pub(super) struct Add {
 pub(super) async fn add(request: PageRequest, Form(sent): Form<Add>) -> Response {
     request
         .answer(move |request| {
+            if let Some(path) = super::invitation::path(&sent.whom)? {
+                return Ok(go(&path));
+            }
             let account = request.node().friend_target(&sent.whom.parse()?)?;
             request
                 .node()

@@ -1,13 +1,14 @@
 //! The invite: the user's own, and opening someone else's link.
 
 use askama::Template;
-use axum::{extract::Query, response::Response};
+use axum::{Form, extract::Query, response::Response};
 use ourspace_media::Qr;
 use ourspace_node::sync::connectivity::Invite;
-use ourspace_protocol::feed::model::Target;
+use ourspace_protocol::{feed::model::Target, tox::Peer};
 
 use super::{
     error::PageError,
+    navigation::Navigation,
     request::{PageRequest, Shell, go, html},
 };
 use crate::{explain::Explain, view::Person};
@@ -17,7 +18,9 @@ use crate::{explain::Explain, view::Person};
 struct Page {
     shell: Shell,
     invite: Invite,
+    /// A new invitation to be friends with its instructions, or the link of `group`.
     invitation: String,
+    group: Option<Peer>,
     requests: Vec<Person>,
     /// The user's verified name.
     name: Option<String>,
@@ -25,27 +28,62 @@ struct Page {
     scope: String,
     /// Why there is no relay, if Tor is offered.
     no_relay: Option<String>,
-    /// The link as an SVG picture.
+    /// The invitation's QR code, as SVG.
     code: String,
 }
 
-pub(super) async fn invite(request: PageRequest) -> Response {
+#[derive(serde::Deserialize)]
+pub(super) struct Purpose {
+    group: Option<Peer>,
+}
+
+pub(super) async fn revoke(
+    request: PageRequest,
+    Form(Purpose { group }): Form<Purpose>,
+) -> Response {
+    request
+        .answer(move |request| {
+            request.node().invitations().revoke(group)?;
+            Ok(request.back("/invite"))
+        })
+        .await
+}
+
+pub(super) async fn invite(
+    request: PageRequest,
+    Query(Purpose { group }): Query<Purpose>,
+) -> Response {
     let invite = request.node().invite().await;
     let report = request.node().daemon().connectivity().await;
     request
         .answer(move |request| {
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
+            let link = request
+                .node()
+                .invitations()
+                .create(&invite.link, group)?
+                .link;
+            let mut shell = request.shell(&view, "people", request.words.t("invite"))?;
+            if let Some(id) = group {
+                shell.title = snapshot.chat(id)?.name;
+                shell.part = "messages";
+                shell.navigation = Navigation::of("/chats");
+            }
             html(&Page {
-                shell: request.shell(&view, "people", request.words.t("invite"))?,
+                shell,
+                group,
                 name: snapshot.name_of(request.own())?.map(|name| name.display()),
-                invitation: Explain(request.words).invitation(request.node(), &invite.link)?,
+                invitation: match group {
+                    Some(_) => link.clone(),
+                    None => Explain(request.words).invitation(request.node(), &link)?,
+                },
                 requests: view.friend_requests()?,
                 scope: Explain(request.words).invite(&invite),
                 no_relay: report
                     .suggests_tor()
                     .then(|| Explain(request.words).reach(&report).text),
-                code: Qr::of(&invite.link).map_err(PageError::failed)?.svg(),
+                code: Qr::of(&link).map_err(PageError::failed)?.svg(),
                 invite,
             })
         })
@@ -65,6 +103,9 @@ pub(super) async fn open(request: PageRequest, Query(Opened { link }): Query<Ope
 }
 
 pub(super) fn show_link(request: &PageRequest, link: &str) -> Result<Response, PageError> {
+    if let Some(path) = super::invitation::path(link)? {
+        return Ok(go(&path));
+    }
     if let Ok(Target::Item(account, id)) = link.parse() {
         return Ok(go(&format!("/at/{account}/{id}")));
     }

@@ -1,29 +1,36 @@
-//! Sends, downloads and serves the files of a conversation.
+//! Sends, downloads, lists and serves the files of a conversation.
 
 use std::{fs::File, sync::Arc};
 
+use askama::Template;
 use axum::{
     Form, Router,
-    extract::{Multipart, Path},
+    extract::{Multipart, Path, Query},
     http::request::Parts,
     response::Response,
     routing::{get, post},
 };
 use ourspace_node::{
     api::FileOptions,
-    messages::{MAX_FILE, MessageId, parse_id},
+    messages::{MAX_FILE, MessageId, MessageView, parse_id},
 };
 use ourspace_protocol::tox::Peer;
 use serde::Deserialize;
 
-use super::{error::PageError, messages::peer, request::PageRequest};
+use super::{
+    bubbles::is_media,
+    error::PageError,
+    messages::peer,
+    request::{PageRequest, Shell, html},
+};
 use crate::{files, state::AppState, uploads::spool};
 
 /// The most files of one form.
-const MAX_FILES: usize = 100;
+pub(super) const MAX_FILES: usize = 100;
 
 pub(super) fn router() -> Router<Arc<AppState>> {
     Router::new()
+        .route("/messages/{peer}/gallery", get(gallery))
         .route("/messages/{peer}/files", post(send).layer(super::files()))
         .route("/messages/{peer}/files/{id}", get(read).post(download))
 }
@@ -48,6 +55,12 @@ async fn upload(mut body: Multipart, scratch: &std::path::Path) -> Result<Upload
             None => match field.name().unwrap_or_default() {
                 "original" => upload.options.original = true,
                 "voice" => upload.options.voice = true,
+                name if let Some(album) = name.strip_prefix("album-") => {
+                    upload.options.album = album.parse().ok()
+                }
+                name if let Some(levels) = name.strip_prefix("waveform-") => {
+                    upload.options.waveform = levels.parse().ok()
+                }
                 name => upload.options.reply_to = name.strip_prefix("reply-").and_then(parse_id),
             },
         }
@@ -100,6 +113,58 @@ async fn download(
             let (peer, id) = message(&path)?;
             request.node().download_file(peer, id, choice.wanted)?;
             Ok(request.lead(&format!("/messages/{peer}")))
+        })
+        .await
+}
+
+/// The files of one page of the gallery.
+const GALLERY: usize = 48;
+
+#[derive(Template)]
+#[template(path = "gallery.html")]
+struct Gallery {
+    shell: Shell,
+    id: Peer,
+    media: Vec<MessageView>,
+    others: Vec<MessageView>,
+    older: Option<String>,
+}
+
+#[derive(Deserialize)]
+struct Position {
+    before: Option<String>,
+}
+
+async fn gallery(
+    request: PageRequest,
+    Path(id): Path<String>,
+    Query(Position { before }): Query<Position>,
+) -> Response {
+    request
+        .answer(move |request| {
+            let id = peer(&id)?;
+            let snapshot = request.snapshot()?;
+            let all = snapshot.shared_files(id, before.as_deref().and_then(parse_id), GALLERY)?;
+            let older = all
+                .first()
+                .filter(|_| all.len() == GALLERY)
+                .map(|one| one.id.clone());
+            let (media, others) = all
+                .into_iter()
+                .rev()
+                .partition(|one| is_media(one, "image") || is_media(one, "video"));
+            let shell = request.shell(
+                &request.view(&snapshot)?,
+                "messages",
+                request.words.t("chat-gallery"),
+            )?;
+            html(&Gallery {
+                shell,
+                id,
+                media,
+                others,
+                older,
+            })
         })
         .await
 }

@@ -13,14 +13,15 @@ use axum::{
 use ourspace_node::{
     api::settings::TOX_EXPLAINED,
     messages::{
-        CallOutcome, ChatError, ContactState, ContactView, MessageError, MessageView, ToxState,
-        ToxStatus, parse_id,
+        CallOutcome, ChatError, ChatStatus, ContactState, ContactView, MessageError, MessageView,
+        ToxState, ToxStatus, parse_id,
     },
 };
 use ourspace_protocol::{account::Account, tox::Peer};
 use serde::Deserialize;
 
 use super::{
+    bubbles::is_media,
     error::PageError,
     request::{PageRequest, Shell, go, html},
 };
@@ -89,7 +90,9 @@ pub(super) struct Row {
     pub(super) name: String,
     pub(super) face: String,
     /// The age of its last message, in words.
-    age: String,
+    pub(super) age: String,
+    /// The address or verified name, where the name alone may mislead.
+    pub(super) label: String,
 }
 
 impl Row {
@@ -117,6 +120,10 @@ impl Row {
         let name = Some(contact.display_name.clone()).filter(|name| !name.is_empty());
         Ok(Self {
             name: name.unwrap_or(fallback),
+            label: match contact.account {
+                Some(account) => view.person(account)?.label().to_owned(),
+                None => String::new(),
+            },
             age: contact
                 .last
                 .as_ref()
@@ -127,7 +134,7 @@ impl Row {
         })
     }
 
-    fn preview(&self, words: &Locale) -> String {
+    pub(super) fn preview(&self, words: &Locale) -> String {
         let details = &self.contact.details;
         let is_request = self.contact.state == ContactState::Incoming;
         if details.chat.is_some() && is_request {
@@ -139,7 +146,15 @@ impl Row {
                 &details.draft.chars().take(200).collect::<String>(),
             );
         }
-        let last = self.contact.last.as_ref().map(|last| text(*words, last));
+        let last = self.contact.last.as_ref().map(|last| {
+            if last.extras.voice {
+                words.t("voice-note")
+            } else if is_media(last, "image") {
+                words.t("message-photo")
+            } else {
+                text(*words, last)
+            }
+        });
         last.as_ref()
             .unwrap_or(&self.contact.note)
             .chars()
@@ -194,13 +209,77 @@ fn age(view: &View<'_>, message: &MessageView) -> String {
 struct List {
     shell: Shell,
     tox: Tox,
-    query: String,
-    sections: [(String, Vec<Row>); 2],
+    inbox: Inbox,
 }
 
-impl List {
-    fn is_empty(&self) -> bool {
-        self.sections.iter().all(|(_, rows)| rows.is_empty())
+/// The conversations outside the archive or in it, or the results of a search.
+#[derive(Default)]
+pub(super) struct Inbox {
+    pub(super) query: String,
+    pub(super) requests: Vec<Row>,
+    pub(super) rows: Vec<Row>,
+    /// The conversation beside the list.
+    open: Option<Peer>,
+    /// The number of archived conversations that are left out.
+    pub(super) archived: usize,
+    pub(super) is_archive: bool,
+}
+
+impl Inbox {
+    pub(super) fn new(
+        view: &View<'_>,
+        status: &ChatStatus,
+        open: Option<Peer>,
+        is_archive: bool,
+    ) -> Result<Self, PageError> {
+        let mut inbox = Self {
+            open,
+            is_archive,
+            ..Self::default()
+        };
+        for one in view.snapshot.conversations(status)? {
+            if one.details.placement.archived != is_archive {
+                inbox.archived += usize::from(!is_archive);
+            } else if one.state == ContactState::Incoming {
+                inbox.requests.push(Row::new(view, one)?);
+            } else {
+                inbox.rows.push(Row::new(view, one)?);
+            }
+        }
+        Ok(inbox)
+    }
+
+    /// The conversations with that name, then the messages with those words.
+    fn search(view: &View<'_>, status: &ChatStatus, query: &str) -> Result<Self, PageError> {
+        let mut found = view.snapshot.conversations(status)?;
+        found.retain(|one| {
+            one.display_name
+                .to_lowercase()
+                .contains(&query.to_lowercase())
+        });
+        for message in view.snapshot.search_messages(query, PAGE)? {
+            let mut contact = view.snapshot.contact(message.contact, status)?;
+            contact.details.draft.clear();
+            found.retain(|one| one.last.as_ref().is_none_or(|last| last.id != message.id));
+            found.push(ContactView {
+                last: Some(message),
+                unread: 0,
+                ..contact
+            });
+        }
+        let rows = found
+            .into_iter()
+            .map(|one| Row::new(view, one))
+            .collect::<Result<_, _>>()?;
+        Ok(Self {
+            query: query.to_owned(),
+            rows,
+            ..Self::default()
+        })
+    }
+
+    pub(super) fn is_open(&self, row: &Row) -> bool {
+        self.open == Some(row.contact.id)
     }
 }
 
@@ -209,6 +288,8 @@ impl List {
 #[serde(default)]
 struct Fields {
     q: String,
+    open: Option<Peer>,
+    archived: bool,
     whom: String,
     id: String,
 }
@@ -217,47 +298,38 @@ pub(super) fn peer(text: &str) -> Result<Peer, PageError> {
     text.parse().map_err(|_| PageError::absent())
 }
 
-async fn list(request: PageRequest, Query(Fields { q, .. }): Query<Fields>) -> Response {
+async fn list(
+    request: PageRequest,
+    Query(Fields {
+        q, open, archived, ..
+    }): Query<Fields>,
+) -> Response {
     request
         .answer(move |request| {
             let snapshot = request.snapshot()?;
             let status = request.node().daemon().chat_status();
             let view = request.view(&snapshot)?;
             let words = request.words;
-            let query = q.trim().to_owned();
-            let mut contacts = Vec::new();
-            if query.is_empty() {
-                contacts = snapshot.conversations(&status)?;
-            } else {
-                for found in snapshot.search_messages(&query, PAGE)? {
-                    let mut contact = snapshot.contact(found.contact, &status)?;
-                    contact.details.draft.clear();
-                    contacts.push(ContactView {
-                        last: Some(found),
-                        unread: 0,
-                        ..contact
-                    });
-                }
-            }
-            let rows: Vec<Row> = contacts
-                .into_iter()
-                .map(|one| Row::new(&view, one))
-                .collect::<Result<_, _>>()?;
-            let (requests, others) = rows
-                .into_iter()
-                .partition(|row| row.contact.state == ContactState::Incoming);
+            let inbox = match q.trim() {
+                "" => Inbox::new(&view, &status, open, archived)?,
+                query => Inbox::search(&view, &status, query)?,
+            };
             html(&List {
-                shell: request.shell(&view, "messages", words.t("messages"))?,
+                shell: request.shell(
+                    &view,
+                    "messages",
+                    words.t(if archived {
+                        "messages-archived"
+                    } else {
+                        "messages"
+                    }),
+                )?,
                 tox: Tox {
                     status: status.tox,
                     explained: snapshot.setting(&TOX_EXPLAINED)?,
                     tor_only: snapshot.is_tor_only()?,
                 },
-                sections: [
-                    (words.t("contact-requests"), requests),
-                    (words.t("messages-conversations"), others),
-                ],
-                query,
+                inbox,
             })
         })
         .await
@@ -266,6 +338,9 @@ async fn list(request: PageRequest, Query(Fields { q, .. }): Query<Fields>) -> R
 async fn add(request: PageRequest, Form(Fields { whom, .. }): Form<Fields>) -> Response {
     request
         .answer(move |request| {
+            if let Some(path) = super::invitation::path(&whom)? {
+                return Ok(go(&path));
+            }
             let to = request.node().addressee(whom.trim())?;
             // An account gets its request with the first message.
             let is_request = request

@@ -13,6 +13,7 @@ pub(crate) mod authorize;
 mod backup;
 pub(crate) mod beginning;
 mod bookmarks;
+mod bubbles;
 mod catch_up;
 mod chains;
 mod chat;
@@ -35,6 +36,7 @@ mod help;
 mod hosts;
 mod import_export;
 mod import_preview;
+mod invitation;
 mod invite;
 mod lists;
 mod magnet;
@@ -59,6 +61,7 @@ mod preview;
 mod profile;
 mod reactions;
 mod read_position;
+mod recipients;
 mod recovery;
 mod request;
 mod restore;
@@ -116,7 +119,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .route("/at/{account}/{id}/reactions", get(reactions::page))
         .route("/edit/{id}", get(edit::edit).post(edit::save))
         .route("/bookmarks", get(bookmarks::bookmarks))
-        .route("/look", post(demo::look))
+        .route("/look", get(demo::enter).post(demo::look))
         .route("/people", get(people::people).post(people::follow))
         .route(
             "/alerts",
@@ -129,7 +132,11 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .merge(connecting())
         .merge(payments_and_names())
         .merge(friends_and_groups())
-        .merge(messages::router().merge(message_files::router()))
+        .merge(
+            messages::router()
+                .merge(message_files::router())
+                .merge(recipients::router()),
+        )
         .merge(chat::router().merge(chat_settings::router()))
         .merge(settings_and_access().merge(recovery::router()))
         .merge(writing())
@@ -229,7 +236,11 @@ fn import_and_export() -> Router<Arc<AppState>> {
 /// The pages about finding people and being found.
 fn connecting() -> Router<Arc<AppState>> {
     Router::new()
-        .route("/invite", get(invite::invite))
+        .route("/invite", get(invite::invite).post(invite::revoke))
+        .route(
+            "/invitation",
+            get(invitation::page).post(invitation::accept),
+        )
         .route("/open", get(invite::open))
         .merge(contacts::router())
         .route("/previews", post(preview::fetch))

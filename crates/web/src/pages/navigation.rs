@@ -32,6 +32,7 @@ const ROUTES: &[(&str, &str, Parent)] = &[
     ("/contacts", "finding-people", PEOPLE),
     ("/starter-packs", "finding-people", PEOPLE),
     ("/invite", "getting-started#follow-and-invite", PEOPLE),
+    ("/invitation", "getting-started#follow-and-invite", None),
     ("/friends", "friends", None),
     ("/messages", "messages", None),
     ("/chats", "group-chats", None),

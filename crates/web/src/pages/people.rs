@@ -54,6 +54,18 @@ struct Followed {
     quiet: bool,
 }
 
+impl Followed {
+    fn details(&self, words: &crate::i18n::Locale) -> String {
+        let parts = [
+            Some(self.person.label().to_owned()).filter(|label| !label.is_empty()),
+            self.person.network().map(|one| one.to_string()),
+            (!self.here).then(|| words.t("people-coming")),
+            self.quiet.then(|| words.t("people-quiet")),
+        ];
+        Vec::from_iter(parts.into_iter().flatten()).join(" · ")
+    }
+}
+
 struct Suggestions {
     /// The OurSpace accounts of people whom the user follows on other networks.
     also_here: Vec<Suggested>,
@@ -222,6 +234,9 @@ pub(super) async fn follow(request: PageRequest, Form(sent): Form<Whom>) -> Resp
         .answer(move |request| {
             if let Ok(Target::Item(account, id)) = sent.whom.trim().parse() {
                 return Ok(go(&format!("/at/{account}/{id}")));
+            }
+            if let Some(path) = super::invitation::path(&sent.whom)? {
+                return Ok(go(&path));
             }
             let bare = Some(sent.whom.trim())
                 .filter(|text| sent.look.is_some() && text.starts_with("ourspace:0x"));

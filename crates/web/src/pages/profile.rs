@@ -13,7 +13,7 @@ use ourspace_protocol::{
     account::Account,
     feed::{
         markdown,
-        model::{Followee, Item, ItemId, Profile},
+        model::{Followee, Item, ItemId, Kind, Profile, Target},
     },
 };
 use serde::Deserialize;
@@ -103,6 +103,8 @@ struct About {
     /// `None` if the feed is not stored.
     posts: Option<u64>,
     following: u64,
+    /// The user's own friends; zero on other profiles.
+    friends: usize,
     /// The followers that this node knows of, up to [`FOLLOWERS`].
     followers: usize,
     block_lists: BlockLists,
@@ -218,7 +220,6 @@ impl Tab {
     }
 
     fn has(self, item: &Item) -> bool {
-        use ourspace_protocol::feed::model::Kind;
         match self {
             Self::Posts => item.kind != Kind::Reply,
             Self::Replies => item.kind == Kind::Reply,
@@ -339,6 +340,11 @@ fn about(
             false => None,
         },
         banner: view.banner(account, profile)?,
+        friends: if account == view.own {
+            snapshot.friend_count()?
+        } else {
+            0
+        },
         following: snapshot.following_count(account)?,
         followers: snapshot.followers(account, FOLLOWERS)?.len(),
         lists: snapshot
@@ -402,7 +408,7 @@ fn posts(view: &View<'_>, account: Account, tab: Tab, place: &Params) -> Result<
         until,
         limit: if until.is_some() { MAX_GROWN } else { POSTS },
     };
-    let (hits, next) = match tab {
+    let (mut hits, next) = match tab {
         Tab::Follows | Tab::Followers => (Vec::new(), None),
         _ => {
             let page = view
@@ -411,6 +417,15 @@ fn posts(view: &View<'_>, account: Account, tab: Tab, place: &Params) -> Result<
             (page.hits, page.next)
         }
     };
+    // A repost right above its original stands for both.
+    hits.dedup_by(|below, above| {
+        above.item.kind == Kind::Repost
+            && above
+                .item
+                .about
+                .as_ref()
+                .is_some_and(|about| about.target == Target::Item(account, below.item.id))
+    });
     let older = next.map(|next| format!("/at/{account}?tab={}&{BEFORE}{next}", tab.name()));
     let posts = hits.iter().map(|hit| view.post(account, &hit.item));
     Ok(Posts {

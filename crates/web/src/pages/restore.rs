@@ -216,7 +216,7 @@ fn recovery_draft(form: &mut Form, now: Millis) -> Result<Draft, PageError> {
     let until = parse_date(form.text("until"));
     let password = form.text("password").to_owned().into();
     if until.is_none() && !form.text("until").is_empty() {
-        return Err(PageError::refused("enter the date as YYYY-MM-DD"));
+        return Err(PageError::known("date-invalid"));
     }
     let mut person = Newcomer::of(form)?;
     person.continues = Some((statement, until));

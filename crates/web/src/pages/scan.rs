@@ -34,6 +34,9 @@ pub(super) async fn scan(request: PageRequest, body: Multipart) -> Response {
                     false => Err(PageError::refused(request.words.t("scan-nothing"))),
                 };
             };
+            if let Some(path) = super::invitation::path(&text)? {
+                return Ok(request.lead(&path));
+            }
             if let Some(address) = devices::address(&text) {
                 return Ok(request.lead(&address));
             }

@@ -273,9 +273,21 @@ pub(super) async fn save(request: PageRequest, body: Multipart) -> Response {
             let form = form?;
             let now = request.node().now();
             let mut attacher = Attacher::new(request.home(), now)?;
+            // A refused image must not cost the other changes.
+            let mut refusal = None;
+            let mut checked = |added: Result<_, ourspace_node::publishing::attach::AttachError>| {
+                added
+                    .map(Some)
+                    .map_err(|error| refusal = Some(PageError::from(error)))
+                    .ok()
+            };
             let avatar = match form.files.first() {
-                Some((file, _)) => Some(Some(attacher.add_avatar(file)?)),
+                Some((file, _)) => checked(attacher.add_avatar(file)),
                 None => form.given("remove-avatar").map(|_| None),
+            };
+            let banner = match &form.banner {
+                Some(file) => checked(attacher.add_banner(file)),
+                None => form.given("remove-banner").map(|_| None),
             };
             // Apply only edited fields, so that a stale page does not revert newer changes.
             let touched = |name: &str, before: &str| {
@@ -285,12 +297,7 @@ pub(super) async fn save(request: PageRequest, body: Multipart) -> Response {
             let edit = ProfileEdit {
                 display_name: touched("name", "name-before"),
                 bio: touched("bio", "bio-before"),
-                banner: form
-                    .banner
-                    .as_ref()
-                    .map(|file| attacher.add_banner(file).map(Some))
-                    .transpose()?
-                    .or(form.given("remove-banner").map(|_| None)),
+                banner,
                 avatar,
                 ..ProfileEdit::default()
             };
@@ -299,6 +306,9 @@ pub(super) async fn save(request: PageRequest, body: Multipart) -> Response {
                 || edit.banner.is_some();
             if is_profile {
                 request.node().edit_profile(edit, Some(attacher.finish()))?;
+            }
+            if let Some(error) = refusal {
+                return Err(error);
             }
             if let Some(language) = form
                 .field("language")

@@ -9,7 +9,7 @@ use std::{
 };
 
 use axum::extract::{Multipart, multipart::Field};
-use ourspace_protocol::limits;
+use ourspace_protocol::{limits, time::parse_rfc3339};
 
 use super::error::PageError;
 use crate::uploads::{self, Upload};
@@ -17,7 +17,7 @@ use crate::uploads::{self, Upload};
 /// Maximum size of a text field in bytes, allowing for browsers' CRLF line endings.
 const TEXT: usize = 2 * limits::TEXT_BYTES;
 /// Maximum fields per form: two per file, plus some extra.
-const FIELDS: usize = 2 * limits::ATTACHMENTS + 32;
+const FIELDS: usize = 2 * limits::ATTACHMENTS + 64;
 
 /// A parsed form.
 #[derive(Debug, Default)]
@@ -25,6 +25,8 @@ pub(super) struct Form {
     texts: BTreeMap<String, String>,
     /// The selected files with their alt text. They are anonymous and are deleted on close.
     pub(super) files: Vec<(File, String)>,
+    /// The further posts of a thread.
+    pub(super) thread: Vec<String>,
     /// The profile banner, which is not among them.
     pub(super) banner: Option<File>,
     /// The files that were sent before the form.
@@ -53,6 +55,7 @@ impl Form {
                     form.uploads.push(upload);
                     chosen = true;
                 }
+                Some("then") => form.thread.push(text(field).await?.replace("\r\n", "\n")),
                 Some("alt") => {
                     let alt = text(field).await?;
                     if let (true, Some((_, known))) = (chosen, form.files.last_mut()) {
@@ -66,13 +69,18 @@ impl Form {
                 None => {}
             }
             if form.files.len() > limits::ATTACHMENTS {
-                return Err(PageError::refused(format!(
-                    "a post can have at most {} files",
-                    limits::ATTACHMENTS
-                )));
+                return Err(PageError::known("write-too-many"));
             }
         }
         Err(PageError::refused("this form has too many fields"))
+    }
+
+    /// The time in the field `at`. Without a script, it is in UTC.
+    pub(super) fn time(&self) -> Result<u64, PageError> {
+        let at = self.text("at");
+        parse_rfc3339(at)
+            .or_else(|| parse_rfc3339(&format!("{at}:00Z")))
+            .ok_or_else(|| PageError::known("article-past"))
     }
 
     /// Removes the form's uploads after publishing.

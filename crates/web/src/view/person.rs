@@ -23,6 +23,8 @@ pub(crate) struct Person {
     pub(crate) short: String,
     /// Whether `short` is a verified name.
     pub(crate) verified: bool,
+    /// Whether the name alone identifies the account.
+    pub(crate) is_familiar: bool,
     /// The avatar URL.
     pub(crate) face: String,
     /// The URL of a web feed, or of a profile on another network.
@@ -31,6 +33,15 @@ pub(crate) struct Person {
 }
 
 impl Person {
+    /// What stands beside the name. An address does only for strangers and equal names.
+    pub(crate) fn label(&self) -> &str {
+        if self.is_familiar || self.name == self.short {
+            ""
+        } else {
+            &self.short
+        }
+    }
+
     pub(crate) fn network(&self) -> Option<Network> {
         Network::of(self.account)
     }
@@ -115,9 +126,15 @@ impl View<'_> {
             .map(|here| here.at_least(AVATAR_WIDTH))
             .or_else(previewed);
         let face = face.unwrap_or_else(|| format!("/face/{account}"));
+        let person = self.without_avatar(account, profile)?;
+        let is_familiar = !person.verified
+            && person.web.is_none()
+            && !profile.display_name.value.is_empty()
+            && self.snapshot.is_known_by_name(account, &person.name)?;
         Ok(Person {
             face,
-            ..self.without_avatar(account, profile)?
+            is_familiar,
+            ..person
         })
     }
 
@@ -148,6 +165,7 @@ impl View<'_> {
             name: if name.is_empty() { &short } else { name }.to_owned(),
             short,
             verified: verified.is_some(),
+            is_familiar: false,
             face: String::new(),
             web,
             foreign,

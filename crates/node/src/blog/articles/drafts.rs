@@ -76,6 +76,9 @@ pub struct ArticleDraft {
     pub scheduled: bool,
     /// Why it was not published at that time.
     pub problem: Option<String>,
+    /// Present if it is a scheduled post rather than an article.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub post: Option<super::planned::PlannedPost>,
     /// What the author wrote.
     #[serde(flatten)]
     pub content: Content,
@@ -90,7 +93,20 @@ impl ArticleDraft {
             publish_at: None,
             scheduled: false,
             problem: None,
+            post: None,
             content,
+        }
+    }
+
+    /// Its title, or else the start of a scheduled post.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn label(&self) -> String {
+        match self.post.is_some() && self.content.title.is_empty() {
+            true => {
+                ourspace_protocol::feed::clean::line(&self.content.text, 80).unwrap_or_default()
+            }
+            false => self.content.title.clone(),
         }
     }
 
@@ -228,6 +244,7 @@ pub(crate) fn save(
         _ => ArticleDraft::new(compose::fresh_id(&feed)?, Content::default()),
     };
     if let Some(original) = id.filter(|id| *id != draft.id) {
+        draft.post = get(private, original)?.and_then(|one| one.post);
         for name in private.draft_images(original)? {
             private.set_draft_image(
                 draft.id,

@@ -59,3 +59,9 @@ impl From<StateError> for ArticleError {
         Self::Read(error.into())
     }
 }
+
+impl From<crate::people::friends::FriendError> for ArticleError {
+    fn from(error: crate::people::friends::FriendError) -> Self {
+        Self::Publish(error.into())
+    }
+}

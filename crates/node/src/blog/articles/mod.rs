@@ -12,6 +12,7 @@ mod file;
 mod highlight;
 mod html;
 mod math;
+mod planned;
 pub(crate) mod publish;
 pub(crate) mod sources;
 
@@ -23,4 +24,6 @@ pub use file::ArticleFile;
 pub use html::render;
 #[doc(hidden)]
 pub use math::typeset;
+#[doc(hidden)]
+pub use planned::PlannedPost;
 pub use sources::{Destination, Outcome};

@@ -69,6 +69,37 @@ pub struct ChatMember {
 }
 
 impl ChatView {
+    /// Each `@Name` of a member in a text. The longest name counts, and equal ones share a range.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn mentions(&self, text: &str) -> Vec<(std::ops::Range<usize>, Account)> {
+        const MAX_MENTIONS: usize = 100;
+        let mut all = Vec::new();
+        for (at, _) in text
+            .match_indices('@')
+            .take(MAX_MENTIONS)
+            .filter(|(at, _)| !text[..*at].ends_with(char::is_alphanumeric))
+        {
+            let named = self.members.iter().filter(|one| {
+                !one.display_name.is_empty()
+                    && text[at + 1..]
+                        .strip_prefix(&one.display_name)
+                        .is_some_and(|rest| !rest.starts_with(char::is_alphanumeric))
+            });
+            let length = named
+                .clone()
+                .map(|one| one.display_name.len())
+                .max()
+                .unwrap_or(0);
+            all.extend(
+                named
+                    .filter(|one| one.display_name.len() == length)
+                    .map(|one| (at..at + 1 + length, one.account)),
+            );
+        }
+        all
+    }
+
     pub(crate) fn new(
         reader: &Reader<'_>,
         own: Account,

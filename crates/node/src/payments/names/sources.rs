@@ -168,7 +168,7 @@ pub(crate) fn ens(
     let listed = |via: &Chain| chains.iter().any(|chain| chain.id() == via.id());
     let via = via.filter(|via| via.has_ens() || !listed(via));
     let step = |outcome, detail| Step::new(Source::Ens, outcome, detail);
-    let mut failure = "Ethereum is not among your networks".to_owned();
+    let mut failure = "Ethereum is not among your blockchains".to_owned();
     for chain in via.into_iter().chain(configured) {
         let call = online
             .ethereum()

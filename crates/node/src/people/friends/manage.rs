@@ -69,30 +69,34 @@ pub(crate) fn add(
             return Err(FriendError::NotAPerson);
         }
     }
-    change(home, now, |session| {
-        let roster = Roster::load(session.private, session.own)?;
-        for &account in accounts {
-            if session.writer.denies_account(account)? {
-                return Err(FriendError::Blocked(account));
-            }
-            if let Some(moved) = successors::suspension(session.private, account)? {
-                return Err(
-                    PublishError::AccountOptions(moved.refusal("no request was sent")).into(),
-                );
-            }
-            let is_new = roster.membership(account, AudienceId::FRIENDS).is_none();
-            if admit(session, &roster, account, AudienceId::FRIENDS, history)?.is_some() {
-                pending::push(session.writer, account, is_new)?;
-            }
-            if roster.state(account) == Some(FriendState::Incoming) {
-                session.private.delete_notice((account, REQUEST))?;
-            }
+    change(home, now, |session| add_in(session, accounts, history))
+}
+
+pub(super) fn add_in(
+    session: &Session<'_>,
+    accounts: &[Account],
+    history: bool,
+) -> Result<(), FriendError> {
+    let roster = Roster::load(session.private, session.own)?;
+    for &account in accounts {
+        if session.writer.denies_account(account)? {
+            return Err(FriendError::Blocked(account));
         }
-        match session.private.added_friends()?.len() <= MAX_FRIENDS {
-            true => Ok(()),
-            false => Err(FriendError::TooMany),
+        if let Some(moved) = successors::suspension(session.private, account)? {
+            return Err(PublishError::AccountOptions(moved.refusal("no request was sent")).into());
         }
-    })
+        let is_new = roster.membership(account, AudienceId::FRIENDS).is_none();
+        if admit(session, &roster, account, AudienceId::FRIENDS, history)?.is_some() {
+            pending::push(session.writer, account, is_new)?;
+        }
+        if roster.state(account) == Some(FriendState::Incoming) {
+            session.private.delete_notice((account, REQUEST))?;
+        }
+    }
+    match session.private.added_friends()?.len() <= MAX_FRIENDS {
+        true => Ok(()),
+        false => Err(FriendError::TooMany),
+    }
 }
 
 /// Makes an account a confirmed member. Returns the membership if it has changed.

@@ -4,6 +4,7 @@
 //! manage    adds and removes friends, and edits groups
 //! posts     publishes and edits encrypted items
 //! requests  the format of friend requests, which travel through mailboxes
+//! invitations  accepts a request without the user; `tickets` checks its secret
 //! receive   decrypts new carriers into the private tables; `items` stores the posts among them
 //! relay     republishes friends' replies and likes to the audience of a thread
 //! share     sends keys to the devices that lack them; `own_state` sends the user's devices the rest
@@ -42,6 +43,7 @@ pub(crate) mod devices;
 mod error;
 pub(crate) mod follows;
 pub(crate) mod guarded;
+pub(crate) mod invitations;
 mod items;
 pub(crate) mod manage;
 mod media;
@@ -58,6 +60,7 @@ pub(crate) mod requests;
 pub(crate) mod roster;
 pub(crate) mod session;
 pub(crate) mod share;
+pub(crate) mod tickets;
 pub(crate) mod view;
 
 pub use error::FriendError;

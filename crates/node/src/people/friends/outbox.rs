@@ -3,6 +3,7 @@
 
 use ourspace_e2ee::{
     extension::Extension,
+    invitation::Ticket,
     message::{AudienceId, Message, Status},
 };
 use ourspace_protocol::{account::Account, carrier::REQUEST, limits, time::Millis};
@@ -106,11 +107,11 @@ fn tell_friend(session: &mut Session<'_>, entry: &mut Pending) -> Result<(), Fri
             .drop_notice(account, (sent.sender, REQUEST))?;
     }
     if roster::state_of(private, account)? == Some(FriendState::Requested) {
-        entry.request = Some(send_request(session, account, status)?);
+        entry.request = Some(send_request(session, account, status, entry.ticket)?);
         return Ok(());
     }
     if sent.is_some() && !status.active {
-        send_request(session, account, status)?;
+        send_request(session, account, status, None)?;
     }
     entry.tell_friend = false;
     let statuses = vec![status];
@@ -127,6 +128,7 @@ fn send_request(
     session: &mut Session<'_>,
     to: Account,
     status: Status,
+    ticket: Option<Ticket>,
 ) -> Result<SentRequest, FriendError> {
     let heads = session.private.heads(to)?;
     let message = Message {
@@ -134,6 +136,7 @@ fn send_request(
         device_key: session.device_key()?,
         more: Extension {
             prekey: session.prekey()?,
+            ticket,
             ..Extension::default()
         },
         name: session

@@ -1,6 +1,6 @@
 //! The durable queue of friendships whose state has yet to be reported.
 
-use ourspace_e2ee::message::Membership;
+use ourspace_e2ee::{invitation::Ticket, message::Membership};
 use ourspace_protocol::{account::Account, carrier::REQUEST, time::Millis};
 use ourspace_store::{Private, StoreError, Writer};
 use serde::{Deserialize, Serialize};
@@ -16,6 +16,10 @@ pub(super) struct Pending {
     /// Whether the account has. A request stays in the queue until it is answered.
     pub(super) tell_friend: bool,
     pub(super) request: Option<SentRequest>,
+    /// The invitation that the request accepts, and whether the inviter's node has refused that.
+    pub(super) ticket: Option<Ticket>,
+    #[serde(default)]
+    pub(super) is_refused: bool,
 }
 
 /// The last notice that carried a request.
@@ -56,6 +60,8 @@ pub(super) fn push(
         account,
         tell_devices: true,
         tell_friend: tell_friend || old.as_ref().is_some_and(|old| old.tell_friend),
+        ticket: old.as_ref().and_then(|old| old.ticket),
+        is_refused: old.as_ref().is_some_and(|old| old.is_refused),
         request: old.and_then(|old| old.request),
     };
     put(writer, &entry)

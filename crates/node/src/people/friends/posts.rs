@@ -30,6 +30,7 @@ use crate::{
     publishing::{
         compose::{self, Draft, Edit, NamedMentions, Posted, Relation},
         publish::{PublishError, Published, publish},
+        reply_policy::ReplyPolicy,
     },
 };
 
@@ -140,12 +141,15 @@ pub(crate) fn edit(
     now: Millis,
     id: ItemId,
     edit: Edit,
+    replies: Option<ReplyPolicy>,
 ) -> Result<Posted, FriendError> {
     let posted = session::run(home, now, None, |session| {
         let private = session.private;
         let own = session.own;
         let old = private.item((own, id))?.ok_or(FriendError::Unavailable)?;
-        if let Some(new) = compose::edited(&old.item, edit, &NamedMentions::default(), now)? {
+        if let Some(new) =
+            compose::edited(&old.item, edit, &NamedMentions::default(), replies, now)?
+        {
             let files = private
                 .files((own, id))?
                 .into_iter()

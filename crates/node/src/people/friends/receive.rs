@@ -1,13 +1,15 @@
 //! Processes new carriers and friend requests. This publishes nothing, so it also works on a device
 //! whose grant has ended.
 
+mod requests;
+
 use std::collections::BTreeSet;
 
 use ourspace_e2ee::{
     Invalid, Type,
     device::DeviceKey,
-    envelope, extension,
-    message::{Approval, AudienceId, MAX_DEVICES, Membership, Message, Status},
+    envelope,
+    message::{Approval, AudienceId, MAX_DEVICES, Membership, Message},
     pair,
     post::PostId,
     prekey,
@@ -21,29 +23,21 @@ use ourspace_protocol::{
     tox::Peer,
 };
 use ourspace_store::ChangeScope;
-use ourspace_store::{CarrierState, PrivateNotice, StoreError, Writer};
+use ourspace_store::{CarrierState, StoreError, Writer};
 
-use super::{
-    FriendError, FriendState, guarded, items, pending, preferences,
-    requests::{self, Opened, Request},
-    roster,
-};
+use super::{FriendError, FriendState, guarded, items, pending, preferences, roster, tickets};
 use crate::home::stale;
 use crate::{
     home::Home,
     identity::{
-        device_key_of,
         device_trust::{self, OwnDevices},
         vault,
     },
 };
+pub(crate) use requests::requests;
 
 /// The most carriers, or requests, of one transaction.
 const BATCH: usize = 64;
-/// The most unanswered requests from accounts that the user does not follow.
-const MAX_INCOMING: u64 = 100;
-/// The setting with the arrival time of the last request that was processed.
-const REQUESTS_READ: &str = "friends.requests_read";
 /// The setting that counts dropped requests.
 pub(super) const REQUESTS_DROPPED: &str = "friends.requests_dropped";
 
@@ -75,48 +69,6 @@ pub(crate) fn carriers(home: &Home, now: Millis) -> Result<BTreeSet<Account>, Fr
 pub(crate) fn all(writer: &Writer<'_>, own: Account, now: Millis) -> Result<(), StoreError> {
     while !Receiver::new(writer, own, now).batch()?.is_empty() {}
     Ok(())
-}
-
-/// Processes one batch of the requests in the user's mailbox, and returns whether there were any.
-/// `store_chat` stores a message request or an invitation, and returns false to drop it.
-pub(crate) fn requests(
-    home: &Home,
-    now: Millis,
-    store_chat: impl Fn(&Writer<'_>, Account, &str, extension::Request) -> Result<bool, StoreError>,
-) -> Result<bool, FriendError> {
-    let own = home.account()?;
-    let reader = home.store().read()?;
-    let since = reader.setting(REQUESTS_READ)?.unwrap_or(0);
-    let notices = reader.private()?.requests(own, since, BATCH)?;
-    drop(reader);
-    let Some(last) = notices.last() else {
-        return Ok(false);
-    };
-    let device = device_key_of(home)?;
-    let opened: Vec<_> = notices
-        .iter()
-        .map(|notice| requests::open(notice, own, &device))
-        .collect();
-    home.write(|writer| {
-        let mut dropped: u64 = writer.setting(REQUESTS_DROPPED)?.unwrap_or(0);
-        for request in opened.into_iter().filter_map(Result::transpose) {
-            let receiver = Receiver::new(writer, own, now);
-            dropped += u64::from(!match request {
-                Ok(Opened::Request(request)) => receiver.request(&request)?,
-                Ok(Opened::Payment(key, name, claim)) => {
-                    requests::store_payment(writer, own, now, &key, &name, claim)?
-                }
-                Ok(Opened::Chat(key, name, request)) => {
-                    requests::may_send(writer, &key, now)?
-                        && store_chat(writer, key.account, &name, request)?
-                }
-                Err(_) => false,
-            });
-        }
-        writer.put_setting(REQUESTS_DROPPED, &dropped)?;
-        writer.put_setting(REQUESTS_READ, &last.came)?;
-        Ok(true)
-    })
 }
 
 struct Receiver<'a> {
@@ -250,6 +202,9 @@ impl<'a> Receiver<'a> {
         if account == self.own {
             self.own_state(&message, signer, from_vault)?;
         } else {
+            if let Some(ticket) = message.more.ticket {
+                tickets::note_refusal(self.writer, account, ticket)?;
+            }
             for note in &message.guardian {
                 guarded::receive(self.writer, self.own, self.now, account, note)?;
             }
@@ -392,100 +347,5 @@ impl<'a> Receiver<'a> {
             }
         }
         Ok(())
-    }
-
-    /// Applies a status, and returns whether it is new.
-    fn status(&self, status: &Status) -> Result<bool, StoreError> {
-        let private = self.writer.private();
-        let account = status.account;
-        if account == self.own
-            || private
-                .status(account)?
-                .is_some_and(|old| !status.supersedes(&old))
-        {
-            return Ok(false);
-        }
-        let before = roster::state_of(private, account)?;
-        private.put_status(status)?;
-        if let Some(mine) = private.membership(account, AudienceId::FRIENDS)?
-            && mine.active
-            && !status.active
-            && (before == Some(FriendState::Friends) || status.ack == mine.since)
-        {
-            // Every device computes the same version, which a later request still replaces.
-            let changed = mine.changed + 1;
-            let ended = status.since;
-            private.put_membership(&Membership {
-                active: false,
-                changed,
-                ended,
-                ..mine
-            })?;
-        }
-        let after = roster::state_of(private, account)?;
-        if after != before {
-            self.notify(account, after)?;
-        }
-        Ok(true)
-    }
-
-    fn notify(&self, account: Account, state: Option<FriendState>) -> Result<(), StoreError> {
-        let private = self.writer.private();
-        let key = (account, REQUEST);
-        private.delete_notice(key)?;
-        let reason = match state {
-            Some(FriendState::Incoming) => "friend_request",
-            Some(FriendState::Friends) => "friend_accept",
-            Some(FriendState::Requested) | None => return Ok(()),
-        };
-        let reason = reason.to_owned();
-        let date = self.now;
-        private.put_notice(
-            self.own,
-            &PrivateNotice {
-                key,
-                reason,
-                about: None,
-                date,
-                came: date,
-            },
-        )
-    }
-
-    /// Applies a request. False if it is dropped.
-    fn request(&self, request: &Request) -> Result<bool, StoreError> {
-        let status = &request.status;
-        let key = &request.key;
-        let name = &request.name;
-        let writer = self.writer;
-        let private = self.writer.private();
-        let account = key.account;
-        let is_known = private.status(account)?.is_some() || writer.follow(account)?.is_some();
-        if !requests::may_send(writer, key, self.now)?
-            || !is_known && private.count_strangers()? >= MAX_INCOMING
-        {
-            return Ok(false);
-        }
-        if let Some(prekey) = &request.prekey {
-            private.put_prekey(prekey, self.now)?;
-        }
-        private.put_device_key(key)?;
-        if !self.status(status)? {
-            return Ok(true);
-        }
-        if !name.is_empty() {
-            writer.tell_name(account, name, self.now)?;
-        }
-        if roster::state_of(private, account)? == Some(FriendState::Friends) {
-            // The sender has lost the friendship's state, or both asked at once.
-            for device in private.recipients_of(account)? {
-                private.update_recipient(&ourspace_store::Recipient {
-                    shared: None,
-                    ..device
-                })?;
-            }
-            pending::push(writer, account, true)?;
-        }
-        Ok(true)
     }
 }

@@ -8,6 +8,7 @@ use ourspace_e2ee::{
     Invalid, Key, Rng,
     device::DeviceKey,
     envelope, extension,
+    invitation::Ticket,
     message::{Message, Status},
     prekey,
 };
@@ -55,6 +56,7 @@ pub(super) struct Request {
     pub(super) key: DeviceKey,
     pub(super) prekey: Option<DeviceKey>,
     pub(super) name: String,
+    pub(super) ticket: Option<Ticket>,
 }
 
 /// The heads that devices have signed. A request is encrypted to each of those.
@@ -153,6 +155,7 @@ pub(super) fn open(
             status,
             key,
             name: message.name,
+            ticket: message.more.ticket.filter(|_| status.active),
         }))),
         ([], Some(claim)) => Ok(Some(Opened::Payment(key, message.name, claim))),
         _ => Err(Invalid::Signature),

@@ -3,7 +3,7 @@
 use ourspace_protocol::{
     account::Account,
     feed::{
-        model::{Item, ItemId},
+        model::{Item, ItemId, Kind},
         set::Changes,
         state::FeedState,
     },
@@ -21,6 +21,7 @@ use crate::{
     publishing::{
         polls::Poll,
         publish::{PublishError, publish},
+        reply_policy::{self, ReplyPolicy},
     },
 };
 
@@ -32,7 +33,7 @@ use crate::{
 /// # Errors
 /// [`PublishError`]; nothing is changed.
 pub fn edit(home: &Home, now: Millis, id: ItemId, edit: Edit) -> Result<Posted, PublishError> {
-    edit_mentioning(home, now, id, edit, &NamedMentions::default())
+    edit_mentioning(home, now, id, edit, &NamedMentions::default(), None)
 }
 
 /// The accounts that a post's old and new text mention by name.
@@ -49,11 +50,12 @@ pub(crate) fn edit_mentioning(
     id: ItemId,
     edit: Edit,
     named: &NamedMentions,
+    replies: Option<ReplyPolicy>,
 ) -> Result<Posted, PublishError> {
     let account = home.account().map_err(IdentityError::from)?;
     let published = publish(home, now, |feed| {
         Ok(Changes {
-            items: Vec::from_iter(edited(&newest(feed, id)?, edit, named, now)?),
+            items: Vec::from_iter(edited(&newest(feed, id)?, edit, named, replies, now)?),
             ..Changes::default()
         })
     })?;
@@ -69,9 +71,21 @@ pub(crate) fn edited(
     old: &Item,
     edit: Edit,
     named: &NamedMentions,
+    replies: Option<ReplyPolicy>,
     now: Millis,
 ) -> Result<Option<Item>, PublishError> {
     let mut new = apply(old.clone(), edit, named)?;
+    if let Some(policy) = replies {
+        if !matches!(new.kind, Kind::Post | Kind::Quote) {
+            return Err(options("only the first post of a thread can limit replies"));
+        }
+        match policy {
+            ReplyPolicy::Everyone => new.more.remove(reply_policy::FIELD),
+            _ => new
+                .more
+                .insert(reply_policy::FIELD.to_owned(), policy.name().to_owned()),
+        };
+    }
     if new == *old {
         return Ok(None);
     }

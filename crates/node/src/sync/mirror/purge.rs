@@ -44,6 +44,7 @@ pub fn purge(home: &Home, what: Purge) -> Result<(), MirrorError> {
                         writer.purge(cid)?;
                     }
                 }
+                writer.private().keep_name(account)?;
                 writer.erase(account)?;
                 writer.drop_notices_of(account)?;
                 writer.deny_account(account, true)?;

@@ -195,12 +195,12 @@ fn act(action: &Action, context: &Context) -> Result<(), Failure> {
     output.done(&draft, &describe(&draft))
 }
 
-fn describe(draft: &ArticleDraft) -> String {
+pub(super) fn describe(draft: &ArticleDraft) -> String {
     let state = match (&draft.problem, draft.publish_at.as_deref().map(local_date)) {
         (Some(problem), _) => format!("not published: {problem}"),
         (None, Some(at)) if draft.scheduled => format!("scheduled for {at}"),
         (None, Some(at)) => format!("was scheduled for {at} before a restore; schedule it again"),
         (None, None) => "draft".to_owned(),
     };
-    harmless(&format!("{}  {}  ({state})", draft.id, draft.content.title))
+    harmless(&format!("{}  {}  ({state})", draft.id, draft.label()))
 }

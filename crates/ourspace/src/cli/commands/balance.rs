@@ -56,7 +56,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     }
     if wallet.chains.iter().all(|one| one.balances.is_empty()) {
         return Err(Failure::refused(format!(
-            "no network answered:\n{text}To use another endpoint, run `ourspace chain set NAME --rpc URL`."
+            "no blockchain answered:\n{text}To use another endpoint, run `ourspace chain set NAME --rpc URL`."
         )));
     }
     match is_pending {

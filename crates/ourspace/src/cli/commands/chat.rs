@@ -188,7 +188,7 @@ fn add(context: &Context, id: Peer, accounts: Vec<Account>) -> Result<ChatChange
     Ok(ChatChange::Add(accounts))
 }
 
-fn find(node: &Node, text: &str) -> Result<Peer, Failure> {
+pub(super) fn find(node: &Node, text: &str) -> Result<Peer, Failure> {
     let mut named = node.snapshot()?.chats()?;
     named.retain(|one| one.name.to_lowercase() == text.trim().to_lowercase());
     match (text.parse(), &named[..]) {

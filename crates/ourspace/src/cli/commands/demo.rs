@@ -4,8 +4,13 @@
 
 mod accounts;
 mod samples;
+mod social;
 
-use std::{io, process::ExitCode};
+use std::{
+    fs, io,
+    process::ExitCode,
+    sync::atomic::{AtomicBool, Ordering},
+};
 
 use clap::Args;
 use ourspace_platform::process::StopSignals;
@@ -23,6 +28,10 @@ use crate::{
     cli::{context::Context, format::push},
     failure::Failure,
 };
+
+const PREFIX: &str = "ourspace-demo-";
+/// The file that a running demo keeps locked.
+const LOCK: &str = "demo.lock";
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
@@ -73,15 +82,36 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
-    let folder = tempfile::Builder::new()
-        .prefix("ourspace-demo-")
-        .tempdir()?;
+    remove_abandoned();
+    let folder = tempfile::Builder::new().prefix(PREFIX).tempdir()?;
+    // The file gets its name only once it is locked.
+    let lock = tempfile::NamedTempFile::new_in(folder.path())?;
+    lock.as_file().lock()?;
+    let lock = lock.persist(folder.path().join(LOCK))?;
     let requests = arguments.attached.then(read_requests);
     let done = until_stopped(&runtime, context, folder.path(), requests);
     // Stop all tasks before deleting their directory.
     drop(runtime);
+    drop(lock);
     folder.close()?;
     done
+}
+
+/// Deletes the folders of demos that were killed.
+fn remove_abandoned() {
+    for entry in fs::read_dir(std::env::temp_dir())
+        .into_iter()
+        .flatten()
+        .flatten()
+    {
+        let lock = entry.path().join(LOCK);
+        let is_abandoned = entry.file_name().to_string_lossy().starts_with(PREFIX)
+            && lock.is_file()
+            && fs::File::open(lock).is_ok_and(|file| file.try_lock().is_ok());
+        if is_abandoned && let Err(error) = fs::remove_dir_all(entry.path()) {
+            tracing::debug!(%error, "could not delete an earlier demo");
+        }
+    }
 }
 
 /// The posts named on standard input. A read cannot be cancelled, so it has a thread of its own.
@@ -130,9 +160,23 @@ fn until_stopped(
         demo_accounts.push(DemoAccount::start(person, peers, &context.program)?);
     }
     tell(context, folder, &demo_accounts)?;
-    while let (Some(post), Some(first)) = (runtime.block_on(inputs.next()), demo_accounts.first()) {
-        first.welcome(post)?;
-    }
+    let nodes = Vec::from_iter(demo_accounts.iter().map(|one| one.daemon.node()));
+    let is_stopped = AtomicBool::new(false);
+    std::thread::scope(|scope| {
+        scope.spawn(|| {
+            if let [mara, teo, ines, ..] = &nodes[..]
+                && let Err(error) =
+                    social::play(mara, teo, ines, &|| is_stopped.load(Ordering::Relaxed))
+            {
+                tracing::debug!(?error, "the demo's conversations are incomplete");
+            }
+        });
+        let mut posts =
+            std::iter::from_fn(|| runtime.block_on(inputs.next()).zip(demo_accounts.first()));
+        let result = posts.try_for_each(|(post, first)| first.welcome(post));
+        is_stopped.store(true, Ordering::Relaxed);
+        result
+    })?;
     for demo_account in demo_accounts {
         // Their data is deleted, so nothing has to be delivered.
         demo_account.daemon.stop_by(async {});

@@ -305,6 +305,18 @@ fn disk(home: &Path) -> Finding {
     }
 }
 
+/// Fails if the running node's peers say that the clock is wrong.
+pub(super) fn check_clock(context: &Context) -> Result<(), Failure> {
+    let Some(mut node) = Client::connect(&context.home)? else {
+        return Ok(());
+    };
+    let finding = clock(&super::peers::look(&mut node)?);
+    match finding.ok {
+        true => Ok(()),
+        false => Err(Failure::refused(finding.text)),
+    }
+}
+
 fn clock(network: &NetworkView) -> Finding {
     let (ok, text) = match network.clock {
         None => (true, "not enough peers to compare clocks".to_owned()),

@@ -3,7 +3,10 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use ourspace_node::{publishing::compose, reading::item_ref};
+use ourspace_node::{
+    publishing::{compose, reply_policy::ReplyPolicy},
+    reading::item_ref,
+};
 
 use super::{Outcome, posted::Posted};
 use crate::{
@@ -42,11 +45,15 @@ pub(crate) struct Arguments {
     /// Alt text for attachment number N (repeatable)
     #[arg(long = "alt", value_name = "N=TEXT", value_parser = parse::described)]
     alts: Vec<(usize, String)>,
+    /// Who can reply: everyone, following, mentioned or nobody
+    #[arg(long, value_name = "WHO")]
+    replies: Option<ReplyPolicy>,
 }
 
 impl Arguments {
     fn names_something(&self) -> bool {
         self.title.is_some()
+            || self.replies.is_some()
             || self.tags.is_some()
             || self.lang.is_some()
             || self.warning.is_some()
@@ -63,7 +70,9 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
         None if post_text::is_piped() => Some(post_text::piped()?),
         None => {
             let old = reader.snapshot()?.item(reader.account(), id)?;
-            let old = old.map(|item| item.text).unwrap_or_default();
+            let old = old
+                .map(|item| compose::as_typed(&item.text))
+                .unwrap_or_default();
             Some(post_text::written(context, &old)?)
         }
     };
@@ -92,7 +101,11 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
             warning: arguments.warning,
             alts: arguments.alts,
         };
-        let posted = Posted::new(context.signing_node()?.edit(id, edit)?);
+        let posted = Posted::new(
+            context
+                .signing_node()?
+                .edit_with(id, edit, arguments.replies)?,
+        );
         let text = match posted.changed {
             true => format!("edited {id}"),
             false => format!("no changes to {id}"),

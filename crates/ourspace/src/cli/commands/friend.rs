@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use ourspace_node::{
-    api::Among,
+    api::{Among, Invitations},
     people::friends::{FriendState, FriendView},
 };
 use ourspace_protocol::account::Account;
@@ -148,15 +148,19 @@ pub(super) fn accounts(context: &Context, who: &[Person]) -> Result<Vec<Account>
 }
 
 fn add(context: &Context, whom: &str, history: bool) -> Result<(), Failure> {
+    if Invitations::is_meant(whom) {
+        context.read_only_node()?.invitations().show(whom)?;
+    }
     let target = context.target_of(whom, Among::Follows)?;
     let account = context.read_only_node()?.friend_target(&target)?;
     let node = context.signing_node()?;
     let before = node.snapshot()?.friend_state(account)?;
+    node.invitations().accept_friendship(whom)?;
     node.add_friends(&[account], history)?;
     let friend = node.snapshot()?.friend(account)?;
     let text = match friend.as_ref().map(|friend| friend.state) {
         Some(FriendState::Friends) => format!("you and {account} are friends"),
-        _ if before == Some(FriendState::Requested) => {
+        _ if before == Some(FriendState::Requested) && !Invitations::is_meant(whom) => {
             "already requested; to ask again, cancel it first with `ourspace friend remove`"
                 .to_owned()
         }

@@ -7,31 +7,35 @@ use ourspace_daemon::{control, invite_link};
 use ourspace_node::sync::connectivity::Invite;
 use ourspace_web::responses::Invitation;
 
-use super::Outcome;
+use super::{Outcome, invitation};
 use crate::cli::{context::Context, format::push, qr};
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
-A friend opens the link or pastes it under People, or runs `ourspace friend add LINK` or
-`ourspace follow LINK`.
+With no subcommand, shows your public link, with which anyone can follow you or ask to be friends.
 
 Examples:
-  ourspace invite
+  ourspace invite create
   ourspace invite --qr invite.png")]
 pub(crate) struct Arguments {
+    #[command(subcommand)]
+    action: Option<invitation::Action>,
     /// Save the invite link as a QR code (.svg or .png)
     #[arg(long, value_name = "FILE")]
     qr: Option<PathBuf>,
     /// Leave out your onion address, for a friend whose OurSpace is too old to read it
     #[arg(long)]
     no_onion: bool,
-    /// Print an invitation to send, with your name and how to get started
+    /// Print the public link with your name and how to get started
     #[arg(long)]
     text: bool,
 }
 
 /// Shows the link, and whether it works outside the local network.
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    if let Some(action) = &arguments.action {
+        return invitation::run(action, context);
+    }
     let node = context.read_only_node()?;
     let network = control::network(&context.home)?;
     let link = match arguments.no_onion {

@@ -122,7 +122,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         wait(whom, &home, context)?;
     }
     let shown = look(whom, &home)?;
-    let mut said = text(&shown);
+    let mut said = text(&shown, Client::connect(&context.home)?.is_some());
     let problem = DiskProblem::of(&home)?.map(|problem| problem.to_string());
     if let Some(little) = problem.or_else(|| format::low_disk_warning(&context.home)) {
         push(&mut said, format_args!("\n{little}"));
@@ -190,6 +190,9 @@ fn wait(whom: Option<Account>, home: &Home, context: &Context) -> Result<(), Fai
     let begun = came(&shown, context)?.ok_or_else(|| {
         Failure::refused("the node is not running: start it with `ourspace`, then try again")
     })?;
+    if !context.json {
+        context.output.say("waiting for the downloads to finish");
+    }
     let first = media_here(&shown);
     let mut last = ((shown, first), Instant::now());
     loop {
@@ -208,7 +211,8 @@ fn wait(whom: Option<Account>, home: &Home, context: &Context) -> Result<(), Fai
             last = (now, Instant::now());
         }
         let (shown, coming) = &last.0;
-        bar.set_length(all);
+        // A bar without a length would look full.
+        bar.set_length(all.max(1));
         bar.set_position(media_here(shown).max(*coming));
         if shown
             .accounts
@@ -286,7 +290,7 @@ fn nothing_comes(shown: &MirrorsView) -> Failure {
     Failure::refused(message)
 }
 
-fn text(shown: &MirrorsView) -> String {
+fn text(shown: &MirrorsView, is_running: bool) -> String {
     let mut out = String::new();
     if shown.accounts.is_empty() {
         out.push_str("you don't follow any accounts yet; use `ourspace follow ADDRESS`\n");
@@ -320,7 +324,11 @@ fn text(shown: &MirrorsView) -> String {
             full(shown.media_bytes, shown.quota) || full(media.media_bytes_here, one.quota);
         let notes = [
             (left_out && no_room, "storage limit reached"),
-            (!one.mirrored, "syncing"),
+            (!one.mirrored && is_running, "syncing"),
+            (
+                !one.mirrored && !is_running,
+                "waiting for your node to start",
+            ),
             (!one.served, "quiet (not served to peers)"),
             (one.pinned, "pinned"),
             (one.text_only, "text only"),

@@ -44,6 +44,7 @@ mod host;
 mod import;
 mod init;
 mod interact;
+mod invitation;
 mod invite;
 mod man;
 mod message;

@@ -5,6 +5,8 @@ use std::process::ExitCode;
 use clap::Args;
 use ourspace_node::api::Notification;
 
+use ourspace_protocol::feed::model::Target;
+
 use super::Outcome;
 use crate::cli::{
     context::Context,
@@ -54,13 +56,17 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             let mut lines = Vec::new();
             for one in all {
                 let person = snapshot.foreign_person(one.view.account)?;
-                lines.push(text(
-                    one,
-                    &person.map_or_else(
-                        || one.view.account.to_string(),
-                        |person| format!("{} on {}", person.handle, person.network),
-                    ),
-                ));
+                let name = &one.view.display_name;
+                let address = person.map_or_else(
+                    || one.view.account.to_string(),
+                    |person| format!("{} on {}", person.handle, person.network),
+                );
+                let sender = match name.as_str() {
+                    "" => address,
+                    name if snapshot.is_known_by_name(one.view.account, name)? => harmless(name),
+                    name => format!("{address} ({})", harmless(name)),
+                };
+                lines.push(text(one, &sender).replace(&format!("@{}", node.account()), "@you"));
             }
             lines.join("\n\n")
         }
@@ -115,12 +121,12 @@ fn text(
     };
     let new = if one.unread { "* " } else { "" };
     let mut out = format!("{new}{sender}");
-    if !one.display_name.is_empty() {
-        push(&mut out, format_args!(" ({})", harmless(&one.display_name)));
-    }
     push(&mut out, format_args!(" {did}, {}", local_date(&one.date)));
     if let Some(about) = &one.about {
-        push(&mut out, format_args!("\nabout {about}"));
+        match about {
+            Target::Item(_, id) => push(&mut out, format_args!("\nabout {id}")),
+            url => push(&mut out, format_args!("\nabout {url}")),
+        }
     }
     if let Some(item) = item.as_ref().filter(|_| tip.is_none()) {
         push(&mut out, format_args!("\n{}", format::item(item)));

@@ -237,7 +237,7 @@ fn link(arguments: &Arguments, node: &Node, context: &Context) -> Outcome {
     }
     let uri = payment.request().to_string();
     let text = format!(
-        "{}\n{}{uri}\nSome wallets read only the address: check the network and the amount there.\nAfter paying, add it to your history: ourspace payments --id {} --tx HASH",
+        "{}\n{}{uri}\nSome wallets read only the address: check the blockchain and the amount there.\nAfter paying, add it to your history: ourspace payments --id {} --tx HASH",
         summary(&payment),
         qr::show(&uri, arguments.qr.as_deref())?,
         payment.id
@@ -285,7 +285,7 @@ fn summary(payment: &Payment) -> String {
                 .map(|token| token.to_string())
                 .unwrap_or_default(),
         ),
-        ("Network", payment.chain.name.clone()),
+        ("Chain", payment.chain.name.clone()),
         ("Tip for", post.unwrap_or_default()),
         ("Fee", format!("up to {}", payment.fee_text())),
         ("Total", format!("up to {}", payment.total_text())),

@@ -66,7 +66,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     Ok(ExitCode::SUCCESS)
 }
 
-fn look(node: &mut Client) -> Result<NetworkView, Failure> {
+pub(super) fn look(node: &mut Client) -> Result<NetworkView, Failure> {
     Ok(serde_json::from_value(node.one(&Request::Network)?)?)
 }
 

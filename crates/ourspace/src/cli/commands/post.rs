@@ -89,6 +89,9 @@ pub(crate) struct Arguments {
     /// Backdate the post, e.g. 2026-11-24 or an RFC 3339 timestamp (UTC in Tor-only mode)
     #[arg(long, value_parser = parse::public_date, help_heading = "Metadata options")]
     date: Option<parse::PublicDate>,
+    /// Publish it later, e.g. "2027-05-01 09:00"; `ourspace drafts` lists and cancels it
+    #[arg(long, value_name = "TIME", value_parser = parse::public_date, conflicts_with_all = ["date", "preview", "original"])]
+    at: Option<parse::PublicDate>,
 }
 
 #[derive(Debug, Default, Args)]
@@ -109,6 +112,9 @@ struct RelationArgs {
 
 #[derive(Debug, Default, Args)]
 struct ThreadArgs {
+    /// Continue the thread with another post (repeatable)
+    #[arg(long, value_name = "TEXT")]
+    then: Vec<String>,
     /// Add an option of a poll (give 2 to 8)
     #[arg(long, value_name = "OPTION", help_heading = "Interaction options")]
     poll: Vec<String>,
@@ -201,7 +207,7 @@ pub(crate) fn run(mut arguments: Arguments, context: &Context) -> Outcome {
     let now = context.now()?;
     if let Some(date) = date(arguments.date, context)?.filter(|date| *date > now) {
         return Err(Failure::usage(format!(
-            "the date {} is in the future; posts can be backdated, but not scheduled (articles can: `ourspace article --at`)",
+            "the date {} is in the future; to schedule a post, use --at",
             rfc3339(date)
         )));
     }
@@ -281,6 +287,22 @@ fn publish(arguments: Arguments, text: String, media: Vec<Ready>, context: &Cont
         labels,
         ..Draft::default()
     };
+    composer.continue_with(thread.then.clone())?;
+    if let Some(at) = arguments.at {
+        let scheduled = composer.schedule(
+            draft,
+            media.into_iter().map(Ready::into_parts).collect(),
+            at.local,
+        )?;
+        context.output.done(
+            &scheduled,
+            &format!(
+                "{}\nyour node publishes it if it runs then, or when it next starts",
+                super::article::describe(&scheduled)
+            ),
+        )?;
+        return Ok(ExitCode::SUCCESS);
+    }
     let attach = |ready: Ready| ready.attach(composer.attacher(), arguments.original, context);
     let warnings: Vec<Option<String>>;
     (draft.attachments, warnings) = media.into_iter().map(attach).collect::<Result<_, _>>()?;

@@ -40,7 +40,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let text = match answer.asked {
         0 => "no peers available to store your signed record yet".to_owned(),
         asked => format!(
-            "{} of {asked} peers stored your latest signed record",
+            "{} of {asked} peers that answered stored your latest signed record",
             answer.holders
         ),
     };

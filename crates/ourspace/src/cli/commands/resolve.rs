@@ -66,6 +66,11 @@ pub(super) struct Answer {
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let account = context.account_of(&arguments.account)?;
+    if context.read_only_node()?.snapshot()?.is_blocked(account)? {
+        return Err(Failure::refused(format!(
+            "{account} is blocked; run `ourspace purge {account} --undo` to unblock it"
+        )));
+    }
     let mut steps: Vec<LookupStepView> = Vec::new();
     let mut take = |step: LookupStepView| {
         if arguments.trace && !context.json {

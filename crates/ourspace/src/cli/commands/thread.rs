@@ -34,7 +34,14 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         ));
     };
     node.fetch_foreign(account, Some(id), Duration::from_secs(10));
-    let thread = node.snapshot()?.thread(account, id)?;
+    let thread = node.snapshot()?.thread(account, id);
+    if thread.is_err()
+        && let Err(deleted @ item_ref::WhichError::Deleted { .. }) =
+            item_ref::item(home, &arguments.item)
+    {
+        return Err(deleted.into());
+    }
+    let thread = thread?;
     let replies = thread.replies.iter().map(|reply| &reply.item);
     let items: Vec<PostView> = thread.item.iter().chain(replies).cloned().collect();
     let text = text(

@@ -27,7 +27,7 @@ use crate::failure::Failure;
 
 const PEOPLE: &str = include_str!("../../../../demo/people.json");
 const ANSWERS: &str = include_str!("../../../../demo/answers.json");
-const PICTURES: [(&str, &[u8]); 5] = [
+pub(super) const PICTURES: [(&str, &[u8]); 5] = [
     ("lake.jpg", include_bytes!("../../../../demo/lake.jpg")),
     ("night.jpg", include_bytes!("../../../../demo/night.jpg")),
     ("desert.jpg", include_bytes!("../../../../demo/desert.jpg")),

@@ -119,6 +119,7 @@ pub(super) fn renew(arguments: &RenewArguments, context: &Context) -> Outcome {
     if let Some(path) = &arguments.qr {
         qr::check(path)?;
     }
+    super::super::doctor::check_clock(context)?;
     let home = context.open()?;
     let device = match &arguments.device {
         None => Identity::load(&home)?.device.address(),

@@ -23,6 +23,19 @@ pub(super) enum Action {
     /// Send a photo or another file, of at most 4 GiB
     #[command(after_help = "Examples:\n  ourspace message send-file example.org beach.jpg")]
     SendFile(SendFile),
+    /// Send a copy of a message to someone else
+    #[command(
+        after_help = "Examples:\n  ourspace message forward example.org 5f0c2a7be1d94c38a6b0e47d19c3f852 Family"
+    )]
+    Forward {
+        /// The contact or group that has the message
+        who: String,
+        /// The message
+        #[arg(value_parser = id)]
+        id: MessageId,
+        /// The recipient
+        to: String,
+    },
     /// React to a message, or remove your reaction
     #[command(
         after_help = "Examples:\n  ourspace message react example.org 5f0c2a7be1d94c38a6b0e47d19c3f852 👍"
@@ -49,7 +62,7 @@ pub(super) enum Action {
         /// The new text
         text: String,
     },
-    /// Show or change a conversation's mute, disappearing messages and draft
+    /// Show or change a conversation's settings
     #[command(after_help = "Examples:\n  ourspace message settings example.org --timer 7d")]
     Settings(Settings),
     /// Download the file of a message; small ones are downloaded without this
@@ -151,8 +164,12 @@ fn timer(text: &str) -> Result<u64, String> {
 pub(super) struct SendFile {
     /// The recipient
     pub(super) who: String,
-    /// The file
-    pub(super) file: PathBuf,
+    /// The file, or several for an album
+    #[arg(required = true, num_args = 1..=100)]
+    pub(super) file: Vec<PathBuf>,
+    /// The text below the files
+    #[arg(long, value_name = "TEXT")]
+    pub(super) caption: Option<String>,
     /// Keep the metadata of a photo or video, such as its location
     #[arg(long)]
     pub(super) original: bool,
@@ -180,6 +197,9 @@ pub(super) struct List {
     /// Mark the conversation as read
     #[arg(long)]
     pub(super) mark_read: bool,
+    /// Show only photos and other files
+    #[arg(long, conflicts_with = "around")]
+    pub(super) files: bool,
 }
 
 #[derive(Debug, Args)]
@@ -198,4 +218,10 @@ pub(super) struct Settings {
     /// Save an unsent text; an empty one removes it
     #[arg(long, value_name = "TEXT")]
     pub(super) draft: Option<String>,
+    /// Keep it at the top of the list, or stop that with --pin=false
+    #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    pub(super) pin: Option<bool>,
+    /// Move it to the archive, or back with --archive=false
+    #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true", conflicts_with = "pin")]
+    pub(super) archive: Option<bool>,
 }

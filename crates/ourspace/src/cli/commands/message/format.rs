@@ -131,6 +131,7 @@ fn extras(MessageView { extras, .. }: &MessageView) -> String {
     for (is_set, word) in [
         (extras.voice, "voice note"),
         (extras.edited, "edited"),
+        (extras.display.forwarded, "forwarded"),
         (extras.timer.is_some(), "disappears"),
     ] {
         all.extend(is_set.then(|| word.to_owned()));
@@ -154,6 +155,14 @@ pub(super) fn notes(ContactView { details, .. }: &ContactView) -> String {
         details
             .requested
             .then_some("\nwaiting for them to accept your request"),
+    );
+    text.extend(details.placement.pinned.then_some("\npinned"));
+    text.extend(details.placement.archived.then_some("\narchived"));
+    text.extend(
+        details
+            .placement
+            .mentioned
+            .then_some("\nyou were mentioned"),
     );
     text.extend(
         details.timer.map(|seconds| {

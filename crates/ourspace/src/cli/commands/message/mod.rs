@@ -11,7 +11,7 @@ use ourspace_node::{
         Addressee, Among, ConversationChange, DisplayNameError, FileOptions, MessageChange, Node,
         settings::TOX_EXPLAINED,
     },
-    messages::{ChatState, MessageError, MessageId, ToxState, ToxStatus},
+    messages::{ChatState, MAX_TEXT, MessageError, MessageId, MessageView, ToxState, ToxStatus},
     publishing::attach,
 };
 use ourspace_protocol::tox::Peer;
@@ -65,6 +65,13 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         }) => send(context, addressee(who)?, Some((text, *reply_to)))?,
         Some(Action::Add { who }) => send(context, addressee(who)?, None)?,
         Some(Action::SendFile(options)) => send_file(context, addressee(&options.who)?, options)?,
+        Some(Action::Forward { who, id, to }) => {
+            let from = peer(who)?;
+            let to = addressee(to)?;
+            let node = context.signing_node()?;
+            queued(context, &node.forward_message(from, *id, to)?)?;
+            explain(context, &node)?;
+        }
         Some(Action::React { who, id, emoji }) => {
             let reaction = MessageChange::React(emoji.clone().unwrap_or_default());
             change(context, peer(who)?, *id, reaction)?;
@@ -123,7 +130,10 @@ fn list(context: &Context, node: &Node, peer: Peer, options: &action::List) -> R
         Some(id) => snapshot.message_after(peer, id, options.limit.div_ceil(2))?,
         None => options.before,
     };
-    let messages = snapshot.messages(peer, before, options.limit, &status)?;
+    let messages = match options.files {
+        true => snapshot.shared_files(peer, before, options.limit)?,
+        false => snapshot.messages(peer, before, options.limit, &status)?,
+    };
     let text = format::conversation(&snapshot.contact(peer, &status)?, &messages);
     drop(snapshot);
     if options.mark_read && !messages.is_empty() {
@@ -151,6 +161,8 @@ fn settings(context: &Context, peer: Peer, options: &action::Settings) -> Result
     let mut change = ConversationChange::default();
     change.muted = (options.mute || options.unmute).then_some(options.mute);
     (change.timer, change.draft) = (options.timer, options.draft.clone());
+    change.pinned = options.pin;
+    change.archived = options.archive;
     node.change_conversation(peer, &change)?;
     let one = node.snapshot()?.contact(peer, &Default::default())?;
     let muted = if one.details.muted {
@@ -183,10 +195,7 @@ fn send(
     match text {
         Some((text, reply_to)) => {
             let sent = node.send_reply(to, text, reply_to)?;
-            context.output.done(
-                &sent,
-                &format!("queued {}; your node delivers it while it runs", sent.id),
-            )?;
+            queued(context, &sent)?;
         }
         None => {
             node.add_contact(to)?;
@@ -199,19 +208,49 @@ fn send(
     explain(context, &node)
 }
 
-fn send_file(context: &Context, to: Addressee, given: &action::SendFile) -> Result<(), Failure> {
-    let path = &given.file;
-    let mut options = FileOptions::default();
-    (options.original, options.voice, options.reply_to) =
-        (given.original, given.voice, given.reply_to);
-    let file = attach::open(path)?;
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    let node = context.signing_node()?;
-    let sent = node.send_file_with(to, &name, file, options)?;
+fn queued(context: &Context, sent: &MessageView) -> Result<(), Failure> {
     context.output.done(
-        &sent,
+        sent,
         &format!("queued {}; your node delivers it while it runs", sent.id),
-    )?;
+    )
+}
+
+/// Prints the last message of an album.
+fn send_file(context: &Context, to: Addressee, given: &action::SendFile) -> Result<(), Failure> {
+    let files: Vec<_> = given
+        .file
+        .iter()
+        .map(|path| attach::open(path))
+        .collect::<Result<_, _>>()?;
+    let caption = given
+        .caption
+        .as_ref()
+        .filter(|text| !text.trim().is_empty());
+    crate::cli::parse::fits("caption", caption, MAX_TEXT)?;
+    let node = context.signing_node()?;
+    let mut options = FileOptions::default();
+    options.original = given.original;
+    options.voice = given.voice;
+    options.reply_to = given.reply_to;
+    options.album = u32::try_from(node.now() % (1 << 32))
+        .ok()
+        .filter(|_| files.len() > 1 || caption.is_some());
+    let mut last = None;
+    for (path, file) in given.file.iter().zip(files) {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        let sent = node.send_file_with(to, &name, file, options);
+        if sent.is_err() && last.is_some() {
+            context.output.say(format!(
+                "only the files before {} were queued",
+                harmless(&name)
+            ));
+        }
+        last = Some(sent?);
+    }
+    if let Some(text) = caption {
+        last = Some(node.send_text(to, text, given.reply_to, options.album)?);
+    }
+    last.iter().try_for_each(|sent| queued(context, sent))?;
     explain(context, &node)
 }
 

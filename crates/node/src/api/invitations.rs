@@ -1,0 +1,277 @@
+//! Invitations to be friends, and the links of groups.
+
+use ourspace_e2ee::invitation::{Invitation, Ticket};
+use ourspace_protocol::{account::Account, link::LinkError, time::rfc3339, tox::Peer};
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::{Node, Wake};
+use crate::{
+    home::ticket_keys,
+    identity::device_key_of,
+    messages::{
+        ChatError, ChatState, MessageError, contacts,
+        groups::{Group, links},
+    },
+    people::friends::{FriendError, FriendState, invitations, roster, tickets},
+    publishing::attach,
+    reading::read,
+};
+
+/// An invitation could not be made or accepted.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum InvitationError {
+    /// Its checksum is wrong.
+    #[error("this invitation is incomplete or damaged; copy the whole link, or ask for it again")]
+    Damaged,
+    /// It is too old.
+    #[error("this invitation has expired, or this computer's clock is wrong; ask for a new one")]
+    Expired,
+    /// The user made it.
+    #[error("this is your own invitation; send it to someone else")]
+    Own,
+    /// The node's own link is invalid.
+    #[error(transparent)]
+    Link(LinkError),
+    /// See [`ChatError`].
+    #[error(transparent)]
+    Chat(ChatError),
+}
+
+impl<E: Into<ChatError>> From<E> for InvitationError {
+    fn from(error: E) -> Self {
+        Self::Chat(error.into())
+    }
+}
+
+/// A new invitation.
+#[derive(Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct NewInvitation {
+    /// The link. It is a secret: anyone who has it can accept it.
+    pub link: String,
+    /// When it expires (RFC 3339).
+    pub expires: String,
+}
+
+ourspace_store::redacted_debug!(NewInvitation);
+
+/// An invitation that the user has received.
+#[derive(Debug, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct InvitationView {
+    /// The inviter.
+    pub account: Account,
+    /// The name that they give themselves; may be empty.
+    pub display_name: String,
+    /// The group's ID, unless it is an invitation to be friends.
+    pub group: Option<Peer>,
+    /// The group's name.
+    pub group_name: Option<String>,
+    /// How far it has come.
+    pub state: InvitationState,
+}
+
+/// The state of a received invitation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum InvitationState {
+    /// The user has not accepted it.
+    Open,
+    /// The inviter's node has yet to answer.
+    Waiting,
+    /// It was used before, or arrived too late. The inviter has an ordinary friend request.
+    Used,
+    /// The user is their friend, or in the group.
+    Accepted,
+}
+
+/// The handle from [`Node::invitations`]. Methods fail with an [`InvitationError`].
+#[derive(Clone, Copy, Debug)]
+pub struct Invitations<'n>(&'n Node);
+
+impl Node {
+    /// Makes and accepts invitations.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn invitations(&self) -> Invitations<'_> {
+        Invitations(self)
+    }
+}
+
+impl Invitations<'_> {
+    /// Whether a text has an invitation, whole or not.
+    #[must_use]
+    pub fn is_meant(text: &str) -> bool {
+        Invitation::is_meant(text)
+    }
+
+    /// The link in a pasted message.
+    pub fn link_in(text: &str) -> Result<String, InvitationError> {
+        Ok(find(text)?.encode())
+    }
+
+    /// Turns the node's invite link into an invitation for one friend, or for anyone to join a group.
+    pub fn create(self, link: &str, group: Option<Peer>) -> Result<NewInvitation, InvitationError> {
+        let own = self.0.account();
+        let device = device_key_of(self.0.home()).map_err(FriendError::from)?;
+        let chat = group.map(|id| self.0.snapshot()?.chat(id)).transpose()?;
+        if chat.is_some_and(|chat| {
+            !chat
+                .members
+                .iter()
+                .any(|one| one.account == own && one.admin)
+        }) {
+            return Err(ChatError::NotAdmin.into());
+        }
+        let expires = self.0.safe_time() + tickets::LIFETIME;
+        let reader = self.0.home().store().read()?;
+        let private = reader.private()?;
+        let ticket = Ticket::new(
+            &*ticket_keys::key(private, &device, group)?,
+            expires,
+            attach::rng()?.bytes(),
+        );
+        let group = group.map_or(Ok(None), |id| Group::load(private, id))?;
+        let invitation = Invitation {
+            link: link.parse().map_err(InvitationError::Link)?,
+            name: read::name(&reader, own)?,
+            ticket,
+            group: group.map(|group| (group.id, group.name().to_owned())),
+        };
+        Ok(NewInvitation {
+            link: invitation.encode(),
+            expires: rfc3339(ticket.expires()),
+        })
+    }
+
+    /// Ends the unused invitations to be friends, or the links of a group, that this device has made.
+    pub fn revoke(self, group: Option<Peer>) -> Result<(), InvitationError> {
+        group.map(|id| self.0.snapshot()?.chat(id)).transpose()?;
+        Ok(self
+            .0
+            .home()
+            .store()
+            .write(|writer| ticket_keys::revoke(writer, group))?)
+    }
+
+    /// The invitation in a text. Nobody is contacted.
+    pub fn show(self, text: &str) -> Result<InvitationView, InvitationError> {
+        let invitation = find(text)?;
+        let account = invitation.link.account;
+        if account == self.0.account() {
+            return Err(InvitationError::Own);
+        }
+        let state = self.state(&invitation)?;
+        if state == InvitationState::Open && invitation.ticket.expires() < self.0.safe_time() {
+            return Err(InvitationError::Expired);
+        }
+        let reader = self.0.home().store().read()?;
+        if reader.denies_account(account)? {
+            return Err(MessageError::Blocked(account).into());
+        }
+        if reader.is_placeholder(account)? {
+            return Err(FriendError::NotAPerson.into());
+        }
+        let known = Some(read::name(&reader, account)?).filter(|name| !name.is_empty());
+        let (group, group_name) = invitation.group.map(|(id, name)| (id.peer(), name)).unzip();
+        Ok(InvitationView {
+            account,
+            display_name: known.unwrap_or(invitation.name),
+            group,
+            group_name,
+            state,
+        })
+    }
+
+    fn state(self, invitation: &Invitation) -> Result<InvitationState, InvitationError> {
+        let own = self.0.account();
+        let inviter = invitation.link.account;
+        let reader = self.0.home().store().read()?;
+        let private = reader.private()?;
+        if let Some((id, _)) = invitation.group {
+            let group = Group::load(private, id.peer())?.unwrap_or_default();
+            return Ok(if group.has(own) && group.state(own) == ChatState::Joined {
+                InvitationState::Accepted
+            } else if links::unanswered(private, own, &group)? == Some((inviter, invitation.ticket))
+            {
+                InvitationState::Waiting
+            } else {
+                InvitationState::Open
+            });
+        }
+        let is_refused = tickets::is_refused(private, inviter, invitation.ticket)?;
+        Ok(match (roster::state_of(private, inviter)?, is_refused) {
+            (Some(FriendState::Friends), _) => InvitationState::Accepted,
+            (Some(FriendState::Requested), Some(true)) => InvitationState::Used,
+            (Some(FriendState::Requested), Some(false)) => InvitationState::Waiting,
+            _ => InvitationState::Open,
+        })
+    }
+
+    /// Accepts the invitation in a text.
+    pub fn accept(self, text: &str) -> Result<InvitationView, InvitationError> {
+        let node = self.0;
+        let view = self.show(text)?;
+        if view.state != InvitationState::Open {
+            return Ok(view);
+        }
+        let Invitation {
+            link,
+            ticket,
+            group,
+            ..
+        } = find(text)?;
+        let home = node.home();
+        let now = node.now();
+        if let Some((id, name)) = group {
+            contacts::refresh(home, node.account(), now)?;
+            node.change_messages(|writer| {
+                links::join(home, writer, now, link.account, id, &name, ticket)
+            })?;
+        } else {
+            invitations::accept(home, now, link.account, ticket)?;
+        }
+        if !view.display_name.is_empty() {
+            home.store()
+                .write(|writer| writer.tell_name(link.account, &view.display_name, now))?;
+        }
+        node.changed(Ok(()))?;
+        node.daemon().dial(link.peers().to_vec());
+        node.daemon().find(
+            link.account,
+            Vec::from_iter(link.onion().map(|onion| onion.url())),
+        );
+        self.show(text)
+    }
+
+    /// Accepts the text if it is an invitation to be friends, and ignores any other.
+    pub fn accept_friendship(self, text: &str) -> Result<(), InvitationError> {
+        if Self::is_meant(text) && find(text)?.group.is_none() {
+            self.accept(text)?;
+        }
+        Ok(())
+    }
+
+    /// Answers those who have accepted the user's invitations.
+    pub(super) fn answer(self) -> Result<(), ChatError> {
+        let node = self.0;
+        if let Some(friends) = invitations::answer(node.home(), || node.safe_time())? {
+            node.changed(Ok(()))?;
+            friends
+                .into_iter()
+                .for_each(|account| node.daemon().find(account, Vec::new()));
+        }
+        if links::has_applicants(node.home().store().read()?.private()?)? {
+            let now = node.safe_time();
+            node.change_messages(|writer| links::admit(node.home(), writer, now))?;
+            node.daemon().wake(Wake::Changed);
+        }
+        Ok(())
+    }
+}
+
+fn find(text: &str) -> Result<Invitation, InvitationError> {
+    Invitation::find(text).ok_or(InvitationError::Damaged)
+}

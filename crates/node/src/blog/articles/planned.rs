@@ -1,0 +1,31 @@
+//! A scheduled post. It is stored as a draft, so it has the safeguards of a scheduled article.
+
+use ourspace_protocol::feed::model::{Labels, Target};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::{foreign::Network, publishing::polls::Poll};
+
+/// What a scheduled post has besides the title, the text and the reply limit of its draft.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub struct PlannedPost {
+    /// `public`, `friends` or a group's name.
+    pub audience: String,
+    /// The texts of the further posts of its thread.
+    pub thread: Vec<String>,
+    /// The alt text of each file.
+    pub alts: Vec<String>,
+    pub(crate) quote: Option<Target>,
+    #[schemars(with = "serde_json::Value")]
+    pub(crate) labels: Labels,
+    /// Its `ends` counts from publication.
+    #[schemars(with = "serde_json::Value")]
+    pub(crate) poll: Option<Poll>,
+    pub(crate) also: Vec<Network>,
+    /// The link card, as in the item's `more`.
+    pub(crate) card: Option<String>,
+    pub(crate) no_card: bool,
+}
+
+ourspace_store::redacted_debug!(PlannedPost);

@@ -1,0 +1,100 @@
+//! Accepting an invitation to be friends, and answering that (spec 16.10).
+
+use ourspace_e2ee::{extension::Extension, invitation::Ticket, message::Message};
+use ourspace_protocol::{account::Account, carrier::REQUEST, time::Millis};
+use ourspace_store::PrivateNotice;
+
+use super::{
+    FriendError,
+    error::MAX_FRIENDS,
+    manage, pending,
+    tickets::{Claim, UNANSWERED, version},
+};
+use crate::{home::Home, identity::successors};
+
+/// Accepts or refuses the queued tickets. Returns the new friends; `None` if nothing was queued.
+pub(crate) fn answer(
+    home: &Home,
+    now: impl FnOnce() -> Millis,
+) -> Result<Option<Vec<Account>>, FriendError> {
+    if home
+        .store()
+        .read()?
+        .settings_under::<Claim>(UNANSWERED)?
+        .is_empty()
+    {
+        return Ok(None);
+    }
+    let now = now();
+    let mut added = Vec::new();
+    manage::change(home, now, |session| {
+        let private = session.private;
+        for claim in private.settings_under::<Claim>(UNANSWERED)? {
+            let account = claim.account;
+            session
+                .writer
+                .remove_setting(&format!("{UNANSWERED}{account}"))?;
+            if version(private, account)? != claim.version
+                || private.status(account)?.is_none_or(|theirs| !theirs.active)
+                || session.writer.denies_account(account)?
+                || successors::suspension(private, account)?.is_some()
+            {
+                continue;
+            }
+            if claim.is_valid && private.added_friends()?.len() < MAX_FRIENDS {
+                manage::add_in(session, &[account], false)?;
+                let reason = "friend_accept".to_owned();
+                private.put_notice(
+                    session.own,
+                    &PrivateNotice {
+                        key: (account, REQUEST),
+                        reason,
+                        about: None,
+                        date: now,
+                        came: now,
+                    },
+                )?;
+                added.push(account);
+            } else {
+                let more = Extension {
+                    ticket: Some(claim.ticket),
+                    ..Extension::default()
+                };
+                session.send(
+                    &Message {
+                        more,
+                        ..Message::default()
+                    },
+                    &mut session.devices_of(account)?,
+                )?;
+            }
+        }
+        Ok(())
+    })?;
+    Ok(Some(added))
+}
+
+/// Sends a friend request with a ticket, in place of an earlier request.
+pub(crate) fn accept(
+    home: &Home,
+    now: Millis,
+    account: Account,
+    ticket: Ticket,
+) -> Result<(), FriendError> {
+    manage::change(home, now, |session| {
+        manage::add_in(session, &[account], false)?;
+        pending::push(session.writer, account, true)?;
+        if let Some(mut entry) =
+            pending::get(session.private, account)?.filter(|one| one.ticket != Some(ticket))
+        {
+            entry.ticket = Some(ticket);
+            entry.is_refused = false;
+            entry
+                .request
+                .iter_mut()
+                .for_each(|sent| sent.devices.clear());
+            pending::put(session.writer, &entry)?;
+        }
+        Ok(())
+    })
+}

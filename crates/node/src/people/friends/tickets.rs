@@ -1,0 +1,113 @@
+//! The tickets that come back in requests (spec 16.10). Only the device that issued one can check it,
+//! so devices need not agree on who used it first.
+
+use ourspace_e2ee::{invitation::Ticket, message::AudienceId};
+use ourspace_protocol::{account::Account, time::Millis, tox::Peer};
+use ourspace_store::{Private, StoreError, Writer};
+use ourspace_wallet::SecretKey;
+use serde::{Deserialize, Serialize};
+
+use super::pending;
+use crate::home::ticket_keys;
+
+/// How long an invitation can be accepted. The acceptance has as long again to arrive.
+pub(crate) const LIFETIME: Millis = 14 * 86_400_000;
+/// The accounts that have presented each ticket, in order.
+const USED: &str = "invitation.used/";
+pub(super) const UNANSWERED: &str = "invitation.unanswered/";
+/// The most senders of one ticket who get an answer, which takes space in the user's feed.
+const MAX_ANSWERS: usize = 20;
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Claim {
+    pub(super) account: Account,
+    pub(super) ticket: Ticket,
+    pub(super) is_valid: bool,
+    /// The version of the friendship when it arrived. A later decision by the user prevails.
+    pub(super) version: Option<Millis>,
+}
+
+pub(super) fn version(
+    private: Private<'_>,
+    account: Account,
+) -> Result<Option<Millis>, StoreError> {
+    Ok(private
+        .membership(account, AudienceId::FRIENDS)?
+        .map(|one| one.changed))
+}
+
+/// Whether this device has issued a ticket, and has not revoked it.
+pub(crate) fn is_own(
+    private: Private<'_>,
+    device: &SecretKey,
+    group: Option<Peer>,
+    ticket: Ticket,
+) -> Result<bool, StoreError> {
+    Ok(ticket.is_issued_with(&*ticket_keys::key(private, device, group)?))
+}
+
+pub(crate) fn is_in_time(ticket: Ticket, now: Millis) -> bool {
+    now <= ticket.expires() + LIFETIME
+}
+
+/// Queues the answer to one of the user's own tickets, and returns whether it makes a friend.
+pub(super) fn claim(
+    writer: &Writer<'_>,
+    account: Account,
+    ticket: Ticket,
+    now: Millis,
+) -> Result<bool, StoreError> {
+    let id = ticket.id();
+    let mut senders: Vec<Account> = writer.setting(&format!("{USED}{id}"))?.unwrap_or_default();
+    if senders.len() >= MAX_ANSWERS {
+        return Ok(false);
+    }
+    let is_valid = senders.is_empty() && is_in_time(ticket, now);
+    senders.push(account);
+    writer.put_setting(&format!("{USED}{id}"), &senders)?;
+    let name = format!("{UNANSWERED}{account}");
+    if writer
+        .setting::<Claim>(&name)?
+        .is_none_or(|old| is_valid || !old.is_valid)
+    {
+        let version = version(writer.private(), account)?;
+        writer.put_setting(
+            &name,
+            &Claim {
+                account,
+                ticket,
+                is_valid,
+                version,
+            },
+        )?;
+    }
+    Ok(is_valid)
+}
+
+pub(super) fn note_refusal(
+    writer: &Writer<'_>,
+    account: Account,
+    ticket: Ticket,
+) -> Result<(), StoreError> {
+    match pending::get(writer.private(), account)?.filter(|one| one.ticket == Some(ticket)) {
+        Some(entry) => pending::put(
+            writer,
+            &pending::Pending {
+                is_refused: true,
+                ..entry
+            },
+        ),
+        None => Ok(()),
+    }
+}
+
+/// Whether the user's request with a ticket was refused; `None` if there is no such request.
+pub(crate) fn is_refused(
+    private: Private<'_>,
+    account: Account,
+    ticket: Ticket,
+) -> Result<Option<bool>, StoreError> {
+    Ok(pending::get(private, account)?
+        .filter(|one| one.ticket == Some(ticket))
+        .map(|one| one.is_refused))
+}

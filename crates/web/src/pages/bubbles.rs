@@ -1,0 +1,160 @@
+//! Messages as a conversation shows them: albums, links, mentions and authors.
+
+use ourspace_node::messages::{ChatView, Download, MessageView};
+use ourspace_protocol::{account::Account, web_links};
+
+use super::error::PageError;
+use crate::{
+    files::media_path,
+    site,
+    view::{Person, View},
+};
+
+/// The number of colors that `chat.css` has for names.
+const COLORS: u8 = 6;
+
+/// One message, or an album.
+pub(super) struct Bubble {
+    /// The last message, which replies and reactions refer to.
+    pub(super) message: MessageView,
+    /// The album's files before that.
+    pub(super) earlier: Vec<MessageView>,
+    /// In a group, on the first of an author's consecutive bubbles: they and their color.
+    pub(super) author: Option<(Person, u8)>,
+    pub(super) quoted: String,
+    /// Each with its emoji, its count, its authors' names, and whether it is the user's.
+    pub(super) reactions: Vec<(&'static str, usize, String, bool)>,
+}
+
+impl Bubble {
+    pub(super) fn files(&self) -> Vec<&MessageView> {
+        self.earlier
+            .iter()
+            .chain([&self.message])
+            .filter(|one| one.file.is_some())
+            .collect()
+    }
+
+    pub(super) fn is_downloaded(&self) -> bool {
+        self.files()
+            .iter()
+            .filter_map(|one| one.file)
+            .all(|file| file.state == Download::Complete)
+    }
+
+    pub(super) fn first(&self) -> &MessageView {
+        self.earlier.first().unwrap_or(&self.message)
+    }
+}
+
+pub(super) enum Piece {
+    Text,
+    Link(String),
+    Mention(Account),
+}
+
+/// Splits a text at its links and mentions.
+pub(super) fn pieces(text: &str, group: Option<&ChatView>) -> Vec<(String, Piece)> {
+    let mut marked = Vec::from_iter(
+        web_links::find(text)
+            .iter()
+            .map(|link| (link.range.clone(), Piece::Link(link.url()))),
+    );
+    marked.extend(
+        group
+            .iter()
+            .flat_map(|group| group.mentions(text))
+            .map(|(range, account)| (range, Piece::Mention(account))),
+    );
+    marked.sort_by_key(|(range, _)| range.start);
+    let mut all = Vec::new();
+    let mut done = 0;
+    for (range, piece) in marked {
+        if let Some(before) = text.get(done..range.start) {
+            done = range.end;
+            all.extend([
+                (before.to_owned(), Piece::Text),
+                (text[range].to_owned(), piece),
+            ]);
+        }
+    }
+    all.push((text[done..].to_owned(), Piece::Text));
+    all
+}
+
+/// Whether a message has a downloaded `image`, `audio` or `video` that browsers show.
+pub(super) fn is_media(message: &MessageView, kind: &str) -> bool {
+    message
+        .file
+        .is_some_and(|file| file.state == Download::Complete)
+        && !message.extras.voice
+        && site::kind(&media_path(&message.text))
+            .mime
+            .starts_with(kind)
+}
+
+pub(super) fn names(
+    view: &View<'_>,
+    accounts: impl IntoIterator<Item = Account>,
+) -> Result<String, PageError> {
+    let all = accounts
+        .into_iter()
+        .map(|account| view.person(account).map(|one| one.name));
+    Ok(all.collect::<Result<Vec<_>, _>>()?.join(", "))
+}
+
+fn continues(file: &MessageView, next: &MessageView) -> bool {
+    let album = file.extras.display.album;
+    file.file.is_some()
+        && file.from == next.from
+        && album.is_some()
+        && album == next.extras.display.album
+}
+
+pub(super) fn bubbles(
+    view: &View<'_>,
+    messages: &[MessageView],
+    is_group: bool,
+) -> Result<Vec<Bubble>, PageError> {
+    let mut all: Vec<Bubble> = Vec::new();
+    for (message, earlier) in messages.chunk_by(continues).filter_map(<[_]>::split_last) {
+        let starts_run = is_group
+            && !message.extras.outgoing
+            && all
+                .last()
+                .is_none_or(|last| last.message.from != message.from);
+        let author = match message.from.account().filter(|_| starts_run) {
+            Some(account) => Some((view.person(account)?, account.0[19] % COLORS)),
+            None => None,
+        };
+        let mut reactions = Vec::new();
+        for one in earlier
+            .iter()
+            .chain([message])
+            .flat_map(|one| &one.extras.reactions)
+        {
+            reactions.push((
+                one.emoji,
+                one.from.len(),
+                names(view, one.from.clone())?,
+                one.from.contains(&view.own),
+            ));
+        }
+        let quoted = names(
+            view,
+            message
+                .extras
+                .reply_to
+                .as_ref()
+                .and_then(|quote| quote.from?.account()),
+        )?;
+        all.push(Bubble {
+            message: message.clone(),
+            earlier: earlier.to_vec(),
+            author,
+            quoted,
+            reactions,
+        });
+    }
+    Ok(all)
+}

@@ -1,0 +1,90 @@
+//! The page of a received invitation.
+
+use askama::Template;
+use axum::{Form, extract::Query, response::Response};
+use ourspace_node::api::{InvitationError, InvitationState, InvitationView, Invitations};
+use serde::Deserialize;
+
+use super::{
+    error::PageError,
+    request::{PageRequest, Shell, go, html},
+};
+
+impl From<InvitationError> for PageError {
+    fn from(error: InvitationError) -> Self {
+        Self::known(match error {
+            InvitationError::Damaged => "invitation-damaged",
+            InvitationError::Expired => "invitation-expired",
+            InvitationError::Own => "invitation-own",
+            InvitationError::Chat(error) => return error.into(),
+            error => return Self::failed(error),
+        })
+    }
+}
+
+#[derive(Template)]
+#[template(path = "invitation.html")]
+struct Page {
+    shell: Shell,
+    invitation: InvitationView,
+    name: String,
+    face: String,
+    link: String,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Received {
+    link: String,
+}
+
+/// The path of the page for a pasted text, if that has an invitation.
+pub(super) fn path(text: &str) -> Result<Option<String>, PageError> {
+    let link = Invitations::is_meant(text)
+        .then(|| Invitations::link_in(text))
+        .transpose()?;
+    Ok(link.map(|link| {
+        format!(
+            "/invitation?link={}",
+            String::from_iter(url::form_urlencoded::byte_serialize(link.as_bytes()))
+        )
+    }))
+}
+
+pub(super) async fn page(
+    request: PageRequest,
+    Query(Received { link }): Query<Received>,
+) -> Response {
+    request
+        .answer(move |request| {
+            let invitation = request.node().invitations().show(&link)?;
+            let snapshot = request.snapshot()?;
+            let view = request.view(&snapshot)?;
+            let person = view.person(invitation.account)?;
+            html(&Page {
+                shell: request.shell(&view, "people", request.words.t("invitation-title"))?,
+                name: Some(invitation.display_name.clone())
+                    .filter(|name| !name.is_empty())
+                    .unwrap_or(person.name),
+                face: person.face,
+                invitation,
+                link,
+            })
+        })
+        .await
+}
+
+pub(super) async fn accept(
+    request: PageRequest,
+    Form(Received { link }): Form<Received>,
+) -> Response {
+    request
+        .answer(move |request| {
+            Ok(go(
+                &match request.node().invitations().accept(&link)?.group {
+                    Some(id) => format!("/messages/{id}"),
+                    None => path(&link)?.unwrap_or_default(),
+                },
+            ))
+        })
+        .await
+}
