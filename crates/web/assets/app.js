@@ -78,7 +78,7 @@ export function ready(part) {
 }
 
 // Copying. (The buttons show where there is a script and a clipboard.)
-document.documentElement.classList.toggle("copies", Boolean(navigator.clipboard));
+document.documentElement.classList.toggle("clipboard", Boolean(navigator.clipboard));
 document.addEventListener("click", async ({ target }) => {
   const button = target.closest("[data-copy]");
   if (!button) return;

@@ -131,7 +131,8 @@ form.addEventListener("submit", async (event) => {
   } else draft = "";
   nextTyping = 0;
   setContext();
-  const album = staged.size > (text ? 0 : 1) ? String(crypto.getRandomValues(new Uint32Array(1))) : "";
+  const hasVoice = [...staged.values()].some((one) => one.waveform !== undefined);
+  const album = !hasVoice && staged.size > (text ? 0 : 1) ? String(crypto.getRandomValues(new Uint32Array(1))) : "";
   sendFiles(text ? "" : replyTo, album);
   if (text) sendText({ text, reply_to: replyTo, album });
   // The live update then shows the latest page.

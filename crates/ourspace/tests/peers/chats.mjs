@@ -67,6 +67,7 @@ await ada.locator('#staged [part~=played]').first().waitFor()
 await inspect(ada, 'chat-voice')
 await press(ada, 'Send')
 assert.match(await bea.getAttribute('voice-note', 'data-waveform'), /^\d+-(..)*ff/)
+await ada.fill('#message', 'A draft')
 const loudest = await bea.locator('.bubble audio').evaluate(async (audio) => {
   await audio.play()
   await new Promise((resolve) => (audio.onended = resolve))

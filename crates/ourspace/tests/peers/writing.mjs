@@ -24,7 +24,7 @@ for (const [html, markdown] of [
     clipboardData.setData('text/html', html)
     clipboardData.setData('text/plain', 'plain')
     field.select()
-    field.dispatchEvent(new ClipboardEvent('paste', { clipboardData, cancelable: true }))
+    field.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true, cancelable: true }))
   }, html)
   await ada.waitForFunction(() => document.querySelector('[name=text]').value !== 'plain')
   assert.equal(await ada.inputValue('[name=text]'), markdown)
