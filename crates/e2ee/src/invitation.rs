@@ -88,6 +88,7 @@ impl Invitation {
         let is_foreign = |c: char| !c.is_ascii_alphanumeric() && !"-_./:?&=".contains(c);
         let mut joined = String::new();
         for piece in Self::start(text)?
+            .replace("&amp;", "&")
             .split(is_foreign)
             .filter(|piece| !piece.is_empty())
         {
@@ -174,6 +175,7 @@ mod tests {
             let (start, end) = link.split_at(72);
             for text in [
                 format!("Open <{link}>. Bye"),
+                link.replace('&', "&amp;"),
                 format!("\u{feff}> {start}\r\n> {end}.\r\nSent from my phone"),
             ] {
                 assert_eq!(Invitation::find(&text).as_ref(), Some(&invitation));

@@ -99,7 +99,10 @@ fn the_demo_answers_the_first_post_and_no_follower_hears_of_it() {
     let guest = Guest::enter(&user.app);
     assert_eq!(guest.send("/look", &[]).status, 303);
     until("the demo's posts", || {
-        guest.page("/").contains("space station")
+        let page = guest.page("/");
+        ["space station", "The old forest", "The lake this morning"]
+            .iter()
+            .all(|text| page.contains(text))
     });
     follower.follow(&user.account, &user);
     until("the follower", || {

@@ -94,12 +94,14 @@ fn a_member_who_leaves_keeps_their_name() {
 #[test]
 fn an_address_shows_only_beside_a_name_that_could_mislead() {
     let [ada, bea] = [(); 2].map(|()| without_tox(Shell::new()));
-    ada.shell.run(&["profile", "--name", "Ada"]).ok();
+    ada.shell.run(&["profile", "--name", "Alma"]).ok();
     ada.follow(&bea.account, &bea);
     let guest = Guest::enter(&ada.app);
     for (name, shows) in [
         ("Zoë 🌻", false),
-        ("ADA", true),
+        ("ALMA", true),
+        ("AIrna", true),
+        ("Jose\u{301}", true),
         ("\u{410}da", true),
         ("Ольга", false),
         ("Beatrix", false),

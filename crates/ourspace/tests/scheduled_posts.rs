@@ -90,3 +90,21 @@ fn a_reply_limit_can_be_set_and_lifted_later() {
         );
     }
 }
+
+#[test]
+fn a_post_for_a_deleted_group_stays_unpublished_and_the_timeline_says_so() {
+    let shell = Shell::new();
+    shell.run(&["audience", "create", "family"]).ok();
+    let due = (jiff::Timestamp::now() + std::time::Duration::from_secs(10)).to_string();
+    let draft = shell.json(&["post", "Hi", "--audience", "family", "--at", &due]);
+    shell.run(&["audience", "delete", "family"]).ok();
+    let node = Node::of(shell);
+    let guest = Guest::enter(&node.app);
+    let warns = || guest.page("/").contains("could not be published");
+    until("the warning", warns);
+    assert_eq!(node.shell.json(&["timeline"]), json!([]));
+    node.shell
+        .run(&["drafts", "delete", text(&draft["id"])])
+        .ok();
+    assert!(!warns());
+}

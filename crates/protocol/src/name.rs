@@ -171,14 +171,18 @@ pub fn parse_record(text: &str) -> Option<Result<Account, AccountError>> {
 }
 
 /// Whether a display name could pass for a different one (UTS 39): it has invisible characters, or a
-/// word that mixes scripts, or it only looks like ASCII.
+/// word that mixes scripts, or Latin letters and accents that are not what they seem.
 #[doc(hidden)]
 #[must_use]
 pub fn may_imitate(name: &str) -> bool {
     let is_symbol = |c: char| matches!(c, '\u{2600}'..='\u{27bf}' | '\u{1f300}'..='\u{1faff}');
     let mut words = name.split(|c: char| c.is_ascii() && !c.is_alphabetic() || is_symbol(c));
+    let is_accent = |c: char| matches!(c, '\u{300}'..='\u{36f}');
+    let looks_latin = skeleton(name).all(|c| c.is_ascii() || is_accent(c) || is_symbol(c));
+    let is_disguised =
+        |c: char| is_accent(c) || !c.is_ascii() && skeleton(&c.to_string()).all(|c| c.is_ascii());
     !name.is_ascii()
-        && (skeleton(name).all(|c| c.is_ascii())
+        && (looks_latin && name.contains(is_disguised)
             || words.any(|word| !word.check_restriction_level(RestrictionLevel::HighlyRestrictive)))
 }
 

@@ -115,6 +115,7 @@ for (const form of all("form[data-stay]"))
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
     const data = new FormData(form, event.submitter);
+    for (const time of all("[type=datetime-local]", form)) if (time.value) data.set(time.name, new Date(time.value).toISOString());
     const body = form.enctype === "multipart/form-data" ? data : new URLSearchParams(data);
     try {
       const answer = await fetch(form.action, { method: "POST", headers: { "X-Part": "1" }, body });

@@ -51,7 +51,7 @@ blocks.addEventListener("input", fit);
 
 blocks.addEventListener("click", ({ target }) => {
   const figure = /** @type {Element} */ (target).closest("button")?.closest("figure");
-  if (!figure) return;
+  if (!figure || !confirm(figure.dataset.sure)) return;
   const before = /** @type {HTMLTextAreaElement} */ (figure.previousElementSibling);
   const after = /** @type {HTMLTextAreaElement} */ (figure.nextElementSibling);
   before.value = [before.value, after.value].filter(Boolean).join("\n\n");

@@ -67,16 +67,23 @@ async function send(action, files) {
   if (saved.cover && !find(".cover img").src.endsWith(saved.coverUrl)) find(".cover img").src = saved.coverUrl;
   status.textContent = form.dataset.saved ?? "";
   if (!isCurrent) changed();
-  if (saved.images) placeImages(saved.images);
+  if (saved.images) placeImages(saved.images, isCurrent);
   if (saved.error) throw new Error(saved.error);
   problem.hidden = true;
   if (saved.next) location.assign(saved.next);
 }
 
-/** @param {string} images */
-function placeImages(images) {
-  text.setRangeText(`${images}\n\n`, text.selectionEnd, text.selectionEnd);
-  showImages(text, field("draft").value)?.focus();
+/**
+ * @param {string} images
+ * @param {boolean} isIdle Otherwise the user has typed on, and keeps the caret and their paragraph.
+ */
+function placeImages(images, isIdle) {
+  const caret = text.selectionEnd;
+  const at = isIdle ? caret : `${text.value}\n`.indexOf("\n", caret);
+  text.setRangeText(`${images}\n\n`, at, at);
+  const alt = showImages(text, field("draft").value);
+  if (isIdle) alt?.focus();
+  else text.setSelectionRange(caret, caret);
   changed();
 }
 

@@ -9,7 +9,7 @@ const typed = () => input.value.slice(0, input.selectionStart).match(/(?:^|\s)@(
 function suggest() {
   const start = typed()?.toLowerCase();
   const names = [...document.querySelectorAll("#members option")].map((option) => option.getAttribute("value") ?? "");
-  const found = names.filter((name) => start !== undefined && ` ${name.toLowerCase()}`.includes(` ${start}`)).slice(0, MAX_SUGGESTIONS);
+  const found = [...new Set(names)].filter((name) => start !== undefined && ` ${name.toLowerCase()}`.includes(` ${start}`)).slice(0, MAX_SUGGESTIONS);
   list.replaceChildren(...found.map((textContent) => Object.assign(document.createElement("button"), { type: "button", className: "copy", textContent })));
 }
 

@@ -28,6 +28,9 @@ const staged = new Map();
 /** @type {(() => Promise<File>) | undefined} */
 let stopRecording;
 
+/** Whether leaving would lose more than the draft keeps. */
+const hasUnsent = () => staged.size || stopRecording || (context?.action === "edit" && input.value !== context.text);
+
 async function saveDraft() {
   const text = draft;
   if (text !== savedDraft && (await post("/settings", { draft: text }))) savedDraft = text;
@@ -158,7 +161,7 @@ input.addEventListener("input", () => {
 document.addEventListener("visibilitychange", saveDraft);
 addEventListener("beforeunload", (event) => {
   saveDraft();
-  if (staged.size || stopRecording) event.preventDefault();
+  if (hasUnsent()) event.preventDefault();
 });
 
 /**
@@ -213,7 +216,7 @@ enableSwitching(
   async () => {
     clearTimeout(draftTimer);
     await (sending = sending.then(saveDraft));
-    return !staged.size && !stopRecording && draft === savedDraft;
+    return !hasUnsent() && draft === savedDraft;
   },
   (text) => {
     draft = savedDraft = text;

@@ -136,8 +136,11 @@ export function attach(composer, parent, signal) {
   const names = $("[data-names]", composer);
   const people = new Map(saved.people);
   let begun;
-  text.addEventListener("input", async () => {
-    const before = text.value.slice(0, text.selectionStart);
+  let typing = text;
+  composer.addEventListener("input", async ({ target }) => {
+    if (!target.matches("textarea")) return;
+    typing = target;
+    const before = typing.value.slice(0, typing.selectionStart);
     const [, name] = before.match(/(?:^|[\s(])@([\p{L}\p{N}_-]{2,30})$/u) ?? [];
     if (name === begun) return;
     begun = name;
@@ -149,13 +152,13 @@ export function attach(composer, parent, signal) {
     if (!one) return;
     const name = "@" + one.dataset.name;
     people.set(name, "@" + one.value);
-    text.setRangeText(name + " ", text.selectionStart - begun.length - 1, text.selectionStart, "end");
-    text.focus();
-    text.dispatchEvent(new Event("input", { bubbles: true }));
+    typing.setRangeText(name + " ", typing.selectionStart - begun.length - 1, typing.selectionStart, "end");
+    typing.focus();
+    typing.dispatchEvent(new Event("input", { bubbles: true }));
   });
   // The first suggestion is the selected one, and the arrow keys rotate them.
   composer.addEventListener("keydown", (event) => {
-    const first = event.target === text && names.firstElementChild;
+    const first = event.target === typing && names.firstElementChild;
     if (event.isComposing) return;
     if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) $(".send .button", composer).click();
     else if (first && event.key === "Enter" && !event.shiftKey) first.click();
@@ -167,19 +170,19 @@ export function attach(composer, parent, signal) {
   });
   // A suggestion replaces the text before the caret, so it must go when the caret leaves.
   for (const kind of ["keyup", "click"])
-    text.addEventListener(kind, () => text.value.slice(0, text.selectionStart).endsWith("@" + begun) || names.replaceChildren());
+    composer.addEventListener(kind, ({ target }) => !target.matches("textarea") || typing.value.slice(0, typing.selectionStart).endsWith("@" + begun) || names.replaceChildren());
   const toggle = $("[data-preview]", composer);
   const render = () => import("./markdown.js").then(({ update }) => update(composer, written()), () => {});
   toggle.hidden = false;
   toggle.addEventListener("click", () => render((toggle.ariaPressed = toggle.ariaPressed !== "true")));
   for (const kind of ["input", "focus"]) text.addEventListener(kind, render);
-  function written() {
+  function written(typed = text.value) {
     const longest = [...people].sort(([one], [other]) => other.length - one.length);
     const goesOn = (rest) => /^[\p{L}\p{N}]/u.test(rest);
     return longest.reduce(
       (text, [name, address]) =>
         text.replaceAll(name, (same, at) => (goesOn(text.slice(at + name.length)) ? same : address)),
-      text.value,
+      typed,
     );
   }
 
@@ -357,6 +360,8 @@ export function attach(composer, parent, signal) {
   function fields() {
     const body = new FormData(composer);
     body.set("text", written());
+    body.delete("then");
+    for (const next of threadTexts()) body.append("then", written(next));
     if (body.get("at")) body.set("at", new Date(body.get("at")).toISOString());
     if (unwanted && text.value.includes(unwanted.replace("https://", ""))) body.set("no-card", "1");
     return body;

@@ -1717,3 +1717,7 @@ friends-count = الأصدقاء: { $n }
 date-invalid = أدخل التاريخ بالصيغة YYYY-MM-DD.
 feed-invalid = تعذّر حفظ هذه الخلاصة.
 follow-own = لا يمكنك متابعة حسابك.
+article-image-sure = إزالة هذه الصورة ونصها البديل؟
+problem-schedule = تعذّر نشر منشور أو مقال مجدول.
+schedule-change = تغيير الموعد
+message-album = ستُحذف كل صورها وملفاتها أيضًا.

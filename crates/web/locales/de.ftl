@@ -1621,3 +1621,7 @@ friends-count = { $n ->
 date-invalid = Gib das Datum als JJJJ-MM-TT ein.
 feed-invalid = Dieser Feed konnte nicht gespeichert werden.
 follow-own = Du kannst deinem eigenen Konto nicht folgen.
+article-image-sure = Dieses Bild und seinen Alternativtext entfernen?
+problem-schedule = Ein geplanter Beitrag oder Artikel konnte nicht veröffentlicht werden.
+schedule-change = Zeitpunkt ändern
+message-album = Alle ihre Fotos und Dateien werden ebenfalls gelöscht.

@@ -1622,3 +1622,7 @@ friends-count = { $n ->
 date-invalid = Enter the date as YYYY-MM-DD.
 feed-invalid = This feed could not be saved.
 follow-own = You cannot follow your own account.
+article-image-sure = Remove this image and its alt text?
+problem-schedule = A scheduled post or article could not be published.
+schedule-change = Change the time
+message-album = All of its photos and files are deleted too.

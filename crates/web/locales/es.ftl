@@ -1621,3 +1621,7 @@ friends-count = { $n ->
 date-invalid = Escribe la fecha como AAAA-MM-DD.
 feed-invalid = No se pudo guardar este feed.
 follow-own = No puedes seguir tu propia cuenta.
+article-image-sure = ¿Quitar esta imagen y su texto alternativo?
+problem-schedule = No se pudo publicar una publicación o un artículo programado.
+schedule-change = Cambiar la hora
+message-album = También se eliminan todas sus fotos y archivos.

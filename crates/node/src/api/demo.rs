@@ -22,6 +22,7 @@ use crate::{
 const POLL_INTERVAL: std::time::Duration = std::time::Duration::from_millis(500);
 /// How often it looks for the reply before it gives up.
 const REPLY_POLLS: usize = 60;
+const STARTUP_POLLS: usize = 120;
 
 impl Node {
     /// Follows the accounts that [`Daemon::start_demo`](super::Daemon::start_demo) returned,
@@ -57,10 +58,18 @@ impl Node {
         let Some(&account) = accounts.first() else {
             return Ok(());
         };
+        let mut polls = 0;
         let post = loop {
             sleep(POLL_INTERVAL).await;
             if DEMO_ACCOUNTS.get(self.home())? != accounts {
                 return Ok(());
+            }
+            // The demo publishes for some seconds after it starts, and nothing is pushed to a quiet follower.
+            polls += 1;
+            if polls <= STARTUP_POLLS && polls % 4 == 1 {
+                accounts
+                    .iter()
+                    .for_each(|one| self.daemon().find(*one, Vec::new()));
             }
             if let Some(post) = self.public_post_since(since)? {
                 break post;

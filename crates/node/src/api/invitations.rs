@@ -192,6 +192,9 @@ impl Invitations<'_> {
         let private = reader.private()?;
         if let Some((id, _)) = invitation.group {
             let group = Group::load(private, id.peer())?.unwrap_or_default();
+            if links::was_removed(&group, own) {
+                return Err(ChatError::NotInGroup.into());
+            }
             return Ok(if group.has(own) && group.state(own) == ChatState::Joined {
                 InvitationState::Accepted
             } else if links::unanswered(private, own, &group)? == Some((inviter, invitation.ticket))

@@ -5,6 +5,7 @@ use ourspace_store::Reader;
 use super::Node;
 use crate::{
     account::held,
+    blog::articles::drafts,
     home::{DAMAGED, copies, stale},
     identity::forks,
 };
@@ -52,6 +53,8 @@ pub enum AccountProblem {
     Damaged,
     /// This device's authorization has run out.
     Expired,
+    /// A scheduled post or article could not be published.
+    ScheduleFailed,
 }
 
 impl Node {
@@ -119,6 +122,12 @@ impl Node {
             (
                 AccountProblem::BackupFailed,
                 automatic::schedule(&reader)?.problem.is_some(),
+            ),
+            (
+                AccountProblem::ScheduleFailed,
+                !reader
+                    .settings_under::<serde::de::IgnoredAny>(drafts::FAILED)?
+                    .is_empty(),
             ),
             (AccountProblem::PendingPhrases, are_pending(&reader, own)?),
             (AccountProblem::NoVault, lacks_vault),

@@ -5,12 +5,20 @@ use std::ffi::OsString;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 
 /// The commands that people try, separated by commas, and the one that does it.
-const HINTS: [(&str, &str); 14] = [
+const HINTS: [(&str, &str); 19] = [
     (
         "send,chat send,chat post,group send,groups send",
         "message send WHO TEXT",
     ),
     ("chat read,group read,groups read", "message list WHO"),
+    ("schedule", "post --at TIME TEXT"),
+    ("forward", "message forward WHO ID TO"),
+    ("chat invite,chat link", "invite create --group GROUP"),
+    (
+        "message archive,chat archive",
+        "message settings WHO --archive",
+    ),
+    ("message pin,chat pin", "message settings WHO --pin"),
     ("inbox", "message"),
     ("mirror add", "host add CODE"),
     ("mirror remove", "host remove"),

@@ -72,13 +72,18 @@ impl Reader<'_> {
         Ok(all.iter().filter(|one| matches(one)).cloned().collect())
     }
 
-    /// Whether exactly one stored profile has a display name, apart from spaces and ASCII case.
+    /// Whether exactly one stored profile has a display name, apart from spaces, ASCII case and
+    /// ASCII characters that look alike.
     #[doc(hidden)]
     pub fn is_unique_name(&self, name: &str) -> Result<bool, StoreError> {
-        let mut count = self.conn()?.prepare_cached(
-"SELECT count(*) = 1 FROM (SELECT 1 FROM about WHERE what = 'profile'
-               AND lower(replace(iif(json_valid(source), source ->> '$.display_name.value', ''), ' ', ''))
-                 = lower(replace(?, ' ', '')) LIMIT 2)")?;
+        let folded = |name| {
+            format!(
+                "replace(replace(replace(replace(replace(replace(replace(
+                 lower({name}),
+                 ' ', ''), 'i', 'l'), '1', 'l'), '|', 'l'), '0', 'o'), 'rn', 'm'), 'vv', 'w')"
+            )
+        };
+        let mut count = self.conn()?.prepare_cached(&format!("SELECT count(*) = 1 FROM (SELECT 1 FROM about WHERE what = 'profile' AND {} = {} LIMIT 2)", folded("iif(json_valid(source), source ->> '$.display_name.value', '')"), folded("?")))?;
         Ok(count.query_row([name], |row| row.get(0))?)
     }
 

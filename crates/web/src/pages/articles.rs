@@ -43,6 +43,13 @@ struct List {
     now: u64,
 }
 
+impl List {
+    /// Live updates would replace their forms.
+    fn has_posts(&self) -> bool {
+        self.drafts.iter().any(|draft| draft.post.is_some())
+    }
+}
+
 #[derive(Template)]
 #[template(path = "editor.html")]
 struct Editor {
@@ -125,7 +132,7 @@ async fn edit(request: PageRequest, Path(id): Path<ItemId>) -> Response {
         .await
 }
 
-/// Saves the text of a scheduled post, or publishes it now.
+/// Saves the text and the time of a scheduled post, or publishes it now.
 async fn change_post(request: PageRequest, Path(id): Path<ItemId>, body: Multipart) -> Response {
     let form = Form::read(body, request.home().path()).await;
     request
@@ -134,9 +141,17 @@ async fn change_post(request: PageRequest, Path(id): Path<ItemId>, body: Multipa
             let mut draft = request.snapshot()?.draft(id)?;
             draft.content.text = content(&form).text;
             request.node().save_draft(Some(id), None, draft.content)?;
-            Ok(go(act(request, &form, id)?
-                .as_deref()
-                .unwrap_or("/articles")))
+            if form.text("do") == "publish" {
+                return Ok(go(&format!(
+                    "/at/{}/{}",
+                    request.own(),
+                    request.node().publish_draft(id)?.id
+                )));
+            }
+            if form.given("at").is_some() {
+                request.node().schedule_draft(id, Some(form.time()?))?;
+            }
+            Ok(go("/articles"))
         })
         .await
 }

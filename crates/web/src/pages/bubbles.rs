@@ -50,7 +50,8 @@ impl Bubble {
 pub(super) enum Piece {
     Text,
     Link(String),
-    Mention(Account),
+    /// A name may be that of several members, so it is no link.
+    Mention,
 }
 
 /// Splits a text at its links and mentions.
@@ -64,7 +65,7 @@ pub(super) fn pieces(text: &str, group: Option<&ChatView>) -> Vec<(String, Piece
         group
             .iter()
             .flat_map(|group| group.mentions(text))
-            .map(|(range, account)| (range, Piece::Mention(account))),
+            .map(|(range, _)| (range, Piece::Mention)),
     );
     marked.sort_by_key(|(range, _)| range.start);
     let mut all = Vec::new();

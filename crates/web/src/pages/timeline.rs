@@ -267,6 +267,7 @@ fn banner(problem: AccountProblem) -> Option<(&'static str, &'static str)> {
         AccountProblem::PendingPhrases => ("problem-phrases", "/phrases"),
         AccountProblem::Copied => ("problem-copied", "/held"),
         AccountProblem::CopyInUse => ("problem-copy-in-use", "/devices"),
+        AccountProblem::ScheduleFailed => ("problem-schedule", "/articles"),
         AccountProblem::HeldItems => ("problem-held", "/held"),
         AccountProblem::Damaged => ("problem-damaged", "/settings/recovery"),
         AccountProblem::NoVault => ("problem-no-vault", "/settings/recovery#vault"),

@@ -30,6 +30,8 @@ use crate::{
     },
 };
 
+/// The prefix of the settings with the drafts that could not be published at their time.
+pub(crate) const FAILED: &str = "drafts.failed/";
 const CONFIRMED: &str = "drafts.confirmed_times";
 /// A draft may outgrow an article, so that the excess is not lost.
 const MAX_BYTES: usize = 8 * limits::TEXT_BYTES;
@@ -167,6 +169,7 @@ pub(crate) fn set_schedule(
 
 fn set_due(writer: &Writer<'_>, id: ItemId, at: Option<Millis>) -> Result<()> {
     held::release_draft(writer, id)?;
+    writer.remove_setting(&format!("{FAILED}{id}"))?;
     let mut all = schedule(writer.private())?;
     all.remove(&id);
     all.extend(at.map(|at| (id, at)));
@@ -200,6 +203,11 @@ pub(crate) fn reschedule(
     problem: Option<String>,
 ) -> Result<ArticleDraft> {
     set_due(writer, id, at)?;
+    if problem.is_some()
+        && get(writer.private(), id)?.is_some_and(|draft| draft.publish_at.is_some())
+    {
+        writer.put_setting(&format!("{FAILED}{id}"), &id)?;
+    }
     update(writer, id, |draft| {
         (draft.publish_at, draft.problem) = (at.map(rfc3339), problem)
     })
@@ -252,6 +260,14 @@ pub(crate) fn save(
                 private.draft_image(original, &name)?.as_deref(),
             )?;
         }
+    }
+    if draft.post.as_ref().is_some_and(|post| post.alts.is_empty())
+        && content.text.trim().is_empty()
+        && content.title.is_empty()
+    {
+        return Err(ArticleError::Invalid(
+            "a post needs a text or a file".to_owned(),
+        ));
     }
     if draft.content != content || draft.revision == 0 {
         (draft.content, draft.revision) = (content, compose::after(draft.revision, now));

@@ -37,9 +37,6 @@ pub(crate) fn join(
         id,
         ..Group::default()
     });
-    if was_removed(&group, own) {
-        return Err(ChatError::NotInGroup);
-    }
     if !group.has(own) {
         let round = group
             .roster
@@ -60,7 +57,7 @@ pub(crate) fn join(
     })
 }
 
-fn was_removed(group: &Group, account: Account) -> bool {
+pub(crate) fn was_removed(group: &Group, account: Account) -> bool {
     !group.has(account)
         && group
             .roster

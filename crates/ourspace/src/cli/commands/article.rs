@@ -20,7 +20,7 @@ use crate::{
 pub(crate) enum Command {
     /// Publish or update an article from a Markdown file
     Article(Arguments),
-    /// List, publish, schedule or delete drafts of articles
+    /// Manage drafts of articles, and scheduled posts
     #[command(after_help = "Examples:\n  ourspace drafts\n  ourspace drafts publish k3qx")]
     Drafts {
         #[command(subcommand)]
@@ -169,6 +169,19 @@ fn act(action: &Action, context: &Context) -> Result<(), Failure> {
     let id = draft.id;
     let output = context.output;
     let at = match action {
+        Action::Show(_) if let Some(post) = &draft.post => {
+            let texts = [std::slice::from_ref(&draft.content.text), &post.thread]
+                .concat()
+                .join("\n\n---\n\n");
+            return output.answer(
+                draft,
+                harmless(&format!(
+                    "audience: {}\nfiles: {}\n\n{texts}",
+                    post.audience,
+                    post.alts.len()
+                )),
+            );
+        }
         Action::Show(_) => {
             return output.answer(
                 draft,

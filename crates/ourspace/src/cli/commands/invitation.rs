@@ -103,7 +103,7 @@ pub(super) fn run(action: &Action, context: &Context) -> Outcome {
         )?,
         Action::Revoke { group } => {
             context.node()?.invitations().revoke(find(group)?)?;
-            context.output.done(&serde_json::json!({}), "revoked")?;
+            context.output.done(&serde_json::json!({}), match group { Some(_) => "revoked this device's links to the group", None => "revoked this device's invitations to be friends; for a group's links, add --group" })?;
         }
     }
     Ok(ExitCode::SUCCESS)

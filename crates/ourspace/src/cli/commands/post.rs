@@ -90,7 +90,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_parser = parse::public_date, help_heading = "Metadata options")]
     date: Option<parse::PublicDate>,
     /// Publish it later, e.g. "2027-05-01 09:00"; `ourspace drafts` lists and cancels it
-    #[arg(long, value_name = "TIME", value_parser = parse::public_date, conflicts_with_all = ["date", "preview", "original"])]
+    #[arg(long, alias = "schedule", value_name = "TIME", value_parser = parse::public_date, conflicts_with_all = ["date", "preview", "original"])]
     at: Option<parse::PublicDate>,
 }
 
