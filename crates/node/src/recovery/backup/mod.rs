@@ -256,7 +256,7 @@ fn write(
     };
     let bytes = pipe::through(
         |writer| sources.write(&manifest, writer, progress),
-        |mut reader| Ok(seal(&mut reader, target.as_file_mut())?),
+        |reader| Ok(seal(reader, target.as_file_mut())?),
     )?;
     let failed = || BackupError::file("write", file);
     target.as_file().sync_all().map_err(failed())?;

@@ -15,12 +15,17 @@ use super::BackupError;
 /// If both fail, one failure caused the other, and the root cause is returned.
 pub(super) fn through<T>(
     write: impl FnOnce(&mut dyn Write) -> Result<(), BackupError> + Send,
-    read: impl FnOnce(PipeReader) -> Result<T, BackupError>,
+    read: impl FnOnce(&mut PipeReader) -> Result<T, BackupError>,
 ) -> Result<T, BackupError> {
-    let (reader, mut writer) = io::pipe().map_err(SealError::Read)?;
+    let (mut reader, mut writer) = io::pipe().map_err(SealError::Read)?;
     thread::scope(|scope| {
         let writing = scope.spawn(move || write(&mut writer));
-        let read = read(reader);
+        // A tar reader stops at the first of its two end blocks, and the second may not be written yet.
+        let read = read(&mut reader).and_then(|value| {
+            io::copy(&mut reader, &mut io::sink()).map_err(SealError::Read)?;
+            Ok(value)
+        });
+        drop(reader);
         let written = writing
             .join()
             .unwrap_or_else(|_| Err(BackupError::Archive("the writing thread failed".to_owned())));
@@ -39,4 +44,16 @@ fn is_broken_pipe(error: &BackupError) -> bool {
         return false;
     };
     source.kind() == io::ErrorKind::BrokenPipe
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_reader_that_needs_no_more_does_not_fail_the_writer() {
+        let write =
+            |to: &mut dyn Write| Ok(to.write_all(&vec![0; 2 << 20]).map_err(SealError::Write)?);
+        assert_eq!(through(write, |_| Ok(7)).unwrap(), 7);
+    }
 }
