@@ -59,7 +59,7 @@ fn new_user_completes_walkthrough_in_browser() {
     });
     let report = browse(include_str!("peers/app.mjs"), &job);
     assert_eq!(report["complaints"], json!([]), "{report:#}");
-    assert_eq!(report["pages"], 140);
+    assert_eq!(report["pages"], 135);
 }
 
 #[test]
