@@ -6,6 +6,7 @@ chats.py FILE      judges the vectors in FILE (../vectors/chats.json)
 import argparse
 import base64
 import hashlib
+import hmac
 import json
 import re
 import sys
@@ -399,6 +400,26 @@ def read_roster(given: Json) -> Json:
     }
 
 
+def read_invitation(given: Json) -> Json:
+    """An invitation link (16.10), as the device with the given ticket key reads it."""
+    with failing_as("format"):
+        account, rest = given["text"].split("?invite=")
+        token, _, peers = rest.partition("&")
+        link = f"{account}?{peers}" if peers else account
+        data = base64.urlsafe_b64decode(token + "==")
+        payload = data[:-4]
+        if len(payload) < 25 or hashlib.sha256(link.encode() + payload).digest()[:4] != data[-4:]:
+            raise ValueError("checksum")
+        name, group = payload[25 : 25 + payload[24]], payload[25 + payload[24] :]
+        tag = hmac.digest(bytes.fromhex(given["key"]), payload[:10], "sha256")[:14]
+        return {
+            "name": name.decode(),
+            "expires": int.from_bytes(payload[:4], "big") * 60_000,
+            "own": hmac.compare_digest(tag, payload[10:24]),
+            "group": [group[:32].hex(), group[32:].decode()] if group else None,
+        }
+
+
 def judge(given: Json) -> tuple[str, Json | None]:
     """The verdict on a vector's `input`, and the decoded value if it is valid."""
     read = {
@@ -407,6 +428,7 @@ def judge(given: Json) -> tuple[str, Json | None]:
         "extension": read_extension,
         "entry": read_entry,
         "roster": read_roster,
+        "invitation": read_invitation,
     }[given["kind"]]
     try:
         return "valid", read(given)

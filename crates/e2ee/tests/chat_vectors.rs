@@ -9,10 +9,12 @@ use ourspace_e2ee::{
     device,
     extension::Extension,
     group::{Body, Content, Context, Entry, GroupId, Operation, Roster},
+    invitation::{Invitation, Ticket},
     prekey,
 };
 use ourspace_protocol::{
     grant::Grant,
+    link::Link,
     signature::Scheme,
     succession::{Succession, claim, successor_hash},
 };
@@ -395,6 +397,45 @@ fn owners(mut history: History<'_>) {
     }
 }
 
+fn invitations(all: &mut Vec<Value>) {
+    let key = [2; 32];
+    let peer = format!("/ip4/192.0.2.1/tcp/4011/p2p/{}", "a".repeat(52));
+    let link = |key, group| {
+        Invitation {
+            link: Link::new(person("ada").account, [peer.as_str()]),
+            name: "Zoë".to_owned(),
+            ticket: Ticket::new(&key, NOW, [4; 6]),
+            group,
+        }
+        .encode()
+    };
+    for (name, verdict, text) in [
+        ("invitation", "valid", link(key, None)),
+        (
+            "group link",
+            "valid",
+            link(key, Some((GroupId([3; 32]), "Choir".to_owned()))),
+        ),
+        ("invitation by another device", "valid", link([3; 32], None)),
+        (
+            "invitation without its end",
+            "format",
+            link(key, None).split_once('&').unwrap().0.to_owned(),
+        ),
+    ] {
+        let found = Invitation::find(&text).map(|one| {
+            json!({
+                "name": one.name,
+                "expires": one.ticket.expires(),
+                "own": one.ticket.is_issued_with(&key),
+                "group": one.group.map(|(id, name)| json!([Hex(id.0.to_vec()), name])),
+            })
+        });
+        let input = json!({ "kind": "invitation", "text": text, "key": Hex(key.to_vec()) });
+        all.push(vector(name, verdict, &input, found.ok_or(Invalid::Format)));
+    }
+}
+
 #[test]
 fn the_published_vectors_are_current() {
     let mut all = Vec::new();
@@ -404,6 +445,7 @@ fn the_published_vectors_are_current() {
     rosters(History(Vec::new(), &mut all));
     contexts(&mut all);
     owners(History(Vec::new(), &mut all));
+    invitations(&mut all);
     let made = format!(
         "[\n{}\n]\n",
         Vec::from_iter(all.iter().map(Value::to_string)).join(",\n")

@@ -56,7 +56,8 @@ export function enableSwitching(leave, enter) {
     if (location.href !== url.href) history.pushState(null, "", url);
     show(page, url.pathname);
     enter(field.value);
-    happened().then(countLater);
+    // A message may have come meanwhile. Asking at once would delay the first frame.
+    setTimeout(() => happened().then(countLater), REFRESH_MS);
   }
   list.addEventListener("click", (event) => {
     const link = /** @type {Element} */ (event.target).closest("a");

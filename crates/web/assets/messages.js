@@ -212,8 +212,11 @@ document.querySelector("#explained")?.addEventListener("submit", async (event) =
   if (await post("/../explained", {})) find("#explained").remove();
 });
 
+/** The message that each conversation's draft answers. @type {Map<string, Context | undefined>} */
+const quotes = new Map();
 enableSwitching(
   async () => {
+    quotes.set(form.action, context?.action === "reply" ? context : undefined);
     clearTimeout(draftTimer);
     await (sending = sending.then(saveDraft));
     return !hasUnsent() && draft === savedDraft;
@@ -221,7 +224,7 @@ enableSwitching(
   (text) => {
     draft = savedDraft = text;
     find("#pending").replaceChildren();
-    setContext();
+    setContext(quotes.get(form.action));
   },
 );
 

@@ -868,7 +868,7 @@ audience-unavailable = لم يعد هذا المنشور المخصص للأصد
 edit-private = لا يرى تعديلك إلا الجمهور الحالي.
 token-friends = يمكنه الوصول إلى الأصدقاء والمنشورات المخصصة للأصدقاء
 reason-friend-request = أرسل إليك طلب صداقة
-reason-friend-accept = قبِل طلب صداقتك
+reason-friend-accept = أصبح من أصدقائك
 reason-like-private = أُعجب بمنشورك المخصص للأصدقاء 🔒
 
 messages = الرسائل

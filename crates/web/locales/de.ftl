@@ -828,7 +828,7 @@ audience-unavailable = Dieser Beitrag für Freunde ist nicht mehr verfügbar.
 edit-private = Nur die aktuelle Zielgruppe sieht deine Änderung.
 token-friends = Hat Zugriff auf Freunde und Beiträge für Freunde
 reason-friend-request = hat dir eine Freundschaftsanfrage gesendet
-reason-friend-accept = hat deine Freundschaftsanfrage angenommen
+reason-friend-accept = ist jetzt mit dir befreundet
 reason-like-private = hat deinen Beitrag für Freunde mit „Gefällt mir“ markiert 🔒
 
 messages = Nachrichten

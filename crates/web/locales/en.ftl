@@ -828,7 +828,7 @@ audience-unavailable = That friends-only post is no longer available.
 edit-private = Only the current audience sees your edit.
 token-friends = Has access to friends and friends-only posts
 reason-friend-request = sent you a friend request
-reason-friend-accept = accepted your friend request
+reason-friend-accept = is now your friend
 reason-like-private = liked your friends-only post 🔒
 
 messages = Messages

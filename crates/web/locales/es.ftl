@@ -828,7 +828,7 @@ audience-unavailable = Esa publicación solo para amigos ya no está disponible.
 edit-private = Solo la audiencia actual verá tus cambios.
 token-friends = Tiene acceso a tus amigos y a las publicaciones solo para amigos
 reason-friend-request = te ha enviado una solicitud de amistad
-reason-friend-accept = ha aceptado tu solicitud de amistad
+reason-friend-accept = ahora está entre tus amigos
 reason-like-private = ha dado «me gusta» a tu publicación solo para amigos 🔒
 
 messages = Mensajes

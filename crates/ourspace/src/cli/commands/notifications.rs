@@ -96,7 +96,7 @@ fn text(
         "thread" => "replied in your thread",
         "follow" => "followed you",
         "friend_request" => "sent you a friend request (see `ourspace friend list`)",
-        "friend_accept" => "accepted your friend request",
+        "friend_accept" => "is now your friend",
         "contact" => "claims to be one of your contacts (see `ourspace contacts matches`)",
         "moved" => {
             "has moved to a new account, which you now follow (confirm or undo it with `ourspace moves`)"
