@@ -5,10 +5,20 @@ use ourspace_protocol::{
     seams::is_public,
 };
 
-/// A pairing code, a request or a response.
+/// A pairing code, a web link, a request or a response.
 pub fn host(bytes: &[u8]) {
     if let Ok(code) = String::from_utf8_lossy(bytes).parse::<PairingCode>() {
         assert_eq!(code.to_string().parse(), Ok(code));
+    }
+    if let Some((page, link)) = ourspace_protocol::link::in_url(&String::from_utf8_lossy(bytes))
+        && let Ok(link) = link.parse::<ourspace_protocol::link::Link>()
+    {
+        assert!(
+            link.on_page(page)
+                .locations()
+                .iter()
+                .all(|url| url.len() <= 128)
+        );
     }
     if let Some((request, _)) = Request::verify(bytes, ("device", "mirror")) {
         assert!(request.accounts.len() <= MAX_ACCOUNTS);

@@ -1,6 +1,6 @@
 //! Connects always-on mirrors and phone alerts to the network.
 
-use std::{sync::Arc, time::Duration};
+use std::{net::IpAddr, sync::Arc, time::Duration};
 
 use anyhow::{anyhow, bail, ensure};
 use ourspace_http::{
@@ -9,10 +9,13 @@ use ourspace_http::{
 };
 use ourspace_node::{
     api::Node,
-    hosting::{ALERT_TEXT, HostCall, NodeAddresses},
+    hosting::{ALERT_TEXT, HostCall, HttpsCheck, NodeAddresses},
     sync::connectivity::Connectivity,
 };
-use ourspace_protocol::host::{MAX_ADDRESSES, Response, addresses_of};
+use ourspace_protocol::{
+    host::{MAX_ADDRESSES, Response, addresses_of},
+    seams::is_public,
+};
 use serde_json::{Value, json};
 use tokio::{
     task::spawn_blocking,
@@ -59,6 +62,10 @@ pub(crate) async fn serve(
 pub(crate) async fn call(parts: &Parts, call: HostCall) -> Result<Value> {
     Ok(match call {
         HostCall::Addresses => json!(addresses(parts).await?),
+        HostCall::CheckHttps => match &parts.https {
+            Some(https) => json!(https.check(&parts.uplink.tor.egress).await?),
+            None => json!(HttpsCheck::default()),
+        },
         HostCall::SetMirrors(peers) => json!(parts.node.set_mirrors(&peers).await),
         HostCall::Send {
             peer,
@@ -88,7 +95,8 @@ async fn addresses(parts: &Parts) -> Result<NodeAddresses> {
     let configured = parts.uplink.options.internet.external_addresses.iter();
     let names = configured.filter(|one| one.starts_with("/dns")).take(2);
     let mut all = invite_link::own_addresses(&view);
-    all.truncate(MAX_ADDRESSES - 3);
+    all.truncate(MAX_ADDRESSES - 4);
+    all.extend(parts.https.iter().map(|https| https.multiaddr(&view.peer)));
     all.extend(names.map(|name| format!("{name}/p2p/{}", view.peer)));
     all.extend(
         view.listen
@@ -97,6 +105,21 @@ async fn addresses(parts: &Parts) -> Result<NodeAddresses> {
     );
     let mut node = NodeAddresses::default();
     node.addresses = addresses_of(&view.peer, all);
+    node.https = parts.https.as_ref().map(|https| https.status());
+    // A peer in the same network is behind the same firewall.
+    let is_near = |address: &str| {
+        address
+            .split('/')
+            .nth(2)
+            .and_then(|ip| ip.parse().ok())
+            .is_some_and(|ip: IpAddr| !ip.is_loopback() && !is_public(ip))
+    };
+    let mut direct = view
+        .peers
+        .iter()
+        .filter(|one| !one.relayed && !is_near(&one.address));
+    node.websocket_only =
+        direct.clone().next().is_some() && direct.all(|one| one.address.contains("/tls/ws"));
     node.connected = view.peers.into_iter().map(|one| one.peer).collect();
     node.peer = view.peer;
     Ok(node)

@@ -27,6 +27,7 @@ use crate::{
     error::Result,
     handle::{Executor, Handle},
     http::{WebServer, mastodon::MastodonServer, new_key},
+    https::Https,
     in_process::{InProcess, Offline},
     options::Options,
     port::Port,
@@ -77,6 +78,16 @@ impl Launch {
     pub fn new(path: &Path, options: Options) -> Result<Self> {
         options.validate()?;
         let opened = open(path)?;
+        if options.https.is_some() {
+            let is_mirror = opened
+                .as_ref()
+                .map(|(home, _)| home.is_mirror_only())
+                .transpose()?;
+            anyhow::ensure!(
+                is_mirror == Some(true),
+                "--domain is for a mirror: set one up with `ourspace init --mirror-only`, in a data directory of its own"
+            );
+        }
         let key = match &opened {
             Some((home, _)) => app_key(home, &options)?,
             None => new_key()?,
@@ -241,7 +252,8 @@ impl Launch {
             if let Some(delay) = self.options.max_service_delay {
                 home.changes().limit_delay(delay);
             }
-            let (parts, loops) = wiring::assemble(&home, served, &self.options)?;
+            let https = Https::bind(&home, &self.options).await?;
+            let (parts, loops) = wiring::assemble(&home, served, &self.options, https)?;
             if let Some(switch) = &parts.uplink.gittorrent {
                 switch
                     .set(self.options.gittorrent || switch.view().enabled)
@@ -256,6 +268,7 @@ impl Launch {
             );
             let daemon = InProcess::new(control.clone(), &self.options)?;
             let node = Arc::new(Node::new(home, Arc::new(daemon))?);
+            control.parts.dht.connect(&node);
             for service in services::all(&node, &control, &site, loops, &self.options)? {
                 supervisor.start(service);
             }

@@ -38,8 +38,10 @@ pub mod gittorrent;
 mod hosting;
 #[doc(hidden)]
 pub mod http;
+mod https;
 #[doc(hidden)]
 pub mod invite_link;
+mod mirror_resolver;
 #[doc(hidden)]
 pub mod net;
 #[doc(hidden)]
@@ -54,4 +56,6 @@ pub mod tor;
 pub use error::Result;
 pub use handle::Handle;
 pub use launch::{Launch, start};
+#[doc(hidden)]
+pub use options::HttpsOptions;
 pub use options::Options;

@@ -73,6 +73,36 @@ pub struct Options {
     /// How soon background services must react to a change, for tests. By default each batches its
     /// work, for up to a minute. `ourspace run` has no such flag.
     pub max_service_delay: Option<Duration>,
+    /// On a mirror: serves websites and WebSockets under a domain name.
+    #[doc(hidden)]
+    pub https: Option<HttpsOptions>,
+}
+
+/// The HTTPS server of a mirror.
+#[doc(hidden)]
+#[derive(Clone, Debug)]
+pub struct HttpsOptions {
+    /// Its name, in lower-case ASCII.
+    pub domain: String,
+    /// The port in its URLs.
+    pub port: u16,
+    /// The PEM files of the certificate chain and of its key, in place of ACME.
+    pub files: Option<(PathBuf, PathBuf)>,
+    /// The URL of an ACME directory, in place of Let's Encrypt's.
+    pub acme_url: Option<String>,
+    /// Serves plain HTTP on this loopback port, for a reverse proxy that has the certificate.
+    pub proxy_port: Option<u16>,
+    /// The folder of the packages that it offers.
+    pub downloads: Option<PathBuf>,
+}
+
+impl HttpsOptions {
+    pub(crate) fn origin(&self) -> String {
+        match self.port {
+            443 => format!("https://{}", self.domain),
+            port => format!("https://{}:{port}", self.domain),
+        }
+    }
 }
 
 impl Default for Options {
@@ -103,6 +133,7 @@ impl Default for Options {
             gittorrent: false,
             gittorrent_port: None,
             max_service_delay: None,
+            https: None,
         }
     }
 }
@@ -127,6 +158,22 @@ impl Options {
     /// If an external address is malformed, or a local node is given a remote Tox node.
     pub fn validate(&self) -> Result<()> {
         self.internet()?;
+        if let Some(https) = &self.https {
+            ensure!(
+                !self.local
+                    || https.files.is_some()
+                    || https.acme_url.is_some()
+                    || https.proxy_port.is_some(),
+                "with --local, --domain needs --tls-cert, --acme-url or --proxy-port"
+            );
+            ensure!(
+                https
+                    .downloads
+                    .as_ref()
+                    .is_none_or(|folder| folder.read_dir().is_ok()),
+                "--downloads must be a folder that this user can read"
+            );
+        }
         self.external_url
             .as_deref()
             .map(ourspace_node::account::apps::external_origin)

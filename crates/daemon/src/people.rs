@@ -17,6 +17,7 @@ use crate::{
     clock::now,
     egress::{Egress, Purpose},
     error::Result,
+    mirror_resolver::MirrorResolver,
 };
 
 /// The timeout of a preview. Both are below that of the control socket.
@@ -35,12 +36,13 @@ impl People {
     pub(crate) fn new(
         home: &Arc<Home>,
         node: &Node,
+        dht: &Arc<MirrorResolver>,
         egress: &Egress,
         events: &EventBus,
     ) -> Result<Self> {
         let sites = sites(http_client(egress, Purpose::Feeds)?, egress);
         let sources = PreviewSources {
-            resolvers: vec![Arc::new(node.swarm()), Arc::new(node.dht())],
+            resolvers: vec![Arc::new(node.swarm()), dht.clone()],
             transports: vec![Arc::new(node.clone()), sites, Arc::new(node.ranges())],
             timeout: if egress.tor_only {
                 TOR_PREVIEW_TIMEOUT

@@ -3,6 +3,7 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
+use ourspace_http::client::WebSocketDialer;
 use ourspace_node::{
     Home,
     sync::{
@@ -12,19 +13,21 @@ use ourspace_node::{
         notices::{Letter, NoticeService},
     },
 };
-use ourspace_p2p::{Budget, Config, Event, Ipfs, Node, Task};
+use ourspace_p2p::{Budget, Config, Event, Ipfs, Node, Task, WebSockets};
 use ourspace_protocol::seams::Mailer as _;
 use ourspace_store::{ContactEntryStore, NetworkStore};
 use tokio::{runtime::Handle, sync::mpsc};
 
 use crate::{
-    adapters::web,
+    adapters::{http_client, web},
     bootstrap::Bootstrap,
     clock::now,
-    egress::Egress,
+    egress::{Egress, Purpose},
     error::Result,
     gittorrent::GitTorrentSwitch,
+    https::Https,
     internet::{NetworkOptions, Uplink},
+    mirror_resolver::MirrorResolver,
     net,
     options::{NODE_PORT, Options},
     people::People,
@@ -52,6 +55,10 @@ pub(crate) struct Parts {
     pub(crate) served: Arc<Served>,
     pub(crate) events: EventBus,
     pub(crate) network_store: Arc<NetworkStore>,
+    pub(crate) websockets: WebSockets,
+    /// Set on a mirror with a domain name.
+    pub(crate) https: Option<Arc<Https>>,
+    pub(crate) dht: Arc<MirrorResolver>,
 }
 
 /// The event loops behind [`Parts`], which have not started.
@@ -67,6 +74,7 @@ pub(crate) fn assemble(
     home: &Arc<Home>,
     served: Arc<Served>,
     options: &Options,
+    https: Option<Arc<Https>>,
 ) -> Result<(Arc<Parts>, Loops)> {
     let tor = TorSwitch::new(Arc::clone(home), options)?;
     let network = NetworkOptions::new(options, &tor)?;
@@ -79,6 +87,11 @@ pub(crate) fn assemble(
     let config = config(&network, &network_store, &served)?;
     let (node, network_events, mut task) = listen(home.path(), &network, &network_store, config)?;
     task.persist_contact_entries(Arc::new(ContactEntryStore(Arc::clone(&network_store))));
+    let websockets = task.websockets();
+    websockets.set_dialer(Arc::new(WebSocketDialer(
+        http_client(&tor.egress, Purpose::Feeds)?.without_backoff(),
+    )));
+    let dht = Arc::new(MirrorResolver::new(node.dht()));
     let transfers = Arc::new(Transfers::default());
     let own = home.account()?;
     let mainline = Bootstrap::new(
@@ -90,7 +103,14 @@ pub(crate) fn assemble(
     let gittorrent = (!tor.egress.tor_only)
         .then(|| GitTorrentSwitch::new(home, &served, &node, &mainline, options.gittorrent()))
         .transpose()?;
-    let adapters = adapters(home, &node, &tor.egress, &transfers, gittorrent.as_ref())?;
+    let adapters = adapters(
+        home,
+        &node,
+        &dht,
+        &tor.egress,
+        &transfers,
+        gittorrent.as_ref(),
+    )?;
     let (sync, inputs, events) = Runtime::new(adapters.clone())?;
     let mailer = Arc::new(node.clone());
     let clock = Arc::new(now);
@@ -106,7 +126,7 @@ pub(crate) fn assemble(
         mainline,
         discovery: Discovery::new(Arc::clone(home), inputs.clone(), Arc::new(now))?,
         options: Arc::new(network),
-        people: People::new(home, &node, &tor.egress, &events)?,
+        people: People::new(home, &node, &dht, &tor.egress, &events)?,
         tor,
         gittorrent,
     };
@@ -121,6 +141,9 @@ pub(crate) fn assemble(
         served,
         events,
         network_store,
+        websockets,
+        https,
+        dht,
     };
     let loops = Loops {
         network: Box::new(task),
@@ -159,6 +182,7 @@ fn config(
 fn adapters(
     home: &Arc<Home>,
     node: &Node,
+    dht: &Arc<MirrorResolver>,
     egress: &Egress,
     transfers: &Arc<Transfers>,
     gittorrent: Option<&GitTorrentSwitch>,
@@ -185,7 +209,7 @@ fn adapters(
             transfers.over(sites.clone()),
             transfers.over(Arc::new(node.ranges())),
         ],
-        ways: vec![Arc::new(node.swarm()), Arc::new(node.dht()), sites],
+        ways: vec![Arc::new(node.swarm()), dht.clone(), sites],
         web: Arc::new(client),
         mirrors: Arc::new(mirrors),
         peers: Arc::new(peers),

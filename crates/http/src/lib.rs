@@ -11,5 +11,7 @@ mod error;
 mod json;
 pub mod site;
 mod web;
+#[doc(hidden)]
+pub mod websocket;
 
 pub use error::HttpError;

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<rss version="2.0" xmlns:atom="http://www.w3.org/2005/Atom"><channel>
+<rss version="2.0" xmlns:atom="http://www.w3.org/2005/Atom"{% if v.site.mirror.is_some() %} xmlns:ourspace="urn:ourspace:feed:1"{% endif %}><channel>
 <title>{{ v.site_title() }}</title>
 <link>{{ v.link("") }}</link>
 <description>{{ v.description() }}</description>

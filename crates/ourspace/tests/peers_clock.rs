@@ -107,6 +107,21 @@ fn a_node_whose_clock_is_ahead_acknowledges_with_its_peers_time() {
 }
 
 #[test]
+fn a_device_is_not_renewed_with_a_clock_that_three_peers_dispute() {
+    let ada = without_tox(with_adjustable_clock("+1d"));
+    let _peers = [(); 3].map(|()| owner::beside(Shell::new(), &ada));
+    until("their clocks", || {
+        ada.shell.run(&["doctor"]).out.contains("most peers")
+    });
+    assert!(
+        ada.shell
+            .run(&["device", "renew"])
+            .refused(1)
+            .contains("most peers")
+    );
+}
+
+#[test]
 fn a_running_node_keeps_redialing_after_its_clock_is_set_back() {
     // A peer that hangs up on every connection.
     let peer = TcpListener::bind("127.0.0.1:0").unwrap();

@@ -235,6 +235,15 @@ pub(crate) fn is_ipv6(address: &Multiaddr) -> bool {
     ip(address).is_some_and(|ip| ip.is_ipv6())
 }
 
+/// Whether it uses a secure WebSocket.
+pub(crate) fn is_websocket(address: &Multiaddr) -> bool {
+    let mut parts = address.iter().skip(2);
+    matches!(
+        (parts.next(), parts.next()),
+        (Some(Protocol::Tls), Some(Protocol::Ws(_))) | (Some(Protocol::Wss(_)), _)
+    )
+}
+
 /// Whether it uses QUIC.
 pub(crate) fn is_quic(address: &Multiaddr) -> bool {
     address.iter().any(|part| part == Protocol::QuicV1)

@@ -52,6 +52,7 @@ mod task;
 mod token_bucket;
 mod tor_transport;
 mod transport;
+mod websocket_transport;
 
 pub use address::{check_address, external_addresses, onion_of_address};
 pub use config::{Budget, Clock, Config, Ipfs, Switches};
@@ -69,3 +70,5 @@ pub use peer_protocol::frames;
 pub use ranges::first_range;
 pub use status::{Peer, Relayed, Status};
 pub use task::Task;
+#[doc(hidden)]
+pub use websocket_transport::WebSockets;

@@ -1,4 +1,4 @@
-//! The transport stack, and the only place in this crate that opens sockets: TCP, QUIC, Tor,
+//! The transport stack, and the only place in this crate that opens sockets: TCP, QUIC, Tor, WebSocket,
 //! relayed and in-memory connections, all encrypted and authenticated.
 
 use std::time::Duration;
@@ -31,6 +31,7 @@ use crate::{
     metering::Meter,
     port_fallback::PortFallback,
     tor_transport::{TorControl, TorTransport},
+    websocket_transport::{WebSocketTransport, WebSockets},
 };
 
 /// Keep-alive interval, which stops NAT mappings from expiring.
@@ -42,6 +43,8 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 /// Handshake timeout, from the first packet. An AutoNAT server must respond within ten seconds, so
 /// it must detect a NAT that drops packets before then.
 const HANDSHAKE: Duration = Duration::from_secs(8);
+/// The same with a DNS lookup, TLS and perhaps a proxy.
+const WEBSOCKET_HANDSHAKE: Duration = Duration::from_secs(15);
 /// The same through Tor, which may have to bootstrap first and then build several circuits.
 const TOR_HANDSHAKE: Duration = Duration::from_secs(90);
 
@@ -53,6 +56,7 @@ pub(crate) struct Built {
     pub(crate) memory: Meter,
     pub(crate) neighbours: Neighbours,
     pub(crate) tor: TorControl,
+    pub(crate) websockets: WebSockets,
 }
 
 /// The transports that a node listens on. It opens no other sockets.
@@ -105,6 +109,13 @@ pub(crate) fn build(
     let (tor, control) = tor.map(TorTransport::new).unzip();
     let tor = optional(tor);
     let control = control.unwrap_or_default();
+    let (websocket, websockets) = WebSocketTransport::new(neighbours.clone());
+    let timeout = if control.only {
+        TOR_HANDSHAKE
+    } else {
+        WEBSOCKET_HANDSHAKE
+    };
+    let websocket = upgraded(websocket, noise.clone(), timeout);
     let all = if control.only {
         let all = upgraded(tor.or_transport(relay), noise, TOR_HANDSHAKE);
         DialFilter::new(all, neighbours.clone()).boxed()
@@ -128,7 +139,8 @@ pub(crate) fn build(
         Dns::new(all, neighbours.clone()).boxed()
     };
     Ok(Built {
-        transport: InboundLimit::new(all, config.clock.clone()).boxed(),
+        transport: InboundLimit::new(either(websocket, all), config.clock.clone()).boxed(),
+        websockets,
         neighbours,
         relay: relay_behaviour,
         relayed,

@@ -19,6 +19,10 @@ pub const URL: &str = "https://ourspace.invalid/encrypted/1";
 /// The ID of the item that carries a friend request in a notice (spec 11.8).
 pub const REQUEST: ItemId = ItemId(*b"friend-req");
 
+/// The payload type of a website's CSS and chosen replies, which are not encrypted (spec 15.8).
+#[doc(hidden)]
+pub const WEBSITE_TYPE: u8 = 12;
+
 /// The names in `more` that hold the payload, in order.
 const PARTS: [&str; 14] = [
     "p0", "p1", "p2", "p3", "p4", "p5", "p6", "p7", "p8", "p9", "pa", "pb", "pc", "pd",

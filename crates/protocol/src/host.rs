@@ -136,6 +136,27 @@ pub struct Request {
     pub accounts: Vec<Account>,
     /// The ntfy topic to alert while the device is offline.
     pub alerts: Option<String>,
+    /// What else to do, once.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub action: Option<Action>,
+}
+
+/// The part of a request that is not repeated (spec 15.7). Each is idempotent.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Action {
+    /// Claims a handle.
+    Handle(String),
+    /// Registers the hash of a guest code's secret.
+    Invite([u8; 32]),
+    /// Fetches an account's feed, for a device that reaches nobody else.
+    Resolve(Account),
+    /// Dials the peers of an invite link, likewise.
+    Dial(Vec<String>),
+    /// With `leave`: the URL to which the user's website redirects.
+    Redirect(String),
 }
 
 impl fmt::Debug for Request {
@@ -213,6 +234,19 @@ pub struct Response {
     pub page_port: Option<u16>,
     /// Its clock.
     pub time: Option<Millis>,
+    /// The origin of its HTTPS server.
+    #[doc(hidden)]
+    pub origin: Option<String>,
+    /// The user's handle.
+    #[doc(hidden)]
+    pub handle: Option<String>,
+    /// How many more guests the user may invite. `None` from a mirror that ignores actions.
+    #[doc(hidden)]
+    pub guests: Option<u32>,
+    /// For [`Action::Resolve`]: the record of the tree that it has.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub record: Option<Vec<u8>>,
 }
 
 /// Why a mirror refuses a request.
@@ -238,10 +272,18 @@ pub enum Refusal {
         "the mirror refuses this device, whose authorization was revoked or has expired: see `ourspace device`"
     )]
     Revoked,
+    /// The handle is in use or reserved, or looks like one that is.
+    #[error("that handle is taken on this mirror, or looks like one that is: choose another")]
+    Handle = 5,
+    /// The user may invite no more guests.
+    #[error(
+        "you have no guest codes left: the mirror's operator can allow more with `ourspace host allowance`"
+    )]
+    Allowance = 6,
     /// Any other reason.
     #[error("the mirror could not handle the request: its operator can run `ourspace doctor`")]
     #[serde(other)]
-    Other,
+    Other = 4,
 }
 
 #[cfg(test)]

@@ -23,6 +23,24 @@ pub struct Link {
     pub account: Account,
     peers: Vec<Address>,
     onion: Option<Onion>,
+    /// The feed on the host of the web URL that the link came in.
+    site: Option<String>,
+}
+
+/// Splits a web URL whose fragment is an `ourspace:` link (spec 15.9) into the page and the link.
+#[doc(hidden)]
+#[must_use]
+pub fn in_url(text: &str) -> Option<(&str, &str)> {
+    let (page, link) = text.trim().split_once('#')?;
+    let is_page = page.contains('/') && !page.contains(char::is_whitespace);
+    (is_page && link.starts_with(SCHEME)).then_some((page, link))
+}
+
+/// The `ourspace:` link in such a URL, or else the text itself.
+#[doc(hidden)]
+#[must_use]
+pub fn unwrap_url(text: &str) -> &str {
+    in_url(text).map_or(text, |(_, link)| link)
 }
 
 /// An error parsing an invite link.
@@ -115,6 +133,7 @@ impl Link {
             account,
             peers: Vec::new(),
             onion: None,
+            site: None,
         };
         for peer in peers.into_iter().filter_map(|peer| peer.parse().ok()) {
             if link.peers.len() == PEERS {
@@ -140,6 +159,33 @@ impl Link {
     #[must_use]
     pub fn onion(&self) -> Option<Onion> {
         self.onion
+    }
+
+    /// Notes the page whose URL had this link. A website's Follow page has the feed beside it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn on_page(mut self, page: &str) -> Self {
+        let base = page
+            .split('?')
+            .next()
+            .and_then(|page| page.strip_suffix("/follow/"));
+        // A record's locations have at most 128 bytes.
+        self.site = base
+            .filter(|base| base.starts_with("https://") && base.is_ascii())
+            .map(|base| format!("{base}/feed/"))
+            .filter(|url| url.len() <= 128);
+        self
+    }
+
+    /// The URLs at which the feed may be.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn locations(&self) -> Vec<String> {
+        self.onion
+            .map(Onion::url)
+            .into_iter()
+            .chain(self.site.clone())
+            .collect()
     }
 
     /// The peer addresses.
@@ -196,6 +242,7 @@ impl FromStr for Link {
             account,
             peers,
             onion,
+            site: None,
         })
     }
 }

@@ -45,6 +45,11 @@ impl Explain {
         ];
         all.extend((host.skipped > 0).then(|| self.0.n("host-skipped", host.skipped)));
         all.extend((!host.contacts).then(|| self.0.t("host-no-contacts")));
+        all.extend(
+            host.guests
+                .map(|left| self.0.n("host-guests", left as usize)),
+        );
+        all.extend(host.moving.then(|| self.0.t("host-moving")));
         all
     }
 

@@ -16,6 +16,10 @@ impl Explain {
         } else {
             name
         };
+        // The page of a web link explains the rest.
+        if link.starts_with("http") {
+            return Ok(format!("{} \n{link}", self.0.x("invitation", &name)));
+        }
         let lines = [
             self.0.x("invitation", &name),
             self.0.t("invitation-install"),

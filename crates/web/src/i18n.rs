@@ -56,7 +56,8 @@ static ALL: LazyLock<Vec<Language>> = LazyLock::new(|| {
 
 /// Message keys of the public web page, which verifies a feed in the visitor's browser. Its hosts
 /// cannot negotiate a language, so it ships with all of them.
-const READER: [&str; 28] = [
+const READER: [&str; 29] = [
+    "reader-no-post",
     "posts",
     "follows",
     "reader-reply",

@@ -4,6 +4,7 @@
 //! server         the accept loop and shutdown
 //! conn_limit     the connection limit
 //! site           the user's feed and publicly pinned feeds, read-only, as signed by their authors
+//! mirror_site    what a mirror serves over HTTPS: websites, packages and the report form
 //! router         the app's top-level router, before and after an account exists
 //! auth           authentication: host names, origins and the session cookie
 //! state          state shared by the pages and the API
@@ -46,6 +47,7 @@ mod i18n;
 mod identicon;
 mod import_export;
 mod live;
+mod mirror_site;
 mod pages;
 #[doc(hidden)]
 pub mod responses;
@@ -64,6 +66,8 @@ pub use auth::{Hosts, Key};
 #[doc(hidden)]
 pub use compat::*;
 pub use explain::{Explain, Finding};
+#[doc(hidden)]
+pub use mirror_site::MirrorSite;
 pub use router::AppRouter;
 pub use server::serve;
 pub use site::Site;

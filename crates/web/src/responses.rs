@@ -43,6 +43,8 @@ pub struct Follows {
 pub struct Invitation<'a> {
     #[serde(flatten)]
     pub invite: &'a NamedInvite,
+    /// The link to send: a web URL if you have a website, and otherwise `link`.
+    pub url: &'a str,
     /// An invitation in English, with your name and the link.
     pub text: &'a str,
 }

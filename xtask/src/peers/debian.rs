@@ -61,6 +61,7 @@ const PACKAGES: &[Package] = &[
     program("nftables", "1.0", "nft"),
     program("nodejs", "18", "node"),
     program("npm", "9", "npm"),
+    program("pebble", "2.4", "pebble"),
     program("procps", "3.3", "pkill"),
     program("python3", "3.11", "python3"),
     program("strace", "6", "strace"),
@@ -104,6 +105,9 @@ const FULL: &[Package] = &[
 /// What only benchmarks need.
 pub(crate) const BENCHMARKS: &[Package] = &[
     program("age", "1.1", "age"),
+    program("nginx", "1.22", "nginx"),
+    program("openssl", "3", "openssl"),
+    program("wrk", "4.1", "wrk"),
     Package {
         name: "fortunes",
         least: "1",

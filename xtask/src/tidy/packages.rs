@@ -115,6 +115,7 @@ const OWNERS: &[(&[&str], &[&str])] = &[
         ],
         &["ourspace-chain"],
     ),
+    (&["instant-acme", "x509-parser"], &["ourspace-daemon"]),
     (&["webpki-roots"], &["ourspace-http"]),
     (&["tokio-rustls"], &["ourspace-http", "ourspace-daemon"]),
     (&["mainline"], &["ourspace-torrent", "ourspace-testkit"]),

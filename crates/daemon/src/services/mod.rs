@@ -26,6 +26,7 @@ use crate::{
     error::Result,
     hosting,
     http::{WebServer, mastodon::MastodonServer, phone::PhoneServer},
+    https,
     internet::presence,
     known_peers,
     options::Options,
@@ -92,6 +93,28 @@ pub(crate) fn all(
             &state,
             |(node, parts), stop| hosting::serve(node, parts, stop),
         ));
+        if let Some(https) = &parts.https {
+            let server = Arc::new(https::Server::new(
+                https,
+                node,
+                site,
+                parts.websockets.clone(),
+            ));
+            let state = (Arc::clone(https), parts.uplink.tor.egress.clone());
+            all.extend([
+                Service::new("https", Network, &server, https::Server::run),
+                Service::new(
+                    "certificate",
+                    Producers,
+                    &state,
+                    |(https, egress), stop| async move {
+                        stop.run_until_cancelled(https.keep_certificate(&egress))
+                            .await
+                            .unwrap_or(Ok(()))
+                    },
+                ),
+            ]);
+        }
         return Ok(all);
     }
     all.extend([

@@ -1,26 +1,29 @@
-//! Authenticated requests and WebSockets, for the APIs of other networks.
+//! Authenticated requests and WebSockets, for other networks, certificate authorities and mirrors.
 
-use std::time::Duration;
+use std::{io, time::Duration};
 
 use futures::{SinkExt as _, StreamExt as _};
-use hyper::{header::LINK, upgrade::Upgraded};
+use hyper::{
+    body::Bytes,
+    header::{CONTENT_TYPE, LINK},
+    upgrade::Upgraded,
+};
 use hyper_util::rt::TokioIo;
 use ourspace_protocol::seams::{
-    BoxFuture, WebError,
+    BoxFuture, Dial, Net, Stream, WebError,
     api_client::{ApiClient, Request, Response, WebSocket},
 };
 use tokio_tungstenite::{
     WebSocketStream,
-    tungstenite::{
-        Message,
-        handshake::client::generate_key,
-        protocol::{Role, WebSocketConfig},
-    },
+    tungstenite::{Message, handshake::client::generate_key, protocol::Role},
 };
 use url::Url;
 
 use super::{Ask, Client, Limits, Payload, origin::Origin};
-use crate::error::{HttpError, to_web_error};
+use crate::{
+    error::{HttpError, to_web_error},
+    websocket,
+};
 
 const LIMITS: Limits = Limits {
     head: Duration::from_secs(15),
@@ -29,8 +32,6 @@ const LIMITS: Limits = Limits {
 };
 /// The slowest upload that does not time out, in bytes per second.
 const UPLOAD_RATE: u64 = 32 * 1024;
-/// The largest WebSocket message. A Nostr list of 5,000 follows fits.
-const MESSAGE_BYTES: usize = 512 * 1024;
 
 impl ApiClient for Client {
     fn request<'a>(&'a self, request: &'a Request) -> BoxFuture<'a, Result<Response, WebError>> {
@@ -47,9 +48,14 @@ impl ApiClient for Client {
         private: bool,
     ) -> BoxFuture<'a, Result<Box<dyn WebSocket>, WebError>> {
         Box::pin(async move {
-            self.upgrade(url, private)
+            let stream = self
+                .upgrade(url, private)
                 .await
-                .map_err(|error| to_web_error(&error))
+                .map_err(|error| to_web_error(&error))?;
+            Ok(
+                Box::new(Socket(websocket::framed(stream, Role::Client).await))
+                    as Box<dyn WebSocket>,
+            )
         })
     }
 }
@@ -110,7 +116,47 @@ impl Client {
         })
     }
 
-    async fn upgrade(&self, address: &str, private: bool) -> Result<Box<dyn WebSocket>, HttpError> {
+    /// Sends one request, and returns the whole response with its headers. Only its `Content-Type` is passed on.
+    #[doc(hidden)]
+    pub async fn send(
+        &self,
+        request: hyper::Request<Bytes>,
+        private: bool,
+    ) -> Result<hyper::Response<Bytes>, HttpError> {
+        let url = request.uri().to_string();
+        let url = Url::parse(&url).map_err(|_| invalid(&url, "invalid URL"))?;
+        let kind = request
+            .headers()
+            .get(CONTENT_TYPE)
+            .and_then(|kind| kind.to_str().ok());
+        let payload = Payload {
+            method: request.method().as_str(),
+            headers: &Vec::from_iter(kind.map(|kind| ("content-type", kind.to_owned()))),
+            body: request.body(),
+            is_idempotent: false,
+        };
+        let (response, lease) = self
+            .one(
+                &Ask::new(&url, LIMITS),
+                Some(payload),
+                &url,
+                &Origin::of(&url, private)?,
+            )
+            .await?;
+        let (parts, body) = response.into_parts();
+        let answer = self.answer(
+            hyper::Response::from_parts(parts.clone(), body),
+            lease,
+            url,
+            &LIMITS,
+        )?;
+        Ok(hyper::Response::from_parts(
+            parts,
+            answer.body.whole().await?.into(),
+        ))
+    }
+
+    async fn upgrade(&self, address: &str, private: bool) -> Result<Upgraded, HttpError> {
         let url = address
             .strip_prefix("ws")
             .and_then(|rest| Url::parse(&format!("http{rest}")).ok());
@@ -136,20 +182,30 @@ impl Client {
             self.answer(response, lease, url, &LIMITS)?;
             return Err(invalid(address, "it refused the WebSocket connection"));
         }
-        let stream = hyper::upgrade::on(response)
+        hyper::upgrade::on(response)
             .await
             .map_err(|source| HttpError::Http {
                 host: origin.host,
                 source,
-            })?;
-        let config = WebSocketConfig::default()
-            .read_buffer_size(16 * 1024)
-            .max_message_size(Some(MESSAGE_BYTES))
-            .max_frame_size(Some(MESSAGE_BYTES));
-        Ok(Box::new(Socket(
-            WebSocketStream::from_raw_socket(TokioIo::new(stream), Role::Client, Some(config))
-                .await,
-        )))
+            })
+    }
+}
+
+/// A dialer whose streams are secure WebSockets.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct WebSocketDialer(pub Client);
+
+impl Net for WebSocketDialer {
+    fn dial<'a>(&'a self, to: Dial<'a>) -> BoxFuture<'a, io::Result<Box<dyn Stream>>> {
+        Box::pin(async move {
+            let stream = self
+                .0
+                .upgrade(&format!("wss://{}:{}/", to.host, to.port), to.private)
+                .await
+                .map_err(io::Error::other)?;
+            Ok(websocket::byte_stream(stream, Role::Client))
+        })
     }
 }
 

@@ -30,6 +30,7 @@ use tokio_rustls::rustls::pki_types::CertificateDer;
 use url::Url;
 
 pub use self::{
+    api::WebSocketDialer,
     ask::{Ask, Limits, Validators},
     body::Body,
     connect::certificates,

@@ -5,7 +5,6 @@ use ourspace_protocol::{
     feed::{clean, model::Followee},
     link::Address,
     name::Name,
-    onion::Onion,
 };
 use ourspace_store::StoreError;
 
@@ -166,10 +165,10 @@ impl Node {
                 None => self.follow_name(name, &[], options, || self.feed_of_handle(name)),
             },
             FollowTarget::Invite(link) => {
-                self.daemon().dial(link.peers().to_vec());
+                self.dial_link(link.peers());
                 let mut options = options.clone();
-                options.locations.extend(link.onion().map(Onion::url));
-                let is_bare = link.peers().is_empty() && link.onion().is_none();
+                options.locations.extend(link.locations());
+                let is_bare = link.peers().is_empty() && link.locations().is_empty();
                 if link.account != self.account() || is_bare {
                     return self.writable(|node| node.follow_account(link.account, &options));
                 }
@@ -217,7 +216,7 @@ impl Node {
             }
             (None, Err(error)) => return Err(error.into()),
         };
-        self.daemon().dial(peers.to_vec());
+        self.dial_link(peers);
         let followed = self.follow(&FollowTarget::Account(account), &options)?;
         let warnings = self
             .snapshot()

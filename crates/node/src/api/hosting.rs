@@ -2,10 +2,9 @@
 
 use ourspace_protocol::{
     account::Account,
-    host::{PairingCode, Refusal, Request, Response, addresses_of},
-    link::Address,
+    host::{Action, PairingCode, Refusal, Request, Response, addresses_of},
+    link::{self, Address},
     seams::is_public,
-    time::rfc3339,
 };
 use serde::de::DeserializeOwned;
 
@@ -13,8 +12,8 @@ use super::{Node, Wake};
 use crate::{
     hosting::{
         HostCall, HostError, HostPairing, HostState, HostingView, NodeAddresses,
-        client::{self, Host, MAX_HOSTS},
-        server,
+        client::{self, Host},
+        handles, server, status,
     },
     identity::Identity,
 };
@@ -26,7 +25,7 @@ impl Node {
     /// [`HostError`] if the store cannot be read.
     pub fn hosting(&self) -> Result<HostingView, HostError> {
         let status = || {
-            server::status(
+            status::status(
                 self.home(),
                 self.host_call(HostCall::Addresses).ok().as_ref(),
             )
@@ -52,25 +51,7 @@ impl Node {
     /// # Errors
     /// [`HostError`]; the code can then be tried again.
     pub fn add_host(&self, code: &str, contacts: bool) -> Result<(), HostError> {
-        self.require_mirror(false)?;
-        let code: PairingCode = code.parse()?;
-        let mut host = Host::new(&code, contacts);
-        let mut known = client::hosts(&self.home().store().read()?)?;
-        known.retain(|one| !one.leaving);
-        if known.iter().any(|one| one.code == host.code) {
-            return Err(HostError::AlreadyPaired);
-        }
-        if known.iter().filter(|one| one.peer != host.peer).count() >= MAX_HOSTS {
-            return Err(HostError::TooMany);
-        }
-        let mut request = Request::default();
-        request.pair = Some(code.secret);
-        host.response = self.send_to_host(&host, &request)?;
-        self.home().write(|writer| {
-            Ok::<_, HostError>(client::update(writer, &code.peer, |_| Some(host))?)
-        })?;
-        self.daemon().wake(Wake::Changed);
-        Ok(())
+        self.hosts().add(code, contacts, None, false)
     }
 
     /// Discards the mirrors' last responses, so that the running node asks them again.
@@ -109,7 +90,11 @@ impl Node {
         })
     }
 
-    fn change_host(&self, id: &str, change: impl FnOnce(Host) -> Host) -> Result<(), HostError> {
+    pub(super) fn change_host(
+        &self,
+        id: &str,
+        change: impl FnOnce(Host) -> Host,
+    ) -> Result<(), HostError> {
         self.require_mirror(false)?;
         let id = id.trim();
         let known = client::hosts(&self.home().store().read()?)?;
@@ -135,13 +120,10 @@ impl Node {
         let (secret, expires) = self
             .home()
             .write(|writer| server::create_code(writer, quota, self.now()))?;
-        let is_private =
-            |text: &String| text.parse().is_ok_and(|one: Address| !is_public(one.ip()));
-        Ok(HostPairing {
-            works_outside_lan: !addresses.iter().all(is_private),
-            code: PairingCode::new(secret, peer, addresses).to_string(),
-            expires: rfc3339(expires),
-        })
+        Ok(HostPairing::new(
+            &PairingCode::new(secret, peer, addresses),
+            expires,
+        ))
     }
 
     /// On a mirror: sets a user's quota in bytes. Lowering it deletes nothing.
@@ -194,12 +176,31 @@ impl Node {
             self.daemon().wake(Wake::Changed);
         }
         let (request, grant) = verified;
-        let mut response = server::report(self.home(), grant.account, &request.root)?;
+        let mut response = status::report(self.home(), grant.account, &request, self.now())?;
+        if let Some(Action::Dial(peers)) = &request.action {
+            // Users must not reach into the operator's network.
+            let is_local = self
+                .daemon()
+                .services()
+                .is_some_and(|services| services.local);
+            let peers = peers
+                .iter()
+                .take(link::PEERS)
+                .filter_map(|text| text.parse::<Address>().ok());
+            self.daemon().dial(
+                peers
+                    .filter(|one| is_local || is_public(one.ip()))
+                    .collect(),
+            );
+        }
         if request.pair.is_some() {
             // The feed may have been cached for another user, with a smaller quota.
             self.daemon().find(grant.account, Vec::new());
         }
-        response.time = Some(self.now());
+        response.origin = own
+            .https
+            .filter(|_| self.public_server().is_ok_and(|server| server.enabled))
+            .map(|https| https.origin);
         (response.addresses, response.page_port) = (own.addresses, self.daemon().public_port());
         Ok(response)
     }
@@ -220,6 +221,7 @@ impl Node {
             }),
         })?;
         let mut response = response.ok_or(HostError::Unreachable)?;
+        response.handle = response.handle.and_then(|text| handles::parse(&text).ok());
         response.addresses = addresses_of(&host.peer, response.addresses);
         response
             .refused

@@ -141,7 +141,11 @@ impl Invitations<'_> {
             group: group.map(|group| (group.id, group.name().to_owned())),
         };
         Ok(NewInvitation {
-            link: invitation.encode(),
+            link: self
+                .0
+                .snapshot()?
+                .web_links(own)?
+                .invite(&invitation.encode()),
             expires: rfc3339(ticket.expires()),
         })
     }
@@ -241,7 +245,7 @@ impl Invitations<'_> {
                 .write(|writer| writer.tell_name(link.account, &view.display_name, now))?;
         }
         node.changed(Ok(()))?;
-        node.daemon().dial(link.peers().to_vec());
+        node.dial_link(link.peers());
         node.daemon().find(
             link.account,
             Vec::from_iter(link.onion().map(|onion| onion.url())),

@@ -29,7 +29,9 @@ mod foreign_posts;
 mod friends;
 mod gittorrent;
 mod held;
+mod hosted_sites;
 mod hosting;
+mod hosts;
 mod import;
 mod invitations;
 mod messages;
@@ -40,6 +42,7 @@ mod node;
 mod nostr;
 mod notifications;
 mod numeric_ids;
+mod operator;
 mod options;
 mod payment_notices;
 mod payments;
@@ -70,6 +73,12 @@ mod tor;
 mod views;
 pub(crate) mod website;
 
+#[doc(hidden)]
+pub use self::{
+    hosted_sites::{HostedPage, HostedSites},
+    hosts::Hosts,
+    operator::Operator,
+};
 pub use crate::identity::vault::VaultState;
 pub use composer::Composer;
 pub use conversations::{ConversationChange, MessageChange};

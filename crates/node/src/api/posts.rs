@@ -8,7 +8,7 @@ use ourspace_store::Stage;
 
 use super::{daemon::Wake, node::Node};
 use crate::{
-    blog::website::{FEED, WebsiteSettings},
+    blog::website::FEED,
     foreign::{Network, outbox},
     home::HomeError,
     publishing::{
@@ -84,10 +84,11 @@ impl Node {
     /// The URL of the user's feed on the web, to which a long cross-post links.
     pub(super) fn feed_url(&self) -> Result<Option<String>, PublishError> {
         let reader = self.home().store().read()?;
-        let website = WebsiteSettings::get(&reader)?.filter(|site| !site.url.is_empty());
+        let website = super::website::own_url(self.home(), &reader)
+            .map_err(|error| crate::publishing::compose::refusal(error.to_string()))?;
         Ok(KeptExport::get(&reader)?
             .and_then(|export| export.base_url)
-            .or_else(|| Some(website?.url + FEED)))
+            .or_else(|| Some(website? + FEED)))
     }
 
     /// Adds the accounts that a text mentions by name.

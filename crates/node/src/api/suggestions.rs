@@ -120,7 +120,7 @@ impl Node {
             FollowTarget::WebFeed(_) => return Err(LookError::WebFeed),
         };
         if !peers.is_empty() {
-            self.daemon().dial(peers.to_vec());
+            self.dial_link(peers);
         }
         Ok(account)
     }

@@ -6,7 +6,7 @@ use ourspace_e2ee::invitation::Invitation;
 use ourspace_protocol::{
     account::{Account, AccountError},
     feed::model::Target,
-    link::{Address, Link, LinkError},
+    link::{self, Address, Link, LinkError},
     name::Name,
     onion::{Onion, OnionError},
     payment::{PaymentRequest, RequestError},
@@ -90,7 +90,7 @@ impl FollowTarget {
     pub fn link_in(text: &str) -> Option<&str> {
         let mut links = text
             .split(is_blank)
-            .filter(|word| word.starts_with("ourspace:0x"));
+            .filter(|word| link::unwrap_url(word).starts_with("ourspace:0x"));
         links
             .next()
             .filter(|link| links.next().is_none() && !text.trim_matches(is_blank).starts_with(link))
@@ -105,6 +105,12 @@ impl FromStr for FollowTarget {
             return Ok(Self::Invite(invitation.link));
         }
         let text = Self::link_in(text).unwrap_or(text).trim_matches(is_blank);
+        if let Some((page, link)) = link::in_url(text) {
+            return Ok(match invite(link)? {
+                Self::Invite(link) => Self::Invite(link.on_page(page)),
+                other => other,
+            });
+        }
         if PaymentRequest::is_meant(text) {
             return match payment_uri(text).parse() {
                 Ok(PaymentRequest {

@@ -10,7 +10,10 @@ use std::{
 use ourspace_e2ee::post::PostId;
 use ourspace_protocol::{
     account::Account,
-    feed::model::{Item, Target, canonical},
+    feed::{
+        model::{Item, Target, canonical},
+        state::FeedState as _,
+    },
     hash::sha256,
 };
 use ourspace_store::Reader;
@@ -22,7 +25,8 @@ use crate::{
     blog::{
         articles::Article,
         website::{
-            self, FEED, Website, WebsiteChange, WebsiteError, WebsiteReport, WebsiteSettings, write,
+            self, FEED, Website, WebsiteChange, WebsiteError, WebsiteReport, WebsiteSettings,
+            hosted::Hosted, settings::MAX_REPLIES, write,
         },
     },
     home::Home,
@@ -34,8 +38,6 @@ use crate::{
 type Result<T, E = WebsiteError> = std::result::Result<T, E>;
 /// A hash of what a website is made from.
 pub(crate) type Version = [u8; 32];
-
-const MAX_REPLIES: usize = 1_000;
 
 pub(crate) fn version(
     reader: &Reader<'_>,
@@ -81,7 +83,7 @@ impl WebsiteFiles {
         let own = home.account()?;
         let reader = home.store().read()?;
         let Some(settings) =
-            WebsiteSettings::get(&reader)?.or_else(|| preview.then(WebsiteSettings::default))
+            WebsiteSettings::get(&reader, own)?.or_else(|| preview.then(WebsiteSettings::default))
         else {
             return Ok(None);
         };
@@ -94,28 +96,49 @@ impl WebsiteFiles {
                     .1,
             ),
         };
-        let name = percent_decode_str(path).decode_utf8_lossy();
-        Ok(match site.render(&name) {
-            Some(text) => Some(Found::in_memory(
-                if name.contains('.') {
-                    &name
-                } else {
-                    "index.html"
-                },
-                text.into(),
-            )),
-            None => site
-                .render(&format!("{name}/"))
-                .map(|_| Found::Folder(format!("{path}/"))),
-        })
+        Ok(page(&site, path))
     }
+}
+
+/// The file of a website at the path of a URL.
+pub(super) fn page(site: &Website, path: &str) -> Option<Found> {
+    let name = percent_decode_str(path).decode_utf8_lossy();
+    match site.render(&name) {
+        Some(text) => Some(Found::in_memory(
+            if name.contains('.') {
+                &name
+            } else {
+                "index.html"
+            },
+            text.into(),
+        )),
+        None => site
+            .render(&format!("{name}/"))
+            .map(|_| Found::Folder(format!("{path}/"))),
+    }
+}
+
+/// The URL that the user has given their website, or else the one on their mirror.
+pub(super) fn own_url(home: &Home, reader: &Reader<'_>) -> Result<Option<String>, ReadError> {
+    let own = home.account()?;
+    let url = WebsiteSettings::get(reader, own)?
+        .map(|settings| settings.url)
+        .filter(|url| !url.is_empty());
+    Ok(url.or(Hosted::of(&reader.feed(own)?.profile()?).url))
 }
 
 /// Methods fail with a [`WebsiteError`].
 impl Node {
     /// Changes the website's settings. From then on, the node's web servers show the website.
     pub fn change_website(&self, change: WebsiteChange) -> Result<()> {
-        WebsiteSettings::update(self.home(), |settings| settings.apply(change))
+        self.update_website_settings(|settings| settings.apply(change))
+    }
+
+    fn update_website_settings(
+        &self,
+        change: impl FnOnce(&mut WebsiteSettings) -> Result<()>,
+    ) -> Result<()> {
+        self.publish_with(|home, now| WebsiteSettings::update(home, now, change))
     }
 
     /// Shows the current version of a reply on the website, or takes it off.
@@ -136,7 +159,7 @@ impl Node {
                 ));
             }
         }
-        WebsiteSettings::update(self.home(), |settings| {
+        self.update_website_settings(|settings| {
             settings.replies.remove(&reply);
             settings.replies.extend(chosen.replies);
             (settings.replies.len() <= MAX_REPLIES)
@@ -167,9 +190,8 @@ impl Node {
     }
 
     fn set_website_folder(&self, folder: Option<&Path>) -> Result<()> {
-        WebsiteSettings::update(self.home(), |settings| {
+        WebsiteSettings::update_local(self.home(), |settings| {
             (settings.folder, settings.problem) = (folder.map(Path::to_owned), None);
-            Ok(())
         })
     }
 
@@ -190,6 +212,24 @@ pub struct WebLinks {
 }
 
 impl WebLinks {
+    /// An invite link or an invitation within the URL of the Follow page, or as it is without a website.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn invite(&self, link: &str) -> String {
+        self.website
+            .as_ref()
+            .map_or_else(|| link.to_owned(), |url| format!("{url}follow/#{link}"))
+    }
+
+    /// The link to copy for a public post. With its fragment, it works in the app without the web host.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn share(&self, author: Account, item: &Item) -> String {
+        let link = Target::Item(author, item.id);
+        self.post(item)
+            .map_or_else(|| link.to_string(), |url| format!("{url}#{link}"))
+    }
+
     /// The URL of a public post, if there is one.
     #[must_use]
     pub fn post(&self, item: &Item) -> Option<String> {
@@ -207,10 +247,10 @@ impl WebLinks {
 impl Snapshot<'_> {
     /// The website's settings; `None` until the user sets one up.
     pub fn website(&self) -> Result<Option<WebsiteSettings>, ReadError> {
-        Ok(WebsiteSettings::get(&self.reader)?)
+        WebsiteSettings::get(&self.reader, self.own)
     }
 
-    /// The user's website or exported feed, or else the web host that an account announces.
+    /// An account's website on a mirror, the user's own website or exported feed, or else the web host that an account announces.
     pub fn web_links(&self, account: Account) -> Result<WebLinks, ReadError> {
         let mut links = WebLinks::default();
         if account == self.own {
@@ -221,6 +261,11 @@ impl Snapshot<'_> {
             let exported = site::KeptExport::get(&self.reader)?.and_then(|export| export.base_url);
             links.feed =
                 exported.or_else(|| links.website.as_ref().map(|url| format!("{url}{FEED}")));
+        }
+        // A mirror is always current, unlike an uploaded copy.
+        if let Some(url) = Hosted::of(&self.profile(account)?).url {
+            links.website = Some(url.clone());
+            links.feed = Some(url);
         }
         if links.feed.is_none() {
             links.feed = self

@@ -10,7 +10,7 @@ use ourspace_protocol::{account::Account, time::Millis};
 
 use crate::{
     api::{Node, phone_alerts::UNREAD},
-    hosting::{HostCall, HostError, NodeAddresses, alerts::Trigger, server},
+    hosting::{HostCall, HostError, NodeAddresses, alerts::Trigger, user},
 };
 
 const INTERVAL: Duration = Duration::from_secs(2);
@@ -67,7 +67,7 @@ impl Node {
         let NodeAddresses { connected, .. } = self.host_call(HostCall::Addresses)?;
         let reader = self.home().store().read()?;
         let mut current = BTreeMap::new();
-        for user in server::users(&reader)? {
+        for user in user::users(&reader)? {
             for device in user.devices.into_values() {
                 if let Some(url) = device.alerts
                     && reader.heads(user.account)?.epoch() <= user.epoch

@@ -31,11 +31,16 @@ const IDLE_INTERVAL: Duration = Duration::from_mins(1);
 /// How often a removed mirror is tried before it is forgotten: for about an hour.
 const LEAVE_ATTEMPTS: u32 = 120;
 
+/// How long a replaced mirror must have been connected, to hand over the notices and messages that it holds.
+const HANDOVER: Duration = Duration::from_secs(55);
+
 /// The last request to a mirror.
 #[derive(Clone, Copy)]
 struct Attempt {
     /// The request's fingerprint, the pairing, and whether the mirror was connected.
     inputs: ([u8; 32], [u8; 32], bool),
+    /// Since when the mirror is connected.
+    connected: Option<Instant>,
     repeats: u32,
     next: Instant,
 }
@@ -98,18 +103,27 @@ impl Node {
         };
         let (request, _) = host.request(&reader, own)?;
         let fingerprint = client::fingerprint(&reader, own, &request)?;
+        let is_replaced = host.is_replaced(&reader, own)?;
         drop(reader);
         let node: NodeAddresses = self.host_call(HostCall::Addresses)?;
-        let inputs = (fingerprint, host.code, node.connected.contains(&host.peer));
+        self.home()
+            .changes()
+            .set_websocket_only(node.websocket_only && !host.leaving);
+        let connected = node.connected.contains(&host.peer).then(|| {
+            last.and_then(|last| last.connected)
+                .unwrap_or_else(Instant::now)
+        });
+        let inputs = (fingerprint, host.code, connected.is_some());
         let has_outcome = host.answered == inputs.0 || host.failure.is_some();
         let last = last.filter(|last| has_outcome && last.inputs == inputs);
         if last.is_some_and(|last| Instant::now() < last.next) {
             return Ok(last);
         }
         let repeats = last.map_or(0, |last| last.repeats.saturating_add(1));
-        let new = self.exchange(host.clone(), &request, fingerprint)?;
-        let has_left =
-            host.leaving && (new.failure != Some(Refusal::Other) || repeats >= LEAVE_ATTEMPTS);
+        let mut new = self.exchange(host.clone(), &request, fingerprint)?;
+        new.leaving |= is_replaced && connected.is_some_and(|since| since.elapsed() >= HANDOVER);
+        let has_left = host.leaving && new.failure != Some(Refusal::Other)
+            || (host.leaving || is_replaced) && repeats >= LEAVE_ATTEMPTS;
         let backoff = |max| Backoff::new(MIN_INTERVAL, max).delay(repeats);
         let pause = match new.view(&self.home().store().read()?, own)?.state {
             HostState::Synced | HostState::Undelivered => IDLE_INTERVAL,
@@ -131,7 +145,9 @@ impl Node {
                 .write(|writer| client::update(writer, peer, replace))?;
             self.refresh_clients();
         }
+        self.hosts().announce_website();
         Ok(Some(Attempt {
+            connected,
             inputs,
             repeats,
             next: Instant::now() + pause,

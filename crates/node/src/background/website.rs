@@ -43,7 +43,7 @@ impl Node {
         stop: &CancellationToken,
     ) -> Result<Option<Version>, WebsiteError> {
         let reader = self.home().store().read()?;
-        let settings = WebsiteSettings::get(&reader)?.unwrap_or_default();
+        let settings = WebsiteSettings::get(&reader, self.account())?.unwrap_or_default();
         let Some(folder) = &settings.folder else {
             return Ok(None);
         };
@@ -72,10 +72,7 @@ impl Node {
             .filter(|error| !matches!(error, WebsiteError::Export(ExportError::Stopped)))
             .map(ToString::to_string);
         if problem != settings.problem {
-            WebsiteSettings::update(self.home(), |settings| {
-                settings.problem = problem;
-                Ok(())
-            })?;
+            WebsiteSettings::update_local(self.home(), |settings| settings.problem = problem)?;
         }
         result.map(|_| current)
     }

@@ -30,6 +30,9 @@ pub enum HostCall {
         /// Whether the host may be on a private network.
         private: bool,
     },
+    /// Returns [`HttpsCheck`](super::view::HttpsCheck).
+    #[doc(hidden)]
+    CheckHttps,
 }
 
 impl fmt::Debug for HostCall {
@@ -48,4 +51,11 @@ pub struct NodeAddresses {
     pub addresses: Vec<String>,
     /// The IDs of the connected peers.
     pub connected: Vec<String>,
+    /// Whether all its direct connections beyond the local network are WebSockets.
+    #[doc(hidden)]
+    #[serde(default)]
+    pub websocket_only: bool,
+    /// Its HTTPS server.
+    #[doc(hidden)]
+    pub https: Option<super::view::HttpsStatus>,
 }

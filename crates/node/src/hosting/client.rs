@@ -10,7 +10,7 @@ use ourspace_protocol::{
     account::Account,
     feed::model::ItemId,
     hash::sha256,
-    host::{MAX_ACCOUNTS, PairingCode, Refusal, Request, Response},
+    host::{Action, MAX_ACCOUNTS, PairingCode, Refusal, Request, Response},
     link::Address,
     time::Millis,
     tox::Peer,
@@ -18,7 +18,7 @@ use ourspace_protocol::{
 use ourspace_store::{Delivery, MessageBody, Pending, Reader, StoreError, Writer};
 use serde::{Deserialize, Serialize};
 
-use super::{HostState, HostView, alerts};
+use super::{HostState, HostView, alerts, handles};
 use crate::{
     home::{Home, held::SCHEDULED_DRAFTS},
     messages::contacts,
@@ -46,6 +46,8 @@ pub(crate) struct Host {
     pub(crate) is_behind: bool,
     /// Why the last request failed; [`Refusal::Other`] includes no response.
     pub(crate) failure: Option<Refusal>,
+    /// The peer ID of the mirror to which the user is moving.
+    pub(crate) successor: Option<String>,
 }
 
 pub(crate) fn hosts(reader: &Reader<'_>) -> Result<Vec<Host>, StoreError> {
@@ -73,7 +75,7 @@ pub(crate) fn update(
 pub fn mirror_addresses(home: &Home) -> Result<Vec<String>, StoreError> {
     let mut hosts = hosts(&home.store().read()?)?;
     let is_tor_only = home.is_tor_only()?;
-    hosts.retain(|host| !is_tor_only && !host.leaving && host.failure != Some(Refusal::NotPaired));
+    hosts.retain(|host| !is_tor_only && host.is_active());
     hosts.sort_by_key(|host| host.failure.is_some());
     let mut all: Vec<_> = hosts
         .iter()
@@ -81,6 +83,13 @@ pub fn mirror_addresses(home: &Home) -> Result<Vec<String>, StoreError> {
         .collect();
     all.sort_by_key(|(rank, _)| *rank);
     Ok(all.iter().map(|(_, one)| one.as_str().to_owned()).collect())
+}
+
+/// The URL of the user's website on one of their mirrors.
+pub(crate) fn website(reader: &Reader<'_>, own: Account) -> Result<Option<String>, StoreError> {
+    let mut all = hosts(reader)?;
+    all.sort_by_key(|host| (host.successor.is_some(), host.response.handle.is_none()));
+    Ok(all.iter().find_map(|host| host.website(own)))
 }
 
 /// Includes the account's epoch: a revocation keeps the feed's root, but the mirror has to learn of it.
@@ -107,7 +116,22 @@ impl Host {
             answered: [0; 32],
             is_behind: false,
             failure: None,
+            successor: None,
         }
+    }
+
+    /// Whether it hosts the user, as far as this device knows.
+    pub(crate) fn is_active(&self) -> bool {
+        !self.leaving && self.failure != Some(Refusal::NotPaired)
+    }
+
+    fn website(&self, own: Account) -> Option<String> {
+        let url = handles::website(
+            self.response.origin.as_ref()?,
+            own,
+            self.response.handle.as_deref(),
+        );
+        Some(url).filter(|url| self.is_active() && handles::is_website(url))
     }
 
     fn ip_addresses(&self) -> impl Iterator<Item = Address> {
@@ -127,6 +151,9 @@ impl Host {
         let mut request = Request::default();
         request.leave = self.leaving;
         if self.leaving {
+            request.action = website(reader, own)?
+                .filter(|_| self.successor.is_some())
+                .map(Action::Redirect);
             return Ok((request, 0));
         }
         let mut accounts = Vec::new();
@@ -160,6 +187,27 @@ impl Host {
         Ok((request, skipped))
     }
 
+    /// Whether the mirror that replaces it has the user's whole feed.
+    pub(crate) fn is_replaced(
+        &self,
+        reader: &Reader<'_>,
+        own: Account,
+    ) -> Result<bool, StoreError> {
+        let Some(peer) = &self.successor else {
+            return Ok(false);
+        };
+        let Some(successor) = reader
+            .setting::<Self>(&format!("{HOSTS}{peer}"))?
+            .filter(Self::is_active)
+        else {
+            return Ok(false);
+        };
+        // It may have media that this device lacks.
+        let has_all_files =
+            successor.response.files >= self.response.files || !reader.lacks_media(own)?;
+        Ok(has_all_files && successor.view(reader, own)?.state <= HostState::Undelivered)
+    }
+
     /// Compares the last response with the store, so a new post counts before the daemon has seen it.
     pub(crate) fn view(&self, reader: &Reader<'_>, own: Account) -> Result<HostView, StoreError> {
         let (request, skipped) = self.request(reader, own)?;
@@ -191,6 +239,10 @@ impl Host {
             id: self.peer.clone(),
             state,
             contacts: self.contacts,
+            handle: response.handle.clone(),
+            website: self.website(own),
+            guests: response.guests,
+            moving: self.successor.is_some(),
             accounts: request.accounts.len(),
             skipped,
             used: response.used,

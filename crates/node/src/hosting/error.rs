@@ -66,4 +66,20 @@ pub enum HostError {
     /// Any other failure.
     #[error("{0}")]
     Other(String),
+    /// The text is not a handle.
+    #[error("a handle has 2 to 30 letters from a to z, digits, - or _, and starts with a letter")]
+    Handle,
+    /// The mirror's version lacks the feature.
+    #[error(
+        "this mirror runs an older version of OurSpace, which cannot do that: ask its operator to update it"
+    )]
+    Outdated,
+    /// The device has no mirror, or several and none was named.
+    #[error(
+        "this needs one mirror: add one with `ourspace host add`, or choose among several with --mirror ID"
+    )]
+    WhichMirror,
+    /// The URL names no file of a user.
+    #[error("no such file: give the URL of an image, another file or a post on a user's website")]
+    NoFile,
 }

@@ -6,7 +6,7 @@
 //! A mirror-only home has a placeholder account and no keys, and its daemon leaves out the services
 //! that need them. On a user's device, `background::hosts` sends each mirror a signed list of
 //! accounts (`protocol::host`), through `daemon::hosting` and `p2p`, which does not read it.
-//! `server` turns the lists into follows, and ordinary mirroring does the rest. `client` compares
+//! `feeds` turns the lists into follows, and ordinary mirroring does the rest. `client` compares
 //! the response with the store to say whether it is safe to go offline. On both sides,
 //! `background::alerts` posts to ntfy.
 
@@ -14,7 +14,13 @@ pub(crate) mod alerts;
 mod call;
 pub(crate) mod client;
 mod error;
+mod feeds;
+pub(crate) mod guests;
+pub(crate) mod handles;
 pub(crate) mod server;
+pub(crate) mod status;
+pub(crate) mod takedown;
+pub(crate) mod user;
 mod view;
 
 pub use alerts::ALERT_TEXT;
@@ -25,3 +31,5 @@ pub use server::{DEFAULT_QUOTA, init};
 pub use view::{
     AlertsView, HostPairing, HostState, HostView, HostedUser, HostingView, MirrorStatus,
 };
+#[doc(hidden)]
+pub use view::{HttpsCheck, HttpsStatus, PageReport};

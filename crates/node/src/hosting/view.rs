@@ -2,9 +2,15 @@
 
 use std::fmt;
 
-use ourspace_protocol::account::Account;
+use ourspace_protocol::{
+    account::Account,
+    host::PairingCode,
+    link::Address,
+    seams::is_public,
+    time::{Millis, rfc3339},
+};
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// The mirrors that this device uses or, on a mirror, its users.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
@@ -38,6 +44,14 @@ pub struct HostView {
     pub quota: u64,
     /// The URL of the user's public page there.
     pub page: Option<String>,
+    /// The user's handle there.
+    pub handle: Option<String>,
+    /// The URL of the user's website there, if it has a domain name.
+    pub website: Option<String>,
+    /// How many more guests the user may invite; null if its version has no guests.
+    pub guests: Option<u32>,
+    /// Whether the user is moving away from it.
+    pub moving: bool,
     /// Its multiaddrs.
     pub addresses: Vec<String>,
 }
@@ -60,6 +74,48 @@ pub struct MirrorStatus {
     pub limit: u64,
     /// Whether it leaves out media that is within a user's quota.
     pub full: bool,
+    /// Its HTTPS server.
+    pub https: Option<HttpsStatus>,
+    /// How many guests each user may invite.
+    pub allowance: u32,
+    /// Visitors' reports, oldest first.
+    pub reports: Vec<PageReport>,
+}
+
+/// The HTTPS server of a mirror.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct HttpsStatus {
+    /// Its URL, without a final slash.
+    pub origin: String,
+    /// When its certificate expires (RFC 3339); null behind a proxy.
+    pub expires: Option<String>,
+    /// Why the certificate is missing or was not renewed.
+    pub problem: Option<String>,
+}
+
+/// What a mirror finds when it connects to its own name. A check that could not be made is `None`.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct HttpsCheck {
+    /// Whether the name leads to it.
+    pub name: Option<Result<String, String>>,
+    /// Whether the port answers.
+    pub port: Option<Result<String, String>>,
+    /// Whether the certificate is valid.
+    pub certificate: Option<Result<String, String>>,
+}
+
+/// A visitor's report of a public page.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct PageReport {
+    /// Its number.
+    pub id: u32,
+    /// The page's URL.
+    pub page: String,
+    /// What the visitor wrote.
+    pub reason: String,
+    /// When (RFC 3339).
+    pub date: String,
 }
 
 /// A user of this mirror.
@@ -82,6 +138,10 @@ pub struct HostedUser {
     pub quota: u64,
     /// Whether some of their media does not fit.
     pub over_quota: bool,
+    /// Their handle.
+    pub handle: Option<String>,
+    /// For a guest, the user whose allowance has admitted them.
+    pub sponsor: Option<Account>,
 }
 
 /// A new pairing code.
@@ -131,6 +191,18 @@ pub enum HostState {
     Revoked,
     /// Its operator has removed the user.
     Removed,
+}
+
+impl HostPairing {
+    pub(crate) fn new(code: &PairingCode, expires: Millis) -> Self {
+        let is_private =
+            |text: &String| text.parse().is_ok_and(|one: Address| !is_public(one.ip()));
+        Self {
+            works_outside_lan: !code.addresses.iter().all(is_private),
+            code: code.to_string(),
+            expires: rfc3339(expires),
+        }
+    }
 }
 
 impl fmt::Debug for HostPairing {

@@ -10,6 +10,7 @@ use ourspace_protocol::{
         model::{Item, ItemId, Target},
         state::{FeedState as _, StateError},
     },
+    link::unwrap_url,
     time::{Millis, rfc3339},
 };
 use ourspace_store::{Reader, StoreError};
@@ -229,7 +230,7 @@ enum Name {
 }
 
 fn named(text: &str) -> Option<Name> {
-    let text = text.trim();
+    let text = unwrap_url(text).trim();
     if let Ok(Target::Item(account, id)) = text.parse() {
         return Some(Name::Item(account, id));
     }

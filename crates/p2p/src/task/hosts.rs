@@ -16,6 +16,7 @@ use crate::{
     address::parse,
     bytes_protocol::Event,
     handle::{HostCommand, HostRequest},
+    websocket_transport::WebSockets,
 };
 
 type Handled = (ResponseChannel<Vec<u8>>, Vec<u8>);
@@ -29,8 +30,8 @@ struct Outgoing {
     is_repeated: bool,
 }
 
-#[derive(Default)]
 pub(super) struct Hosts {
+    websockets: WebSockets,
     /// The user's mirrors.
     pub(super) mirrors: BTreeSet<PeerId>,
     sent: HashMap<OutboundRequestId, Outgoing>,
@@ -39,7 +40,26 @@ pub(super) struct Hosts {
     pub(super) handling: JoinSet<Handled>,
 }
 
+impl Hosts {
+    pub(super) fn new(websockets: WebSockets) -> Self {
+        Self {
+            websockets,
+            mirrors: BTreeSet::new(),
+            sent: HashMap::new(),
+            server: None,
+            handling: JoinSet::new(),
+        }
+    }
+}
+
 impl Task {
+    /// The handle of its WebSocket transport.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn websockets(&self) -> WebSockets {
+        self.hosts.websockets.clone()
+    }
+
     pub(super) fn host_command(&mut self, command: HostCommand) {
         match command {
             HostCommand::Serve(server) => self.hosts.server = Some(server),
@@ -57,6 +77,7 @@ impl Task {
                     .iter()
                     .for_each(|one| self.reach.neighbours.trust(one));
                 addresses.extend(reported.iter().filter_map(dialable));
+                self.hosts.websockets.allow(mirror, addresses.clone());
                 self.send_host_request(Outgoing {
                     mirror,
                     addresses,

@@ -21,7 +21,8 @@ use super::{
 };
 use crate::{
     address::{
-        host_name, is_ipv6, is_onion, is_outside, is_quic, is_supported, port, without_peer,
+        host_name, is_ipv6, is_onion, is_outside, is_quic, is_supported, is_websocket, port,
+        without_peer,
     },
     autonat::ProbeResult,
     dial_filter,
@@ -73,7 +74,9 @@ impl Reach {
 
 /// Whether two addresses have the same transport and IP version.
 fn is_same_kind(one: &Multiaddr, other: &Multiaddr) -> bool {
-    (is_quic(one), is_ipv6(one)) == (is_quic(other), is_ipv6(other))
+    [is_quic, is_websocket, is_ipv6]
+        .iter()
+        .all(|has| has(one) == has(other))
 }
 
 impl Task {

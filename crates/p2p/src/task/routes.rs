@@ -7,7 +7,7 @@ use libp2p::{Multiaddr, PeerId, identify, kad::store::RecordStore, swarm::Connec
 
 use super::{Task, relays::HOP};
 use crate::{
-    address::{host_name, is_ipv6, is_outside, is_supported, onion},
+    address::{host_name, is_ipv6, is_outside, is_supported, is_websocket, onion},
     dht,
     dial_filter::is_relayed,
     peer_protocol,
@@ -30,7 +30,8 @@ impl Task {
             }
             let relays = info.protocols.contains(&HOP);
             // Links carry IP addresses only, so a relay that was dialled by name needs one.
-            if relays && host_name(&known.address).is_some() {
+            // One that took a WebSocket is not reached at any other.
+            if relays && host_name(&known.address).is_some() && !is_websocket(&known.address) {
                 let mut listed = info.listen_addrs.iter();
                 let public =
                     |one: &&Multiaddr| is_outside(one) && is_supported(one) && !is_relayed(one);

@@ -12,6 +12,7 @@ use tokio::sync::{mpsc, watch};
 use super::{
     Task, conn_limit,
     gossip::Gossip,
+    hosts::Hosts,
     ipfs::{self, Bootstrap},
     onion::Onions,
     peers::Peers,
@@ -29,6 +30,7 @@ use crate::{
     internet::Internet,
     metering::Meter,
     transport::{self, Kinds},
+    websocket_transport::WebSockets,
 };
 
 /// Capacity of the command channel.
@@ -75,7 +77,7 @@ impl Task {
         config: &Config,
         internet: &Internet,
     ) -> Result<(Node, mpsc::Receiver<Event>, Self), NodeError> {
-        let (swarm, reach, memory) = swarm(config, internet)?;
+        let (swarm, reach, memory, websockets) = swarm(config, internet)?;
         let own = *swarm.local_peer_id();
         let (commands, come) = mpsc::channel(COMMANDS);
         let (events, told) = mpsc::channel(EVENTS);
@@ -104,7 +106,7 @@ impl Task {
             gittorrent: Default::default(),
             contacts: Default::default(),
             successions: Default::default(),
-            hosts: Default::default(),
+            hosts: Hosts::new(websockets),
             peer_requests: BTreeMap::new(),
             counts: BTreeMap::from_iter(reach.onions.lacks_quic.then_some(("quic_unsupported", 1))),
             deferred: Vec::new(),
@@ -135,7 +137,7 @@ impl Task {
 fn swarm(
     config: &Config,
     internet: &Internet,
-) -> Result<(Swarm<Behaviour>, Reach, Meter), NodeError> {
+) -> Result<(Swarm<Behaviour>, Reach, Meter, WebSockets), NodeError> {
     let key = key(&config.seed)?;
     let listen = addresses(&config.listen)?;
     let kinds = Kinds::of(&listen);
@@ -168,7 +170,7 @@ fn swarm(
     }
     let external = addresses(&internet.external_addresses)?;
     let reach = Reach::new(built.relayed, built.neighbours, external, onions);
-    Ok((swarm, reach, built.memory))
+    Ok((swarm, reach, built.memory, built.websockets))
 }
 
 /// Whether Winsock lacks a socket option that QUIC needs (WSAENOPROTOOPT, WSAEOPNOTSUPP), as under

@@ -243,16 +243,30 @@ impl Writer<'_> {
         let rows = find.query_map([], |row| row.get(0).map(Account))?;
         let before: BTreeSet<Account> = rows.collect::<Result<_, _>>()?;
         for account in before.symmetric_difference(accounts) {
-            let sql = match accounts.contains(account) {
-                true => "INSERT INTO shared_feed VALUES (?)",
-                false => "DELETE FROM shared_feed WHERE account = ?",
-            };
-            let number = self.number(*account)?;
-            let trees = self.take_trees(number)?;
-            self.conn.execute(sql, [number])?;
-            self.give_trees(number, trees)?;
+            self.share_feed(*account, accounts.contains(account))?;
         }
         Ok(())
+    }
+
+    /// The same for one account.
+    #[doc(hidden)]
+    pub fn share_feed(&self, account: Account, on: bool) -> Result<(), StoreError> {
+        let number = self.number(account)?;
+        if on
+            == self
+                .conn
+                .prepare_cached("SELECT 1 FROM shared_feed WHERE account = ?")?
+                .exists([number])?
+        {
+            return Ok(());
+        }
+        let sql = match on {
+            true => "INSERT INTO shared_feed VALUES (?)",
+            false => "DELETE FROM shared_feed WHERE account = ?",
+        };
+        let trees = self.take_trees(number)?;
+        self.conn.execute(sql, [number])?;
+        self.give_trees(number, trees)
     }
 
     /// Like [`forget`](Self::forget), but erases the posts' terms from the search index

@@ -103,6 +103,17 @@ impl PublicKubo {
         })
     }
 
+    /// Makes it trust a certificate authority, before its first secure WebSocket.
+    ///
+    /// # Errors
+    /// If it is not [current](Self::is_current).
+    pub fn trust(&self, authority: &Path) -> Result<()> {
+        let Program::Current(daemon) = &self.program else {
+            anyhow::bail!("this needs a current Kubo");
+        };
+        Ok(fs::copy(authority, daemon.repo.path().join("authority.pem")).map(drop)?)
+    }
+
     /// Connects to a peer.
     ///
     /// # Errors
@@ -133,6 +144,7 @@ impl Daemon {
         let path = repo.path().join("log");
         let log = fs::File::create(&path)?;
         let mut command = ipfs(host, &program, repo.path());
+        command.env("SSL_CERT_FILE", repo.path().join("authority.pem"));
         command.arg("daemon").stdout(log.try_clone()?).stderr(log);
         let daemon = Self {
             child: command.spawn().context("cannot start Kubo")?,

@@ -1,6 +1,7 @@
 // Shows a feed, checked byte by byte, to anybody's browser.
 import { Altered, Missing, Site, named } from "./site.js";
 import { offerPayment } from "./pay.js";
+import { findPost } from "./post.js";
 import { showCounts, showProfile } from "./profile.js";
 import WORDS from "./words.js";
 
@@ -11,6 +12,7 @@ const say = (key, name) => WORDS[lang]["reader-" + key].replace("{x}", () => nam
 Object.assign(document.documentElement, { lang, dir: WORDS[lang].dir });
 $("#state").textContent = say("checking");
 const feed = new URLSearchParams(location.search).get("feed");
+const linked = new URLSearchParams(location.search).get("post");
 const site = new Site(new URL(feed ? `../../../feeds/${feed}/` : "../../../", location));
 
 // What an author wrote is made anew out of these parts, and of nothing else.
@@ -103,7 +105,8 @@ function show(item) {
 async function read() {
   await site.open(Date.now());
   if (feed && site.record.account.toLowerCase() !== feed.toLowerCase()) throw new Altered("record.cbor");
-  return JSON.parse(await (await site.top("feed.json")).text());
+  const shown = JSON.parse(await (await site.top("feed.json")).text());
+  return { ...shown, post: linked && (await findPost(site, linked)) };
 }
 // A clock that is behind, or an old page like this one, is no fault of the copy.
 const OWN = ["from_the_future", "unknown_version"];
@@ -125,7 +128,8 @@ try {
   showProfile(site, WORDS[lang]).catch(() => {});
   $("#state").className = "genuine";
   $("#state").textContent = say("genuine", new Date(timestamp).toLocaleString(lang, { dateStyle: "medium", timeStyle: "short" }));
-  $("#posts").append(...shown.items.map(show));
+  if (linked && !shown.post) Object.assign($("#state"), { className: "altered", textContent: say("no-post") });
+  else $("#posts").append(...(linked ? [shown.post] : shown.items).map(show));
   offerPayment(account, document.title, WORDS[lang]);
 } catch (error) {
   $("#state").className = "altered";

@@ -67,6 +67,50 @@ pub(super) const ROUTES: &[Route] = &[
         None,
         remove_user,
     ),
+    taking(
+        route(
+            "PUT",
+            "/hosts/{mirror}/handle",
+            "Change the handle of the user's website on a mirror.",
+            Some("host"),
+            set_handle,
+        ),
+        "host_handle",
+    ),
+    route(
+        "POST",
+        "/hosts/{mirror}/guests",
+        "Create a code that admits one guest to a mirror.",
+        Some("host-pair"),
+        invite,
+    ),
+    taking(
+        route(
+            "PUT",
+            "/hosting/allowance",
+            "On a mirror: set how many guests each user may invite.",
+            Some("host"),
+            set_allowance,
+        ),
+        "host_allowance",
+    ),
+    taking(
+        route(
+            "POST",
+            "/hosting/removals",
+            "On a mirror: delete and block a user's file.",
+            None,
+            remove_file,
+        ),
+        "host_file",
+    ),
+    route(
+        "DELETE",
+        "/hosting/reports/{report}",
+        "On a mirror: dismiss a visitor's report.",
+        None,
+        dismiss,
+    ),
     route(
         "GET",
         "/phone/alerts",
@@ -100,6 +144,32 @@ pub(super) struct NewHost {
     code: String,
     /// Whether the mirror is told the user's friends and contacts, and so keeps their messages.
     contacts: bool,
+    /// The handle of the user's website there.
+    handle: Option<String>,
+    /// Whether to stop using the other mirrors once this one has everything.
+    #[serde(default)]
+    replace: bool,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct NewHandle {
+    /// 2 to 30 letters, digits, `-` or `_`, starting with a letter.
+    handle: String,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Allowance {
+    /// The guests of each user, including those whom the guests invite.
+    guests: u8,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Removal {
+    /// The URL of the file, or of a post for all its files.
+    url: String,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -139,8 +209,14 @@ fn status(call: &ApiCall) -> Result<Answer, Problem> {
 
 fn add(call: &ApiCall) -> Result<Answer, Problem> {
     let node = node(call)?;
-    let NewHost { code, contacts } = call.object()?;
-    node.add_host(&code, contacts)?;
+    let NewHost {
+        code,
+        contacts,
+        handle,
+        replace,
+    } = call.object()?;
+    node.hosts()
+        .add(&code, contacts, handle.as_deref(), replace)?;
     status(call).map(Answer::made)
 }
 
@@ -174,6 +250,47 @@ fn set_quota(call: &ApiCall) -> Result<Answer, Problem> {
 
 fn remove_user(call: &ApiCall) -> Result<Answer, Problem> {
     node(call)?.remove_user(call.account()?)?;
+    Ok(Answer::done())
+}
+
+fn set_handle(call: &ApiCall) -> Result<Answer, Problem> {
+    let hosts = node(call)?.hosts();
+    let NewHandle { handle } = call.object()?;
+    hosts.set_handle(call.path.get("mirror").map(String::as_str), &handle)?;
+    status(call)
+}
+
+fn invite(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(
+        &node(call)?
+            .hosts()
+            .invite(call.path.get("mirror").map(String::as_str))?,
+    )
+    .map(Answer::made)
+}
+
+fn set_allowance(call: &ApiCall) -> Result<Answer, Problem> {
+    let node = node(call)?;
+    let Allowance { guests } = call.object()?;
+    node.operator()?.set_allowance(guests)?;
+    status(call)
+}
+
+fn remove_file(call: &ApiCall) -> Result<Answer, Problem> {
+    let node = node(call)?;
+    let Removal { url } = call.object()?;
+    node.operator()?.remove_file(&url)?;
+    Ok(Answer::done())
+}
+
+fn dismiss(call: &ApiCall) -> Result<Answer, Problem> {
+    let node = node(call)?;
+    let report = call
+        .path
+        .get("report")
+        .and_then(|id| id.parse().ok())
+        .ok_or_else(Problem::absent)?;
+    node.operator()?.dismiss(Some(report))?;
     Ok(Answer::done())
 }
 

@@ -282,9 +282,14 @@ pub(super) fn health(call: &ApiCall) -> Result<Answer, Problem> {
 pub(super) fn invite(call: &ApiCall) -> Result<Answer, Problem> {
     let node = &call.app.node;
     let invite = node.named_invite(Handle::current().block_on(node.invite()))?;
-    let text = crate::explain::Explain::english().invitation(node, &invite.invite.link)?;
+    let url = node
+        .snapshot()?
+        .web_links(node.account())?
+        .invite(&invite.invite.link);
+    let text = crate::explain::Explain::english().invitation(node, &url)?;
     Answer::of(&Invitation {
         invite: &invite,
+        url: &url,
         text: &text,
     })
 }

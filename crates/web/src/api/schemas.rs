@@ -297,6 +297,12 @@ const REQUESTS: &[Entry] = schemas! {
     "guardian_release" as GuardianRelease: super::recovery::Release;
     /// A mirror's options.
     "host_change" as HostChange: super::hosts::Change;
+    /// How many guests a user may invite.
+    "host_allowance" as HostAllowance: super::hosts::Allowance;
+    /// A file to remove from a mirror.
+    "host_file" as HostFile: super::hosts::Removal;
+    /// A handle on a mirror.
+    "host_handle" as HostHandle: super::hosts::NewHandle;
     /// A user's quota.
     "host_quota" as HostQuota: super::hosts::Quota;
     /// What to make magnet links for.
@@ -384,6 +390,8 @@ const PARAMETERS: &[Entry] = schemas! {
     "message_id" as MessageId: String;
     /// A mirror's peer ID.
     "mirror" as Mirror: String;
+    /// The ID of a visitor's report.
+    "report" as ReportId: u32;
     /// A payment's ID.
     "payment_id" as PaymentId: String;
     /// The name of a feed or a list.

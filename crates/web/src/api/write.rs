@@ -18,6 +18,7 @@ use ourspace_node::{
 use ourspace_protocol::{
     account::Account,
     feed::model::{Attachment, ItemId, Labels, Target},
+    link::unwrap_url,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, de::DeserializeOwned};
@@ -243,22 +244,27 @@ impl Targets {
                 "an item can have only one target: reply, quote, repost or like",
             ));
         }
+        let unwrapped = |target: &Target| {
+            unwrap_url(&target.to_string())
+                .parse()
+                .unwrap_or_else(|_| target.clone())
+        };
         Ok(match self {
             Self {
                 reply_to: Some(target),
                 ..
-            } => Relation::Reply(target.clone()),
+            } => Relation::Reply(unwrapped(target)),
             Self {
                 quote: Some(target),
                 ..
-            } => Relation::Quote(target.clone()),
+            } => Relation::Quote(unwrapped(target)),
             Self {
                 repost: Some(target),
                 ..
-            } => Relation::Repost(target.clone()),
+            } => Relation::Repost(unwrapped(target)),
             Self {
                 like: Some(target), ..
-            } => Relation::Like(target.clone(), None),
+            } => Relation::Like(unwrapped(target), None),
             _ => Relation::Post,
         })
     }

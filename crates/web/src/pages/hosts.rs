@@ -2,10 +2,13 @@
 
 use askama::Template;
 use axum::{Form, response::Response};
-use ourspace_node::hosting::HostView;
+use ourspace_node::hosting::{HostPairing, HostView};
 use serde::Deserialize;
 
-use super::request::{PageRequest, Shell, go, html};
+use super::{
+    error::PageError,
+    request::{PageRequest, Shell, go, html},
+};
 use crate::explain::{Explain, Finding};
 
 const PATH: &str = "/settings/mirror";
@@ -15,6 +18,8 @@ const PATH: &str = "/settings/mirror";
 struct Page {
     shell: Shell,
     tor_only: bool,
+    /// A new guest code, after its instructions.
+    code: Option<(String, String)>,
     /// Each mirror, after its state and details.
     hosts: Vec<(Finding, Vec<String>, HostView)>,
 }
@@ -23,6 +28,9 @@ struct Page {
 pub(super) struct Add {
     code: String,
     contacts: Option<String>,
+    #[serde(default)]
+    handle: String,
+    replace: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -32,39 +40,73 @@ pub(super) struct Change {
     contacts: Option<bool>,
 }
 
+#[derive(Deserialize)]
+pub(super) struct Chosen {
+    id: String,
+    #[serde(default)]
+    handle: String,
+}
+
 pub(super) async fn page(request: PageRequest) -> Response {
+    request.answer(|request| render(request, None)).await
+}
+
+pub(super) async fn invite(request: PageRequest, Form(form): Form<Chosen>) -> Response {
     request
-        .answer(|request| {
-            let snapshot = request.snapshot()?;
-            let words = request.words;
-            let explain = |host: HostView| {
-                (
-                    Explain(words).host(host.state),
-                    Explain(words).host_details(&host),
-                    host,
-                )
-            };
-            html(&Page {
-                shell: request.shell(&request.view(&snapshot)?, "settings", words.t("mirror"))?,
-                tor_only: snapshot.is_tor_only()?,
-                hosts: request
-                    .node()
-                    .hosting()?
-                    .hosts
-                    .into_iter()
-                    .map(explain)
-                    .collect(),
-            })
+        .answer(move |request| {
+            render(
+                request,
+                Some(request.node().hosts().invite(Some(&form.id))?),
+            )
         })
         .await
+}
+
+pub(super) async fn set_handle(request: PageRequest, Form(form): Form<Chosen>) -> Response {
+    request
+        .answer(move |request| {
+            request
+                .node()
+                .hosts()
+                .set_handle(Some(&form.id), &form.handle)?;
+            Ok(go(PATH))
+        })
+        .await
+}
+
+fn render(request: &PageRequest, code: Option<HostPairing>) -> Result<Response, PageError> {
+    let snapshot = request.snapshot()?;
+    let words = request.words;
+    let explain = |host: HostView| {
+        (
+            Explain(words).host(host.state),
+            Explain(words).host_details(&host),
+            host,
+        )
+    };
+    html(&Page {
+        shell: request.shell(&request.view(&snapshot)?, "settings", words.t("mirror"))?,
+        tor_only: snapshot.is_tor_only()?,
+        hosts: request
+            .node()
+            .hosting()?
+            .hosts
+            .into_iter()
+            .map(explain)
+            .collect(),
+        code: code.map(|code| (Explain(words).host_pairing(&code), code.code)),
+    })
 }
 
 pub(super) async fn add(request: PageRequest, Form(form): Form<Add>) -> Response {
     request
         .answer(move |request| {
-            request
-                .node()
-                .add_host(&form.code, form.contacts.is_some())?;
+            request.node().hosts().add(
+                &form.code,
+                form.contacts.is_some(),
+                Some(form.handle.trim()).filter(|handle| !handle.is_empty()),
+                form.replace.is_some(),
+            )?;
             Ok(go(PATH))
         })
         .await

@@ -4,7 +4,7 @@ use askama::Template;
 use axum::{Form, extract::Query, response::Response};
 use ourspace_media::Qr;
 use ourspace_node::sync::connectivity::Invite;
-use ourspace_protocol::{feed::model::Target, tox::Peer};
+use ourspace_protocol::{feed::model::Target, link::unwrap_url, tox::Peer};
 
 use super::{
     error::PageError,
@@ -18,6 +18,8 @@ use crate::{explain::Explain, view::Person};
 struct Page {
     shell: Shell,
     invite: Invite,
+    /// Its link, as a web URL if the user has a website.
+    url: String,
     /// A new invitation to be friends with its instructions, or the link of `group`.
     invitation: String,
     group: Option<Peer>,
@@ -73,6 +75,7 @@ pub(super) async fn invite(
             html(&Page {
                 shell,
                 group,
+                url: snapshot.web_links(request.own())?.invite(&invite.link),
                 name: snapshot.name_of(request.own())?.map(|name| name.display()),
                 invitation: match group {
                     Some(_) => link.clone(),
@@ -106,7 +109,7 @@ pub(super) fn show_link(request: &PageRequest, link: &str) -> Result<Response, P
     if let Some(path) = super::invitation::path(link)? {
         return Ok(go(&path));
     }
-    if let Ok(Target::Item(account, id)) = link.parse() {
+    if let Ok(Target::Item(account, id)) = unwrap_url(link).parse() {
         return Ok(go(&format!("/at/{account}/{id}")));
     }
     let account = request.node().friend_target(&link.parse()?)?;

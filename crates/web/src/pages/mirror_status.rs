@@ -96,6 +96,31 @@ pub(super) async fn change(request: PageRequest, Form(form): Form<Change>) -> Re
 }
 
 #[derive(Deserialize)]
+pub(super) struct Moderation {
+    allowance: Option<u8>,
+    /// The URL of a file to remove.
+    url: Option<String>,
+    /// A report's ID, or `all`.
+    dismiss: Option<String>,
+}
+
+pub(super) async fn moderate(request: PageRequest, Form(form): Form<Moderation>) -> Response {
+    request
+        .answer(move |request| {
+            let operator = request.node().operator()?;
+            form.allowance
+                .map(|guests| operator.set_allowance(guests))
+                .transpose()?;
+            form.url.map(|url| operator.remove_file(&url)).transpose()?;
+            form.dismiss
+                .map(|id| operator.dismiss(id.parse().ok()))
+                .transpose()?;
+            Ok(go("/"))
+        })
+        .await
+}
+
+#[derive(Deserialize)]
 pub(super) struct TokenForm {
     #[serde(default)]
     name: String,

@@ -163,6 +163,7 @@ pub(crate) fn mirror_router(app: Arc<AppState>) -> Router {
     Router::new()
         .route("/", get(mirror_status::page).post(mirror_status::change))
         .route("/tokens", post(mirror_status::token))
+        .route("/moderate", post(mirror_status::moderate))
         .route("/network/public", post(network::share))
         .merge(open())
         .fallback(|| async { request::go("/") })
@@ -206,6 +207,11 @@ fn settings_and_access() -> Router<Arc<AppState>> {
         .route("/settings/phone/revoke", post(phone::revoke))
         .route("/settings/phone/alerts", post(phone::alerts))
         .route("/settings/mirror", get(hosts::page).post(hosts::add))
+        .route("/settings/mirror/handle", post(hosts::set_handle))
+        .route(
+            "/settings/mirror/invite",
+            get(hosts::page).post(hosts::invite),
+        )
         .route("/settings/mirror/change", post(hosts::change))
         .merge(connections::router())
         .merge(

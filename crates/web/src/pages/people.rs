@@ -11,7 +11,7 @@ use ourspace_node::{
     api::{FollowOptions, FollowTarget, LookError, SuggestionGroup, TargetError},
     people::starter_pack::StarterPack,
 };
-use ourspace_protocol::{account::Account, feed::model::Target};
+use ourspace_protocol::{account::Account, feed::model::Target, link::unwrap_url};
 use serde::Deserialize;
 
 use super::{
@@ -232,14 +232,14 @@ pub(super) async fn retry(request: PageRequest, Form(sent): Form<Retry>) -> Resp
 pub(super) async fn follow(request: PageRequest, Form(sent): Form<Whom>) -> Response {
     request
         .answer(move |request| {
-            if let Ok(Target::Item(account, id)) = sent.whom.trim().parse() {
+            if let Ok(Target::Item(account, id)) = unwrap_url(sent.whom.trim()).parse() {
                 return Ok(go(&format!("/at/{account}/{id}")));
             }
             if let Some(path) = super::invitation::path(&sent.whom)? {
                 return Ok(go(&path));
             }
             let bare = Some(sent.whom.trim())
-                .filter(|text| sent.look.is_some() && text.starts_with("ourspace:0x"));
+                .filter(|text| sent.look.is_some() && unwrap_url(text).starts_with("ourspace:0x"));
             if let Some(link) = FollowTarget::link_in(&sent.whom).or(bare) {
                 return super::invite::show_link(request, link);
             }

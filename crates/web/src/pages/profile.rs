@@ -119,6 +119,8 @@ struct About {
 
 /// Where else the account and its feed can be found.
 struct Contact {
+    /// The link to the profile itself.
+    url: String,
     links: Vec<(String, String)>,
     addresses: Vec<FeedAddress>,
 }
@@ -306,6 +308,9 @@ fn about(
     Ok(About {
         bio: markdown::note_html(&profile.bio.value).replace("href=\"ourspace:", "href=\"/at/"),
         contact: Contact {
+            url: snapshot
+                .web_links(account)?
+                .invite(&format!("ourspace:{account}")),
             links: links(profile),
             addresses: snapshot.addresses(account)?,
         },

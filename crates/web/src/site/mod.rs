@@ -15,7 +15,7 @@
 mod kinds;
 mod pay;
 mod reader;
-mod reply;
+pub(crate) mod reply;
 mod stream;
 
 use std::sync::Arc;
@@ -50,13 +50,15 @@ static ICON: &[u8] = include_bytes!("../../assets/favicon.ico");
 /// The front page of a mirror-only node, which does not name its users.
 #[derive(Template)]
 #[template(path = "mirror_public.html")]
-struct MirrorPage {
-    words: Locale,
+pub(crate) struct MirrorPage {
+    pub(crate) words: Locale,
+    /// The packages, on the HTTPS server.
+    pub(crate) downloads: Option<Vec<String>>,
 }
 
 /// A data directory's feed, served as a site.
 #[derive(Debug)]
-pub struct Site(PublicFiles, PodcastFiles, WebsiteFiles);
+pub struct Site(pub(crate) PublicFiles, PodcastFiles, WebsiteFiles);
 
 impl Site {
     /// Creates the site for `home`, which may be read-only, and the blocks that it serves to peers.
@@ -96,6 +98,20 @@ impl Site {
     /// [`FindError`].
     pub(crate) fn media(&self, account: Account, path: &str) -> Result<Found, FindError> {
         self.0.media(account, path)
+    }
+
+    /// Like `find`, with the reader's answer to a `query` for a payment.
+    pub(crate) fn find_with(
+        &self,
+        path: &str,
+        query: &str,
+        words: Locale,
+        public: bool,
+    ) -> Result<Found, FindError> {
+        match path.strip_prefix(READER) {
+            Some(pay::FILE) => Ok(Found::in_memory(path, pay::answer(&self.0, query, words))),
+            _ => self.find(path, public),
+        }
     }
 
     /// A file of the verifying reader, the icon, or a file of a feed.
@@ -163,16 +179,18 @@ async fn answer(
     let openly = hosts.are_any();
     let podcast = PodcastFiles::has(&path).then(|| base(&parts)).flatten();
     // Rendering and reading are blocking operations.
-    let found = tokio::task::spawn_blocking(move || match path.strip_prefix(READER) {
-        Some(pay::FILE) => Ok(Found::in_memory(&path, pay::answer(&site.0, &query, words))),
+    let found = tokio::task::spawn_blocking(move || match podcast {
         _ if path.is_empty() && site.home().is_mirror_only()? => {
-            let page = MirrorPage { words }.render().unwrap_or_default();
+            let page = MirrorPage {
+                words,
+                downloads: None,
+            }
+            .render()
+            .unwrap_or_default();
             Ok(Found::in_memory("index.html", page.into()))
         }
-        _ => match podcast {
-            Some(base) => site.1.find((site.home(), site.account()), &path, &base),
-            None => site.find(&path, openly),
-        },
+        Some(base) => site.1.find((site.home(), site.account()), &path, &base),
+        None => site.find_with(&path, &query, words, openly),
     })
     .await;
     match found {

@@ -11,7 +11,8 @@ use crate::{i18n, identicon};
 pub(super) const READER: &str = ".well-known/ourspace/reader/";
 
 /// Name and content of each file.
-static FILES: [(&str, &[u8]); 9] = [
+static FILES: [(&str, &[u8]); 10] = [
+    ("post.js", include_bytes!("../../assets/reader/post.js")),
     (
         "profile.js",
         include_bytes!("../../assets/reader/profile.js"),

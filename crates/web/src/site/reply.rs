@@ -276,6 +276,27 @@ pub(crate) fn failed() -> Response {
     )
 }
 
+/// A temporary redirect, since a user can return to an earlier handle or mirror.
+pub(crate) fn redirect(url: &str) -> Response {
+    let location = HeaderValue::try_from(url)
+        .into_iter()
+        .map(|url| (LOCATION, url));
+    response(
+        StatusCode::TEMPORARY_REDIRECT,
+        location.collect(),
+        Body::empty(),
+    )
+}
+
+/// A mirror's own page, which may have a form but no script.
+pub(crate) fn form(status: StatusCode, html: String) -> Response {
+    document(
+        status,
+        "default-src 'none'; style-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'",
+        html,
+    )
+}
+
 fn page(status: StatusCode, title: &str, text: &str) -> Response {
     let html = format!(
         "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n\
@@ -284,10 +305,14 @@ fn page(status: StatusCode, title: &str, text: &str) -> Response {
          <main class=\"page\"><h1>{title}</h1>\n<p>{text}</p>\n\
          <p><a href=\"/\">Go to the latest posts</a></p></main>\n</html>\n"
     );
+    document(status, OWN_PAGES, html)
+}
+
+fn document(status: StatusCode, policy: &'static str, html: String) -> Response {
     let mut headers = HeaderMap::new();
     for (name, value) in [
         (CONTENT_TYPE, "text/html; charset=utf-8"),
-        (CONTENT_SECURITY_POLICY, OWN_PAGES),
+        (CONTENT_SECURITY_POLICY, policy),
         (CACHE_CONTROL, "no-store"),
     ] {
         headers.insert(name, HeaderValue::from_static(value));

@@ -85,11 +85,12 @@ impl View<'_> {
     }
 
     fn link(&self, account: Account, item: &Item) -> Result<String, ReadError> {
-        let url = match self.web_links.borrow_mut().entry(account) {
-            Entry::Occupied(known) => known.get().post(item),
-            Entry::Vacant(new) => new.insert(self.snapshot.web_links(account)?).post(item),
-        };
-        Ok(url.unwrap_or_else(|| Target::Item(account, item.id).to_string()))
+        Ok(match self.web_links.borrow_mut().entry(account) {
+            Entry::Occupied(known) => known.get().share(account, item),
+            Entry::Vacant(new) => new
+                .insert(self.snapshot.web_links(account)?)
+                .share(account, item),
+        })
     }
 
     pub(super) fn controls(&self, account: Account, item: &Item) -> Result<Controls, ReadError> {

@@ -13,7 +13,7 @@ use ourspace_protocol::{
 use ourspace_store::Reader;
 use percent_encoding::percent_decode_str;
 
-use super::{labels::Labels, settings::WebsiteSettings};
+use super::{hosted::Hosted, labels::Labels, settings::WebsiteSettings};
 use crate::{
     account::phrases,
     blog::articles::{ALIASES, Article, slugify},
@@ -29,6 +29,8 @@ pub(super) const PER_PAGE: usize = 12;
 /// Older short posts are only in the signed feed, and so are articles beyond this much text.
 const MAX_NOTES: usize = 600;
 const MAX_TEXT_BYTES: usize = 128 << 20;
+/// The same on a mirror, which has many websites in memory.
+const MAX_HOSTED_BYTES: usize = 16 << 20;
 /// Names of the website, of the tree that a node serves beside it, and of Windows devices.
 const RESERVED: &str = "feed page notes archives search tags tip follow posts media archive reactions tombstones assets feeds ipfs con prn aux nul";
 
@@ -48,6 +50,7 @@ pub(super) enum Page {
     Tip,
     Style,
     Script,
+    FollowScript,
     SearchIndex,
     Rss,
     Sitemap,
@@ -81,6 +84,17 @@ pub struct Website {
     pub(super) names: BTreeMap<Account, String>,
     /// By path. That of an HTML page is empty or ends with a slash.
     pub(super) pages: BTreeMap<String, Page>,
+    pub(super) mirror: Option<OnMirror>,
+    /// Roughly the memory that its posts take.
+    pub(crate) bytes: usize,
+}
+
+/// What a mirror adds to a website.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct OnMirror {
+    pub(crate) url: String,
+    /// The file names of the packages that it offers.
+    pub(crate) downloads: Vec<String>,
 }
 
 /// The path for a slug.
@@ -169,11 +183,50 @@ fn implied_fields(reader: &Reader<'_>, own: Account, item: &Item) -> Result<Arti
     })
 }
 
+fn size(item: &Item) -> usize {
+    size_of::<Story>()
+        + size_of_val(&item.attachments[..])
+        + item.text.len()
+        + item.more.values().map(String::len).sum::<usize>()
+}
+
 impl Website {
     pub(crate) fn load(reader: &Reader<'_>, account: Account) -> Result<Self, ReadError> {
-        let mut settings = WebsiteSettings::get(reader)?.unwrap_or_default();
-        let profile = reader.feed(account)?.profile()?;
+        let mut settings = WebsiteSettings::get(reader, account)?.unwrap_or_default();
         settings.no_tips |= phrases::are_pending(reader, account)?;
+        Self::build(reader, account, settings, None)
+    }
+
+    /// The website of a mirror's user, from their feed alone.
+    pub(crate) fn load_hosted(
+        reader: &Reader<'_>,
+        account: Account,
+        mirror: OnMirror,
+    ) -> Result<Self, ReadError> {
+        let feed = reader.feed(account)?;
+        let mut settings = WebsiteSettings::of_feed(&feed, None)?.unwrap_or_default();
+        settings.no_tips |= !Hosted::of(&feed.profile()?).tips;
+        settings.url.clone_from(&mirror.url);
+        Self::build(reader, account, settings, Some(mirror))
+    }
+
+    /// Whether what it takes from outside its author's feed is unchanged.
+    pub(crate) fn is_current(
+        &self,
+        reader: &Reader<'_>,
+        mirror: &OnMirror,
+    ) -> Result<bool, ReadError> {
+        Ok(self.mirror.as_ref() == Some(mirror)
+            && chosen_replies(reader, self.account, &self.settings)? == self.replies)
+    }
+
+    fn build(
+        reader: &Reader<'_>,
+        account: Account,
+        settings: WebsiteSettings,
+        mirror: Option<OnMirror>,
+    ) -> Result<Self, ReadError> {
+        let profile = reader.feed(account)?.profile()?;
         let mut site = Self {
             account,
             replies: chosen_replies(reader, account, &settings)?,
@@ -184,6 +237,8 @@ impl Website {
             notes: Vec::new(),
             names: BTreeMap::new(),
             pages: BTreeMap::new(),
+            mirror,
+            bytes: 0,
         };
         site.read_posts(reader)?;
         let replies = site.replies.values().flatten().map(|(_, item)| item);
@@ -206,10 +261,14 @@ impl Website {
 
     fn read_posts(&mut self, reader: &Reader<'_>) -> Result<(), ReadError> {
         let mut before = None;
-        let mut bytes = 0;
+        let limit = if self.mirror.is_some() {
+            MAX_HOSTED_BYTES
+        } else {
+            MAX_TEXT_BYTES
+        };
         loop {
             let page = reader.timeline(self.account, before, 256)?;
-            let Some(last) = page.last().filter(|_| bytes < MAX_TEXT_BYTES) else {
+            let Some(last) = page.last().filter(|_| self.bytes < limit) else {
                 return Ok(());
             };
             before = Some(last.key());
@@ -225,7 +284,7 @@ impl Website {
                         .warning
                         .clone()
                         .unwrap_or_else(|| fields.teaser(&item));
-                    bytes += item.text.len();
+                    self.bytes += size(&item);
                     self.articles.push(Story {
                         path: article_path(&fields.slug),
                         item,
@@ -233,6 +292,7 @@ impl Website {
                         teaser,
                     });
                 } else if self.notes.len() < MAX_NOTES {
+                    self.bytes += size(&item);
                     self.notes.push(item);
                 }
             }
@@ -302,6 +362,7 @@ impl Website {
             ("tip/", Page::Tip, !self.settings.no_tips),
             ("site.css", Page::Style, true),
             ("search.js", Page::Script, true),
+            ("follow.js", Page::FollowScript, true),
             ("search.json", Page::SearchIndex, true),
             (RSS, Page::Rss, has_url),
             ("sitemap.xml", Page::Sitemap, has_url),

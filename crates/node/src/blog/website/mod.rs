@@ -6,6 +6,8 @@
 //! up to date.
 
 mod content;
+pub(crate) mod hosted;
+mod in_feed;
 mod labels;
 mod pages;
 mod rss;
@@ -14,6 +16,6 @@ mod view;
 pub(crate) mod write;
 
 pub use content::{FEED, Website};
-pub(crate) use content::{article_path, chosen_replies};
+pub(crate) use content::{OnMirror, article_path, chosen_replies};
 pub use settings::{Theme, WebsiteChange, WebsiteError, WebsiteSettings};
 pub use write::{WebsiteReport, feed_folder};

@@ -71,7 +71,26 @@ struct MovedPage<'s> {
     story: &'s Story,
 }
 
+#[derive(Template)]
+#[template(path = "note.html")]
+struct NotePage<'s> {
+    v: View<'s>,
+    item: &'s Item,
+}
+
 impl Website {
+    /// On a mirror: the page at `posts/ID/`, for any public post of the author.
+    pub(crate) fn render_post(&self, item: &Item) -> Option<String> {
+        let v = View {
+            site: self,
+            path: &format!("posts/{}/", item.id),
+            title: item.title.as_deref().unwrap_or_default(),
+            story: None,
+            post: Some(item),
+        };
+        NotePage { v, item }.render().ok()
+    }
+
     /// The file at a path, which for a page is empty or ends with a slash.
     #[must_use]
     pub fn render(&self, path: &str) -> Option<String> {
@@ -80,6 +99,7 @@ impl Website {
             path,
             title,
             story: None,
+            post: None,
         };
         let labels = self.labels;
         let list = |title| ListPage {
@@ -125,6 +145,7 @@ impl Website {
             path,
             title,
             story: None,
+            post: None,
         };
         let labels = self.labels;
         match page {
@@ -156,6 +177,7 @@ impl Website {
                 .concat(),
             ),
             Page::Script => Some(include_str!("../../../templates/search.js").to_owned()),
+            Page::FollowScript => Some(include_str!("../../../templates/follow.js").to_owned()),
             Page::SearchIndex => Some(self.search_index()),
             Page::Rss => super::rss::render(self),
             Page::Sitemap => Some(self.sitemap()),
@@ -175,6 +197,7 @@ impl Website {
                 path: &story.path,
                 title: story.title(),
                 story: Some(story),
+                post: Some(&story.item),
             },
             story,
             newer: self.articles[..at].last(),

@@ -55,6 +55,7 @@ pub(super) fn render(site: &Website) -> Option<String> {
         path: RSS,
         title: "",
         story: None,
+        post: None,
     };
     let articles = site
         .articles
@@ -67,6 +68,9 @@ pub(super) fn render(site: &Website) -> Option<String> {
         .take(MAX_ENTRIES)
         .enumerate()
         .map(|(at, item)| {
+            if site.mirror.is_some() {
+                return (v.permalink(item), item);
+            }
             (
                 format!(
                     "{}#{}",

@@ -1,23 +1,34 @@
-//! The website's settings. They stay on this device and in its backups.
+//! The website's settings. All but its folder are public, and travel in the feed to other devices and mirrors.
 
 use std::{collections::BTreeMap, path::PathBuf, str::FromStr};
 
 use ourspace_protocol::{
-    feed::{clean, model::Target},
+    account::Account,
+    feed::{
+        clean,
+        model::Target,
+        set::Changes,
+        state::{FeedState as _, StateError},
+    },
     limits,
     time::Millis,
 };
-use ourspace_store::{Reader, StoreError};
+use ourspace_store::{Feed, Reader, StoreError, Writer};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::in_feed;
 use crate::{
     home::{Home, HomeError},
+    identity::Identity,
+    publishing::publish::{PublishError, When, publish_as},
     publishing::site::{BaseUrl, ExportError, folder::FileError},
     reading::read::ReadError,
 };
 
+/// The name of the local setting, and of the profile's field.
 const SETTING: &str = "website";
+pub(crate) const MAX_REPLIES: usize = 1_000;
 const MAX_CSS_BYTES: usize = 64 * 1024;
 
 /// The website was not changed or written.
@@ -36,6 +47,9 @@ pub enum WebsiteError {
     /// See [`ReadError`].
     #[error(transparent)]
     Read(ReadError),
+    /// See [`PublishError`].
+    #[error(transparent)]
+    Publish(Box<PublishError>),
 }
 
 impl From<ReadError> for WebsiteError {
@@ -133,20 +147,125 @@ pub struct WebsiteChange {
     pub no_tips: Option<bool>,
 }
 
+/// The settings in the profile.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct Summary {
+    title: String,
+    url: String,
+    theme: String,
+    no_tips: bool,
+}
+
+/// Those in carriers.
+#[derive(Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+struct Document {
+    css: String,
+    replies: BTreeMap<Target, Millis>,
+}
+
+pub(super) fn publish(
+    home: &Home,
+    writer: &Writer<'_>,
+    now: Millis,
+    change: impl FnOnce(&Feed<'_>) -> Result<Changes, StateError>,
+) -> Result<(), WebsiteError> {
+    let identity = Identity::load(home).map_err(PublishError::from);
+    let published = identity.and_then(|identity| {
+        publish_as(writer, &identity, When::at(now), None, |feed| {
+            Ok(change(feed)?)
+        })
+    });
+    published
+        .map(drop)
+        .map_err(|error| WebsiteError::Publish(error.into()))
+}
+
 impl WebsiteSettings {
-    /// `None` until the user sets up a website.
-    pub(crate) fn get(reader: &Reader<'_>) -> Result<Option<Self>, StoreError> {
-        reader.setting(SETTING)
+    /// The user's settings; `None` until they set up a website.
+    pub(crate) fn get(reader: &Reader<'_>, own: Account) -> Result<Option<Self>, ReadError> {
+        Self::of_feed(&reader.feed(own)?, reader.setting(SETTING)?)
     }
 
+    /// The settings in a feed, with the folder of the `local` ones. Those count alone while the feed has none, as under release 0.3.0.
+    pub(super) fn of_feed(feed: &Feed<'_>, local: Option<Self>) -> Result<Option<Self>, ReadError> {
+        let Some(summary) = in_feed::field::<Summary>(&feed.profile()?, SETTING) else {
+            return Ok(local);
+        };
+        let Document { css, replies } = in_feed::document(feed)?.unwrap_or_default();
+        Ok(Some(Self {
+            title: clean::line(&summary.title, limits::LINE_BYTES).unwrap_or_default(),
+            url: BaseUrl::new(&summary.url)
+                .map(|url| url.as_str().to_owned())
+                .unwrap_or_default(),
+            theme: summary.theme.parse().unwrap_or_default(),
+            no_tips: summary.no_tips,
+            css,
+            replies: replies.into_iter().take(MAX_REPLIES).collect(),
+            ..local.unwrap_or_default()
+        }))
+    }
+
+    fn into_changes(self, feed: &Feed<'_>, written: Millis) -> Result<Changes, StateError> {
+        let summary = Summary {
+            title: self.title,
+            url: self.url,
+            theme: self.theme.name().to_owned(),
+            no_tips: self.no_tips,
+        };
+        let mut changes = in_feed::set_field(feed, SETTING, &summary, written)?;
+        let document = Document {
+            css: self.css,
+            replies: self.replies,
+        };
+        if in_feed::document::<Document>(feed)?.unwrap_or_default() != document {
+            in_feed::set_document(feed, &document, written, &mut changes)?;
+        }
+        Ok(changes)
+    }
+
+    /// Changes and publishes the public settings.
     pub(crate) fn update(
         home: &Home,
+        now: Millis,
         change: impl FnOnce(&mut Self) -> Result<(), WebsiteError>,
+    ) -> Result<(), WebsiteError> {
+        let own = home.account()?;
+        home.write(|writer| {
+            let mut settings =
+                Self::of_feed(&writer.feed(own)?, writer.setting(SETTING)?)?.unwrap_or_default();
+            change(&mut settings)?;
+            publish(home, writer, now, |feed| settings.into_changes(feed, now))
+        })
+    }
+
+    /// Changes the folder or its problem.
+    pub(crate) fn update_local(
+        home: &Home,
+        change: impl FnOnce(&mut Self),
     ) -> Result<(), WebsiteError> {
         home.write(|writer| {
             let mut settings = writer.setting(SETTING)?.unwrap_or_default();
-            change(&mut settings)?;
+            change(&mut settings);
             Ok(writer.put_setting(SETTING, &settings)?)
+        })
+    }
+
+    /// Publishes the settings of release 0.3.0. They get the earliest time, so that any from another device win.
+    pub(super) fn publish_local(
+        home: &Home,
+        writer: &Writer<'_>,
+        now: Millis,
+    ) -> Result<(), WebsiteError> {
+        let Some(local) = writer.setting::<Self>(SETTING)? else {
+            return Ok(());
+        };
+        publish(home, writer, now, |feed| {
+            match feed.profile()?.more.contains_key(SETTING) {
+                true => Ok(Changes::default()),
+                false => local.into_changes(feed, 1),
+            }
         })
     }
 

@@ -9,7 +9,7 @@ use ourspace_protocol::{
     },
     time::rfc3339,
 };
-use percent_encoding::{CONTROLS, utf8_percent_encode};
+use percent_encoding::{CONTROLS, NON_ALPHANUMERIC, utf8_percent_encode};
 
 use super::content::{FEED, RSS, Story, Website, tag_path};
 use crate::blog::articles;
@@ -31,11 +31,14 @@ impl Story {
 
     /// The image for lists and link previews. A cover is the first attachment.
     pub(super) fn image(&self) -> Option<&Attachment> {
-        self.item
-            .attachments
-            .iter()
-            .find(|one| is_picture(&one.file.mime) && self.item.labels.warning.is_none())
+        first_image(&self.item)
     }
+}
+
+fn first_image(item: &Item) -> Option<&Attachment> {
+    item.attachments
+        .iter()
+        .find(|one| is_picture(&one.file.mime) && item.labels.warning.is_none())
 }
 
 /// One page of a website.
@@ -45,6 +48,8 @@ pub(super) struct View<'s> {
     /// Empty on the home page.
     pub(super) title: &'s str,
     pub(super) story: Option<&'s Story>,
+    /// The one post or article that the page is about.
+    pub(super) post: Option<&'s Item>,
 }
 
 impl View<'_> {
@@ -67,6 +72,24 @@ impl View<'_> {
     /// A link into the signed feed.
     pub(super) fn feed(&self, path: &str) -> String {
         self.link(&format!("{FEED}{path}"))
+    }
+
+    /// Only a mirror has themed pages for single notes.
+    pub(super) fn permalink(&self, item: &Item) -> String {
+        let folder = if self.site.mirror.is_some() { "" } else { FEED };
+        self.link(&format!("{folder}posts/{}/", item.id))
+    }
+
+    /// The link to the mirror's form for reporting this page.
+    pub(super) fn report_link(&self) -> String {
+        let page = self.post.map_or_else(
+            || self.url(),
+            |item| format!("{}posts/{}/", self.site.settings.url, item.id),
+        );
+        format!(
+            "/report?page={}",
+            utf8_percent_encode(&page, NON_ALPHANUMERIC)
+        )
     }
 
     /// The link to the RSS feed: the signed one until the website has a URL.
@@ -110,10 +133,16 @@ impl View<'_> {
     }
 
     pub(super) fn description(&self) -> String {
-        let text = self.story.map_or_else(
-            || markdown::excerpt(&markdown::plain_text_of_html(&self.bio()), 200),
-            |story| story.teaser.clone(),
-        );
+        let excerpt = |html: String| markdown::excerpt(&markdown::plain_text_of_html(&html), 200);
+        let text = match (self.story, self.post) {
+            (Some(story), _) => story.teaser.clone(),
+            (None, Some(item)) => item
+                .labels
+                .warning
+                .clone()
+                .unwrap_or_else(|| excerpt(self.reply(item))),
+            (None, None) => excerpt(self.bio()),
+        };
         if text.is_empty() {
             self.site_title().to_owned()
         } else {
@@ -124,8 +153,8 @@ impl View<'_> {
     /// The image of a link preview.
     pub(super) fn card_image(&self) -> Option<&Attachment> {
         let profile = &self.site.profile;
-        self.story
-            .and_then(Story::image)
+        self.post
+            .and_then(first_image)
             .or(profile.banner.value.as_ref())
             .or(profile.avatar.value.as_ref())
     }

@@ -152,7 +152,8 @@ impl<'a> Receiver<'a> {
             None if id == vault::carrier_id() && account == self.own => {
                 return self.vault(&payload);
             }
-            None if id == vault::carrier_id() => {}
+            None if id == vault::carrier_id()
+                || payload.first() == Some(&ourspace_protocol::carrier::WEBSITE_TYPE) => {}
             None => return Ok(Ok(CarrierState::Locked)),
         }
         Ok(Ok(CarrierState::Done))

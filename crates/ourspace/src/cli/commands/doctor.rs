@@ -99,6 +99,19 @@ pub(crate) fn run(context: &Context) -> Outcome {
             view.mirror
                 .and_then(|mirror| Explain::english().mirror_full(&mirror)),
         );
+        if let Ok(check) = node.operator().and_then(|operator| operator.check_https()) {
+            for (what, result) in [
+                ("name", check.name),
+                ("port", check.port),
+                ("certificate", check.certificate),
+            ] {
+                findings.extend(result.map(|result| Finding {
+                    what,
+                    ok: result.is_ok(),
+                    text: result.unwrap_or_else(|problem| problem),
+                }));
+            }
+        }
     }
     findings.push(disk(&context.home));
     // Tox is optional, so its absence does not fail the check.

@@ -9,7 +9,7 @@ use std::{
 use clap::{Args, Subcommand};
 use ourspace_node::{
     api::Node,
-    hosting::{HostError, HostState, HostView, HostingView, MirrorStatus},
+    hosting::{HostError, HostPairing, HostState, HostView, HostingView, MirrorStatus},
 };
 use ourspace_protocol::account::Account;
 use ourspace_web::Explain;
@@ -43,21 +43,43 @@ pub(crate) struct Arguments {
     action: Option<Action>,
 }
 
+#[derive(Debug, Args)]
+struct Pairing {
+    /// Its pairing code, or `-` for standard input
+    code: SecretArg,
+    /// Don't tell it your friends and contacts; it then can't keep their messages
+    #[arg(long)]
+    no_contacts: bool,
+    /// Don't prompt
+    #[arg(long)]
+    yes: bool,
+    /// The name of your website there: https://MIRROR/@HANDLE/
+    #[arg(long)]
+    handle: Option<String>,
+}
+
 #[derive(Debug, Subcommand)]
 enum Action {
     /// Show your mirrors or, on a mirror, its users (default)
     #[command(alias = "list")]
     Status,
     /// Use a mirror
-    Add {
-        /// Its pairing code, or `-` for standard input
-        code: SecretArg,
-        /// Don't tell it your friends and contacts; it then can't keep their messages
-        #[arg(long)]
-        no_contacts: bool,
-        /// Don't prompt
-        #[arg(long)]
-        yes: bool,
+    Add(Pairing),
+    /// Use another mirror, and stop using your current ones once it has everything
+    Move(Pairing),
+    /// Change the handle of your website; links with the old one keep working
+    Handle {
+        /// The new handle
+        handle: String,
+        /// The mirror's ID, if you have several
+        #[arg(long, value_name = "ID")]
+        mirror: Option<String>,
+    },
+    /// Print a code that admits one guest to your mirror, within 7 days
+    Invite {
+        /// The mirror's ID, if you have several
+        #[arg(long, value_name = "ID")]
+        mirror: Option<String>,
     },
     /// Wait until it is safe to turn off this computer
     Wait,
@@ -71,7 +93,7 @@ enum Action {
     },
     /// Stop using a mirror or, on a mirror, remove a user
     Remove {
-        /// The mirror's ID, or the user's address
+        /// The mirror's ID, or the user's address or @handle
         id: String,
     },
     /// On a mirror: print a code that admits one account, within 7 days
@@ -89,25 +111,42 @@ enum Action {
         #[arg(value_parser = parse::size)]
         size: u64,
     },
+    /// On a mirror: set how many guests each user may invite
+    Allowance {
+        /// Including those whom the guests invite; 5 at first
+        guests: u8,
+    },
+    /// On a mirror: delete and block a user's file, in all its sizes
+    RemoveFile {
+        /// Its URL, or that of a post for all its files
+        url: String,
+    },
+    /// On a mirror: dismiss a visitor's report
+    Dismiss {
+        /// Its number
+        #[arg(required_unless_present = "all")]
+        report: Option<u32>,
+        /// Dismiss all reports
+        #[arg(long, conflicts_with = "report")]
+        all: bool,
+    },
 }
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
     match arguments.action.as_ref().unwrap_or(&Action::Status) {
         Action::Status => {}
-        Action::Add {
-            code,
-            no_contacts,
-            yes,
-        } => {
-            if !yes && node.home().is_tor_only()? {
-                let warning = Explain::english().host_tor_warning();
-                return Err(Failure::refused(format!(
-                    "this account is Tor-only. {warning} Add --yes to continue"
-                )));
-            }
-            let code = code.or_stdin("the pairing code")?;
-            node.add_host(&code, !no_contacts && shares_contacts(*yes, context)?)?;
+        Action::Add(pairing) => add(&node, pairing, false, context)?,
+        Action::Move(pairing) => add(&node, pairing, true, context)?,
+        Action::Handle { handle, mirror } => node.hosts().set_handle(mirror.as_deref(), handle)?,
+        Action::Invite { mirror } => {
+            return show_code(&node.hosts().invite(mirror.as_deref())?, context);
+        }
+        Action::Allowance { guests } => node.operator()?.set_allowance(*guests)?,
+        Action::RemoveFile { url } => node.operator()?.remove_file(url)?,
+        Action::Dismiss { report, .. } => node.operator()?.dismiss(*report)?,
+        Action::Remove { id } if id.starts_with('@') && context.is_mirror_only() => {
+            node.remove_user(node.operator()?.user(id)?)?
         }
         Action::Wait => return show(&wait(&node, context)?, context),
         Action::Contacts { id, switch } => node.set_host_contacts(id, switch == "on")?,
@@ -115,10 +154,24 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             node.remove_user(parse::account(id).map_err(Failure::usage)?)?
         }
         Action::Remove { id } => node.remove_host(id)?,
-        Action::Pair { quota } => return pair(&node, *quota, context),
+        Action::Pair { quota } => return show_code(&node.create_host_pairing(*quota)?, context),
         Action::Quota { address, size } => node.set_user_quota(*address, *size)?,
     }
     show(&node.hosting()?, context)
+}
+
+fn add(node: &Node, pairing: &Pairing, replace: bool, context: &Context) -> Result<(), Failure> {
+    if !pairing.yes && node.home().is_tor_only()? {
+        let warning = Explain::english().host_tor_warning();
+        return Err(Failure::refused(format!(
+            "this account is Tor-only. {warning} Add --yes to continue"
+        )));
+    }
+    let code = pairing.code.or_stdin("the pairing code")?;
+    let contacts = !pairing.no_contacts && shares_contacts(pairing.yes, context)?;
+    Ok(node
+        .hosts()
+        .add(&code, contacts, pairing.handle.as_deref(), replace)?)
 }
 
 fn show(view: &HostingView, context: &Context) -> Outcome {
@@ -143,14 +196,13 @@ fn shares_contacts(yes: bool, context: &Context) -> Result<bool, Failure> {
     Ok(yes || !context.can_ask() || prompt::yes("Let this mirror keep your messages?")?)
 }
 
-fn pair(node: &Node, quota: Option<u64>, context: &Context) -> Outcome {
-    let pairing = node.create_host_pairing(quota)?;
+fn show_code(pairing: &HostPairing, context: &Context) -> Outcome {
     let text = format!(
         "{}\n\nourspace host add {}",
-        Explain::english().host_pairing(&pairing),
+        Explain::english().host_pairing(pairing),
         pairing.code
     );
-    context.output.answer(&pairing, text)?;
+    context.output.answer(pairing, text)?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -185,7 +237,14 @@ fn describe_host(host: &HostView) -> Vec<String> {
     let explain = Explain::english();
     let mut details = vec![explain.host(host.state).text];
     details.extend(explain.host_details(host));
-    details.extend(host.page.iter().map(|url| format!("Public page: {url}")));
+    match &host.website {
+        Some(url) => details.push(format!("Website: {url}")),
+        None => details.extend(
+            host.page
+                .iter()
+                .map(|url| format!("Public page: {url} (this mirror serves no websites)")),
+        ),
+    }
     let details = details.into_iter().map(|line| format!("  {line}"));
     [format!("Mirror {}", host.id)]
         .into_iter()
@@ -202,18 +261,45 @@ fn describe_mirror(mirror: &MirrorStatus) -> Vec<String> {
         size(mirror.used),
         size(mirror.limit),
     )];
+    lines.extend(mirror.https.iter().map(|https| match &https.problem {
+        Some(problem) => format!("{} has a problem: {problem}", https.origin),
+        None => format!("Its websites are at {}.", https.origin),
+    }));
+    lines.push(format!(
+        "Each user may invite {}.",
+        counted(mirror.allowance.into(), "guest")
+    ));
     for user in &mirror.users {
         let seen = match user.online {
             true => "online".to_owned(),
             false => format!("last seen {}", local_date(&user.last_seen)),
         };
-        lines.push(format!("{} {}", user.account, harmless(&user.display_name)));
+        let handle = user
+            .handle
+            .as_ref()
+            .map(|handle| format!(" @{handle}"))
+            .unwrap_or_default();
+        lines.push(format!(
+            "{}{handle} {}",
+            user.account,
+            harmless(&user.display_name)
+        ));
+        lines.extend(user.sponsor.map(|sponsor| format!("  guest of {sponsor}")));
         lines.push(format!(
             "  {} of {}{}, {}, {seen}",
             size(user.used),
             size(user.quota),
             if user.over_quota { " (over quota)" } else { "" },
             counted(user.accounts as u64, "other feed"),
+        ));
+    }
+    for report in &mirror.reports {
+        lines.push(format!(
+            "Report {}, {}: {}\n  {}",
+            report.id,
+            local_date(&report.date),
+            report.page,
+            harmless(&report.reason)
         ));
     }
     lines.extend(

@@ -45,7 +45,10 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let invite = node.named_invite(
         Invite::new(link, network.connectivity.reach).with_mirrors(&network.mirrors),
     )?;
-    let link = &invite.invite.link;
+    let link = &node
+        .snapshot()?
+        .web_links(node.account())?
+        .invite(&invite.invite.link);
     let picture = qr::show(link, arguments.qr.as_deref())?;
     let mut text = format!(
         "{picture}{link}\n{}",
@@ -63,6 +66,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let invitation = ourspace_web::Explain::english().invitation(&node, link)?;
     let value = Invitation {
         invite: &invite,
+        url: link,
         text: &invitation,
     };
     context

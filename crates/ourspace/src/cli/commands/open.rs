@@ -95,7 +95,11 @@ fn link(text: &str) -> Result<String, &'static str> {
             format!("%{byte:02X}")
         }
     };
-    match text.to_ascii_lowercase().starts_with("ourspace:") && text.len() <= 4096 {
+    match ourspace_protocol::link::unwrap_url(text)
+        .to_ascii_lowercase()
+        .starts_with("ourspace:")
+        && text.len() <= 4096
+    {
         true => Ok(text.bytes().map(encode).collect()),
         false => Err("expected a link that starts with ourspace:"),
     }

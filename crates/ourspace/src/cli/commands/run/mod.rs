@@ -3,6 +3,7 @@
 //! It also serves the web app and the user's feed on localhost.
 
 mod forwarded;
+mod https;
 mod network;
 
 use std::{future::pending, process::ExitCode, time::Duration};
@@ -56,6 +57,8 @@ pub(crate) struct Arguments {
     background: bool,
     #[command(flatten)]
     network: Network,
+    #[command(flatten)]
+    https: https::Https,
 
     /// Don't start Tox. Messages then travel in feeds only
     #[arg(long, help_heading = "Tox options")]
@@ -80,6 +83,7 @@ impl Arguments {
         options.mastodon_port = self.mastodon_port;
         options.external_url = self.external_url.clone();
         options.new_link = self.new_link && previous_port.is_none();
+        options.https = self.https.options();
         options.tox = !self.no_tox;
         options.tox_nodes = self.tox_nodes.clone();
         options

@@ -1,8 +1,10 @@
 //! Measures the memory and CPU time of an always-on mirror with 16 users and 2,000 feeds, at rest, and
 //! of a node that follows those accounts while they are offline.
 //!
-//! `--released PROGRAM` measures that program too, at the same time.
+//! `--released PROGRAM` measures that program too, at the same time. `--club USERS` measures a mirror with HTTPS instead.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
+
+mod club;
 
 use std::{
     path::{Path, PathBuf},
@@ -57,11 +59,11 @@ fn author(path: &Path, now: u64) -> Result<Home> {
 }
 
 /// Creates a user who has their share of the feeds, and returns their accounts.
-fn user(path: &Path) -> Result<Vec<Account>> {
+fn user(path: &Path, feeds: usize) -> Result<Vec<Account>> {
     let now = UNIX_EPOCH.elapsed()?.as_secs() * 1_000;
     let home = author(path, now)?;
     let mut accounts = vec![home.account()?];
-    for _ in 1..FEEDS / USERS {
+    for _ in 1..feeds {
         let folder = tempfile::tempdir()?;
         let author = author(folder.path(), now)?;
         accounts.push(author.account()?);
@@ -94,7 +96,7 @@ impl Instance {
         Running::start(Command::new(&self.program), &self.home, &options)
     }
 
-    fn wait_for_feeds(&self) -> Result<()> {
+    fn wait_for_feeds(&self, count: usize) -> Result<()> {
         let begin = Instant::now();
         loop {
             let view = self.run(&["mirror"])?;
@@ -103,7 +105,7 @@ impl Instance {
                 .iter()
                 .filter(|one| one["mirrored"] == true && one["posts"] == POSTS)
                 .count();
-            if complete == FEEDS {
+            if complete == count {
                 return Ok(());
             }
             ensure!(
@@ -123,13 +125,13 @@ impl Instance {
             client.json(&format!("PUT /api/v1/follows/{account}"), &json!({}))?;
         }
         self.run(&["peers", "--dial", &mirror.listen[0]])?;
-        self.wait_for_feeds()?;
+        self.wait_for_feeds(FEEDS)?;
         node.stop()
     }
 }
 
 /// `limit` is in CPU milliseconds per minute.
-fn measure(case: &str, node: &Running, limit: f64) -> Result<()> {
+fn measure(case: &str, node: &Running, limit: f64, megabytes: f64) -> Result<()> {
     let mut wakeups = Wakeups::of(node.pid());
     let woken = wakeups.total();
     let before = node.cpu()?;
@@ -154,12 +156,15 @@ fn measure(case: &str, node: &Running, limit: f64) -> Result<()> {
         &format!("{case}: resident memory"),
         node.memory()?.0 / 1e6,
         "MB",
-        Some(Goal::AtMost(150.0)),
+        Some(Goal::AtMost(megabytes)),
     );
     Ok(())
 }
 
 fn main() -> Result<()> {
+    if let Some(users) = program::option("--club") {
+        return club::run(users.parse()?);
+    }
     let programs = program::with_released()?;
     let folder = tempfile::tempdir()?;
     let instances = |name: &str| {
@@ -179,7 +184,7 @@ fn main() -> Result<()> {
     let mut users = Vec::new();
     for number in 0..USERS {
         let one = instances(&number.to_string()).remove(0);
-        accounts.extend(user(&one.home)?);
+        accounts.extend(user(&one.home, FEEDS / USERS)?);
         users.push(one.start(None)?);
         for mirror in &mirrors {
             one.run(&[
@@ -191,7 +196,9 @@ fn main() -> Result<()> {
             ])?;
         }
     }
-    mirrors.iter().try_for_each(Instance::wait_for_feeds)?;
+    mirrors
+        .iter()
+        .try_for_each(|one| one.wait_for_feeds(FEEDS))?;
     let followers = instances("follower");
     followers
         .iter()
@@ -226,7 +233,7 @@ fn main() -> Result<()> {
         let threads = Vec::from_iter(
             cases
                 .iter()
-                .map(|(case, node, limit)| scope.spawn(|| measure(case, node, *limit))),
+                .map(|(case, node, limit)| scope.spawn(|| measure(case, node, *limit, 150.0))),
         );
         threads
             .into_iter()

@@ -1,0 +1,168 @@
+//! A mirror with HTTPS whose users each bring 40 feeds. A tenth of them stay online.
+
+use std::{
+    fs,
+    net::TcpListener,
+    path::Path,
+    process::Command,
+    thread::sleep,
+    time::{Duration, Instant},
+};
+
+use anyhow::{Context as _, Result, ensure};
+use ourspace_bench::{
+    Goal, TABLE, line, median,
+    program::{self, ALONE, Running},
+};
+
+use super::{Instance, SETTLE, measure, user};
+
+const FEEDS_EACH: usize = 40;
+
+fn output(folder: &Path, line: &str) -> Result<String> {
+    let mut words = line.split(' ');
+    let output = Command::new(words.next().context("no program")?)
+        .args(words)
+        .current_dir(folder)
+        .output()?;
+    ensure!(
+        output.status.success(),
+        "{line}: {}",
+        String::from_utf8_lossy(&output.stderr)
+    );
+    Ok(String::from_utf8(output.stdout)?)
+}
+
+fn get(folder: &Path, url: &str) -> Result<String> {
+    output(
+        folder,
+        &format!("curl -fsS --noproxy * --cacert cert.pem {url}"),
+    )
+}
+
+fn requests_per_second(folder: &Path, url: &str) -> Result<f64> {
+    let report = output(folder, &format!("wrk -t1 -c32 -d5s {url}"))?;
+    ensure!(!report.contains("Non-2xx"), "{report}");
+    Ok(report
+        .lines()
+        .find_map(|line| line.strip_prefix("Requests/sec:"))
+        .context("no rate")?
+        .trim()
+        .parse()?)
+}
+
+fn beside_nginx(folder: &Path, url: &str) -> Result<()> {
+    let port = TcpListener::bind("127.0.0.1:0")?.local_addr()?.port();
+    fs::write(folder.join("index.html"), get(folder, url)?)?;
+    let server = format!(
+        "listen 127.0.0.1:{port} ssl; ssl_protocols TLSv1.3; ssl_certificate cert.pem; ssl_certificate_key key.pem; root .;"
+    );
+    fs::write(
+        folder.join("nginx.conf"),
+        format!(
+            "user root; worker_processes auto; pid nginx.pid; error_log nginx.log; events {{}} http {{ access_log off; keepalive_requests 1000000; server {{ {server} }} }}"
+        ),
+    )?;
+    let nginx = "/usr/sbin/nginx -p . -e nginx.log -c nginx.conf";
+    output(folder, nginx)?;
+    let round = |_| {
+        Ok((
+            requests_per_second(folder, url)?,
+            requests_per_second(folder, &format!("https://localhost:{port}/index.html"))?,
+        ))
+    };
+    let rounds: Result<(Vec<_>, Vec<_>)> = (0..3).map(round).collect();
+    output(folder, &format!("{nginx} -s stop"))?;
+    let (ours, theirs) = rounds?;
+    let theirs = median(theirs);
+    line("nginx", theirs, "requests/s", None);
+    line(
+        "a cached page",
+        median(ours),
+        "requests/s",
+        Some(Goal::AtLeast(theirs / 2.0)),
+    );
+    Ok(())
+}
+
+fn until_on_website(folder: &Path, author: &Instance, url: &str, text: &str) -> Result<f64> {
+    sleep(Duration::from_secs(2));
+    let start = Instant::now();
+    author.run(&["post", text])?;
+    while !get(folder, url)?.contains(text) {
+        ensure!(
+            start.elapsed() < Duration::from_mins(1),
+            "the post has not arrived"
+        );
+    }
+    Ok(start.elapsed().as_secs_f64())
+}
+
+pub(crate) fn run(users: usize) -> Result<()> {
+    let program = program::build()?;
+    let temporary = tempfile::tempdir()?;
+    let folder = temporary.path();
+    let instance = |name: &str| Instance {
+        label: "club",
+        program: program.clone(),
+        home: folder.join(name),
+    };
+    output(
+        folder,
+        "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost -addext subjectAltName=DNS:localhost -keyout key.pem -out cert.pem",
+    )?;
+    let mirror = instance("mirror");
+    mirror.run(&["init", "--mirror-only"])?;
+    let mut command = Command::new(&program);
+    command.current_dir(folder);
+    let https =
+        "--domain localhost --https-port 0 --tls-cert cert.pem --tls-key key.pem".split(' ');
+    let node = Running::start(
+        command,
+        &mirror.home,
+        &Vec::from_iter(ALONE.into_iter().chain(https)),
+    )?;
+    let mut online = Vec::new();
+    println!("{TABLE}");
+    for batch in Vec::from_iter(0..users).chunks(users.div_ceil(10)) {
+        online.drain(..).try_for_each(Running::stop)?;
+        let before = node.cpu()?;
+        for number in batch {
+            let one = instance(&number.to_string());
+            user(&one.home, FEEDS_EACH)?;
+            online.push(one.start(None)?);
+            let pairing = mirror.run(&["host", "pair"])?;
+            one.run(&[
+                "host",
+                "add",
+                pairing["code"].as_str().context("no code")?,
+                "--handle",
+                &format!("user{number}"),
+            ])?;
+        }
+        let count = batch[0] + batch.len();
+        mirror.wait_for_feeds(count * FEEDS_EACH)?;
+        line(
+            &format!("admitting a user, up to {count}"),
+            (node.cpu()? - before) / batch.len() as f64,
+            "CPU-seconds",
+            None,
+        );
+    }
+    sleep(SETTLE);
+    measure("club", &node, 3_000.0, 400.0)?;
+    let author = instance(&(users - 1).to_string());
+    let status = author.run(&["host"])?;
+    let url = status["hosts"][0]["website"]
+        .as_str()
+        .context("no website")?;
+    let delays =
+        (0..9).map(|number| until_on_website(folder, &author, url, &format!("News {number}")));
+    line(
+        "a new post is on the website",
+        median(delays.collect::<Result<_>>()?),
+        "s",
+        Some(Goal::AtMost(1.0)),
+    );
+    beside_nginx(folder, url)
+}

@@ -1,0 +1,108 @@
+//! The server's current certificate, which is replaced without a restart.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use anyhow::{Context as _, anyhow};
+use ourspace_protocol::time::Millis;
+use tokio_rustls::rustls::{
+    client::verify_server_name,
+    crypto::ring,
+    pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject as _},
+    server::{ClientHello, ParsedCertificate, ResolvesServerCert},
+    sign::CertifiedKey,
+};
+
+use crate::error::Result;
+
+/// The ALPN protocol of a certificate authority's validation (RFC 8737).
+pub(super) const ACME_ALPN: &[u8] = b"acme-tls/1";
+
+#[derive(Debug)]
+pub(super) struct Certificate {
+    key: Arc<CertifiedKey>,
+    starts: Millis,
+    pub(super) expires: Millis,
+}
+
+impl Certificate {
+    /// Reads a chain and its key, and checks that they are for `domain`.
+    pub(super) fn from_pem(chain: &[u8], key: &[u8], domain: &str) -> Result<Self> {
+        let [chain, key] =
+            [chain, key].map(|pem| pem.strip_prefix("\u{feff}".as_bytes()).unwrap_or(pem));
+        let chain: Vec<_> = CertificateDer::pem_slice_iter(chain)
+            .map_while(std::result::Result::ok)
+            .collect();
+        let leaf = chain
+            .first()
+            .context("no certificate in PEM format was found")?;
+        verify_server_name(&ParsedCertificate::try_from(leaf)?, &domain.try_into()?)
+            .map_err(|_| anyhow!("the certificate is not for {domain}"))?;
+        let validity = x509_parser::parse_x509_certificate(leaf)?
+            .1
+            .validity()
+            .clone();
+        let [starts, expires] = [validity.not_before, validity.not_after]
+            .map(|time| Millis::try_from(time.timestamp()).unwrap_or(0) * 1000);
+        // The parser's error may quote the file.
+        let key = PrivateKeyDer::from_pem_slice(key)
+            .ok()
+            .context("no unencrypted private key in PEM format was found")?;
+        let key = CertifiedKey::from_der(chain, key, &ring::default_provider())
+            .context("the key does not belong to the certificate, or its type is not supported")?;
+        Ok(Self {
+            key: Arc::new(key),
+            starts,
+            expires,
+        })
+    }
+
+    /// When a third of its lifetime is left.
+    pub(super) fn renewal_time(&self) -> Millis {
+        self.expires - self.expires.saturating_sub(self.starts) / 3
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Current {
+    pub(super) certificate: Option<Certificate>,
+    pub(super) challenge: Option<Arc<CertifiedKey>>,
+    /// Why the last attempt to get a certificate failed.
+    pub(super) problem: Option<String>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Certificates(Mutex<Current>);
+
+impl Certificates {
+    pub(super) fn lock(&self) -> MutexGuard<'_, Current> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// After a failure, the previous certificate stays in use.
+    pub(super) fn update(&self, result: Result<Certificate>) {
+        let mut current = self.lock();
+        current.challenge = None;
+        let before = current.problem.take();
+        match result {
+            Ok(certificate) => current.certificate = Some(certificate),
+            Err(error) => current.problem = Some(format!("{error:#}")),
+        }
+        if let Some(problem) = current
+            .problem
+            .as_ref()
+            .filter(|_| current.problem != before)
+        {
+            tracing::warn!("{problem}");
+        }
+    }
+}
+
+impl ResolvesServerCert for Certificates {
+    fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
+        let current = self.lock();
+        match hello.alpn().is_some_and(|all| all.eq([ACME_ALPN])) {
+            true => current.challenge.clone(),
+            false => Some(Arc::clone(&current.certificate.as_ref()?.key)),
+        }
+    }
+}

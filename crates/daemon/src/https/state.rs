@@ -1,0 +1,210 @@
+//! The ports and the certificate of the HTTPS server, and the checks that `doctor` makes of them.
+
+use std::{
+    fs,
+    io::ErrorKind,
+    net::{IpAddr, Ipv4Addr, Ipv6Addr},
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::Duration,
+};
+
+use anyhow::{Context as _, bail, ensure};
+use axum::http::Request;
+use ourspace_node::{
+    Home,
+    hosting::{HttpsCheck, HttpsStatus},
+};
+use ourspace_protocol::{seams::Dial, time::rfc3339};
+
+use super::{
+    acme::Acme,
+    certificate::{Certificate, Certificates},
+};
+use crate::{
+    adapters::http_client,
+    clock::now,
+    egress::{Egress, Purpose},
+    error::Result,
+    net::{Listener, Net},
+    options::{HttpsOptions, Options},
+};
+
+/// The path at which the server names its [`Https::instance`].
+pub(super) const INSTANCE_PATH: &str = "/.well-known/ourspace/instance";
+/// How often the operator's own certificate is read again.
+const RELOAD_INTERVAL: Duration = Duration::from_mins(1);
+
+pub(crate) struct Https {
+    pub(super) options: HttpsOptions,
+    pub(super) listeners: Vec<Listener>,
+    pub(super) certificates: Arc<Certificates>,
+    /// A random number that tells this server from any other.
+    pub(super) instance: String,
+    home: PathBuf,
+}
+
+fn read_files(chain: &Path, key: &Path, domain: &str) -> Result<Certificate> {
+    let read =
+        |path: &Path| fs::read(path).with_context(|| format!("could not read {}", path.display()));
+    Certificate::from_pem(&read(chain)?, &read(key)?, domain)
+        .context("--tls-cert and --tls-key cannot be used")
+}
+
+/// Listens on at least one of the addresses. Where IPv6 covers IPv4 too, the latter fails.
+async fn listen(hosts: &[IpAddr], port: &mut u16) -> Result<Vec<Listener>> {
+    let mut listeners = Vec::new();
+    for host in hosts {
+        match Net.listen((*host, *port).into()).await {
+            Ok(listener) => {
+                *port = listener.local_addr()?.port();
+                listeners.push(listener);
+            }
+            Err(error) if error.kind() == ErrorKind::PermissionDenied => bail!(
+                "this user may not listen on port {port}: use the systemd unit, or choose another port with --https-port"
+            ),
+            Err(error) if listeners.is_empty() && host.is_ipv4() => bail!(
+                "could not listen on port {port}: {error}. If a web server has port 443, put the mirror behind it with --proxy-port"
+            ),
+            Err(_) => {}
+        }
+    }
+    Ok(listeners)
+}
+
+impl Https {
+    /// Opens the port that the options ask for, so that a taken one or a bad certificate fails the start.
+    pub(crate) async fn bind(home: &Home, all: &Options) -> Result<Option<Arc<Self>>> {
+        let Some(mut options) = all.https.clone() else {
+            return Ok(None);
+        };
+        ensure!(
+            !home.is_tor_only()?,
+            "--domain cannot be used, because this data directory is Tor-only"
+        );
+        let certificates = Arc::new(Certificates::default());
+        certificates.lock().certificate = match &options.files {
+            _ if options.proxy_port.is_some() => None,
+            Some((chain, key)) => Some(read_files(chain, key, &options.domain)?),
+            None => Acme::new(&options, home.path(), &certificates).stored(),
+        };
+        let hosts = match all.local || options.proxy_port.is_some() {
+            true => vec![Ipv4Addr::LOCALHOST.into()],
+            false => vec![Ipv6Addr::UNSPECIFIED.into(), Ipv4Addr::UNSPECIFIED.into()],
+        };
+        Ok(Some(Arc::new(Self {
+            listeners: listen(
+                &hosts,
+                options.proxy_port.as_mut().unwrap_or(&mut options.port),
+            )
+            .await?,
+            options,
+            certificates,
+            instance: getrandom::u64().map_err(anyhow::Error::msg)?.to_string(),
+            home: home.path().to_owned(),
+        })))
+    }
+
+    pub(crate) async fn keep_certificate(&self, egress: &Egress) -> Result<()> {
+        match &self.options.files {
+            _ if self.options.proxy_port.is_some() => std::future::pending().await,
+            Some((chain, key)) => loop {
+                tokio::time::sleep(RELOAD_INTERVAL).await;
+                self.certificates
+                    .update(read_files(chain, key, &self.options.domain));
+            },
+            None => {
+                let client = http_client(egress, Purpose::Services)?.without_backoff();
+                Box::pin(Acme::new(&self.options, &self.home, &self.certificates).run(&client))
+                    .await;
+            }
+        }
+        Ok(())
+    }
+
+    pub(crate) fn multiaddr(&self, peer: &str) -> String {
+        let HttpsOptions { domain, port, .. } = &self.options;
+        format!("/dns/{domain}/tcp/{port}/tls/ws/p2p/{peer}")
+    }
+
+    pub(crate) fn status(&self) -> HttpsStatus {
+        let current = self.certificates.lock();
+        let expires = current.certificate.as_ref().map(|one| one.expires);
+        let problem = current.problem.clone().or_else(|| match expires {
+            None if self.options.proxy_port.is_none() => {
+                Some("the first certificate has not been issued yet".to_owned())
+            }
+            Some(time) if time < now() => {
+                Some(format!("the certificate expired on {}", rfc3339(time)))
+            }
+            _ => None,
+        });
+        HttpsStatus {
+            origin: self.options.origin(),
+            expires: expires.map(rfc3339),
+            problem,
+        }
+    }
+
+    /// Connects to the server's own name, as a visitor would.
+    pub(crate) async fn check(&self, egress: &Egress) -> Result<HttpsCheck> {
+        let HttpsOptions { domain, port, .. } = &self.options;
+        let HttpsStatus {
+            origin,
+            expires,
+            problem,
+        } = self.status();
+        let mut check = HttpsCheck {
+            certificate: problem.map(Err),
+            ..HttpsCheck::default()
+        };
+        if let Err(error) = egress
+            .net(Purpose::Services)
+            .dial(Dial {
+                host: domain,
+                port: *port,
+                private: true,
+            })
+            .await
+        {
+            match error.kind() {
+                ErrorKind::ConnectionRefused | ErrorKind::TimedOut | ErrorKind::HostUnreachable => {
+                    check.port = Some(Err(format!(
+                        "Port {port} of {domain} does not answer: {error}. Check that the name points here, and open or forward the port. Some routers forward it only for visitors from outside."
+                    )))
+                }
+                _ => {
+                    check.name = Some(Err(format!(
+                        "{domain} was not found: {error}. Point its DNS record to this computer."
+                    )))
+                }
+            }
+            return Ok(check);
+        }
+        check.port = Some(Ok(format!("Port {port} of {domain} answers.")));
+        let request = Request::get(format!("{origin}{INSTANCE_PATH}")).body(Default::default())?;
+        let certificate = match http_client(egress, Purpose::Services)?
+            .send(request, true)
+            .await
+        {
+            Ok(response) if *response.body() == self.instance => {
+                check.name = Some(Ok(format!("{origin} leads to this mirror.")));
+                Ok(expires.map_or_else(
+                    || "The proxy's certificate is valid.".to_owned(),
+                    |date| format!("Valid until {date}."),
+                ))
+            }
+            Ok(_) => {
+                check.name = Some(Err(format!(
+                    "{origin} leads to another server. Point the name, or your proxy, to this mirror."
+                )));
+                return Ok(check);
+            }
+            Err(error) => Err(format!(
+                "No secure connection to {origin}: {error}. Check the certificate, and that the name points here."
+            )),
+        };
+        check.certificate.get_or_insert(certificate);
+        Ok(check)
+    }
+}

@@ -1,0 +1,97 @@
+//! The DHT as a resolver, or in its place the user's mirror while a firewall lets nothing else through.
+
+use std::{
+    sync::{Arc, OnceLock, Weak},
+    time::Duration,
+};
+
+use ourspace_node::api::Node;
+use ourspace_protocol::{
+    account::Account,
+    seams::{BoxFuture, Candidate, Lookup, Resolver},
+};
+use tokio::{sync::Semaphore, task::spawn_blocking, time::sleep};
+
+/// The seconds before each request, while the mirror fetches the feed.
+const PAUSES: [u64; 7] = [0, 1, 1, 2, 3, 5, 8];
+/// A connection carries four requests to a mirror at a time, and others need room too.
+const REQUESTS: usize = 2;
+
+pub(crate) struct MirrorResolver {
+    dht: Box<dyn Resolver>,
+    node: OnceLock<Weak<Node>>,
+    requests: Arc<Semaphore>,
+}
+
+impl MirrorResolver {
+    pub(crate) fn new(dht: impl Resolver + 'static) -> Self {
+        Self {
+            dht: Box::new(dht),
+            node: OnceLock::new(),
+            requests: Arc::new(Semaphore::new(REQUESTS)),
+        }
+    }
+
+    /// Supplies the node, which is built after its adapters.
+    pub(crate) fn connect(&self, node: &Arc<Node>) {
+        self.node.get_or_init(|| Arc::downgrade(node));
+    }
+}
+
+impl Resolver for MirrorResolver {
+    fn name(&self) -> &'static str {
+        self.dht.name()
+    }
+
+    fn resolve(&self, account: Account, locations: &[String]) -> Box<dyn Lookup> {
+        let dht = self.dht.resolve(account, locations);
+        match self
+            .node
+            .get()
+            .and_then(Weak::upgrade)
+            .filter(|node| node.home().changes().is_websocket_only())
+        {
+            Some(node) => Box::new(MirrorFirst {
+                mirror: Some(Box::pin(ask(node, Arc::clone(&self.requests), account))),
+                dht,
+            }),
+            None => dht,
+        }
+    }
+}
+
+async fn ask(node: Arc<Node>, requests: Arc<Semaphore>, account: Account) -> Option<Candidate> {
+    for pause in PAUSES {
+        sleep(Duration::from_secs(pause)).await;
+        let permit = Arc::clone(&requests).acquire_owned().await.ok()?;
+        let node = Arc::clone(&node);
+        let request = spawn_blocking(move || {
+            let _permit = permit;
+            node.hosts().resolve(account)
+        });
+        if let Some(found) = request.await.ok()?.ok()? {
+            return Some(found);
+        }
+    }
+    None
+}
+
+struct MirrorFirst {
+    mirror: Option<BoxFuture<'static, Option<Candidate>>>,
+    dht: Box<dyn Lookup>,
+}
+
+impl Lookup for MirrorFirst {
+    fn next(&mut self) -> BoxFuture<'_, Option<Candidate>> {
+        Box::pin(async {
+            if let Some(request) = &mut self.mirror {
+                let found = request.await;
+                self.mirror = None;
+                if found.is_some() {
+                    return found;
+                }
+            }
+            self.dht.next().await
+        })
+    }
+}

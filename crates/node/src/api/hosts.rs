@@ -1,0 +1,176 @@
+//! What a user asks of a mirror once: pairing, a handle, guest codes, and lookups from behind a firewall.
+
+use ourspace_protocol::{
+    account::Account,
+    hash::sha256,
+    host::{Action, PairingCode, Refusal, Request, Response},
+    link::Address,
+    seams::Candidate,
+};
+
+use super::{Node, Wake};
+use crate::{
+    blog::website::hosted,
+    hosting::{
+        HostCall, HostError, HostPairing, NodeAddresses,
+        client::{self, Host, MAX_HOSTS},
+        guests::CODE_LIFETIME,
+        handles, server,
+    },
+};
+
+type Result<T> = std::result::Result<T, HostError>;
+
+/// The handle from [`Node::hosts`]. Methods fail with a [`HostError`].
+#[derive(Clone, Copy, Debug)]
+pub struct Hosts<'n>(&'n Node);
+
+impl Node {
+    /// The mirrors that this device uses.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn hosts(&self) -> Hosts<'_> {
+        Hosts(self)
+    }
+
+    /// Dials the peers of an invite link, and has the mirror do so if nothing else can be reached.
+    pub(super) fn dial_link(&self, peers: &[Address]) {
+        self.daemon().dial(peers.to_vec());
+        if !peers.is_empty()
+            && let Ok(host) = self.hosts().gateway()
+            && let Err(error) = self.hosts().ask(
+                &host,
+                Action::Dial(peers.iter().map(|one| one.as_str().to_owned()).collect()),
+            )
+        {
+            tracing::debug!(%error, "could not pass a link's peers to the mirror");
+        }
+    }
+}
+
+impl Hosts<'_> {
+    fn all(self) -> Result<Vec<Host>> {
+        self.0.require_mirror(false)?;
+        let mut all = client::hosts(&self.0.home().store().read()?)?;
+        all.retain(|one| !one.leaving);
+        Ok(all)
+    }
+
+    /// The mirror with an ID, or the only one that the user is not moving away from.
+    fn one(self, id: Option<&str>) -> Result<Host> {
+        let mut all = self.all()?;
+        all.retain(|host| id.map_or(host.successor.is_none(), |id| host.peer == id.trim()));
+        all.pop()
+            .filter(|_| all.is_empty())
+            .ok_or(id.map_or(HostError::WhichMirror, |_| HostError::Unknown))
+    }
+
+    /// Pairs with a mirror. With `replace`, the others are removed once it has everything, and the user keeps their handle.
+    pub fn add(
+        self,
+        code: &str,
+        contacts: bool,
+        handle: Option<&str>,
+        replace: bool,
+    ) -> Result<()> {
+        let mut others = self.all()?;
+        let code: PairingCode = code.parse()?;
+        let handle = handle.map(handles::parse).transpose()?;
+        let mut host = Host::new(&code, contacts);
+        if others.iter().any(|one| one.code == host.code) {
+            return Err(HostError::AlreadyPaired);
+        }
+        others.retain(|one| one.peer != host.peer);
+        if others.len() >= MAX_HOSTS {
+            return Err(HostError::TooMany);
+        }
+        others.retain(|_| replace);
+        let mut request = Request::default();
+        request.pair = Some(code.secret);
+        request.action = handle
+            .or_else(|| others.iter().find_map(|one| one.response.handle.clone()))
+            .map(Action::Handle);
+        host.response = self.0.send_to_host(&host, &request)?;
+        self.0.home().write(|writer| {
+            for old in &others {
+                client::update(writer, &old.peer, |old| {
+                    Some(Host {
+                        successor: Some(code.peer.clone()),
+                        ..old?
+                    })
+                })?;
+            }
+            Ok::<_, HostError>(client::update(writer, &code.peer, |_| Some(host))?)
+        })?;
+        self.announce_website();
+        self.0.daemon().wake(Wake::Changed);
+        Ok(())
+    }
+
+    fn ask(self, host: &Host, action: Action) -> Result<Response> {
+        let (mut request, _) = host.request(&self.0.home().store().read()?, self.0.account())?;
+        request.action = Some(action);
+        let response = self.0.send_to_host(host, &request)?;
+        response.guests.map(|_| response).ok_or(HostError::Outdated)
+    }
+
+    fn change(self, id: Option<&str>, action: Action) -> Result<(String, Response)> {
+        let host = self.one(id)?;
+        let response = self.ask(&host, action)?;
+        self.0.change_host(&host.peer, |mut host| {
+            host.response.handle.clone_from(&response.handle);
+            host.response.guests = response.guests;
+            host
+        })?;
+        Ok((host.peer, response))
+    }
+
+    /// Changes the user's handle. Links with the earlier one keep working.
+    pub fn set_handle(self, id: Option<&str>, handle: &str) -> Result<()> {
+        self.change(id, Action::Handle(handles::parse(handle)?))?;
+        self.announce_website();
+        Ok(())
+    }
+
+    /// Creates a code that admits one guest.
+    pub fn invite(self, id: Option<&str>) -> Result<HostPairing> {
+        let secret = server::random()?;
+        let (peer, response) = self.change(id, Action::Invite(sha256(&secret)))?;
+        Ok(HostPairing::new(
+            &PairingCode::new(secret, peer, response.addresses),
+            self.0.now() + CODE_LIFETIME,
+        ))
+    }
+
+    /// The mirror that is the node's only link to the internet.
+    fn gateway(self) -> Result<Host> {
+        let mut all = self.all()?;
+        all.retain(|host| host.is_active() && host.response.guests.is_some());
+        all.first().ok_or(Refusal::NotPaired)?;
+        let node: NodeAddresses = self.0.host_call(HostCall::Addresses)?;
+        all.into_iter()
+            .find(|host| node.websocket_only && node.connected.contains(&host.peer))
+            .ok_or(HostError::Unreachable)
+    }
+
+    /// Has that mirror fetch a feed. Returns the unverified record once it can serve the tree.
+    pub fn resolve(self, account: Account) -> Result<Option<Candidate>> {
+        let host = self.gateway()?;
+        Ok(self
+            .ask(&host, Action::Resolve(account))?
+            .record
+            .map(|bytes| Candidate {
+                bytes,
+                from: host.peer,
+            }))
+    }
+
+    /// A device that cannot publish now tries again after the mirror's next response.
+    pub(crate) fn announce_website(self) {
+        match hosted::announce(self.0.home(), || self.0.safe_time()) {
+            Ok(true) => self.0.daemon().wake(Wake::Changed),
+            Ok(false) => {}
+            Err(error) => tracing::debug!(%error, "could not publish the website's URL"),
+        }
+    }
+}

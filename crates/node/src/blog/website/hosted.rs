@@ -1,0 +1,68 @@
+//! The field of a profile that names its website on a mirror (spec 15.8).
+
+use ourspace_protocol::{
+    feed::{model::Profile, state::FeedState as _},
+    time::Millis,
+};
+use serde::{Deserialize, Serialize};
+
+use super::{
+    in_feed,
+    settings::{WebsiteError, WebsiteSettings, publish},
+};
+use crate::{
+    account::phrases,
+    home::Home,
+    hosting::{client, handles},
+    reading::read::ReadError,
+};
+
+const FIELD: &str = "mirror";
+/// The setting with what this device has published. It publishes only its own changes, or two devices with
+/// different mirrors would overwrite each other forever.
+const ANNOUNCED: &str = "website.announced";
+
+#[derive(Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Hosted {
+    pub(crate) url: Option<String>,
+    /// False until the user has written down the phrase, without which tips could be lost.
+    pub(super) tips: bool,
+}
+
+impl Hosted {
+    pub(crate) fn of(profile: &Profile) -> Self {
+        let mut hosted: Self = in_feed::field(profile, FIELD).unwrap_or_default();
+        hosted.url.take_if(|url| !handles::is_website(url));
+        hosted
+    }
+}
+
+/// Publishes the field if this device's mirror has changed, and returns whether it has.
+pub(crate) fn announce(home: &Home, now: impl FnOnce() -> Millis) -> Result<bool, WebsiteError> {
+    let own = home.account()?;
+    let reader = home.store().read()?;
+    let url = client::website(&reader, own)?;
+    let new = Hosted {
+        tips: url.is_some() && !phrases::are_pending(&reader, own)?,
+        url,
+    };
+    let old: Hosted = reader.setting(ANNOUNCED)?.unwrap_or_default();
+    // A mirror's name could identify a Tor-only user.
+    if new == old || home.is_tor_only()? {
+        return Ok(false);
+    }
+    let profile = reader.feed(own)?.profile().map_err(ReadError::from)?;
+    drop(reader);
+    let now = now();
+    home.write(|writer| {
+        WebsiteSettings::publish_local(home, writer, now)?;
+        if new.url.is_some() || Hosted::of(&profile).url == old.url {
+            publish(home, writer, now, |feed| {
+                in_feed::set_field(feed, FIELD, &new, now)
+            })?;
+        }
+        writer.put_setting(ANNOUNCED, &new)?;
+        Ok(true)
+    })
+}

@@ -1,0 +1,73 @@
+//! Turns the users' lists of accounts into a mirror's follows.
+//!
+//! Users' feeds are pinned and announced. The others are served like a friend's, without provider
+//! records, which would tell everybody whom the users know.
+
+use std::collections::BTreeSet;
+
+use ourspace_protocol::{account::Account, time::Millis};
+use ourspace_store::{Follow, StoreError, Writer};
+
+use super::user::{USERS, User, key};
+
+/// The newest media that is cached of every other feed: a few files of messages.
+const CACHE_QUOTA: u64 = 64_000_000;
+
+fn wanted(user: &User) -> BTreeSet<Account> {
+    let mut all = user.accounts();
+    all.extend((!user.devices.is_empty()).then_some(user.account));
+    all
+}
+
+/// Fills the index of a mirror from release 0.3.0, which had none.
+pub(super) fn index_earlier_users(writer: &Writer<'_>) -> Result<(), StoreError> {
+    if writer.private().has_hosted_feeds()? {
+        return Ok(());
+    }
+    for user in writer.settings_under::<User>(USERS)? {
+        for feed in wanted(&user) {
+            writer.private().set_hosted_feed(user.account, feed, true)?;
+        }
+    }
+    Ok(())
+}
+
+/// Applies one user's changes, at a cost that does not depend on the other users.
+pub(super) fn update(
+    writer: &Writer<'_>,
+    user: &User,
+    own: Account,
+    now: Millis,
+) -> Result<(), StoreError> {
+    let private = writer.private();
+    let before = BTreeSet::from_iter(private.hosted_feeds(user.account)?);
+    let after = wanted(user);
+    for &account in before
+        .symmetric_difference(&after)
+        .chain([&user.account])
+        .filter(|account| **account != own)
+    {
+        private.set_hosted_feed(user.account, account, after.contains(&account))?;
+        if !private.is_hosted_feed(account)? {
+            writer.forget(account)?;
+        } else if !writer.denies_account(account)? {
+            keep(writer, account, now)?;
+        }
+    }
+    Ok(())
+}
+
+fn keep(writer: &Writer<'_>, account: Account, now: Millis) -> Result<(), StoreError> {
+    let user = writer.setting::<User>(&key(account))?;
+    let old = writer.follow(account)?;
+    let follow = Follow {
+        quiet: user.is_none(),
+        pinned: user.is_some(),
+        quota: Some(user.map_or(CACHE_QUOTA, |user| user.quota)),
+        ..old.unwrap_or(Follow::new(account, now))
+    };
+    if old != Some(follow) {
+        writer.put_follow(&follow)?;
+    }
+    writer.share_feed(account, true)
+}

@@ -1,0 +1,124 @@
+//! What a mirror tells its users and its operator.
+
+use ourspace_protocol::{
+    account::Account,
+    feed::state::FeedState as _,
+    host::{Action, Request, Response},
+    time::{Millis, rfc3339},
+};
+use ourspace_store::{Reader, StoreError, TreeState};
+
+use super::{
+    HostError, HostedUser, MirrorStatus, NodeAddresses, PageReport, guests,
+    user::{MAX_USERS, User, users},
+};
+use crate::{
+    home::{Home, disk},
+    reading::read::ReadError,
+    sync::mirror::{self, DiskProblem, Quotas},
+};
+
+/// The record of the tree that the mirror can serve.
+fn record(reader: &Reader<'_>, account: Account) -> Result<Option<Vec<u8>>, StoreError> {
+    let root = reader.root(account)?.map(|root| root.cid);
+    let heads = reader.heads(account)?;
+    let served = heads.iter().filter(|head| Some(head.record().root) == root);
+    Ok(served
+        .max_by_key(|head| head.order())
+        .map(|head| head.get().to_bytes()))
+}
+
+/// What the mirror has of a user's feed.
+pub(crate) fn report(
+    home: &Home,
+    account: Account,
+    request: &Request,
+    now: Millis,
+) -> Result<Response, HostError> {
+    let reader = home.store().read()?;
+    let mut response = Response::default();
+    let media = reader.media(account)?;
+    let trees = reader.trees(account)?;
+    response.has_root = trees
+        .iter()
+        .any(|tree| tree.state != TreeState::Refused && tree.root.cid.to_string() == request.root);
+    (response.files, response.used) = (media.files_here, media.bytes_here);
+    response.quota = reader
+        .follow(account)?
+        .and_then(|follow| follow.quota)
+        .unwrap_or(0);
+    response.full =
+        disk::is_full(home.path()) || response.has_root && is_full(home, &reader, account)?;
+    response.time = Some(now);
+    response.handle = reader.private()?.handle_of(account)?;
+    response.guests = Some(guests::left(reader.private()?, account, now)?);
+    if let Some(Action::Resolve(other)) = request.action {
+        response.record = record(&reader, other)?;
+    }
+    Ok(response)
+}
+
+/// Whether some of a user's media is missing, and is not being downloaded.
+fn is_full(home: &Home, reader: &Reader<'_>, account: Account) -> Result<bool, ReadError> {
+    // A tree counts as whole once the download has ended, also if files did not fit.
+    let has_ended = reader
+        .trees(account)?
+        .iter()
+        .all(|tree| tree.state == TreeState::Whole);
+    Ok(reader.lacks_media(account)?
+        && (has_ended || mirror::is_paused(home)? || DiskProblem::noticed(home)?.is_some()))
+}
+
+pub(crate) fn status(home: &Home, node: Option<&NodeAddresses>) -> Result<MirrorStatus, ReadError> {
+    let reader = home.store().read()?;
+    let private = reader.private()?;
+    let view = |user: User| {
+        let media = reader.media(user.account)?;
+        let devices = user.devices.values();
+        Ok(HostedUser {
+            account: user.account,
+            handle: private.handle_of(user.account)?,
+            sponsor: private.sponsor_of(user.account)?,
+            display_name: reader.feed(user.account)?.profile()?.display_name.value,
+            online: node.is_some_and(|node| {
+                devices
+                    .clone()
+                    .any(|one| node.connected.contains(&one.peer))
+            }),
+            last_seen: rfc3339(devices.map(|one| one.seen).max().unwrap_or(0)),
+            accounts: user.accounts().len(),
+            used: media.bytes_here,
+            quota: user.quota,
+            over_quota: media.bytes > user.quota,
+        })
+    };
+    let users: Vec<HostedUser> = users(&reader)?
+        .into_iter()
+        .map(view)
+        .collect::<Result<_, ReadError>>()?;
+    let mut full = disk::is_full(home.path());
+    for user in users.iter().filter(|user| !user.over_quota) {
+        full |= is_full(home, &reader, user.account)?;
+    }
+    Ok(MirrorStatus {
+        running: node.is_some(),
+        users,
+        full,
+        max_users: MAX_USERS,
+        https: node.and_then(|node| node.https.clone()),
+        allowance: guests::allowance(private)?,
+        reports: private
+            .reports()?
+            .into_iter()
+            .map(|(id, page, reason, date)| PageReport {
+                id,
+                page,
+                reason,
+                date: rfc3339(date),
+            })
+            .collect(),
+        feeds: reader.follows()?.len(),
+        used: reader.kept()?.bytes,
+        limit: Quotas::of(home)?.total,
+    })
+}

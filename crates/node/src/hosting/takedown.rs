@@ -1,0 +1,67 @@
+//! Finds the files that an operator wants to remove.
+
+use ourspace_protocol::{
+    account::Account,
+    dag::Cid,
+    feed::{check::forms::media_cid, model::Attachment, state::FeedState as _},
+};
+use ourspace_store::Reader;
+
+use super::handles;
+use crate::reading::read::ReadError;
+
+/// The file at a URL in all its sizes, or the files of the post there.
+pub(crate) fn files_at(reader: &Reader<'_>, url: &str) -> Result<Vec<Cid>, ReadError> {
+    let url = url.trim().split(['#', '?']).next().unwrap_or_default();
+    let (_, rest) = url
+        .split_once("/@")
+        .or_else(|| url.split_once("/feeds/"))
+        .unwrap_or_default();
+    let (name, path) = rest.split_once('/').unwrap_or_default();
+    let Some((account, _)) = handles::owner(reader, name)? else {
+        return Ok(Vec::new());
+    };
+    let path = path.trim_start_matches("feed/");
+    let attachments = match path
+        .strip_prefix("posts/")
+        .and_then(|rest| rest.split('/').next()?.parse().ok())
+    {
+        Some(id) => reader
+            .feed(account)?
+            .versions(id)?
+            .into_iter()
+            .flat_map(|item| item.attachments)
+            .collect(),
+        None => Vec::from_iter(attachment_with(reader, account, path)?),
+    };
+    let paths = attachments
+        .iter()
+        .flat_map(Attachment::files)
+        .map(|file| file.path.as_str());
+    Ok(paths
+        .chain([path])
+        .filter_map(|path| media_cid(path)?.parse().ok())
+        .collect())
+}
+
+fn attachment_with(
+    reader: &Reader<'_>,
+    account: Account,
+    path: &str,
+) -> Result<Option<Attachment>, ReadError> {
+    let profile = reader.feed(account)?.profile()?;
+    let mut candidates =
+        Vec::from_iter(profile.avatar.value.into_iter().chain(profile.banner.value));
+    let mut before = None;
+    loop {
+        let found = candidates
+            .into_iter()
+            .find(|one| one.files().any(|file| file.path == path));
+        let page = reader.timeline(account, before, 256)?;
+        before = page.last().map(|item| item.key());
+        if found.is_some() || before.is_none() {
+            return Ok(found);
+        }
+        candidates = page.into_iter().flat_map(|item| item.attachments).collect();
+    }
+}

@@ -1,0 +1,107 @@
+//! A user of a mirror, and what each of their devices has asked for.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ourspace_protocol::{
+    account::Account,
+    grant::Grant,
+    host::{Action, MAX_ACCOUNTS, Request},
+    time::Millis,
+};
+use ourspace_store::{Reader, StoreError};
+use serde::{Deserialize, Serialize};
+
+use super::alerts::parse_topic;
+
+pub(super) const MAX_USERS: usize = 250;
+pub(super) const USERS: &str = "host.user/";
+/// Beyond these, a user's least recently seen device and a device's oldest lookup are dropped.
+const MAX_DEVICES: usize = 8;
+const MAX_LOOKUPS: usize = 100;
+const HOUR: Millis = 60 * 60 * 1000;
+
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct User {
+    pub(crate) account: Account,
+    pub(super) quota: u64,
+    /// The hash of their pairing code, which works again for a retry or for their other devices.
+    pub(super) code: [u8; 32],
+    /// The epoch of the devices' grants.
+    pub(crate) epoch: u64,
+    pub(crate) devices: BTreeMap<Account, Device>,
+}
+
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Device {
+    pub(crate) peer: String,
+    pub(super) seen: Millis,
+    accounts: Vec<Account>,
+    /// Other accounts that it has resolved through the mirror, newest first.
+    #[serde(default)]
+    lookups: Vec<Account>,
+    pub(crate) alerts: Option<String>,
+}
+
+impl User {
+    /// The accounts that the devices ask for. They take turns, so each keeps its most important ones.
+    pub(super) fn accounts(&self) -> BTreeSet<Account> {
+        let mut all = BTreeSet::new();
+        for rank in 0..MAX_ACCOUNTS {
+            let next = self
+                .devices
+                .values()
+                .filter_map(|one| one.accounts.get(rank));
+            all.extend(next.take(MAX_ACCOUNTS - all.len()));
+        }
+        all.extend(self.devices.values().flat_map(|one| &one.lookups));
+        all
+    }
+
+    pub(super) fn apply(&mut self, request: &Request, grant: &Grant, peer: &str, now: Millis) {
+        if std::mem::replace(&mut self.epoch, grant.epoch) < grant.epoch {
+            self.devices.retain(|device, _| *device == grant.device);
+        }
+        let mut device = self.devices.remove(&grant.device).unwrap_or_default();
+        if request.leave && request.pair.is_none() {
+            return;
+        }
+        peer.clone_into(&mut device.peer);
+        if device.seen.abs_diff(now) > HOUR {
+            device.seen = now;
+        }
+        if request.pair.is_none() {
+            device.accounts.clone_from(&request.accounts);
+            device.alerts = request
+                .alerts
+                .as_ref()
+                .and_then(|url| Some(parse_topic(url).ok()?.into()));
+        }
+        if let Some(Action::Resolve(account)) = &request.action
+            && !device.accounts.contains(account)
+            && !device.lookups.contains(account)
+        {
+            device.lookups.insert(0, *account);
+            device.lookups.truncate(MAX_LOOKUPS);
+        }
+        let oldest = self.devices.iter().min_by_key(|(_, one)| one.seen);
+        if let Some((&oldest, _)) = oldest.filter(|_| self.devices.len() >= MAX_DEVICES) {
+            self.devices.remove(&oldest);
+        }
+        self.devices.insert(grant.device, device);
+    }
+}
+
+pub(super) fn key(account: Account) -> String {
+    format!("{USERS}{account}")
+}
+
+pub(crate) fn users(reader: &Reader<'_>) -> Result<Vec<User>, StoreError> {
+    reader.settings_under(USERS)
+}
+
+/// A user's feed is the only kind that a mirror pins.
+pub(crate) fn is_user(reader: &Reader<'_>, account: Account) -> Result<bool, StoreError> {
+    Ok(reader
+        .follow(account)?
+        .is_some_and(|follow| follow.pinned && !follow.quiet))
+}

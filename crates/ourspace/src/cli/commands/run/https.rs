@@ -1,0 +1,79 @@
+//! The options of a mirror's HTTPS server.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use ourspace_daemon::HttpsOptions;
+
+use crate::cli::parse;
+
+#[derive(Debug, Default, PartialEq, Eq, Args)]
+#[command(next_help_heading = "Mirror options")]
+pub(super) struct Https {
+    /// Serve websites over HTTPS under this name. Getting its certificate accepts the terms of Let's Encrypt
+    #[arg(long, value_name = "NAME", value_parser = domain)]
+    domain: Option<String>,
+    /// Port for HTTPS [default: 443]
+    #[arg(long, value_name = "PORT", value_parser = parse::port, requires = "domain")]
+    https_port: Option<u16>,
+    /// Use your own certificate chain (PEM)
+    #[arg(long, value_name = "FILE", requires_all = ["domain", "tls_key"])]
+    tls_cert: Option<PathBuf>,
+    /// Its private key (PEM)
+    #[arg(long, value_name = "FILE", requires = "tls_cert")]
+    tls_key: Option<PathBuf>,
+    /// Get the certificate from this ACME directory instead
+    #[arg(long, value_name = "URL", value_parser = acme_url, requires = "domain", conflicts_with = "tls_cert")]
+    acme_url: Option<String>,
+    /// Serve plain HTTP on this loopback port, behind a proxy such as Caddy or Tailscale Funnel
+    #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..), requires = "domain", conflicts_with_all = ["tls_cert", "acme_url"])]
+    proxy_port: Option<u16>,
+    /// Offer visitors the OurSpace packages in this folder
+    #[arg(long, value_name = "DIR", requires = "domain")]
+    downloads: Option<PathBuf>,
+}
+
+impl Https {
+    pub(super) fn options(&self) -> Option<HttpsOptions> {
+        Some(HttpsOptions {
+            domain: self.domain.clone()?,
+            port: self.https_port.unwrap_or(443),
+            files: self.tls_cert.clone().zip(self.tls_key.clone()),
+            acme_url: self.acme_url.clone(),
+            proxy_port: self.proxy_port,
+            downloads: self.downloads.clone(),
+        })
+    }
+}
+
+fn domain(text: &str) -> Result<String, &'static str> {
+    let is_label = |label: &str| {
+        (1..64).contains(&label.len())
+            && label
+                .bytes()
+                .all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
+    };
+    match url::Host::parse(
+        text.trim()
+            .trim_start_matches("https://")
+            .trim_end_matches(['/', '.']),
+    ) {
+        Ok(url::Host::Domain(name)) if name.len() <= 200 && name.split('.').all(is_label) => {
+            Ok(name)
+        }
+        _ => Err("expected a domain name without a port, such as club.example.org"),
+    }
+}
+
+fn acme_url(text: &str) -> Result<String, &'static str> {
+    let url = url::Url::parse(text)
+        .ok()
+        .filter(|url| url.scheme() == "https")
+        .map(String::from);
+    let is_plain = |url: &String| {
+        url.bytes()
+            .all(|byte| byte.is_ascii_alphanumeric() || b"-._~:/?=&".contains(&byte))
+    };
+    url.filter(is_plain)
+        .ok_or("expected the https:// URL of an ACME directory")
+}

@@ -1,0 +1,140 @@
+//! What a mirror serves over HTTPS.
+//!
+//! All users share its origin. That is safe because it has no cookies and no logins, every page and script is
+//! ours, and a user's CSS is linked only from their own pages and can load nothing from other hosts.
+
+mod report;
+
+use std::{net::IpAddr, path::PathBuf, sync::Arc};
+
+use askama::Template as _;
+use axum::{
+    extract::Request,
+    http::{Method, StatusCode, request::Parts},
+    response::Response,
+};
+use ourspace_node::api::{FindError, Found, HostedPage, HostedSites, Node};
+use tokio::{sync::Semaphore, task::spawn_blocking};
+
+use self::report::Reports;
+use crate::{
+    i18n::Locale,
+    site::{MirrorPage, Site, reply},
+};
+
+/// Requests that read the store at a time. The others wait in order, and cached pages pass them.
+const RENDERERS: usize = 4;
+
+/// The pages of a mirror with a domain name.
+pub struct MirrorSite {
+    node: Arc<Node>,
+    feeds: Arc<Site>,
+    sites: HostedSites,
+    reports: Reports,
+    renderers: Arc<Semaphore>,
+}
+
+impl std::fmt::Debug for MirrorSite {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("MirrorSite")
+    }
+}
+
+impl MirrorSite {
+    /// Those at `origin`, with the packages in a folder.
+    #[must_use]
+    pub fn new(
+        node: Arc<Node>,
+        feeds: Arc<Site>,
+        origin: String,
+        downloads: Option<PathBuf>,
+    ) -> Self {
+        Self {
+            reports: Reports::new(Arc::clone(&node), &origin),
+            sites: HostedSites::new(Arc::clone(&node), origin, downloads),
+            node,
+            feeds,
+            renderers: Arc::new(Semaphore::new(RENDERERS)),
+        }
+    }
+
+    /// Answers a client's request.
+    pub async fn respond(self: &Arc<Self>, request: Request, client: IpAddr) -> Response {
+        if request.uri().path() == "/report" {
+            return Box::pin(self.reports.respond(request, client)).await;
+        }
+        let (request, _) = request.into_parts();
+        if !matches!(request.method, Method::GET | Method::HEAD) {
+            return reply::method_not_allowed();
+        }
+        if let Some(found) = request
+            .uri
+            .path()
+            .strip_prefix("/@")
+            .and_then(|path| self.sites.cached(path))
+        {
+            return reply::open(reply::found(&request, found));
+        }
+        let permit = Arc::clone(&self.renderers).acquire_owned().await;
+        let site = Arc::clone(self);
+        let rendered = spawn_blocking(move || {
+            let _permit = permit;
+            site.render(&request).inspect_err(|error| tracing::error!(%error, path = request.uri.path(), "could not serve a request")).ok()
+        });
+        rendered
+            .await
+            .ok()
+            .flatten()
+            .map_or_else(reply::failed, reply::open)
+    }
+
+    fn render(&self, request: &Parts) -> Result<Response, FindError> {
+        let words = Locale::wanted(&request.headers);
+        let found = match request.uri.path().trim_start_matches('/') {
+            "" => {
+                let page = MirrorPage {
+                    words,
+                    downloads: Some(self.sites.downloads()),
+                };
+                return Ok(reply::form(
+                    StatusCode::OK,
+                    page.render().unwrap_or_default(),
+                ));
+            }
+            // Error pages link to it.
+            "feed.css" => return Ok(reply::redirect("/.well-known/ourspace/reader/reader.css")),
+            path if let Some(file) = path
+                .strip_prefix("downloads/")
+                .and_then(|name| self.sites.download(name)) =>
+            {
+                let modified = file
+                    .metadata()
+                    .and_then(|file| file.modified())
+                    .ok()
+                    .and_then(|time| time.duration_since(std::time::UNIX_EPOCH).ok());
+                return Ok(reply::media_file(
+                    request,
+                    &modified.unwrap_or_default().as_nanos().to_string(),
+                    (file, "bin"),
+                ));
+            }
+            // The operator's switch covers both servers.
+            path if !path.starts_with(".well-known/ourspace/reader/")
+                && !self.node.public_server().is_ok_and(|server| server.enabled) =>
+            {
+                Found::Nothing
+            }
+            path if let Some(path) = path.strip_prefix('@') => {
+                match self.sites.find(&self.feeds.0, path)? {
+                    HostedPage::Here(found) => found,
+                    HostedPage::Moved(url) => return Ok(reply::redirect(&url)),
+                }
+            }
+            path => {
+                self.feeds
+                    .find_with(path, request.uri.query().unwrap_or_default(), words, true)?
+            }
+        };
+        Ok(reply::found(request, found))
+    }
+}

@@ -1,0 +1,123 @@
+//! The form with which visitors report a page to the operator.
+
+use std::{
+    collections::VecDeque,
+    net::IpAddr,
+    sync::{Arc, Mutex, PoisonError},
+    time::{Duration, Instant},
+};
+
+use askama::Template;
+use axum::{
+    body::to_bytes,
+    extract::Request,
+    http::{Method, StatusCode},
+    response::Response,
+};
+use ourspace_node::api::Node;
+use tokio::{task::spawn_blocking, time::timeout};
+use url::{Url, form_urlencoded};
+
+use crate::{i18n::Locale, site::reply};
+
+/// Reports in an hour, from one client and from all.
+const PER_CLIENT: usize = 5;
+const TOTAL: usize = 200;
+const WINDOW: Duration = Duration::from_hours(1);
+const BODY_BYTES: usize = 16 * 1024;
+const BODY_TIMEOUT: Duration = Duration::from_secs(10);
+const URL_BYTES: usize = 1_000;
+
+#[derive(Template)]
+#[template(path = "mirror_report.html")]
+struct Page {
+    words: Locale,
+    page: String,
+    reason: String,
+    /// The key of a message.
+    outcome: Option<&'static str>,
+}
+
+impl Page {
+    fn new(words: Locale, fields: &[u8]) -> Self {
+        let field = |name| {
+            form_urlencoded::parse(fields)
+                .find(|(key, _)| key == name)
+                .unwrap_or_default()
+                .1
+                .into_owned()
+        };
+        Self {
+            words,
+            page: field("page"),
+            reason: field("reason"),
+            outcome: None,
+        }
+    }
+}
+
+pub(super) struct Reports {
+    node: Arc<Node>,
+    /// What the URL of each of the mirror's pages starts with.
+    prefix: String,
+    /// Addresses are never stored.
+    recent: Mutex<VecDeque<(Instant, IpAddr)>>,
+}
+
+impl Reports {
+    pub(super) fn new(node: Arc<Node>, origin: &str) -> Self {
+        Self {
+            node,
+            prefix: format!("{origin}/"),
+            recent: Mutex::default(),
+        }
+    }
+
+    pub(super) async fn respond(&self, request: Request, client: IpAddr) -> Response {
+        let words = Locale::wanted(request.headers());
+        let is_cross_site = request
+            .headers()
+            .get("sec-fetch-site")
+            .is_some_and(|site| site != "same-origin");
+        if request.method() != Method::POST || is_cross_site {
+            let page = Page::new(words, request.uri().query().unwrap_or_default().as_bytes());
+            return reply::form(StatusCode::OK, page.render().unwrap_or_default());
+        }
+        let body = timeout(BODY_TIMEOUT, to_bytes(request.into_body(), BODY_BYTES)).await;
+        let mut page = Page::new(words, &body.ok().and_then(Result::ok).unwrap_or_default());
+        let (status, outcome) = self.file(&page.page, page.reason.clone(), client).await;
+        page.outcome = Some(outcome);
+        reply::form(status, page.render().unwrap_or_default())
+    }
+
+    async fn file(&self, page: &str, reason: String, client: IpAddr) -> (StatusCode, &'static str) {
+        // The fragment may hold an invitation.
+        let url = page
+            .split('#')
+            .next()
+            .and_then(|page| Url::parse(page).ok())
+            .map(String::from);
+        let Some(url) = url.filter(|url| {
+            url.starts_with(&self.prefix) && url.len() <= URL_BYTES && !reason.trim().is_empty()
+        }) else {
+            return (StatusCode::UNPROCESSABLE_ENTITY, "report-invalid");
+        };
+        if !self.admit(client) {
+            return (StatusCode::TOO_MANY_REQUESTS, "report-later");
+        }
+        let node = Arc::clone(&self.node);
+        match spawn_blocking(move || node.operator()?.add_report(&url, &reason)).await {
+            Ok(Ok(true)) => (StatusCode::OK, "report-sent"),
+            _ => (StatusCode::SERVICE_UNAVAILABLE, "report-later"),
+        }
+    }
+
+    fn admit(&self, client: IpAddr) -> bool {
+        let mut recent = self.recent.lock().unwrap_or_else(PoisonError::into_inner);
+        recent.retain(|(at, _)| at.elapsed() < WINDOW);
+        let has_room = recent.len() < TOTAL
+            && recent.iter().filter(|(_, ip)| *ip == client).count() < PER_CLIENT;
+        recent.extend(has_room.then(|| (Instant::now(), client)));
+        has_room
+    }
+}
