@@ -98,11 +98,7 @@ pub(crate) fn curl(shell: &Shell, arguments: &[&str]) -> String {
 pub(crate) fn finding(shell: &Shell, what: &str) -> (bool, String) {
     let Done { out, .. } = shell.run(&["doctor", "--json"]);
     let report: serde_json::Value = serde_json::from_str(&out).unwrap();
-    let all = report
-        .get("findings")
-        .unwrap_or(&report)
-        .as_array()
-        .unwrap();
+    let all = report.as_array().unwrap();
     all.iter()
         .find(|one| one["what"] == what)
         .map(|one| (one["ok"] == true, text(&one["text"]).to_owned()))

@@ -79,4 +79,6 @@ fn a_taken_or_look_alike_handle_is_refused_and_the_code_stays() {
         .shell
         .run(&["host", "add", code, "--handle", &"a".repeat(30)])
         .ok();
+    mirror.shell.run(&["host", "remove", "@mila"]).ok();
+    other.shell.run(&["host", "handle", "mila"]).ok();
 }

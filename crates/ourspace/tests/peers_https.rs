@@ -24,7 +24,7 @@ use crate::{
 
 fn between<'t>(text: &'t str, start: &str, end: char) -> &'t str {
     text.split_once(start)
-        .unwrap_or_else(|| panic!("no {start} in {text}"))
+        .expect(text)
         .1
         .split(end)
         .next()

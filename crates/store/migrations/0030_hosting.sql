@@ -36,3 +36,8 @@ CREATE TABLE page_report (
 CREATE INDEX hosted_feed_feed ON hosted_feed (feed);
 CREATE INDEX hosted_handle_user ON hosted_handle (user);
 CREATE INDEX guest_code_sponsor ON guest_code (sponsor);
+
+-- Release 0.3.0 took the carriers of a website's settings for locked ones.
+UPDATE carrier SET state = 0 WHERE state = 2 AND id IN (
+  x'58405290ded3bf068e67', x'fa4deba6b1c5ec8a3c32', x'9849a2e37d597ce23772',
+  x'36c6bb8d9a12f1451e2b', x'bee1a5146d755de1d748', x'254f5a86f2afcd04c8cf');

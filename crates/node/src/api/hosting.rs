@@ -200,6 +200,8 @@ impl Node {
         response.origin = own
             .https
             .filter(|_| self.public_server().is_ok_and(|server| server.enabled))
+            // Links must not lead there before the first certificate.
+            .filter(|https| https.expires.is_some() || https.problem.is_none())
             .map(|https| https.origin);
         (response.addresses, response.page_port) = (own.addresses, self.daemon().public_port());
         Ok(response)

@@ -142,10 +142,13 @@ impl Hosts<'_> {
         ))
     }
 
-    /// The mirror that is the node's only link to the internet.
+    /// The mirror that is the node's only link to the internet, if it may learn whom the user knows.
     fn gateway(self) -> Result<Host> {
         let mut all = self.all()?;
-        all.retain(|host| host.is_active() && host.response.guests.is_some());
+        let is_tor_only = self.0.home().is_tor_only()?;
+        all.retain(|host| {
+            !is_tor_only && host.contacts && host.is_active() && host.response.guests.is_some()
+        });
         all.first().ok_or(Refusal::NotPaired)?;
         let node: NodeAddresses = self.0.host_call(HostCall::Addresses)?;
         all.into_iter()

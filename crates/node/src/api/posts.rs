@@ -85,7 +85,7 @@ impl Node {
     pub(super) fn feed_url(&self) -> Result<Option<String>, PublishError> {
         let reader = self.home().store().read()?;
         let website = super::website::own_url(self.home(), &reader)
-            .map_err(|error| crate::publishing::compose::refusal(error.to_string()))?;
+            .map_err(|error| compose::refusal(error.to_string()))?;
         Ok(KeptExport::get(&reader)?
             .and_then(|export| export.base_url)
             .or_else(|| Some(website? + FEED)))

@@ -47,12 +47,11 @@ pub(crate) fn owner(
 ) -> Result<Option<(Account, Option<String>)>, StoreError> {
     match parse(name) {
         Ok(handle) => reader.private()?.handle_owner(&handle),
-        Err(_) => Ok(name
-            .trim()
-            .trim_start_matches('@')
-            .parse()
-            .ok()
-            .map(|account| (account, None))),
+        Err(_) if let Ok(account) = name.parse::<Account>() => Ok(reader
+            .private()?
+            .handle_owner(&account.to_string())?
+            .or(Some((account, None)))),
+        Err(_) => Ok(None),
     }
 }
 

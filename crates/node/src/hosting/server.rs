@@ -118,6 +118,10 @@ fn pair(
         .iter()
         .position(|one| one.hash == code && now < one.expires)
     {
+        Some(at) if writer.private().sponsor_of(account)?.is_some() => {
+            writer.private().forget_guest_codes(account)?;
+            codes.remove(at).quota.or(Some(DEFAULT_QUOTA))
+        }
         Some(at) => codes.remove(at).quota,
         None => {
             let quota = guests::quota(writer, &code, now)?;
@@ -195,7 +199,8 @@ pub(crate) fn handle(
     })
 }
 
-/// Sets a user's quota, or with `None` removes the user and what was kept only for them.
+/// Sets a user's quota, or with `None` removes the user and what was kept only for them. Removing a
+/// former user releases their handles.
 pub(crate) fn set_quota(
     home: &Home,
     account: Account,
@@ -204,7 +209,14 @@ pub(crate) fn set_quota(
 ) -> Result<(), HostError> {
     let own = home.account()?;
     home.write(|writer| {
-        let mut user: User = writer.setting(&key(account))?.ok_or(HostError::Unknown)?;
+        let Some(mut user) = writer.setting::<User>(&key(account))? else {
+            writer
+                .private()
+                .handle_of(account)?
+                .filter(|_| quota.is_none())
+                .ok_or(HostError::Unknown)?;
+            return Ok(writer.private().release_handles(account)?);
+        };
         match quota {
             Some(quota) => user.quota = quota,
             None => user.devices.clear(),

@@ -4,6 +4,7 @@ use ourspace_protocol::{
     account::Account,
     dag::Cid,
     feed::{check::forms::media_cid, model::Attachment, state::FeedState as _},
+    link::unwrap_url,
 };
 use ourspace_store::Reader;
 
@@ -12,6 +13,10 @@ use crate::reading::read::ReadError;
 
 /// The file at a URL in all its sizes, or the files of the post there.
 pub(crate) fn files_at(reader: &Reader<'_>, url: &str) -> Result<Vec<Cid>, ReadError> {
+    let linked = unwrap_url(url)
+        .rsplit('/')
+        .next()
+        .and_then(|id| id.parse().ok());
     let url = url.trim().split(['#', '?']).next().unwrap_or_default();
     let (_, rest) = url
         .split_once("/@")
@@ -25,6 +30,7 @@ pub(crate) fn files_at(reader: &Reader<'_>, url: &str) -> Result<Vec<Cid>, ReadE
     let attachments = match path
         .strip_prefix("posts/")
         .and_then(|rest| rest.split('/').next()?.parse().ok())
+        .or(linked)
     {
         Some(id) => reader
             .feed(account)?

@@ -18,6 +18,7 @@ pub(super) const USERS: &str = "host.user/";
 /// Beyond these, a user's least recently seen device and a device's oldest lookup are dropped.
 const MAX_DEVICES: usize = 8;
 const MAX_LOOKUPS: usize = 100;
+const LOOKUP_LIFETIME: Millis = 7 * 24 * HOUR;
 const HOUR: Millis = 60 * 60 * 1000;
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
@@ -36,9 +37,9 @@ pub(crate) struct Device {
     pub(crate) peer: String,
     pub(super) seen: Millis,
     accounts: Vec<Account>,
-    /// Other accounts that it has resolved through the mirror, newest first.
+    /// Other accounts that it has resolved through the mirror and when, newest first.
     #[serde(default)]
-    lookups: Vec<Account>,
+    lookups: Vec<(Account, Millis)>,
     pub(crate) alerts: Option<String>,
 }
 
@@ -53,7 +54,12 @@ impl User {
                 .filter_map(|one| one.accounts.get(rank));
             all.extend(next.take(MAX_ACCOUNTS - all.len()));
         }
-        all.extend(self.devices.values().flat_map(|one| &one.lookups));
+        all.extend(
+            self.devices
+                .values()
+                .flat_map(|one| &one.lookups)
+                .map(|(account, _)| account),
+        );
         all
     }
 
@@ -76,11 +82,18 @@ impl User {
                 .as_ref()
                 .and_then(|url| Some(parse_topic(url).ok()?.into()));
         }
+        device
+            .lookups
+            .retain(|(_, at)| at.abs_diff(now) < LOOKUP_LIFETIME);
         if let Some(Action::Resolve(account)) = &request.action
             && !device.accounts.contains(account)
-            && !device.lookups.contains(account)
+            && !device
+                .lookups
+                .iter()
+                .any(|(other, at)| other == account && at.abs_diff(now) < HOUR)
         {
-            device.lookups.insert(0, *account);
+            device.lookups.retain(|(other, _)| other != account);
+            device.lookups.insert(0, (*account, now));
             device.lookups.truncate(MAX_LOOKUPS);
         }
         let oldest = self.devices.iter().min_by_key(|(_, one)| one.seen);

@@ -45,7 +45,7 @@ impl Private<'_> {
 
     pub fn handle_of(&self, user: Account) -> Result<Option<String>> {
         self.one(
-            "SELECT handle FROM hosted_handle WHERE user = ? ORDER BY number DESC",
+            "SELECT handle FROM hosted_handle WHERE user = ? AND handle NOT LIKE '0x%' ORDER BY number DESC",
             [user.0],
             |row| Ok(row.get(0)?),
         )
@@ -81,11 +81,23 @@ impl Private<'_> {
     }
 
     pub fn set_redirect(&self, user: Account, url: Option<&str>) -> Result<()> {
+        if url.is_some() {
+            // The website is also at the address.
+            self.execute(
+                "INSERT OR IGNORE INTO hosted_handle (handle, skeleton, user) VALUES (?, '', ?)",
+                params![user.to_string(), user.0],
+            )?;
+        }
         self.execute(
             "UPDATE hosted_handle SET redirect = ? WHERE user = ?",
             params![url, user.0],
         )
         .map(drop)
+    }
+
+    pub fn release_handles(&self, user: Account) -> Result<()> {
+        self.execute("DELETE FROM hosted_handle WHERE user = ?", [user.0])
+            .map(drop)
     }
 
     /// The user whose allowance has admitted a guest.

@@ -100,8 +100,9 @@ pub(super) struct Moderation {
     allowance: Option<u8>,
     /// The URL of a file to remove.
     url: Option<String>,
-    /// A report's ID, or `all`.
-    dismiss: Option<String>,
+    /// A report's ID.
+    dismiss: Option<u32>,
+    all: Option<String>,
 }
 
 pub(super) async fn moderate(request: PageRequest, Form(form): Form<Moderation>) -> Response {
@@ -112,9 +113,9 @@ pub(super) async fn moderate(request: PageRequest, Form(form): Form<Moderation>)
                 .map(|guests| operator.set_allowance(guests))
                 .transpose()?;
             form.url.map(|url| operator.remove_file(&url)).transpose()?;
-            form.dismiss
-                .map(|id| operator.dismiss(id.parse().ok()))
-                .transpose()?;
+            if form.all.is_some() || form.dismiss.is_some() {
+                operator.dismiss(form.dismiss)?;
+            }
             Ok(go("/"))
         })
         .await

@@ -48,16 +48,18 @@ pub(crate) fn announce(home: &Home, now: impl FnOnce() -> Millis) -> Result<bool
         url,
     };
     let old: Hosted = reader.setting(ANNOUNCED)?.unwrap_or_default();
+    let current = Hosted::of(&reader.feed(own)?.profile().map_err(ReadError::from)?);
+    let was_cleared = new.url.is_some() && current.url.is_none();
     // A mirror's name could identify a Tor-only user.
-    if new == old || home.is_tor_only()? {
+    if new == old && !was_cleared || home.is_tor_only()? {
         return Ok(false);
     }
-    let profile = reader.feed(own)?.profile().map_err(ReadError::from)?;
+
     drop(reader);
     let now = now();
     home.write(|writer| {
         WebsiteSettings::publish_local(home, writer, now)?;
-        if new.url.is_some() || Hosted::of(&profile).url == old.url {
+        if new.url.is_some() || current.url == old.url {
             publish(home, writer, now, |feed| {
                 in_feed::set_field(feed, FIELD, &new, now)
             })?;

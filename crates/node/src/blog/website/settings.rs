@@ -152,7 +152,8 @@ pub struct WebsiteChange {
 #[serde(default)]
 struct Summary {
     title: String,
-    url: String,
+    /// `None` from a Tor-only device, because a web host could identify its user.
+    url: Option<String>,
     theme: String,
     no_tips: bool,
 }
@@ -194,23 +195,29 @@ impl WebsiteSettings {
             return Ok(local);
         };
         let Document { css, replies } = in_feed::document(feed)?.unwrap_or_default();
+        let local = local.unwrap_or_default();
         Ok(Some(Self {
             title: clean::line(&summary.title, limits::LINE_BYTES).unwrap_or_default(),
-            url: BaseUrl::new(&summary.url)
+            url: BaseUrl::new(summary.url.as_ref().unwrap_or(&local.url))
                 .map(|url| url.as_str().to_owned())
                 .unwrap_or_default(),
             theme: summary.theme.parse().unwrap_or_default(),
             no_tips: summary.no_tips,
             css,
             replies: replies.into_iter().take(MAX_REPLIES).collect(),
-            ..local.unwrap_or_default()
+            ..local
         }))
     }
 
-    fn into_changes(self, feed: &Feed<'_>, written: Millis) -> Result<Changes, StateError> {
+    fn into_changes(
+        self,
+        feed: &Feed<'_>,
+        written: Millis,
+        with_url: bool,
+    ) -> Result<Changes, StateError> {
         let summary = Summary {
             title: self.title,
-            url: self.url,
+            url: with_url.then_some(self.url),
             theme: self.theme.name().to_owned(),
             no_tips: self.no_tips,
         };
@@ -232,11 +239,17 @@ impl WebsiteSettings {
         change: impl FnOnce(&mut Self) -> Result<(), WebsiteError>,
     ) -> Result<(), WebsiteError> {
         let own = home.account()?;
+        let is_tor_only = home.is_tor_only()?;
         home.write(|writer| {
             let mut settings =
                 Self::of_feed(&writer.feed(own)?, writer.setting(SETTING)?)?.unwrap_or_default();
             change(&mut settings)?;
-            publish(home, writer, now, |feed| settings.into_changes(feed, now))
+            if is_tor_only {
+                writer.put_setting(SETTING, &settings)?;
+            }
+            publish(home, writer, now, |feed| {
+                settings.into_changes(feed, now, !is_tor_only)
+            })
         })
     }
 
@@ -264,7 +277,7 @@ impl WebsiteSettings {
         publish(home, writer, now, |feed| {
             match feed.profile()?.more.contains_key(SETTING) {
                 true => Ok(Changes::default()),
-                false => local.into_changes(feed, 1),
+                false => local.into_changes(feed, 1, true),
             }
         })
     }
