@@ -170,6 +170,17 @@ async fn forwarding_peers_survive_pruning_and_pruned_peers_do_not_redial() {
         let mut config = config(number, 8);
         config.budget.connections = if number == 0 { 2 } else { 16 };
         let node = start(config).await;
+        // Before they connect: on a slow machine, the hub prunes while the last nodes still start.
+        if (1..6).contains(&number) {
+            let author = TestKey::named(&node.peer);
+            node.node
+                .join(author.address(), heads(&author, now()), false)
+                .await;
+            nodes[0]
+                .node
+                .join(author.address(), Heads::new(), false)
+                .await;
+        }
         for other in &nodes {
             other.node.dial(node.address.clone()).await.unwrap();
         }
@@ -177,14 +188,6 @@ async fn forwarding_peers_survive_pruning_and_pruned_peers_do_not_redial() {
     }
     let hub = &nodes[0].node;
     let friends = &nodes[1..6];
-    for friend in friends {
-        let author = TestKey::named(&friend.peer);
-        friend
-            .node
-            .join(author.address(), heads(&author, now()), false)
-            .await;
-        hub.join(author.address(), Heads::new(), false).await;
-    }
     // Lookups dial peers as needed; pruned peers that redialed would be back within three seconds.
     let at_rest = async {
         let mut looks = 0;

@@ -2,7 +2,6 @@
 
 use std::{
     fs,
-    net::TcpListener,
     path::Path,
     process::Command,
     thread::sleep,
@@ -18,6 +17,7 @@ use ourspace_bench::{
 use super::{Instance, SETTLE, measure, user};
 
 const FEEDS_EACH: usize = 40;
+const NGINX_PORT: u16 = 18_443;
 
 fn output(folder: &Path, line: &str) -> Result<String> {
     let mut words = line.split(' ');
@@ -52,10 +52,9 @@ fn requests_per_second(folder: &Path, url: &str) -> Result<f64> {
 }
 
 fn beside_nginx(folder: &Path, url: &str) -> Result<()> {
-    let port = TcpListener::bind("127.0.0.1:0")?.local_addr()?.port();
     fs::write(folder.join("index.html"), get(folder, url)?)?;
     let server = format!(
-        "listen 127.0.0.1:{port} ssl; ssl_protocols TLSv1.3; ssl_certificate cert.pem; ssl_certificate_key key.pem; root .;"
+        "listen 127.0.0.1:{NGINX_PORT} ssl; ssl_protocols TLSv1.3; ssl_certificate cert.pem; ssl_certificate_key key.pem; root .;"
     );
     fs::write(
         folder.join("nginx.conf"),
@@ -68,7 +67,10 @@ fn beside_nginx(folder: &Path, url: &str) -> Result<()> {
     let round = |_| {
         Ok((
             requests_per_second(folder, url)?,
-            requests_per_second(folder, &format!("https://localhost:{port}/index.html"))?,
+            requests_per_second(
+                folder,
+                &format!("https://localhost:{NGINX_PORT}/index.html"),
+            )?,
         ))
     };
     let rounds: Result<(Vec<_>, Vec<_>)> = (0..3).map(round).collect();
