@@ -141,7 +141,7 @@ fn a_day_behind_a_firewall_that_allows_only_https() {
     let preview = ada
         .shell
         .json(&["preview", text(&bea.shell.json(&["invite"])["link"])]);
-    assert_eq!(preview["items"][0]["text"], "A stranger's post");
+    assert_eq!(preview["items"][0]["content_text"], "A stranger's post");
     ada.shell.run(&["follow", "--quiet", &bea.account]).ok();
     until("the quiet follow", || {
         reads(&ada, &bea.account, "A stranger's post")
@@ -215,12 +215,11 @@ fn kubo_fetches_a_feed_over_the_websocket_and_a_websites_url_leads_to_its_accoun
     ada.post(&["Hello"]);
     close_laptop(&mut ada);
     let mut kubo = PublicKubo::client(club.office()).unwrap();
-    kubo.trust(&club.mirror.shell.folder().join("authority.pem"))
-        .unwrap();
-    kubo.connect(&format!(
-        "/dns/club.lab/tcp/443/tls/ws/p2p/{}",
-        club.mirror.listen.rsplit('/').next().unwrap()
-    ))
+    kubo.peer_with(
+        club.mirror.listen.rsplit('/').next().unwrap(),
+        "/dns/club.lab/tcp/443/tls/ws",
+        &club.mirror.shell.folder().join("authority.pem"),
+    )
     .unwrap();
     let copy = ada.shell.folder().join("copy");
     kubo.fetch(text(&ada.shell.json(&["status"])["root"]), &copy)

@@ -1,8 +1,9 @@
-//! Groups and moves, which release 0.3.0 added.
+//! Groups, moves and mirrors, which release 0.3.0 added.
 
 use super::*;
 use crate::{
     chats,
+    hosting::{code, user_of},
     messages::without_tox,
     owner::{self, Phrases, beside, follow_of},
     tox::send,
@@ -116,4 +117,31 @@ fn a_released_follower_follows_a_move() {
     ada.kill();
     let heir = beside(phrases.recover().1, &old);
     until("the move", || !follow_of(&old, &heir.account).is_null());
+}
+
+#[test]
+fn a_released_mirror_keeps_website_settings_and_after_its_upgrade_every_users_feeds() {
+    let old = without_tox(released());
+    let shell = Shell::with_program(old.shell.program.clone());
+    shell.run(&["init", "--mirror-only"]).ok();
+    let mut mirror = Node::of(shell);
+    let ada = user_of(&mirror);
+    std::fs::write(ada.shell.folder().join("a.css"), "p { color: red }").unwrap();
+    ada.shell.run(&["website", "--css", "a.css"]).ok();
+    ada.post(&["Styled"]);
+    chats::refuses(&ada.shell, &["host", "invite"], "older version");
+    old.shell.run(&["host", "add", &code(&mirror.shell)]).ok();
+    old.shell.run(&["follow", &ada.account]).ok();
+    until("the post", || owner::reads(&old, &ada.account, "Styled"));
+    for user in [&ada, &old] {
+        user.shell.run(&["host", "wait"]).ok();
+    }
+    mirror.stop();
+    mirror.shell.program.clone_from(&ada.shell.program);
+    mirror.start();
+    mirror.shell.run(&["host", "remove", &ada.account]).ok();
+    assert_eq!(mirror.texts(&ada.account), ["Styled"]);
+    old.dial(&mirror);
+    old.post(&["Still hosted"]);
+    old.shell.run(&["host", "wait"]).ok();
 }

@@ -103,15 +103,29 @@ impl PublicKubo {
         })
     }
 
-    /// Makes it trust a certificate authority, before its first secure WebSocket.
+    /// Restarts it with a certificate authority, and with a permanent peer: without a provider record, it asks no other for blocks.
     ///
     /// # Errors
     /// If it is not [current](Self::is_current).
-    pub fn trust(&self, authority: &Path) -> Result<()> {
-        let Program::Current(daemon) = &self.program else {
+    pub fn peer_with(&mut self, id: &str, address: &str, authority: &Path) -> Result<()> {
+        let Program::Current(daemon) = &mut self.program else {
             anyhow::bail!("this needs a current Kubo");
         };
-        Ok(fs::copy(authority, daemon.repo.path().join("authority.pem")).map(drop)?)
+        fs::copy(authority, daemon.repo.path().join("authority.pem"))?;
+        daemon.run(
+            &self.host,
+            &[
+                "config",
+                "--json",
+                "Peering.Peers",
+                &json!([{ "ID": id, "Addrs": [address] }]).to_string(),
+            ],
+        )?;
+        daemon.run(&self.host, &["shutdown"])?;
+        daemon.child.wait()?;
+        let repo = std::mem::replace(&mut daemon.repo, tempfile::tempdir()?);
+        *daemon = Daemon::start(&self.host, daemon.program.clone(), repo)?;
+        self.connect(&format!("{address}/p2p/{id}"))
     }
 
     /// Connects to a peer.
