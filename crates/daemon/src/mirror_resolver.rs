@@ -6,6 +6,7 @@ use std::{
 };
 
 use ourspace_node::api::Node;
+use ourspace_p2p::WebSockets;
 use ourspace_protocol::{
     account::Account,
     seams::{BoxFuture, Candidate, Lookup, Resolver},
@@ -19,14 +20,16 @@ const REQUESTS: usize = 2;
 
 pub(crate) struct MirrorResolver {
     dht: Box<dyn Resolver>,
+    websockets: WebSockets,
     node: OnceLock<Weak<Node>>,
     requests: Arc<Semaphore>,
 }
 
 impl MirrorResolver {
-    pub(crate) fn new(dht: impl Resolver + 'static) -> Self {
+    pub(crate) fn new(dht: impl Resolver + 'static, websockets: WebSockets) -> Self {
         Self {
             dht: Box::new(dht),
+            websockets,
             node: OnceLock::new(),
             requests: Arc::new(Semaphore::new(REQUESTS)),
         }
@@ -49,7 +52,7 @@ impl Resolver for MirrorResolver {
             .node
             .get()
             .and_then(Weak::upgrade)
-            .filter(|node| node.home().changes().is_websocket_only())
+            .filter(|_| self.websockets.has_dialed())
         {
             Some(node) => Box::new(MirrorFirst {
                 mirror: Some(Box::pin(ask(node, Arc::clone(&self.requests), account))),

@@ -91,7 +91,7 @@ pub(crate) fn assemble(
     websockets.set_dialer(Arc::new(WebSocketDialer(
         http_client(&tor.egress, Purpose::Feeds)?.without_backoff(),
     )));
-    let dht = Arc::new(MirrorResolver::new(node.dht()));
+    let dht = Arc::new(MirrorResolver::new(node.dht(), websockets.clone()));
     let transfers = Arc::new(Transfers::default());
     let own = home.account()?;
     let mainline = Bootstrap::new(

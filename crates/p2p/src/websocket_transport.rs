@@ -6,7 +6,10 @@ use std::{
     io,
     net::SocketAddr,
     pin::Pin,
-    sync::{Arc, Mutex, OnceLock, PoisonError},
+    sync::{
+        Arc, Mutex, OnceLock, PoisonError,
+        atomic::{AtomicBool, Ordering},
+    },
     task::{Context, Poll},
     time::Duration,
 };
@@ -36,6 +39,7 @@ type Inbound = (Box<dyn Stream>, SocketAddr);
 #[derive(Default)]
 struct Shared {
     dialer: OnceLock<Arc<dyn Net>>,
+    has_dialed: AtomicBool,
     /// The addresses that each of the user's mirrors has reported. Other peers' WebSockets are not dialed.
     reported: Mutex<HashMap<PeerId, Vec<Multiaddr>>>,
 }
@@ -58,6 +62,12 @@ impl WebSockets {
     /// Sets the dialer. Only the first call counts.
     pub fn set_dialer(&self, dialer: Arc<dyn Net>) {
         self.shared.dialer.get_or_init(|| dialer);
+    }
+
+    /// Whether TCP and QUIC have ever left a dial to the WebSocket.
+    #[must_use]
+    pub fn has_dialed(&self) -> bool {
+        self.shared.has_dialed.load(Ordering::Relaxed)
     }
 
     /// Passes a client's stream to the swarm, or closes it if too many wait.
@@ -113,8 +123,10 @@ impl WebSocketTransport {
             return None;
         }
         let dialer = Arc::clone(self.shared.dialer.get()?);
+        let shared = Arc::clone(&self.shared);
         Some(Box::pin(async move {
             tokio::time::sleep(DIAL_DELAY).await;
+            shared.has_dialed.store(true, Ordering::Relaxed);
             dialer
                 .dial(Dial {
                     host: &host,

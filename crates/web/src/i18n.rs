@@ -304,7 +304,14 @@ mod tests {
         let root = Path::new(env!("CARGO_MANIFEST_DIR"));
         let mut named = BTreeSet::new();
         let mut all = String::new();
-        for folder in ["templates", "src", "src/pages", "src/view", "src/auth"] {
+        for folder in [
+            "templates",
+            "src",
+            "src/pages",
+            "src/view",
+            "src/auth",
+            "src/mirror_site",
+        ] {
             for file in fs::read_dir(root.join(folder)).unwrap() {
                 let path = file.unwrap().path();
                 let Ok(text) = fs::read_to_string(&path) else {

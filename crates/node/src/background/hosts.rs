@@ -106,9 +106,7 @@ impl Node {
         let is_replaced = host.is_replaced(&reader, own)?;
         drop(reader);
         let node: NodeAddresses = self.host_call(HostCall::Addresses)?;
-        self.home()
-            .changes()
-            .set_websocket_only(node.websocket_only && !host.leaving);
+
         let connected = node.connected.contains(&host.peer).then(|| {
             last.and_then(|last| last.connected)
                 .unwrap_or_else(Instant::now)

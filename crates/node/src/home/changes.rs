@@ -29,7 +29,6 @@ pub struct Changes {
     all: [watch::Sender<()>; 4],
     is_starting: watch::Sender<bool>,
     is_monitored: Arc<AtomicBool>,
-    is_websocket_only: Arc<AtomicBool>,
     commits: Arc<AtomicU64>,
     edits: Arc<AtomicU64>,
     new_providers: Arc<Mutex<BTreeSet<Account>>>,
@@ -118,17 +117,6 @@ impl Changes {
                 .wait_for(|is_starting| !is_starting)
                 .await,
         );
-    }
-
-    pub(crate) fn set_websocket_only(&self, on: bool) {
-        self.is_websocket_only.store(on, Ordering::Relaxed);
-    }
-
-    /// Whether the running node reaches the internet only through a WebSocket to the user's mirror.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn is_websocket_only(&self) -> bool {
-        self.is_websocket_only.load(Ordering::Relaxed)
     }
 
     pub(crate) fn is_monitored(&self) -> bool {

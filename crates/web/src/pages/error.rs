@@ -110,6 +110,7 @@ impl PageError {
             "password-too-weak" => "password",
             "password-differs" => "again",
             "backups-no-folder" => "folder",
+            "host-code-invalid" | "host-code-used" => "code",
             "host-handle-invalid" | "host-handle-taken" => "handle",
             "guardians-numbers" => "number",
             "guardians-wrong-phrase" => "phrase",
