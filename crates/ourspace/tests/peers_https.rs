@@ -24,7 +24,8 @@ use crate::{
 
 fn between<'t>(text: &'t str, start: &str, end: char) -> &'t str {
     text.split_once(start)
-        .expect(text)
+        .ok_or(text)
+        .unwrap()
         .1
         .split(end)
         .next()

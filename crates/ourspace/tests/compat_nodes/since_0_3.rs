@@ -126,7 +126,7 @@ fn a_released_mirror_keeps_website_settings_and_after_its_upgrade_every_users_fe
     shell.run(&["init", "--mirror-only"]).ok();
     let mut mirror = Node::of(shell);
     let ada = user_of(&mirror);
-    std::fs::write(ada.shell.folder().join("a.css"), "p { color: red }").unwrap();
+    fs::write(ada.shell.folder().join("a.css"), "p { color: red }").unwrap();
     ada.shell.run(&["website", "--css", "a.css"]).ok();
     ada.post(&["Styled"]);
     chats::refuses(&ada.shell, &["host", "invite"], "older version");
