@@ -5,7 +5,7 @@ use std::{path::PathBuf, process::ExitCode};
 use clap::Args;
 use ourspace_daemon::{control, invite_link};
 use ourspace_node::sync::connectivity::Invite;
-use ourspace_web::responses::Invitation;
+use ourspace_web::responses::WebInvitation;
 
 use super::{Outcome, invitation};
 use crate::cli::{context::Context, format::push, qr};
@@ -64,7 +64,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         );
     }
     let invitation = ourspace_web::Explain::english().invitation(&node, link)?;
-    let value = Invitation {
+    let value = WebInvitation {
         invite: &invite,
         url: link,
         text: &invitation,
