@@ -1,11 +1,14 @@
 //! The parsers of always-on mirrors and of peer exchange.
 
 use ourspace_protocol::{
-    host::{MAX_ACCOUNTS, PairingCode, Request, Response},
+    host::{
+        MAX_ACCOUNTS, PairingCode, Request, Response,
+        backup::{DESCRIPTOR_BYTES, Descriptor, Query},
+    },
     seams::is_public,
 };
 
-/// A pairing code, a web link, a request or a response.
+/// A pairing code, a web link, a backup's descriptor, a request or a response.
 pub fn host(bytes: &[u8]) {
     if let Ok(code) = String::from_utf8_lossy(bytes).parse::<PairingCode>() {
         assert_eq!(code.to_string().parse(), Ok(code));
@@ -23,6 +26,12 @@ pub fn host(bytes: &[u8]) {
     if let Some((request, _)) = Request::verify(bytes, ("device", "mirror")) {
         assert!(request.accounts.len() <= MAX_ACCOUNTS);
         assert!(Request::verify(bytes, ("other", "mirror")).is_none());
+    }
+    if Descriptor::verify(bytes).is_some() {
+        assert!(bytes.len() <= DESCRIPTOR_BYTES);
+    }
+    if let query @ Some(_) = Query::verify(bytes, ("device", "mirror")) {
+        assert_ne!(Query::verify(bytes, ("other", "mirror")), query);
     }
     if let Ok(response) = serde_json::from_slice::<Response>(bytes) {
         let again = serde_json::to_vec(&response).and_then(|json| serde_json::from_slice(&json));

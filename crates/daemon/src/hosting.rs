@@ -14,7 +14,11 @@ use ourspace_node::{
 };
 use ourspace_protocol::{
     host::{MAX_ADDRESSES, Response, addresses_of},
-    seams::is_public,
+    seams::{
+        Mailer as _,
+        api_client::{self, ApiClient as _, Request},
+        is_public,
+    },
 };
 use serde_json::{Value, json};
 use tokio::{
@@ -27,6 +31,7 @@ use crate::{
     adapters::http_client,
     egress::Purpose,
     error::{Describe as _, Result},
+    https::PEER_PATH,
     invite_link,
     status::NetworkView,
     wiring::Parts,
@@ -85,8 +90,81 @@ pub(crate) async fn call(parts: &Parts, call: HostCall) -> Result<Value> {
                 .err()
                 .map(|error| error.describe())
         ),
+        HostCall::Push {
+            url,
+            private,
+            authorization,
+            body,
+        } => {
+            let fixed = [
+                ("content-encoding", "aes128gcm"),
+                ("content-type", "application/octet-stream"),
+                ("ttl", "86400"),
+                ("urgency", "high"),
+                ("topic", "news"),
+            ];
+            let headers = fixed
+                .map(|(name, value)| (name, value.to_owned()))
+                .into_iter()
+                .chain([("authorization", authorization)])
+                .collect();
+            let response = send(
+                parts,
+                Request {
+                    method: "POST",
+                    url,
+                    headers,
+                    body,
+                    private,
+                },
+            )
+            .await;
+            json!(
+                response
+                    .map(|response| response.status)
+                    .map_err(|error| error.describe())
+            )
+        }
+        HostCall::Offer(peer, accounts) => json!(parts.node.offer_feeds(&peer, accounts).await),
+        HostCall::Providers(account) => {
+            parts.node.seek_members(account).await;
+            json!(Vec::from_iter(
+                parts
+                    .node
+                    .members(account)
+                    .await
+                    .into_iter()
+                    .map(|one| one.peer)
+            ))
+        }
+        HostCall::PeerAt(origin) => {
+            let response = send(
+                parts,
+                Request {
+                    method: "GET",
+                    url: format!("{origin}{PEER_PATH}"),
+                    headers: Vec::new(),
+                    body: Vec::new(),
+                    private: true,
+                },
+            )
+            .await?;
+            ensure!(
+                response.status == 200 && response.body.len() < 100,
+                "{origin} is not an OurSpace mirror"
+            );
+            json!(String::from_utf8_lossy(&response.body))
+        }
         _ => bail!("unknown request"),
     })
+}
+
+async fn send(parts: &Parts, mut request: Request) -> Result<api_client::Response> {
+    let egress = &parts.uplink.tor.egress;
+    request.private |= egress.local;
+    Ok(http_client(egress, Purpose::Services)?
+        .request(&request)
+        .await?)
 }
 
 /// The addresses of an invite link, and the DNS names and the onion address, which outlast them.

@@ -10,11 +10,12 @@ use std::{
 use ourspace_node::{
     Home, HomeError,
     account::{self, Place, Unfinished, encryption},
-    api::Node,
+    api::{Node, NodeRunner},
     home::{
         disk::{self, Need},
         running::Running as NodeLock,
     },
+    hosting::HostError,
     sync::mirror::Served,
 };
 use ourspace_store::StoreError;
@@ -24,7 +25,7 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     clock,
     control::Control,
-    error::Result,
+    error::{Describe as _, Result},
     handle::{Executor, Handle},
     http::{WebServer, mastodon::MastodonServer, new_key},
     https::Https,
@@ -35,7 +36,7 @@ use crate::{
     setup_lock::SetupLock,
     shutdown::truncate_log,
     supervisor::Supervisor,
-    wiring,
+    tor, wiring,
 };
 
 /// Preferred ports for the app and the feed, so that bookmarks keep working.
@@ -48,6 +49,35 @@ const FEED_PORT: u16 = 7879;
 /// If the directory has no account, another node runs there, or a requested port is taken.
 pub fn start(home: impl AsRef<Path>, options: Options) -> Result<Handle> {
     Launch::new(home.as_ref(), options)?.start()
+}
+
+/// Runs temporary nodes that find peers by these options, but take none of their ports.
+#[doc(hidden)]
+#[must_use]
+pub fn runner(options: &Options) -> Arc<NodeRunner> {
+    let options = Options {
+        app_port: Some(0),
+        feed_port: Some(0),
+        node_port: Some(0),
+        mastodon_port: None,
+        external_addresses: Vec::new(),
+        upnp: false,
+        relay: false,
+        gittorrent: false,
+        https: None,
+        ..options.clone()
+    };
+    Arc::new(move |path, job| {
+        let handle =
+            start(path, options.clone()).map_err(|error| HostError::Other(error.describe()))?;
+        if let Some(switch) = handle.tor().filter(|switch| switch.egress.tor_only) {
+            handle
+                .runtime()
+                .block_on(tor::bootstrap(&switch.egress.tor));
+        }
+        job(handle.node());
+        Ok(())
+    })
 }
 
 /// A node whose app has a port, but whose other services have not started. Use it instead of
@@ -158,12 +188,13 @@ impl Launch {
             ..
         } = &self.executor;
         let is_locked = encryption::locked(&self.path).is_some();
-        let serve = if is_locked {
-            AppRouter::ask_password
-        } else {
-            AppRouter::begin
-        };
-        let mut created = runtime.block_on(async { serve(router, self.path.clone(), clock::now) });
+        let path = self.path.clone();
+        let mut created = runtime.block_on(async {
+            match is_locked {
+                true => router.ask_password(path, clock::now),
+                false => router.begin_with(path, clock::now, Some(runner(&self.options))),
+            }
+        });
         let lock = SetupLock::create(&self.path, &self.link())
             .inspect_err(|error| tracing::warn!(%error, "`ourspace open` will not find this node"));
         on_ready(&self.link())?;

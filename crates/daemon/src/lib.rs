@@ -55,6 +55,8 @@ pub mod tor;
 
 pub use error::Result;
 pub use handle::Handle;
+#[doc(hidden)]
+pub use launch::runner;
 pub use launch::{Launch, start};
 #[doc(hidden)]
 pub use options::HttpsOptions;

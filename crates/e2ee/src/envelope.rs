@@ -26,11 +26,30 @@ pub type Place = (Account, ItemId);
 pub fn seal(
     message: &Message,
     pairs: &[Key],
+    place: Place,
+    device: &dyn Signer,
+    rng: &mut Rng,
+) -> Result<Vec<u8>, Invalid> {
+    seal_with_hints(message, pairs, &[], place, device, rng)
+}
+
+/// Like [`seal`], but some random slots get the tags of `hints`. Those keys recognize the envelope, and cannot open it.
+#[doc(hidden)]
+pub fn seal_with_hints(
+    message: &Message,
+    pairs: &[Key],
+    hints: &[Key],
     (account, id): Place,
     device: &dyn Signer,
     rng: &mut Rng,
 ) -> Result<Vec<u8>, Invalid> {
-    let count = SLOT_COUNTS.into_iter().find(|count| *count >= pairs.len());
+    // The largest size leaves too little room for a message.
+    let hints = hints
+        .iter()
+        .take((MAX_SLOTS / 2).saturating_sub(pairs.len()));
+    let count = SLOT_COUNTS
+        .into_iter()
+        .find(|count| *count >= pairs.len() + hints.len());
     let count = count.ok_or(Invalid::Format)?;
     let salt: [u8; 16] = rng.bytes();
     let key = rng.key();
@@ -41,6 +60,13 @@ pub fn seal(
         wrapping.seal(0, &[], &mut wrapped)?;
         slots.push([&tag[..], &wrapped].concat());
     }
+    slots.extend(hints.map(|hint| {
+        [
+            &slot_key(hint, &salt).0[..],
+            &rng.bytes::<{ SLOT_BYTES - 8 }>(),
+        ]
+        .concat()
+    }));
     slots.resize_with(count, || rng.bytes::<SLOT_BYTES>().to_vec());
     slots.sort_unstable();
 
@@ -103,6 +129,13 @@ pub fn open(
     let message: Message = serde_json::from_slice(json).map_err(|_| Invalid::Content)?;
     message.check()?;
     Ok(Some((message, signer)))
+}
+
+/// The random value that identifies an envelope.
+#[doc(hidden)]
+#[must_use]
+pub fn salt(payload: &[u8]) -> Option<&[u8; 16]> {
+    payload.get(1..)?.first_chunk()
 }
 
 /// The position of a pair key's slot in an envelope.

@@ -40,6 +40,8 @@ pub mod post;
 pub mod prekey;
 pub mod share;
 pub mod vault;
+#[doc(hidden)]
+pub mod web_push;
 
 pub use error::Invalid;
 pub use key::{Key, Rng};

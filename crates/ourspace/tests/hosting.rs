@@ -8,8 +8,9 @@ use serde_json::{Value, json};
 
 use crate::{
     messages::second_device,
-    nodes::{Node, sound, until},
+    nodes::{Node, until},
     owner::{device, has_banner, is_notified, node, reads, set_clock},
+    peers_disk::wav,
     schema,
     served::{Guest, Program, Reply, send},
     support::Shell,
@@ -37,7 +38,7 @@ pub(crate) fn user_of(mirror: &Node) -> Node {
     user
 }
 
-fn status(node: &Node) -> Value {
+pub(crate) fn status(node: &Node) -> Value {
     let status = node.shell.json(&["host"]);
     schema::holds("host", &status);
     status
@@ -68,7 +69,11 @@ pub(crate) fn public_file(user: &Node, path: &str) -> Reply {
 }
 
 fn post_sound(user: &Node, number: u8) {
-    fs::write(user.shell.folder().join("a.wav"), sound(number)).unwrap();
+    fs::write(
+        user.shell.folder().join("a.wav"),
+        wav(&vec![number; 400_000]),
+    )
+    .unwrap();
     user.post(&[&format!("sound {number}"), "--media", "a.wav"]);
 }
 
@@ -172,7 +177,7 @@ fn a_code_admits_one_account_and_a_quota_holds_back_only_media() {
     let mut mirror = mirror();
     let ann = node();
     let bob = node();
-    let code = mirror.shell.json(&["host", "pair", "--quota", "6kB"])["code"].clone();
+    let code = mirror.shell.json(&["host", "pair", "--quota", "600kB"])["code"].clone();
     let code = code.as_str().unwrap();
     assert!(
         ann.shell
@@ -198,7 +203,7 @@ fn a_code_admits_one_account_and_a_quota_holds_back_only_media() {
     assert!(has_banner(&ann, "over your quota") && reads(&mirror, &ann.account, "sound 2"));
     let user = status(&mirror)["mirror"]["users"][0].clone();
     assert!(
-        user["over_quota"] == true && user["used"].as_u64().unwrap() <= 6_000,
+        user["over_quota"] == true && user["used"].as_u64().unwrap() <= 600_000,
         "{user}"
     );
     mirror
@@ -291,7 +296,7 @@ fn the_api_pairs_and_a_restored_backup_keeps_the_mirror() {
     let pairing = Program::new(&status_page, &[("name", "script")]).call(
         "POST /api/v1/hosting/pairings",
         "",
-        r#"{"quota":1000}"#,
+        r#"{"quota":1000000}"#,
     );
     let pairing: Value = serde_json::from_str(&pairing.text()).unwrap();
     let body = json!({ "code": pairing["code"], "contacts": true }).to_string();
@@ -351,15 +356,15 @@ fn the_file_of_a_message_is_kept_although_posts_fill_the_quota() {
     let mut bob = node();
     mirror
         .shell
-        .run(&["host", "quota", &ann.account, "6kB"])
+        .run(&["host", "quota", &ann.account, "600kB"])
         .ok();
     post_sound(&ann, 1);
     crate::observed::befriend(&ann, &bob);
     bob.kill();
     reaches(&ann, "synced");
-    tox::send_file(&ann, &bob.account, "note.bin", &[1; 4_000]);
+    tox::send_file(&ann, &bob.account, "note.bin", &vec![1; 400_000]);
     until("the file", || {
-        status(&ann)["hosts"][0]["used"].as_u64() > Some(8_000)
+        status(&ann)["hosts"][0]["used"].as_u64() > Some(800_000)
     });
     reaches(&ann, "synced");
 }

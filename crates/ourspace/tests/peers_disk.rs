@@ -116,7 +116,7 @@ fn full_disk_during_import_is_reported() {
 }
 
 /// Wraps `samples` in a WAV file.
-fn wav(samples: &[u8]) -> Vec<u8> {
+pub(crate) fn wav(samples: &[u8]) -> Vec<u8> {
     let length = u32::try_from(samples.len()).unwrap();
     let mut wav = b"RIFF".to_vec();
     wav.extend((36 + length).to_le_bytes());
@@ -262,8 +262,23 @@ fn a_mirror_with_a_full_disk_says_so_to_its_users_and_its_operator() {
         $OURSPACE $user post before; $OURSPACE $user host wait;
         dd if=/dev/zero of=disk/rest bs=1k 2>/dev/null || true; $OURSPACE $user post after;
         await says "$user host --json" '"state": "full"'; says 'host --json' '"full": true';
-        rm disk/rest; await says "$user host --json" '"state": "synced"'; stop"#,
+        $OURSPACE $user host backup 2>&1 | grep "disk is full";
+        rm disk/rest; await says "$user host --json" '"state": "synced"'; $OURSPACE $user host backup; stop"#,
         user.shell.home().display()
     );
     assert_succeeds(&on_a_disk(&mirror, 20_480, &[NODE, &script].concat()));
+}
+
+#[test]
+fn another_sqlite_program_that_reads_the_store_leaves_a_running_nodes_log() {
+    let node = crate::owner::node();
+    let script = "import sqlite3; db = sqlite3.connect('store.db'); db.execute('PRAGMA user_version').fetchall(); db.close()";
+    assert_succeeds(
+        &std::process::Command::new("python3")
+            .args(["-c", script])
+            .current_dir(node.shell.home())
+            .output()
+            .unwrap(),
+    );
+    assert!(node.shell.home().join("store.db-wal").exists());
 }

@@ -239,3 +239,34 @@ fn kubo_fetches_a_feed_over_the_websocket_and_a_websites_url_leads_to_its_accoun
         until(url, || reads(&reader, &ada.account, "Hello"));
     }
 }
+
+#[test]
+fn two_users_behind_the_firewall_hold_a_group_chat_without_being_online_together() {
+    let mut club = Club::start();
+    let mut ada = club.user("ada");
+    let group = text(&chat(&ada, &["create", "Choir"])["id"]).to_owned();
+    let invitation = ada.shell.json(&["invite", "create", "--group", "Choir"]);
+    close_laptop(&mut ada);
+    let mut bea = club.user("bea");
+    bea.shell
+        .run(&["invite", "accept", text(&invitation["link"])])
+        .ok();
+    close_laptop(&mut bea);
+    ada.start();
+    until("the request", || {
+        crate::chats::group(&ada).to_string().contains(&bea.account)
+    });
+    send(&ada, &group, "Welcome");
+    close_laptop(&mut ada);
+    bea.start();
+    until("the group", || {
+        crate::chats::group(&bea)["state"] == "joined"
+    });
+    until("the message", || {
+        crate::tox::conversation(&bea, &group, "text").contains(&"Welcome".to_owned())
+    });
+    send(&bea, &group, "Thanks");
+    close_laptop(&mut bea);
+    ada.start();
+    until("the answer", || last(&ada, &group)["text"] == "Thanks");
+}

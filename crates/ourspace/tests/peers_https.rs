@@ -304,6 +304,32 @@ fn a_name_that_leads_elsewhere_is_reported() {
 }
 
 #[test]
+fn a_rate_limiting_authority_is_reported_and_users_are_still_served() {
+    let port = free_port();
+    let mirror = acme_mirror(port);
+    let script = r#"
+        const [key, cert] = ['key.pem', 'cert.pem'].map((name) => fs.readFileSync(name))
+        https.createServer({ key, cert }, ({ method, headers }, response) => {
+          const url = `https://${headers.host}/`
+          const body = method === 'POST' ? { type: 'urn:ietf:params:acme:error:rateLimited', detail: 'too many' } : { newNonce: url, newAccount: url, newOrder: url }
+          response.writeHead(body.type ? 429 : 200, { 'Replay-Nonce': 'AAAA', ...(body.type && { 'Retry-After': 3600 }) }).end(JSON.stringify(body))
+        }).listen(process.argv[1], '127.0.0.1')"#;
+    let _authority = Server(
+        Command::new("node")
+            .args(["-e", script, &port.to_string()])
+            .current_dir(mirror.shell.folder())
+            .spawn()
+            .unwrap(),
+    );
+    until("the limit", || {
+        finding(&mirror.shell, "certificate")
+            .1
+            .contains("rate limit was reached")
+    });
+    close_laptop(&mut crate::hosting::user_of(&mirror));
+}
+
+#[test]
 fn pages_and_websockets_pass_through_caddy() {
     let [inner, outer] = [(); 2].map(|()| free_port());
     let mut shell = certified("localhost");

@@ -41,7 +41,7 @@ fn the_service_starts_at_login_survives_a_crash_and_stays_stopped() {
 
 #[test]
 fn the_mirrors_system_unit_sets_itself_up_and_survives_a_crash() {
-    let shell = Shell::empty();
+    let shell = crate::club::certified("localhost");
     let root = env!("CARGO_MANIFEST_DIR");
     let mut script = Command::new("sh");
     script
@@ -52,6 +52,6 @@ fn the_mirrors_system_unit_sets_itself_up_and_survives_a_crash() {
         .env("DIST", format!("{root}/../../xtask/dist"));
     assert_eq!(
         Done::of(&script.output().unwrap()).ok(),
-        "1\nsuccess\nourspace 700\n"
+        "1\n443\nsuccess\nourspace 700\n"
     );
 }

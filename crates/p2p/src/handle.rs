@@ -96,6 +96,7 @@ pub(crate) type HostRequest = (String, Vec<u8>, oneshot::Sender<Vec<u8>>);
 pub(crate) enum HostCommand {
     Serve(mpsc::Sender<HostRequest>),
     SetMirrors(Vec<PeerId>),
+    Offer(PeerId, Vec<Account>),
     Send {
         mirror: PeerId,
         trusted: Vec<String>,

@@ -1,5 +1,6 @@
 //! The part of a node's handle that talks to always-on mirrors, or serves as one.
 
+use ourspace_protocol::account::Account;
 use tokio::sync::mpsc;
 
 use crate::handle::{Command, HostCommand, HostRequest, Node};
@@ -23,6 +24,17 @@ impl Node {
             self.ask(Command::Host(HostCommand::SetMirrors(peers)))
                 .await,
         );
+    }
+
+    /// On a mirror: makes sure that a user's device knows that these feeds are here.
+    #[doc(hidden)]
+    pub async fn offer_feeds(&self, peer: &str, accounts: Vec<Account>) {
+        if let Ok(peer) = peer.parse() {
+            drop(
+                self.ask(Command::Host(HostCommand::Offer(peer, accounts)))
+                    .await,
+            );
+        }
     }
 
     /// Sends a request to a mirror, dialing it if needed. The `trusted` addresses are from the user and

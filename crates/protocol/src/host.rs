@@ -1,9 +1,14 @@
 //! Pairing codes and messages of an always-on mirror (`/ourspace/host/1`, spec 15).
 
+#[doc(hidden)]
+pub mod alerts;
+#[doc(hidden)]
+pub mod backup;
+
 use std::{fmt, str::FromStr};
 
-use data_encoding::BASE32_NOPAD;
-use serde::{Deserialize, Serialize};
+use data_encoding::{BASE32_NOPAD, BASE64URL_NOPAD};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::{
     account::Account,
@@ -17,6 +22,9 @@ use crate::{
 
 /// Maximum size of a request or a response.
 pub const MESSAGE_BYTES: usize = 32 * 1024;
+/// The same between a device and a mirror that reports [`Usage`].
+#[doc(hidden)]
+pub const LARGE_MESSAGE_BYTES: usize = 128 * 1024;
 /// Maximum accounts that a user can have mirrored beside their own.
 pub const MAX_ACCOUNTS: usize = 500;
 /// Maximum addresses of a mirror.
@@ -121,6 +129,34 @@ impl FromStr for PairingCode {
     }
 }
 
+/// Bytes, which JSON holds as Base64url. `Debug` does not show them.
+#[doc(hidden)]
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(try_from = "String", into = "String")]
+pub struct Blob(pub Vec<u8>);
+
+impl TryFrom<String> for Blob {
+    type Error = data_encoding::DecodeError;
+
+    fn try_from(text: String) -> Result<Self, Self::Error> {
+        BASE64URL_NOPAD
+            .decode(text.trim_end_matches('=').as_bytes())
+            .map(Self)
+    }
+}
+
+impl From<Blob> for String {
+    fn from(blob: Blob) -> Self {
+        BASE64URL_NOPAD.encode(&blob.0)
+    }
+}
+
+impl fmt::Debug for Blob {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Blob({} bytes)", self.0.len())
+    }
+}
+
 /// What a device asks of its mirror. Each request replaces the device's previous one.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -136,6 +172,10 @@ pub struct Request {
     pub accounts: Vec<Account>,
     /// The ntfy topic to alert while the device is offline.
     pub alerts: Option<String>,
+    /// The version of the device's [alert rules](alerts::Rules), while its alerts are on.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rules: Option<Blob>,
     /// What else to do, once.
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -157,6 +197,23 @@ pub enum Action {
     Dial(Vec<String>),
     /// With `leave`: the URL to which the user's website redirects.
     Redirect(String),
+    /// Replaces the device's alert rules.
+    Rules(alerts::Rules),
+    /// Uploads a part of the device's backup.
+    Backup(backup::Part),
+    /// Deletes the backups of all the user's devices.
+    DeleteBackups {},
+}
+
+impl Action {
+    /// Whether the rest of its request is ignored.
+    #[must_use]
+    pub fn stands_alone(&self) -> bool {
+        matches!(
+            self,
+            Self::Rules(_) | Self::Backup(_) | Self::DeleteBackups {}
+        )
+    }
 }
 
 impl fmt::Debug for Request {
@@ -168,14 +225,50 @@ impl fmt::Debug for Request {
 /// The peer IDs of the device and of the mirror.
 type Peers<'a> = (&'a str, &'a str);
 
-fn digest((device, mirror): Peers<'_>, signed: &[u8]) -> [u8; 32] {
-    sha256(
-        &[
-            format!("ourspace/host/1\n{device}\n{mirror}\n").as_bytes(),
-            signed,
-        ]
-        .concat(),
-    )
+fn context((device, mirror): Peers<'_>) -> String {
+    format!("ourspace/host/1\n{device}\n{mirror}\n")
+}
+
+/// Joins a signature, an encoded grant and a value.
+fn encode(
+    context: &str,
+    grant: &[u8],
+    value: &impl Serialize,
+    sign: impl FnOnce(&[u8; 32]) -> Signature,
+) -> Vec<u8> {
+    let json = serde_json::to_vec(value).unwrap_or_default();
+    let length = u16::try_from(grant.len()).unwrap_or(0).to_be_bytes();
+    let signed = [&length[..], grant, &json].concat();
+    [
+        &sign(&sha256(&[context.as_bytes(), &signed].concat())).0[..],
+        &signed,
+    ]
+    .concat()
+}
+
+/// Returns the value, its signer and the encoded grant.
+fn decode<'b, T: DeserializeOwned>(
+    context: &str,
+    bytes: &'b [u8],
+) -> Option<(T, Account, &'b [u8])> {
+    let (signature, signed) = bytes.split_first_chunk()?;
+    let (length, rest) = signed.split_first_chunk()?;
+    let (grant, json) = rest.split_at_checked(u16::from_be_bytes(*length).into())?;
+    let value = serde_json::from_slice(json).ok()?;
+    let signer = Signature(*signature)
+        .signer(&sha256(&[context.as_bytes(), signed].concat()))
+        .ok()?;
+    Some((value, signer, grant))
+}
+
+fn decode_from_device<T: DeserializeOwned>(context: &str, bytes: &[u8]) -> Option<(T, Grant)> {
+    let (value, signer, grant) = decode(context, bytes)?;
+    let grant = verify_grant(grant, &mut KnownGrants::new())
+        .ok()?
+        .get()
+        .grant
+        .clone();
+    (signer == grant.device).then_some((value, grant))
 }
 
 impl Request {
@@ -186,28 +279,58 @@ impl Request {
         peers: Peers<'_>,
         sign: impl FnOnce(&[u8; 32]) -> Signature,
     ) -> Vec<u8> {
-        let grant = grant.to_bytes();
-        let json = serde_json::to_vec(self).unwrap_or_default();
-        let length = u16::try_from(grant.len()).unwrap_or(0).to_be_bytes();
-        let signed = [&length[..], &grant, &json].concat();
-        [&sign(&digest(peers, &signed)).0[..], &signed].concat()
+        encode(&context(peers), &grant.to_bytes(), self, sign)
     }
 
     /// Verifies a request and its grant. The caller checks whether the grant has expired or is revoked.
     #[must_use]
     pub fn verify(bytes: &[u8], peers: Peers<'_>) -> Option<(Self, Grant)> {
-        let (signature, signed) = bytes.split_first_chunk()?;
-        let (length, rest) = signed.split_first_chunk()?;
-        let (grant, json) = rest.split_at_checked(u16::from_be_bytes(*length).into())?;
-        let request: Self = serde_json::from_slice(json).ok()?;
-        let grant = verify_grant(grant, &mut KnownGrants::new())
-            .ok()?
-            .get()
-            .grant
-            .clone();
-        let signer = Signature(*signature).signer(&digest(peers, signed)).ok()?;
-        (signer == grant.device && request.accounts.len() <= MAX_ACCOUNTS)
-            .then_some((request, grant))
+        decode_from_device::<Self>(&context(peers), bytes)
+            .filter(|(request, _)| request.accounts.len() <= MAX_ACCOUNTS)
+    }
+}
+
+/// The bytes that count toward a user's quota.
+#[doc(hidden)]
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema,
+)]
+#[serde(default)]
+pub struct Usage {
+    /// The text of their feed.
+    pub text: u64,
+    /// Its media.
+    pub media: u64,
+    /// Their backups.
+    pub backups: u64,
+    /// The text of the other feeds that are kept for them.
+    pub other_text: u64,
+    /// The cached media of those, which gives way to all the rest.
+    pub other_media: u64,
+    /// The limit of the sum.
+    pub quota: u64,
+}
+
+impl Usage {
+    /// The bytes that take precedence over media.
+    #[must_use]
+    pub fn without_media(&self) -> u64 {
+        self.text
+            .saturating_add(self.backups)
+            .saturating_add(self.other_text)
+    }
+
+    /// What they leave for the user's media.
+    #[must_use]
+    pub fn media_limit(&self) -> u64 {
+        self.quota.saturating_sub(self.without_media())
+    }
+
+    #[must_use]
+    pub fn total(&self) -> u64 {
+        self.without_media()
+            .saturating_add(self.media)
+            .saturating_add(self.other_media)
     }
 }
 
@@ -247,6 +370,25 @@ pub struct Response {
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub record: Option<Vec<u8>>,
+    /// `None` from a mirror that keeps neither backups nor alert rules.
+    #[doc(hidden)]
+    pub usage: Option<Usage>,
+    /// Whether it refuses text for lack of quota.
+    #[doc(hidden)]
+    pub over_quota: bool,
+    /// The version of the device's alert rules that it has.
+    #[doc(hidden)]
+    pub rules: Option<Blob>,
+    /// Why its last alert for the device failed.
+    #[doc(hidden)]
+    pub alert_problem: Option<String>,
+    /// When the device's backup was made.
+    #[doc(hidden)]
+    pub backup: Option<Millis>,
+    /// For a [`backup::Query`]: the descriptors, or one part.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub data: Vec<Blob>,
 }
 
 /// Why a mirror refuses a request.
@@ -280,6 +422,12 @@ pub enum Refusal {
         "you have no guest codes left: the mirror's operator can allow more with `ourspace host allowance`"
     )]
     Allowance = 6,
+    /// The backup does not fit in the user's quota.
+    #[error("the backup does not fit in your quota: ask the mirror's operator for more space")]
+    Quota = 7,
+    /// It does not fit on the mirror's disk.
+    #[error("the mirror's disk is full: tell its operator")]
+    Disk = 8,
     /// Any other reason.
     #[error("the mirror could not handle the request: its operator can run `ourspace doctor`")]
     #[serde(other)]

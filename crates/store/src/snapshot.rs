@@ -63,7 +63,8 @@ impl Store {
             copy.execute_batch("DELETE FROM block; DELETE FROM volume;")?;
             Ok(Vec::new())
         };
-        if self.is_writable() {
+        // Only the list of volumes needs to hold up writers.
+        if media && self.is_writable() {
             return self.with_writer(copy);
         }
         // On a full disk, only a reader can be opened.
@@ -84,6 +85,17 @@ impl Store {
             }
             Err(StoreError::damaged(format!("database ({found})")))
         })
+    }
+}
+
+impl crate::Reader<'_> {
+    /// A cheap summary of messages, drafts, bookmarks, mutes, follows and contacts, which most changes to them alter.
+    #[doc(hidden)]
+    pub fn private_summary(&self) -> Result<String, StoreError> {
+        let sql = "SELECT json_array((SELECT max(number) FROM message), (SELECT count(*) FROM message WHERE text <> ''),
+            (SELECT total(octet_length(state)) FROM draft), (SELECT total(since) FROM bookmark), (SELECT count(*) FROM muted),
+            (SELECT max(revision) FROM follow_change), (SELECT count(*) FROM contact), (SELECT count(*) FROM address_book))";
+        Ok(self.conn()?.query_row(sql, [], |row| row.get(0))?)
     }
 }
 

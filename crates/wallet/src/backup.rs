@@ -18,6 +18,8 @@
 //! The version fixes the scrypt parameters. They are not stored, so a crafted file cannot make
 //! decryption more expensive.
 
+#[doc(hidden)]
+pub mod for_account;
 mod stored_key;
 
 use std::io::{self, Read, Write};

@@ -42,6 +42,7 @@ static FILES: &[(&str, &str, &[u8])] = &[
         include_bytes!("../assets/editor-blocks.js"),
     ),
     ("crop.js", JS, include_bytes!("../assets/crop.js")),
+    ("push.js", JS, include_bytes!("../assets/push.js")),
     ("paste.js", JS, include_bytes!("../assets/paste.js")),
     ("picker.js", JS, include_bytes!("../assets/picker.js")),
     ("editor.js", JS, include_bytes!("../assets/editor.js")),
@@ -161,6 +162,15 @@ pub(crate) async fn asset(
         true => (said, [(CONTENT_ENCODING, "gzip")], packed.as_slice()).into_response(),
         false => (said, *bytes).into_response(),
     }
+}
+
+/// Serves the service worker, whose URL must outlast this version.
+pub(crate) async fn push_worker() -> Response {
+    (
+        [(CONTENT_TYPE, JS)],
+        include_str!("../assets/push-worker.js"),
+    )
+        .into_response()
 }
 
 /// Serves the web app manifest, for installation on a phone or desktop.

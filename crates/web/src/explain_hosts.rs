@@ -1,6 +1,7 @@
 //! Always-on mirrors in words, for the app and the command line.
 
 use ourspace_node::hosting::{HostPairing, HostState, HostView, MirrorStatus};
+use ourspace_protocol::{host::Usage, time::parse_rfc3339};
 
 use crate::explain::{Explain, Finding};
 
@@ -40,7 +41,7 @@ impl Explain {
     #[must_use]
     pub fn host_details(self, host: &HostView) -> Vec<String> {
         let mut all = vec![
-            self.usage(host.used, host.quota),
+            self.quota(host.used, host.quota, host.usage),
             self.0.n("host-accounts", host.accounts),
         ];
         all.extend((host.skipped > 0).then(|| self.0.n("host-skipped", host.skipped)));
@@ -51,6 +52,59 @@ impl Explain {
         );
         all.extend(host.moving.then(|| self.0.t("host-moving")));
         all
+    }
+
+    /// How much of a quota is used, and by what.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn quota(self, used: u64, limit: u64, usage: Option<Usage>) -> String {
+        let Some(usage) = usage else {
+            return self.usage(used, limit);
+        };
+        let parts = [
+            ("host-used-text", usage.text),
+            ("host-used-media", usage.media),
+            ("host-used-backups", usage.backups),
+            (
+                "host-used-others",
+                usage.other_text.saturating_add(usage.other_media),
+            ),
+        ];
+        let parts = parts
+            .map(|(key, bytes)| self.0.x(key, &self.0.size(&bytes)))
+            .join(", ");
+        self.0.x(
+            "host-used",
+            &format!("{} / {} ({parts})", self.0.size(&used), self.0.size(&limit)),
+        )
+    }
+
+    /// The state of this device's backup on a mirror.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn host_backup(self, host: &HostView) -> Option<Finding> {
+        let backup = host.backup.as_ref()?;
+        let text = match (
+            &backup.problem,
+            backup.created.as_deref().and_then(parse_rfc3339),
+        ) {
+            (Some(problem), _) if !backup.pending => self.0.x("host-backup-failed", problem),
+            _ if !backup.enabled => self.0.t("host-backup-off"),
+            (_, Some(time)) if !backup.pending => self.0.x("host-backup-last", &self.0.day(time)),
+            _ => self.0.t("host-backup-pending"),
+        };
+        Some(Finding {
+            what: "mirror",
+            ok: backup.problem.is_none(),
+            text,
+        })
+    }
+
+    /// What a backup on a mirror is.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn host_backup_disclosure(self) -> String {
+        self.0.t("host-backup-text")
     }
 
     pub(crate) fn usage(self, used: u64, limit: u64) -> String {

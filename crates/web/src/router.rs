@@ -11,7 +11,7 @@ use axum::{
     http::StatusCode,
     response::{IntoResponse as _, Response},
 };
-use ourspace_node::api::Node;
+use ourspace_node::api::{Node, NodeRunner};
 use ourspace_protocol::time::Millis;
 use tokio::sync::{mpsc, watch};
 use tower::ServiceExt as _;
@@ -64,8 +64,20 @@ impl AppRouter {
     /// Serves the setup pages for the data directory at `home`. The returned channel signals that
     /// the account was created; then call [`serve_app`](Self::serve_app).
     pub fn begin(&self, home: PathBuf, clock: fn() -> Millis) -> mpsc::Receiver<()> {
+        self.begin_with(home, clock, None)
+    }
+
+    /// With a `runner`, the pages can also restore from a mirror.
+    #[doc(hidden)]
+    pub fn begin_with(
+        &self,
+        home: PathBuf,
+        clock: fn() -> Millis,
+        runner: Option<Arc<NodeRunner>>,
+    ) -> mpsc::Receiver<()> {
         let (made, told) = mpsc::channel(1);
-        let begun = beginning::Beginning::new(home, clock, made, self.open.subscribe());
+        let mut begun = beginning::Beginning::new(home, clock, made, self.open.subscribe());
+        begun.runner = runner;
         self.show(start::router(Arc::new(begun), self.auth.clone()));
         told
     }

@@ -13,6 +13,7 @@ use ourspace_bench::{
     Goal, TABLE, line, median,
     program::{self, ALONE, Running},
 };
+use ourspace_node::Home;
 
 use super::{Instance, SETTLE, measure, user};
 
@@ -100,10 +101,54 @@ fn until_on_website(folder: &Path, author: &Instance, url: &str, text: &str) -> 
     Ok(start.elapsed().as_secs_f64())
 }
 
+/// Pairs the users that are new, five at a time, and reports the cost of each `step` of them.
+fn admit(mirror: &Instance, node: &Running, all: &[Instance], step: usize) -> Result<()> {
+    let mut count = mirror.run(&["host"])?["mirror"]["users"]
+        .as_array()
+        .map_or(0, Vec::len);
+    let home = Home::open_reader(&mirror.home)?;
+    for some in all[count..].chunks(step) {
+        let before = node.cpu()?;
+        for batch in some.chunks(5) {
+            let mut online = Vec::new();
+            for one in batch {
+                online.push(one.start(None)?);
+                let pairing = mirror.run(&["host", "pair"])?;
+                one.run(&[
+                    "host",
+                    "add",
+                    pairing["code"].as_str().context("no code")?,
+                    "--handle",
+                    &format!("user{count}"),
+                ])?;
+                count += 1;
+            }
+            let start = Instant::now();
+            while home.store().read()?.follows()?.len() < count * FEEDS_EACH
+                || !home.store().read()?.awaited_feeds()?.is_empty()
+            {
+                ensure!(
+                    start.elapsed() < Duration::from_mins(10),
+                    "some feeds have not arrived"
+                );
+                sleep(Duration::from_millis(500));
+            }
+        }
+        line(
+            &format!("admitting a user, up to {count}"),
+            (node.cpu()? - before) / some.len() as f64,
+            "CPU-seconds",
+            None,
+        );
+    }
+    mirror.wait_for_feeds(count * FEEDS_EACH)
+}
+
 pub(crate) fn run(users: usize) -> Result<()> {
     let program = program::build()?;
     let temporary = tempfile::tempdir()?;
-    let folder = temporary.path();
+    let kept = program::option("--keep");
+    let folder = kept.as_ref().map_or(temporary.path(), Path::new);
     let instance = |name: &str| Instance {
         label: "club",
         program: program.clone(),
@@ -113,6 +158,12 @@ pub(crate) fn run(users: usize) -> Result<()> {
         folder,
         "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost -addext subjectAltName=DNS:localhost -keyout key.pem -out cert.pem",
     )?;
+    for number in 0..users {
+        let home = instance(&number.to_string()).home;
+        if !home.exists() {
+            user(&home, FEEDS_EACH)?;
+        }
+    }
     let mirror = instance("mirror");
     mirror.run(&["init", "--mirror-only"])?;
     let mut command = Command::new(&program);
@@ -124,33 +175,16 @@ pub(crate) fn run(users: usize) -> Result<()> {
         &mirror.home,
         &Vec::from_iter(ALONE.into_iter().chain(https)),
     )?;
-    let mut online = Vec::new();
     println!("{TABLE}");
-    for batch in Vec::from_iter(0..users).chunks(users.div_ceil(10)) {
-        online.drain(..).try_for_each(Running::stop)?;
-        let before = node.cpu()?;
-        for number in batch {
-            let one = instance(&number.to_string());
-            user(&one.home, FEEDS_EACH)?;
-            online.push(one.start(None)?);
-            let pairing = mirror.run(&["host", "pair"])?;
-            one.run(&[
-                "host",
-                "add",
-                pairing["code"].as_str().context("no code")?,
-                "--handle",
-                &format!("user{number}"),
-            ])?;
-        }
-        let count = batch[0] + batch.len();
-        mirror.wait_for_feeds(count * FEEDS_EACH)?;
-        line(
-            &format!("admitting a user, up to {count}"),
-            (node.cpu()? - before) / batch.len() as f64,
-            "CPU-seconds",
-            None,
-        );
-    }
+    let all = Vec::from_iter((0..users).map(|number| instance(&number.to_string())));
+    let tenth = users.div_ceil(10);
+    admit(&mirror, &node, &all, tenth)?;
+    let _online: Vec<Running> = all
+        .iter()
+        .rev()
+        .take(tenth)
+        .map(|one| one.start(Some(&node)))
+        .collect::<Result<_>>()?;
     sleep(SETTLE);
     measure("club", &node, 3_000.0, 400.0)?;
     let author = instance(&(users - 1).to_string());

@@ -2,11 +2,13 @@
 //! of a node that follows those accounts while they are offline.
 //!
 //! `--released PROGRAM` measures that program too, at the same time. `--club USERS` measures a mirror with HTTPS instead.
+//! With that, `--keep FOLDER` keeps the data directories, and a later run reuses them.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 mod club;
 
 use std::{
+    collections::HashMap,
     path::{Path, PathBuf},
     process::Command,
     thread::sleep,
@@ -23,12 +25,26 @@ use ourspace_node::{
     publishing::publish::publish,
     sync::{follows, mirror},
 };
-use ourspace_protocol::account::Account;
-use ourspace_protocol::feed::{
-    model::{Item, ItemId},
-    set::Changes,
+use ourspace_protocol::{
+    account::Account,
+    dag::update_tree,
+    delta::Delta,
+    feed::{
+        error::Budget,
+        model::{Item, ItemId},
+        set::Changes,
+        state::MemoryState,
+        tree::merge,
+    },
+    hash::sha256,
+    record::Record,
+    verify::{Context, KnownGrants, verify},
 };
-use ourspace_testkit::{client::Client, process::Wakeups};
+use ourspace_testkit::{
+    client::Client,
+    process::Wakeups,
+    signing::{self, TestKey},
+};
 use ourspace_wallet::SecretKey;
 use serde_json::{Value, json};
 
@@ -38,9 +54,7 @@ const POSTS: u8 = 20;
 const SETTLE: Duration = Duration::from_mins(4);
 const MEASURE: Duration = Duration::from_mins(3);
 
-fn author(path: &Path, now: u64) -> Result<Home> {
-    let home = account::begin(path)?;
-    let account = account::disposable(&home, &SecretKey::generate()?, now)?.account;
+fn posts(account: Account, now: u64) -> Changes {
     let post = |n| {
         Item::new(
             ItemId([n; 10]),
@@ -48,31 +62,59 @@ fn author(path: &Path, now: u64) -> Result<Home> {
             format!("Post {n} of {account}"),
         )
     };
-    let items = (1..=POSTS).map(post).collect();
-    publish(&home, now, |_| {
-        Ok(Changes {
-            items,
-            ..Changes::default()
-        })
-    })?;
-    Ok(home)
+    Changes {
+        items: (1..=POSTS).map(post).collect(),
+        ..Changes::default()
+    }
+}
+
+/// Follows a new account and stores its feed, which is signed in memory.
+fn add_feed(home: &Home, name: &str, now: u64) -> Result<Account> {
+    let wallet = TestKey::named(name);
+    let device = TestKey::named(&format!("{name} device"));
+    let account = wallet.address();
+    let changes = posts(account, now);
+    let paths = merge(&mut MemoryState::new(), account, &changes, Budget::OWN)?;
+    let paths = Vec::from_iter(paths.iter().map(|(path, link)| (path.as_str(), *link)));
+    let root = update_tree(&HashMap::new(), None, &paths, &mut |_| {})?.cid;
+    let delta = Delta {
+        base: None,
+        changes,
+    }
+    .to_bytes()?;
+    let grant = signing::sign_grant(
+        account::draft_grant(account, device.address(), [0; 32], 0, now),
+        &wallet,
+    );
+    let record = Record {
+        timestamp: now,
+        root,
+        delta: sha256(&delta),
+        ..signing::record(&wallet)
+    };
+    let record = verify(
+        &signing::sign_record(record, Some(grant), &device).to_bytes(),
+        Context {
+            now,
+            highest_epoch: 0,
+        },
+        &mut KnownGrants::new(),
+    )?;
+    follows::follow(home, now, account, Default::default())?;
+    ensure!(mirror::apply(home, &record, &delta)? == mirror::Applied::Whole { root });
+    Ok(account)
 }
 
 /// Creates a user who has their share of the feeds, and returns their accounts.
 fn user(path: &Path, feeds: usize) -> Result<Vec<Account>> {
     let now = UNIX_EPOCH.elapsed()?.as_secs() * 1_000;
-    let home = author(path, now)?;
-    let mut accounts = vec![home.account()?];
-    for _ in 1..feeds {
-        let folder = tempfile::tempdir()?;
-        let author = author(folder.path(), now)?;
-        accounts.push(author.account()?);
-        follows::follow(&home, now, author.account()?, Default::default())?;
-        for version in author.store().read()?.outbox(2)? {
-            mirror::apply(&home, &version.record, &version.delta.unwrap_or_default())?;
-        }
-    }
-    Ok(accounts)
+    let home = account::begin(path)?;
+    let own = account::disposable(&home, &SecretKey::generate()?, now)?.account;
+    publish(&home, now, |_| Ok(posts(own, now)))?;
+    [Ok(own)]
+        .into_iter()
+        .chain((1..feeds).map(|number| add_feed(&home, &format!("{own} {number}"), now)))
+        .collect()
 }
 
 /// A data directory and the program that runs it.

@@ -7,3 +7,6 @@ mod state;
 
 pub(crate) use server::Server;
 pub(crate) use state::Https;
+
+/// The path at which a mirror names its peer ID.
+pub(crate) const PEER_PATH: &str = "/.well-known/ourspace/peer";

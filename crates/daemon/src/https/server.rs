@@ -91,6 +91,7 @@ pub(crate) struct Server {
     https: Arc<Https>,
     site: Arc<MirrorSite>,
     websockets: WebSockets,
+    peer: String,
 }
 
 impl Server {
@@ -99,6 +100,7 @@ impl Server {
         node: &Arc<Node>,
         feeds: &Arc<Site>,
         websockets: WebSockets,
+        peer: String,
     ) -> Self {
         let site = MirrorSite::new(
             Arc::clone(node),
@@ -109,6 +111,7 @@ impl Server {
         Self {
             https: Arc::clone(https),
             site: Arc::new(site),
+            peer,
             websockets,
         }
     }
@@ -194,8 +197,10 @@ impl Server {
             );
             return response;
         }
-        if request.uri().path() == INSTANCE_PATH {
-            return Response::new(self.https.instance.clone().into());
+        match request.uri().path() {
+            INSTANCE_PATH => return Response::new(self.https.instance.clone().into()),
+            super::PEER_PATH => return Response::new(self.peer.clone().into()),
+            _ => {}
         }
         self.site
             .respond(request.map(Body::new), subscriber(client.ip()))

@@ -16,6 +16,7 @@ use ourspace_node::{
     },
 };
 use ourspace_p2p::{Event, Task};
+use ourspace_protocol::seams::Mailer as _;
 use ourspace_web::Site;
 use tokio::sync::{Mutex, mpsc};
 use tokio_util::sync::CancellationToken;
@@ -99,6 +100,7 @@ pub(crate) fn all(
                 node,
                 site,
                 parts.websockets.clone(),
+                parts.node.own(),
             ));
             let state = (Arc::clone(https), parts.uplink.tor.egress.clone());
             all.extend([

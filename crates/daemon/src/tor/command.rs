@@ -76,7 +76,7 @@ impl Drop for CommandEgress {
 }
 
 /// Waits until Tor is ready or has a problem, and shows its progress on a terminal.
-async fn bootstrap(tor: &Tor) {
+pub(crate) async fn bootstrap(tor: &Tor) {
     let show = |text: &str| {
         if io::stderr().is_terminal() {
             drop(write!(io::stderr(), "\r\x1b[K{text}"));

@@ -9,6 +9,7 @@ mod directory;
 mod service;
 
 pub use command::CommandEgress;
+pub(crate) use command::bootstrap;
 pub(crate) use directory::OnionDirectory;
 pub(crate) use service::TorService;
 pub use service::TorSwitch;

@@ -30,7 +30,7 @@ struct Sealed {
     ciphertext: Vec<u8>,
 }
 
-fn setting(account: Account) -> String {
+pub(crate) fn setting(account: Account) -> String {
     format!("account.phrases/{account}")
 }
 

@@ -2,16 +2,18 @@
 
 use ourspace_protocol::{
     account::Account,
-    host::{Action, PairingCode, Refusal, Request, Response, addresses_of},
+    host::{Action, PairingCode, Refusal, Request, Response, addresses_of, backup::Query},
     link::{self, Address},
     seams::is_public,
+    time::MAX_MILLIS,
 };
 use serde::de::DeserializeOwned;
 
 use super::{Node, Wake};
 use crate::{
     hosting::{
-        HostCall, HostError, HostPairing, HostState, HostingView, NodeAddresses,
+        HostCall, HostError, HostPairing, HostState, HostingView, NewHost, NodeAddresses,
+        backup_files::Backups,
         client::{self, Host},
         handles, server, status,
     },
@@ -51,7 +53,15 @@ impl Node {
     /// # Errors
     /// [`HostError`]; the code can then be tried again.
     pub fn add_host(&self, code: &str, contacts: bool) -> Result<(), HostError> {
-        self.hosts().add(code, contacts, None, false)
+        self.hosts().add(
+            code,
+            NewHost {
+                contacts,
+                backup: true,
+                handle: None,
+                replace: false,
+            },
+        )
     }
 
     /// Discards the mirrors' last responses, so that the running node asks them again.
@@ -171,12 +181,26 @@ impl Node {
     fn try_host_request(&self, peer: &str, request: &[u8]) -> Result<Response, HostError> {
         self.require_mirror(true)?;
         let own: NodeAddresses = self.host_call(HostCall::Addresses)?;
-        let verified = Request::verify(request, (peer, &own.peer)).ok_or(Refusal::Other)?;
+        let Some(verified) = Request::verify(request, (peer, &own.peer)) else {
+            let (query, account) =
+                Query::verify(request, (peer, &own.peer)).ok_or(Refusal::Other)?;
+            let mut response = Response::default();
+            response.data = Backups::of(self.home(), account)
+                .answer(query)
+                .map_err(|_| Refusal::Other)?;
+            return Ok(response);
+        };
         if server::handle(self.home(), &verified, peer, self.now())? {
             self.daemon().wake(Wake::Changed);
         }
         let (request, grant) = verified;
-        let mut response = status::report(self.home(), grant.account, &request, self.now())?;
+        server::handle_backup(self.home(), &request, &grant)?;
+        let mut response = status::report(self.home(), &grant, &request, self.now())?;
+        let mut feeds = request.accounts;
+        if let Some(Action::Resolve(account)) = request.action {
+            feeds.push(account);
+        }
+        self.host_call::<()>(HostCall::Offer(peer.to_owned(), feeds))?;
         if let Some(Action::Dial(peers)) = &request.action {
             // Users must not reach into the operator's network.
             let is_local = self
@@ -207,6 +231,13 @@ impl Node {
         Ok(response)
     }
 
+    /// Sends an action that [stands alone](Action::stands_alone).
+    pub(crate) fn send_action(&self, host: &Host, action: Action) -> Result<Response, HostError> {
+        let mut request = Request::default();
+        request.action = Some(action);
+        self.send_to_host(host, &request)
+    }
+
     pub(crate) fn send_to_host(
         &self,
         host: &Host,
@@ -224,6 +255,11 @@ impl Node {
         })?;
         let mut response = response.ok_or(HostError::Unreachable)?;
         response.handle = response.handle.and_then(|text| handles::parse(&text).ok());
+        response.data.clear();
+        response.backup.take_if(|time| *time > MAX_MILLIS);
+        response.alert_problem = response
+            .alert_problem
+            .map(|text| text.chars().filter(|c| !c.is_control()).take(300).collect());
         response.addresses = addresses_of(&host.peer, response.addresses);
         response
             .refused

@@ -12,11 +12,12 @@ use super::{Node, Wake};
 use crate::{
     blog::website::hosted,
     hosting::{
-        HostCall, HostError, HostPairing, NodeAddresses,
+        HostCall, HostError, HostPairing, NewHost, NodeAddresses, backup_schedule,
         client::{self, Host, MAX_HOSTS},
         guests::CODE_LIFETIME,
         handles, server,
     },
+    identity::vault,
 };
 
 type Result<T> = std::result::Result<T, HostError>;
@@ -65,13 +66,16 @@ impl Hosts<'_> {
             .ok_or(id.map_or(HostError::WhichMirror, |_| HostError::Unknown))
     }
 
-    /// Pairs with a mirror. With `replace`, the others are removed once it has everything, and the user keeps their handle.
+    /// Pairs with a mirror.
     pub fn add(
         self,
         code: &str,
-        contacts: bool,
-        handle: Option<&str>,
-        replace: bool,
+        NewHost {
+            contacts,
+            backup,
+            handle,
+            replace,
+        }: NewHost<'_>,
     ) -> Result<()> {
         let mut others = self.all()?;
         let code: PairingCode = code.parse()?;
@@ -85,6 +89,10 @@ impl Hosts<'_> {
             return Err(HostError::TooMany);
         }
         others.retain(|_| replace);
+        // A move does not undo the choice against a backup.
+        host.backup.enabled =
+            backup && (others.is_empty() || others.iter().any(|one| one.backup.enabled));
+
         let mut request = Request::default();
         request.pair = Some(code.secret);
         request.action = handle
@@ -129,6 +137,35 @@ impl Hosts<'_> {
     pub fn set_handle(self, id: Option<&str>, handle: &str) -> Result<()> {
         self.change(id, Action::Handle(handles::parse(handle)?))?;
         self.announce_website();
+        Ok(())
+    }
+
+    /// Has the running node send a mirror a backup now and keep it current, or delete the backups of all devices there.
+    pub fn set_backup(self, id: Option<&str>, enabled: bool) -> Result<()> {
+        let host = self.one(id)?;
+        host.response.usage.ok_or(HostError::Outdated)?;
+        if enabled && vault::is_off(self.0.home().store().read()?.private()?)? {
+            return Err(HostError::VaultOff);
+        }
+        self.0.change_host(&host.peer, |mut host| {
+            host.backup.enabled = enabled;
+            host.backup.requests += 1;
+            host
+        })
+    }
+
+    /// Asks for a new backup on each mirror whose last one lacks something.
+    pub fn refresh_backups(self) -> Result<()> {
+        for host in self.all()? {
+            let reader = self.0.home().store().read()?;
+            if host.keeps_backup(&reader)?
+                && (host.response.backup.is_none()
+                    || host.backup.summary != backup_schedule::summary(&reader, self.0.account())?)
+            {
+                drop(reader);
+                self.set_backup(Some(&host.peer), true)?;
+            }
+        }
         Ok(())
     }
 

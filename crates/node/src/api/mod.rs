@@ -35,6 +35,7 @@ mod hosts;
 mod import;
 mod invitations;
 mod messages;
+mod mirror_restore;
 mod moderation;
 mod mute_rules;
 mod names;
@@ -77,6 +78,7 @@ pub(crate) mod website;
 pub use self::{
     hosted_sites::{HostedPage, HostedSites},
     hosts::Hosts,
+    mirror_restore::{MirrorRestore, NodeRunner},
     operator::Operator,
 };
 pub use crate::identity::vault::VaultState;

@@ -1,9 +1,15 @@
 //! Phone alerts: the setting, and sending one.
 
+use ourspace_protocol::host::alerts::{MAX_BROWSERS, Subscription};
+
 use super::{Node, Wake};
-use crate::hosting::{
-    AlertsView, HostCall, HostError,
-    alerts::{PROBLEM, TOPIC, parse_topic},
+use crate::{
+    hosting::{
+        AlertsView, HostCall, HostError,
+        alerts::{Destination, PROBLEM, TOPIC, parse_topic},
+        client, web_push,
+    },
+    recovery::backup::BROWSERS,
 };
 
 /// More unread notifications than this cause no further alerts.
@@ -11,6 +17,22 @@ const MAX_UNREAD: usize = 2_000;
 
 /// The setting with the last count of unread items, so that a restart neither repeats nor skips an alert.
 pub(crate) const UNREAD: &str = "alerts.unread";
+
+/// An alert was not accepted.
+pub(crate) struct Failure {
+    pub(crate) cause: String,
+    /// The endpoint of a subscription that has ended.
+    ended: Option<String>,
+}
+
+impl<E: std::fmt::Display> From<E> for Failure {
+    fn from(cause: E) -> Self {
+        Self {
+            cause: cause.to_string(),
+            ended: None,
+        }
+    }
+}
 
 impl Node {
     /// The state of phone alerts.
@@ -20,14 +42,22 @@ impl Node {
     pub fn phone_alerts(&self) -> Result<AlertsView, HostError> {
         let reader = self.home().store().read()?;
         let topic: Option<String> = reader.setting(TOPIC)?;
+        let browsers = Vec::from_iter(web_push::all(reader.private()?)?.iter().map(web_push::view));
+        let enabled = topic.is_some() || !browsers.is_empty();
         Ok(AlertsView {
-            enabled: topic.is_some(),
+            enabled,
+            browsers,
+            push_key: web_push::public_key(self.home()),
+            mirror_problem: client::hosts(&reader)?
+                .into_iter()
+                .find_map(|host| host.response.alert_problem)
+                .filter(|_| enabled),
             server: topic.and_then(|url| Some(parse_topic(&url).ok()?.host_str()?.to_owned())),
             problem: reader.setting(PROBLEM)?.flatten(),
         })
     }
 
-    /// Sets the URL of the ntfy topic, or turns alerts off.
+    /// Sets the URL of the ntfy topic, or turns all alerts off.
     ///
     /// # Errors
     /// [`HostError::Topic`].
@@ -38,8 +68,49 @@ impl Node {
         self.home().write(|writer| {
             match topic {
                 Some(url) => writer.put_setting(TOPIC, &url.as_str())?,
-                None => writer.remove_setting(TOPIC)?,
+                None => [TOPIC, BROWSERS]
+                    .into_iter()
+                    .try_for_each(|name| writer.remove_setting(name))?,
             }
+            writer.put_setting(UNREAD, &unread)?;
+            Ok::<_, HostError>(writer.remove_setting(PROBLEM)?)
+        })?;
+        self.daemon().wake(Wake::Changed);
+        Ok(())
+    }
+
+    /// Also sends alerts to a browser, given the JSON of its `PushSubscription`. A fifth replaces the oldest.
+    #[doc(hidden)]
+    pub fn add_push_subscription(&self, json: &str) -> Result<(), HostError> {
+        self.require_mirror(false)?;
+        let new = web_push::parse(self.home(), json)?;
+        self.change_subscriptions(|all| {
+            all.retain(|one| one.endpoint != new.endpoint);
+            all.insert(0, new);
+            all.truncate(MAX_BROWSERS);
+        })
+    }
+
+    /// Stops the alerts to the browser with an ID.
+    #[doc(hidden)]
+    pub fn remove_push_subscription(&self, id: &str) -> Result<(), HostError> {
+        if self.phone_alerts()?.browsers.iter().all(|one| one.id != id) {
+            return Err(HostError::Other(
+                "no such browser: `ourspace phone alerts` lists them".to_owned(),
+            ));
+        }
+        self.change_subscriptions(|all| all.retain(|one| web_push::view(one).id != id))
+    }
+
+    fn change_subscriptions(
+        &self,
+        change: impl FnOnce(&mut Vec<Subscription>),
+    ) -> Result<(), HostError> {
+        let unread = self.count_unread()?;
+        self.home().write(|writer| {
+            let mut all = web_push::all(writer.private())?;
+            change(&mut all);
+            writer.put_setting(BROWSERS, &all)?;
             writer.put_setting(UNREAD, &unread)?;
             Ok::<_, HostError>(writer.remove_setting(PROBLEM)?)
         })?;
@@ -52,15 +123,64 @@ impl Node {
     /// # Errors
     /// [`HostError::Alert`], [`HostError::NotRunning`].
     pub fn send_phone_alert(&self) -> Result<(), HostError> {
-        let url = self.home().store().read()?.setting(TOPIC)?;
-        let url: String = url.ok_or_else(|| HostError::Alert("no topic is set".to_owned()))?;
-        let url = parse_topic(&url)?.into();
-        let problem: Option<String> = self.host_call(HostCall::Alert { url, private: true })?;
+        let all = self.alert_destinations()?;
+        all.first()
+            .ok_or_else(|| HostError::Alert("no topic is set".to_owned()))?;
+        // A node that is not running is no fault of the destination's.
+        self.daemon().host_call(HostCall::Addresses)?;
+        let problem =
+            self.record_alerts(all.iter().map(|one| self.send_alert(one, true)).collect())?;
+        problem.map_or(Ok(()), |cause| Err(HostError::Alert(cause)))
+    }
+
+    pub(crate) fn alert_destinations(&self) -> Result<Vec<Destination>, HostError> {
+        let reader = self.home().store().read()?;
+        Ok(Destination::all(
+            reader.setting(TOPIC)?,
+            web_push::all(reader.private()?)?,
+        ))
+    }
+
+    /// With `private`, the server may be on a private network.
+    pub(crate) fn send_alert(&self, to: &Destination, private: bool) -> Result<(), Failure> {
+        let Destination::Browser(browser) = to else {
+            let problem: Option<String> = self.host_call(HostCall::Alert {
+                url: parse_topic(to.url())?.into(),
+                private,
+            })?;
+            return problem.map_or(Ok(()), |cause| Err(cause.into()));
+        };
+        match self.host_call::<Result<u16, String>>(web_push::request(
+            browser,
+            private,
+            self.now(),
+        )?)?? {
+            200..300 => Ok(()),
+            404 | 410 => Err(Failure {
+                cause: "a browser's subscription has ended: turn alerts on again there".to_owned(),
+                ended: Some(browser.endpoint.clone()),
+            }),
+            status => Err(format!("the push service responded with status {status}").into()),
+        }
+    }
+
+    /// Removes the subscriptions that have ended, and stores and returns the cause of the last failure.
+    pub(crate) fn record_alerts(
+        &self,
+        outcomes: Vec<Result<(), Failure>>,
+    ) -> Result<Option<String>, HostError> {
+        let mut problem = None;
+        for Failure { cause, ended } in outcomes.into_iter().filter_map(Result::err) {
+            if let Some(url) = ended {
+                self.change_subscriptions(|all| all.retain(|one| one.endpoint != url))?;
+            }
+            problem = Some(cause);
+        }
         if problem != self.phone_alerts()?.problem {
             self.home()
                 .write(|writer| Ok::<_, HostError>(writer.put_setting(PROBLEM, &problem)?))?;
         }
-        problem.map_or(Ok(()), |cause| Err(HostError::Alert(cause)))
+        Ok(problem)
     }
 
     pub(crate) fn count_unread(&self) -> Result<u64, HostError> {

@@ -9,7 +9,7 @@ use std::{
 use futures::{StreamExt as _, stream::FuturesUnordered};
 use ourspace_protocol::{
     backoff::Backoff,
-    host::{Refusal, Request},
+    host::{Action, Refusal, Request, Response},
     limits::CLOCK_SKEW,
 };
 
@@ -17,8 +17,10 @@ use crate::{
     api::Node,
     hosting::{
         HostCall, HostError, HostState, NodeAddresses,
+        alert_rules::Outline,
         client::{self, Host},
     },
+    identity::Identity,
 };
 
 /// The pause between equal requests doubles from this.
@@ -60,7 +62,13 @@ impl Node {
             let before = running.clone();
             for Host { peer, leaving, .. } in hosts.unwrap_or_default() {
                 if running.insert(peer.clone(), leaving).is_none() {
-                    loops.push(self.watch_host(peer));
+                    loops.push(async move {
+                        tokio::select! {
+                            () = self.watch_host(&peer) => {}
+                            _ = self.watch_host_backup(&peer) => {}
+                        }
+                        peer
+                    });
                 }
             }
             if running != before {
@@ -75,14 +83,14 @@ impl Node {
         }
     }
 
-    /// Returns the mirror's peer ID once it is forgotten.
-    async fn watch_host(self: &Arc<Self>, peer: String) -> String {
+    /// Returns once the mirror is forgotten.
+    async fn watch_host(self: &Arc<Self>, peer: &str) {
         let mut watcher = self.home().changes().watch_all(MIN_INTERVAL);
         let mut last = None;
         loop {
-            let id = peer.clone();
+            let id = peer.to_owned();
             match self.run_job(move |node| node.sync_host(&id, last)).await {
-                Some(None) => return peer,
+                Some(None) => return,
                 Some(attempt) => last = attempt,
                 None => last = None,
             }
@@ -123,18 +131,18 @@ impl Node {
         let has_left = host.leaving && new.failure != Some(Refusal::Other)
             || (host.leaving || is_replaced) && repeats >= LEAVE_ATTEMPTS;
         let backoff = |max| Backoff::new(MIN_INTERVAL, max).delay(repeats);
-        let pause = match new.view(&self.home().store().read()?, own)?.state {
+        let mut pause = match new.view(&self.home().store().read()?, own)?.state {
             HostState::Synced | HostState::Undelivered => IDLE_INTERVAL,
             HostState::Syncing => backoff(SYNCING_INTERVAL),
             HostState::Removed => backoff(REMOVED_INTERVAL),
             _ => backoff(RETRY_INTERVAL),
         };
         if has_left || new != host {
-            // A change that the user made in the meantime wins.
-            let replace = |stored: Option<Host>| {
-                if stored == Some(host) {
-                    (!has_left).then_some(new)
-                } else {
+            // A change in the meantime wins, and the request is repeated.
+            let replace = |stored: Option<Host>| match stored == Some(host) {
+                true => (!has_left).then_some(new),
+                false => {
+                    pause = MIN_INTERVAL;
                     stored
                 }
             };
@@ -152,13 +160,33 @@ impl Node {
         }))
     }
 
+    /// Sends a request, and then the alert rules if the mirror's are outdated.
+    fn send_with_rules(&self, host: &Host, request: &Request) -> Result<Response, HostError> {
+        let mut response = self.send_to_host(host, request)?;
+        let reader = self.home().store().read()?;
+        if response.usage.is_some()
+            && response.rules != request.rules
+            && let Some(outline) =
+                Outline::read(&reader, self.account(), host.contacts)?.filter(|_| !host.leaving)
+        {
+            let rules = outline.complete(&reader, &Identity::load(self.home())?)?;
+            drop(reader);
+            Response {
+                rules: response.rules,
+                alert_problem: response.alert_problem,
+                ..
+            } = self.send_action(host, Action::Rules(rules))?;
+        }
+        Ok(response)
+    }
+
     fn exchange(
         &self,
         host: Host,
         request: &Request,
         fingerprint: [u8; 32],
     ) -> Result<Host, HostError> {
-        let failure = match self.send_to_host(&host, request) {
+        let failure = match self.send_with_rules(&host, request) {
             Ok(mut response) => {
                 return Ok(Host {
                     // Without the time, equal responses need no write.

@@ -6,6 +6,8 @@ mod alerts;
 mod connections;
 mod drafts;
 mod export;
+mod host_backups;
+mod hosted;
 mod hosts;
 mod names;
 mod payments;
@@ -42,7 +44,7 @@ pub enum BackgroundCheck {
     Backups,
     /// Keeps the user's always-on mirrors up to date.
     Hosts,
-    /// Sends phone alerts.
+    /// Sends phone alerts. On a mirror, it also applies the quotas.
     Alerts,
     /// Reads from and sends to Bluesky, Mastodon and Nostr.
     Connections,
@@ -111,6 +113,14 @@ impl Node {
                 BackgroundCheck::Account => self.watch_account().await,
                 BackgroundCheck::Backups => self.watch_backups().await,
                 BackgroundCheck::Hosts => self.watch_hosts().await,
+                BackgroundCheck::Alerts
+                    if self
+                        .home()
+                        .is_mirror_only()
+                        .is_ok_and(|is_mirror| is_mirror) =>
+                {
+                    self.watch_hosted().await
+                }
                 BackgroundCheck::Alerts => self.watch_alerts().await,
                 BackgroundCheck::Connections => self.watch_connections().await,
                 BackgroundCheck::Drafts => self.watch_drafts().await,

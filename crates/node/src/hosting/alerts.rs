@@ -1,8 +1,9 @@
-//! Phone alerts through ntfy: the topic, and when an alert is due.
+//! Phone alerts: where they go, and when one is due.
 
 use std::time::{Duration, Instant};
 
 use data_encoding::{BASE64, BASE64URL_NOPAD};
+use ourspace_protocol::host::alerts::Subscription;
 use percent_encoding::percent_decode_str;
 use url::Url;
 
@@ -14,9 +15,31 @@ pub const ALERT_TEXT: &str = "Something new in OurSpace";
 pub(crate) const TOPIC: &str = "alerts.topic";
 pub(crate) const PROBLEM: &str = "alerts.problem";
 
-const MIN_INTERVAL: Duration = Duration::from_mins(1);
-const MAX_ATTEMPTS: u8 = 5;
+pub(super) const MIN_INTERVAL: Duration = Duration::from_mins(1);
+pub(super) const MAX_ATTEMPTS: u8 = 5;
 const URL_BYTES: usize = 512;
+
+pub(crate) enum Destination {
+    Ntfy(String),
+    Browser(Subscription),
+}
+
+impl Destination {
+    pub(crate) fn all(topic: Option<String>, browsers: Vec<Subscription>) -> Vec<Self> {
+        topic
+            .map(Self::Ntfy)
+            .into_iter()
+            .chain(browsers.into_iter().map(Self::Browser))
+            .collect()
+    }
+
+    pub(crate) fn url(&self) -> &str {
+        match self {
+            Self::Ntfy(url) => url,
+            Self::Browser(one) => &one.endpoint,
+        }
+    }
+}
 
 /// Parses a topic's URL. The scheme may be left out, as the ntfy app does.
 pub(crate) fn parse_topic(text: &str) -> Result<Url, HostError> {

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use ourspace_protocol::account::Account;
 use serde::{Deserialize, Serialize};
 
 /// A request to the daemon. Each names the type of its JSON response.
@@ -33,6 +34,23 @@ pub enum HostCall {
     /// Returns [`HttpsCheck`](super::view::HttpsCheck).
     #[doc(hidden)]
     CheckHttps,
+    /// Posts a Web Push message, and returns the response's status or the cause of the failure, as a `Result`.
+    #[doc(hidden)]
+    Push {
+        url: String,
+        private: bool,
+        authorization: String,
+        body: Vec<u8>,
+    },
+    /// Looks for more peers that keep an account's feed, and returns the IDs of those that are connected.
+    #[doc(hidden)]
+    Providers(Account),
+    /// Returns the peer ID of the mirror at an HTTPS origin.
+    #[doc(hidden)]
+    PeerAt(String),
+    /// Tells a peer that the mirror subscribes to these accounts, and returns null.
+    #[doc(hidden)]
+    Offer(String, Vec<Account>),
 }
 
 impl fmt::Debug for HostCall {

@@ -12,15 +12,19 @@ use ourspace_protocol::{
     hash::sha256,
     host::{Action, MAX_ACCOUNTS, PairingCode, Refusal, Request, Response},
     link::Address,
-    time::Millis,
+    time::{Millis, rfc3339},
     tox::Peer,
 };
 use ourspace_store::{Delivery, MessageBody, Pending, Reader, StoreError, Writer};
 use serde::{Deserialize, Serialize};
 
-use super::{HostState, HostView, alerts, handles};
+use super::{
+    HostBackup, HostState, HostView, alert_rules::Outline, alerts, backup_schedule::Schedule,
+    handles,
+};
 use crate::{
     home::{Home, held::SCHEDULED_DRAFTS},
+    identity::vault,
     messages::contacts,
     publishing::mailbox::DEMO_SETTING,
     sync::follows::friends_and_contacts,
@@ -48,6 +52,8 @@ pub(crate) struct Host {
     pub(crate) failure: Option<Refusal>,
     /// The peer ID of the mirror to which the user is moving.
     pub(crate) successor: Option<String>,
+    #[serde(default)]
+    pub(crate) backup: Schedule,
 }
 
 pub(crate) fn hosts(reader: &Reader<'_>) -> Result<Vec<Host>, StoreError> {
@@ -117,6 +123,7 @@ impl Host {
             is_behind: false,
             failure: None,
             successor: None,
+            backup: Schedule::default(),
         }
     }
 
@@ -184,10 +191,18 @@ impl Host {
             .map(|root| root.cid.to_string())
             .unwrap_or_default();
         request.alerts = reader.setting(alerts::TOPIC)?;
+        request.rules = Outline::read(reader, own, self.contacts)?.map(Outline::version);
         Ok((request, skipped))
     }
 
-    /// Whether the mirror that replaces it has the user's whole feed.
+    /// Whether it should have this device's backup.
+    pub(crate) fn keeps_backup(&self, reader: &Reader<'_>) -> Result<bool, StoreError> {
+        Ok(self.backup.enabled
+            && self.response.usage.is_some()
+            && !vault::is_off(reader.private()?)?)
+    }
+
+    /// Whether the mirror that replaces it has the user's whole feed, and their backup.
     pub(crate) fn is_replaced(
         &self,
         reader: &Reader<'_>,
@@ -205,7 +220,12 @@ impl Host {
         // It may have media that this device lacks.
         let has_all_files =
             successor.response.files >= self.response.files || !reader.lacks_media(own)?;
-        Ok(has_all_files && successor.view(reader, own)?.state <= HostState::Undelivered)
+        let has_backup = successor.response.backup.is_some()
+            || !successor.backup.enabled
+            || !self.keeps_backup(reader)?;
+        Ok(has_all_files
+            && has_backup
+            && successor.view(reader, own)?.state <= HostState::Undelivered)
     }
 
     /// Compares the last response with the store, so a new post counts before the daemon has seen it.
@@ -219,6 +239,7 @@ impl Host {
             Some(Refusal::NotPaired) => HostState::Removed,
             Some(_) => HostState::Unreachable,
             None if self.is_behind && !response.has_root => HostState::WrongClock,
+            None if response.over_quota => HostState::OverQuota,
             None if response.full && !response.has_root => HostState::Full,
             None if self.answered != fingerprint(reader, own, &request)? || !response.has_root => {
                 HostState::Syncing
@@ -245,8 +266,15 @@ impl Host {
             moving: self.successor.is_some(),
             accounts: request.accounts.len(),
             skipped,
-            used: response.used,
-            quota: response.quota,
+            used: response.usage.map_or(response.used, |usage| usage.total()),
+            quota: response.usage.map_or(response.quota, |usage| usage.quota),
+            usage: response.usage,
+            backup: response.usage.and(Some(HostBackup {
+                enabled: self.keeps_backup(reader)?,
+                created: response.backup.map(rfc3339),
+                pending: self.backup.requests > 0,
+                problem: self.backup.problem.clone(),
+            })),
             page: server
                 .filter(|_| state != HostState::Removed)
                 .map(|at| format!("http://{at}/feeds/{own}/")),
@@ -295,4 +323,17 @@ fn has_undelivered(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError
             .notice_recipients()?
             .iter()
             .any(|(_, is_unsent)| *is_unsent))
+}
+
+/// The choices when pairing with a mirror.
+#[derive(Clone, Copy, Debug)]
+pub struct NewHost<'a> {
+    /// Whether it learns the user's friends and contacts, and keeps their messages.
+    pub contacts: bool,
+    /// Whether it keeps this device's backup.
+    pub backup: bool,
+    /// The handle of the user's website.
+    pub handle: Option<&'a str>,
+    /// Whether the others are removed once it has everything. The user then keeps their handle.
+    pub replace: bool,
 }

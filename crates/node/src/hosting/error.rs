@@ -1,9 +1,16 @@
 //! Errors of always-on mirrors and phone alerts.
 
-use ourspace_protocol::host::{InvalidCode, Refusal};
+use ourspace_protocol::{
+    account::Account,
+    host::{InvalidCode, Refusal},
+};
 use ourspace_store::StoreError;
 
-use crate::{HomeError, account::InitError, identity::IdentityError, reading::read::ReadError};
+use super::view::KeptBackup;
+use crate::{
+    HomeError, account::InitError, identity::IdentityError, reading::read::ReadError,
+    recovery::backup::BackupError,
+};
 
 /// An operation on a mirror or on phone alerts failed.
 #[derive(Debug, thiserror::Error)]
@@ -82,4 +89,28 @@ pub enum HostError {
     /// The URL names no file of a user.
     #[error("no such file: give the URL of an image, another file or a post on a user's website")]
     NoFile,
+    /// A file could not be read or written.
+    #[error(transparent)]
+    Io(#[from] std::io::Error),
+    /// See [`BackupError`].
+    #[error(transparent)]
+    Backup(#[from] BackupError),
+    /// The user does not want the recovery phrase to open private data.
+    #[error(
+        "the recovery phrase would open this backup, so it needs the vault: run `ourspace vault on` first"
+    )]
+    VaultOff,
+    /// No mirror with a backup was found.
+    #[error(
+        "found no backup of {0}: check that this is your account, and name your mirror with --mirror; `ourspace init --mnemonic -` works without a backup"
+    )]
+    NoBackup(Account),
+    /// The newest backup is not the largest, or the chosen device has none.
+    #[error("choose one of your devices' backups with --device; a larger one has more history: {}", Vec::from_iter(.0.iter().map(ToString::to_string)).join(", "))]
+    WhichBackup(Vec<KeptBackup>),
+    /// The text is not a Web Push subscription.
+    #[error(
+        "expected the JSON of a browser's push subscription, with an https endpoint and the keys p256dh and auth"
+    )]
+    Subscription,
 }

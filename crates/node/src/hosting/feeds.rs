@@ -8,10 +8,11 @@ use std::collections::BTreeSet;
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::{Follow, StoreError, Writer};
 
-use super::user::{USERS, User, key};
-
-/// The newest media that is cached of every other feed: a few files of messages.
-const CACHE_QUOTA: u64 = 64_000_000;
+use super::{
+    quota,
+    user::{USERS, User, key},
+};
+use crate::sync::mirror::text_limit;
 
 fn wanted(user: &User) -> BTreeSet<Account> {
     let mut all = user.accounts();
@@ -20,7 +21,7 @@ fn wanted(user: &User) -> BTreeSet<Account> {
 }
 
 /// Fills the index of a mirror from release 0.3.0, which had none.
-pub(super) fn index_earlier_users(writer: &Writer<'_>) -> Result<(), StoreError> {
+pub(crate) fn index_earlier_users(writer: &Writer<'_>) -> Result<(), StoreError> {
     if writer.private().has_hosted_feeds()? {
         return Ok(());
     }
@@ -50,6 +51,8 @@ pub(super) fn update(
         private.set_hosted_feed(user.account, account, after.contains(&account))?;
         if !private.is_hosted_feed(account)? {
             writer.forget(account)?;
+            writer.remove_setting(&text_limit::setting(account))?;
+            private.measure_hosted(account)?;
         } else if !writer.denies_account(account)? {
             keep(writer, account, now)?;
         }
@@ -63,7 +66,11 @@ fn keep(writer: &Writer<'_>, account: Account, now: Millis) -> Result<(), StoreE
     let follow = Follow {
         quiet: user.is_none(),
         pinned: user.is_some(),
-        quota: Some(user.map_or(CACHE_QUOTA, |user| user.quota)),
+        quota: Some(
+            user.map_or(quota::cache_of(writer.private(), account)?, |user| {
+                user.quota
+            }),
+        ),
         ..old.unwrap_or(Follow::new(account, now))
     };
     if old != Some(follow) {

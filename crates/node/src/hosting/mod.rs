@@ -7,24 +7,33 @@
 //! that need them. On a user's device, `background::hosts` sends each mirror a signed list of
 //! accounts (`protocol::host`), through `daemon::hosting` and `p2p`, which does not read it.
 //! `feeds` turns the lists into follows, and ordinary mirroring does the rest. `client` compares
-//! the response with the store to say whether it is safe to go offline. On both sides,
-//! `background::alerts` posts to ntfy.
+//! the response with the store to say whether it is safe to go offline.
+//!
+//! `background::hosted` passes the feeds that change on a mirror to `quota` and `alert_queue`.
 
+pub(crate) mod alert_queue;
+pub(crate) mod alert_rules;
 pub(crate) mod alerts;
+pub(crate) mod backup_files;
+pub(crate) mod backup_schedule;
 mod call;
 pub(crate) mod client;
 mod error;
-mod feeds;
+pub(crate) mod feeds;
 pub(crate) mod guests;
 pub(crate) mod handles;
+pub(crate) mod quota;
 pub(crate) mod server;
 pub(crate) mod status;
 pub(crate) mod takedown;
 pub(crate) mod user;
 mod view;
+pub(crate) mod web_push;
 
 pub use alerts::ALERT_TEXT;
 pub use call::{HostCall, NodeAddresses};
+#[doc(hidden)]
+pub use client::NewHost;
 pub use client::mirror_addresses;
 pub use error::HostError;
 pub use server::{DEFAULT_QUOTA, init};
@@ -32,4 +41,4 @@ pub use view::{
     AlertsView, HostPairing, HostState, HostView, HostedUser, HostingView, MirrorStatus,
 };
 #[doc(hidden)]
-pub use view::{HttpsCheck, HttpsStatus, PageReport};
+pub use view::{Browser, HostBackup, HttpsCheck, HttpsStatus, KeptBackup, PageReport};

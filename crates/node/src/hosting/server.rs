@@ -9,14 +9,16 @@ use ourspace_protocol::{
     host::{Action, Refusal, Request},
     time::Millis,
 };
-use ourspace_store::{StoreError, Writer};
+use ourspace_store::Writer;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    HostError, feeds,
+    HostError, alert_queue,
+    backup_files::Backups,
+    feeds,
     guests::{self, CODE_LIFETIME},
-    handles,
-    user::{MAX_USERS, USERS, User, key},
+    handles, quota,
+    user::{MAX_USERS, USERS, User, key, rules_key},
 };
 use crate::{
     account,
@@ -27,7 +29,7 @@ use crate::{
     },
 };
 
-/// A user's quota for their own media, in bytes.
+/// A user's quota, in bytes.
 pub const DEFAULT_QUOTA: u64 = 5_000_000_000;
 /// Beyond these, the oldest unused code is dropped.
 const MAX_CODES: usize = MAX_USERS;
@@ -149,6 +151,30 @@ fn pair(
     Ok(user)
 }
 
+/// Carries out a request about backups, after [`handle`] has accepted it.
+pub(crate) fn handle_backup(
+    home: &Home,
+    request: &Request,
+    grant: &Grant,
+) -> Result<(), HostError> {
+    let backups = Backups::of(home, grant.account);
+    let usage = || {
+        let reader = home.store().read()?;
+        let user = reader
+            .setting(&key(grant.account))?
+            .ok_or(Refusal::NotPaired)?;
+        Ok(quota::usage(home, reader.private()?, &user)?)
+    };
+    match &request.action {
+        Some(Action::Backup(part)) if backups.receive(home, part, grant, usage)? => {}
+        Some(Action::DeleteBackups {}) => backups.delete()?,
+        _ => return Ok(()),
+    }
+    Ok(home
+        .store()
+        .write(|writer| writer.private().note_hosted_change(grant.account))?)
+}
+
 /// Applies a verified request from `peer`, and returns whether anything changed. A refusal changes nothing.
 pub(crate) fn handle(
     home: &Home,
@@ -189,12 +215,16 @@ pub(crate) fn handle(
         match &request.action {
             Some(Action::Handle(handle)) => handles::claim(writer, account, handle)?,
             Some(Action::Invite(hash)) => guests::invite(writer, account, hash, now)?,
+            Some(Action::Rules(rules)) if alert_queue::are_within_limits(rules) => {
+                writer.put_setting(&rules_key(account, grant.device), rules)?
+            }
+            Some(Action::Rules(_)) => return Err(Refusal::Other.into()),
             Some(Action::Redirect(url)) if user.devices.is_empty() && handles::is_website(url) => {
                 writer.private().set_redirect(account, Some(url))?
             }
             _ => {}
         }
-        save(writer, &user, home.account()?, now)?;
+        save(home, writer, &user, now)?;
         Ok(true)
     })
 }
@@ -207,7 +237,6 @@ pub(crate) fn set_quota(
     quota: Option<u64>,
     now: Millis,
 ) -> Result<(), HostError> {
-    let own = home.account()?;
     home.write(|writer| {
         let Some(mut user) = writer.setting::<User>(&key(account))? else {
             writer
@@ -221,21 +250,37 @@ pub(crate) fn set_quota(
             Some(quota) => user.quota = quota,
             None => user.devices.clear(),
         }
-        save(writer, &user, own, now)?;
+        save(home, writer, &user, now)?;
         Ok(writer.reopen_trees()?)
     })
 }
 
 /// Stores a user, or removes one without devices, and updates the follows.
-fn save(writer: &Writer<'_>, user: &User, own: Account, now: Millis) -> Result<(), StoreError> {
+fn save(home: &Home, writer: &Writer<'_>, user: &User, now: Millis) -> Result<(), HostError> {
     feeds::index_earlier_users(writer)?;
-    if user.devices.is_empty() {
-        writer.remove_setting(&key(user.account))?;
-        writer.private().forget_guest_codes(user.account)?;
-    } else {
-        writer.put_setting(&key(user.account), user)?;
+    let account = user.account;
+    let old: Option<User> = writer.setting(&key(account))?;
+    for device in old.iter().flat_map(|old| old.devices.keys()) {
+        if user
+            .devices
+            .get(device)
+            .is_none_or(|one| one.rules.is_none())
+        {
+            writer.remove_setting(&rules_key(account, *device))?;
+        }
     }
-    feeds::update(writer, user, own, now)
+    if user.devices.is_empty() {
+        writer.remove_setting(&key(account))?;
+        writer.remove_setting(&alert_queue::cursor_key(account))?;
+        writer.private().forget_guest_codes(account)?;
+        writer.private().remove_hosted_limits(account)?;
+        feeds::update(writer, user, home.account()?, now)?;
+        return Ok(Backups::of(home, account).delete()?);
+    }
+    writer.put_setting(&key(account), user)?;
+    feeds::update(writer, user, home.account()?, now)?;
+    // A cache that is now too large shrinks with its feed's next version.
+    Ok(quota::apply(home, writer, user).map(drop)?)
 }
 
 #[cfg(test)]

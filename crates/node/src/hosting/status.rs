@@ -3,19 +3,22 @@
 use ourspace_protocol::{
     account::Account,
     feed::state::FeedState as _,
-    host::{Action, Request, Response},
+    grant::Grant,
+    host::{Action, Request, Response, Usage},
     time::{Millis, rfc3339},
 };
 use ourspace_store::{Reader, StoreError, TreeState};
 
 use super::{
-    HostError, HostedUser, MirrorStatus, NodeAddresses, PageReport, guests,
-    user::{MAX_USERS, User, users},
+    HostError, HostedUser, MirrorStatus, NodeAddresses, PageReport,
+    backup_files::Backups,
+    guests, quota,
+    user::{MAX_USERS, User, key, users},
 };
 use crate::{
     home::{Home, disk},
     reading::read::ReadError,
-    sync::mirror::{self, DiskProblem, Quotas},
+    sync::mirror::{self, DiskProblem, Quotas, text_limit},
 };
 
 /// The record of the tree that the mirror can serve.
@@ -31,10 +34,11 @@ fn record(reader: &Reader<'_>, account: Account) -> Result<Option<Vec<u8>>, Stor
 /// What the mirror has of a user's feed.
 pub(crate) fn report(
     home: &Home,
-    account: Account,
+    grant: &Grant,
     request: &Request,
     now: Millis,
 ) -> Result<Response, HostError> {
+    let account = grant.account;
     let reader = home.store().read()?;
     let mut response = Response::default();
     let media = reader.media(account)?;
@@ -43,12 +47,22 @@ pub(crate) fn report(
         .iter()
         .any(|tree| tree.state != TreeState::Refused && tree.root.cid.to_string() == request.root);
     (response.files, response.used) = (media.files_here, media.bytes_here);
-    response.quota = reader
-        .follow(account)?
-        .and_then(|follow| follow.quota)
-        .unwrap_or(0);
-    response.full =
-        disk::is_full(home.path()) || response.has_root && is_full(home, &reader, account)?;
+    if let Some(mut user) = reader.setting::<User>(&key(account))? {
+        let usage = Usage {
+            media: media.bytes_here,
+            ..quota::usage(home, reader.private()?, &user)?
+        };
+        let device = user.devices.remove(&grant.device).unwrap_or_default();
+        response.quota = usage.media_limit();
+        response.usage = Some(usage);
+        response.over_quota = is_text_limited(&reader, account)?;
+        response.rules = device.rules;
+        response.alert_problem = device.alert_problem.map(|(_, cause)| cause);
+        response.backup = Backups::of(home, account).created(grant.device);
+    }
+    response.full = response.over_quota
+        || disk::is_full(home.path())
+        || response.has_root && is_full(home, &reader, account)?;
     response.time = Some(now);
     response.handle = reader.private()?.handle_of(account)?;
     response.guests = Some(guests::left(reader.private()?, account, now)?);
@@ -56,6 +70,12 @@ pub(crate) fn report(
         response.record = record(&reader, other)?;
     }
     Ok(response)
+}
+
+/// Whether a user's quota holds up their text, or has no room for that of other feeds.
+fn is_text_limited(reader: &Reader<'_>, user: Account) -> Result<bool, StoreError> {
+    Ok(text_limit::is_reached(reader, user)?
+        || matches!(reader.private()?.hosted_limits(user)?, Some((0, _))))
 }
 
 /// Whether some of a user's media is missing, and is not being downloaded.
@@ -74,6 +94,10 @@ pub(crate) fn status(home: &Home, node: Option<&NodeAddresses>) -> Result<Mirror
     let private = reader.private()?;
     let view = |user: User| {
         let media = reader.media(user.account)?;
+        let usage = Usage {
+            media: media.bytes_here,
+            ..quota::usage(home, private, &user)?
+        };
         let devices = user.devices.values();
         Ok(HostedUser {
             account: user.account,
@@ -87,9 +111,11 @@ pub(crate) fn status(home: &Home, node: Option<&NodeAddresses>) -> Result<Mirror
             }),
             last_seen: rfc3339(devices.map(|one| one.seen).max().unwrap_or(0)),
             accounts: user.accounts().len(),
-            used: media.bytes_here,
+            used: usage.total(),
+            usage,
             quota: user.quota,
-            over_quota: media.bytes > user.quota,
+            over_quota: media.bytes > usage.media_limit()
+                || is_text_limited(&reader, user.account)?,
         })
     };
     let users: Vec<HostedUser> = users(&reader)?

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ourspace_protocol::{
     account::Account,
     grant::Grant,
-    host::{Action, MAX_ACCOUNTS, Request},
+    host::{Action, Blob, MAX_ACCOUNTS, Request},
     time::Millis,
 };
 use ourspace_store::{Reader, StoreError};
@@ -41,6 +41,10 @@ pub(crate) struct Device {
     #[serde(default)]
     lookups: Vec<(Account, Millis)>,
     pub(crate) alerts: Option<String>,
+    /// The version of its stored alert rules.
+    pub(super) rules: Option<Blob>,
+    /// The URL to which an alert has last failed, and the cause.
+    pub(super) alert_problem: Option<(String, String)>,
 }
 
 impl User {
@@ -68,14 +72,24 @@ impl User {
             self.devices.retain(|device, _| *device == grant.device);
         }
         let mut device = self.devices.remove(&grant.device).unwrap_or_default();
-        if request.leave && request.pair.is_none() {
+        let is_full =
+            request.pair.is_none() && !request.action.as_ref().is_some_and(Action::stands_alone);
+        if request.leave && is_full {
             return;
         }
         peer.clone_into(&mut device.peer);
         if device.seen.abs_diff(now) > HOUR {
             device.seen = now;
         }
-        if request.pair.is_none() {
+        if let Some(Action::Rules(rules)) = &request.action {
+            device.rules = Some(rules.version.clone());
+            device.alert_problem.take_if(|(url, _)| {
+                device.alerts.as_ref() != Some(url)
+                    && rules.browsers.iter().all(|one| one.endpoint != *url)
+            });
+        }
+        if is_full {
+            device.rules.take_if(|_| request.rules.is_none());
             device.accounts.clone_from(&request.accounts);
             device.alerts = request
                 .alerts
@@ -104,8 +118,13 @@ impl User {
     }
 }
 
-pub(super) fn key(account: Account) -> String {
+pub(crate) fn key(account: Account) -> String {
     format!("{USERS}{account}")
+}
+
+/// The setting with a device's alert rules, which are too large to be read for each request.
+pub(super) fn rules_key(account: Account, device: Account) -> String {
+    format!("host.rules/{account}/{device}")
 }
 
 pub(crate) fn users(reader: &Reader<'_>) -> Result<Vec<User>, StoreError> {

@@ -4,7 +4,7 @@ use std::fmt;
 
 use ourspace_protocol::{
     account::Account,
-    host::PairingCode,
+    host::{PairingCode, Usage},
     link::Address,
     seams::is_public,
     time::{Millis, rfc3339},
@@ -38,8 +38,12 @@ pub struct HostView {
     pub accounts: usize,
     /// The accounts beyond its limit of 500.
     pub skipped: usize,
-    /// Bytes of the user's media that it has.
+    /// The bytes that count toward the user's quota.
     pub used: u64,
+    /// What they are; null if its version counts only media.
+    pub usage: Option<Usage>,
+    /// This device's backup there; null if its version keeps none.
+    pub backup: Option<HostBackup>,
     /// The limit of those bytes.
     pub quota: u64,
     /// The URL of the user's public page there.
@@ -54,6 +58,43 @@ pub struct HostView {
     pub moving: bool,
     /// Its multiaddrs.
     pub addresses: Vec<String>,
+}
+
+/// This device's backup on a mirror.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct HostBackup {
+    /// Whether it is kept up to date. It never is while the vault is off.
+    pub enabled: bool,
+    /// When it was made (RFC 3339).
+    pub created: Option<String>,
+    /// Whether a requested update is still to come.
+    pub pending: bool,
+    /// Why the last attempt failed.
+    pub problem: Option<String>,
+}
+
+/// A backup that the recovery phrase has found.
+#[derive(Clone, Debug)]
+pub struct KeptBackup {
+    /// The device that made it.
+    pub device: Account,
+    /// When.
+    pub created: Millis,
+    /// Its bytes.
+    pub size: u64,
+}
+
+impl fmt::Display for KeptBackup {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "{} ({}, {} kB)",
+            self.device,
+            rfc3339(self.created),
+            self.size / 1_000
+        )
+    }
 }
 
 /// A mirror-only node.
@@ -132,11 +173,13 @@ pub struct HostedUser {
     pub last_seen: String,
     /// The other accounts that are kept for them.
     pub accounts: usize,
-    /// Bytes of their media here.
+    /// The bytes that count toward their quota.
     pub used: u64,
+    /// What they are.
+    pub usage: Usage,
     /// The limit of those bytes.
     pub quota: u64,
-    /// Whether some of their media does not fit.
+    /// Whether some of their feed does not fit.
     pub over_quota: bool,
     /// Their handle.
     pub handle: Option<String>,
@@ -166,6 +209,22 @@ pub struct AlertsView {
     pub server: Option<String>,
     /// Why the last alert failed.
     pub problem: Option<String>,
+    /// The same for a mirror's last alert.
+    pub mirror_problem: Option<String>,
+    /// The browsers that get alerts by Web Push.
+    pub browsers: Vec<Browser>,
+    /// The `applicationServerKey` to subscribe with, as Base64url.
+    pub push_key: Option<String>,
+}
+
+/// A Web Push subscription.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct Browser {
+    /// The first 16 hexadecimal digits of the SHA-256 of its endpoint.
+    pub id: String,
+    /// The host of its push service.
+    pub server: String,
 }
 
 /// The state of a mirror, from best to worst.
@@ -179,7 +238,7 @@ pub enum HostState {
     Undelivered,
     /// It is still downloading.
     Syncing,
-    /// It has the text, but the user's media exceeds the quota.
+    /// It lacks media or text that exceeds the user's quota.
     OverQuota,
     /// It has the text, but has stopped downloading media.
     Full,

@@ -42,7 +42,7 @@ impl Conversation {
         }))
     }
 
-    pub(super) fn all(private: Private<'_>) -> Result<Vec<Self>, StoreError> {
+    pub(crate) fn all(private: Private<'_>) -> Result<Vec<Self>, StoreError> {
         private.settings_under(STATE)
     }
 

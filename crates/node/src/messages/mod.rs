@@ -41,6 +41,7 @@ mod downloads;
 mod error;
 pub(crate) mod files;
 pub(crate) mod groups;
+pub(crate) mod hints;
 pub(crate) mod history;
 mod inbox;
 mod link;

@@ -22,7 +22,8 @@ elif [ "$1" = boot ]; then
     touch /usr/local/bin/ourspace
     mount --bind "$PROGRAM" /usr/local/bin/ourspace
     systemd-sysusers "$DIST/sysusers.conf" >&2
-    echo 'OURSPACE_OPTIONS="--local --node-port 4999"' > /etc/default/ourspace-mirror
+    install -m 644 cert.pem key.pem authority.pem /etc
+    echo 'OURSPACE_OPTIONS="--local --node-port 4999 --domain localhost --tls-cert /etc/cert.pem --tls-key /etc/key.pem"' > /etc/default/ourspace-mirror
     # No other units exist, so nothing else starts.
     cp "$DIST/ourspace-mirror.service" /run/units
     echo '[Unit]' > /run/units/sysinit.target
@@ -42,6 +43,7 @@ else
     systemctl start ourspace-mirror
     serving
     mirror host pair | grep -c 'host add ourspace-mirror:'
+    curl -fsS -o /dev/null -w '%{remote_port}\n' --cacert /etc/authority.pem https://localhost/
     systemctl kill -s KILL ourspace-mirror
     sleep 1
     serving

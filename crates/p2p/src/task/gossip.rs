@@ -148,7 +148,9 @@ impl Gossip {
     /// Sends the greeting and this node's topic subscriptions.
     pub(super) fn introduce(&self, peer: PeerId, now: Millis) -> Vec<Action> {
         let mut out = vec![self.greet(peer, now)];
-        out.extend(interests::subscribe(peer, &self.push.interests()));
+        let mut topics = self.push.interests();
+        topics.retain(|topic| self.concerns(peer, *topic));
+        out.extend(interests::subscribe(peer, &topics));
         out
     }
 

@@ -64,6 +64,10 @@ impl Task {
         match command {
             HostCommand::Serve(server) => self.hosts.server = Some(server),
             HostCommand::SetMirrors(peers) => self.hosts.mirrors = peers.into_iter().collect(),
+            HostCommand::Offer(peer, accounts) => {
+                let actions = self.gossip.offer(peer, &accounts);
+                self.execute(actions);
+            }
             HostCommand::Send {
                 mirror,
                 trusted,

@@ -21,6 +21,25 @@ const MAGIC: &[u8; 16] = b"SQLite format 3\0";
 /// How long a conversion waits for other connections to close.
 const EXCLUSIVE_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// Closing a file ends all the POSIX locks that the process has on it, after which another program may delete the
+/// write-ahead log. So only SQLite, which defers the close, opens a database that may be in use.
+fn is_plaintext(path: &Path) -> io::Result<bool> {
+    let flags = OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_URI;
+    if path
+        .canonicalize()
+        .is_ok_and(|path| path.with_extension("db-shm").exists())
+        && let Ok(conn) = Connection::open_with_flags(uri(path) + "?immutable=1", flags)
+    {
+        let error = conn.query_row("PRAGMA user_version", [], |_| Ok(())).err();
+        return Ok(
+            error.and_then(|error| error.sqlite_error_code()) != Some(ErrorCode::NotADatabase)
+        );
+    }
+    let mut head = Vec::new();
+    fs::File::open(path)?.take(16).read_to_end(&mut head)?;
+    Ok(head == MAGIC)
+}
+
 /// How a database file is encrypted, if it is.
 #[derive(Clone, Debug)]
 pub(crate) struct Cipher(Option<StorageKey>);
@@ -37,13 +56,12 @@ impl Cipher {
     /// files beside it.
     pub(crate) fn of(path: &Path) -> Result<Self, StoreError> {
         let home = path.parent().unwrap_or(path);
-        let mut head = Vec::new();
-        match fs::File::open(path).and_then(|file| file.take(16).read_to_end(&mut head)) {
+        match fs::metadata(path).map(|file| file.len()) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => {
                 Err(StoreError::file("open", path)(error))
             }
-            _ if head.is_empty() => Self::wanted(home),
-            _ if head == MAGIC => Ok(Self(None)),
+            Err(_) | Ok(0) => Self::wanted(home),
+            _ if is_plaintext(path).map_err(StoreError::file("open", path))? => Ok(Self(None)),
             _ => {
                 let header = Header::read(home).map_err(StoreError::file("open", home))?;
                 let header = header.ok_or_else(|| StoreError::Corrupt {

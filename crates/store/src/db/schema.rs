@@ -49,10 +49,11 @@ const MIGRATIONS: &[&str] = &[
     ADDED[14],
     ADDED[15],
     ADDED[16],
+    ADDED[17],
 ];
 
 /// The migrations since release 0.1.0, which only add tables, up to any `WRITERS_ONLY`.
-const ADDED: [&str; 17] = [
+const ADDED: [&str; 18] = [
     include_str!("../../migrations/0014_friends.sql"),
     include_str!("../../migrations/0015_messages.sql"),
     include_str!("../../migrations/0016_address_book.sql"),
@@ -70,6 +71,7 @@ const ADDED: [&str; 17] = [
     include_str!("../../migrations/0028_internal_follows.sql"),
     include_str!("../../migrations/0029_files_and_names.sql"),
     include_str!("../../migrations/0030_hosting.sql"),
+    include_str!("../../migrations/0031_quotas.sql"),
 ];
 const WRITERS_ONLY: &str = "-- Writers only";
 /// The layouts of releases 0.1.0, 0.2.0 and 0.3.0. They can be read without the rest of [`ADDED`].

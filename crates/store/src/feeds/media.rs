@@ -54,27 +54,30 @@ impl Reader<'_> {
     /// # Errors
     /// [`StoreError`] on a database error.
     pub fn media(&self, account: Account) -> Result<Media, StoreError> {
-        let conn = self.conn()?;
-        let Some(number) = number(conn, account)? else {
-            return Ok(Media::default());
-        };
-        let mut sum = conn.prepare_cached(
-            "SELECT count(*), total(size), total(here), total(size * here) FROM
+        of(self.conn()?, account)
+    }
+}
+
+pub(crate) fn of(conn: &Connection, account: Account) -> Result<Media, StoreError> {
+    let Some(number) = number(conn, account)? else {
+        return Ok(Media::default());
+    };
+    let mut sum = conn.prepare_cached(
+        "SELECT count(*), total(size), total(here), total(size * here) FROM
                (SELECT max(size) AS size, EXISTS
                   (SELECT 1 FROM block WHERE block.digest = file_use.digest) AS here
                 FROM file_use INDEXED BY file_use_account
                 WHERE account = ? AND uses > 0 GROUP BY digest)",
-        )?;
-        let media = sum.query_row([number], |row| {
-            // The sums are integers below 2^53.
-            let whole = |at| row.get::<_, f64>(at).map(|sum| sum.max(0.0) as u64);
-            Ok(Media {
-                files: row.get::<_, i64>(0)?.unsigned_abs(),
-                bytes: whole(1)?,
-                files_here: whole(2)?,
-                bytes_here: whole(3)?,
-            })
-        });
-        Ok(media?)
-    }
+    )?;
+    let media = sum.query_row([number], |row| {
+        // The sums are integers below 2^53.
+        let whole = |at| row.get::<_, f64>(at).map(|sum| sum.max(0.0) as u64);
+        Ok(Media {
+            files: row.get::<_, i64>(0)?.unsigned_abs(),
+            bytes: whole(1)?,
+            files_here: whole(2)?,
+            bytes_here: whole(3)?,
+        })
+    });
+    Ok(media?)
 }

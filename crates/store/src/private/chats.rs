@@ -143,6 +143,12 @@ impl Private<'_> {
         self.all(sql, [group.0], |row| json(row, 0))
     }
 
+    /// The ID of the entry that created a group.
+    pub fn first_operation(&self, group: GroupId) -> Result<Option<MessageId>, StoreError> {
+        let sql = "SELECT id FROM chat_entry INDEXED BY chat_operation WHERE chat = ? AND operation IS NOT NULL ORDER BY number";
+        self.one(sql, [group.0], |row| Ok(MessageId(row.get(0)?)))
+    }
+
     /// The first entries in a range of a device's sequence numbers that pass a test.
     pub fn entries_in(
         &self,

@@ -11,6 +11,7 @@ type Result<T> = std::result::Result<T, StoreError>;
 /// The handles that stay reserved for one user.
 const KEPT_HANDLES: u32 = 5;
 const MAX_REPORTS: u32 = 500;
+const KEPT_ENVELOPES: u32 = 100_000;
 
 fn account(row: &Row<'_>) -> Result<Account> {
     Ok(Account(row.get(0)?))
@@ -164,6 +165,15 @@ impl Private<'_> {
             [user.0],
         )
         .map(drop)
+    }
+
+    /// Returns false if this envelope has caused alerts before.
+    pub fn note_alerted(&self, salt: &[u8; 16]) -> Result<bool> {
+        self.execute("DELETE FROM alerted_envelope WHERE number < (SELECT max(number) FROM alerted_envelope) - ?", [KEPT_ENVELOPES])?;
+        Ok(self.execute(
+            "INSERT OR IGNORE INTO alerted_envelope (salt) VALUES (?)",
+            [salt],
+        )? > 0)
     }
 
     /// Returns false if too many reports are open.

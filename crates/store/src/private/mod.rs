@@ -26,6 +26,7 @@ pub(crate) mod foreign_copies;
 pub(crate) mod foreign_posts;
 mod friends;
 mod held;
+mod hosted_sizes;
 mod hosting;
 mod internal_follows;
 pub(crate) mod items;

@@ -1,8 +1,10 @@
 //! Routes for always-on mirrors and phone alerts. All need the admin scope.
 
-use ourspace_node::hosting::HostError;
+use std::collections::BTreeMap;
+
+use ourspace_node::hosting::{self, HostError};
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::{
     ApiCall, Route,
@@ -135,7 +137,47 @@ pub(super) const ROUTES: &[Route] = &[
         None,
         test_alert,
     ),
+    taking(
+        route(
+            "POST",
+            "/phone/alerts/browsers",
+            "Also send alerts to a browser, by Web Push.",
+            Some("phone-alerts"),
+            subscribe,
+        ),
+        "push_subscription",
+    ),
+    route(
+        "DELETE",
+        "/phone/alerts/browsers/{browser}",
+        "Stop the alerts to a browser.",
+        None,
+        unsubscribe,
+    ),
+    route(
+        "PUT",
+        "/hosts/{mirror}/backup",
+        "Send a mirror a backup now, and keep it current.",
+        Some("host"),
+        |call| set_backup(call, true),
+    ),
+    route(
+        "DELETE",
+        "/hosts/{mirror}/backup",
+        "Stop sending a mirror backups, and delete those of all devices there.",
+        Some("host"),
+        |call| set_backup(call, false),
+    ),
 ];
+
+/// The JSON of a `PushSubscription`.
+#[derive(Deserialize, Serialize, JsonSchema)]
+pub(super) struct Subscription {
+    /// The URL at the push service.
+    endpoint: String,
+    /// `p256dh` and `auth`, as Base64url.
+    keys: BTreeMap<String, String>,
+}
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -149,6 +191,8 @@ pub(super) struct NewHost {
     /// Whether to stop using the other mirrors once this one has everything.
     #[serde(default)]
     replace: bool,
+    /// Whether it keeps this device's backup, which the recovery phrase opens; true by default.
+    backup: Option<bool>,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -182,7 +226,7 @@ pub(super) struct Change {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Quota {
-    /// Bytes of media.
+    /// Bytes of text, media and backups.
     quota: u64,
 }
 
@@ -214,9 +258,17 @@ fn add(call: &ApiCall) -> Result<Answer, Problem> {
         contacts,
         handle,
         replace,
+        backup,
     } = call.object()?;
-    node.hosts()
-        .add(&code, contacts, handle.as_deref(), replace)?;
+    node.hosts().add(
+        &code,
+        hosting::NewHost {
+            contacts,
+            backup: backup.unwrap_or(true),
+            handle: handle.as_deref(),
+            replace,
+        },
+    )?;
     status(call).map(Answer::made)
 }
 
@@ -308,4 +360,22 @@ fn set_alerts(call: &ApiCall) -> Result<Answer, Problem> {
 fn test_alert(call: &ApiCall) -> Result<Answer, Problem> {
     node(call)?.send_phone_alert()?;
     Ok(Answer::done())
+}
+
+fn subscribe(call: &ApiCall) -> Result<Answer, Problem> {
+    node(call)?
+        .add_push_subscription(&serde_json::json!(call.object::<Subscription>()?).to_string())?;
+    alerts(call).map(Answer::made)
+}
+
+fn unsubscribe(call: &ApiCall) -> Result<Answer, Problem> {
+    node(call)?.remove_push_subscription(call.path.get("browser").ok_or_else(Problem::absent)?)?;
+    Ok(Answer::done())
+}
+
+fn set_backup(call: &ApiCall, enabled: bool) -> Result<Answer, Problem> {
+    node(call)?
+        .hosts()
+        .set_backup(call.path.get("mirror").map(String::as_str), enabled)?;
+    status(call)
 }

@@ -237,6 +237,7 @@ const REQUESTS: &[Entry] = schemas! {
     /// An address book.
     "address_book_file" as AddressBookFile: super::contacts::BookFile;
     /// Where phone alerts go.
+    "push_subscription" as PushSubscription: super::hosts::Subscription;
     "alert_topic" as AlertTopic: super::hosts::Topic;
     /// Omitted fields are unchanged.
     "apps_change" as AppsChange: super::apps::AppsChange;
@@ -389,6 +390,7 @@ const PARAMETERS: &[Entry] = schemas! {
     /// The ID of a direct message.
     "message_id" as MessageId: String;
     /// A mirror's peer ID.
+    "browser" as BrowserId: String;
     "mirror" as Mirror: String;
     /// The ID of a visitor's report.
     "report" as ReportId: u32;

@@ -18,7 +18,7 @@ use ourspace_media::PICTURE_BYTES;
 use ourspace_node::{
     Home, HomeError,
     account::{self, InitError, Unfinished, phrases},
-    api::settings::RESTORED,
+    api::{NodeRunner, settings::RESTORED},
     identity::recover,
     publishing::{
         attach::{AttachError, Attacher, decodable},
@@ -53,6 +53,7 @@ pub(crate) struct Beginning {
     ending: Mutex<Option<Account>>,
     made: mpsc::Sender<()>,
     open: watch::Receiver<bool>,
+    pub(crate) runner: Option<Arc<NodeRunner>>,
 }
 
 /// State kept between setup pages, in memory only.
@@ -154,6 +155,7 @@ impl Beginning {
             ending: Mutex::default(),
             made,
             open,
+            runner: None,
         }
     }
 
@@ -197,6 +199,13 @@ impl Beginning {
     pub(super) fn begin(&self) -> Result<Home, InitError> {
         drop(self.asked().take());
         account::begin(&self.home)
+    }
+
+    /// Cancels any pending wallet signature or device link, which would keep a backup out.
+    pub(super) fn cancel_pending(&self) -> Result<(), PageError> {
+        let home = self.begin().map_err(PageError::refused)?;
+        account::devices::ask_no_more(&home)?;
+        account::wait_no_more(&home).map_err(PageError::refused)
     }
 
     /// Creates the account for a key, with its initial feed. It keeps `unwritten` phrases for later.

@@ -2,7 +2,7 @@
 
 use askama::Template;
 use axum::{Form, response::Response};
-use ourspace_node::hosting::{HostPairing, HostView};
+use ourspace_node::hosting::{HostPairing, HostView, NewHost};
 use serde::Deserialize;
 
 use super::{
@@ -24,6 +24,12 @@ struct Page {
     hosts: Vec<(Finding, Vec<String>, HostView)>,
 }
 
+impl Page {
+    fn backup(&self, host: &HostView) -> Option<Finding> {
+        Explain(self.shell.words).host_backup(host)
+    }
+}
+
 #[derive(Deserialize)]
 pub(super) struct Add {
     code: String,
@@ -31,13 +37,15 @@ pub(super) struct Add {
     #[serde(default)]
     handle: String,
     replace: Option<String>,
+    backup: Option<String>,
 }
 
 #[derive(Deserialize)]
 pub(super) struct Change {
     id: String,
-    /// Absent to remove the mirror.
+    /// Both are absent to remove the mirror.
     contacts: Option<bool>,
+    backup: Option<bool>,
 }
 
 #[derive(Deserialize)]
@@ -103,9 +111,12 @@ pub(super) async fn add(request: PageRequest, Form(form): Form<Add>) -> Response
         .answer(move |request| {
             request.node().hosts().add(
                 &form.code,
-                form.contacts.is_some(),
-                Some(form.handle.trim()).filter(|handle| !handle.is_empty()),
-                form.replace.is_some(),
+                NewHost {
+                    contacts: form.contacts.is_some(),
+                    backup: form.backup.is_some(),
+                    handle: Some(form.handle.trim()).filter(|handle| !handle.is_empty()),
+                    replace: form.replace.is_some(),
+                },
             )?;
             Ok(go(PATH))
         })
@@ -117,6 +128,9 @@ pub(super) async fn change(request: PageRequest, Form(form): Form<Change>) -> Re
         .answer(move |request| {
             match form.contacts {
                 Some(on) => request.node().set_host_contacts(&form.id, on)?,
+                None if let Some(on) = form.backup => {
+                    request.node().hosts().set_backup(Some(&form.id), on)?
+                }
                 None => request.node().remove_host(&form.id)?,
             }
             Ok(go(PATH))

@@ -53,7 +53,7 @@ impl Page {
         };
         [
             seen,
-            Explain(words).usage(user.used, user.quota),
+            Explain(words).quota(user.used, user.quota, Some(user.usage)),
             words.n("host-accounts", user.accounts),
         ]
         .join(" · ")

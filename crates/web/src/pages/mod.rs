@@ -65,6 +65,7 @@ mod recipients;
 mod recovery;
 mod request;
 mod restore;
+mod restore_mirror;
 mod scan;
 mod search;
 mod settings;
@@ -314,6 +315,7 @@ fn open<S: Clone + Send + Sync + 'static>() -> Router<S> {
     Router::new()
         .route("/assets/{version}/{*name}", get(assets::asset))
         .route("/manifest.webmanifest", get(assets::manifest))
+        .route("/push-worker.js", get(assets::push_worker))
 }
 
 async fn media(

@@ -63,13 +63,23 @@ pub(super) struct Revoke {
 #[derive(Deserialize)]
 pub(super) struct Alerts {
     topic: Option<String>,
+    /// A new push subscription, and the ID of one to remove.
+    subscription: Option<String>,
+    remove: Option<String>,
     off: Option<String>,
 }
 
-/// Turns alerts off, or sets the topic if there is one and sends a test alert.
+/// Turns alerts off, or adds or removes a destination. Unless it removes one, it sends a test alert.
 pub(super) async fn alerts(request: PageRequest, Form(form): Form<Alerts>) -> Response {
     request
         .answer(move |request| {
+            if let Some(id) = &form.remove {
+                request.node().remove_push_subscription(id)?;
+                return Ok(go("/settings/phone#ntfy"));
+            }
+            if let Some(json) = &form.subscription {
+                request.node().add_push_subscription(json)?;
+            }
             if form.off.is_some() || form.topic.is_some() {
                 request.node().set_phone_alerts(form.topic.as_deref())?;
             }

@@ -34,7 +34,7 @@ use super::{
     error::PageError,
     files,
     request::{PART_HEADER, broken, go, lead},
-    scan,
+    restore_mirror, scan,
     upload::Form,
 };
 use crate::{assets, i18n::Locale};
@@ -84,6 +84,12 @@ pub(super) fn router() -> Router<Arc<Beginning>> {
     Router::new()
         .route("/return", get(options_page))
         .route("/return/words", post(take_words).layer(files()))
+        .route(
+            "/return/mirror",
+            get(restore_mirror::form)
+                .post(restore_mirror::restore)
+                .layer(files()),
+        )
         .route("/return/backup", post(take_backup).layer(files()))
         .route("/return/recover", post(take_successor).layer(files()))
         .route("/return/key", post(take_key).layer(files()))
@@ -237,11 +243,7 @@ async fn take_backup(
 ) -> Response {
     let step = |beginning: &Beginning, mut form: Form| {
         let (file, _) = form.files.pop().ok_or_else(no_file)?;
-        // Cancel any pending wallet signature or device link.
-        let home = beginning.begin().map_err(PageError::refused)?;
-        devices::ask_no_more(&home)?;
-        account::wait_no_more(&home).map_err(PageError::refused)?;
-        drop(home);
+        beginning.cancel_pending()?;
         let password = form.text("password");
         let opening = (password, beginning.now());
         let restored = backup::restore_from(beginning.home(), file, opening, &mut |_| {});

@@ -159,7 +159,7 @@ impl Outbox<'_, '_> {
             .zip(&paired.keys)
             .filter(|(one, _)| !item.has_reached(one));
         let keys = Vec::from_iter(awaiting.clone().map(|(_, key)| key.clone()));
-        let sealed = self.seal(number, &[item], &keys)?;
+        let sealed = self.seal(number, readers, &[item], &keys)?;
         let positions = awaiting
             .filter_map(|(one, key)| Some((reader_tag(one), envelope::find_slot(&sealed, key)?)))
             .collect();

@@ -153,7 +153,10 @@ impl Item {
         Ok(())
     }
 
-    fn message(&self, private: Private<'_>) -> Result<Option<StoredMessage>, StoreError> {
+    pub(super) fn message(
+        &self,
+        private: Private<'_>,
+    ) -> Result<Option<StoredMessage>, StoreError> {
         match &self.part {
             Part::Direct(message) => Ok(Some((**message).clone())),
             Part::Entry(group, id) => private.message(group.peer(), *id),

@@ -1,6 +1,6 @@
 //! The outbox carriers of this device, and what each holds (spec 12.5).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_e2ee::{Invalid, Key, chat, envelope, message::Message, pair, prekey};
 use ourspace_protocol::{
@@ -9,12 +9,12 @@ use ourspace_protocol::{
     feed::model::ItemId,
     time::Millis,
 };
-use ourspace_store::{Private, StoreError};
+use ourspace_store::{Delivery, Private, StoreError, StoredMessage};
 use serde::{Deserialize, Serialize};
 
 use super::plan::{Item, tag};
 use crate::{
-    messages::readers::Reader,
+    messages::{hints, readers::Reader},
     people::friends::{
         FriendError,
         prekeys::Prekeys,
@@ -25,6 +25,8 @@ use crate::{
 pub(super) const MAX_SLOTS: usize = 256;
 /// The number of outbox carriers of release 0.2.0.
 const LEGACY: usize = 4;
+/// How long a message is news to the others after Tox has taken it to one device.
+const NEWS_AGE: Millis = 15_000;
 
 /// What a carrier holds: envelopes, or pair keys if it has no items.
 #[derive(Default, Serialize, Deserialize)]
@@ -271,13 +273,44 @@ impl<'s, 'a> Outbox<'s, 'a> {
         Ok(Paired { serials, keys })
     }
 
+    /// The hints of the conversations in which these items are news. What is encrypted again later has none.
+    fn hints(&self, readers: &[Reader], items: &[&Item]) -> Result<Vec<Key>, StoreError> {
+        let Session {
+            private, own, now, ..
+        } = *self.session;
+        let Some(reader) = readers.iter().find(|one| one.account != own) else {
+            return Ok(Vec::new());
+        };
+        let mut peers = BTreeSet::new();
+        for item in items {
+            let is_news = |one: &StoredMessage| {
+                one.outgoing
+                    && !one.text.is_empty()
+                    && (one.status == Delivery::Waiting || one.date.abs_diff(now) < NEWS_AGE)
+            };
+            peers.extend(item.message(private)?.filter(is_news).map(|one| one.peer));
+        }
+        let mut keys = Vec::new();
+        for peer in peers {
+            keys.extend(hints::keys(
+                private,
+                &self.session.identity.device,
+                peer,
+                reader.account,
+            )?);
+        }
+        Ok(keys)
+    }
+
     /// Encrypts items for a carrier.
     pub(super) fn seal(
         &mut self,
         number: usize,
+        readers: &[Reader],
         items: &[&Item],
         keys: &[Key],
     ) -> Result<Vec<u8>, FriendError> {
+        let hints = self.hints(readers, items)?;
         let session = &mut *self.session;
         let mut content = Default::default();
         for item in items {
@@ -289,9 +322,10 @@ impl<'s, 'a> Outbox<'s, 'a> {
             ..Message::default()
         };
         let place = (session.own, carrier_id(session.device(), number));
-        Ok(envelope::seal(
+        Ok(envelope::seal_with_hints(
             &message,
             keys,
+            &hints,
             place,
             &session.identity.device,
             &mut session.rng,

@@ -140,7 +140,7 @@ pub(crate) fn reposted(
     Ok(original.map(|original| (*author, original)))
 }
 
-fn matches(muted: &Muted, account: Account, item: &Item, text: &Searchable<'_>) -> bool {
+pub(crate) fn matches(muted: &Muted, account: Account, item: &Item, text: &Searchable<'_>) -> bool {
     match muted {
         Muted::Account(muted) => *muted == account,
         Muted::Word(word) => text.has(word),

@@ -12,22 +12,21 @@
 //! fully verified.
 
 pub(crate) mod automatic;
+pub(crate) mod for_mirror;
 mod pipe;
 pub(crate) mod republish;
 mod restore;
+mod sources;
 
 use std::{
     fs::{self, File},
-    io::{self, Read as _, Write},
+    io,
     path::{Path, PathBuf},
 };
 
 use ourspace_platform::at_rest::StorageKey;
-use ourspace_platform::fs::{private_temp_dir, sync_dir};
-use ourspace_protocol::{
-    account::Account,
-    time::{Millis, rfc3339},
-};
+use ourspace_platform::fs::sync_dir;
+use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::StoreError;
 use ourspace_wallet::{
     KeystoreError,
@@ -36,12 +35,8 @@ use ourspace_wallet::{
 };
 use serde::{Deserialize, Serialize};
 
-use crate::account::encryption;
-use crate::home::{
-    DAMAGED, Home, HomeError, copies,
-    disk::{self, Space},
-    held::SCHEDULED_DRAFTS,
-};
+use self::sources::Sources;
+use crate::home::{DAMAGED, Home, HomeError, copies, held::SCHEDULED_DRAFTS};
 use crate::publishing::verify;
 
 pub use automatic::{BackupSchedule, ScheduleError, ScheduleOptions};
@@ -50,8 +45,6 @@ pub use restore::{Restored, restore, restore_from};
 /// The archive format of an unencrypted data directory, and that of an encrypted one.
 const VERSION: u32 = 1;
 const ENCRYPTED_VERSION: u32 = 2;
-/// Name prefix of a backup's scratch directory.
-const SCRATCH: &str = ".backup-";
 /// Name suffix of an unfinished backup.
 const PARTIAL: &str = ".partial";
 /// Maximum number of archive entries.
@@ -66,7 +59,8 @@ const KEYS: [&str; 4] = [
     "successor.json",
 ];
 /// The settings that stay out of a backup: what may be revoked after it, and what is about this computer.
-const EXCLUDED_SETTINGS: [&str; 8] = [
+const EXCLUDED_SETTINGS: [&str; 9] = [
+    BROWSERS,
     copies::FINGERPRINT,
     TOKENS,
     crate::account::apps::STATE,
@@ -76,6 +70,8 @@ const EXCLUDED_SETTINGS: [&str; 8] = [
     automatic::SCHEDULE,
     SCHEDULED_DRAFTS,
 ];
+/// The setting with the Web Push subscriptions.
+pub(crate) const BROWSERS: &str = "alerts.browsers";
 /// The setting with the API tokens.
 pub(crate) const TOKENS: &str = "web.tokens";
 
@@ -240,20 +236,8 @@ fn write(
     let above = above.unwrap_or(Path::new("."));
     note_damage(home, media)?;
     let mut target = unfinished(file, above)?;
-    let sources = Sources::collect(home, above, media)?;
-    let storage_key = encryption::key(home)?;
-    let manifest = Manifest {
-        version: if storage_key.is_some() {
-            ENCRYPTED_VERSION
-        } else {
-            VERSION
-        },
-        storage_key,
-        account,
-        created: rfc3339(now),
-        media,
-        entries: sources.entries(),
-    };
+    let sources = Sources::collect(home, above, media, &[])?;
+    let manifest = sources.manifest(home, media, now)?;
     let bytes = pipe::through(
         |writer| sources.write(&manifest, writer, progress),
         |reader| Ok(seal(reader, target.as_file_mut())?),
@@ -338,105 +322,6 @@ impl std::fmt::Debug for Options<'_> {
     }
 }
 
-/// The files to back up, with their archive names.
-struct Sources {
-    /// The copy of the database, which no longer has a name.
-    database: File,
-    /// The database comes first.
-    files: Vec<(Entry, PathBuf)>,
-}
-
-/// A private folder with room for a copy of the database. That may be unencrypted, so it goes to the
-/// backup's disk only if it fits nowhere else.
-fn scratch(home: &Path, beside: &Path) -> Result<tempfile::TempDir, BackupError> {
-    let needed = disk::database_bytes(home) + (1 << 20);
-    let fits = |place: &&Path| Space::of(place).is_some_and(|space| space.free >= needed);
-    let temporary = std::env::temp_dir();
-    let places = [home, &temporary, Path::new("/dev/shm"), beside];
-    let place = places.into_iter().find(fits).unwrap_or(home);
-    private_temp_dir(place, SCRATCH).map_err(BackupError::file("write to", place))
-}
-
-impl Sources {
-    fn collect(home: &Home, beside: &Path, media: bool) -> Result<Self, BackupError> {
-        clear_scratch(home.path());
-        let scratch = scratch(home.path(), beside)?;
-        let copy = scratch.path().join("store.db");
-        let kept = home
-            .store()
-            .snapshot_without(&copy, media, &EXCLUDED_SETTINGS)?;
-        let database = File::open(&copy).map_err(BackupError::file("open", &copy))?;
-        let mut files = vec![(entry("store.db", size(&copy)?), copy)];
-        for name in KEYS {
-            let path = home.path().join("keys").join(name);
-            if path.exists() {
-                files.push((entry(&format!("keys/{name}"), size(&path)?), path));
-            }
-        }
-        for file in kept {
-            if size(&file.path)? < file.size {
-                return Err(BackupError::Shortened(file.path));
-            }
-            files.push((entry(&format!("files/{}", file.name), file.size), file.path));
-        }
-        Ok(Self { database, files })
-    }
-
-    fn entries(&self) -> Vec<Entry> {
-        self.files.iter().map(|(entry, _)| entry.clone()).collect()
-    }
-
-    fn write(
-        &self,
-        manifest: &Manifest,
-        writer: &mut dyn Write,
-        progress: &mut (dyn FnMut(u64, u64) + Send),
-    ) -> Result<(), BackupError> {
-        let total = self.files.iter().map(|(entry, _)| entry.size).sum();
-        let mut archive = tar::Builder::new(writer);
-        let manifest = serde_json::to_vec(manifest)
-            .map_err(|error| BackupError::Archive(error.to_string()))?;
-        let mut done = 0;
-        append(
-            &mut archive,
-            "manifest.json",
-            manifest.len() as u64,
-            &*manifest,
-        )
-        .map_err(BackupError::file("write", Path::new("manifest.json")))?;
-        for (at, (entry, path)) in self.files.iter().enumerate() {
-            let failed = BackupError::file("read", path);
-            let file = match at {
-                0 => self.database.try_clone(),
-                _ => File::open(path),
-            };
-            let file = file.map_err(BackupError::file("open", path))?;
-            let counted = Counted {
-                from: file.take(entry.size),
-                told: |read| {
-                    done += read;
-                    progress(done, total);
-                },
-            };
-            append(&mut archive, &entry.name, entry.size, counted).map_err(failed)?;
-        }
-        let finished = archive.finish();
-        finished.map_err(BackupError::file("finish", Path::new("the archive")))
-    }
-}
-
-fn append(
-    archive: &mut tar::Builder<&mut dyn Write>,
-    name: &str,
-    size: u64,
-    content: impl io::Read,
-) -> io::Result<()> {
-    let mut header = tar::Header::new_gnu();
-    header.set_size(size);
-    header.set_mode(0o600);
-    archive.append_data(&mut header, name, content)
-}
-
 /// A reader that reports the number of bytes read.
 struct Counted<R, F> {
     from: R,
@@ -448,26 +333,6 @@ impl<R: io::Read, F: FnMut(u64)> io::Read for Counted<R, F> {
         let read = self.from.read(bytes)?;
         (self.told)(read as u64);
         Ok(read)
-    }
-}
-
-fn entry(name: &str, size: u64) -> Entry {
-    let name = name.to_owned();
-    Entry { name, size }
-}
-
-fn size(path: &Path) -> Result<u64, BackupError> {
-    let found = fs::metadata(path).map_err(BackupError::file("read", path))?;
-    Ok(found.len())
-}
-
-/// Removes the copies that an interrupted backup has left.
-fn clear_scratch(home: &Path) {
-    for entry in fs::read_dir(home).into_iter().flatten().flatten() {
-        if entry.file_name().to_string_lossy().starts_with(SCRATCH) {
-            // Best effort: a leftover is harmless.
-            fs::remove_dir_all(entry.path()).unwrap_or(());
-        }
     }
 }
 

@@ -10,7 +10,7 @@ use std::{
 use ourspace_platform::fs::{create_private_dir, private_file, rename, rename_locked};
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::{Store, StoreError, Writer};
-use ourspace_wallet::{backup as sealed, device, keystore, successor::Successor};
+use ourspace_wallet::{SecretKey, backup as sealed, device, keystore, successor::Successor};
 
 use super::{
     BackupError, Entry, KEY_BYTES, KEYS, MANIFEST_BYTES, MAX_ENTRIES, Manifest, TOKENS, VERSION,
@@ -18,7 +18,7 @@ use super::{
 };
 use crate::{
     account::{self, Place},
-    home::{Home, HomeError},
+    home::{Home, HomeError, KEYSTORE},
 };
 
 /// A restored data directory.
@@ -64,23 +64,34 @@ pub fn restore_from(
     (password, now): (&str, Millis),
     progress: &mut (dyn FnMut(u64) + Send),
 ) -> Result<Restored, BackupError> {
+    restore_with(home, password, None, now, |mut writer| {
+        let mut counted = super::Counted {
+            from: &mut source,
+            told: |read| progress(read),
+        };
+        Ok(sealed::open(&mut counted, &mut writer, password).map(drop)?)
+    })
+}
+
+/// Restores the archive that `decrypt` writes. An `account_key` is added to it, under the password.
+pub(super) fn restore_with(
+    home: &Path,
+    password: &str,
+    account_key: Option<&SecretKey>,
+    now: Millis,
+    decrypt: impl FnOnce(&mut dyn io::Write) -> Result<(), BackupError> + Send,
+) -> Result<Restored, BackupError> {
     check_free(home)?;
     let above = home.parent().filter(|above| !above.as_os_str().is_empty());
     let above = above.unwrap_or(Path::new("."));
     fs::create_dir_all(above).map_err(BackupError::file("create", above))?;
     let staging = staging(home, above)?;
     let location = staging.path().join("home");
-    let manifest = pipe::through(
-        |mut writer| {
-            let mut counted = super::Counted {
-                from: &mut source,
-                told: |read| progress(read),
-            };
-            sealed::open(&mut counted, &mut writer, password)?;
-            Ok(())
-        },
-        |reader| unpack(reader, &location),
-    )?;
+    let manifest = pipe::through(decrypt, |reader| unpack(reader, &location))?;
+    if let Some(key) = account_key {
+        keystore::create(&location.join(KEYSTORE), key, password)
+            .map_err(|error| BackupError::file("write to", above)(io::Error::other(error)))?;
+    }
     if let Some(key) = &manifest.storage_key {
         key.remember();
     }
@@ -127,14 +138,14 @@ fn staging(home: &Path, above: &Path) -> Result<tempfile::TempDir, BackupError> 
 
 /// The state of the restore target.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Occupant {
+pub(super) enum Occupant {
     Nobody,
     /// An unfinished data directory with nothing to lose.
     Begun,
 }
 
 /// Checks that a backup may be restored to `home`.
-fn check_free(home: &Path) -> Result<Occupant, BackupError> {
+pub(super) fn check_free(home: &Path) -> Result<Occupant, BackupError> {
     let taken = || BackupError::NotEmpty(home.to_owned());
     let entries = match fs::read_dir(home) {
         Ok(entries) => entries,

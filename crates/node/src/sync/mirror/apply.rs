@@ -22,6 +22,7 @@ use super::{
     error::MirrorError,
     records::{Taken, current, take_one},
     signed::{is_beside, keep_before},
+    text_limit,
 };
 use crate::home::Home;
 
@@ -63,7 +64,15 @@ pub fn apply(
         // The author signed an invalid delta, but the tree may still be valid.
         Err(DeltaError::Malformed(_) | DeltaError::Source(_)) => None,
     };
-    let delta = delta.filter(|delta| delta.is_allowed(record.record().timestamp));
+    let delta = match delta {
+        Some(delta)
+            if delta.is_allowed(record.record().timestamp)
+                && text_limit::admits(home, account, &delta.changes)? =>
+        {
+            Some(delta)
+        }
+        _ => None,
+    };
     if let Some(delta) = delta.as_ref().filter(|_| account != own) {
         let done = home.store().write(|writer| {
             let taken = take_one(writer, home, record).map_err(Stop::Failed)?;

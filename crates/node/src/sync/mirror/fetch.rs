@@ -29,6 +29,7 @@ use super::{
     pool::Pool,
     records::is_here,
     signed::{is_beside, keep},
+    text_limit::{self, replaced_bytes},
 };
 use crate::{
     home::Home,
@@ -401,6 +402,7 @@ impl<'h> Fetcher<'h> {
             }
         }
         self.keep_ours(&top)?;
+        let mut replaced = replaced_bytes(&before, &top);
         for name in [LIVE, PROFILE] {
             self.plan_file(&mut plan, name, top.get(name), before.get(name))?;
         }
@@ -412,6 +414,7 @@ impl<'h> Fetcher<'h> {
             }
             let there = self.names(folder, new.map(|new| new.cid))?;
             let here = self.names(folder, old.map(|old| old.cid))?;
+            replaced = replaced.saturating_add(replaced_bytes(&here, &there));
             let mut jobs: Vec<(String, Link)> = there
                 .into_iter()
                 .filter(|(name, link)| {
@@ -429,6 +432,11 @@ impl<'h> Fetcher<'h> {
             }
         }
         self.plan_file(&mut plan, FOLLOWS, top.get(FOLLOWS), before.get(FOLLOWS))?;
+        text_limit::check(
+            self.pool.home(),
+            self.account(),
+            self.spent.sources.saturating_sub(replaced),
+        )?;
         self.spent.progress.waiting = plan.len() as u64;
         self.plan = Some(plan);
         Ok(())

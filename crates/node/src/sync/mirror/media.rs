@@ -428,6 +428,7 @@ impl<'h> MediaFetcher<'h, '_> {
             let stays = self.account == own || writer.follow(self.account)?.is_some();
             if stays && !writer.denies_account(self.account)? {
                 writer.keep(stage)?;
+                writer.private().note_hosted_change(self.account)?;
                 for cid in files {
                     match writer.denies(&cid)? {
                         true => writer.purge(cid)?,

@@ -49,6 +49,7 @@ mod reservation;
 mod serve;
 mod signed;
 mod space;
+pub(crate) mod text_limit;
 mod view;
 
 pub(crate) use apply::apply_changes;

@@ -80,6 +80,8 @@ pub(super) fn take_one(
         forks::check(writer, record, insert == Insert::New)?;
     }
     if insert == Insert::New {
+        // An unfinished download of the previous tree takes space too.
+        writer.private().note_hosted_change(account)?;
         let heads = writer.heads(account)?;
         if record.record().epoch > before {
             revoked(writer, account, &heads)?;

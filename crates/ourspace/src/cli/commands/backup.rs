@@ -1,6 +1,10 @@
 //! `ourspace backup` and `ourspace restore`: create and restore a backup file.
 
-use std::{fs, path::PathBuf, process::ExitCode};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    process::ExitCode,
+};
 
 use clap::Args;
 use ourspace_node::{
@@ -12,8 +16,11 @@ use ourspace_protocol::account::Account;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::Outcome;
-use crate::cli::{context::Context, password::PasswordArgs};
+use super::{Outcome, restore_mirror::FromMirror};
+use crate::{
+    cli::{context::Context, password::PasswordArgs},
+    failure::Failure,
+};
 use ourspace_node::home::disk::{self, Need};
 
 #[derive(Debug, Args)]
@@ -38,13 +45,17 @@ pub(crate) struct Arguments {
 #[command(after_help = "Examples:
   ourspace restore ourspace.backup
   ourspace restore --home /srv/ourspace ourspace.backup
+  ourspace restore --mnemonic -   # from your mirror, with the recovery phrase and a new password
 
 The data directory must be new or empty. If your account key is in an external wallet, this
 computer reuses the backup's device key: don't keep using the computer that made the backup.
 To use two computers, link the second one with `ourspace device join`.")]
 pub(crate) struct RestoreArguments {
     /// Backup file to restore
-    file: PathBuf,
+    #[arg(required_unless_present = "mnemonic")]
+    file: Option<PathBuf>,
+    #[command(flatten)]
+    mirror: FromMirror,
     #[command(flatten)]
     password: PasswordArgs,
 }
@@ -121,15 +132,10 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 }
 
 pub(crate) fn restore(arguments: &RestoreArguments, context: &Context) -> Outcome {
-    let question = "Backup password: ";
-    let password = arguments.password.existing(context, question)?;
-    let size = fs::metadata(&arguments.file).map_or(0, |file| file.len());
-    let bar = context.output.progress(size, "restoring");
-    let opening = (password.as_str(), context.now()?);
-    let restored = backup::restore(&context.home, &arguments.file, opening, &mut |read| {
-        bar.inc(read);
-    })?;
-    bar.finish_and_clear();
+    let restored = match arguments.mirror.file(arguments.file.as_deref())? {
+        Some(file) => restore_file(file, &arguments.password, context)?,
+        None => arguments.mirror.restore(&arguments.password, context)?,
+    };
     let home = context.open_reader()?;
     let grant = account::whoami(&home, context.now()?)?.grant;
     let text = format!(
@@ -147,7 +153,7 @@ pub(crate) fn restore(arguments: &RestoreArguments, context: &Context) -> Outcom
     };
     let media = value.media;
     context.output.answer(&value, text)?;
-    if !media {
+    if !media && arguments.file.is_some() {
         context.output.say(
             "warning: this backup was made with --no-media, so your posts are missing their \
              images, audio and video. The files are still in any full backup or exported site.",
@@ -174,4 +180,21 @@ pub(crate) fn restore(arguments: &RestoreArguments, context: &Context) -> Outcom
         );
     }
     Ok(ExitCode::SUCCESS)
+}
+
+fn restore_file(
+    file: &Path,
+    password: &PasswordArgs,
+    context: &Context,
+) -> Result<backup::Restored, Failure> {
+    let question = "Backup password: ";
+    let password = password.existing(context, question)?;
+    let size = fs::metadata(file).map_or(0, |file| file.len());
+    let bar = context.output.progress(size, "restoring");
+    let opening = (password.as_str(), context.now()?);
+    let restored = backup::restore(&context.home, file, opening, &mut |read| {
+        bar.inc(read);
+    })?;
+    bar.finish_and_clear();
+    Ok(restored)
 }

@@ -96,6 +96,12 @@ pub(crate) fn run(context: &Context) -> Outcome {
                 .map(|host| Explain::english().host(host.state)),
         );
         findings.extend(
+            view.hosts
+                .iter()
+                .filter_map(|host| Explain::english().host_backup(host))
+                .filter(|backup| !backup.ok),
+        );
+        findings.extend(
             view.mirror
                 .and_then(|mirror| Explain::english().mirror_full(&mirror)),
         );

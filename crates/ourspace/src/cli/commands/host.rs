@@ -9,7 +9,9 @@ use std::{
 use clap::{Args, Subcommand};
 use ourspace_node::{
     api::Node,
-    hosting::{HostError, HostPairing, HostState, HostView, HostingView, MirrorStatus},
+    hosting::{
+        HostBackup, HostError, HostPairing, HostState, HostView, HostingView, MirrorStatus, NewHost,
+    },
 };
 use ourspace_protocol::account::Account;
 use ourspace_web::Explain;
@@ -27,6 +29,7 @@ use crate::{
 
 /// `wait` gives up after this long without progress.
 const WAIT_TIMEOUT: Duration = Duration::from_secs(60);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 #[derive(Debug, Default, Args)]
 #[command(after_help = "\
@@ -50,6 +53,9 @@ struct Pairing {
     /// Don't tell it your friends and contacts; it then can't keep their messages
     #[arg(long)]
     no_contacts: bool,
+    /// Don't send it your encrypted backup, which the recovery phrase opens
+    #[arg(long)]
+    no_backup: bool,
     /// Don't prompt
     #[arg(long)]
     yes: bool,
@@ -81,6 +87,15 @@ enum Action {
         #[arg(long, value_name = "ID")]
         mirror: Option<String>,
     },
+    /// Send your mirror a backup now and keep it current, or delete all your backups there
+    Backup {
+        /// Whether it keeps one
+        #[arg(value_parser = ["on", "off"], default_value = "on")]
+        switch: String,
+        /// The mirror's ID, if you have several
+        #[arg(long, value_name = "ID")]
+        mirror: Option<String>,
+    },
     /// Wait until it is safe to turn off this computer
     Wait,
     /// Choose whether a mirror is told your friends and contacts
@@ -98,7 +113,7 @@ enum Action {
     },
     /// On a mirror: print a code that admits one account, within 7 days
     Pair {
-        /// Storage for that user's media [default: 5GB]
+        /// Storage for that user [default: 5GB]
         #[arg(long, value_name = "SIZE", value_parser = parse::size)]
         quota: Option<u64>,
     },
@@ -107,7 +122,7 @@ enum Action {
         /// The user's address
         #[arg(value_parser = parse::account)]
         address: Account,
-        /// Storage for their media, e.g. 20GB
+        /// Their storage, e.g. 20GB
         #[arg(value_parser = parse::size)]
         size: u64,
     },
@@ -142,6 +157,27 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         Action::Invite { mirror } => {
             return show_code(&node.hosts().invite(mirror.as_deref())?, context);
         }
+        Action::Backup { switch, mirror } => {
+            launch::link(&context.home).ok_or(HostError::NotRunning)?;
+            node.hosts().set_backup(mirror.as_deref(), switch == "on")?;
+            let view = wait_for_backups(&node, context)?;
+            for host in view.hosts.iter().filter(|host| {
+                mirror
+                    .as_ref()
+                    .map_or(!host.moving, |id| id.trim() == host.id)
+            }) {
+                match &host.backup {
+                    Some(backup) if backup.pending => {
+                        return Err(Failure::refused(Explain::english().host(host.state).text));
+                    }
+                    Some(HostBackup {
+                        problem: Some(problem),
+                        ..
+                    }) => return Err(Failure::refused(problem.clone())),
+                    _ => {}
+                }
+            }
+        }
         Action::Allowance { guests } => node.operator()?.set_allowance(*guests)?,
         Action::RemoveFile { url } => node.operator()?.remove_file(url)?,
         Action::Dismiss { report, .. } => node.operator()?.dismiss(*report)?,
@@ -169,9 +205,22 @@ fn add(node: &Node, pairing: &Pairing, replace: bool, context: &Context) -> Resu
     }
     let code = pairing.code.or_stdin("the pairing code")?;
     let contacts = !pairing.no_contacts && shares_contacts(pairing.yes, context)?;
-    Ok(node
-        .hosts()
-        .add(&code, contacts, pairing.handle.as_deref(), replace)?)
+    if !pairing.no_backup && !context.json {
+        context
+            .output
+            .say(Explain::english().host_backup_disclosure());
+    }
+    let backup = !pairing.no_backup
+        && (pairing.yes || !context.can_ask() || prompt::yes("Let this mirror keep your backup?")?);
+    Ok(node.hosts().add(
+        &code,
+        NewHost {
+            contacts,
+            backup,
+            handle: pairing.handle.as_deref(),
+            replace,
+        },
+    )?)
 }
 
 fn show(view: &HostingView, context: &Context) -> Outcome {
@@ -206,12 +255,29 @@ fn show_code(pairing: &HostPairing, context: &Context) -> Outcome {
     Ok(ExitCode::SUCCESS)
 }
 
+/// Waits until no mirror that responds has a requested backup to come.
+fn wait_for_backups(node: &Node, context: &Context) -> Result<HostingView, Failure> {
+    context.notify_daemon()?;
+    loop {
+        let view = node.hosting()?;
+        if !view.hosts.iter().any(|host| {
+            host.state < HostState::Unreachable
+                && host.backup.as_ref().is_some_and(|backup| backup.pending)
+        }) {
+            return Ok(view);
+        }
+        launch::link(&context.home).ok_or(HostError::NotRunning)?;
+        thread::sleep(POLL_INTERVAL);
+    }
+}
+
 /// Returns the status that ended the wait. A second read could differ, because the node also
 /// publishes in the background.
 fn wait(node: &Node, context: &Context) -> Result<HostingView, Failure> {
     if launch::link(&context.home).is_some() {
         node.recheck_hosts()?;
-        context.notify_daemon()?;
+        node.hosts().refresh_backups()?;
+        wait_for_backups(node, context)?;
     }
     let mut progress = 0;
     let mut since = Instant::now();
@@ -229,7 +295,7 @@ fn wait(node: &Node, context: &Context) -> Result<HostingView, Failure> {
         if since.elapsed() > WAIT_TIMEOUT || best.state > HostState::Unreachable {
             return Err(Failure::refused(Explain::english().host(best.state).text));
         }
-        thread::sleep(Duration::from_millis(250));
+        thread::sleep(POLL_INTERVAL);
     }
 }
 
@@ -237,6 +303,7 @@ fn describe_host(host: &HostView) -> Vec<String> {
     let explain = Explain::english();
     let mut details = vec![explain.host(host.state).text];
     details.extend(explain.host_details(host));
+    details.extend(explain.host_backup(host).map(|backup| backup.text));
     match &host.website {
         Some(url) => details.push(format!("Website: {url}")),
         None => details.extend(
@@ -286,9 +353,8 @@ fn describe_mirror(mirror: &MirrorStatus) -> Vec<String> {
         ));
         lines.extend(user.sponsor.map(|sponsor| format!("  guest of {sponsor}")));
         lines.push(format!(
-            "  {} of {}{}, {}, {seen}",
-            size(user.used),
-            size(user.quota),
+            "  {}{}, {}, {seen}",
+            Explain::english().quota(user.used, user.quota, Some(user.usage)),
             if user.over_quota { " (over quota)" } else { "" },
             counted(user.accounts as u64, "other feed"),
         ));

@@ -72,6 +72,7 @@ mod purge;
 mod recover;
 mod repair;
 mod resolve;
+mod restore_mirror;
 mod run;
 #[cfg(test)]
 mod schemas;

@@ -1,4 +1,4 @@
-//! `ourspace phone alerts`: notifications on a phone, through ntfy.
+//! `ourspace phone alerts`: notifications on a phone, through ntfy or Web Push.
 
 use std::process::ExitCode;
 
@@ -11,6 +11,7 @@ use crate::cli::{context::Context, secret_arg::SecretArg};
 #[command(after_help = "\
 An alert is a fixed text without names, sent at most once a minute. Subscribe to the same topic
 in the ntfy app. Anyone who knows the topic can see when you get alerts; your mirrors know it.
+They also learn your mutes and blocks, and who sends you a message and when.
 
 Examples:
   ourspace phone alerts on - < topic.txt
@@ -27,8 +28,16 @@ enum Action {
         /// The topic's URL, or `-` to read it from standard input
         url: SecretArg,
     },
+    /// Send alerts to a browser by Web Push; `--json` shows the key to subscribe with
+    Push {
+        /// The JSON of its push subscription, or `-` to read it from standard input
+        subscription: SecretArg,
+    },
     /// Stop sending alerts
-    Off,
+    Off {
+        /// Only to the browser with this ID
+        browser: Option<String>,
+    },
     /// Send an alert now
     Test,
 }
@@ -38,16 +47,34 @@ pub(super) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     match &arguments.action {
         None => {}
         Some(Action::On { url }) => node.set_phone_alerts(Some(&url.or_stdin("the topic")?))?,
-        Some(Action::Off) => node.set_phone_alerts(None)?,
+        Some(Action::Push { subscription }) => {
+            node.add_push_subscription(&subscription.or_stdin("the subscription")?)?
+        }
+        Some(Action::Off { browser: Some(id) }) => node.remove_push_subscription(id)?,
+        Some(Action::Off { browser: None }) => node.set_phone_alerts(None)?,
         Some(Action::Test) => node.send_phone_alert()?,
     }
     let view = node.phone_alerts()?;
-    let text = match (&view.server, &view.problem, &arguments.action) {
-        (None, ..) => "Phone alerts are off.".to_owned(),
-        (Some(server), _, Some(Action::Test)) => format!("Sent an alert to {server}."),
-        (Some(server), None, _) => format!("Phone alerts go to {server}."),
-        (Some(server), Some(cause), _) => format!("The last alert to {server} failed: {cause}"),
-    };
-    context.output.answer(&view, text)?;
+    let browsers = view
+        .browsers
+        .iter()
+        .map(|one| format!("browser {} ({})", one.id, one.server));
+    let all = Vec::from_iter(view.server.iter().cloned().chain(browsers)).join(", ");
+    let mut lines = vec![match arguments.action {
+        _ if !view.enabled => "Phone alerts are off.".to_owned(),
+        Some(Action::Test) => format!("Sent an alert to {all}."),
+        _ => format!("Phone alerts go to {all}."),
+    }];
+    lines.extend(
+        view.problem
+            .iter()
+            .map(|cause| format!("The last alert failed: {cause}")),
+    );
+    lines.extend(
+        view.mirror_problem
+            .iter()
+            .map(|cause| format!("Your mirror's last alert failed: {cause}")),
+    );
+    context.output.answer(&view, lines.join("\n"))?;
     Ok(ExitCode::SUCCESS)
 }

@@ -15,7 +15,7 @@ use ourspace_protocol::{
 use super::{Action, Gossip, send};
 use crate::handle::Event;
 
-/// Maximum watched accounts; at the limit, those not followed are evicted.
+/// Maximum watched accounts that are not followed; at the limit, they are evicted.
 const WATCHED: usize = 16 * 1024;
 /// Topics that are joined within this time of the last announcement share the next one.
 const BATCH_INTERVAL: Millis = 200;
@@ -23,6 +23,9 @@ const BATCH_INTERVAL: Millis = 200;
 /// With more peers and more quiet topics than this, a change to one is not sent to every peer. In a group,
 /// each member would send it to each other.
 const MANY: usize = 6;
+/// With more quiet topics than this, as on a large mirror, each peer is told only those that concern it.
+/// The whole list would cost hundreds of kilobytes for each connection, and peers keep only its start.
+const TOO_MANY: usize = 4_096;
 
 /// The changes of topics that peers have not been told of.
 #[derive(Debug, Default)]
@@ -33,6 +36,8 @@ pub(super) struct Unannounced {
     partial: BTreeMap<Topic, BTreeSet<PeerId>>,
     /// The topics that each peer learns were left when it next sends something.
     left: BTreeMap<PeerId, BTreeSet<Topic>>,
+    /// On a mirror, the topics that each user's device has asked for.
+    requested: BTreeMap<PeerId, BTreeSet<Topic>>,
 }
 
 impl Unannounced {
@@ -79,14 +84,17 @@ impl Gossip {
         for account in std::mem::take(&mut self.unannounced.accounts) {
             let topic = Topic::of(account);
             let members = self.members(account);
-            let is_partial = self.is_crowded(account) && !members.is_empty();
+            let is_partial =
+                self.is_crowded(account) && !members.is_empty() && !self.is_selective(topic);
             if is_partial {
                 self.unannounced
                     .partial
                     .insert(topic, members.iter().copied().collect());
             }
             for peer in if is_partial { &members } else { &peers } {
-                joined.entry(*peer).or_default().push(topic);
+                if self.concerns(*peer, topic) {
+                    joined.entry(*peer).or_default().push(topic);
+                }
             }
             for member in members {
                 shared.entry(member).or_default().push(account);
@@ -106,6 +114,45 @@ impl Gossip {
         out
     }
 
+    fn is_selective(&self, topic: Topic) -> bool {
+        self.unlisted.len() > TOO_MANY
+            && self
+                .watched
+                .get(&topic)
+                .is_some_and(|account| self.unlisted.contains(account))
+    }
+
+    pub(super) fn concerns(&self, peer: PeerId, topic: Topic) -> bool {
+        !self.is_selective(topic)
+            || self.push.subscribers(topic).contains(&peer)
+            || self
+                .unannounced
+                .requested
+                .get(&peer)
+                .is_some_and(|all| all.contains(&topic))
+    }
+
+    /// Tells a user's device of these accounts, now or once they are joined, although it may not subscribe to them.
+    pub(in crate::task) fn offer(&mut self, peer: PeerId, accounts: &[Account]) -> Vec<Action> {
+        if !self.push.peers().contains(&peer) {
+            return Vec::new();
+        }
+        let requested = self.unannounced.requested.entry(peer).or_default();
+        if requested.len() > TOO_MANY {
+            requested.clear();
+        }
+        let mut new = Vec::from_iter(
+            accounts
+                .iter()
+                .map(|account| Topic::of(*account))
+                .filter(|topic| requested.insert(*topic)),
+        );
+        new.retain(|topic| {
+            self.is_selective(*topic) || self.unannounced.partial.contains_key(topic)
+        });
+        subscribe(peer, &new).collect()
+    }
+
     fn is_crowded(&self, account: Account) -> bool {
         self.unlisted.contains(&account)
             && self.unlisted.len() > MANY
@@ -120,6 +167,7 @@ impl Gossip {
                 .partial
                 .get_mut(topic)
                 .is_some_and(|told| told.insert(peer))
+                || !self.concerns(peer, *topic)
         });
         subscribe(peer, &topics).collect()
     }
@@ -127,6 +175,7 @@ impl Gossip {
     /// Tells all peers of the topics that have lost their last subscriber with this one.
     pub(super) fn announce_orphans(&mut self, gone: PeerId) {
         self.unannounced.left.remove(&gone);
+        self.unannounced.requested.remove(&gone);
         let orphans = self
             .unannounced
             .partial
@@ -175,7 +224,7 @@ impl Gossip {
 
     /// Reports followers of this account as they connect.
     pub(in crate::task) fn watch(&mut self, account: Account) {
-        if self.watched.len() >= WATCHED {
+        if self.watched.len() >= self.heads.len() + WATCHED {
             let heads = &self.heads;
             self.watched.retain(|_, one| heads.contains_key(one));
         }
@@ -220,6 +269,45 @@ mod tests {
             _ => None,
         };
         actions.iter().filter_map(peer).collect()
+    }
+
+    #[test]
+    fn a_large_mirror_tells_each_peer_only_its_own_topics() {
+        let account = |number: u16| Account(std::array::from_fn(|at| number.to_le_bytes()[at % 2]));
+        let count = |actions: Vec<Action>| -> usize {
+            actions
+                .iter()
+                .map(|action| match action {
+                    Action::Send(_, frame)
+                        if let Ok(Message::Interests { joined, .. }) =
+                            Message::from_bytes(frame) =>
+                    {
+                        joined.len()
+                    }
+                    _ => 0,
+                })
+                .sum()
+        };
+        let mut gossip = Gossip::new(Rng::new(1));
+        gossip.unlisted.extend((250..20_002).map(account));
+        for number in 0..20_000 {
+            gossip.join(account(number), Heads::new(), 0);
+        }
+        gossip.awake(1_000);
+        let peer = PeerId::random();
+        assert_eq!(count(gossip.opened(peer, 1_000)), 250);
+        assert_eq!(
+            count(gossip.reciprocate(peer, &[1, 300, 30_000].map(account).map(Topic::of))),
+            1
+        );
+        for expected in [1, 0] {
+            assert_eq!(
+                count(gossip.offer(peer, &[400, 20_000].map(account))),
+                expected
+            );
+        }
+        assert_eq!(count(gossip.join(account(20_000), Heads::new(), 2_000)), 1);
+        assert_eq!(count(gossip.join(account(20_001), Heads::new(), 3_000)), 0);
     }
 
     #[test]

@@ -16,7 +16,7 @@ use crate::{
     verify::Verified,
 };
 
-/// Maximum topics tracked per peer. Further subscriptions are ignored.
+/// Maximum topics tracked per peer. Further subscriptions are ignored unless this node shares them.
 const TOPICS_PER_PEER: usize = 10_240;
 /// Guaranteed forwarding rate per topic.
 const TOPIC_RATE: Rate = Rate {
@@ -107,13 +107,14 @@ impl<P: Copy + Ord> Topics<P> {
 
     /// Removes a peer and returns the topics that lost an eager link.
     pub(super) fn gone(&mut self, peer: P) -> Vec<Topic> {
-        self.peers.remove(&peer);
-        let trees = self.trees.iter_mut();
-        trees
-            .filter_map(|(topic, tree)| {
-                (tree.links.remove(&peer) == Some(Link::Eager)).then_some(*topic)
-            })
-            .collect()
+        let mut topics = self.peers.remove(&peer).unwrap_or_default();
+        topics.retain(|topic| {
+            self.trees
+                .get_mut(topic)
+                .and_then(|tree| tree.links.remove(&peer))
+                == Some(Link::Eager)
+        });
+        topics
     }
 
     /// Records a peer's subscriptions and returns those shared with this node.
@@ -126,8 +127,8 @@ impl<P: Copy + Ord> Topics<P> {
             let Err(at) = known.binary_search(topic) else {
                 continue;
             };
-            if known.len() >= TOPICS_PER_PEER {
-                break;
+            if known.len() >= TOPICS_PER_PEER && !self.trees.contains_key(topic) {
+                continue;
             }
             known.insert(at, *topic);
             if let Some(tree) = self.trees.get_mut(topic) {
@@ -259,21 +260,32 @@ impl<P: Copy + Ord> Topics<P> {
         self.peers.keys().copied().collect()
     }
 
+    /// The topics shared with a peer, in order. It scans the shorter list, because a mirror has thousands.
+    fn shared(&self, peer: P) -> Box<dyn Iterator<Item = (&Topic, &Tree<P>)> + '_> {
+        let theirs = self.peers.get(&peer).map_or(&[][..], Vec::as_slice);
+        match theirs.len() < self.trees.len() {
+            true => Box::new(
+                theirs
+                    .iter()
+                    .filter_map(|topic| self.trees.get_key_value(topic)),
+            ),
+            false => Box::new(
+                self.trees
+                    .iter()
+                    .filter(move |(_, tree)| tree.links.contains_key(&peer)),
+            ),
+        }
+    }
+
     /// The peers that share at least one topic with this node.
     pub(super) fn linked(&self) -> Vec<P> {
-        let follows = |peer: &P| {
-            self.trees
-                .values()
-                .any(|tree| tree.links.contains_key(peer))
-        };
+        let follows = |peer: &P| self.shared(*peer).next().is_some();
         self.peers.keys().copied().filter(follows).collect()
     }
 
     /// The newest records of all topics shared with `peer`.
     pub(super) fn newest(&self, peer: P) -> Vec<(Topic, Short)> {
-        let trees = self.trees.iter();
-        let shared = trees.filter(|(_, tree)| tree.links.contains_key(&peer));
-        shared
+        self.shared(peer)
             .flat_map(|(topic, tree)| {
                 let newest = tree.newest.values();
                 newest.map(|order| (*topic, Short::of(&order.2)))
@@ -293,8 +305,7 @@ impl<P: Copy + Ord> Topics<P> {
     }
 
     pub(super) fn overlap(&self, peer: P) -> usize {
-        let trees = self.trees.values();
-        trees.filter(|tree| tree.links.contains_key(&peer)).count()
+        self.shared(peer).count()
     }
 
     pub(super) fn account(&self, topic: Topic) -> Option<Account> {

@@ -39,7 +39,8 @@ Examples:
 
 Phrases are never accepted as arguments, because other programs can read the command line.
 --mnemonic - reads them from standard input: the recovery phrase and, if you already have
-one, the successor phrase below it. Numbers and punctuation are ignored.";
+one, the successor phrase below it. Numbers and punctuation are ignored.
+If you used a mirror, `ourspace restore --mnemonic -` also brings back your messages.";
 
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]

@@ -151,3 +151,12 @@ fn piped() -> Result<Lists, Failure> {
     differ(wallet.as_ref(), successor.as_ref())?;
     Ok(Lists { wallet, successor })
 }
+
+/// The key of the recovery phrase, which is typed or piped.
+pub(crate) fn account_key(context: &Context) -> Result<SecretKey, Failure> {
+    let key = match context.can_ask() {
+        true => read_list("Recovery phrase (input hidden): ", false)?,
+        false => piped()?.wallet,
+    };
+    key.ok_or_else(|| Failure::usage("no recovery phrase"))
+}

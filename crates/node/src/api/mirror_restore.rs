@@ -1,0 +1,287 @@
+//! Restores an account from the backup on its mirror, with nothing but the recovery phrase (spec 15.11).
+//!
+//! A temporary node without keys follows the account, and asks every peer that has its feed.
+
+use std::{
+    cmp::Reverse,
+    collections::BTreeSet,
+    fs::{self, File},
+    io::Write as _,
+    path::Path,
+    thread::sleep,
+    time::{Duration, Instant},
+};
+
+use ourspace_protocol::{
+    account::Account,
+    feed::state::FeedState as _,
+    grant::Grant,
+    host::{
+        Blob, PairingCode, Response,
+        backup::{Descriptor, MAX_BACKUPS, PART_BYTES, Query},
+    },
+    time::Millis,
+};
+use ourspace_store::Follow;
+use ourspace_wallet::SecretKey;
+use url::Url;
+
+use super::Node;
+use crate::{
+    blog::website::hosted::Hosted,
+    home::Home,
+    hosting::{self, HostCall, HostError, KeptBackup, NodeAddresses, server::PUBLIC_SERVER},
+    reading::read::ReadError,
+    recovery::backup::{Restored, for_mirror},
+    sync::tor,
+};
+
+type Result<T> = std::result::Result<T, HostError>;
+
+const SEARCH_TIMEOUT: Duration = Duration::from_secs(60);
+/// How long the search goes on for a newer backup on another mirror.
+const SETTLE: Duration = Duration::from_secs(3);
+const PAUSE: Duration = Duration::from_secs(1);
+/// The attempts for each part, so that a long download survives a restart of the mirror.
+const ATTEMPTS: u32 = 5;
+
+/// Runs the node of a data directory while a job uses it.
+pub type NodeRunner = dyn Fn(&Path, &mut dyn FnMut(&Node)) -> Result<()> + Send + Sync;
+
+/// What the user has entered.
+pub struct MirrorRestore<'a> {
+    /// The key of the recovery phrase.
+    pub key: &'a SecretKey,
+    /// Its new password.
+    pub password: &'a str,
+    /// The mirror's domain name, a URL there or any of its pairing codes; `None` to search.
+    pub mirror: Option<&'a str>,
+    /// The device whose backup to take.
+    pub device: Option<Account>,
+    /// Whether to connect only through Tor.
+    pub tor_only: bool,
+}
+
+impl std::fmt::Debug for MirrorRestore<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("MirrorRestore")
+    }
+}
+
+#[derive(Clone)]
+struct Mirror {
+    peer: String,
+    addresses: Vec<String>,
+}
+
+struct Found {
+    mirror: Mirror,
+    descriptor: Descriptor,
+    grant: Grant,
+}
+
+impl MirrorRestore<'_> {
+    /// Restores into `home`, and also returns the backups of the other devices. `progress` gets the downloaded and the total bytes.
+    pub fn run(
+        &self,
+        home: &Path,
+        runner: &NodeRunner,
+        now: Millis,
+        progress: &dyn Fn(u64, u64),
+    ) -> Result<(Restored, Vec<KeptBackup>)> {
+        for_mirror::check_free(home)?;
+        let absolute = std::path::absolute(home)?;
+        let above = absolute.parent().unwrap_or(home);
+        fs::create_dir_all(above)?;
+        let mut file = tempfile::tempfile_in(above)?;
+        let folder = tempfile::tempdir()?;
+        self.prepare(folder.path(), now)?;
+        let mut result = Err(HostError::NotRunning);
+        runner(folder.path(), &mut |node| {
+            result =
+                self.search(node)
+                    .and_then(|all| self.choose(all))
+                    .and_then(|(chosen, others)| {
+                        self.download(node, &chosen, &mut file, progress)?;
+                        Ok((chosen.descriptor, others))
+                    });
+        })?;
+        let (descriptor, others) = result?;
+        let restored = for_mirror::restore(home, file, &descriptor, self.key, self.password, now)?;
+        tor::restrict(&Home::open(home)?, self.tor_only)?;
+        Ok((restored, others))
+    }
+
+    fn prepare(&self, path: &Path, now: Millis) -> Result<()> {
+        hosting::init(path)?;
+        let home = Home::open(path)?;
+        tor::restrict(&home, self.tor_only)?;
+        Ok(home.store().write(|writer| {
+            if self.mirror.is_none() {
+                writer.put_follow(&Follow {
+                    quiet: true,
+                    text_only: true,
+                    ..Follow::new(self.key.address(), now)
+                })?;
+            }
+            writer.put_setting(PUBLIC_SERVER, &false)
+        })?)
+    }
+
+    fn ask(&self, node: &Node, mirror: &Mirror, query: Query) -> Result<Vec<Blob>> {
+        let own: NodeAddresses = node.host_call(HostCall::Addresses)?;
+        let response: Option<Response> = node.host_call(HostCall::Send {
+            peer: mirror.peer.clone(),
+            trusted: mirror.addresses.clone(),
+            reported: Vec::new(),
+            request: query.sign((&own.peer, &mirror.peer), |digest| {
+                self.key.sign_digest(digest)
+            }),
+        })?;
+        Ok(response.ok_or(HostError::Unreachable)?.data)
+    }
+
+    fn list(&self, node: &Node, mirror: &Mirror) -> Result<Vec<Found>> {
+        let all = self
+            .ask(node, mirror, Query::default())?
+            .into_iter()
+            .take(MAX_BACKUPS)
+            .filter_map(|one| Descriptor::verify(&one.0));
+        Ok(all
+            .filter(|(_, grant)| grant.account == self.key.address())
+            .map(|(descriptor, grant)| Found {
+                mirror: mirror.clone(),
+                descriptor,
+                grant,
+            })
+            .collect())
+    }
+
+    fn search(&self, node: &Node) -> Result<Vec<Found>> {
+        if let Some(text) = self.mirror {
+            return self.list(node, &locate(node, text)?);
+        }
+        let account = self.key.address();
+        let mut deadline = Instant::now() + SEARCH_TIMEOUT;
+        let mut asked = BTreeSet::new();
+        let mut found = Vec::new();
+        node.daemon().find(account, Vec::new());
+        while Instant::now() < deadline {
+            sleep(PAUSE);
+            let profile = node
+                .home()
+                .store()
+                .read()?
+                .feed(account)?
+                .profile()
+                .map_err(ReadError::from)?;
+            let website = Hosted::of(&profile)
+                .url
+                .filter(|url| asked.insert(url.clone()));
+            let peers: Vec<String> = node.host_call(HostCall::Providers(account))?;
+            let providers = peers
+                .into_iter()
+                .filter(|peer| asked.insert(peer.clone()))
+                .map(|peer| Mirror {
+                    peer,
+                    addresses: Vec::new(),
+                });
+            for mirror in website
+                .and_then(|url| locate(node, &url).ok())
+                .into_iter()
+                .chain(providers)
+                .take_while(|_| Instant::now() < deadline)
+            {
+                // Most are followers, which do not respond.
+                found.extend(self.list(node, &mirror).unwrap_or_default());
+            }
+            if !found.is_empty() {
+                deadline = deadline.min(Instant::now() + SETTLE);
+            }
+        }
+        Ok(found)
+    }
+
+    /// Takes the newest, unless it may be that of a device without the user's history.
+    fn choose(&self, mut all: Vec<Found>) -> Result<(Found, Vec<KeptBackup>)> {
+        let mut seen = BTreeSet::new();
+        all.sort_by_key(|one| Reverse((one.grant.epoch, one.descriptor.created)));
+        all.retain(|one| seen.insert(one.grant.device));
+        let mut list = Vec::from_iter(all.iter().map(|one| KeptBackup {
+            device: one.grant.device,
+            created: one.descriptor.created,
+            size: one.descriptor.size,
+        }));
+        let newest = list
+            .first()
+            .ok_or(HostError::NoBackup(self.key.address()))?;
+        let position = match self.device {
+            Some(device) => list.iter().position(|one| one.device == device),
+            None => list
+                .iter()
+                .all(|one| one.size - one.size / 10 <= newest.size)
+                .then_some(0),
+        };
+        let Some(position) = position else {
+            return Err(HostError::WhichBackup(list));
+        };
+        list.remove(position);
+        Ok((all.swap_remove(position), list))
+    }
+
+    fn download(
+        &self,
+        node: &Node,
+        found: &Found,
+        file: &mut File,
+        progress: &dyn Fn(u64, u64),
+    ) -> Result<()> {
+        let size = found.descriptor.size;
+        for offset in (0..size).step_by(PART_BYTES as usize) {
+            progress(offset, size);
+            let part = (0..ATTEMPTS).find_map(|attempt| {
+                sleep(PAUSE * attempt);
+                self.ask(
+                    node,
+                    &found.mirror,
+                    Query {
+                        device: Some(found.grant.device),
+                        offset,
+                    },
+                )
+                .ok()?
+                .pop()
+            });
+            file.write_all(&part.ok_or(HostError::Unreachable)?.0)?;
+        }
+        Ok(())
+    }
+}
+
+fn locate(node: &Node, text: &str) -> Result<Mirror> {
+    if text.to_ascii_lowercase().contains("ourspace-mirror:") {
+        let PairingCode {
+            peer, addresses, ..
+        } = text.parse()?;
+        return Ok(Mirror { peer, addresses });
+    }
+    let text = text.trim();
+    let url = Url::parse(&format!(
+        "https://{}",
+        text.split_once("://").map_or(text, |(_, rest)| rest)
+    ))
+    .ok();
+    let Some((url, domain)) = url.as_ref().and_then(|url| Some((url, url.domain()?))) else {
+        return Err(HostError::Other(
+            "expected the mirror's domain name, or any of its pairing codes".to_owned(),
+        ));
+    };
+    let peer: String = node.host_call(HostCall::PeerAt(url.origin().ascii_serialization()))?;
+    Ok(Mirror {
+        addresses: vec![format!(
+            "/dns/{domain}/tcp/{}/tls/ws/p2p/{peer}",
+            url.port().unwrap_or(443)
+        )],
+        peer,
+    })
+}

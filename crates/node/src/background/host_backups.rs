@@ -1,0 +1,120 @@
+//! Keeps this device's backup on a mirror up to date.
+
+use std::{convert::Infallible, io::Read as _, sync::Arc, time::Duration};
+
+use ourspace_protocol::host::{
+    Action, Blob, Refusal, Response,
+    backup::{PART_BYTES, Part},
+};
+
+use crate::{
+    api::Node,
+    hosting::{
+        HostError,
+        backup_schedule::summary,
+        client::{self, Host},
+    },
+    identity::Identity,
+    recovery::backup::for_mirror,
+};
+
+const INTERVAL: Duration = Duration::from_millis(500);
+
+impl Node {
+    pub(super) async fn watch_host_backup(self: &Arc<Self>, peer: &str) -> Infallible {
+        let mut watcher = self.home().changes().watch_store(INTERVAL);
+        watcher.set_dormant(true);
+        loop {
+            let peer = peer.to_owned();
+            let delay = self
+                .run_job(move |node| node.update_host_backup(&peer))
+                .await;
+            watcher.wake_in(delay.flatten().unwrap_or(Duration::MAX));
+            watcher.wait().await;
+        }
+    }
+
+    /// Sends or deletes the backup if that is due, or else returns the time until it is.
+    fn update_host_backup(&self, peer: &str) -> Result<Option<Duration>, HostError> {
+        let reader = self.home().store().read()?;
+        let is_ready = |host: &Host| {
+            host.peer == peer
+                && !host.leaving
+                && host.failure.is_none()
+                && host.response.usage.is_some()
+        };
+        let Some(host) = client::hosts(&reader)?.into_iter().find(is_ready) else {
+            return Ok(None);
+        };
+        let is_wanted = host.keeps_backup(&reader)?;
+        let is_kept = host.response.backup.is_some();
+        // A stale copy of the data directory must not replace a newer backup.
+        if !is_wanted && !is_kept && host.backup.requests == 0 || self.home().is_paused()? {
+            return Ok(None);
+        }
+        let summary = summary(&reader, self.account())?;
+        drop(reader);
+        let delay = host
+            .backup
+            .delay(&summary, is_kept && is_wanted, self.now());
+        if delay > 0 {
+            return Ok(Some(Duration::from_millis(delay)));
+        }
+        let mut size = host.backup.size;
+        let result = match is_wanted {
+            true => self.upload_backup(&host, &mut size),
+            false => self.send_action(&host, Action::DeleteBackups {}),
+        };
+        let record = |stored: Option<Host>| {
+            let mut new = stored?;
+            let schedule = &mut new.backup;
+            schedule.requests = schedule.requests.saturating_sub(host.backup.requests);
+            schedule.attempted = self.now();
+            schedule.size = size;
+            schedule.problem = result.as_ref().err().map(|error| match error {
+                HostError::Unreachable
+                | HostError::NotRunning
+                | HostError::Refused(Refusal::Other) => {
+                    "the transfer was interrupted, and will be repeated".to_owned()
+                }
+                error => error.to_string(),
+            });
+            schedule.failures = schedule.failures.saturating_add(1);
+            if let Ok(response) = &result
+                && response.backup.is_some() == is_wanted
+            {
+                schedule.failures = 0;
+                schedule.summary = summary;
+                new.response.backup = response.backup;
+                new.response.usage = response.usage;
+            }
+            Some(new)
+        };
+        self.home()
+            .store()
+            .write(|writer| client::update(writer, peer, record))?;
+        self.refresh_clients();
+        Ok(None)
+    }
+
+    fn upload_backup(&self, host: &Host, size: &mut u64) -> Result<Response, HostError> {
+        let Identity { device, grant, .. } = Identity::load(self.home())?;
+        let (file, descriptor) = for_mirror::create(self.home(), grant.get(), self.safe_time())?;
+        *size = descriptor.size;
+        let signed = descriptor.sign(grant.get(), |digest| device.sign_digest(digest));
+        let mut response = Response::default();
+        for offset in (0..descriptor.size).step_by(PART_BYTES as usize) {
+            let mut data = Blob::default();
+            (&file).take(PART_BYTES).read_to_end(&mut data.0)?;
+            response = self.send_action(
+                host,
+                Action::Backup(Part {
+                    descriptor: signed.clone(),
+                    offset,
+                    data,
+                }),
+            )?;
+        }
+        Ok(response)
+    }
+}

@@ -1,0 +1,306 @@
+//! On a mirror: finds what its users want to hear of, and queues the alerts (spec 15.6).
+//!
+//! The queue is in the store, so a restart neither repeats nor loses one.
+
+use std::collections::{BTreeMap, btree_map::Entry};
+
+use ourspace_e2ee::{Key, chat, envelope};
+use ourspace_protocol::{
+    account::Account,
+    carrier::{Carrier, REQUEST},
+    feed::model::Item,
+    host::alerts::{MAX_BROWSERS, MAX_GROUPS, MAX_SENDER_KEYS, Mute, Rules},
+    time::Millis,
+};
+use ourspace_store::{
+    CarrierState, KeptNotice, Muted, Private, Reader, Searchable, StoreError, Writer,
+};
+use serde::{Deserialize, Serialize};
+
+use super::{
+    HostError,
+    alerts::{Destination, MAX_ATTEMPTS, MIN_INTERVAL},
+    user::{User, key, rules_key},
+    web_push,
+};
+use crate::{people::moderation::filter::matches, sync::notices};
+
+const QUEUE: &str = "host.alert/";
+/// How long a mirror may take to notice that a device has gone offline.
+const DISCONNECT_DELAY: Millis = 90_000;
+/// A whole mailbox.
+const MAX_NOTICES: usize = 2_000;
+
+/// A device that wants alerts.
+struct Listener {
+    peer: String,
+    destinations: Vec<Destination>,
+    rules: Rules,
+}
+
+/// The state of one destination, from an event until a minute after its alert.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Queued {
+    user: Account,
+    url: String,
+    /// The times of the latest event and of the latest attempt.
+    event: Millis,
+    attempted: Millis,
+    attempts_left: u8,
+}
+
+pub(super) fn are_within_limits(rules: &Rules) -> bool {
+    rules.version.0.len() <= 32
+        && rules.browsers.len() <= MAX_BROWSERS
+        && rules.groups.len() <= MAX_GROUPS
+        && rules.senders.values().flatten().count() <= MAX_SENDER_KEYS
+}
+
+/// The setting with the arrival time of a user's last notice that was checked.
+pub(super) fn cursor_key(user: Account) -> String {
+    format!("host.notices/{user}")
+}
+
+fn queue_key(user: Account, url: &str) -> String {
+    format!("{QUEUE}{user}/{}", web_push::id(url))
+}
+
+fn listeners(private: Private<'_>, account: Account) -> Result<Vec<Listener>, StoreError> {
+    let Some(user) = private.setting::<User>(&key(account))? else {
+        return Ok(Vec::new());
+    };
+    let mut all = Vec::new();
+    for (address, device) in user.devices {
+        let mut rules: Rules = private
+            .setting(&rules_key(account, address))?
+            .unwrap_or_default();
+        let destinations = Destination::all(device.alerts, std::mem::take(&mut rules.browsers));
+        if !destinations.is_empty() && private.heads(account)?.epoch() <= user.epoch {
+            all.push(Listener {
+                peer: device.peer,
+                destinations,
+                rules,
+            });
+        }
+    }
+    Ok(all)
+}
+
+impl Listener {
+    fn wants_notice(&self, notice: &KeptNotice, item: &Item, now: Millis) -> bool {
+        let (sender, id) = notice.key;
+        let text = Searchable::new(item);
+        let hides = |muted| matches(&muted, sender, item, &text);
+        let mut mutes = self
+            .rules
+            .mutes
+            .iter()
+            .filter(|(_, ends)| ends.is_none_or(|ends| now < ends));
+        // The sender and the kind of a request are encrypted.
+        id == REQUEST
+            || !mutes.any(|(mute, _)| match mute {
+                Mute::Block(account) | Mute::Account(account) => *account == sender,
+                Mute::Word(word) => text.has(word),
+                Mute::Thread(account, id) => hides(Muted::Thread(*account, *id)),
+                Mute::Post(account, id) => hides(Muted::Item(*account, *id)),
+                Mute::Reason(name) => notice
+                    .reason
+                    .is_some_and(|(reason, _)| reason.name() == name),
+            })
+    }
+
+    fn wants_envelope(&self, sender: Account, payload: &[u8]) -> bool {
+        let keys = self
+            .rules
+            .senders
+            .get(&sender)
+            .into_iter()
+            .flatten()
+            .chain(&self.rules.groups);
+        keys.filter_map(|key| key.0.as_array())
+            .any(|key| envelope::find_slot(payload, &Key(*key)).is_some())
+            && !self.rules.mutes.contains(&(Mute::Block(sender), None))
+    }
+
+    fn enqueue(&self, writer: &Writer<'_>, user: Account, now: Millis) -> Result<(), StoreError> {
+        for url in self.destinations.iter().map(Destination::url) {
+            let key = queue_key(user, url);
+            let attempted = writer
+                .setting::<Queued>(&key)?
+                .map_or(0, |old| old.attempted);
+            writer.put_setting(
+                &key,
+                &Queued {
+                    user,
+                    url: url.to_owned(),
+                    event: now,
+                    attempted,
+                    attempts_left: MAX_ATTEMPTS,
+                },
+            )?;
+        }
+        Ok(())
+    }
+}
+
+/// Queues alerts for the new notices in a user's mailbox.
+pub(crate) fn check_mailbox(
+    reader: &Reader<'_>,
+    writer: &Writer<'_>,
+    user: Account,
+    now: Millis,
+) -> Result<(), HostError> {
+    let cursor = writer
+        .setting(&cursor_key(user))?
+        .unwrap_or(now.saturating_sub(DISCONNECT_DELAY));
+    writer.put_setting(&cursor_key(user), &reader.last_notice(user)?.unwrap_or(0))?;
+    let mut waiting = listeners(writer.private(), user)?;
+    for notice in reader.notices_since(user, cursor, MAX_NOTICES)? {
+        if waiting.is_empty() {
+            break;
+        }
+        let (sender, id) = notice.key;
+        // A follow has no item.
+        let item = notices::known(reader, sender, id)?.unwrap_or_else(|| Item::new(id, 0, ""));
+        for listener in waiting.extract_if(.., |one| {
+            sender != user && one.wants_notice(&notice, &item, now)
+        }) {
+            listener.enqueue(writer, user, now)?;
+        }
+    }
+    Ok(())
+}
+
+/// Queues alerts for the new messages in some feeds. Every carrier arrives on a mirror as ignored.
+pub(crate) fn check_outboxes(
+    writer: &Writer<'_>,
+    feeds: &[Account],
+    now: Millis,
+) -> Result<(), StoreError> {
+    let private = writer.private();
+    let mut loaded = BTreeMap::new();
+    for &feed in feeds {
+        let mut users = private.users_of_feed(feed)?;
+        users.retain(|user| *user != feed);
+        for id in private.carriers_of(feed, CarrierState::Ignored)? {
+            private.set_state((feed, id), Some(CarrierState::Done))?;
+            let carrier = private
+                .carrier((feed, id))?
+                .as_ref()
+                .and_then(Carrier::read)
+                .unwrap_or_default();
+            // Nothing smaller has slots and a message.
+            for payload in chat::unpack(&carrier.payload)
+                .into_iter()
+                .flatten()
+                .filter(|one| one.len() > 1_024)
+            {
+                for &user in &users {
+                    if let Entry::Vacant(entry) = loaded.entry(user) {
+                        entry.insert(listeners(private, user)?);
+                    }
+                }
+                let all = users
+                    .iter()
+                    .flat_map(|user| loaded[user].iter().map(|one| (*user, one)));
+                let wanting =
+                    Vec::from_iter(all.filter(|(_, one)| one.wants_envelope(feed, payload)));
+                if let Some(salt) = envelope::salt(payload).filter(|_| !wanting.is_empty())
+                    && private.note_alerted(salt)?
+                {
+                    wanting
+                        .iter()
+                        .try_for_each(|(user, one)| one.enqueue(writer, *user, now))?;
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
+pub(crate) fn queued(private: Private<'_>) -> Result<Vec<Queued>, StoreError> {
+    private.settings_under(QUEUE)
+}
+
+/// What is due for a queued alert.
+pub(crate) enum Step {
+    Wait,
+    Drop,
+    Send(Destination),
+}
+
+impl Queued {
+    pub(crate) fn step(
+        &self,
+        private: Private<'_>,
+        connected: &[String],
+        now: Millis,
+    ) -> Result<Step, StoreError> {
+        if u128::from(self.attempted.abs_diff(now)) < MIN_INTERVAL.as_millis() {
+            return Ok(Step::Wait);
+        }
+        let mut step = Step::Drop;
+        for listener in listeners(private, self.user)? {
+            let Some(destination) = listener
+                .destinations
+                .into_iter()
+                .find(|one| self.attempts_left > 0 && one.url() == self.url)
+            else {
+                continue;
+            };
+            // A connected device sends its own alert, but the connection may turn out to be dead.
+            if connected.contains(&listener.peer) {
+                return Ok(if self.event.abs_diff(now) < DISCONNECT_DELAY {
+                    Step::Wait
+                } else {
+                    Step::Drop
+                });
+            }
+            step = Step::Send(destination);
+        }
+        Ok(step)
+    }
+
+    pub(crate) fn remove(&self, writer: &Writer<'_>) -> Result<(), StoreError> {
+        writer.remove_setting(&queue_key(self.user, &self.url))
+    }
+
+    pub(crate) fn begin_attempt(
+        &mut self,
+        writer: &Writer<'_>,
+        now: Millis,
+    ) -> Result<(), StoreError> {
+        self.attempted = now;
+        self.attempts_left -= 1;
+        writer.put_setting(&queue_key(self.user, &self.url), self)
+    }
+
+    /// Records the outcome, which the user's devices read in their next response.
+    pub(crate) fn end_attempt(
+        self,
+        writer: &Writer<'_>,
+        problem: Option<&str>,
+    ) -> Result<(), StoreError> {
+        if let Some(mut user) = writer.setting::<User>(&key(self.user))? {
+            for device in user.devices.values_mut() {
+                // A success at another destination does not clear it.
+                device.alert_problem.take_if(|(url, _)| *url == self.url);
+                if let Some(problem) = problem {
+                    device.alert_problem = Some((self.url.clone(), problem.to_owned()));
+                }
+            }
+            writer.put_setting(&key(self.user), &user)?;
+        }
+        let key = queue_key(self.user, &self.url);
+        if problem.is_none() && writer.setting(&key)?.as_ref() == Some(&self) {
+            writer.put_setting(
+                &key,
+                &Self {
+                    attempts_left: 0,
+                    ..self
+                },
+            )?;
+        }
+        Ok(())
+    }
+}

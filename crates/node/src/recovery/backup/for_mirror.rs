@@ -1,0 +1,120 @@
+//! The backup that a mirror keeps (spec 15.11): compressed, without media, and encrypted to the account key.
+
+use std::{
+    fs::File,
+    io::{self, BufRead as _, BufReader, Read, Seek as _},
+    path::Path,
+};
+
+use flate2::{Compression, read::GzEncoder, write::GzDecoder};
+use ourspace_protocol::{
+    grant::SignedGrant,
+    hash::Sha256,
+    host::{Blob, backup::Descriptor},
+    time::Millis,
+};
+use ourspace_store::StoreError;
+use ourspace_wallet::{
+    SecretKey,
+    backup::{BackupError as SealError, for_account},
+};
+
+use super::{
+    BackupError, Restored, pipe,
+    restore::{self, restore_with},
+    sources::Sources,
+};
+use crate::{account::phrases, home::Home};
+
+pub(crate) fn hash(source: impl Read) -> io::Result<Blob> {
+    let mut source = BufReader::with_capacity(1 << 16, source);
+    let mut hash = Sha256::default();
+    while !source.fill_buf()?.is_empty() {
+        hash.update(source.buffer());
+        source.consume(source.buffer().len());
+    }
+    Ok(Blob(hash.finish().into()))
+}
+
+/// Writes one to a file without a name.
+pub(crate) fn create(
+    home: &Home,
+    grant: &SignedGrant,
+    now: Millis,
+) -> Result<(File, Descriptor), BackupError> {
+    // A copy of a damaged database must not replace a good backup.
+    if !home.store().read()?.integrity()?.is_empty() {
+        return Err(StoreError::Damaged {
+            what: "database".to_owned(),
+        }
+        .into());
+    }
+    // A stolen recovery phrase must lead neither to the successor phrase nor to guesses of the password.
+    let sources = Sources::collect(
+        home,
+        home.path(),
+        false,
+        &[&phrases::setting(home.account()?), "account.json"],
+    )?;
+    let manifest = sources.manifest(home, false, now)?;
+    let failed = || BackupError::file("write to", home.path());
+    let mut file = tempfile::tempfile_in(home.path()).map_err(failed())?;
+    let level = manifest
+        .storage_key
+        .as_ref()
+        .map_or(Compression::new(3), |_| Compression::none());
+    let key = pipe::through(
+        |writer| sources.write(&manifest, writer, &mut |_, _| {}),
+        |reader| {
+            Ok(for_account::seal(
+                &mut GzEncoder::new(reader, level),
+                &mut file,
+                grant,
+            )?)
+        },
+    )?;
+    let size = file.stream_position().map_err(failed())?;
+    let hash = file.rewind().and_then(|()| hash(&file)).map_err(failed())?;
+    file.rewind().map_err(failed())?;
+    Ok((
+        file,
+        Descriptor {
+            created: now,
+            size,
+            hash,
+            key,
+        },
+    ))
+}
+
+/// Fails if nothing can be restored to a directory.
+pub(crate) fn check_free(home: &Path) -> Result<(), BackupError> {
+    restore::check_free(home).map(drop)
+}
+
+/// Restores one whose descriptor is verified. `password` becomes that of the account key.
+pub(crate) fn restore(
+    home: &Path,
+    mut file: File,
+    descriptor: &Descriptor,
+    key: &SecretKey,
+    password: &str,
+    now: Millis,
+) -> Result<Restored, BackupError> {
+    if file
+        .rewind()
+        .and_then(|()| hash(&file))
+        .map_err(SealError::Read)?
+        != descriptor.hash
+    {
+        return Err(BackupError::Archive(
+            "it is not what your device signed".to_owned(),
+        ));
+    }
+    file.rewind().map_err(SealError::Read)?;
+    restore_with(home, password, Some(key), now, |writer| {
+        let mut archive = GzDecoder::new(writer);
+        for_account::open(&mut file, &mut archive, &descriptor.key, key)?;
+        Ok(archive.try_finish().map_err(SealError::Write)?)
+    })
+}

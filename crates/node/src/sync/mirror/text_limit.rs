@@ -1,0 +1,52 @@
+//! On an always-on mirror, stops the text of a feed at the quota of the users for whom it is kept.
+
+use std::collections::HashMap;
+
+use ourspace_protocol::{account::Account, dag::Link, feed::set::Changes};
+use ourspace_store::{Reader, StoreError};
+
+use super::error::MirrorError;
+use crate::home::Home;
+
+/// The setting with the bytes by which the last refused tree would have grown a feed.
+pub(crate) fn setting(account: Account) -> String {
+    format!("host.refused/{account}")
+}
+
+fn room(reader: &Reader<'_>, account: Account) -> Result<u64, StoreError> {
+    Ok(reader
+        .private()?
+        .hosted_limits(account)?
+        .map_or(u64::MAX, |(text, _)| text))
+}
+
+/// A delta is small, so it may take the last bytes. Deleting always works.
+pub(super) fn admits(home: &Home, account: Account, changes: &Changes) -> Result<bool, StoreError> {
+    Ok(changes.items.is_empty() || room(&home.store().read()?, account)? > 0)
+}
+
+/// The size of the sources in a directory that its new version has changed or removed.
+pub(super) fn replaced_bytes(old: &HashMap<String, Link>, new: &HashMap<String, Link>) -> u64 {
+    let replaced = old
+        .iter()
+        .filter(|(name, link)| name.ends_with(".json") && new.get(*name) != Some(link));
+    replaced
+        .map(|(_, link)| link.tsize)
+        .fold(0, u64::saturating_add)
+}
+
+/// Fails like a pause, to be tried again, if a tree has this many more bytes of sources and they do not fit.
+pub(super) fn check(home: &Home, account: Account, growth: u64) -> Result<(), MirrorError> {
+    if growth <= room(&home.store().read()?, account)? {
+        return Ok(());
+    }
+    home.store()
+        .write(|writer| writer.put_setting(&setting(account), &growth))?;
+    Err(MirrorError::Paused)
+}
+
+/// Whether a feed is behind because of that.
+pub(crate) fn is_reached(reader: &Reader<'_>, account: Account) -> Result<bool, StoreError> {
+    let growth: u64 = reader.setting(&setting(account))?.unwrap_or(0);
+    Ok(growth > room(reader, account)? && !super::records::wanted_in(reader, account)?.is_empty())
+}

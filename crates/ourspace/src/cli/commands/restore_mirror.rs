@@ -1,0 +1,91 @@
+//! `ourspace restore --mnemonic -`: restores the backup on the user's mirror.
+
+use std::path::Path;
+
+use clap::Args;
+use ourspace_daemon::{Options, net::is_local_mode};
+use ourspace_node::{api::MirrorRestore, recovery::backup::Restored};
+use ourspace_protocol::account::Account;
+
+use super::init::source;
+use crate::{
+    cli::{context::Context, parse, password::PasswordArgs, secret_arg::SecretArg},
+    failure::Failure,
+};
+
+#[derive(Debug, Args)]
+pub(super) struct FromMirror {
+    /// Restore from your mirror: read the recovery phrase from standard input (only `-` is accepted)
+    #[arg(long, value_name = "-")]
+    mnemonic: Option<SecretArg>,
+    /// Catches a phrase passed as arguments, so that it is never printed
+    #[arg(hide = true)]
+    rest: Vec<SecretArg>,
+    /// The mirror's domain name, or any of its pairing codes [default: search for it]
+    #[arg(long, value_name = "NAME|CODE", requires = "mnemonic")]
+    mirror: Option<String>,
+    /// The device whose backup to take [default: the newest]
+    #[arg(long, value_name = "ADDRESS", value_parser = parse::account, requires = "mnemonic")]
+    device: Option<Account>,
+    /// Start the search at this peer (repeatable)
+    #[arg(long = "peer", value_name = "MULTIADDR", value_parser = parse::peer, requires = "mnemonic")]
+    peers: Vec<String>,
+    /// Only search this computer
+    #[arg(long, requires = "mnemonic")]
+    local: bool,
+    /// Send nothing outside Tor, now or later
+    #[arg(long, requires = "mnemonic")]
+    tor_only: bool,
+}
+
+impl FromMirror {
+    /// Checks that the user has named either a file or the mirror.
+    pub(super) fn file<'p>(&self, file: Option<&'p Path>) -> Result<Option<&'p Path>, Failure> {
+        SecretArg::check(self.mnemonic.as_ref(), &self.rest)?;
+        match file.and(self.mnemonic.as_ref()) {
+            Some(_) => Err(Failure::usage("give either a backup file or --mnemonic -")),
+            None => Ok(file),
+        }
+    }
+
+    pub(super) fn restore(
+        &self,
+        password: &PasswordArgs,
+        context: &Context,
+    ) -> Result<Restored, Failure> {
+        let restore = MirrorRestore {
+            key: &source::account_key(context)?,
+            password: &password.new_password(context, "Choose a password for this computer: ")?,
+            mirror: self.mirror.as_deref(),
+            device: self.device,
+            tor_only: self.tor_only,
+        };
+        let mut options = Options::default();
+        options.program.clone_from(&context.program);
+        options.local = self.local || is_local_mode();
+        options.peers.clone_from(&self.peers);
+        options.well_known_hosts = self.mirror.is_none() && self.peers.is_empty();
+        if self.mirror.is_none() && !context.json {
+            context
+                .output
+                .say("Searching for your mirror, for up to a minute.");
+        }
+        let bar = context.output.progress(0, "downloading");
+        let (restored, others) = restore.run(
+            &context.home,
+            &*ourspace_daemon::runner(&options),
+            context.now()?,
+            &|done, total| {
+                bar.set_length(total);
+                bar.set_position(done);
+            },
+        )?;
+        bar.finish_and_clear();
+        for other in others {
+            context.output.say(format!(
+                "Another device has a backup too, which --device chooses: {other}"
+            ));
+        }
+        Ok(restored)
+    }
+}

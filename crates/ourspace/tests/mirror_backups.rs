@@ -1,0 +1,248 @@
+//! The backup on a mirror.
+
+use std::{fs, path::PathBuf, thread::sleep, time::Duration};
+
+use ourspace_node::{Home, account::phrases};
+use ourspace_testkit::random::Random;
+use ourspace_wallet::Mnemonic;
+
+use crate::{
+    app_accounts::beginning,
+    chain::text,
+    chats::refuses,
+    club::club,
+    hosting::{close_laptop, code, mirror, status, user_of},
+    messages::without_tox,
+    mirror_quotas::long_text,
+    nodes::{Node, sound, until},
+    owner::{Phrases, device, reads},
+    schema,
+    served::Guest,
+    support::{Done, Shell},
+    tox::{conversation, follow_each_other, send},
+};
+
+fn join(shell: Shell, code: &str) -> Node {
+    let user = without_tox(shell);
+    user.shell.run(&["host", "add", code]).ok();
+    user
+}
+
+fn restore(shell: &Shell, phrase: &str, options: &[&str]) -> Done {
+    shell.run_with(
+        &[&["restore", "--json", "--mnemonic", "-"], options].concat(),
+        phrase,
+    )
+}
+
+fn folder(mirror: &Node, user: &Node) -> PathBuf {
+    mirror.shell.home().join("backups").join(&user.account)
+}
+
+#[test]
+fn the_phrase_alone_finds_the_backup_with_messages_but_not_the_successor_phrase() {
+    let mirror = mirror();
+    let (words, shell) = Phrases::create();
+    let both = [&words.recovery, &words.successor].map(|text| Mnemonic::parse(text).unwrap());
+    phrases::keep(
+        &Home::open(&shell.home()).unwrap(),
+        &both[0].account_key().unwrap(),
+        both.each_ref(),
+    )
+    .unwrap();
+    let mut ada = join(shell, &code(&mirror.shell));
+    let bea = user_of(&mirror);
+    follow_each_other(&ada, &bea);
+    fs::write(ada.shell.folder().join("a.wav"), sound(1)).unwrap();
+    ada.post(&["Listen", "--media", "a.wav"]);
+    send(&bea, &ada.account, "Before");
+    until("the receipt", || {
+        conversation(&bea, &ada.account, "status") == ["delivered"]
+    });
+    close_laptop(&mut ada);
+    send(&bea, &ada.account, "After");
+
+    let mut shell = Shell::empty();
+    let file = folder(&mirror, &ada).join(device(&ada.shell));
+    refuses(
+        &shell,
+        &["restore", file.to_str().unwrap()],
+        "not an OurSpace backup",
+    );
+    shell
+        .env
+        .push(("OURSPACE_PASSWORD", "another password".to_owned()));
+    let pasted = format!("\u{feff}{}\r\n", words.recovery.to_uppercase());
+    schema::holds(
+        "restore",
+        &restore(&shell, &pasted, &["--peer", &bea.listen]).json(),
+    );
+    let has_phrases = |shell: &Shell| {
+        shell.run(&["phrases", "--json"]).out.contains(&format!(
+            "\"{}\"",
+            words.successor.split(' ').next().unwrap()
+        ))
+    };
+    assert!(has_phrases(&ada.shell) && !has_phrases(&shell));
+    assert_ne!(device(&shell), device(&ada.shell));
+    let restored = without_tox(shell);
+    until("both messages", || {
+        conversation(&restored, &bea.account, "text") == ["Before", "After"]
+    });
+    until("the sound", || {
+        !crate::observed::containing(&restored.shell.home().join("files"), &sound(1)[44..])
+            .is_empty()
+    });
+    restored.post(&["Back"]);
+    until("the post", || reads(&bea, &ada.account, "Back"));
+}
+
+#[test]
+fn an_empty_device_replaces_no_backup_and_an_altered_one_is_refused() {
+    let club = club();
+    let code = &code(&club.shell);
+    let (words, shell) = Phrases::create();
+    let mut ada = join(shell, code);
+    let bea = user_of(&club);
+    for seed in 0..4 {
+        bea.post(&[&long_text(seed)]);
+    }
+    ada.shell.run(&["follow", "--quiet", &bea.account]).ok();
+    until("the feed", || ada.texts(&bea.account).len() == 4);
+    ada.shell.run(&["host", "backup"]).ok();
+    let website = text(&status(&ada)["hosts"][0]["website"]).to_owned();
+    ada.kill();
+    let empty = join(words.restore().1, code);
+    until("its backup", || {
+        status(&empty)["hosts"][0]["backup"]["created"].is_string()
+    });
+
+    let mut shell = Shell::empty();
+    shell.env.clone_from(&club.shell.env);
+    let first = &device(&ada.shell);
+    assert!(
+        restore(&shell, &words.recovery, &["--mirror", &website])
+            .refused(1)
+            .contains(first)
+    );
+    assert!(
+        restore(&shell, &words.successor, &["--mirror", code])
+            .refused(1)
+            .contains("found no backup")
+    );
+    let file = folder(&club, &ada).join(first);
+    let intact = fs::read(&file).unwrap();
+    let chosen = || {
+        restore(
+            &shell,
+            &words.recovery,
+            &["--mirror", code, "--device", first],
+        )
+    };
+    fs::write(&file, &intact[..intact.len() - 1]).unwrap();
+    assert!(chosen().refused(1).contains("not what your device signed"));
+    bea.shell.run(&["host", "backup"]).ok();
+    fs::copy(folder(&club, &bea).join(device(&bea.shell)), &file).unwrap();
+    assert!(!chosen().refused(1).contains(&device(&bea.shell)) && !shell.home().exists());
+    fs::write(&file, intact).unwrap();
+
+    let (_app, mut said) = beginning(&shell);
+    let browser = Guest::enter(text(&said()["app"]));
+    let submit = |device: &str| {
+        browser.upload(
+            "/return/mirror",
+            &[
+                ("list", words.recovery.as_bytes()),
+                ("password", b"x"),
+                ("mirror", code.as_bytes()),
+                ("device", device.as_bytes()),
+            ],
+        )
+    };
+    assert!(submit("").text().contains(&format!("value=\"{first}\"")));
+    assert_eq!(submit(first).status, 303);
+    assert!(browser.page("/people").contains(&bea.account));
+}
+
+#[test]
+fn turning_the_vault_off_deletes_the_backup() {
+    let mirror = mirror();
+    let ada = user_of(&mirror);
+    ada.shell.run(&["host", "backup"]).ok();
+    assert!(folder(&mirror, &ada).exists());
+    ada.shell.run(&["vault", "off"]).ok();
+    until("the deletion", || !folder(&mirror, &ada).exists());
+    refuses(&ada.shell, &["host", "backup"], "vault on");
+}
+
+#[test]
+fn three_devices_keep_their_backups() {
+    let mirror = mirror();
+    let code = &code(&mirror.shell);
+    let mut ada = join(Shell::new(), code);
+    ada.shell.run(&["host", "backup"]).ok();
+    ada.stop();
+    for _ in 0..3 {
+        join(ada.shell.link_device(), code)
+            .shell
+            .run(&["host", "backup"])
+            .ok();
+    }
+    assert_eq!(folder(&mirror, &ada).read_dir().unwrap().count(), 3);
+    assert!(!folder(&mirror, &ada).join(device(&ada.shell)).exists());
+}
+
+/// `OURSPACE_SOAK_KILLS` sets the number of kills.
+#[test]
+fn a_mirror_that_is_killed_at_random_and_then_replaced_loses_nothing() {
+    let mut old = mirror();
+    let (words, shell) = Phrases::create();
+    let mut ada = join(shell, &code(&old.shell));
+    let mut bea = user_of(&old);
+    follow_each_other(&ada, &bea);
+    close_laptop(&mut bea);
+    let kills = std::env::var("OURSPACE_SOAK_KILLS").map_or(5, |text| text.parse().unwrap());
+    let mut random = Random::new(kills as u64);
+    for round in 0..kills {
+        ada.shell.run(&["host", "wait"]).ok();
+        ada.post(&[&long_text(round as u64)]);
+        send(&ada, &bea.account, &round.to_string());
+        std::thread::scope(|scope| {
+            scope.spawn(|| ada.shell.run(&["host", "backup"]));
+            sleep(Duration::from_millis(random.below(1_000) as u64));
+            old.kill();
+            assert!(old.texts(&ada.account).len() >= round);
+            old.start();
+            let copy = Shell::empty();
+            restore(&copy, &words.recovery, &["--mirror", &code(&old.shell)]).ok();
+            assert!(
+                copy.json(&["timeline", "--limit", "1000"])
+                    .as_array()
+                    .unwrap()
+                    .len()
+                    >= round
+            );
+            old.dial(&ada);
+        });
+    }
+    old.kill();
+    let new = mirror();
+    let code = &code(&new.shell);
+    ada.shell.run(&["host", "move", code]).ok();
+    close_laptop(&mut ada);
+    bea.start();
+    bea.dial(&new);
+    until("the messages", || {
+        conversation(&bea, &ada.account, "text").len() == kills
+    });
+    let shell = Shell::empty();
+    restore(&shell, &words.recovery, &["--mirror", code]).ok();
+    let restored = without_tox(shell);
+    assert_eq!(
+        [
+            new.texts(&ada.account).len(),
+            conversation(&restored, &bea.account, "text").len()
+        ],
+        [kills; 2]
+    );
+}

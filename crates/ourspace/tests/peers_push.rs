@@ -1,0 +1,171 @@
+//! A mirror's alerts by Web Push, to a local push service.
+
+use std::{
+    io::{BufRead as _, BufReader},
+    process::{Command, Stdio},
+    sync::mpsc::{self, Receiver, RecvTimeoutError},
+    thread,
+    time::Duration,
+};
+
+use ourspace_node::hosting::ALERT_TEXT;
+
+use crate::{
+    chain::text,
+    chats::{create, refuses},
+    club::Server,
+    hosting::{close_laptop, mirror, user_of},
+    nodes::{Node, until},
+    owner::{node, set_clock},
+    schema,
+    support::peers,
+    tox::{follow_each_other, last, send},
+};
+
+struct Service {
+    lines: Receiver<String>,
+    _server: Server,
+}
+
+impl Service {
+    /// Starts one that responds with a status, and subscribes a user.
+    fn of(user: &Node, status: &str) -> Self {
+        let key = user.shell.json(&["phone", "alerts"])["push_key"].clone();
+        let mut server = Server(
+            Command::new(peers().join("node22/bin/node"))
+                .args(["tests/peers/push-service.mjs", text(&key), status])
+                .stdout(Stdio::piped())
+                .spawn()
+                .unwrap(),
+        );
+        let output = BufReader::new(server.0.stdout.take().unwrap());
+        let (sender, lines) = mpsc::channel();
+        thread::spawn(move || {
+            output
+                .lines()
+                .map_while(Result::ok)
+                .try_for_each(|line| sender.send(line))
+        });
+        let state = user
+            .shell
+            .run_with(
+                &["phone", "alerts", "push", "-", "--json"],
+                &lines.recv().unwrap(),
+            )
+            .json();
+        schema::holds("phone-alerts", &state);
+        assert!(!state.to_string().contains("secret"));
+        Self {
+            lines,
+            _server: server,
+        }
+    }
+
+    fn gets_an_alert(&self) {
+        assert_eq!(
+            self.lines.recv_timeout(Duration::from_secs(50)).unwrap(),
+            ALERT_TEXT
+        );
+    }
+
+    fn stays_silent(&self) {
+        assert_eq!(
+            self.lines.recv_timeout(Duration::from_secs(5)),
+            Err(RecvTimeoutError::Timeout)
+        );
+    }
+}
+
+/// Subscribes a user once the mirror has seen all that came before, and turns their computer off.
+fn leave(user: &mut Node, other: &Node, status: &str) -> Service {
+    for node in [other, user] {
+        node.shell.run(&["host", "wait"]).ok();
+    }
+    let service = Service::of(user, status);
+    user.shell.run(&["host", "wait"]).ok();
+    user.stop();
+    service
+}
+
+#[test]
+fn a_group_message_alerts_once_and_nothing_muted_does() {
+    let mut mirror = mirror();
+    let [mut ada, bea] = [(); 2].map(|()| user_of(&mirror));
+    let group = create(&[&ada, &bea]);
+    let [quiet, loud] =
+        ["Quiet", "Loud"].map(|text| format!("ourspace:{}/{}", ada.account, ada.post(&[text])));
+    ada.shell
+        .run(&["message", "settings", &bea.account, "--mute"])
+        .ok();
+    ada.shell.run(&["mute", "--word", "election"]).ok();
+    ada.shell.run(&["mute", "--thread", &quiet]).ok();
+    let service = leave(&mut ada, &bea, "201");
+    send(&bea, &ada.account, "Muted");
+    bea.shell.run(&["reply", &quiet, "Yes"]).ok();
+    bea.shell.run(&["reply", &loud, "The Election!"]).ok();
+    bea.shell.run(&["host", "wait"]).ok();
+    service.stays_silent();
+    send(&bea, &group, "Hello all");
+    service.gets_an_alert();
+    mirror.stop();
+    // Past the minute between two alerts.
+    set_clock(&mut mirror.shell, "+70");
+    mirror.start();
+    mirror.dial(&bea);
+    service.stays_silent();
+    bea.shell.run(&["reply", &loud, "Hello"]).ok();
+    service.gets_an_alert();
+}
+
+#[test]
+fn a_message_alerts_but_no_receipt_and_the_user_learns_of_a_failure() {
+    let mirror = mirror();
+    let [mut ada, mut bea, cy] = [(); 3].map(|()| user_of(&mirror));
+    follow_each_other(&bea, &cy);
+    let group = create(&[&ada, &bea]);
+    ada.shell
+        .run(&["message", "settings", &group, "--mute"])
+        .ok();
+    close_laptop(&mut bea);
+    send(&ada, &bea.account, "Good night");
+    let service = leave(&mut ada, &cy, "410");
+    bea.start();
+    until("the message", || {
+        last(&bea, &ada.account)["text"] == "Good night"
+    });
+    send(&bea, &group, "Muted");
+    send(&bea, &cy.account, "For someone else");
+    bea.shell.run(&["host", "wait"]).ok();
+    service.stays_silent();
+    send(&bea, &ada.account, "Are you there?");
+    service.gets_an_alert();
+    ada.start();
+    until("the failure", || {
+        ada.shell
+            .run(&["phone", "alerts"])
+            .ok()
+            .contains("subscription has ended")
+    });
+    until("its removal", || {
+        ada.shell.json(&["phone", "alerts"])["enabled"] == false
+    });
+}
+
+#[test]
+fn four_browsers_get_a_test_alert() {
+    let ada = node();
+    refuses(
+        &ada.shell,
+        &[
+            "phone",
+            "alerts",
+            "push",
+            r#"{"endpoint":"https://localhost/a","keys":{"p256dh":"AAAA","auth":"AAAA"}}"#,
+        ],
+        "p256dh",
+    );
+    let [replaced, services @ ..] = [(); 5].map(|()| Service::of(&ada, "201"));
+    ada.shell.run(&["phone", "alerts", "test"]).ok();
+    services.iter().for_each(Service::gets_an_alert);
+    assert!(replaced.lines.try_recv().is_err());
+}

@@ -1,0 +1,71 @@
+//! The messages that take a backup to a mirror and back (spec 15.11).
+
+use serde::{Deserialize, Serialize};
+
+use super::{Blob, Peers, context, decode, decode_from_device, encode};
+use crate::{
+    account::Account,
+    grant::{Grant, SignedGrant},
+    signature::Signature,
+    time::{MAX_MILLIS, Millis},
+};
+
+/// The size of every part but the last.
+pub const PART_BYTES: u64 = 90 * 1024;
+pub const DESCRIPTOR_BYTES: usize = 2_048;
+/// A mirror keeps the newest backup of this many of a user's devices.
+pub const MAX_BACKUPS: usize = 3;
+const CONTEXT: &str = "ourspace/mirror-backup/1\n";
+
+/// What a device signs about its backup. Anyone can encrypt to an account, so only this shows who made one.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Descriptor {
+    pub created: Millis,
+    /// The size and the SHA-256 of the ciphertext.
+    pub size: u64,
+    pub hash: Blob,
+    /// Its key, encrypted to the account key.
+    pub key: String,
+}
+
+impl Descriptor {
+    pub fn sign(&self, grant: &SignedGrant, sign: impl FnOnce(&[u8; 32]) -> Signature) -> Blob {
+        Blob(encode(CONTEXT, &grant.to_bytes(), self, sign))
+    }
+
+    /// The caller checks the grant's account.
+    #[must_use]
+    pub fn verify(bytes: &[u8]) -> Option<(Self, Grant)> {
+        decode_from_device::<Self>(CONTEXT, bytes)
+            .filter(|(one, _)| bytes.len() <= DESCRIPTOR_BYTES && one.created <= MAX_MILLIS)
+    }
+}
+
+/// A part of an upload.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Part {
+    pub descriptor: Blob,
+    pub offset: u64,
+    pub data: Blob,
+}
+
+/// A request that the account key signs, because the user has no device.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Query {
+    /// The device whose backup to read; `None` lists them.
+    pub device: Option<Account>,
+    pub offset: u64,
+}
+
+impl Query {
+    pub fn sign(&self, peers: Peers<'_>, sign: impl FnOnce(&[u8; 32]) -> Signature) -> Vec<u8> {
+        encode(&context(peers), &[], self, sign)
+    }
+
+    /// Returns it with its signer.
+    #[must_use]
+    pub fn verify(bytes: &[u8], peers: Peers<'_>) -> Option<(Self, Account)> {
+        let (query, signer, grant) = decode(&context(peers), bytes)?;
+        grant.is_empty().then_some((query, signer))
+    }
+}
