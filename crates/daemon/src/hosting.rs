@@ -2,7 +2,7 @@
 
 use std::{net::IpAddr, sync::Arc, time::Duration};
 
-use anyhow::{anyhow, bail, ensure};
+use anyhow::{Context as _, anyhow, bail, ensure};
 use ourspace_http::{
     HttpError,
     client::{Ask, Limits},
@@ -148,7 +148,10 @@ pub(crate) async fn call(parts: &Parts, call: HostCall) -> Result<Value> {
                     private: true,
                 },
             )
-            .await?;
+            .await
+            .with_context(|| {
+                format!("could not connect to {origin}; check its name, and this computer's clock")
+            })?;
             ensure!(
                 response.status == 200 && response.body.len() < 100,
                 "{origin} is not an OurSpace mirror"

@@ -77,12 +77,7 @@ fn the_phrase_alone_finds_the_backup_with_messages_but_not_the_successor_phrase(
         "restore",
         &restore(&shell, &pasted, &["--peer", &bea.listen]).json(),
     );
-    let has_phrases = |shell: &Shell| {
-        shell.run(&["phrases", "--json"]).out.contains(&format!(
-            "\"{}\"",
-            words.successor.split(' ').next().unwrap()
-        ))
-    };
+    let has_phrases = |shell: &Shell| shell.run(&["phrases"]).ok().contains(&words.successor);
     assert!(has_phrases(&ada.shell) && !has_phrases(&shell));
     assert_ne!(device(&shell), device(&ada.shell));
     let restored = without_tox(shell);
@@ -165,10 +160,22 @@ fn an_empty_device_replaces_no_backup_and_an_altered_one_is_refused() {
 }
 
 #[test]
-fn turning_the_vault_off_deletes_the_backup() {
+fn turning_backups_or_the_vault_off_holds_for_all_devices() {
     let mirror = mirror();
-    let ada = user_of(&mirror);
-    ada.shell.run(&["host", "backup"]).ok();
+    let code = &code(&mirror.shell);
+    let shell = Shell::new();
+    let [second, ada] = [shell.link_device(), shell].map(|shell| join(shell, code));
+    ada.shell.run(&["host", "wait"]).ok();
+    assert!(folder(&mirror, &ada).exists());
+    second.shell.run(&["host", "backup", "off"]).ok();
+    ada.post(&["A change"]);
+    assert_eq!(
+        ada.shell.json(&["host", "wait"])["hosts"][0]["backup"]["enabled"],
+        false
+    );
+    assert!(!folder(&mirror, &ada).exists());
+    second.shell.run(&["host", "backup", "on"]).ok();
+    drop(second);
     assert!(folder(&mirror, &ada).exists());
     ada.shell.run(&["vault", "off"]).ok();
     until("the deletion", || !folder(&mirror, &ada).exists());
@@ -176,20 +183,50 @@ fn turning_the_vault_off_deletes_the_backup() {
 }
 
 #[test]
-fn three_devices_keep_their_backups() {
+fn an_encrypted_directory_comes_back_encrypted() {
     let mirror = mirror();
     let code = &code(&mirror.shell);
-    let mut ada = join(Shell::new(), code);
+    let (words, shell) = Phrases::create();
+    shell.run(&["encryption", "on"]).ok();
+    let ada = join(shell, code);
+    ada.shell.run(&["mute", "--word", "election"]).ok();
     ada.shell.run(&["host", "backup"]).ok();
-    ada.stop();
-    for _ in 0..3 {
-        join(ada.shell.link_device(), code)
-            .shell
-            .run(&["host", "backup"])
-            .ok();
+    let shell = Shell::empty();
+    restore(&shell, &words.recovery, &["--mirror", code]).ok();
+    assert_eq!(shell.json(&["encryption"])["on"], true);
+    assert!(shell.run(&["mute"]).ok().contains("election"));
+}
+
+#[test]
+fn three_devices_keep_their_backups_and_a_move_does_not_drop_the_largest() {
+    let mirror = mirror();
+    let code = &code(&mirror.shell);
+    let elsewhere = self::code(&self::mirror().shell);
+    let (words, shell) = Phrases::create();
+    let mut ada = join(shell, code);
+    for seed in 0..20 {
+        send(&ada, &mirror.account, &long_text(seed)[..7_000]);
     }
+    ada.shell.run(&["host", "backup"]).ok();
+    ada.kill();
+    let [.., last] = [(); 3].map(|()| {
+        let other = join(words.restore().1, code);
+        other.shell.run(&["host", "backup"]).ok();
+        other
+    });
     assert_eq!(folder(&mirror, &ada).read_dir().unwrap().count(), 3);
-    assert!(!folder(&mirror, &ada).join(device(&ada.shell)).exists());
+    assert!(folder(&mirror, &ada).join(device(&ada.shell)).exists());
+    ada.shell
+        .run(&["host", "remove", text(&status(&ada)["hosts"][0]["id"])])
+        .ok();
+    ada.start();
+    until("the refusal", || {
+        last.shell.run(&["host", "backup"]).ok();
+        last.shell
+            .run(&["host", "move", &elsewhere])
+            .err
+            .contains("earlier device")
+    });
 }
 
 /// `OURSPACE_SOAK_KILLS` sets the number of kills.

@@ -116,6 +116,15 @@ fn a_website_has_its_users_theme_and_nothing_private_or_removed() {
         image
     );
     assert!(curl(&club.shell, &[image]).starts_with("HTTP/1.1 404"));
+    ada.start();
+    assert_ne!(
+        ada.shell.json(&["host", "wait"])["hosts"][0]["removed_files"],
+        0
+    );
+    assert_eq!(
+        club.shell.json(&["host", "quota", "@ada", "1GB"])["mirror"]["full"],
+        false
+    );
     assert_eq!(
         club.shell.json(&["host", "dismiss", "--all"])["mirror"]["reports"],
         json!([])
@@ -123,11 +132,18 @@ fn a_website_has_its_users_theme_and_nothing_private_or_removed() {
     club.shell.run(&["host", "remove", "@ada"]).ok();
     until("the removal", || get("/@ada/").starts_with("HTTP/1.1 404"));
 
+    assert!(get("/@bea/").starts_with("HTTP/1.1 200"));
+}
+
+#[test]
+fn idle_connections_hold_up_no_visitor() {
+    let club = club();
+    let origin = text(&https(&club)["origin"]).to_owned();
     let _idle =
         Vec::from_iter((0..600).map(|_| {
             TcpStream::connect(origin.replace("https://localhost", "127.0.0.1")).unwrap()
         }));
-    assert!(get("/@bea/").starts_with("HTTP/1.1 200"));
+    assert!(curl(&club.shell, &[&origin]).starts_with("HTTP/1.1 200"));
     assert!(
         ["name", "port", "certificate"]
             .iter()
@@ -161,6 +177,25 @@ fn web_links_work_in_the_app_after_the_mirror_is_gone() {
     until("the friendship", || {
         ada.shell.json(&["friend"])[0]["state"] == "friends"
     });
+}
+
+#[test]
+fn urls_from_the_address_bar_name_the_account_and_its_article() {
+    let club = club();
+    let (ada, site) = member(&club, "Ada");
+    fs::write(ada.shell.folder().join("a.md"), "# Über Gent\n\nText").unwrap();
+    ada.shell.run(&["article", "a.md"]).ok();
+    ada.shell.run(&["host", "wait"]).ok();
+    let (mut bea, _) = member(&club, "Bea");
+    bea.shell.env.clone_from(&club.shell.env);
+    bea.shell.run(&["friend", "add", &site]).ok();
+    assert_eq!(bea.shell.json(&["friend"])[0]["account"], ada.account);
+    let article = &format!("{site}%C3%BCber-gent/");
+    until("the article", || {
+        bea.shell.run(&["show", article]).out.contains("Text")
+    });
+    bea.shell.run(&["reply", article, "Nice"]).ok();
+    until("the reply", || ada.answers(article) == ["Nice"]);
 }
 
 #[test]

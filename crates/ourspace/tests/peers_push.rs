@@ -91,6 +91,7 @@ fn leave(user: &mut Node, other: &Node, status: &str) -> Service {
 fn a_group_message_alerts_once_and_nothing_muted_does() {
     let mut mirror = mirror();
     let [mut ada, bea] = [(); 2].map(|()| user_of(&mirror));
+    follow_each_other(&ada, &bea);
     let group = create(&[&ada, &bea]);
     let [quiet, loud] =
         ["Quiet", "Loud"].map(|text| format!("ourspace:{}/{}", ada.account, ada.post(&[text])));
@@ -122,6 +123,7 @@ fn a_message_alerts_but_no_receipt_and_the_user_learns_of_a_failure() {
     let mirror = mirror();
     let [mut ada, mut bea, cy] = [(); 3].map(|()| user_of(&mirror));
     follow_each_other(&bea, &cy);
+    follow_each_other(&ada, &bea);
     let group = create(&[&ada, &bea]);
     ada.shell
         .run(&["message", "settings", &group, "--mute"])

@@ -376,6 +376,9 @@ pub struct Response {
     /// Whether it refuses text for lack of quota.
     #[doc(hidden)]
     pub over_quota: bool,
+    /// How many of `files` its operator has removed.
+    #[doc(hidden)]
+    pub removed: u64,
     /// The version of the device's alert rules that it has.
     #[doc(hidden)]
     pub rules: Option<Blob>,
@@ -385,6 +388,12 @@ pub struct Response {
     /// When the device's backup was made.
     #[doc(hidden)]
     pub backup: Option<Millis>,
+    /// Whether the user has deleted their backups, on any device, and has not asked for one since.
+    #[doc(hidden)]
+    pub backups_off: bool,
+    /// Whether it has a much larger backup of a device that no longer uses it.
+    #[doc(hidden)]
+    pub has_orphan: bool,
     /// For a [`backup::Query`]: the descriptors, or one part.
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Vec::is_empty")]

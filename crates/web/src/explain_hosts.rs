@@ -50,6 +50,9 @@ impl Explain {
             host.guests
                 .map(|left| self.0.n("host-guests", left as usize)),
         );
+        all.extend(
+            (host.removed_files > 0).then(|| self.0.n("host-files-removed", host.removed_files)),
+        );
         all.extend(host.moving.then(|| self.0.t("host-moving")));
         all
     }
@@ -89,7 +92,7 @@ impl Explain {
             backup.created.as_deref().and_then(parse_rfc3339),
         ) {
             (Some(problem), _) if !backup.pending => self.0.x("host-backup-failed", problem),
-            _ if !backup.enabled => self.0.t("host-backup-off"),
+            (_, None) if !backup.enabled => self.0.t("host-backup-off"),
             (_, Some(time)) if !backup.pending => self.0.x("host-backup-last", &self.0.day(time)),
             _ => self.0.t("host-backup-pending"),
         };

@@ -57,7 +57,7 @@ impl Node {
             code,
             NewHost {
                 contacts,
-                backup: true,
+                backup: self.hosts().suggests_backup()?,
                 handle: None,
                 replace: false,
             },

@@ -10,6 +10,7 @@ use ourspace_protocol::{
 
 use super::{Node, Wake};
 use crate::{
+    account::{self, Origin},
     blog::website::hosted,
     hosting::{
         HostCall, HostError, HostPairing, NewHost, NodeAddresses, backup_schedule,
@@ -66,6 +67,24 @@ impl Hosts<'_> {
             .ok_or(id.map_or(HostError::WhichMirror, |_| HostError::Unknown))
     }
 
+    /// Whether a new mirror should keep a backup, unless the user says. It should not if they have declined it so
+    /// far, have turned the vault off, or have a wallet in place of a recovery phrase.
+    pub fn suggests_backup(self) -> Result<bool> {
+        let all = self.all()?;
+        let home = self.0.home();
+        Ok((all.is_empty() || all.iter().any(|one| one.backup.enabled))
+            && account::origin(home)? != Some(Origin::Elsewhere)
+            && !vault::is_off(home.store().read()?.private()?)?)
+    }
+
+    /// Has every mirror delete the user's backups.
+    pub(super) fn delete_backups(self) -> Result<()> {
+        self.all()?
+            .iter()
+            .filter(|host| host.response.usage.is_some())
+            .try_for_each(|host| self.set_backup(Some(&host.peer), false))
+    }
+
     /// Pairs with a mirror.
     pub fn add(
         self,
@@ -89,16 +108,19 @@ impl Hosts<'_> {
             return Err(HostError::TooMany);
         }
         others.retain(|_| replace);
-        // A move does not undo the choice against a backup.
-        host.backup.enabled =
-            backup && (others.is_empty() || others.iter().any(|one| one.backup.enabled));
-
+        if others
+            .iter()
+            .any(|one| one.response.has_orphan && one.failure.is_none())
+        {
+            return Err(HostError::OrphanedBackup);
+        }
         let mut request = Request::default();
         request.pair = Some(code.secret);
         request.action = handle
             .or_else(|| others.iter().find_map(|one| one.response.handle.clone()))
             .map(Action::Handle);
         host.response = self.0.send_to_host(&host, &request)?;
+        host.backup.enabled = backup && host.response.usage.is_some() && !host.response.backups_off;
         self.0.home().write(|writer| {
             for old in &others {
                 client::update(writer, &old.peer, |old| {
@@ -149,6 +171,7 @@ impl Hosts<'_> {
         }
         self.0.change_host(&host.peer, |mut host| {
             host.backup.enabled = enabled;
+            host.backup.is_chosen = enabled;
             host.backup.requests += 1;
             host
         })
@@ -163,7 +186,10 @@ impl Hosts<'_> {
                     || host.backup.summary != backup_schedule::summary(&reader, self.0.account())?)
             {
                 drop(reader);
-                self.set_backup(Some(&host.peer), true)?;
+                self.0.change_host(&host.peer, |mut host| {
+                    host.backup.requests += 1;
+                    host
+                })?;
             }
         }
         Ok(())

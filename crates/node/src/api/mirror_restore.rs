@@ -41,6 +41,8 @@ type Result<T> = std::result::Result<T, HostError>;
 const SEARCH_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long the search goes on for a newer backup on another mirror.
 const SETTLE: Duration = Duration::from_secs(3);
+/// How soon a peer is asked again.
+const REPEAT: Duration = Duration::from_secs(15);
 const PAUSE: Duration = Duration::from_secs(1);
 /// The attempts for each part, so that a long download survives a restart of the mirror.
 const ATTEMPTS: u32 = 5;
@@ -166,8 +168,13 @@ impl MirrorRestore<'_> {
         let mut asked = BTreeSet::new();
         let mut found = Vec::new();
         node.daemon().find(account, Vec::new());
+        let mut repeat = Instant::now() + REPEAT;
         while Instant::now() < deadline {
             sleep(PAUSE);
+            if repeat < Instant::now() {
+                repeat += REPEAT;
+                asked.clear();
+            }
             let profile = node
                 .home()
                 .store()
@@ -212,14 +219,15 @@ impl MirrorRestore<'_> {
             created: one.descriptor.created,
             size: one.descriptor.size,
         }));
-        let newest = list
+        let newest = &all
             .first()
-            .ok_or(HostError::NoBackup(self.key.address()))?;
+            .ok_or(HostError::NoBackup(self.key.address()))?
+            .descriptor;
         let position = match self.device {
             Some(device) => list.iter().position(|one| one.device == device),
-            None => list
+            None => all
                 .iter()
-                .all(|one| one.size - one.size / 10 <= newest.size)
+                .all(|one| newest.covers(&one.descriptor))
                 .then_some(0),
         };
         let Some(position) = position else {

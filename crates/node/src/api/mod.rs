@@ -73,6 +73,7 @@ mod tokens;
 mod tor;
 mod views;
 pub(crate) mod website;
+mod website_urls;
 
 #[doc(hidden)]
 pub use self::{

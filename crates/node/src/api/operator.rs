@@ -41,7 +41,7 @@ impl Operator<'_> {
 
     /// Deletes and blocks the file at a URL in all its sizes, or the files of the post there.
     pub fn remove_file(self, url: &str) -> Result<()> {
-        let files = takedown::files_at(&self.0.home().store().read()?, url)?;
+        let files = takedown::files_at(&self.0.home().store().read()?, &self.0.complete_url(url)?)?;
         files.first().ok_or(HostError::NoFile)?;
         self.0.writable(|node| {
             files

@@ -91,6 +91,12 @@ impl Node {
             }
             own_state::set_vault(session, on)
         });
+        if !on
+            && changed.is_ok()
+            && let Err(error) = self.hosts().delete_backups()
+        {
+            tracing::warn!(%error, "could not have your mirrors delete your backups");
+        }
         self.changed(changed.map(drop))
     }
 

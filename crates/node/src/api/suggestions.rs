@@ -117,7 +117,9 @@ impl Node {
                 (self.account_of(&Who::Name(name.clone()))?, &peers[..])
             }
             FollowTarget::Handle(name) => (self.account_of(&Who::Name(name.clone()))?, &[][..]),
-            FollowTarget::WebFeed(_) => return Err(LookError::WebFeed),
+            FollowTarget::WebFeed(url) => {
+                (self.account_at(url).ok_or(LookError::WebFeed)?, &[][..])
+            }
         };
         if !peers.is_empty() {
             self.dial_link(peers);

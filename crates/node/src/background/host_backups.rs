@@ -14,8 +14,8 @@ use crate::{
         backup_schedule::summary,
         client::{self, Host},
     },
-    identity::Identity,
-    recovery::backup::for_mirror,
+    identity::{Identity, vault},
+    recovery::backup::{automatic, for_mirror},
 };
 
 const INTERVAL: Duration = Duration::from_millis(500);
@@ -48,8 +48,12 @@ impl Node {
         };
         let is_wanted = host.keeps_backup(&reader)?;
         let is_kept = host.response.backup.is_some();
+        let is_due = is_wanted
+            || host.backup.requests > 0
+            || host.backup.failures > 0
+            || is_kept && vault::is_off(reader.private()?)?;
         // A stale copy of the data directory must not replace a newer backup.
-        if !is_wanted && !is_kept && host.backup.requests == 0 || self.home().is_paused()? {
+        if !is_due || self.home().is_paused()? {
             return Ok(None);
         }
         let summary = summary(&reader, self.account())?;
@@ -67,6 +71,10 @@ impl Node {
         };
         let record = |stored: Option<Host>| {
             let mut new = stored?;
+            // The choice was made on another device meanwhile.
+            if new.backup == Default::default() && is_wanted {
+                return Some(new);
+            }
             let schedule = &mut new.backup;
             schedule.requests = schedule.requests.saturating_sub(host.backup.requests);
             schedule.attempted = self.now();
@@ -84,15 +92,20 @@ impl Node {
                 && response.backup.is_some() == is_wanted
             {
                 schedule.failures = 0;
+                schedule.is_chosen &= !host.backup.is_chosen;
                 schedule.summary = summary;
                 new.response.backup = response.backup;
                 new.response.usage = response.usage;
+                new.response.has_orphan = response.has_orphan;
             }
             Some(new)
         };
         self.home()
             .store()
             .write(|writer| client::update(writer, peer, record))?;
+        if is_wanted && result.is_ok() {
+            automatic::note_backup(self.home(), self.now())?;
+        }
         self.refresh_clients();
         Ok(None)
     }
@@ -112,6 +125,7 @@ impl Node {
                     descriptor: signed.clone(),
                     offset,
                     data,
+                    requested: host.backup.is_chosen,
                 }),
             )?;
         }

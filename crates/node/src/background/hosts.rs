@@ -18,6 +18,7 @@ use crate::{
     hosting::{
         HostCall, HostError, HostState, NodeAddresses,
         alert_rules::Outline,
+        backup_schedule::Schedule,
         client::{self, Host},
     },
     identity::Identity,
@@ -127,6 +128,9 @@ impl Node {
         }
         let repeats = last.map_or(0, |last| last.repeats.saturating_add(1));
         let mut new = self.exchange(host.clone(), &request, fingerprint)?;
+        if new.response.backups_off && new.failure.is_none() && !new.backup.is_chosen {
+            new.backup = Schedule::default();
+        }
         new.leaving |= is_replaced && connected.is_some_and(|since| since.elapsed() >= HANDOVER);
         let has_left = host.leaving && new.failure != Some(Refusal::Other)
             || (host.leaving || is_replaced) && repeats >= LEAVE_ATTEMPTS;

@@ -83,6 +83,19 @@ impl Backups {
         describe(&self.path(device)).map(|(one, _)| one.created)
     }
 
+    /// Whether a device's backup fails to cover one that is of none of the `current` devices.
+    pub(super) fn has_orphan(&self, device: Account, current: &[Account]) -> bool {
+        let orphans = self
+            .list()
+            .into_iter()
+            .filter(|(path, _)| current.iter().all(|one| self.path(*one) != *path));
+        orphans
+            .filter_map(|(path, _)| describe(&path))
+            .any(|(orphan, _)| {
+                describe(&self.path(device)).is_none_or(|(own, _)| !own.covers(&orphan))
+            })
+    }
+
     pub(super) fn delete(&self) -> io::Result<()> {
         match self.0.exists() {
             true => fs::remove_dir_all(&self.0),
@@ -111,6 +124,11 @@ impl Backups {
     fn others(&self, device: Account) -> [Vec<(PathBuf, u64)>; 2] {
         let mut staying = self.list();
         staying.retain(|(path, _)| *path != self.path(device));
+        // Besides the latest, the largest stays: it may be the only one with the history.
+        staying
+            .get_mut(1..)
+            .unwrap_or_default()
+            .sort_by_key(|(_, size)| Reverse(*size));
         let displaced = staying.split_off(staying.len().min(MAX_BACKUPS - 1));
         [staying, displaced]
     }

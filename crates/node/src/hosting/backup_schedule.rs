@@ -15,6 +15,9 @@ const FIRST_RETRY: Millis = 5_000;
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Schedule {
     pub(crate) enabled: bool,
+    /// Whether the user has turned it on since the last success, which overrides an earlier choice on another device.
+    #[serde(default)]
+    pub(crate) is_chosen: bool,
     /// Counts the user's requests that are still open: to send a backup now or, while it is off, to delete them.
     pub(crate) requests: u32,
     pub(crate) attempted: Millis,

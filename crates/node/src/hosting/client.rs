@@ -263,6 +263,7 @@ impl Host {
             handle: response.handle.clone(),
             website: self.website(own),
             guests: response.guests,
+            removed_files: response.removed,
             moving: self.successor.is_some(),
             accounts: request.accounts.len(),
             skipped,

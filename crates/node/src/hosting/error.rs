@@ -87,7 +87,9 @@ pub enum HostError {
     )]
     WhichMirror,
     /// The URL names no file of a user.
-    #[error("no such file: give the URL of an image, another file or a post on a user's website")]
+    #[error(
+        "no such file: give the URL of an image, another file or a post with files on a user's website; text goes only with its author, by `ourspace host remove`"
+    )]
     NoFile,
     /// A file could not be read or written.
     #[error(transparent)]
@@ -100,13 +102,18 @@ pub enum HostError {
         "the recovery phrase would open this backup, so it needs the vault: run `ourspace vault on` first"
     )]
     VaultOff,
+    /// Leaving the mirror would delete a backup that this device cannot replace.
+    #[error(
+        "your mirror has a larger backup of an earlier device, which a move would delete: restore it with `ourspace --home NEW restore --mnemonic -`, or give it up with `ourspace host backup off` and then `on`"
+    )]
+    OrphanedBackup,
     /// No mirror with a backup was found.
     #[error(
         "found no backup of {0}: check that this is your account, and name your mirror with --mirror; `ourspace init --mnemonic -` works without a backup"
     )]
     NoBackup(Account),
     /// The newest backup is not the largest, or the chosen device has none.
-    #[error("choose one of your devices' backups with --device; a larger one has more history: {}", Vec::from_iter(.0.iter().map(ToString::to_string)).join(", "))]
+    #[error("choose one of your devices' backups with --device. The newest comes first, but a device that was set up later lacks earlier messages: {}", Vec::from_iter(.0.iter().map(ToString::to_string)).join(", "))]
     WhichBackup(Vec<KeptBackup>),
     /// The text is not a Web Push subscription.
     #[error(

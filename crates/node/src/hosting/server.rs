@@ -145,6 +145,7 @@ fn pair(
         code,
         epoch: 0,
         devices: BTreeMap::new(),
+        backups_off: false,
     });
     (user.code, user.quota) = (code, quota.unwrap_or(user.quota));
     writer.put_setting(CODES, &codes)?;
@@ -161,8 +162,9 @@ pub(crate) fn handle_backup(
     let usage = || {
         let reader = home.store().read()?;
         let user = reader
-            .setting(&key(grant.account))?
-            .ok_or(Refusal::NotPaired)?;
+            .setting::<User>(&key(grant.account))?
+            .filter(|user| !user.backups_off)
+            .ok_or(Refusal::Other)?;
         Ok(quota::usage(home, reader.private()?, &user)?)
     };
     match &request.action {

@@ -13,7 +13,7 @@ use super::{
     HostError, HostedUser, MirrorStatus, NodeAddresses, PageReport,
     backup_files::Backups,
     guests, quota,
-    user::{MAX_USERS, User, key, users},
+    user::{MAX_USERS, User, is_user, key, users},
 };
 use crate::{
     home::{Home, disk},
@@ -46,19 +46,26 @@ pub(crate) fn report(
     response.has_root = trees
         .iter()
         .any(|tree| tree.state != TreeState::Refused && tree.root.cid.to_string() == request.root);
-    (response.files, response.used) = (media.files_here, media.bytes_here);
+    let (removed, bytes) = reader.denied_media(account)?;
+    response.removed = removed;
+    response.files = media.files_here + removed;
+    response.used = media.bytes_here.saturating_add(bytes);
     if let Some(mut user) = reader.setting::<User>(&key(account))? {
         let usage = Usage {
             media: media.bytes_here,
             ..quota::usage(home, reader.private()?, &user)?
         };
+        let backups = Backups::of(home, account);
+        response.has_orphan =
+            backups.has_orphan(grant.device, &Vec::from_iter(user.devices.keys().copied()));
+        response.backups_off = user.backups_off;
         let device = user.devices.remove(&grant.device).unwrap_or_default();
         response.quota = usage.media_limit();
         response.usage = Some(usage);
         response.over_quota = is_text_limited(&reader, account)?;
         response.rules = device.rules;
         response.alert_problem = device.alert_problem.map(|(_, cause)| cause);
-        response.backup = Backups::of(home, account).created(grant.device);
+        response.backup = backups.created(grant.device);
     }
     response.full = response.over_quota
         || disk::is_full(home.path())
@@ -72,10 +79,16 @@ pub(crate) fn report(
     Ok(response)
 }
 
-/// Whether a user's quota holds up their text, or has no room for that of other feeds.
+/// Whether a user's quota holds up their text, or that of a feed which is kept for them and may have messages.
 fn is_text_limited(reader: &Reader<'_>, user: Account) -> Result<bool, StoreError> {
-    Ok(text_limit::is_reached(reader, user)?
-        || matches!(reader.private()?.hosted_limits(user)?, Some((0, _))))
+    for feed in text_limit::held_up(reader)? {
+        if feed == user
+            || !is_user(reader, feed)? && reader.private()?.users_of_feed(feed)?.contains(&user)
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Whether some of a user's media is missing, and is not being downloaded.
@@ -85,8 +98,11 @@ fn is_full(home: &Home, reader: &Reader<'_>, account: Account) -> Result<bool, R
         .trees(account)?
         .iter()
         .all(|tree| tree.state == TreeState::Whole);
-    Ok(reader.lacks_media(account)?
-        && (has_ended || mirror::is_paused(home)? || DiskProblem::noticed(home)?.is_some()))
+    let media = reader.media(account)?;
+    Ok(
+        media.files > media.files_here + reader.denied_media(account)?.0
+            && (has_ended || mirror::is_paused(home)? || DiskProblem::noticed(home)?.is_some()),
+    )
 }
 
 pub(crate) fn status(home: &Home, node: Option<&NodeAddresses>) -> Result<MirrorStatus, ReadError> {

@@ -30,6 +30,8 @@ pub(crate) struct User {
     /// The epoch of the devices' grants.
     pub(crate) epoch: u64,
     pub(crate) devices: BTreeMap<Account, Device>,
+    #[serde(default)]
+    pub(super) backups_off: bool,
 }
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -80,6 +82,13 @@ impl User {
         peer.clone_into(&mut device.peer);
         if device.seen.abs_diff(now) > HOUR {
             device.seen = now;
+        }
+        match &request.action {
+            Some(Action::DeleteBackups {}) => self.backups_off = true,
+            Some(Action::Backup(part)) if part.requested && part.offset == 0 => {
+                self.backups_off = false
+            }
+            _ => {}
         }
         if let Some(Action::Rules(rules)) = &request.action {
             device.rules = Some(rules.version.clone());

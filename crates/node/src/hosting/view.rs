@@ -56,6 +56,8 @@ pub struct HostView {
     pub guests: Option<u32>,
     /// Whether the user is moving away from it.
     pub moving: bool,
+    /// The number of the user's files that its operator has removed.
+    pub removed_files: u64,
     /// Its multiaddrs.
     pub addresses: Vec<String>,
 }

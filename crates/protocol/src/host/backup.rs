@@ -26,9 +26,17 @@ pub struct Descriptor {
     pub hash: Blob,
     /// Its key, encrypted to the account key.
     pub key: String,
+    /// The device that first backed up this data directory. A restored one keeps it, and so supersedes its source.
+    pub lineage: Account,
 }
 
 impl Descriptor {
+    /// Whether it is likely to have what an older backup has: it descends from that, or is about as large.
+    #[must_use]
+    pub fn covers(&self, older: &Self) -> bool {
+        self.lineage == older.lineage || older.size - older.size / 10 <= self.size
+    }
+
     pub fn sign(&self, grant: &SignedGrant, sign: impl FnOnce(&[u8; 32]) -> Signature) -> Blob {
         Blob(encode(CONTEXT, &grant.to_bytes(), self, sign))
     }
@@ -47,6 +55,8 @@ pub struct Part {
     pub descriptor: Blob,
     pub offset: u64,
     pub data: Blob,
+    /// Whether the user has asked for this backup, which turns backups on again.
+    pub requested: bool,
 }
 
 /// A request that the account key signs, because the user has no device.

@@ -1,6 +1,6 @@
 //! Media statistics of a feed: how much it references and how much of that is stored.
 
-use ourspace_protocol::account::Account;
+use ourspace_protocol::{account::Account, carrier::codec_of, dag::Cid};
 use rusqlite::Connection;
 
 use crate::{
@@ -39,6 +39,26 @@ impl Reader<'_> {
     pub fn lacks_media(&self, account: Account) -> Result<bool, StoreError> {
         let conn = self.conn()?;
         number(conn, account)?.map_or(Ok(false), |number| lacks_media(conn, number))
+    }
+
+    /// The number and the bytes of a feed's files that are on the deny-list.
+    #[doc(hidden)]
+    pub fn denied_media(&self, account: Account) -> Result<(u64, u64), StoreError> {
+        let conn = self.conn()?;
+        let mut find = conn.prepare_cached("SELECT digest, max(size) FROM file_use INDEXED BY file_use_account
+             WHERE account = ? AND uses > 0 AND EXISTS (SELECT 1 FROM denied_cid)
+               AND NOT EXISTS (SELECT 1 FROM block WHERE block.digest = file_use.digest) GROUP BY digest")?;
+        let mut rows = find.query([number(conn, account)?])?;
+        let mut files = 0;
+        let mut bytes = 0_u64;
+        while let Some(row) = rows.next()? {
+            let size = row.get::<_, i64>(1)?.unsigned_abs();
+            if self.denies(&Cid::from_digest(codec_of(size), row.get(0)?))? {
+                files += 1;
+                bytes = bytes.saturating_add(size);
+            }
+        }
+        Ok((files, bytes))
     }
 
     /// Bytes of stored media in an account's feed, including files shared with other feeds.

@@ -191,7 +191,7 @@ pub(super) struct NewHost {
     /// Whether to stop using the other mirrors once this one has everything.
     #[serde(default)]
     replace: bool,
-    /// Whether it keeps this device's backup, which the recovery phrase opens; true by default.
+    /// Whether it keeps this device's backup, which the recovery phrase opens. By default it does, unless the other mirrors do not.
     backup: Option<bool>,
 }
 
@@ -264,7 +264,7 @@ fn add(call: &ApiCall) -> Result<Answer, Problem> {
         &code,
         hosting::NewHost {
             contacts,
-            backup: backup.unwrap_or(true),
+            backup: backup.unwrap_or(node.hosts().suggests_backup()?),
             handle: handle.as_deref(),
             replace,
         },

@@ -236,8 +236,9 @@ const RESPONSES: &[Entry] = schemas! {
 const REQUESTS: &[Entry] = schemas! {
     /// An address book.
     "address_book_file" as AddressBookFile: super::contacts::BookFile;
-    /// Where phone alerts go.
+    /// A browser that gets alerts.
     "push_subscription" as PushSubscription: super::hosts::Subscription;
+    /// Where phone alerts go.
     "alert_topic" as AlertTopic: super::hosts::Topic;
     /// Omitted fields are unchanged.
     "apps_change" as AppsChange: super::apps::AppsChange;
@@ -389,8 +390,9 @@ const PARAMETERS: &[Entry] = schemas! {
     "login" as Login: String;
     /// The ID of a direct message.
     "message_id" as MessageId: String;
-    /// A mirror's peer ID.
+    /// The ID of a browser that gets alerts.
     "browser" as BrowserId: String;
+    /// A mirror's peer ID.
     "mirror" as Mirror: String;
     /// The ID of a visitor's report.
     "report" as ReportId: u32;

@@ -196,6 +196,7 @@ known!(
         HostError::NoBackup(_) => Some("return-mirror-none"),
         HostError::WhichBackup(_) => Some("return-mirror-which"),
         HostError::VaultOff => Some("host-backup-vault"),
+        HostError::OrphanedBackup => Some("host-backup-orphan"),
         HostError::NoFile => Some("host-no-file"),
         HostError::Topic => Some("ntfy-invalid"),
         _ => None,

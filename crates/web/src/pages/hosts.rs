@@ -18,6 +18,7 @@ const PATH: &str = "/settings/mirror";
 struct Page {
     shell: Shell,
     tor_only: bool,
+    suggests_backup: bool,
     /// A new guest code, after its instructions.
     code: Option<(String, String)>,
     /// Each mirror, after its state and details.
@@ -94,6 +95,7 @@ fn render(request: &PageRequest, code: Option<HostPairing>) -> Result<Response, 
     };
     html(&Page {
         shell: request.shell(&request.view(&snapshot)?, "settings", words.t("mirror"))?,
+        suggests_backup: request.node().hosts().suggests_backup()?,
         tor_only: snapshot.is_tor_only()?,
         hosts: request
             .node()

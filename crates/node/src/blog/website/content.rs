@@ -299,6 +299,14 @@ impl Website {
         }
     }
 
+    /// The article that is or was at a path.
+    pub(crate) fn article_at(&self, path: &str) -> Option<ItemId> {
+        match self.pages.get(path)? {
+            Page::Article(at) | Page::Moved(at) => Some(self.articles[*at].item.id),
+            _ => None,
+        }
+    }
+
     /// A shared slug goes to the article that sets it, or else to the oldest.
     fn place_articles(&mut self) {
         let mut order: Vec<usize> = (0..self.articles.len()).rev().collect();

@@ -25,8 +25,8 @@ use crate::{
 pub(super) const MAX_SLOTS: usize = 256;
 /// The number of outbox carriers of release 0.2.0.
 const LEGACY: usize = 4;
-/// How long a message is news to the others after Tox has taken it to one device.
-const NEWS_AGE: Millis = 15_000;
+/// How long a message is new to the others after Tox has taken it to one device.
+const HINT_AGE: Millis = 15_000;
 
 /// What a carrier holds: envelopes, or pair keys if it has no items.
 #[derive(Default, Serialize, Deserialize)]
@@ -273,7 +273,7 @@ impl<'s, 'a> Outbox<'s, 'a> {
         Ok(Paired { serials, keys })
     }
 
-    /// The hints of the conversations in which these items are news. What is encrypted again later has none.
+    /// The hints of the conversations in which these items are new messages. What is encrypted again later has none.
     fn hints(&self, readers: &[Reader], items: &[&Item]) -> Result<Vec<Key>, StoreError> {
         let Session {
             private, own, now, ..
@@ -283,12 +283,12 @@ impl<'s, 'a> Outbox<'s, 'a> {
         };
         let mut peers = BTreeSet::new();
         for item in items {
-            let is_news = |one: &StoredMessage| {
+            let is_new = |one: &StoredMessage| {
                 one.outgoing
                     && !one.text.is_empty()
-                    && (one.status == Delivery::Waiting || one.date.abs_diff(now) < NEWS_AGE)
+                    && (one.status == Delivery::Waiting || one.date.abs_diff(now) < HINT_AGE)
             };
-            peers.extend(item.message(private)?.filter(is_news).map(|one| one.peer));
+            peers.extend(item.message(private)?.filter(is_new).map(|one| one.peer));
         }
         let mut keys = Vec::new();
         for peer in peers {

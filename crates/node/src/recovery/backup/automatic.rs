@@ -119,7 +119,7 @@ pub(crate) fn schedule(reader: &Reader<'_>) -> Result<BackupSchedule, StoreError
     })
 }
 
-pub(super) fn note_backup(home: &Home, now: Millis) -> Result<(), StoreError> {
+pub(crate) fn note_backup(home: &Home, now: Millis) -> Result<(), StoreError> {
     home.store().write(|writer| writer.put_setting(LAST, &now))
 }
 

@@ -26,6 +26,8 @@ use super::{
 };
 use crate::{account::phrases, home::Home};
 
+const LINEAGE: &str = "backup.lineage";
+
 pub(crate) fn hash(source: impl Read) -> io::Result<Blob> {
     let mut source = BufReader::with_capacity(1 << 16, source);
     let mut hash = Sha256::default();
@@ -49,12 +51,22 @@ pub(crate) fn create(
         }
         .into());
     }
+    let stored = home.store().read()?.setting(LINEAGE)?;
+    let lineage = stored.unwrap_or(grant.grant.device);
+    if stored.is_none() {
+        home.store()
+            .write(|writer| writer.put_setting(LINEAGE, &lineage))?;
+    }
     // A stolen recovery phrase must lead neither to the successor phrase nor to guesses of the password.
     let sources = Sources::collect(
         home,
         home.path(),
         false,
-        &[&phrases::setting(home.account()?), "account.json"],
+        &[
+            &phrases::setting(home.account()?),
+            "account.json",
+            "storage.json",
+        ],
     )?;
     let manifest = sources.manifest(home, false, now)?;
     let failed = || BackupError::file("write to", home.path());
@@ -83,6 +95,7 @@ pub(crate) fn create(
             size,
             hash,
             key,
+            lineage,
         },
     ))
 }
@@ -108,7 +121,8 @@ pub(crate) fn restore(
         != descriptor.hash
     {
         return Err(BackupError::Archive(
-            "it is not what your device signed".to_owned(),
+            "it is not what your device signed; if that has just sent a new one, try again"
+                .to_owned(),
         ));
     }
     file.rewind().map_err(SealError::Read)?;

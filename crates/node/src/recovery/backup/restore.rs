@@ -7,7 +7,10 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use ourspace_platform::fs::{create_private_dir, private_file, rename, rename_locked};
+use ourspace_platform::{
+    at_rest::{Header, Phase},
+    fs::{create_private_dir, private_file, rename, rename_locked},
+};
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::{Store, StoreError, Writer};
 use ourspace_wallet::{SecretKey, backup as sealed, device, keystore, successor::Successor};
@@ -94,9 +97,24 @@ pub(super) fn restore_with(
     }
     if let Some(key) = &manifest.storage_key {
         key.remember();
+        if account_key.is_some() {
+            // A mirror's backup has no wrapped keys, which are added below.
+            let header = Header {
+                id: key.id(),
+                phase: Phase::Encrypting,
+                for_account: String::new(),
+                for_password: None,
+            };
+            header
+                .save(&location)
+                .map_err(BackupError::file("write to", above))?;
+        }
     }
     let restored = check(&location, &manifest)?;
     account::encryption::rewrap(&restored, password)?;
+    if account_key.is_some() {
+        account::encryption::finish(&restored)?;
+    }
     republish::begin(&restored, Some(password), now, true)?;
     restored.store().write(suspend_tokens)?;
     drop(restored);

@@ -8,9 +8,11 @@ use ourspace_store::{Reader, StoreError};
 use super::error::MirrorError;
 use crate::home::Home;
 
-/// The setting with the bytes by which the last refused tree would have grown a feed.
+const REFUSED: &str = "host.refused/";
+
+/// The setting with an account, and the bytes by which its last refused tree would have grown its feed.
 pub(crate) fn setting(account: Account) -> String {
-    format!("host.refused/{account}")
+    format!("{REFUSED}{account}")
 }
 
 fn room(reader: &Reader<'_>, account: Account) -> Result<u64, StoreError> {
@@ -41,12 +43,19 @@ pub(super) fn check(home: &Home, account: Account, growth: u64) -> Result<(), Mi
         return Ok(());
     }
     home.store()
-        .write(|writer| writer.put_setting(&setting(account), &growth))?;
+        .write(|writer| writer.put_setting(&setting(account), &(account, growth)))?;
     Err(MirrorError::Paused)
 }
 
-/// Whether a feed is behind because of that.
-pub(crate) fn is_reached(reader: &Reader<'_>, account: Account) -> Result<bool, StoreError> {
-    let growth: u64 = reader.setting(&setting(account))?.unwrap_or(0);
-    Ok(growth > room(reader, account)? && !super::records::wanted_in(reader, account)?.is_empty())
+/// The feeds that are behind because of that.
+pub(crate) fn held_up(reader: &Reader<'_>) -> Result<Vec<Account>, StoreError> {
+    let mut all = Vec::new();
+    for (account, growth) in reader.settings_under::<(Account, u64)>(REFUSED)? {
+        if growth > room(reader, account)?
+            && !super::records::wanted_in(reader, account)?.is_empty()
+        {
+            all.push(account);
+        }
+    }
+    Ok(all)
 }

@@ -27,6 +27,7 @@ pub use card::{CARD, Card, Linked, card};
 pub use discover::discover;
 pub use error::WebFeedError;
 pub use follow::{WebFeedOptions, WebFeedView, follow, list_all, options_of, reconcile, unfollow};
+pub(crate) use person::account_at;
 pub use poll::{Polled, due, episodes, poll};
 
 #[doc(hidden)]

@@ -34,14 +34,27 @@ pub(super) async fn whose(
         return None;
     }
     let base = Url::parse(url).ok()?.join(".").ok()?;
-    let place = base.join(RECORD).ok()?;
+    Some((
+        account_at(web, base.as_str(), false, now).await?,
+        base.into(),
+    ))
+}
+
+/// The account of the signed record in the folder at a URL.
+pub(crate) async fn account_at(
+    web: &dyn Web,
+    base: &str,
+    private: bool,
+    now: Millis,
+) -> Option<Account> {
+    let place = format!("{base}{RECORD}");
     let ask = WebAsk {
         url: place.as_str(),
         accept: "*/*",
         etag: None,
         last_modified: None,
         limit: RECORD_BYTES,
-        private: false,
+        private,
     };
     let mut record = Vec::new();
     let answer = web.fetch(ask, &mut record).await.ok()?;
@@ -50,7 +63,7 @@ pub(super) async fn whose(
         highest_epoch: 0,
     };
     let record = verify(&record, context, &mut KnownGrants::new()).ok()?;
-    (answer.status == 200).then(|| (record.record().account, base.into()))
+    (answer.status == 200).then(|| record.record().account)
 }
 
 /// Replaces a web feed follow with a follow of the account, keeping its options.

@@ -98,8 +98,7 @@ pub(crate) fn run(context: &Context) -> Outcome {
         findings.extend(
             view.hosts
                 .iter()
-                .filter_map(|host| Explain::english().host_backup(host))
-                .filter(|backup| !backup.ok),
+                .filter_map(|host| Explain::english().host_backup(host)),
         );
         findings.extend(
             view.mirror

@@ -119,9 +119,8 @@ enum Action {
     },
     /// On a mirror: change a user's quota
     Quota {
-        /// The user's address
-        #[arg(value_parser = parse::account)]
-        address: Account,
+        /// The user's address or @handle
+        address: String,
         /// Their storage, e.g. 20GB
         #[arg(value_parser = parse::size)]
         size: u64,
@@ -179,21 +178,28 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             }
         }
         Action::Allowance { guests } => node.operator()?.set_allowance(*guests)?,
-        Action::RemoveFile { url } => node.operator()?.remove_file(url)?,
-        Action::Dismiss { report, .. } => node.operator()?.dismiss(*report)?,
-        Action::Remove { id } if id.starts_with('@') && context.is_mirror_only() => {
-            node.remove_user(node.operator()?.user(id)?)?
+        Action::RemoveFile { url } => {
+            node.operator()?.remove_file(url)?;
+            if !context.json {
+                context.output.say("Deleted and blocked.");
+            }
         }
+        Action::Dismiss { report, .. } => node.operator()?.dismiss(*report)?,
         Action::Wait => return show(&wait(&node, context)?, context),
         Action::Contacts { id, switch } => node.set_host_contacts(id, switch == "on")?,
-        Action::Remove { id } if context.is_mirror_only() => {
-            node.remove_user(parse::account(id).map_err(Failure::usage)?)?
-        }
+        Action::Remove { id } if context.is_mirror_only() => node.remove_user(user(&node, id)?)?,
         Action::Remove { id } => node.remove_host(id)?,
         Action::Pair { quota } => return show_code(&node.create_host_pairing(*quota)?, context),
-        Action::Quota { address, size } => node.set_user_quota(*address, *size)?,
+        Action::Quota { address, size } => node.set_user_quota(user(&node, address)?, *size)?,
     }
     show(&node.hosting()?, context)
+}
+
+fn user(node: &Node, text: &str) -> Result<Account, Failure> {
+    match parse::account(text) {
+        Err(_) if text.starts_with('@') => Ok(node.operator()?.user(text)?),
+        parsed => parsed.map_err(Failure::usage),
+    }
 }
 
 fn add(node: &Node, pairing: &Pairing, replace: bool, context: &Context) -> Result<(), Failure> {
@@ -205,12 +211,13 @@ fn add(node: &Node, pairing: &Pairing, replace: bool, context: &Context) -> Resu
     }
     let code = pairing.code.or_stdin("the pairing code")?;
     let contacts = !pairing.no_contacts && shares_contacts(pairing.yes, context)?;
-    if !pairing.no_backup && !context.json {
+    let offers_backup = !pairing.no_backup && node.hosts().suggests_backup()?;
+    if offers_backup && !context.json {
         context
             .output
             .say(Explain::english().host_backup_disclosure());
     }
-    let backup = !pairing.no_backup
+    let backup = offers_backup
         && (pairing.yes || !context.can_ask() || prompt::yes("Let this mirror keep your backup?")?);
     Ok(node.hosts().add(
         &code,

@@ -6,7 +6,6 @@ use std::process::ExitCode;
 
 use clap::{ArgGroup, Args};
 use ourspace_node::{
-    Home,
     api::Node,
     foreign::Network,
     people::friends::AudienceView,
@@ -270,7 +269,7 @@ fn publish(arguments: Arguments, text: String, media: Vec<Ready>, context: &Cont
         (_, Some(_)) => "already reposted:",
         _ => "already published:",
     };
-    let (relation, text) = relate(home, relation, text)?;
+    let (relation, text) = relate(&node, relation, text)?;
     let date = date(arguments.date, context)?;
     let mut composer =
         node.composer(arguments.audience.as_deref(), relation, date.unwrap_or(now))?;
@@ -359,11 +358,12 @@ fn encryption(node: &Node, audience: Option<&str>) -> Result<&'static str, Failu
 
 /// Returns the relation and the remaining text. A like consumes the text as its emoji.
 fn relate(
-    home: &Home,
+    node: &Node,
     relation: &RelationArgs,
     text: String,
 ) -> Result<(Relation, String), Failure> {
-    let target = |name: &str| item_ref::target(home, name);
+    let target =
+        |name: &str| Ok::<_, Failure>(item_ref::target(node.home(), &node.complete_url(name)?)?);
     let related = if let Some(name) = &relation.reply_to {
         Relation::Reply(target(name)?)
     } else if let Some(name) = &relation.quote {

@@ -22,7 +22,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
     let mut items = Vec::with_capacity(arguments.items.len());
     for name in &arguments.items {
-        let (account, id) = item_ref::item(node.home(), name)?;
+        let (account, id) = item_ref::item(node.home(), &node.complete_url(name)?)?;
         let snapshot = node.snapshot()?;
         if let Some(item) = snapshot.item(account, id)? {
             items.push(snapshot.details(account, &item)?);

@@ -28,7 +28,8 @@ pub(crate) struct Arguments {
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let node = Arc::new(context.read_only_node()?);
     let home = node.home();
-    let Target::Item(account, id) = item_ref::target(home, &arguments.item)? else {
+    let Target::Item(account, id) = item_ref::target(home, &node.complete_url(&arguments.item)?)?
+    else {
         return Err(Failure::usage(
             "web pages don't have threads: specify a post ID or link",
         ));
