@@ -1,6 +1,6 @@
 //! DHT maintenance for followed accounts: prompt where it matters, and infrequent otherwise.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_protocol::{
     account::Account,
@@ -307,4 +307,29 @@ fn a_search_without_peers_is_repeated_when_one_connects() {
         done.iter()
             .any(|(_, task)| *task == Task::Search(account(500)))
     );
+}
+
+#[test]
+fn a_backlog_of_searches_is_paced_and_does_not_delay_new_follows() {
+    let mut upkeep = following(10_000);
+    let mut done = run(&mut upkeep, START + 5 * MINUTE, 0, 0);
+    let paced = run(&mut upkeep, START + HOUR, 0, 0);
+    let queries = count(&paced, is_search) + count(&paced, is_look);
+    assert!(queries < 2_000, "{queries}");
+    done.extend(paced);
+
+    upkeep.join(account(20_000), false, START + HOUR);
+    done.extend(run(&mut upkeep, START + HOUR + 10 * SECOND, 0, 0));
+    assert!(
+        done.iter()
+            .any(|(_, task)| *task == Task::Search(account(20_000)))
+    );
+
+    done.extend(run(&mut upkeep, START + 24 * HOUR, 0, 0));
+    let searched: BTreeSet<_> = done
+        .into_iter()
+        .map(|(_, task)| task)
+        .filter(is_search)
+        .collect();
+    assert_eq!(searched.len(), 10_001);
 }

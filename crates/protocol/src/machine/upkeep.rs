@@ -15,10 +15,14 @@
 //! are, and a peer's hint of an author's return starts a search early.
 
 mod provide_queue;
+mod query_queue;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use self::provide_queue::{ProvideQueue, START_DELAY};
+use self::{
+    provide_queue::{ProvideQueue, START_DELAY},
+    query_queue::QueryQueue,
+};
 use super::{deadlines::Deadlines, rng::Rng};
 use crate::{account::Account, backoff::Backoff, time::Millis};
 
@@ -78,7 +82,7 @@ pub fn shared_pause(absent: u64) -> Millis {
 }
 
 /// A maintenance task for the caller to run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Task {
     /// Publish the account's DHT entry.
     Put(Account),
@@ -93,6 +97,7 @@ pub enum Task {
 /// Per-account maintenance state.
 #[derive(Clone, Copy, Debug, Default)]
 struct FeedState {
+    own: bool,
     put: Option<Millis>,
     /// Retries left that only the account's own backoff delays.
     quick_retries: u32,
@@ -135,6 +140,7 @@ pub struct Upkeep {
     /// When the budget of hints is full again.
     hints_refilled: Millis,
     unsaid: ProvideQueue,
+    backlog: QueryQueue,
     rng: Rng,
     /// Time of the last join, and the number of joins in that burst.
     lately: (Millis, u64),
@@ -155,6 +161,7 @@ impl Upkeep {
             absent: 0,
             hints_refilled: 0,
             unsaid: ProvideQueue::default(),
+            backlog: QueryQueue::default(),
             rng,
             lately: (0, 0),
             pause: 0,
@@ -178,6 +185,7 @@ impl Upkeep {
             .set(account, now + self.rng.below(soon) + MIN_BACKOFF / 2);
         let mut care = FeedState::default();
         if own {
+            care.own = true;
             care.voice = ProvideState::Firm;
             care.quick_retries = u32::MAX;
         } else if *joined > MANY_FEEDS {
@@ -203,6 +211,7 @@ impl Upkeep {
             queue.remove(account);
         }
         self.unsaid.remove(account);
+        self.backlog.remove(account);
         self.unsaid.all = self.accounts.len() as u64;
     }
 
@@ -301,8 +310,12 @@ impl Upkeep {
             let alone = members(*account) == 0;
             if care.accompanied && alone {
                 lost += 1;
-                if lost <= MANY_FEEDS {
-                    care.quick_retries = care.quick_retries.max(RECENT_RETRIES);
+                if !care.own {
+                    care.quick_retries = if lost <= MANY_FEEDS {
+                        RECENT_RETRIES
+                    } else {
+                        0
+                    };
                 }
                 care.searches = 0;
                 let (times, last) = care.parted;
@@ -336,7 +349,9 @@ impl Upkeep {
     pub fn wake(&self) -> Option<Millis> {
         let next =
             [&self.puts, &self.lookups, &self.fallbacks, &self.searches].map(Deadlines::earliest);
-        let next = next.into_iter().chain([self.unsaid.wake()]);
+        let next = next
+            .into_iter()
+            .chain([self.unsaid.wake(), self.backlog.wake()]);
         next.flatten().min().map(|at| at.max(self.pause))
     }
 
@@ -376,11 +391,27 @@ impl Upkeep {
                 .set(account, now + pause / 2 + self.rng.below(pause));
             tasks.push(Task::Look(account));
         }
+        self.pace(now, &mut tasks);
         self.say(now, members, &mut tasks);
         if !tasks.is_empty() {
             self.pause = now + BATCH_GAP;
         }
         tasks
+    }
+
+    /// Passes searches and lookups through the backlog, except for accounts with quick retries.
+    fn pace(&mut self, now: Millis, tasks: &mut Vec<Task>) {
+        let can_wait = |task: &mut Task| match task {
+            Task::Search(account) | Task::Look(account) => self
+                .accounts
+                .get(account)
+                .is_some_and(|care| care.quick_retries == 0),
+            Task::Put(_) | Task::Provide(_) => false,
+        };
+        for task in tasks.extract_if(.., can_wait) {
+            self.backlog.put(task, now);
+        }
+        tasks.extend(std::iter::from_fn(|| self.backlog.take(now)).take(2 * BATCH_SIZE));
     }
 
     /// Schedules an account's next search, and returns this one if it is needed.

@@ -262,7 +262,6 @@ fn publish(arguments: Arguments, text: String, media: Vec<Ready>, context: &Cont
     }
     let labels = arguments.labels.resolve(context)?;
     let node = context.signing_node()?;
-    let home = node.home();
     let now = node.now();
     let there = match (&relation.like, &relation.repost) {
         (Some(_), _) => "already liked:",
