@@ -164,6 +164,14 @@ impl Node {
         position.unwrap_or_default()
     }
 
+    /// Like [`refresh_clients`](Self::refresh_clients), except for the page with this position.
+    #[doc(hidden)]
+    pub fn refresh_other_clients(&self, position: &mut String) {
+        if let Some(events) = self.daemon.events() {
+            events.tell_others(NodeEvent::Notices(self.account), position);
+        }
+    }
+
     /// Makes open pages reload after a local change that no peer hears of, such as a mute.
     pub fn refresh_clients(&self) {
         if let Some(events) = self.daemon.events() {

@@ -58,7 +58,8 @@ impl Node {
                     .unwrap_or(SLOW_INTERVAL),
             );
             has_notices = tokio::select! {
-                () = watcher.wait() => false,
+                // A failed round may not have collected its notices.
+                () = watcher.wait() => has_notices && delay.is_none(),
                 () = async { while events.recv().await.is_ok_and(|event| event != notices) {} } => true,
             };
             if has_notices {

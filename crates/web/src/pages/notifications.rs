@@ -122,12 +122,8 @@ pub(super) async fn alerts(request: PageRequest) -> Response {
                 request.node().refresh_connections_soon();
                 request.node().mark_notifications_read(None)?;
                 if shell.unread.0 > 0 {
-                    let nothing_else = request.node().event_position() == shell.heard;
-                    request.node().refresh_clients();
                     // Keep showing what was new until the user leaves the page.
-                    if nothing_else {
-                        shell.heard = request.node().event_position();
-                    }
+                    request.node().refresh_other_clients(&mut shell.heard);
                 }
                 shell.unread.0 = 0;
             }

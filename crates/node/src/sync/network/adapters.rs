@@ -117,7 +117,20 @@ impl EventBus {
     /// taken before reading the store with one taken after [subscribing](Self::hear).
     #[must_use]
     pub fn mark(&self) -> String {
-        format!("{:x}-{:x}", self.run, self.changes.load(Ordering::SeqCst))
+        self.mark_at(self.changes.load(Ordering::SeqCst))
+    }
+
+    fn mark_at(&self, changes: u64) -> String {
+        format!("{:x}-{changes:x}", self.run)
+    }
+
+    /// Sends an event, and moves a mark past it unless that would also skip another one.
+    pub(crate) fn tell_others(&self, event: NodeEvent, mark: &mut String) {
+        let before = self.changes.fetch_add(1, Ordering::SeqCst);
+        if *mark == self.mark_at(before) {
+            *mark = self.mark_at(before + 1);
+        }
+        drop(self.told.send(event));
     }
 }
 
