@@ -183,6 +183,43 @@ fn turning_backups_or_the_vault_off_holds_for_all_devices() {
 }
 
 #[test]
+fn an_old_copy_of_a_device_keeps_its_newer_backup_until_the_user_replaces_it() {
+    let mirror = mirror();
+    let mut ada = join(Shell::new().link_device(), &code(&mirror.shell));
+    ada.shell.run(&["host", "wait"]).ok();
+    ada.post(&["Hello"]);
+    close_laptop(&mut ada);
+    ada.shell.run(&["backup", "old"]).ok();
+    ada.start();
+    ada.shell.run(&["mute", "--word", "election"]).ok();
+    ada.shell.run(&["host", "backup"]).ok();
+    ada.kill();
+    let file = folder(&mirror, &ada).join(device(&ada.shell));
+    let newer = fs::read(&file).unwrap();
+
+    let shell = Shell::empty();
+    shell
+        .run(&["restore", ada.shell.folder().join("old").to_str().unwrap()])
+        .ok();
+    assert_eq!(device(&shell), device(&ada.shell));
+    let copy = without_tox(shell);
+    until("the right to post", || {
+        copy.shell.run(&["post", "Back"]).code == 0
+    });
+    refuses(&copy.shell, &["host", "wait"], "newer than the data here");
+    refuses(
+        &copy.shell,
+        &["host", "remove", text(&status(&copy)["hosts"][0]["id"])],
+        "this device lacks",
+    );
+    assert!(fs::read(&file).unwrap() == newer);
+    copy.shell.run(&["host", "backup"]).ok();
+    copy.post(&["Another change"]);
+    copy.shell.run(&["host", "wait"]).ok();
+    assert!(fs::read(&file).unwrap() != newer);
+}
+
+#[test]
 fn an_encrypted_directory_comes_back_encrypted() {
     let mirror = mirror();
     let code = &code(&mirror.shell);
@@ -198,15 +235,13 @@ fn an_encrypted_directory_comes_back_encrypted() {
 }
 
 #[test]
-fn three_devices_keep_their_backups_and_a_move_does_not_drop_the_largest() {
+fn three_devices_keep_their_backups_and_leaving_does_not_drop_the_one_with_messages() {
     let mirror = mirror();
     let code = &code(&mirror.shell);
     let elsewhere = self::code(&self::mirror().shell);
     let (words, shell) = Phrases::create();
     let mut ada = join(shell, code);
-    for seed in 0..20 {
-        send(&ada, &mirror.account, &long_text(seed)[..7_000]);
-    }
+    send(&ada, &mirror.account, "Only here");
     ada.shell.run(&["host", "backup"]).ok();
     ada.kill();
     let [.., last] = [(); 3].map(|()| {
@@ -225,8 +260,13 @@ fn three_devices_keep_their_backups_and_a_move_does_not_drop_the_largest() {
         last.shell
             .run(&["host", "move", &elsewhere])
             .err
-            .contains("earlier device")
+            .contains("this device lacks")
     });
+    let id = status(&last)["hosts"][0]["id"].clone();
+    let remove = ["host", "remove", text(&id)];
+    refuses(&last.shell, &remove, "this device lacks");
+    last.shell.run(&["host", "backup", "off"]).ok();
+    last.shell.run(&remove).ok();
 }
 
 /// `OURSPACE_SOAK_KILLS` sets the number of kills.

@@ -231,6 +231,19 @@ fn a_move_keeps_the_handle_the_theme_the_waiting_reply_and_old_links() {
 }
 
 #[test]
+fn a_replaced_certificate_is_served_without_a_restart() {
+    let club = club();
+    let renewed = certified("localhost");
+    let origin = https(&club)["origin"].clone();
+    let is_served = || curl(&renewed, &[text(&origin)]).contains(" 200 ");
+    assert!(!is_served());
+    for file in ["cert.pem", "key.pem"] {
+        fs::copy(renewed.folder().join(file), club.shell.folder().join(file)).unwrap();
+    }
+    within(Duration::from_secs(90), "the new certificate", is_served);
+}
+
+#[test]
 fn wrong_options_fail_the_start() {
     let shell = certified("localhost");
     let fails = |more: &str, cause| {

@@ -7,7 +7,10 @@ use serde_json::json;
 
 use crate::{
     chain::{Chain, STRANGER, account, pay, text},
+    club::options,
+    hosting::{code, mirror_with},
     nodes::Node,
+    owner::Phrases,
     schema,
     served::Guest,
     support::Shell,
@@ -224,6 +227,37 @@ fn tor_only_and_ordinary_users_follow_each_other_through_one_reachable_node() {
     assert!(!link(&hidden).contains("/ip4/"));
     assert_eq!(host(&hidden.shell).leaked().unwrap(), 0);
     reconnects_after_a_restore(hidden, &network);
+}
+
+#[test]
+fn a_tor_only_restore_from_a_mirror_sends_nothing_outside_tor() {
+    let network = TorNetwork::start().unwrap();
+    let new_host = |shell| on(shell, &network, &Arc::new(network.host().unwrap()));
+    let mut shell = new_host(Shell::empty());
+    shell.run_options = options("--no-well-known-hosts --external-address 11.1.0.1");
+    let mirror = mirror_with(shell);
+    let code = &code(&mirror.shell);
+    let (phrases, shell) = Phrases::create();
+    let mut shell = new_host(shell);
+    shell.run_options = options("--no-tox --no-well-known-hosts");
+    let user = Node::of(shell);
+    user.post(&["Before"]);
+    user.shell.run(&["host", "add", code]).ok();
+    user.shell.run(&["host", "backup"]).ok();
+
+    let shell = on(
+        Shell::empty(),
+        &network,
+        &Arc::new(network.sealed_host().unwrap()),
+    );
+    shell
+        .run_with(
+            &["restore", "--mnemonic", "-", "--tor-only", "--mirror", code],
+            &phrases.recovery,
+        )
+        .ok();
+    assert!(shell.run(&["timeline"]).ok().contains("Before"));
+    assert_eq!(host(&shell).leaked().unwrap(), 0);
 }
 
 /// Its peers have no Tor and cannot dial it, so it must know them from the backup.

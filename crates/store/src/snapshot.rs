@@ -97,6 +97,13 @@ impl crate::Reader<'_> {
             (SELECT max(revision) FROM follow_change), (SELECT count(*) FROM contact), (SELECT count(*) FROM address_book))";
         Ok(self.conn()?.query_row(sql, [], |row| row.get(0))?)
     }
+
+    /// The number of text messages that do not disappear.
+    #[doc(hidden)]
+    pub fn lasting_messages(&self) -> Result<u32, StoreError> {
+        let sql = "SELECT count(*) FROM message WHERE text <> '' AND number NOT IN (SELECT number FROM message_detail WHERE timer IS NOT NULL)";
+        Ok(self.conn()?.query_row(sql, [], |row| row.get(0))?)
+    }
 }
 
 fn files(conn: &Connection, folder: &Path) -> Result<Vec<SnapshotFile>, StoreError> {

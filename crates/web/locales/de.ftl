@@ -1679,5 +1679,6 @@ push-text = Auch dieser Browser kann Hinweise zeigen, selbst wenn OurSpace gesch
 push-on = Hinweise gehen über { $x } an einen Browser.
 push-failed = Der Browser hat abgelehnt. Erlaube Benachrichtigungen für diese Seite. Nutze in einem privaten Fenster oder nach einer Zertifikatswarnung stattdessen ntfy.
 push-alert = Neues in OurSpace
-host-backup-orphan = Dein Spiegel hat eine größere Sicherung eines früheren Geräts, die ein Umzug löschen würde. Stelle sie zuerst wieder her oder verzichte darauf, indem du „Meine Sicherung aufbewahren“ ausschaltest.
+host-backup-orphan = Dein Spiegel hat eine Sicherung mit Daten, die diesem Gerät fehlen. Wenn du ihn verlässt, wird sie gelöscht. Stelle sie zuerst wieder her oder verzichte darauf, indem du „Meine Sicherung aufbewahren“ ausschaltest.
 host-files-removed = Vom Betreiber entfernte Dateien: { $n }
+host-backup-stale = Sicherungen sind angehalten, weil die auf deinem Spiegel neuer ist als die Daten hier. Stelle sie mit deiner Wiederherstellungsphrase wieder her oder ersetze sie mit „Jetzt sichern“ (ourspace host backup).

@@ -1680,5 +1680,6 @@ push-text = This browser can show alerts too, even with OurSpace closed. Its mak
 push-on = Alerts go to a browser, through { $x }.
 push-failed = The browser refused. Allow notifications for this site. In a private window, or after a certificate warning, use ntfy instead.
 push-alert = Something new in OurSpace
-host-backup-orphan = Your mirror has a larger backup of an earlier device, which a move would delete. Restore it first, or give it up by turning "Keep my backup" off.
+host-backup-orphan = Your mirror has a backup with data that this device lacks, which leaving would delete. Restore it first, or give it up by turning "Keep my backup" off.
 host-files-removed = Files that its operator has removed: { $n }
+host-backup-stale = Backups are paused, because the one on your mirror is newer than the data here. Restore it with your recovery phrase, or replace it with "Back up now" (ourspace host backup).

@@ -1679,5 +1679,6 @@ push-text = Este navegador también puede mostrar avisos, incluso con OurSpace c
 push-on = Los avisos llegan a un navegador a través de { $x }.
 push-failed = El navegador lo rechazó. Permite las notificaciones de este sitio. En una ventana privada o tras un aviso de certificado, usa ntfy.
 push-alert = Hay algo nuevo en OurSpace
-host-backup-orphan = Tu espejo tiene una copia más grande de un dispositivo anterior, que la mudanza borraría. Restáurala antes, o renuncia a ella desactivando "Guardar mi copia de seguridad".
+host-backup-orphan = Tu espejo tiene una copia con datos que faltan en este dispositivo, y se borraría al dejarlo. Restáurala antes, o renuncia a ella desactivando "Guardar mi copia de seguridad".
 host-files-removed = Archivos eliminados por su operador: { $n }
+host-backup-stale = Las copias están en pausa porque la de tu espejo es más reciente que estos datos. Restáurala con tu frase de recuperación, o sustitúyela con "Hacer copia ahora" (ourspace host backup).

@@ -1,6 +1,6 @@
 //! Always-on mirrors in words, for the app and the command line.
 
-use ourspace_node::hosting::{HostPairing, HostState, HostView, MirrorStatus};
+use ourspace_node::hosting::{BackupCause, HostPairing, HostState, HostView, MirrorStatus};
 use ourspace_protocol::{host::Usage, time::parse_rfc3339};
 
 use crate::explain::{Explain, Finding};
@@ -91,6 +91,9 @@ impl Explain {
             &backup.problem,
             backup.created.as_deref().and_then(parse_rfc3339),
         ) {
+            _ if backup.cause == Some(BackupCause::Stale) && !backup.pending => {
+                self.0.t("host-backup-stale")
+            }
             (Some(problem), _) if !backup.pending => self.0.x("host-backup-failed", problem),
             (_, None) if !backup.enabled => self.0.t("host-backup-off"),
             (_, Some(time)) if !backup.pending => self.0.x("host-backup-last", &self.0.day(time)),

@@ -192,8 +192,14 @@ pub(crate) fn run(users: usize) -> Result<()> {
     let url = status["hosts"][0]["website"]
         .as_str()
         .context("no website")?;
-    let delays =
-        (0..9).map(|number| until_on_website(folder, &author, url, &format!("News {number}")));
+    let delays = (0..9).map(|number| {
+        until_on_website(
+            folder,
+            &author,
+            url,
+            &format!("Post {number} of run {}", std::process::id()),
+        )
+    });
     line(
         "a new post is on the website",
         median(delays.collect::<Result<_>>()?),

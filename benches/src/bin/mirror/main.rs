@@ -145,7 +145,9 @@ impl Instance {
             let all = view["accounts"].as_array().context("no accounts")?;
             let complete = all
                 .iter()
-                .filter(|one| one["mirrored"] == true && one["posts"] == POSTS)
+                .filter(|one| {
+                    one["mirrored"] == true && one["posts"].as_u64() >= Some(POSTS.into())
+                })
                 .count();
             if complete == count {
                 return Ok(());

@@ -92,8 +92,14 @@ impl Node {
     /// Stops using a mirror, which is told when it is next reached.
     ///
     /// # Errors
-    /// [`HostError::Unknown`].
+    /// [`HostError::Unknown`], [`HostError::OrphanedBackup`].
     pub fn remove_host(&self, id: &str) -> Result<(), HostError> {
+        if client::hosts(&self.home().store().read()?)?
+            .iter()
+            .any(|host| host.peer == id.trim() && host.has_irreplaceable_backup())
+        {
+            return Err(HostError::OrphanedBackup);
+        }
         self.change_host(id, |host| Host {
             leaving: true,
             ..host

@@ -110,7 +110,7 @@ impl Hosts<'_> {
         others.retain(|_| replace);
         if others
             .iter()
-            .any(|one| one.response.has_orphan && one.failure.is_none())
+            .any(|one| one.has_irreplaceable_backup() && one.failure.is_none())
         {
             return Err(HostError::OrphanedBackup);
         }
@@ -183,6 +183,7 @@ impl Hosts<'_> {
             let reader = self.0.home().store().read()?;
             if host.keeps_backup(&reader)?
                 && (host.response.backup.is_none()
+                    || host.backup.failures > 0
                     || host.backup.summary != backup_schedule::summary(&reader, self.0.account())?)
             {
                 drop(reader);

@@ -218,6 +218,7 @@ impl MirrorRestore<'_> {
             device: one.grant.device,
             created: one.descriptor.created,
             size: one.descriptor.size,
+            messages: one.descriptor.messages,
         }));
         let newest = &all
             .first()

@@ -2,15 +2,18 @@
 
 use std::{convert::Infallible, io::Read as _, sync::Arc, time::Duration};
 
-use ourspace_protocol::host::{
-    Action, Blob, Refusal, Response,
-    backup::{PART_BYTES, Part},
+use ourspace_protocol::{
+    host::{
+        Action, Blob, Refusal, Response,
+        backup::{PART_BYTES, Part},
+    },
+    time::Millis,
 };
 
 use crate::{
     api::Node,
     hosting::{
-        HostError,
+        BackupCause, HostError,
         backup_schedule::summary,
         client::{self, Host},
     },
@@ -19,6 +22,8 @@ use crate::{
 };
 
 const INTERVAL: Duration = Duration::from_millis(500);
+/// The settings with the latest date of a backup for each mirror.
+const LATEST: &str = "backup.latest/";
 
 impl Node {
     pub(super) async fn watch_host_backup(self: &Arc<Self>, peer: &str) -> Infallible {
@@ -52,7 +57,7 @@ impl Node {
             || host.backup.requests > 0
             || host.backup.failures > 0
             || is_kept && vault::is_off(reader.private()?)?;
-        // A stale copy of the data directory must not replace a newer backup.
+        // A paused device is still catching up.
         if !is_due || self.home().is_paused()? {
             return Ok(None);
         }
@@ -79,13 +84,20 @@ impl Node {
             schedule.requests = schedule.requests.saturating_sub(host.backup.requests);
             schedule.attempted = self.now();
             schedule.size = size;
-            schedule.problem = result.as_ref().err().map(|error| match error {
-                HostError::Unreachable
-                | HostError::NotRunning
-                | HostError::Refused(Refusal::Other) => {
+            schedule.cause = match &result {
+                Err(
+                    HostError::Unreachable
+                    | HostError::NotRunning
+                    | HostError::Refused(Refusal::Other),
+                ) => Some(BackupCause::Interrupted),
+                Err(HostError::NewerBackup) => Some(BackupCause::Stale),
+                _ => None,
+            };
+            schedule.problem = result.as_ref().err().map(|error| match schedule.cause {
+                Some(BackupCause::Interrupted) => {
                     "the transfer was interrupted, and will be repeated".to_owned()
                 }
-                error => error.to_string(),
+                _ => error.to_string(),
             });
             schedule.failures = schedule.failures.saturating_add(1);
             if let Ok(response) = &result
@@ -110,9 +122,28 @@ impl Node {
         Ok(None)
     }
 
+    /// Records and returns the date of a new backup. If the mirror's is later than any on record, this data directory
+    /// is an old copy, and replaces it only if the user says so.
+    fn date_backup(&self, host: &Host) -> Result<Millis, HostError> {
+        let key = format!("{LATEST}{}", host.peer);
+        let reader = self.home().store().read()?;
+        let latest: Option<Millis> = reader.setting(&key)?;
+        let (request, _) = host.request(&reader, self.account())?;
+        drop(reader);
+        if !host.backup.is_chosen && self.send_to_host(host, &request)?.backup > latest {
+            return Err(HostError::NewerBackup);
+        }
+        let now = self.safe_time();
+        self.home()
+            .store()
+            .write(|writer| writer.put_setting(&key, &now.max(latest.unwrap_or(0))))?;
+        Ok(now)
+    }
+
     fn upload_backup(&self, host: &Host, size: &mut u64) -> Result<Response, HostError> {
         let Identity { device, grant, .. } = Identity::load(self.home())?;
-        let (file, descriptor) = for_mirror::create(self.home(), grant.get(), self.safe_time())?;
+        let (file, descriptor) =
+            for_mirror::create(self.home(), grant.get(), self.date_backup(host)?)?;
         *size = descriptor.size;
         let signed = descriptor.sign(grant.get(), |digest| device.sign_digest(digest));
         let mut response = Response::default();

@@ -124,11 +124,13 @@ impl Backups {
     fn others(&self, device: Account) -> [Vec<(PathBuf, u64)>; 2] {
         let mut staying = self.list();
         staying.retain(|(path, _)| *path != self.path(device));
-        // Besides the latest, the largest stays: it may be the only one with the history.
+        // Besides the latest, the fullest stays: it may be the only one with the history.
         staying
             .get_mut(1..)
             .unwrap_or_default()
-            .sort_by_key(|(_, size)| Reverse(*size));
+            .sort_by_cached_key(|(path, size)| {
+                Reverse((describe(path).map(|(one, _)| one.messages), *size))
+            });
         let displaced = staying.split_off(staying.len().min(MAX_BACKUPS - 1));
         [staying, displaced]
     }

@@ -4,6 +4,8 @@ use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::{Reader, StoreError};
 use serde::{Deserialize, Serialize};
 
+use super::BackupCause;
+
 const MINUTE: Millis = 60_000;
 const MIN_INTERVAL: Millis = 10 * MINUTE;
 const MAX_INTERVAL: Millis = 24 * 60 * MINUTE;
@@ -26,6 +28,7 @@ pub(crate) struct Schedule {
     pub(crate) summary: String,
     pub(crate) failures: u32,
     pub(crate) problem: Option<String>,
+    pub(crate) cause: Option<BackupCause>,
 }
 
 /// Differs after most changes that the user would miss. The others wait for the daily backup.

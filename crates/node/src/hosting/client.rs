@@ -19,8 +19,8 @@ use ourspace_store::{Delivery, MessageBody, Pending, Reader, StoreError, Writer}
 use serde::{Deserialize, Serialize};
 
 use super::{
-    HostBackup, HostState, HostView, alert_rules::Outline, alerts, backup_schedule::Schedule,
-    handles,
+    BackupCause, HostBackup, HostState, HostView, alert_rules::Outline, alerts,
+    backup_schedule::Schedule, handles,
 };
 use crate::{
     home::{Home, held::SCHEDULED_DRAFTS},
@@ -202,6 +202,15 @@ impl Host {
             && !vault::is_off(reader.private()?)?)
     }
 
+    /// Whether leaving it would delete a backup with data that this device lacks, and that the user has not given up.
+    pub(crate) fn has_irreplaceable_backup(&self) -> bool {
+        let is_given_up =
+            self.response.backups_off || !self.backup.enabled && self.backup != Schedule::default();
+        !is_given_up
+            && self.is_active()
+            && (self.response.has_orphan || self.backup.cause == Some(BackupCause::Stale))
+    }
+
     /// Whether the mirror that replaces it has the user's whole feed, and their backup.
     pub(crate) fn is_replaced(
         &self,
@@ -241,7 +250,9 @@ impl Host {
             None if self.is_behind && !response.has_root => HostState::WrongClock,
             None if response.over_quota => HostState::OverQuota,
             None if response.full && !response.has_root => HostState::Full,
-            None if self.answered != fingerprint(reader, own, &request)? || !response.has_root => {
+            None if self.answered != fingerprint(reader, own, &request)?
+                || !response.has_root && !request.root.is_empty() =>
+            {
                 HostState::Syncing
             }
             None if lacks_media && media.bytes_here > response.quota => HostState::OverQuota,
@@ -275,6 +286,7 @@ impl Host {
                 created: response.backup.map(rfc3339),
                 pending: self.backup.requests > 0,
                 problem: self.backup.problem.clone(),
+                cause: self.backup.cause,
             })),
             page: server
                 .filter(|_| state != HostState::Removed)

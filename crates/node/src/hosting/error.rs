@@ -104,15 +104,18 @@ pub enum HostError {
     VaultOff,
     /// Leaving the mirror would delete a backup that this device cannot replace.
     #[error(
-        "your mirror has a larger backup of an earlier device, which a move would delete: restore it with `ourspace --home NEW restore --mnemonic -`, or give it up with `ourspace host backup off` and then `on`"
+        "your mirror has a backup with data that this device lacks, which leaving would delete: restore it with `ourspace --home NEW restore --mnemonic -`, or give it up with `ourspace host backup off` and then `on`"
     )]
     OrphanedBackup,
+    /// The data directory is older than this device's backup.
+    #[error("the mirror has a newer backup of this device than the data here")]
+    NewerBackup,
     /// No mirror with a backup was found.
     #[error(
         "found no backup of {0}: check that this is your account, and name your mirror with --mirror; `ourspace init --mnemonic -` works without a backup"
     )]
     NoBackup(Account),
-    /// The newest backup is not the largest, or the chosen device has none.
+    /// The newest backup may lack data, or the chosen device has none.
     #[error("choose one of your devices' backups with --device. The newest comes first, but a device that was set up later lacks earlier messages: {}", Vec::from_iter(.0.iter().map(ToString::to_string)).join(", "))]
     WhichBackup(Vec<KeptBackup>),
     /// The text is not a Web Push subscription.

@@ -41,4 +41,4 @@ pub use view::{
     AlertsView, HostPairing, HostState, HostView, HostedUser, HostingView, MirrorStatus,
 };
 #[doc(hidden)]
-pub use view::{Browser, HostBackup, HttpsCheck, HttpsStatus, KeptBackup, PageReport};
+pub use view::{BackupCause, Browser, HostBackup, HttpsCheck, HttpsStatus, KeptBackup, PageReport};

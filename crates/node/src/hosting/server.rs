@@ -286,48 +286,4 @@ fn save(home: &Home, writer: &Writer<'_>, user: &User, now: Millis) -> Result<()
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_mirror_admits_250_users_with_10_000_feeds_and_no_more() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("mirror");
-        init(&path).unwrap();
-        let home = Home::open(&path).unwrap();
-        let account = |user, feed| Account(std::array::from_fn(|at| [0xaa, user, feed][at % 3]));
-        let join = |user, secret| {
-            let grant = Grant {
-                account: account(user, 0),
-                device: account(user, 0),
-                encryption_key_hash: [0; 32],
-                successor_hash: [0; 32],
-                scope: String::new(),
-                issued_at: 0,
-                expires_at: 2,
-                epoch: 0,
-            };
-            let mut signed = (Request::default(), grant);
-            signed.0.pair = Some(secret);
-            handle(&home, &signed, "peer", 1)?;
-            signed.0.pair = None;
-            signed.0.accounts = (1..40).map(|feed| account(user, feed)).collect();
-            handle(&home, &signed, "peer", 1)
-        };
-        let code = || home.write(|writer| create_code(writer, None, 1)).unwrap().0;
-        for user in 0..250 {
-            join(user, code()).unwrap();
-        }
-        let last = code();
-        assert!(matches!(
-            join(250, last),
-            Err(HostError::Refused(Refusal::Full))
-        ));
-        set_quota(&home, account(0, 0), None, 1).unwrap();
-        join(250, last).unwrap();
-        assert_eq!(
-            home.store().read().unwrap().follows().unwrap().len(),
-            10_000
-        );
-    }
-}
+mod tests;

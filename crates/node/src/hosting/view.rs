@@ -74,6 +74,19 @@ pub struct HostBackup {
     pub pending: bool,
     /// Why the last attempt failed.
     pub problem: Option<String>,
+    /// The kind of problem, if it is one of these.
+    pub cause: Option<BackupCause>,
+}
+
+/// Why a backup was not updated.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum BackupCause {
+    /// The transfer broke off, and is repeated soon.
+    Interrupted,
+    /// This data directory is a copy that is older than the mirror's backup, which stays until the user asks for a new one.
+    Stale,
 }
 
 /// A backup that the recovery phrase has found.
@@ -85,16 +98,19 @@ pub struct KeptBackup {
     pub created: Millis,
     /// Its bytes.
     pub size: u64,
+    /// The number of messages in it.
+    pub messages: u64,
 }
 
 impl fmt::Display for KeptBackup {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
-            "{} ({}, {} kB)",
+            "{} ({}, {} kB, messages: {})",
             self.device,
             rfc3339(self.created),
-            self.size / 1_000
+            self.size / 1_000,
+            self.messages
         )
     }
 }

@@ -28,13 +28,18 @@ pub struct Descriptor {
     pub key: String,
     /// The device that first backed up this data directory. A restored one keeps it, and so supersedes its source.
     pub lineage: Account,
+    /// The number of messages in it. The size does not show them: any device soon has all the feeds.
+    #[serde(default)]
+    pub messages: u64,
 }
 
 impl Descriptor {
-    /// Whether it is likely to have what an older backup has: it descends from that, or is about as large.
+    /// Whether it is likely to have what an older backup has: about as many messages, and its lineage or about its size.
     #[must_use]
     pub fn covers(&self, older: &Self) -> bool {
-        self.lineage == older.lineage || older.size - older.size / 10 <= self.size
+        let most = |all: u64| all - all / 10;
+        most(older.messages) <= self.messages
+            && (self.lineage == older.lineage || most(older.size) <= self.size)
     }
 
     pub fn sign(&self, grant: &SignedGrant, sign: impl FnOnce(&[u8; 32]) -> Signature) -> Blob {

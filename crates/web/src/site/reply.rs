@@ -58,7 +58,7 @@ pub(crate) fn found(request: &Parts, found: Found) -> Response {
         Found::Nothing | Found::Coming(..) => page(
             StatusCode::NOT_FOUND,
             "Page not found",
-            "This page doesn't exist in this feed. It may have been deleted.",
+            "This page doesn't exist. Its address may be mistyped, or it may have been deleted.",
         ),
         Found::Folder(path) => {
             let mut response = page(
@@ -303,7 +303,7 @@ fn page(status: StatusCode, title: &str, text: &str) -> Response {
          <meta name=\"viewport\" content=\"width=device-width\">\n<title>{title}</title>\n\
          <link rel=\"stylesheet\" href=\"/feed.css\">\n\
          <main class=\"page\"><h1>{title}</h1>\n<p>{text}</p>\n\
-         <p><a href=\"/\">Go to the latest posts</a></p></main>\n</html>\n"
+         <p><a href=\"/\">Go to the home page</a></p></main>\n</html>\n"
     );
     document(status, OWN_PAGES, html)
 }

@@ -96,6 +96,7 @@ pub(crate) fn create(
             hash,
             key,
             lineage,
+            messages: home.store().read()?.lasting_messages()?.into(),
         },
     ))
 }

@@ -130,11 +130,15 @@ pub(crate) fn run(context: &Context) -> Outcome {
             text,
         });
     }
+    let width = findings
+        .iter()
+        .map(|one| one.what.len())
+        .fold(8, usize::max);
     let lines: Vec<String> = findings
         .iter()
         .map(|one| {
             format!(
-                "{:8} {:4} {}",
+                "{:width$} {:4} {}",
                 one.what,
                 if one.ok { "ok" } else { "!" },
                 one.text

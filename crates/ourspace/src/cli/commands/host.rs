@@ -10,7 +10,8 @@ use clap::{Args, Subcommand};
 use ourspace_node::{
     api::Node,
     hosting::{
-        HostBackup, HostError, HostPairing, HostState, HostView, HostingView, MirrorStatus, NewHost,
+        BackupCause, HostBackup, HostError, HostPairing, HostState, HostView, HostingView,
+        MirrorStatus, NewHost,
     },
 };
 use ourspace_protocol::account::Account;
@@ -290,20 +291,36 @@ fn wait(node: &Node, context: &Context) -> Result<HostingView, Failure> {
     let mut since = Instant::now();
     loop {
         let view = node.hosting()?;
-        if view.safe_to_close {
-            return Ok(view);
-        }
-        let best = view.hosts.into_iter().min_by_key(|host| host.state);
+        let best = view
+            .hosts
+            .iter()
+            .min_by_key(|host| (host.state, failed_backup(host).is_some()));
         let best = best.ok_or_else(|| Failure::refused(NO_MIRROR))?;
+        let mut finding = Explain::english().host(best.state);
+        if view.safe_to_close {
+            let Some(backup) = failed_backup(best) else {
+                return Ok(view);
+            };
+            finding = Explain::english().host_backup(best).unwrap_or(finding);
+            if backup.cause != Some(BackupCause::Interrupted) {
+                return Err(Failure::refused(finding.text));
+            }
+        }
         launch::link(&context.home).ok_or(HostError::NotRunning)?;
         if std::mem::replace(&mut progress, best.used) != best.used {
             since = Instant::now();
         }
         if since.elapsed() > WAIT_TIMEOUT || best.state > HostState::Unreachable {
-            return Err(Failure::refused(Explain::english().host(best.state).text));
+            return Err(Failure::refused(finding.text));
         }
         thread::sleep(POLL_INTERVAL);
     }
+}
+
+fn failed_backup(host: &HostView) -> Option<&HostBackup> {
+    host.backup
+        .as_ref()
+        .filter(|backup| backup.enabled && backup.problem.is_some())
 }
 
 fn describe_host(host: &HostView) -> Vec<String> {
