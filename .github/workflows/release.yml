@@ -17,7 +17,23 @@ env:
   RUSTUP_TOOLCHAIN: "1.95.0"
 
 jobs:
+  webapp:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component rust-src
+      - run: |
+          cargo xtask webapp
+          tar -czf ourspace-webapp.tar.gz -C target webapp
+      - uses: actions/upload-artifact@v4
+        with:
+          name: webapp
+          path: ourspace-webapp.tar.gz
+          if-no-files-found: error
+
   package:
+    needs: webapp
     strategy:
       fail-fast: false
       matrix:
@@ -30,8 +46,13 @@ jobs:
     timeout-minutes: 180
     env:
       TARGET: ${{ matrix.target }}
+      OURSPACE_WEBAPP: webapp
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v4
+        with:
+          name: webapp
+      - run: tar -xzf ourspace-webapp.tar.gz
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target "$TARGET"
       - if: contains(matrix.target, 'windows')
         run: sudo apt-get update && sudo apt-get install -y gcc-mingw-w64-x86-64-win32 nasm nsis

@@ -25,8 +25,16 @@ const DISABLED: [&str; 7] = [
 
 fn main() {
     println!("cargo::rerun-if-changed=build.rs");
-    cc::Build::new()
-        .file(sqlite3mc_src::source_dir().join(sqlite3mc_src::SOURCE_FILE))
+    let mut build = cc::Build::new();
+    if std::env::var("CARGO_CFG_TARGET_OS").is_ok_and(|system| system == "wasi") {
+        println!("cargo::rerun-if-changed=src/wasi.c");
+        build
+            .file("src/wasi.c")
+            .include(sqlite3mc_src::source_dir());
+    } else {
+        build.file(sqlite3mc_src::source_dir().join(sqlite3mc_src::SOURCE_FILE));
+    }
+    build
         .flags(ENABLED.map(|name| format!("-D{name}=1")))
         .flags(DISABLED.map(|name| format!("-D{name}=0")))
         .warnings(false)

@@ -57,7 +57,7 @@ Section
   ${EndIf}
 
   SetOutPath "$INSTDIR"
-  File "${FILES}/*"
+  File /r "${FILES}/*"
   WriteUninstaller "$INSTDIR\uninstall.exe"
   WriteRegStr HKCU "Software\Classes\ourspace" "" "URL:OurSpace"
   WriteRegStr HKCU "Software\Classes\ourspace" "URL Protocol" ""
@@ -90,6 +90,7 @@ Section Uninstall
   Delete "$INSTDIR\LICENSE-MIT"
   Delete "$INSTDIR\LICENSE-APACHE"
   Delete "$INSTDIR\uninstall.exe"
+  RMDir /r "$INSTDIR\webapp"
   RMDir "$INSTDIR"
   DeleteRegKey HKCU "Software\Classes\ourspace"
   DeleteRegKey HKCU "${UNINSTALL_KEY}"

@@ -1,12 +1,14 @@
 //! Compiling on Linux for other systems, and for old versions of glibc.
 
 use std::{
-    env, fs,
+    env,
+    ffi::OsString,
+    fs,
     path::{Path, PathBuf},
     process::Command,
 };
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result};
 
 use crate::{
     peers::{self, debian},
@@ -37,10 +39,8 @@ pub(crate) fn cargo(subcommand: &str, target: &str) -> Result<Command> {
         debian::require(debian::MINGW)?;
         run::cargo()
     } else {
-        let mut path = vec![peers::zig()?];
-        path.extend(env::split_paths(&env::var_os("PATH").unwrap_or_default()));
         let mut cargo = run::like_cargo("cargo-zigbuild");
-        cargo.env("PATH", env::join_paths(path)?);
+        cargo.env("PATH", path_with_zig()?);
         cargo
     };
     cargo.args([
@@ -72,8 +72,7 @@ pub(crate) fn cargo(subcommand: &str, target: &str) -> Result<Command> {
             format!("-I{}", headers.display()),
         );
     }
-    let sysroot = output(command("rustc").args(["--print", "sysroot"]))?;
-    let rustlib = Path::new(sysroot.trim()).join("lib/rustlib");
+    let rustlib = rustlib()?;
     let mut libraries = fs::read_dir(rustlib.join(target).join("lib"))
         .into_iter()
         .flatten()
@@ -85,13 +84,25 @@ pub(crate) fn cargo(subcommand: &str, target: &str) -> Result<Command> {
     Ok(cargo)
 }
 
+/// Installs Zig, and returns a `PATH` that starts with it.
+pub(crate) fn path_with_zig() -> Result<OsString> {
+    let mut path = vec![peers::zig()?];
+    path.extend(env::split_paths(&env::var_os("PATH").unwrap_or_default()));
+    Ok(env::join_paths(path)?)
+}
+
+/// The toolchain's folder of libraries.
+pub(crate) fn rustlib() -> Result<PathBuf> {
+    let sysroot = output(command("rustc").args(["--print", "sysroot"]))?;
+    Ok(Path::new(sysroot.trim()).join("lib/rustlib"))
+}
+
 /// Prepares the toolchain to compile its standard library, where rustup has not installed the target.
-fn install_std_source(rustlib: &Path, target: &str) -> Result<()> {
+pub(crate) fn install_std_source(rustlib: &Path, target: &str) -> Result<()> {
+    if !rustlib.join("src").exists() && run::find("micromamba").is_none() {
+        succeed(command("rustup").args(["component", "add", "rust-src"]))?;
+    }
     if !rustlib.join("src").exists() {
-        ensure!(
-            run::find("micromamba").is_some(),
-            "run `rustup target add {target}`"
-        );
         let version = output(command("rustc").arg("--version"))?;
         let package = format!(
             "rust-src={}",

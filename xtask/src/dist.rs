@@ -14,6 +14,7 @@ use anyhow::{Context as _, Result, bail};
 use crate::{
     cross::{self, GLIBC, LINUX_ARM64, LINUX_X64, WINDOWS},
     run::{self, command, output, succeed},
+    webapp,
 };
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -46,10 +47,23 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
         [] => {
             let build = ["build", "--release", "--locked", "--features", "jemalloc"];
             succeed(run::cargo().args(build))?;
-            package(&run::target_dir()?.join("release"), None, &out)?
+            package(
+                &run::target_dir()?.join("release"),
+                Some(&webapp::for_package()?),
+                None,
+                &out,
+            )?
         }
         [flag, target] if flag == "--target" => for_target(target, &out)?,
-        [folder] if !folder.starts_with('-') => package(&path::absolute(folder)?, None, &out)?,
+        [folder] if !folder.starts_with('-') => {
+            let app = std::env::var_os("OURSPACE_WEBAPP");
+            package(
+                &path::absolute(folder)?,
+                app.as_ref().map(Path::new),
+                None,
+                &out,
+            )?
+        }
         _ => bail!("takes one folder, or --target TARGET"),
     };
     for package in packages {
@@ -62,7 +76,12 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
 pub(crate) fn for_target(target: &str, out: &Path) -> Result<Vec<PathBuf>> {
     match target {
         WINDOWS => Ok(vec![installer(&cross::build(target)?, out)?]),
-        LINUX_X64 | LINUX_ARM64 => package(&cross::build(target)?, target.split('-').next(), out),
+        LINUX_X64 | LINUX_ARM64 => package(
+            &cross::build(target)?,
+            Some(&webapp::for_package()?),
+            target.split('-').next(),
+            out,
+        ),
         _ => bail!("the targets are {LINUX_X64}, {LINUX_ARM64} and {WINDOWS}"),
     }
 }
@@ -77,6 +96,12 @@ fn installer(programs: &Path, out: &Path) -> Result<PathBuf> {
         .map(|name| programs.join(format!("{name}.exe")));
     let others = ["LICENSE-MIT", "LICENSE-APACHE", "xtask/dist/ourspace.ico"];
     succeed(command("cp").args(programs).args(others).arg(work.path()))?;
+    succeed(
+        command("cp")
+            .arg("-R")
+            .arg(webapp::for_package()?)
+            .arg(work.path().join("webapp")),
+    )?;
     succeed(command("makensis").args([
         "-V2",
         &format!("-DVERSION={VERSION}"),
@@ -87,9 +112,15 @@ fn installer(programs: &Path, out: &Path) -> Result<PathBuf> {
     Ok(installer)
 }
 
-/// Packages the programs of a folder into `out`. `cross` is the architecture of programs from
+/// Packages the programs of a folder, and the browser app, into `out`.
+/// `cross` is the architecture of programs from
 /// [`cross::build`]. The `.deb` is left out without Debian's tools.
-pub(crate) fn package(programs: &Path, cross: Option<&str>, out: &Path) -> Result<Vec<PathBuf>> {
+pub(crate) fn package(
+    programs: &Path,
+    app: Option<&Path>,
+    cross: Option<&str>,
+    out: &Path,
+) -> Result<Vec<PathBuf>> {
     fs::create_dir_all(out)?;
     let work = tempfile::tempdir_in(out)?;
     let name = format!("ourspace-{VERSION}-{}-{OS}", cross.unwrap_or(ARCH));
@@ -98,6 +129,15 @@ pub(crate) fn package(programs: &Path, cross: Option<&str>, out: &Path) -> Resul
     let prefix = work.path().join(&name);
     let tarball = out.join(format!("{name}.tar.{extension}"));
     stage(programs, cross, &prefix)?;
+    if let Some(app) = app {
+        fs::create_dir_all(prefix.join("share/ourspace"))?;
+        succeed(
+            command("cp")
+                .arg("-R")
+                .arg(app)
+                .arg(prefix.join("share/ourspace/webapp")),
+        )?;
+    }
     normalize_modes(&prefix)?;
     let owner = if OS == "linux" {
         ["--owner=0", "--group=0"]

@@ -30,6 +30,7 @@ mod scripts;
 mod soak;
 mod test;
 mod tidy;
+mod webapp;
 
 use std::process::ExitCode;
 
@@ -81,9 +82,15 @@ const TASKS: &[Task] = &[
         run: dist::run,
     },
     Task {
+        name: "webapp",
+        arguments: "",
+        about: "build the browser app in target/webapp, and print its hash",
+        run: webapp::run,
+    },
+    Task {
         name: "platforms",
         arguments: "[STEP...]",
-        about: "build for Windows, ARM64 and old Linux, test under Wine and qemu, and check macOS",
+        about: "build for Windows, ARM64, old Linux and browsers, test there, and check macOS",
         run: platforms::run,
     },
     Task {

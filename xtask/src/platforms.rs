@@ -1,5 +1,5 @@
 //! `cargo xtask platforms [STEP...]`: builds the packages for other systems, and tests them under Wine
-//! and qemu. It takes too long for CI.
+//! and qemu, and in browsers. It takes too long for CI.
 
 use std::process::ExitCode;
 
@@ -11,9 +11,12 @@ use crate::{
     nextest::{self, Nextest},
     peers::{Peers, Tier, conda, debian},
     run::{self, command, succeed},
+    webapp,
 };
 
-const STEPS: [&str; 6] = ["workflow", "ntfy", "macos", "windows", "arm64", "x86_64"];
+const STEPS: [&str; 7] = [
+    "workflow", "ntfy", "webapp", "macos", "windows", "arm64", "x86_64",
+];
 
 /// Runs the task.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
@@ -32,6 +35,10 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
         let subject = match step {
             "workflow" => {
                 succeed(&mut command(conda::platform_tools()?.join("actionlint")))?;
+                continue;
+            }
+            "webapp" => {
+                webapp::test()?;
                 continue;
             }
             "macos" => {

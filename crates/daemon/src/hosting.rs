@@ -2,7 +2,7 @@
 
 use std::{net::IpAddr, sync::Arc, time::Duration};
 
-use anyhow::{Context as _, anyhow, bail, ensure};
+use anyhow::{Context as _, anyhow, ensure};
 use ourspace_http::{
     HttpError,
     client::{Ask, Limits},
@@ -13,32 +13,26 @@ use ourspace_node::{
     sync::connectivity::Connectivity,
 };
 use ourspace_protocol::{
-    host::{MAX_ADDRESSES, Response, addresses_of},
+    host::{MAX_ADDRESSES, addresses_of},
     seams::{
-        Mailer as _,
         api_client::{self, ApiClient as _, Request},
         is_public,
     },
 };
+use ourspace_services::host_calls::{self, PEER_PATH};
 use serde_json::{Value, json};
-use tokio::{
-    task::spawn_blocking,
-    time::{sleep, timeout},
-};
+use tokio::{task::spawn_blocking, time::sleep};
 use tokio_util::sync::CancellationToken;
 
 use crate::{
     adapters::http_client,
     egress::Purpose,
     error::{Describe as _, Result},
-    https::PEER_PATH,
     invite_link,
     status::NetworkView,
     wiring::Parts,
 };
 
-/// The timeout of a request to a mirror, including the dial.
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(45);
 /// The pause after each request, so that strangers cannot keep a core busy with signatures.
 const REQUEST_PAUSE: Duration = Duration::from_millis(10);
 const ALERT_LIMITS: Limits = Limits {
@@ -71,19 +65,6 @@ pub(crate) async fn call(parts: &Parts, call: HostCall) -> Result<Value> {
             Some(https) => json!(https.check(&parts.uplink.tor.egress).await?),
             None => json!(HttpsCheck::default()),
         },
-        HostCall::SetMirrors(peers) => json!(parts.node.set_mirrors(&peers).await),
-        HostCall::Send {
-            peer,
-            trusted,
-            reported,
-            request,
-        } => {
-            let sent = parts
-                .node
-                .request_hosting(&peer, trusted, reported, request);
-            let bytes = timeout(REQUEST_TIMEOUT, sent).await.ok().flatten();
-            json!(bytes.and_then(|bytes| serde_json::from_slice::<Response>(&bytes).ok()))
-        }
         HostCall::Alert { url, private } => json!(
             alert(parts, &url, private)
                 .await
@@ -125,18 +106,6 @@ pub(crate) async fn call(parts: &Parts, call: HostCall) -> Result<Value> {
                     .map_err(|error| error.describe())
             )
         }
-        HostCall::Offer(peer, accounts) => json!(parts.node.offer_feeds(&peer, accounts).await),
-        HostCall::Providers(account) => {
-            parts.node.seek_members(account).await;
-            json!(Vec::from_iter(
-                parts
-                    .node
-                    .members(account)
-                    .await
-                    .into_iter()
-                    .map(|one| one.peer)
-            ))
-        }
         HostCall::PeerAt(origin) => {
             let response = send(
                 parts,
@@ -158,7 +127,7 @@ pub(crate) async fn call(parts: &Parts, call: HostCall) -> Result<Value> {
             );
             json!(String::from_utf8_lossy(&response.body))
         }
-        _ => bail!("unknown request"),
+        call => host_calls::over_libp2p(&parts.node, call).await?,
     })
 }
 

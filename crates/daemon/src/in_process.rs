@@ -8,7 +8,7 @@ use std::{
 
 use ourspace_node::{
     account::access::Listeners,
-    api::{Daemon, NetworkView, PeerView, Wake},
+    api::{Daemon, NetworkView, Wake},
     home::{autostart::Autostart, health::ServiceHealth},
     hosting::{HostCall, HostError},
     messages::Messenger,
@@ -44,7 +44,7 @@ use crate::{
     control::Control,
     demo_process::{self, DemoAccounts},
     error::{Describe as _, Result},
-    invite_link::{self, worth_dialling},
+    invite_link::{network_summary, worth_dialling},
     options::Options,
 };
 
@@ -211,20 +211,11 @@ impl Daemon for InProcess {
         Box::pin(async {
             let network = self.control.parts.uplink.view().await.ok()?;
             let account = self.control.parts.home.account().ok()?;
-            let link = invite_link::of(account, &network).to_string();
-            let peers = network.peers.into_iter().map(|peer| PeerView {
-                address: peer.address,
-                agent: peer.agent,
-                ourspace: peer.ourspace,
-                relayed: peer.relayed,
-                overlap: peer.overlap,
-            });
-            Some(NetworkView {
-                link,
-                peers: peers.collect(),
-                listen: network.listen,
-                transfers: self.control.parts.transfers.all(),
-            })
+            Some(network_summary(
+                account,
+                network,
+                &self.control.parts.transfers,
+            ))
         })
     }
 

@@ -67,7 +67,7 @@ pub fn runner(options: &Options) -> Arc<NodeRunner> {
         https: None,
         ..options.clone()
     };
-    Arc::new(move |path, job| {
+    Arc::new(move |path| {
         let handle =
             start(path, options.clone()).map_err(|error| HostError::Other(error.describe()))?;
         if let Some(switch) = handle.tor().filter(|switch| switch.egress.tor_only) {
@@ -75,8 +75,8 @@ pub fn runner(options: &Options) -> Arc<NodeRunner> {
                 .runtime()
                 .block_on(tor::bootstrap(&switch.egress.tor));
         }
-        job(handle.node());
-        Ok(())
+        let node = Arc::clone(&handle.node);
+        Ok((Box::new(handle), node))
     })
 }
 

@@ -17,7 +17,6 @@ mod people;
 mod port;
 mod services;
 mod shutdown;
-mod supervisor;
 mod wiring;
 
 // Hidden items serve the `ourspace` program of the same version, and may change in any release.
@@ -26,13 +25,9 @@ pub mod adapters;
 #[doc(hidden)]
 pub mod bootstrap;
 #[doc(hidden)]
-pub mod clock;
-#[doc(hidden)]
 pub mod control;
 #[doc(hidden)]
 pub mod egress;
-#[doc(hidden)]
-pub mod error;
 #[doc(hidden)]
 pub mod gittorrent;
 mod hosting;
@@ -40,16 +35,11 @@ mod hosting;
 pub mod http;
 mod https;
 #[doc(hidden)]
-pub mod invite_link;
-mod mirror_resolver;
-#[doc(hidden)]
 pub mod net;
 #[doc(hidden)]
 pub mod resolve;
 #[doc(hidden)]
 pub mod setup_lock;
-#[doc(hidden)]
-pub mod status;
 #[doc(hidden)]
 pub mod tor;
 
@@ -61,3 +51,6 @@ pub use launch::{Launch, start};
 #[doc(hidden)]
 pub use options::HttpsOptions;
 pub use options::Options;
+#[doc(hidden)]
+pub use ourspace_services::{clock, error, invite_link, status};
+use ourspace_services::{mirror_resolver, supervisor};

@@ -94,13 +94,23 @@ pub struct HttpsOptions {
     pub proxy_port: Option<u16>,
     /// The folder of the packages that it offers.
     pub downloads: Option<PathBuf>,
+    /// A second name, under which it serves the browser app and nothing else.
+    pub app_domain: Option<String>,
+    /// The folder of that app, in place of the installed one.
+    pub app_dir: Option<PathBuf>,
+    /// The URL of the browser app on another host.
+    pub app_url: Option<String>,
 }
 
 impl HttpsOptions {
     pub(crate) fn origin(&self) -> String {
+        self.origin_of(&self.domain)
+    }
+
+    pub(crate) fn origin_of(&self, domain: &str) -> String {
         match self.port {
-            443 => format!("https://{}", self.domain),
-            port => format!("https://{}:{port}", self.domain),
+            443 => format!("https://{domain}"),
+            port => format!("https://{domain}:{port}"),
         }
     }
 }

@@ -9,12 +9,13 @@ use ourspace_node::{
     sync::{
         discovery::Discovery,
         mirror::{PeerBlocks, Served},
-        network::{Adapters, EventBus, Input, Runtime, Transfers},
-        notices::{Letter, NoticeService},
+        network::{Adapters, EventBus, Input, Transfers},
+        notices::Letter,
     },
 };
 use ourspace_p2p::{Budget, Config, Event, Ipfs, Node, Task, WebSockets};
 use ourspace_protocol::seams::Mailer as _;
+use ourspace_services::delivery::{Delivery, Loops};
 use ourspace_store::{ContactEntryStore, NetworkStore};
 use tokio::{runtime::Handle, sync::mpsc};
 
@@ -61,14 +62,6 @@ pub(crate) struct Parts {
     pub(crate) dht: Arc<MirrorResolver>,
 }
 
-/// The event loops behind [`Parts`], which have not started.
-pub(crate) struct Loops {
-    pub(crate) network: Box<Task>,
-    pub(crate) network_events: mpsc::Receiver<Event>,
-    pub(crate) sync: Runtime,
-    pub(crate) notices: NoticeService,
-}
-
 /// Opens the node's sockets and connects its parts.
 pub(crate) fn assemble(
     home: &Arc<Home>,
@@ -111,16 +104,21 @@ pub(crate) fn assemble(
         &transfers,
         gittorrent.as_ref(),
     )?;
-    let (sync, inputs, events) = Runtime::new(adapters.clone())?;
-    let mailer = Arc::new(node.clone());
-    let clock = Arc::new(now);
-    let (notice_service, notices) = NoticeService::new(
-        home.clone(),
-        network_store.clone(),
-        mailer,
-        clock,
-        events.clone(),
-    );
+    let loops = Loops::new(
+        &node,
+        network_events,
+        task,
+        &adapters,
+        &network_store,
+        transfers,
+    )?;
+    let Delivery {
+        inputs,
+        notices,
+        transfers,
+        events,
+        ..
+    } = loops.delivery.clone();
     let uplink = Uplink {
         node: node.clone(),
         mainline,
@@ -144,12 +142,6 @@ pub(crate) fn assemble(
         websockets,
         https,
         dht,
-    };
-    let loops = Loops {
-        network: Box::new(task),
-        network_events,
-        sync,
-        notices: notice_service,
     };
     Ok((Arc::new(parts), loops))
 }

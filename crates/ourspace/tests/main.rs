@@ -97,6 +97,7 @@ mod peers_hostile;
 mod peers_hosting;
 mod peers_http;
 mod peers_https;
+mod peers_https_app;
 mod peers_init;
 mod peers_internet;
 mod peers_ipfs_program;

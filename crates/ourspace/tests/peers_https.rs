@@ -275,7 +275,7 @@ fn wrong_options_fail_the_start() {
 }
 
 /// Starts Pebble on `port`. It validates names at `validation_port`, and its certificates last 15 seconds.
-fn pebble(shell: &Shell, port: u16, validation_port: u16) -> Server {
+pub(crate) fn pebble(shell: &Shell, port: u16, validation_port: u16, flags: &[&str]) -> Server {
     let management = free_port();
     let config = json!({ "pebble": {
         "listenAddress": format!("127.0.0.1:{port}"),
@@ -290,6 +290,7 @@ fn pebble(shell: &Shell, port: u16, validation_port: u16) -> Server {
     command
         .current_dir(shell.folder())
         .args(["-strict", "-config", "pebble.json"])
+        .args(flags)
         .envs([("PEBBLE_VA_NOSLEEP", "1"), ("PEBBLE_WFE_NONCEREJECT", "0")]);
     let server = Server(command.spawn().unwrap());
     let root = || curl(shell, &[&format!("https://localhost:{management}/roots/0")]);
@@ -320,6 +321,7 @@ fn pebble_issues_and_renews_a_certificate_that_outlasts_a_restart() {
         &mirror.shell,
         port,
         origin.rsplit(':').next().unwrap().parse().unwrap(),
+        &[],
     );
     let is_trusted =
         || curl(&mirror.shell, &["--cacert", "root.pem", &origin]).starts_with("HTTP/1.1 200");
@@ -343,7 +345,7 @@ fn pebble_issues_and_renews_a_certificate_that_outlasts_a_restart() {
 fn a_name_that_leads_elsewhere_is_reported() {
     let port = free_port();
     let mirror = acme_mirror(port);
-    let _authority = pebble(&mirror.shell, port, port);
+    let _authority = pebble(&mirror.shell, port, port, &[]);
     until("the refusal", || {
         finding(&mirror.shell, "certificate")
             .1

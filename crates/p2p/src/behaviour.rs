@@ -8,10 +8,10 @@ use libp2p::{
     connection_limits::{self, ConnectionLimits},
     dcutr, identify,
     identity::Keypair,
-    kad, mdns, memory_connection_limits, ping, relay,
+    kad, ping, relay,
     swarm::{NetworkBehaviour, behaviour::toggle::Toggle},
-    upnp,
 };
+use ourspace_platform::IN_BROWSER;
 use ourspace_protocol::{host, machine::rng::Rng, succession};
 
 use crate::{
@@ -26,6 +26,7 @@ use crate::{
     peer_list, peer_protocol, ranges,
     relay_client::RelayClient,
     relay_server::RelayServer,
+    sockets,
 };
 
 /// The agent version sent to peers.
@@ -68,8 +69,8 @@ pub(crate) struct Behaviour {
     limits: Limits,
     pub(crate) ping: ping::Behaviour,
     pub(crate) identify: Identify,
-    pub(crate) mdns: Toggle<mdns::tokio::Behaviour>,
-    pub(crate) upnp: Toggle<upnp::tokio::Behaviour>,
+    pub(crate) mdns: Toggle<sockets::Mdns>,
+    pub(crate) upnp: Toggle<sockets::Upnp>,
     pub(crate) reach: Reach,
     pub(crate) ranges: ranges::Behaviour,
     pub(crate) gittorrent: gittorrent::Behaviour,
@@ -87,7 +88,7 @@ pub(crate) struct Behaviour {
 #[derive(NetworkBehaviour)]
 pub(crate) struct Limits {
     connections: connection_limits::Behaviour,
-    memory: Toggle<memory_connection_limits::Behaviour>,
+    memory: Toggle<sockets::MemoryLimit>,
 }
 
 /// NAT traversal.
@@ -117,14 +118,14 @@ impl Behaviour {
         let real = sockets == Sockets::Own;
         let tor_only = sockets == Sockets::TorOnly;
         let mdns = (mdns && real)
-            .then(|| mdns::tokio::Behaviour::new(mdns::Config::default(), own))
+            .then(|| sockets::mdns(own))
             .transpose()
             .map_err(NodeError::Mdns)?;
         let identify = identify::Config::new("/ourspace/1".to_owned(), key.public())
             .with_agent_version(AGENT.to_owned())
             .with_interval(IDENTIFY)
             .with_push_listen_addr_updates(true);
-        let memory = || memory_connection_limits::Behaviour::with_max_bytes(config.budget.memory);
+        let memory = || sockets::memory_limit(config.budget.memory);
         Ok(Self {
             limits: Limits {
                 connections: connection_limits::Behaviour::new(limits(config.budget.connections)),
@@ -185,13 +186,16 @@ impl Reach {
             };
             RelayServer::new(own, limits)
         });
+        let can_be_dialed = !tor_only && !IN_BROWSER;
         Self {
-            autonat: (!tor_only).then(autonat::Client::new).into(),
-            autonat_server: (!tor_only).then(autonat_server::Behaviour::default).into(),
+            autonat: can_be_dialed.then(autonat::Client::new).into(),
+            autonat_server: can_be_dialed
+                .then(autonat_server::Behaviour::default)
+                .into(),
             relay_client: RelayClient::new(relay_client),
             relay: relay.into(),
             addresses: AddressBook::default(),
-            dcutr: (!tor_only).then(|| dcutr::Behaviour::new(own)).into(),
+            dcutr: can_be_dialed.then(|| dcutr::Behaviour::new(own)).into(),
         }
     }
 }
@@ -235,7 +239,11 @@ fn rows(own: PeerId, config: &Config, tor_only: bool) -> Guarded {
         dht::allow_for_tor(&mut settings);
     }
     let mut kademlia = kad::Behaviour::with_config(own, store, settings);
-    kademlia.set_mode(Some(kad::Mode::Server));
+    kademlia.set_mode(Some(if IN_BROWSER {
+        kad::Mode::Client
+    } else {
+        kad::Mode::Server
+    }));
     Guarded::new(kademlia, &own)
 }
 

@@ -26,6 +26,7 @@ mod config;
 mod contact_dht;
 mod dht;
 mod dial_filter;
+#[cfg(not(target_os = "wasi"))]
 mod dns;
 mod error;
 mod gittorrent;
@@ -38,8 +39,11 @@ mod ip_rate_limit;
 mod latency;
 mod lingering;
 mod metering;
+#[cfg(target_os = "wasi")]
+mod no_sockets;
 mod peer_list;
 mod peer_protocol;
+#[cfg(not(target_os = "wasi"))]
 mod port_fallback;
 mod range_session;
 mod ranges;
@@ -47,6 +51,8 @@ mod relay_client;
 mod relay_server;
 mod request_rate_limit;
 mod resolvers;
+#[cfg(not(target_os = "wasi"))]
+mod sockets;
 mod status;
 mod task;
 mod token_bucket;
@@ -56,6 +62,7 @@ mod websocket_transport;
 
 pub use address::{check_address, external_addresses, onion_of_address};
 pub use config::{Budget, Clock, Config, Ipfs, Switches};
+#[cfg(not(target_os = "wasi"))]
 pub use dns::dnsaddr_record;
 pub use error::NodeError;
 pub use handle::{Event, Node, Stored};
@@ -65,6 +72,8 @@ pub use internet::{
 };
 pub use latency::{Slow, SlowStream};
 pub use metering::{Counted, Meter};
+#[cfg(target_os = "wasi")]
+use no_sockets as sockets;
 pub use peer_list::peer_list;
 pub use peer_protocol::frames;
 pub use ranges::first_range;

@@ -1,5 +1,5 @@
-//! The transport stack, and the only place in this crate that opens sockets: TCP, QUIC, Tor, WebSocket,
-//! relayed and in-memory connections, all encrypted and authenticated.
+//! The transport stack: TCP, QUIC, Tor, WebSocket, relayed and in-memory connections, all encrypted and
+//! authenticated.
 
 use std::time::Duration;
 
@@ -13,33 +13,25 @@ use libp2p::{
     },
     identity::Keypair,
     multiaddr::Protocol,
-    quic, relay, tcp,
+    relay,
 };
 use ourspace_noise::Noise;
-use socket2::{SockRef, TcpKeepalive};
 
 use crate::{
     NodeError,
     bitswap::muxer,
     config::Config,
     dial_filter::{DialFilter, Neighbours},
-    dns::Dns,
     inbound_limit::InboundLimit,
     internet::TorOptions,
     latency::Slow,
     lingering::Lingering,
     metering::Meter,
-    port_fallback::PortFallback,
+    sockets::{self, Stack},
     tor_transport::{TorControl, TorTransport},
     websocket_transport::{WebSocketTransport, WebSockets},
 };
 
-/// Keep-alive interval, which stops NAT mappings from expiring.
-const KEEP_ALIVE: Duration = Duration::from_secs(20);
-/// Interval between unanswered TCP keep-alive probes.
-const PROBE_INTERVAL: Duration = Duration::from_secs(3);
-/// Timeout for an unresponsive connection.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 /// Handshake timeout, from the first packet. An AutoNAT server must respond within ten seconds, so
 /// it must detect a NAT that drops packets before then.
 const HANDSHAKE: Duration = Duration::from_secs(8);
@@ -87,8 +79,6 @@ impl Kinds {
     }
 }
 
-type Stack = Boxed<(PeerId, StreamMuxerBox)>;
-
 /// Builds the stack. In Tor-only mode it has neither a socket transport nor a DNS resolver.
 ///
 /// # Errors
@@ -123,20 +113,18 @@ pub(crate) fn build(
         let meter = memory.clone();
         let counted = move |connection, _| meter.count(connection);
         let in_memory = || Slow::new(MemoryTransport::default(), config.memory_delay).map(counted);
-        let tcp = || {
-            let tcp = PortFallback(tcp::tokio::Transport::new(
-                tcp::Config::default().nodelay(true),
-            ));
-            tcp.map(|stream, _| watched(stream))
-        };
-        let streams = optional(kinds.tcp.then(tcp))
+        let streams = optional(kinds.tcp.then(sockets::tcp))
             .or_transport(optional(kinds.memory.then(in_memory)))
             .or_transport(relay);
         let streams = upgraded(streams, noise.clone(), HANDSHAKE);
-        let direct = either(datagrams(key, kinds), streams);
+        let quic = optional(kinds.quic.then(|| sockets::quic(key)));
+        let direct = either(
+            quic.map(|(peer, muxer), _| (peer, boxed(muxer))).boxed(),
+            streams,
+        );
         let all = either(direct, upgraded(tor, noise, TOR_HANDSHAKE));
         let all = DialFilter::new(all, neighbours.clone()).boxed();
-        Dns::new(all, neighbours.clone()).boxed()
+        sockets::with_dns(all, &neighbours)
     };
     Ok(Built {
         transport: InboundLimit::new(either(websocket, all), config.clock.clone()).boxed(),
@@ -163,37 +151,9 @@ where
     muxed.map(|(peer, muxer), _| (peer, boxed(muxer))).boxed()
 }
 
-fn datagrams(key: &Keypair, kinds: Kinds) -> Stack {
-    let quic = optional(kinds.quic.then(|| {
-        let mut config = quic::Config::new(key);
-        config.keep_alive_interval = KEEP_ALIVE;
-        config.max_idle_timeout = u32::try_from(IDLE_TIMEOUT.as_millis()).unwrap_or(u32::MAX);
-        quic::tokio::Transport::new(config)
-    }));
-    quic.map(|(peer, muxer), _| (peer, boxed(muxer))).boxed()
-}
-
 fn either(first: Stack, second: Stack) -> Stack {
     let both = first.or_transport(second);
     both.map(|output, _| output.into_inner()).boxed()
-}
-
-/// Enables TCP keep-alive. Otherwise a dead peer takes 15 minutes to detect, during which
-/// announcements are lost. QUIC has this built in.
-fn watched(stream: tcp::tokio::TcpStream) -> tcp::tokio::TcpStream {
-    let socket = SockRef::from(&stream.0);
-    let asking = TcpKeepalive::new()
-        .with_time(KEEP_ALIVE)
-        .with_interval(PROBE_INTERVAL);
-    let set = socket.set_tcp_keepalive(&asking);
-    // Keep-alive does not apply while sent data is unacknowledged.
-    let set = set.and_then(|()| ourspace_platform::tcp::set_user_timeout(&socket, IDLE_TIMEOUT));
-    if let Err(error) = set {
-        tracing::debug!(
-            "could not set TCP keepalive; dead connections will be detected late: {error}"
-        );
-    }
-    stream
 }
 
 /// Type-erases a muxer and makes its dropped streams linger.

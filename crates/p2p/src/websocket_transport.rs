@@ -31,7 +31,7 @@ use crate::{
 /// Inbound streams that wait for the swarm; more are closed.
 const BACKLOG: usize = 256;
 /// The head start of TCP and QUIC, which cost less.
-const DIAL_DELAY: Duration = Duration::from_secs(1);
+const DIAL_DELAY: Duration = Duration::from_secs(if ourspace_platform::IN_BROWSER { 0 } else { 1 });
 
 type Upgrade = Ready<io::Result<Box<dyn Stream>>>;
 type Inbound = (Box<dyn Stream>, SocketAddr);

@@ -63,3 +63,12 @@ pub fn sync_file(path: impl AsRef<Path>) -> io::Result<()> {
         .open(path)?
         .sync_all()
 }
+
+/// The directory for temporary files. In the browser it is emptied at every start.
+#[must_use]
+pub fn temp_dir() -> PathBuf {
+    match crate::IN_BROWSER {
+        true => PathBuf::from("/tmp"),
+        false => std::env::temp_dir(),
+    }
+}

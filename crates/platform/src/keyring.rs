@@ -37,6 +37,9 @@ fn call<T: Send + 'static>(
     if env::var_os(VARIABLE).is_some_and(|value| value.eq_ignore_ascii_case("off")) {
         return Err(KeyringError::Missing);
     }
+    if crate::IN_BROWSER {
+        return request(name);
+    }
     let name = name.to_owned();
     let (sender, receiver) = mpsc::channel();
     thread::Builder::new()

@@ -360,6 +360,10 @@ pub struct Response {
     /// The origin of its HTTPS server.
     #[doc(hidden)]
     pub origin: Option<String>,
+    /// The URL of the browser app that its guests use.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub app: Option<String>,
     /// The user's handle.
     #[doc(hidden)]
     pub handle: Option<String>,

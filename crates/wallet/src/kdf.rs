@@ -16,6 +16,9 @@ const PBKDF2_ROUNDS: u64 = 10_000_000;
 /// protect it, and no setting or build can weaken the key of a secret password (decision 0056).
 #[doc(hidden)]
 pub const TEST_PASSWORD: &str = "insecure test password";
+/// Stands in for the password in the browser app, which asks for none and erases the keystore instead.
+#[doc(hidden)]
+pub const NO_PASSWORD: &str = "no password";
 
 /// Why a file's key derivation parameters were rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -59,6 +62,7 @@ impl Kdf {
     pub(crate) fn for_password(password: &str) -> Self {
         match password {
             TEST_PASSWORD => Self::CHEAP,
+            NO_PASSWORD if ourspace_platform::IN_BROWSER => Self::CHEAP,
             _ => Self::STANDARD,
         }
     }

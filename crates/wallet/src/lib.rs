@@ -43,7 +43,7 @@ pub mod strength;
 pub mod successor;
 
 pub use files::FileError;
-pub use kdf::{KdfError, TEST_PASSWORD};
+pub use kdf::{KdfError, NO_PASSWORD, TEST_PASSWORD};
 pub use key::{KeyError, SecretKey};
 pub use keystore::KeystoreError;
 pub use mnemonic::{Mnemonic, MnemonicError};

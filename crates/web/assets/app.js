@@ -1,6 +1,8 @@
 // What the pages do by themselves. Without this file everything still works, by forms and links.
 export const $ = (what, within = document) => within.querySelector(what);
 export const all = (what, within = document) => [...within.querySelectorAll(what)];
+// The path above the pages, which is empty except in the browser app.
+export const root = new URL("../..", import.meta.url).pathname.slice(0, -1);
 const said = $("#said");
 
 // Said to whoever looks or listens, for some seconds.
@@ -293,9 +295,9 @@ document.addEventListener("keydown", (event) => {
     const list = all(".post");
     const at = list.indexOf(document.activeElement.closest(".post"));
     list[Math.max(0, at + step)]?.focus();
-  } else if (event.key === "n") location.assign("/write");
+  } else if (event.key === "n") location.assign(root + "/write");
   else if (event.key === "/") {
     event.preventDefault();
-    location.assign("/search");
+    location.assign(root + "/search");
   }
 });

@@ -1,5 +1,5 @@
 // The article editor: autosave, formatting buttons, and images by choosing, pasting or dropping.
-import { say, why } from "./app.js";
+import { root, say, why } from "./app.js";
 import { blocks, markdown, showImages } from "./editor-blocks.js";
 import { toMarkdown } from "./paste.js";
 import { decodable } from "./photo.js";
@@ -62,7 +62,7 @@ async function send(action, files) {
   localStorage.removeItem(backupKey());
   if (field("draft").value && field("draft").value !== saved.id) say(form.dataset.copied);
   [field("draft").value, field("revision").value, field("cover").value] = [saved.id, saved.revision, saved.cover];
-  history.replaceState(null, "", `/articles/${saved.id}`);
+  history.replaceState(null, "", `${root}/articles/${saved.id}`);
   find(".cover").hidden = !saved.cover;
   if (saved.cover && !find(".cover img").src.endsWith(saved.coverUrl)) find(".cover img").src = saved.coverUrl;
   status.textContent = form.dataset.saved ?? "";
@@ -70,7 +70,7 @@ async function send(action, files) {
   if (saved.images) placeImages(saved.images, isCurrent);
   if (saved.error) throw new Error(saved.error);
   problem.hidden = true;
-  if (saved.next) location.assign(saved.next);
+  if (saved.next) location.assign(root + saved.next);
 }
 
 /**

@@ -70,7 +70,11 @@ async function act(bubble, button) {
   else if (action === "retract") for (const id of album) await post("/change", { id, change: "delete" });
   else if (action === "forward") location.assign(`${location.pathname}/forward?ids=${album.join("+")}`);
   else if (action === "save")
-    for (const file of bubble.querySelectorAll("[data-file]")) Object.assign(document.createElement("a"), { href: file.getAttribute("data-file"), download: "" }).click();
+    for (const file of bubble.querySelectorAll("[data-file]")) {
+      const link = document.body.appendChild(Object.assign(document.createElement("a"), { href: file.getAttribute("data-file"), download: "" }));
+      link.click();
+      link.remove();
+    }
   else chat.dispatchEvent(new CustomEvent("compose", { detail: { action, id, text } }));
 }
 

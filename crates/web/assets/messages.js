@@ -1,5 +1,5 @@
 // The composer of a conversation: text, drafts, replies, edits, files and voice notes. Enter sends, except on a touch screen; Shift+Enter adds a line.
-import { say } from "./app.js";
+import { root, say } from "./app.js";
 import { enableSwitching } from "./inbox.js";
 import { happened } from "./live.js";
 import "./mentions.js";
@@ -86,9 +86,12 @@ function sendFiles(replyTo, album) {
     const body = new FormData();
     const options = [waveform !== undefined && "voice", waveform && `waveform-${waveform}`, album && `album-${album}`, original.checked && "original", replyTo && `reply-${replyTo}`];
     for (const name of options) if (name) body.set(name, "1");
-    body.set("file", file);
     button.disabled = true;
-    sending = sending.then(async () => ((await post("/files", body, `${file.name}: `)) ? unstage(button) : (button.disabled = false)));
+    sending = sending.then(async () => {
+      body.set("file", root && !body.has("original") ? await (await import("./photo.js")).decodable(file) : file);
+      if (await post("/files", body, `${file.name}: `)) unstage(button);
+      else button.disabled = false;
+    });
   }
 }
 

@@ -1,4 +1,6 @@
 // System notifications, their switches, and the tab title's count while the tab is in the background.
+import { root } from "./app.js";
+
 import { counted } from "./live.js";
 
 const DEFAULTS = { messages: true, requests: true, replies: true, money: true, reactions: false, text: true };
@@ -19,14 +21,14 @@ async function announce(silently) {
   const [known, on] = [JSON.parse(localStorage.getItem("notified") ?? "[]"), switches()];
   const fresh = unread.filter(({ id }) => !known.includes(id));
   localStorage.setItem("notified", JSON.stringify([...new Set([...unread.map(({ id }) => id), ...known])].slice(0, MAX_REMEMBERED)));
-  const wanted = fresh.filter(({ kind, url }) => !silently && on[kind] && !(document.hasFocus() && url === location.pathname));
+  const wanted = fresh.filter(({ kind, url }) => !silently && on[kind] && !(document.hasFocus() && root + url === location.pathname));
   for (const { id, title, body, url } of wanted.slice(0, MAX_AT_ONCE)) {
     const notification = new Notification(title, { body: on.text ? body : "", tag: id, icon: new URL("icon-192.png", import.meta.url).href });
     notification.onclick = () => {
       notification.close();
       focus();
       // Leaving the page would end a call.
-      if (!document.querySelector("#call:not([hidden])")) location.assign(url);
+      if (!document.querySelector("#call:not([hidden])")) location.assign(root + url);
     };
   }
 }

@@ -1,7 +1,11 @@
-// Converts HEIC and AVIF photos with the browser's own decoder, where it has one.
+// Converts HEIC and AVIF photos with the browser's own decoder, where it has one. In the browser app it also
+// shrinks large JPEGs, for which the node has too little memory and time.
+import { root } from "./app.js";
 
 // The largest canvas that every browser provides.
 const PIXELS = 16_000_000;
+const APP_PIXELS = 4_000_000;
+const LARGE_BYTES = 1_000_000;
 
 /** False where the browser returns noise from a canvas to resist fingerprinting, as Tor Browser does. */
 export function canReadCanvas() {
@@ -18,10 +22,11 @@ export function canReadCanvas() {
  */
 export async function decodable(file) {
   const brand = await file.slice(4, 12).text().catch(() => "");
-  if (!/^ftyp(avi[fs]|hei[cxms]|m[is]f1)/.test(brand) || !canReadCanvas()) return file;
+  const isLarge = root && file.type === "image/jpeg" && file.size > LARGE_BYTES;
+  if (!(isLarge || /^ftyp(avi[fs]|hei[cxms]|m[is]f1)/.test(brand)) || !canReadCanvas()) return file;
   const image = await createImageBitmap(file).catch(() => undefined);
   if (!image) return file;
-  const scale = Math.min(1, Math.sqrt(PIXELS / (image.width * image.height)));
+  const scale = Math.min(1, Math.sqrt((root ? APP_PIXELS : PIXELS) / (image.width * image.height)));
   const canvas = document.createElement("canvas");
   canvas.width = Math.max(1, image.width * scale);
   canvas.height = Math.max(1, image.height * scale);

@@ -16,5 +16,5 @@ pushWorker.addEventListener("push", (event) => {
 });
 pushWorker.addEventListener("notificationclick", (event) => {
   event.notification.close();
-  event.waitUntil(pushWorker.clients.openWindow("/"));
+  event.waitUntil(pushWorker.clients.openWindow("."));
 });

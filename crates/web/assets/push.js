@@ -1,11 +1,16 @@
 // Subscribes this browser to alerts by Web Push.
+import { root } from "./app.js";
+
 const form = /** @type {HTMLFormElement} */ (document.querySelector("#push"));
 
 async function subscribe() {
   // Browsers ask only in direct response to a click.
   await Notification.requestPermission();
-  await navigator.serviceWorker.register(`/push-worker.js?text=${encodeURIComponent(form.dataset.text ?? "")}`);
-  const { pushManager } = await navigator.serviceWorker.ready;
+  // In the browser app, another service worker has the folder's own scope.
+  const script = `${root}/../push-worker.js?text=${encodeURIComponent(form.dataset.text ?? "")}`;
+  const registration = await navigator.serviceWorker.register(script, { scope: root ? `${root}/../push/` : "/" });
+  const { pushManager, installing } = registration;
+  while (installing && !registration.active && installing.state !== "redundant") await new Promise((resolve) => (installing.onstatechange = resolve));
   const options = { userVisibleOnly: true, applicationServerKey: form.dataset.key };
   const subscription = await pushManager.subscribe(options).catch(async (error) => {
     // An earlier one has the key of another data directory.
@@ -19,4 +24,3 @@ async function subscribe() {
 
 form.hidden = !("PushManager" in globalThis);
 form.querySelector("button")?.addEventListener("click", () => subscribe().catch(() => form.querySelector("[role=alert]")?.removeAttribute("hidden")));
-export {};

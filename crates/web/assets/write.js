@@ -1,6 +1,6 @@
 // Writing: files by choosing, dropping and pasting, each with its description. They are sent while one
 // writes, and go on where they were after the page was loaded anew; the text is kept until it is published.
-import { $, all, say, why } from "./app.js";
+import { $, all, root, say, why } from "./app.js";
 import { published } from "./live.js";
 
 const PIECE = 4 << 20;
@@ -257,7 +257,7 @@ export function attach(composer, parent, signal) {
     let first;
     for (const file of chosen) {
       const one = { draft, file };
-      if (/hei[cf]|avif/i.test(file.type + file.name)) one.file = await (await import("./photo.js")).decodable(file);
+      if (root || /hei[cf]|avif/i.test(file.type + file.name)) one.file = await (await import("./photo.js")).decodable(file);
       one.number = await kept((files) => files.add(one));
       if (one.number === undefined) delete one.number;
       const alt = show(one);
@@ -321,7 +321,7 @@ export function attach(composer, parent, signal) {
   });
   // That of a draft, when one turns to it: not with every page that shows it.
   text.addEventListener("focus", preview, { once: true });
-  if (location.pathname === "/write") text.focus();
+  if (location.pathname === root + "/write") text.focus();
 
   const emoji = $("[data-emoji]", composer);
   emoji.hidden = false;
@@ -395,7 +395,7 @@ export function attach(composer, parent, signal) {
       if (!answer.ok) throw new Error(await answer.text());
       say("");
       const moved = move(PUBLISHED).then(() => move(draft, PUBLISHED));
-      const page = parent ? "/write?reply=" + about.value : location.pathname + location.search;
+      const page = parent ? root + "/write?reply=" + about.value : location.pathname + location.search;
       sessionStorage.setItem("published", JSON.stringify({ draft, page, saved: localStorage.getItem(draft) ?? "{}" }));
       localStorage.removeItem(draft);
       const path = answer.headers.get("Location");

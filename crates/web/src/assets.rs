@@ -149,9 +149,9 @@ pub(crate) async fn asset(
     Path((version, name)): Path<(String, String)>,
     headers: HeaderMap,
 ) -> Response {
-    let mut all = FILES.iter().zip(&*PACKED);
+    let mut all = FILES.iter().zip(0_usize..);
     let found = all.find(|((own, ..), _)| *own == name);
-    let Some(((_, kind, bytes), packed)) = found.filter(|_| version == *VERSION) else {
+    let Some(((_, kind, bytes), index)) = found.filter(|_| version == *VERSION) else {
         return StatusCode::NOT_FOUND.into_response();
     };
     let keep = "public, max-age=31536000, immutable";
@@ -159,7 +159,7 @@ pub(crate) async fn asset(
     let accepted = headers.get(ACCEPT_ENCODING);
     let accepted = accepted.and_then(|value| value.to_str().ok());
     match accepted.is_some_and(|accepted| accepted.contains("gzip")) {
-        true => (said, [(CONTENT_ENCODING, "gzip")], packed.as_slice()).into_response(),
+        true => (said, [(CONTENT_ENCODING, "gzip")], PACKED[index].as_slice()).into_response(),
         false => (said, *bytes).into_response(),
     }
 }

@@ -6,6 +6,7 @@ use axum::{
     http::{StatusCode, request::Parts},
     response::{IntoResponse as _, Redirect, Response},
 };
+use ourspace_platform::task::spawn_blocking;
 
 use crate::{
     site,
@@ -42,7 +43,7 @@ pub async fn give(
     }
     let reader = Arc::clone(node);
     let site = Arc::clone(site);
-    let found = tokio::task::spawn_blocking(move || {
+    let found = spawn_blocking(move || {
         let found = site.media(account, &path)?;
         let encrypted = match found {
             Found::Nothing if private => reader.snapshot()?.encrypted_file(account, &path)?,
@@ -88,7 +89,7 @@ async fn remote(
     let wait = Duration::from_millis(if path.ends_with(".jpg") { 1500 } else { 20_000 });
     let node = Arc::clone(node);
     let wanted = path.to_owned();
-    let found = tokio::task::spawn_blocking(move || node.remote_file(account, &wanted, wait));
+    let found = spawn_blocking(move || node.remote_file(account, &wanted, wait));
     Some(match found.await.ok()?.ok()?? {
         RemoteFile::Ready(file, extension) => site::media_file(request, path, (file, extension)),
         RemoteFile::Pending if attempt < MAX_REDIRECTS => {

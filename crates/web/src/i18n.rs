@@ -1,6 +1,6 @@
 //! Localization of the web app, with one Fluent file per language in `locales`.
 //!
-//! Missing translations fall back to English; a test detects them.
+//! Missing translations fall back to English; a test detects them. In the browser app, `KEY-webapp` replaces `KEY`.
 
 use std::{
     collections::BTreeMap,
@@ -204,7 +204,11 @@ impl Locale {
     fn say(self, key: &str, args: Option<&FluentArgs<'_>>) -> String {
         for language in [self, Self::english()] {
             let texts = language.0.texts();
-            let pattern = texts.get_message(key).and_then(|message| message.value());
+            let variant = (!crate::ON_DESKTOP).then(|| texts.get_message(&format!("{key}-webapp")));
+            let pattern = variant
+                .flatten()
+                .or_else(|| texts.get_message(key))
+                .and_then(|message| message.value());
             if let Some(pattern) = pattern {
                 return texts
                     .format_pattern(pattern, args, &mut Vec::new())
@@ -332,7 +336,16 @@ mod tests {
         let made = |key: &&String| !key.starts_with("month-") && !key.starts_with("reason-");
         // Some keys reach the formatter through a variable.
         let unnamed = |key: &&String| !all.contains(&format!("\"{key}\""));
-        let unused: Vec<_> = there.iter().filter(made).filter(unnamed).collect();
+        let is_variant = |key: &str| {
+            key.strip_suffix("-webapp")
+                .is_some_and(|base| there.contains(base))
+        };
+        let unused: Vec<_> = there
+            .iter()
+            .filter(|key| !is_variant(key))
+            .filter(made)
+            .filter(unnamed)
+            .collect();
         assert!(unused.is_empty(), "there and never named: {unused:?}");
     }
 

@@ -71,3 +71,11 @@ pub use mirror_site::MirrorSite;
 pub use router::AppRouter;
 pub use server::serve;
 pub use site::Site;
+
+/// False in the browser app. Routes that it cannot serve stay unmounted, which keeps their code out of its download.
+const ON_DESKTOP: bool = !ourspace_platform::IN_BROWSER;
+
+/// The host that has served the browser app.
+fn bundle_host() -> String {
+    std::env::var("OURSPACE_BUNDLE_HOST").unwrap_or_default()
+}

@@ -137,10 +137,12 @@ impl AppRouter {
             shown_phrases: None.into(),
             contact_search: Mutex::default(),
         });
-        tokio::spawn(network::go_on_sharing(Arc::clone(&app)));
+        if crate::ON_DESKTOP {
+            tokio::spawn(network::go_on_sharing(Arc::clone(&app)));
+        }
         let api = api::router(Arc::clone(&app));
         let pages = match app.node.home().is_mirror_only() {
-            Ok(true) => pages::mirror_router(app),
+            Ok(true) if crate::ON_DESKTOP => pages::mirror_router(app),
             _ => pages::router(app),
         };
         self.show(pages.nest(api::ROOT, api));

@@ -12,6 +12,7 @@ use std::{
 
 use axum::body::{Body, Bytes};
 use futures::StreamExt as _;
+use ourspace_platform::task::spawn_blocking;
 use ourspace_protocol::time::Millis;
 
 /// Subdirectory of the data directory.
@@ -199,7 +200,7 @@ pub async fn spool<E: Into<axum::BoxError>>(
 
 /// Writes a chunk on a blocking thread.
 pub(crate) async fn write(mut file: File, piece: Bytes) -> io::Result<File> {
-    let written = tokio::task::spawn_blocking(move || {
+    let written = spawn_blocking(move || {
         file.write_all(&piece)?;
         Ok(file)
     });

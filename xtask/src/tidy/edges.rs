@@ -54,6 +54,26 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "ourspace-web",
         ],
     ),
+    (
+        "ourspace-services",
+        &[
+            "ourspace-protocol",
+            "ourspace-store",
+            "ourspace-node",
+            "ourspace-p2p",
+        ],
+    ),
+    (
+        "ourspace-webapp",
+        &[
+            "ourspace-protocol",
+            "ourspace-store",
+            "ourspace-node",
+            "ourspace-p2p",
+            "ourspace-services",
+            "ourspace-web",
+        ],
+    ),
     ("ourspace-testkit", &["ourspace-protocol"]),
 ];
 

@@ -10,8 +10,8 @@ use super::Complaints;
 /// Only programs have features, so that a library is the same in every build.
 const WITH_FEATURES: [&str; 3] = ["ourspace", "ourspace-bench", "ourspace-sim"];
 
-/// The crates that call C code, and therefore have their own copy of the lints.
-const WITH_UNSAFE_CODE: [&str; 2] = ["ourspace-tox", "ourspace-platform"];
+/// The crates that call C or JavaScript, and therefore have their own copy of the lints.
+const WITH_UNSAFE_CODE: [&str; 3] = ["ourspace-tox", "ourspace-platform", "ourspace-webapp"];
 
 /// Settings that all crates share.
 const SHARED: [&str; 4] = [

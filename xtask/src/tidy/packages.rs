@@ -62,11 +62,18 @@ const OWNERS: &[(&[&str], &[&str])] = &[
     ),
     (
         &["axum"],
-        &["ourspace-web", "ourspace-mastodon", "ourspace-daemon"],
+        &[
+            "ourspace-webapp",
+            "ourspace-web",
+            "ourspace-mastodon",
+            "ourspace-daemon",
+        ],
     ),
     (
         &["tokio"],
         &[
+            "ourspace-services",
+            "ourspace-webapp",
             "ourspace-platform",
             "ourspace-mastodon",
             "ourspace-web",
@@ -120,15 +127,10 @@ const OWNERS: &[(&[&str], &[&str])] = &[
     (&["tokio-rustls"], &["ourspace-http", "ourspace-daemon"]),
     (&["mainline"], &["ourspace-torrent", "ourspace-testkit"]),
     (
-        &[
-            "clap",
-            "clap_complete",
-            "rpassword",
-            "indicatif",
-            "tracing-subscriber",
-        ],
+        &["clap", "clap_complete", "rpassword", "indicatif"],
         &["ourspace"],
     ),
+    (&["tracing-subscriber"], &["ourspace", "ourspace-webapp"]),
     (&["librqbit", "librqbit-core"], &["ourspace-torrent"]),
     // librqbit's storage trait returns anyhow's errors.
     (

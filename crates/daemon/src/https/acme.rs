@@ -76,7 +76,7 @@ impl<'a> Acme<'a> {
             .unwrap_or(LetsEncrypt::Production.url());
         let [a, b, c, d, ..] = sha256(url.as_bytes());
         Self {
-            domain: &options.domain,
+            domain: &certificates.domain,
             url,
             folder: home.join(format!("acme-{:08x}", u32::from_be_bytes([a, b, c, d]))),
             certificates,

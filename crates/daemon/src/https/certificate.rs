@@ -70,12 +70,23 @@ pub(super) struct Current {
     pub(super) problem: Option<String>,
 }
 
-#[derive(Debug, Default)]
-pub(super) struct Certificates(Mutex<Current>);
+/// The certificate of one name.
+#[derive(Debug)]
+pub(super) struct Certificates {
+    pub(super) domain: String,
+    current: Mutex<Current>,
+}
 
 impl Certificates {
+    pub(super) fn new(domain: &str) -> Self {
+        Self {
+            domain: domain.to_owned(),
+            current: Mutex::default(),
+        }
+    }
+
     pub(super) fn lock(&self) -> MutexGuard<'_, Current> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.current.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// After a failure, the previous certificate stays in use.
@@ -97,9 +108,26 @@ impl Certificates {
     }
 }
 
-impl ResolvesServerCert for Certificates {
+/// Each name has its own certificate, so that a failure for one leaves the other working.
+#[derive(Debug)]
+pub(super) struct Names {
+    pub(super) site: Certificates,
+    pub(super) app: Option<Certificates>,
+}
+
+impl Names {
+    pub(super) fn all(&self) -> impl Iterator<Item = &Certificates> {
+        [&self.site].into_iter().chain(&self.app)
+    }
+}
+
+impl ResolvesServerCert for Names {
     fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        let current = self.lock();
+        let app = self
+            .app
+            .as_ref()
+            .filter(|app| hello.server_name() == Some(&app.domain));
+        let current = app.unwrap_or(&self.site).lock();
         match hello.alpn().is_some_and(|all| all.eq([ACME_ALPN])) {
             true => current.challenge.clone(),
             false => Some(Arc::clone(&current.certificate.as_ref()?.key)),

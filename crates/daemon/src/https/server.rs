@@ -8,13 +8,17 @@ use std::{
     time::Duration,
 };
 
-use axum::{body::Body, response::Response};
+use axum::{
+    body::Body,
+    response::{IntoResponse as _, Response},
+};
 use futures::future::select_all;
 use hyper::{Request, body::Incoming, server::conn::http1, service::service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use ourspace_http::websocket;
 use ourspace_node::api::Node;
 use ourspace_p2p::WebSockets;
+use ourspace_services::host_calls::PEER_PATH;
 use ourspace_web::{MirrorSite, Site};
 use tokio::{
     io::{AsyncRead, AsyncWrite},
@@ -190,6 +194,9 @@ impl Server {
         {
             client.set_ip(ip);
         }
+        if let Some(response) = super::app::respond(&self.https, &request) {
+            return response;
+        }
         if let Some((response, stream)) = websocket::accept(&mut request) {
             let websockets = self.websockets.clone();
             tokio::spawn(
@@ -199,7 +206,9 @@ impl Server {
         }
         match request.uri().path() {
             INSTANCE_PATH => return Response::new(self.https.instance.clone().into()),
-            super::PEER_PATH => return Response::new(self.peer.clone().into()),
+            PEER_PATH => {
+                return ([("access-control-allow-origin", "*")], self.peer.clone()).into_response();
+            }
             _ => {}
         }
         self.site

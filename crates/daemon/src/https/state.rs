@@ -11,15 +11,16 @@ use std::{
 
 use anyhow::{Context as _, bail, ensure};
 use axum::http::Request;
+use futures::future::try_join_all;
 use ourspace_node::{
     Home,
-    hosting::{HttpsCheck, HttpsStatus},
+    hosting::{HttpsCheck, HttpsStatus, bundle::Bundle},
 };
 use ourspace_protocol::{seams::Dial, time::rfc3339};
 
 use super::{
     acme::Acme,
-    certificate::{Certificate, Certificates},
+    certificate::{Certificate, Certificates, Names},
 };
 use crate::{
     adapters::http_client,
@@ -38,7 +39,9 @@ const RELOAD_INTERVAL: Duration = Duration::from_mins(1);
 pub(crate) struct Https {
     pub(super) options: HttpsOptions,
     pub(super) listeners: Vec<Listener>,
-    pub(super) certificates: Arc<Certificates>,
+    pub(super) certificates: Arc<Names>,
+    /// The browser app, if it has a name here.
+    pub(super) bundle: Option<Bundle>,
     /// A random number that tells this server from any other.
     pub(super) instance: String,
     home: PathBuf,
@@ -82,12 +85,31 @@ impl Https {
             !home.is_tor_only()?,
             "--domain cannot be used, because this data directory is Tor-only"
         );
-        let certificates = Arc::new(Certificates::default());
-        certificates.lock().certificate = match &options.files {
-            _ if options.proxy_port.is_some() => None,
-            Some((chain, key)) => Some(read_files(chain, key, &options.domain)?),
-            None => Acme::new(&options, home.path(), &certificates).stored(),
-        };
+        let own = format!("{}/", options.origin());
+        ensure!(
+            options.app_domain.as_ref() != Some(&options.domain)
+                && !options
+                    .app_url
+                    .as_ref()
+                    .is_some_and(|url| url.starts_with(&own)),
+            "the browser app needs a name other than --domain, because users' pages there could reach its keys"
+        );
+        let bundle = options
+            .app_domain
+            .as_ref()
+            .map(|_| Bundle::load(options.app_dir.as_deref()))
+            .transpose()?;
+        let certificates = Arc::new(Names {
+            site: Certificates::new(&options.domain),
+            app: options.app_domain.as_deref().map(Certificates::new),
+        });
+        for name in certificates.all() {
+            name.lock().certificate = match &options.files {
+                _ if options.proxy_port.is_some() => None,
+                Some((chain, key)) => Some(read_files(chain, key, &name.domain)?),
+                None => Acme::new(&options, home.path(), name).stored(),
+            };
+        }
         let hosts = match all.local || options.proxy_port.is_some() {
             true => vec![Ipv4Addr::LOCALHOST.into()],
             false => vec![Ipv6Addr::UNSPECIFIED.into(), Ipv4Addr::UNSPECIFIED.into()],
@@ -100,23 +122,28 @@ impl Https {
             .await?,
             options,
             certificates,
+            bundle,
             instance: getrandom::u64().map_err(anyhow::Error::msg)?.to_string(),
             home: home.path().to_owned(),
         })))
     }
 
     pub(crate) async fn keep_certificate(&self, egress: &Egress) -> Result<()> {
+        try_join_all(self.certificates.all().map(|name| self.renew(name, egress)))
+            .await
+            .map(drop)
+    }
+
+    async fn renew(&self, name: &Certificates, egress: &Egress) -> Result<()> {
         match &self.options.files {
             _ if self.options.proxy_port.is_some() => std::future::pending().await,
             Some((chain, key)) => loop {
                 tokio::time::sleep(RELOAD_INTERVAL).await;
-                self.certificates
-                    .update(read_files(chain, key, &self.options.domain));
+                name.update(read_files(chain, key, &name.domain));
             },
             None => {
                 let client = http_client(egress, Purpose::Services)?.without_backoff();
-                Box::pin(Acme::new(&self.options, &self.home, &self.certificates).run(&client))
-                    .await;
+                Box::pin(Acme::new(&self.options, &self.home, name).run(&client)).await;
             }
         }
         Ok(())
@@ -128,7 +155,7 @@ impl Https {
     }
 
     pub(crate) fn status(&self) -> HttpsStatus {
-        let current = self.certificates.lock();
+        let current = self.certificates.site.lock();
         let expires = current.certificate.as_ref().map(|one| one.expires);
         let problem = current.problem.clone().or_else(|| match expires {
             None if self.options.proxy_port.is_none() => {
@@ -139,10 +166,16 @@ impl Https {
             }
             _ => None,
         });
+        let app = self.certificates.app.as_ref();
+        let ready =
+            app.filter(|app| self.options.proxy_port.is_some() || app.lock().certificate.is_some());
         HttpsStatus {
             origin: self.options.origin(),
+            app: ready
+                .map(|app| format!("{}/", self.options.origin_of(&app.domain)))
+                .or_else(|| self.options.app_url.clone()),
             expires: expires.map(rfc3339),
-            problem,
+            problem: problem.or_else(|| app?.lock().problem.clone()),
         }
     }
 
@@ -153,6 +186,7 @@ impl Https {
             origin,
             expires,
             problem,
+            ..
         } = self.status();
         let mut check = HttpsCheck {
             certificate: problem.map(Err),

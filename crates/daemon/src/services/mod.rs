@@ -3,22 +3,13 @@
 mod messages;
 mod monitor;
 
-use std::{sync::Arc, time::Duration};
+use std::sync::Arc;
 
 use axum::Router;
-use ourspace_node::{
-    api::Node,
-    background::BackgroundCheck,
-    sync::{
-        gittorrent::Outputs,
-        network::{Input, NEWS, Runtime},
-        notices::{Letter, NoticeService},
-    },
-};
-use ourspace_p2p::{Event, Task};
+use ourspace_node::{api::Node, background::BackgroundCheck, sync::gittorrent::Outputs};
 use ourspace_protocol::seams::Mailer as _;
+use ourspace_services::delivery::{Loops, check};
 use ourspace_web::Site;
-use tokio::sync::{Mutex, mpsc};
 use tokio_util::sync::CancellationToken;
 
 use self::messages::Messages;
@@ -36,14 +27,8 @@ use crate::{
         Stage::{Delivery, Network, Producers},
     },
     tor::TorService,
-    wiring::{Loops, Parts},
+    wiring::Parts,
 };
-
-/// The minimum interval between notifications of network changes.
-const CHANGE_INTERVAL: Duration = Duration::from_millis(250);
-
-/// State that passes from one run of a service to the next. This lock is not poisoned by a panic.
-type Shared<T> = Arc<Mutex<T>>;
 
 /// Every service except [`mastodon`] and the two of [`http`], which also run without a writable data directory.
 pub(crate) fn all(
@@ -58,7 +43,6 @@ pub(crate) fn all(
         control.clone(),
         Arc::new(control::listen(parts.home.path())?),
     );
-    let events = (Arc::clone(parts), shared(loops.network_events));
     let messages = Messages::new(Arc::clone(node), control, options);
     let tor = TorService {
         switch: parts.uplink.tor.clone(),
@@ -66,26 +50,20 @@ pub(crate) fn all(
         node: parts.node.clone(),
         inputs: parts.inputs.clone(),
     };
-    let mut all = vec![
-        // A panic can leave libp2p's state inconsistent, and every other service has a handle to it.
-        Service::once("network", Network, loops.network, network),
+    let mut all = loops.into_services();
+    all.extend([
         Service::new("tor", Network, &tor, TorService::run),
         Service::new("control", Network, &socket, |(control, listener), stop| {
             control::serve(control, listener, stop)
         }),
         Service::new("monitor", Delivery, control, monitor::run),
-        Service::new("events", Delivery, &events, |(parts, events), stop| {
-            route_events(parts, events, stop)
-        }),
-        Service::new("sync", Delivery, &shared(loops.sync), sync),
-        Service::new("notices", Delivery, &shared(loops.notices), notices),
         Service::new("discovery", Delivery, parts, discovery),
         Service::new("mainline", Delivery, parts, mainline),
         Service::new("peers", Delivery, parts, peers),
         Service::new("gittorrent", Delivery, parts, gittorrent),
         check("account", node, BackgroundCheck::Account),
         check("alerts", node, BackgroundCheck::Alerts),
-    ];
+    ]);
     if parts.home.is_mirror_only()? {
         let state = (Arc::clone(node), Arc::clone(parts));
         all.push(Service::new(
@@ -147,31 +125,6 @@ pub(crate) fn mastodon(server: &MastodonServer) -> Service {
     Service::new("mastodon", Producers, server, MastodonServer::run)
 }
 
-fn check(name: &'static str, node: &Arc<Node>, check: BackgroundCheck) -> Service {
-    Service::new(name, Producers, node, move |node, stop| async move {
-        node.run_check(check, stop).await;
-        Ok(())
-    })
-}
-
-fn shared<T>(state: T) -> Shared<T> {
-    Arc::new(Mutex::new(state))
-}
-
-async fn network(task: Box<Task>, stop: CancellationToken) -> Result<()> {
-    task.run(stop).await;
-    Ok(())
-}
-
-async fn sync(runtime: Shared<Runtime>, stop: CancellationToken) -> Result<()> {
-    Ok(runtime.lock().await.serve(stop).await?)
-}
-
-async fn notices(service: Shared<NoticeService>, stop: CancellationToken) -> Result<()> {
-    service.lock().await.serve(stop).await;
-    Ok(())
-}
-
 async fn discovery(parts: Arc<Parts>, stop: CancellationToken) -> Result<()> {
     parts
         .uplink
@@ -211,59 +164,4 @@ async fn gittorrent(parts: Arc<Parts>, stop: CancellationToken) -> Result<()> {
         stop.run_until_cancelled(Box::pin(run)).await;
     }
     Ok(())
-}
-
-/// Passes network events on to the other services.
-async fn route_events(
-    parts: Arc<Parts>,
-    events: Shared<mpsc::Receiver<Event>>,
-    stop: CancellationToken,
-) -> Result<()> {
-    let mut events = events.lock().await;
-    let mut changes = parts.node.changes();
-    let messages = async {
-        while let Some(event) = events.recv().await {
-            route(&parts, event).await;
-        }
-    };
-    let changes = async {
-        while changes.changed().await.is_ok() {
-            parts.home.changes().notify_network();
-            tokio::time::sleep(CHANGE_INTERVAL).await;
-        }
-    };
-    stop.run_until_cancelled(async { tokio::join!(messages, changes) })
-        .await;
-    Ok(())
-}
-
-/// A slow notice service never blocks this, since mailboxes are resynced later.
-async fn route(parts: &Parts, event: Event) {
-    let input = match event {
-        Event::News {
-            news: announcement, ..
-        } => {
-            parts.transfers.came(
-                announcement.record().record().account,
-                NEWS,
-                announcement.size(),
-            );
-            // It fails only during shutdown.
-            drop(
-                parts
-                    .inputs
-                    .send(Input::News(Arc::clone(&announcement)))
-                    .await,
-            );
-            Letter::News(announcement)
-        }
-        Event::Mail { from, origin, mail } => Letter::Mail { from, origin, mail },
-        Event::Met { peer, accounts } => {
-            parts.home.changes().note_provider(&accounts);
-            Letter::Met { peer, accounts }
-        }
-    };
-    if parts.notices.try_send(input).is_err() {
-        tracing::debug!("dropped a notification message");
-    }
 }

@@ -33,7 +33,11 @@ impl CommandEgress {
     /// `node` is the running node's Tor client. In a Tor-only home this waits for the bootstrap; if
     /// that fails, every dial says why.
     pub fn new(home: &Path, program: &Path, local: bool, node: Option<Snapshot>) -> Result<Self> {
-        let TorView { only, enabled, .. } = TorView::stored(&Home::open_reader(home)?)?;
+        let TorView { only, enabled, .. } = match home.try_exists()? {
+            true => TorView::stored(&Home::open_reader(home)?)?,
+            // `verify URL` needs no data directory.
+            false => TorView::default(),
+        };
         let runtime = Builder::new_multi_thread()
             .worker_threads(2)
             .enable_all()

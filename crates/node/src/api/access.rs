@@ -138,7 +138,11 @@ impl Node {
     /// [`AccessError`]: a wrong password, or too many.
     pub fn sign_in(&self, password: &str, browser: &Browser) -> Result<String, AccessError> {
         // Checked first, so that the answer is the same whether or not it is the right one.
-        if browser.channel != Channel::Loopback && Strength::of(password) == Strength::TooWeak {
+        // The browser app has no password, and leaves out the large dictionaries.
+        if !ourspace_platform::IN_BROWSER
+            && browser.channel != Channel::Loopback
+            && Strength::of(password) == Strength::TooWeak
+        {
             return Err(AccessError::WeakSignIn);
         }
         self.unlock(password, browser.channel)?;

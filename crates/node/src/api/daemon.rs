@@ -234,6 +234,13 @@ pub trait Daemon: Send + Sync + 'static {
         Err(HostError::NotRunning)
     }
 
+    /// The same for a daemon without threads, which cannot block. Once the future has been polled, the
+    /// request is sent even if it is dropped.
+    #[doc(hidden)]
+    fn host_request(&self, call: HostCall) -> BoxFuture<'_, Result<serde_json::Value, HostError>> {
+        Box::pin(async { self.host_call(call) })
+    }
+
     /// The daemon's events.
     fn events(&self) -> Option<&EventBus> {
         None

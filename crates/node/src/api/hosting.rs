@@ -1,5 +1,6 @@
 //! Always-on mirrors: using one, and being one.
 
+use ourspace_platform::task::block_on;
 use ourspace_protocol::{
     account::Account,
     host::{Action, PairingCode, Refusal, Request, Response, addresses_of, backup::Query},
@@ -53,7 +54,7 @@ impl Node {
     /// # Errors
     /// [`HostError`]; the code can then be tried again.
     pub fn add_host(&self, code: &str, contacts: bool) -> Result<(), HostError> {
-        self.hosts().add(
+        block_on(self.hosts().add(
             code,
             NewHost {
                 contacts,
@@ -61,7 +62,7 @@ impl Node {
                 handle: None,
                 replace: false,
             },
-        )
+        ))
     }
 
     /// Discards the mirrors' last responses, so that the running node asks them again.
@@ -227,6 +228,7 @@ impl Node {
             // The feed may have been cached for another user, with a smaller quota.
             self.daemon().find(grant.account, Vec::new());
         }
+        response.app = own.https.as_ref().and_then(|https| https.app.clone());
         response.origin = own
             .https
             .filter(|_| self.public_server().is_ok_and(|server| server.enabled))
@@ -238,27 +240,33 @@ impl Node {
     }
 
     /// Sends an action that [stands alone](Action::stands_alone).
-    pub(crate) fn send_action(&self, host: &Host, action: Action) -> Result<Response, HostError> {
+    pub(crate) async fn send_action(
+        &self,
+        host: &Host,
+        action: Action,
+    ) -> Result<Response, HostError> {
         let mut request = Request::default();
         request.action = Some(action);
-        self.send_to_host(host, &request)
+        self.send_to_host(host, &request).await
     }
 
-    pub(crate) fn send_to_host(
+    pub(crate) async fn send_to_host(
         &self,
         host: &Host,
         request: &Request,
     ) -> Result<Response, HostError> {
         let own: NodeAddresses = self.host_call(HostCall::Addresses)?;
         let Identity { device, grant, .. } = Identity::load(self.home())?;
-        let response: Option<Response> = self.host_call(HostCall::Send {
-            peer: host.peer.clone(),
-            trusted: host.addresses.clone(),
-            reported: host.response.addresses.clone(),
-            request: request.sign(grant.get(), (&own.peer, &host.peer), |digest| {
-                device.sign_digest(digest)
-            }),
-        })?;
+        let response: Option<Response> = self
+            .host_request(HostCall::Send {
+                peer: host.peer.clone(),
+                trusted: host.addresses.clone(),
+                reported: host.response.addresses.clone(),
+                request: request.sign(grant.get(), (&own.peer, &host.peer), |digest| {
+                    device.sign_digest(digest)
+                }),
+            })
+            .await?;
         let mut response = response.ok_or(HostError::Unreachable)?;
         response.handle = response.handle.and_then(|text| handles::parse(&text).ok());
         response.data.clear();
@@ -274,6 +282,15 @@ impl Node {
 
     pub(crate) fn host_call<T: DeserializeOwned>(&self, call: HostCall) -> Result<T, HostError> {
         serde_json::from_value(self.daemon().host_call(call)?)
+            .map_err(|error| HostError::Other(error.to_string()))
+    }
+
+    /// A call that waits for the network, in work that is [offloaded](ourspace_platform::task::offload).
+    pub(crate) async fn host_request<T: DeserializeOwned>(
+        &self,
+        call: HostCall,
+    ) -> Result<T, HostError> {
+        serde_json::from_value(self.daemon().host_request(call).await?)
             .map_err(|error| HostError::Other(error.to_string()))
     }
 

@@ -1,5 +1,6 @@
 //! What a user asks of a mirror once: pairing, a handle, guest codes, and lookups from behind a firewall.
 
+use ourspace_platform::task::try_block_on;
 use ourspace_protocol::{
     account::Account,
     hash::sha256,
@@ -23,7 +24,8 @@ use crate::{
 
 type Result<T> = std::result::Result<T, HostError>;
 
-/// The handle from [`Node::hosts`]. Methods fail with a [`HostError`].
+/// The handle from [`Node::hosts`]. Methods fail with a [`HostError`]. The `async` ones block too, so
+/// [offload](ourspace_platform::task::offload) them.
 #[derive(Clone, Copy, Debug)]
 pub struct Hosts<'n>(&'n Node);
 
@@ -40,10 +42,10 @@ impl Node {
         self.daemon().dial(peers.to_vec());
         if !peers.is_empty()
             && let Ok(host) = self.hosts().gateway()
-            && let Err(error) = self.hosts().ask(
+            && let Some(Err(error)) = try_block_on(self.hosts().ask(
                 &host,
                 Action::Dial(peers.iter().map(|one| one.as_str().to_owned()).collect()),
-            )
+            ))
         {
             tracing::debug!(%error, "could not pass a link's peers to the mirror");
         }
@@ -86,7 +88,7 @@ impl Hosts<'_> {
     }
 
     /// Pairs with a mirror.
-    pub fn add(
+    pub async fn add(
         self,
         code: &str,
         NewHost {
@@ -119,7 +121,7 @@ impl Hosts<'_> {
         request.action = handle
             .or_else(|| others.iter().find_map(|one| one.response.handle.clone()))
             .map(Action::Handle);
-        host.response = self.0.send_to_host(&host, &request)?;
+        host.response = self.0.send_to_host(&host, &request).await?;
         host.backup.enabled = backup && host.response.usage.is_some() && !host.response.backups_off;
         self.0.home().write(|writer| {
             for old in &others {
@@ -137,16 +139,16 @@ impl Hosts<'_> {
         Ok(())
     }
 
-    fn ask(self, host: &Host, action: Action) -> Result<Response> {
+    async fn ask(self, host: &Host, action: Action) -> Result<Response> {
         let (mut request, _) = host.request(&self.0.home().store().read()?, self.0.account())?;
         request.action = Some(action);
-        let response = self.0.send_to_host(host, &request)?;
+        let response = self.0.send_to_host(host, &request).await?;
         response.guests.map(|_| response).ok_or(HostError::Outdated)
     }
 
-    fn change(self, id: Option<&str>, action: Action) -> Result<(String, Response)> {
+    async fn change(self, id: Option<&str>, action: Action) -> Result<(String, Response)> {
         let host = self.one(id)?;
-        let response = self.ask(&host, action)?;
+        let response = self.ask(&host, action).await?;
         self.0.change_host(&host.peer, |mut host| {
             host.response.handle.clone_from(&response.handle);
             host.response.guests = response.guests;
@@ -156,8 +158,9 @@ impl Hosts<'_> {
     }
 
     /// Changes the user's handle. Links with the earlier one keep working.
-    pub fn set_handle(self, id: Option<&str>, handle: &str) -> Result<()> {
-        self.change(id, Action::Handle(handles::parse(handle)?))?;
+    pub async fn set_handle(self, id: Option<&str>, handle: &str) -> Result<()> {
+        self.change(id, Action::Handle(handles::parse(handle)?))
+            .await?;
         self.announce_website();
         Ok(())
     }
@@ -197,13 +200,44 @@ impl Hosts<'_> {
     }
 
     /// Creates a code that admits one guest.
-    pub fn invite(self, id: Option<&str>) -> Result<HostPairing> {
+    pub async fn invite(self, id: Option<&str>) -> Result<HostPairing> {
         let secret = server::random()?;
-        let (peer, response) = self.change(id, Action::Invite(sha256(&secret)))?;
+        let (peer, response) = self.change(id, Action::Invite(sha256(&secret))).await?;
         Ok(HostPairing::new(
             &PairingCode::new(secret, peer, response.addresses),
             self.0.now() + CODE_LIFETIME,
         ))
+    }
+
+    /// Creates a guest code for a browser, and returns it after the URL of the browser app.
+    pub(super) async fn invite_browser(self) -> Result<(String, PairingCode)> {
+        let mut all = self.all()?;
+        all.sort_by_key(|host| (host.successor.is_some(), host.failure.is_some()));
+        let (app, host) = all
+            .iter()
+            .find_map(|host| Some((host.app()?, host)))
+            .ok_or(HostError::NoApp)?;
+        let mut code: PairingCode = self.invite(Some(&host.peer)).await?.code.parse()?;
+        code.addresses.retain(|one| one.contains("/tls/ws"));
+        Ok((app, code))
+    }
+
+    /// Pairs by a guest code, unless the device has a mirror.
+    pub(super) async fn add_first(self, code: &str) -> Result<()> {
+        if self.all()?.iter().any(Host::is_active) {
+            return Ok(());
+        }
+        let backup = self.suggests_backup()?;
+        self.add(
+            code,
+            NewHost {
+                contacts: true,
+                backup,
+                handle: None,
+                replace: false,
+            },
+        )
+        .await
     }
 
     /// The mirror that is the node's only link to the internet, if it may learn whom the user knows.
@@ -221,10 +255,11 @@ impl Hosts<'_> {
     }
 
     /// Has that mirror fetch a feed. Returns the unverified record once it can serve the tree.
-    pub fn resolve(self, account: Account) -> Result<Option<Candidate>> {
+    pub async fn resolve(self, account: Account) -> Result<Option<Candidate>> {
         let host = self.gateway()?;
         Ok(self
-            .ask(&host, Action::Resolve(account))?
+            .ask(&host, Action::Resolve(account))
+            .await?
             .record
             .map(|bytes| Candidate {
                 bytes,

@@ -8,6 +8,7 @@ use serde::Serialize;
 use super::{Node, Wake};
 use crate::{
     home::ticket_keys,
+    hosting::HostError,
     identity::device_key_of,
     messages::{
         ChatError, ChatState, MessageError, contacts,
@@ -37,6 +38,9 @@ pub enum InvitationError {
     /// See [`ChatError`].
     #[error(transparent)]
     Chat(ChatError),
+    /// The mirror has not made or accepted a guest code.
+    #[error(transparent)]
+    Host(HostError),
 }
 
 impl<E: Into<ChatError>> From<E> for InvitationError {
@@ -109,7 +113,11 @@ impl Invitations<'_> {
 
     /// The link in a pasted message.
     pub fn link_in(text: &str) -> Result<String, InvitationError> {
-        Ok(find(text)?.encode())
+        let link = find(text)?.encode();
+        Ok(match guest_code(text) {
+            Some(code) => format!("{link}~{code}"),
+            None => link,
+        })
     }
 
     /// Turns the node's invite link into an invitation for one friend, or for anyone to join a group.
@@ -148,6 +156,37 @@ impl Invitations<'_> {
                 .invite(&invitation.encode()),
             expires: rfc3339(ticket.expires()),
         })
+    }
+
+    /// Creates an invitation that opens the browser app, and admits one guest to the user's mirror. It blocks too.
+    pub async fn create_for_phone(
+        self,
+        group: Option<Peer>,
+    ) -> Result<NewInvitation, InvitationError> {
+        // The mirror has the user's feed, so the link needs no peers.
+        let mut new = self.create(&format!("ourspace:{}", self.0.account()), group)?;
+        let (app, code) = self
+            .0
+            .hosts()
+            .invite_browser()
+            .await
+            .map_err(InvitationError::Host)?;
+        new.link = format!("{app}#{}~{code}", Self::link_in(&new.link)?);
+        Ok(new)
+    }
+
+    /// Pairs with the mirror of such an invitation, unless the device has one. It blocks too.
+    pub async fn join_mirror(self, text: &str) -> Result<(), InvitationError> {
+        self.show(text)?;
+        match guest_code(text) {
+            Some(code) => self
+                .0
+                .hosts()
+                .add_first(code)
+                .await
+                .map_err(InvitationError::Host),
+            None => Ok(()),
+        }
     }
 
     /// Ends the unused invitations to be friends, or the links of a group, that this device has made.
@@ -281,4 +320,9 @@ impl Invitations<'_> {
 
 fn find(text: &str) -> Result<Invitation, InvitationError> {
     Invitation::find(text).ok_or(InvitationError::Damaged)
+}
+
+fn guest_code(text: &str) -> Option<&str> {
+    let start = text.find("~ourspace-mirror:")? + 1;
+    text.get(start..)?.split_whitespace().next()
 }

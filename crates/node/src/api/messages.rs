@@ -5,6 +5,7 @@ use std::{
     io::{Read, Seek},
 };
 
+use ourspace_platform::task::block_on;
 use ourspace_protocol::{
     account::Account,
     seams::Tox,
@@ -87,10 +88,20 @@ impl Node {
         inputs: Inputs,
         tox: Option<Box<dyn Tox>>,
     ) -> Result<(), MessageError> {
-        let messenger = self.daemon().messenger();
-        messenger.map_or(Ok(()), |messenger| {
-            service::run(self.home(), self, messenger, inputs, tox)
-        })
+        block_on(self.serve_messages(inputs, tox))
+    }
+
+    /// The same as a future that blocks.
+    #[doc(hidden)]
+    pub async fn serve_messages(
+        &self,
+        inputs: Inputs,
+        tox: Option<Box<dyn Tox>>,
+    ) -> Result<(), MessageError> {
+        match self.daemon().messenger() {
+            Some(messenger) => service::run(self.home(), self, messenger, inputs, tox).await,
+            None => Ok(()),
+        }
     }
 
     /// Parses an address, a name, an invite link, a Tox ID or a contact's Tox key.

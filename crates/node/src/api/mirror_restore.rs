@@ -8,10 +8,11 @@ use std::{
     fs::{self, File},
     io::Write as _,
     path::Path,
-    thread::sleep,
+    sync::Arc,
     time::{Duration, Instant},
 };
 
+use ourspace_platform::task::sleep;
 use ourspace_protocol::{
     account::Account,
     feed::state::FeedState as _,
@@ -47,8 +48,8 @@ const PAUSE: Duration = Duration::from_secs(1);
 /// The attempts for each part, so that a long download survives a restart of the mirror.
 const ATTEMPTS: u32 = 5;
 
-/// Runs the node of a data directory while a job uses it.
-pub type NodeRunner = dyn Fn(&Path, &mut dyn FnMut(&Node)) -> Result<()> + Send + Sync;
+/// Starts the node of a data directory. It runs until the guard beside it is dropped.
+pub type NodeRunner = dyn Fn(&Path) -> Result<(Box<dyn Send>, Arc<Node>)> + Send + Sync;
 
 /// What the user has entered.
 pub struct MirrorRestore<'a> {
@@ -84,12 +85,12 @@ struct Found {
 
 impl MirrorRestore<'_> {
     /// Restores into `home`, and also returns the backups of the other devices. `progress` gets the downloaded and the total bytes.
-    pub fn run(
+    pub async fn run(
         &self,
         home: &Path,
         runner: &NodeRunner,
         now: Millis,
-        progress: &dyn Fn(u64, u64),
+        progress: &(dyn Fn(u64, u64) + Sync),
     ) -> Result<(Restored, Vec<KeptBackup>)> {
         for_mirror::check_free(home)?;
         let absolute = std::path::absolute(home)?;
@@ -98,17 +99,12 @@ impl MirrorRestore<'_> {
         let mut file = tempfile::tempfile_in(above)?;
         let folder = tempfile::tempdir()?;
         self.prepare(folder.path(), now)?;
-        let mut result = Err(HostError::NotRunning);
-        runner(folder.path(), &mut |node| {
-            result =
-                self.search(node)
-                    .and_then(|all| self.choose(all))
-                    .and_then(|(chosen, others)| {
-                        self.download(node, &chosen, &mut file, progress)?;
-                        Ok((chosen.descriptor, others))
-                    });
-        })?;
-        let (descriptor, others) = result?;
+        let (descriptor, others) = {
+            let (_running, node) = runner(folder.path())?;
+            let (chosen, others) = self.choose(self.search(&node).await?)?;
+            self.download(&node, &chosen, &mut file, progress).await?;
+            (chosen.descriptor, others)
+        };
         let restored = for_mirror::restore(home, file, &descriptor, self.key, self.password, now)?;
         tor::restrict(&Home::open(home)?, self.tor_only)?;
         Ok((restored, others))
@@ -130,22 +126,25 @@ impl MirrorRestore<'_> {
         })?)
     }
 
-    fn ask(&self, node: &Node, mirror: &Mirror, query: Query) -> Result<Vec<Blob>> {
+    async fn ask(&self, node: &Node, mirror: &Mirror, query: Query) -> Result<Vec<Blob>> {
         let own: NodeAddresses = node.host_call(HostCall::Addresses)?;
-        let response: Option<Response> = node.host_call(HostCall::Send {
-            peer: mirror.peer.clone(),
-            trusted: mirror.addresses.clone(),
-            reported: Vec::new(),
-            request: query.sign((&own.peer, &mirror.peer), |digest| {
-                self.key.sign_digest(digest)
-            }),
-        })?;
+        let response: Option<Response> = node
+            .host_request(HostCall::Send {
+                peer: mirror.peer.clone(),
+                trusted: mirror.addresses.clone(),
+                reported: Vec::new(),
+                request: query.sign((&own.peer, &mirror.peer), |digest| {
+                    self.key.sign_digest(digest)
+                }),
+            })
+            .await?;
         Ok(response.ok_or(HostError::Unreachable)?.data)
     }
 
-    fn list(&self, node: &Node, mirror: &Mirror) -> Result<Vec<Found>> {
+    async fn list(&self, node: &Node, mirror: &Mirror) -> Result<Vec<Found>> {
         let all = self
-            .ask(node, mirror, Query::default())?
+            .ask(node, mirror, Query::default())
+            .await?
             .into_iter()
             .take(MAX_BACKUPS)
             .filter_map(|one| Descriptor::verify(&one.0));
@@ -159,9 +158,9 @@ impl MirrorRestore<'_> {
             .collect())
     }
 
-    fn search(&self, node: &Node) -> Result<Vec<Found>> {
+    async fn search(&self, node: &Node) -> Result<Vec<Found>> {
         if let Some(text) = self.mirror {
-            return self.list(node, &locate(node, text)?);
+            return self.list(node, &locate(node, text).await?).await;
         }
         let account = self.key.address();
         let mut deadline = Instant::now() + SEARCH_TIMEOUT;
@@ -170,7 +169,7 @@ impl MirrorRestore<'_> {
         node.daemon().find(account, Vec::new());
         let mut repeat = Instant::now() + REPEAT;
         while Instant::now() < deadline {
-            sleep(PAUSE);
+            sleep(PAUSE).await;
             if repeat < Instant::now() {
                 repeat += REPEAT;
                 asked.clear();
@@ -185,7 +184,11 @@ impl MirrorRestore<'_> {
             let website = Hosted::of(&profile)
                 .url
                 .filter(|url| asked.insert(url.clone()));
-            let peers: Vec<String> = node.host_call(HostCall::Providers(account))?;
+            let website = match website {
+                Some(url) => locate(node, &url).await.ok(),
+                None => None,
+            };
+            let peers: Vec<String> = node.host_request(HostCall::Providers(account)).await?;
             let providers = peers
                 .into_iter()
                 .filter(|peer| asked.insert(peer.clone()))
@@ -193,14 +196,13 @@ impl MirrorRestore<'_> {
                     peer,
                     addresses: Vec::new(),
                 });
-            for mirror in website
-                .and_then(|url| locate(node, &url).ok())
-                .into_iter()
-                .chain(providers)
-                .take_while(|_| Instant::now() < deadline)
-            {
+            let mirrors = Vec::from_iter(website.into_iter().chain(providers));
+            for mirror in mirrors {
+                if deadline <= Instant::now() {
+                    break;
+                }
                 // Most are followers, which do not respond.
-                found.extend(self.list(node, &mirror).unwrap_or_default());
+                found.extend(self.list(node, &mirror).await.unwrap_or_default());
             }
             if !found.is_empty() {
                 deadline = deadline.min(Instant::now() + SETTLE);
@@ -238,36 +240,39 @@ impl MirrorRestore<'_> {
         Ok((all.swap_remove(position), list))
     }
 
-    fn download(
+    async fn download(
         &self,
         node: &Node,
         found: &Found,
         file: &mut File,
-        progress: &dyn Fn(u64, u64),
+        progress: &(dyn Fn(u64, u64) + Sync),
     ) -> Result<()> {
         let size = found.descriptor.size;
         for offset in (0..size).step_by(PART_BYTES as usize) {
             progress(offset, size);
-            let part = (0..ATTEMPTS).find_map(|attempt| {
-                sleep(PAUSE * attempt);
-                self.ask(
-                    node,
-                    &found.mirror,
-                    Query {
-                        device: Some(found.grant.device),
-                        offset,
-                    },
-                )
-                .ok()?
-                .pop()
-            });
+            let mut part = None;
+            for attempt in 0..ATTEMPTS {
+                sleep(PAUSE * attempt).await;
+                let query = Query {
+                    device: Some(found.grant.device),
+                    offset,
+                };
+                part = self
+                    .ask(node, &found.mirror, query)
+                    .await
+                    .ok()
+                    .and_then(|mut data| data.pop());
+                if part.is_some() {
+                    break;
+                }
+            }
             file.write_all(&part.ok_or(HostError::Unreachable)?.0)?;
         }
         Ok(())
     }
 }
 
-fn locate(node: &Node, text: &str) -> Result<Mirror> {
+async fn locate(node: &Node, text: &str) -> Result<Mirror> {
     if text.to_ascii_lowercase().contains("ourspace-mirror:") {
         let PairingCode {
             peer, addresses, ..
@@ -285,7 +290,9 @@ fn locate(node: &Node, text: &str) -> Result<Mirror> {
             "expected the mirror's domain name, or any of its pairing codes".to_owned(),
         ));
     };
-    let peer: String = node.host_call(HostCall::PeerAt(url.origin().ascii_serialization()))?;
+    let peer: String = node
+        .host_request(HostCall::PeerAt(url.origin().ascii_serialization()))
+        .await?;
     Ok(Mirror {
         addresses: vec![format!(
             "/dns/{domain}/tcp/{}/tls/ws/p2p/{peer}",

@@ -10,6 +10,7 @@ use ourspace_protocol::{
     time::Millis,
 };
 
+use super::run_offloaded;
 use crate::{
     api::Node,
     hosting::{
@@ -31,16 +32,18 @@ impl Node {
         watcher.set_dormant(true);
         loop {
             let peer = peer.to_owned();
-            let delay = self
-                .run_job(move |node| node.update_host_backup(&peer))
-                .await;
+            let node = Arc::clone(self);
+            let delay = run_offloaded(Box::pin(
+                async move { node.update_host_backup(&peer).await },
+            ))
+            .await;
             watcher.wake_in(delay.flatten().unwrap_or(Duration::MAX));
             watcher.wait().await;
         }
     }
 
     /// Sends or deletes the backup if that is due, or else returns the time until it is.
-    fn update_host_backup(&self, peer: &str) -> Result<Option<Duration>, HostError> {
+    async fn update_host_backup(&self, peer: &str) -> Result<Option<Duration>, HostError> {
         let reader = self.home().store().read()?;
         let is_ready = |host: &Host| {
             host.peer == peer
@@ -71,8 +74,8 @@ impl Node {
         }
         let mut size = host.backup.size;
         let result = match is_wanted {
-            true => self.upload_backup(&host, &mut size),
-            false => self.send_action(&host, Action::DeleteBackups {}),
+            true => self.upload_backup(&host, &mut size).await,
+            false => self.send_action(&host, Action::DeleteBackups {}).await,
         };
         let record = |stored: Option<Host>| {
             let mut new = stored?;
@@ -124,13 +127,13 @@ impl Node {
 
     /// Records and returns the date of a new backup. If the mirror's is later than any on record, this data directory
     /// is an old copy, and replaces it only if the user says so.
-    fn date_backup(&self, host: &Host) -> Result<Millis, HostError> {
+    async fn date_backup(&self, host: &Host) -> Result<Millis, HostError> {
         let key = format!("{LATEST}{}", host.peer);
         let reader = self.home().store().read()?;
         let latest: Option<Millis> = reader.setting(&key)?;
         let (request, _) = host.request(&reader, self.account())?;
         drop(reader);
-        if !host.backup.is_chosen && self.send_to_host(host, &request)?.backup > latest {
+        if !host.backup.is_chosen && self.send_to_host(host, &request).await?.backup > latest {
             return Err(HostError::NewerBackup);
         }
         let now = self.safe_time();
@@ -140,25 +143,27 @@ impl Node {
         Ok(now)
     }
 
-    fn upload_backup(&self, host: &Host, size: &mut u64) -> Result<Response, HostError> {
+    async fn upload_backup(&self, host: &Host, size: &mut u64) -> Result<Response, HostError> {
         let Identity { device, grant, .. } = Identity::load(self.home())?;
         let (file, descriptor) =
-            for_mirror::create(self.home(), grant.get(), self.date_backup(host)?)?;
+            for_mirror::create(self.home(), grant.get(), self.date_backup(host).await?)?;
         *size = descriptor.size;
         let signed = descriptor.sign(grant.get(), |digest| device.sign_digest(digest));
         let mut response = Response::default();
         for offset in (0..descriptor.size).step_by(PART_BYTES as usize) {
             let mut data = Blob::default();
             (&file).take(PART_BYTES).read_to_end(&mut data.0)?;
-            response = self.send_action(
-                host,
-                Action::Backup(Part {
-                    descriptor: signed.clone(),
-                    offset,
-                    data,
-                    requested: host.backup.is_chosen,
-                }),
-            )?;
+            response = self
+                .send_action(
+                    host,
+                    Action::Backup(Part {
+                        descriptor: signed.clone(),
+                        offset,
+                        data,
+                        requested: host.backup.is_chosen,
+                    }),
+                )
+                .await?;
         }
         Ok(response)
     }

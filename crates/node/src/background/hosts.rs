@@ -13,6 +13,7 @@ use ourspace_protocol::{
     limits::CLOCK_SKEW,
 };
 
+use super::run_offloaded;
 use crate::{
     api::Node,
     hosting::{
@@ -22,6 +23,7 @@ use crate::{
         client::{self, Host},
     },
     identity::Identity,
+    messages::unmirrored,
 };
 
 /// The pause between equal requests doubles from this.
@@ -75,7 +77,8 @@ impl Node {
             if running != before {
                 let used = running.iter().filter(|(_, leaving)| !**leaving);
                 let call = HostCall::SetMirrors(used.map(|(peer, _)| peer.clone()).collect());
-                self.run_job(|node| node.host_call::<()>(call)).await;
+                let node = Arc::clone(self);
+                run_offloaded(async move { node.host_request::<()>(call).await }).await;
             }
             tokio::select! {
                 () = watcher.wait() => {}
@@ -90,7 +93,8 @@ impl Node {
         let mut last = None;
         loop {
             let id = peer.to_owned();
-            match self.run_job(move |node| node.sync_host(&id, last)).await {
+            let node = Arc::clone(self);
+            match run_offloaded(Box::pin(async move { node.sync_host(&id, last).await })).await {
                 Some(None) => return,
                 Some(attempt) => last = attempt,
                 None => last = None,
@@ -101,7 +105,11 @@ impl Node {
     }
 
     /// Sends the current request if it has changed or is due again.
-    fn sync_host(&self, peer: &str, last: Option<Attempt>) -> Result<Option<Attempt>, HostError> {
+    async fn sync_host(
+        &self,
+        peer: &str,
+        last: Option<Attempt>,
+    ) -> Result<Option<Attempt>, HostError> {
         let reader = self.home().store().read()?;
         let own = self.account();
         let Some(host) = client::hosts(&reader)?
@@ -127,7 +135,7 @@ impl Node {
             return Ok(last);
         }
         let repeats = last.map_or(0, |last| last.repeats.saturating_add(1));
-        let mut new = self.exchange(host.clone(), &request, fingerprint)?;
+        let mut new = self.exchange(host.clone(), &request, fingerprint).await?;
         if new.response.backups_off && new.failure.is_none() && !new.backup.is_chosen {
             new.backup = Schedule::default();
         }
@@ -135,7 +143,15 @@ impl Node {
         let has_left = host.leaving && new.failure != Some(Refusal::Other)
             || (host.leaving || is_replaced) && repeats >= LEAVE_ATTEMPTS;
         let backoff = |max| Backoff::new(MIN_INTERVAL, max).delay(repeats);
-        let mut pause = match new.view(&self.home().store().read()?, own)?.state {
+        let state = new.view(&self.home().store().read()?, own)?.state;
+        if state <= HostState::Undelivered
+            && !host.leaving
+            && unmirrored::clear(self.home())?
+            && let Some(messenger) = self.daemon().messenger()
+        {
+            messenger.notify();
+        }
+        let mut pause = match state {
             HostState::Synced | HostState::Undelivered => IDLE_INTERVAL,
             HostState::Syncing => backoff(SYNCING_INTERVAL),
             HostState::Removed => backoff(REMOVED_INTERVAL),
@@ -165,8 +181,8 @@ impl Node {
     }
 
     /// Sends a request, and then the alert rules if the mirror's are outdated.
-    fn send_with_rules(&self, host: &Host, request: &Request) -> Result<Response, HostError> {
-        let mut response = self.send_to_host(host, request)?;
+    async fn send_with_rules(&self, host: &Host, request: &Request) -> Result<Response, HostError> {
+        let mut response = self.send_to_host(host, request).await?;
         let reader = self.home().store().read()?;
         if response.usage.is_some()
             && response.rules != request.rules
@@ -179,18 +195,18 @@ impl Node {
                 rules: response.rules,
                 alert_problem: response.alert_problem,
                 ..
-            } = self.send_action(host, Action::Rules(rules))?;
+            } = self.send_action(host, Action::Rules(rules)).await?;
         }
         Ok(response)
     }
 
-    fn exchange(
+    async fn exchange(
         &self,
         host: Host,
         request: &Request,
         fingerprint: [u8; 32],
     ) -> Result<Host, HostError> {
-        let failure = match self.send_with_rules(&host, request) {
+        let failure = match self.send_with_rules(&host, request).await {
             Ok(mut response) => {
                 return Ok(Host {
                     // Without the time, equal responses need no write.

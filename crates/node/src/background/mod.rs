@@ -15,6 +15,7 @@ mod website;
 
 use std::{sync::Arc, time::Duration};
 
+use ourspace_platform::task::offload;
 use tokio::{sync::broadcast::Receiver, task::JoinSet, time::sleep};
 use tokio_util::sync::CancellationToken;
 
@@ -149,10 +150,17 @@ impl Node {
         job: impl FnOnce(&Self) -> Result<T, E> + Send + 'static,
     ) -> Option<T> {
         let node = Arc::clone(self);
-        let log = |error: &E| tracing::debug!(%error, "a background check failed");
-        match tokio::task::spawn_blocking(move || job(&node).inspect_err(log).ok()).await {
-            Ok(result) => result,
-            Err(error) => std::panic::resume_unwind(error.try_into_panic().ok()?),
-        }
+        run_offloaded(async move { job(&node) }).await
+    }
+}
+
+/// The same for a job that also waits for the network.
+async fn run_offloaded<T: Send + 'static, E: std::fmt::Display>(
+    job: impl Future<Output = Result<T, E>> + Send + 'static,
+) -> Option<T> {
+    let log = |error: &E| tracing::debug!(%error, "a background check failed");
+    match offload(async move { job.await.inspect_err(log).ok() }).await {
+        Ok(result) => result,
+        Err(error) => std::panic::resume_unwind(error.try_into_panic().ok()?),
     }
 }

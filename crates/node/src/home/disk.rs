@@ -13,12 +13,23 @@ use ourspace_platform::fs::{disk_space, private_file};
 use ourspace_store::PartialFile;
 
 /// Downloads leave a tenth of the disk free, but no more than this.
-const RESERVE: u64 = 512 << 20;
+const RESERVE: u64 = if ourspace_platform::IN_BROWSER {
+    32 << 20
+} else {
+    512 << 20
+};
 /// With less than this, the disk counts as full.
 const FULL: u64 = 256 << 10;
 const EMERGENCY: &str = "reserve";
 /// The emergency file is as large as the database, within these bounds and a twentieth of the disk.
-const EMERGENCY_BYTES: (u64, u64) = (2 << 20, 32 << 20);
+const EMERGENCY_BYTES: (u64, u64) = (
+    2 << 20,
+    if ourspace_platform::IN_BROWSER {
+        4 << 20
+    } else {
+        32 << 20
+    },
+);
 
 /// The space on a disk, in bytes.
 #[derive(Clone, Copy, Debug)]

@@ -7,7 +7,12 @@ use serde::{Deserialize, Serialize};
 use super::BackupCause;
 
 const MINUTE: Millis = 60_000;
-const MIN_INTERVAL: Millis = 10 * MINUTE;
+/// The browser app is open only briefly.
+const MIN_INTERVAL: Millis = if ourspace_platform::IN_BROWSER {
+    MINUTE / 4
+} else {
+    10 * MINUTE
+};
 const MAX_INTERVAL: Millis = 24 * 60 * MINUTE;
 /// The average rate of uploads, 7.2 MB an hour.
 const BYTES_PER_MILLISECOND: u64 = 2;

@@ -141,6 +141,10 @@ impl Host {
         Some(url).filter(|url| self.is_active() && handles::is_website(url))
     }
 
+    pub(crate) fn app(&self) -> Option<String> {
+        super::bundle::app_url(self.response.app.as_ref().filter(|_| self.is_active())?)
+    }
+
     fn ip_addresses(&self) -> impl Iterator<Item = Address> {
         self.response
             .addresses
@@ -273,6 +277,7 @@ impl Host {
             contacts: self.contacts,
             handle: response.handle.clone(),
             website: self.website(own),
+            app: self.app(),
             guests: response.guests,
             removed_files: response.removed,
             moving: self.successor.is_some(),

@@ -81,6 +81,12 @@ pub enum HostError {
         "this mirror runs an older version of OurSpace, which cannot do that: ask its operator to update it"
     )]
     Outdated,
+    /// No mirror of the user offers the browser app.
+    #[doc(hidden)]
+    #[error(
+        "this needs a mirror that offers the browser app: ask its operator to run it with --app-domain"
+    )]
+    NoApp,
     /// The device has no mirror, or several and none was named.
     #[error(
         "this needs one mirror: add one with `ourspace host add`, or choose among several with --mirror ID"

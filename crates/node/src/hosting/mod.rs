@@ -16,6 +16,8 @@ pub(crate) mod alert_rules;
 pub(crate) mod alerts;
 pub(crate) mod backup_files;
 pub(crate) mod backup_schedule;
+#[doc(hidden)]
+pub mod bundle;
 mod call;
 pub(crate) mod client;
 mod error;

@@ -52,6 +52,8 @@ pub struct HostView {
     pub handle: Option<String>,
     /// The URL of the user's website there, if it has a domain name.
     pub website: Option<String>,
+    /// The URL of the browser app that it offers to guests.
+    pub app: Option<String>,
     /// How many more guests the user may invite; null if its version has no guests.
     pub guests: Option<u32>,
     /// Whether the user is moving away from it.
@@ -146,6 +148,8 @@ pub struct MirrorStatus {
 pub struct HttpsStatus {
     /// Its URL, without a final slash.
     pub origin: String,
+    /// The URL of the browser app, once it can be opened.
+    pub app: Option<String>,
     /// When its certificate expires (RFC 3339); null behind a proxy.
     pub expires: Option<String>,
     /// Why the certificate is missing or was not renewed.

@@ -6,11 +6,12 @@ use std::{
     fs::{self},
     path::PathBuf,
     sync::Arc,
-    thread::{self, JoinHandle},
+    thread::JoinHandle,
 };
 
 use ourspace_e2ee::chat::{MAX_FILE, MAX_WANTED, MessageId, Packet};
 use ourspace_platform::fs::{FileExt as _, private_file};
+use ourspace_platform::task::spawn_thread;
 use ourspace_protocol::{
     account::Account,
     backoff::Backoff,
@@ -39,7 +40,7 @@ type Transfer = (ToxKey, TransferId);
 pub(super) struct Downloads {
     home: Arc<Home>,
     offers: BTreeMap<Transfer, Offer>,
-    storing: BTreeMap<i64, (StoredMessage, JoinHandle<()>)>,
+    storing: BTreeMap<i64, (StoredMessage, Option<JoinHandle<()>>)>,
     /// The numbers of the messages that were wanted at the last check.
     wanted: Option<BTreeSet<i64>>,
     next_request: Millis,
@@ -222,7 +223,8 @@ impl Downloads {
 
     /// Starts, ends and stores downloads as the store demands. True if the wanted files have changed.
     pub(super) fn check(&mut self, link: &Link, here: Here) -> Result<bool, MessageError> {
-        self.storing.retain(|_, (_, job)| !job.is_finished());
+        self.storing
+            .retain(|_, (_, job)| job.as_ref().is_some_and(|job| !job.is_finished()));
         let home = Arc::clone(&self.home);
         let reader = home.store().read()?;
         let private = reader.private()?;
@@ -341,7 +343,7 @@ impl Downloads {
         let number = message.number;
         let path = self.path(message.number);
         let copy = message.clone();
-        let job = thread::spawn(move || {
+        let job = spawn_thread(move || {
             if let Err(error) = files::store(&home, &message, &path) {
                 tracing::warn!(%error, "could not store a downloaded file");
                 drop(fs::remove_file(path));
@@ -413,6 +415,6 @@ impl Drop for Downloads {
     fn drop(&mut self) {
         std::mem::take(&mut self.storing)
             .into_values()
-            .for_each(|(_, job)| drop(job.join()));
+            .for_each(|(_, job)| drop(job.map(JoinHandle::join)));
     }
 }

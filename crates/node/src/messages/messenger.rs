@@ -13,7 +13,7 @@ use ourspace_protocol::{
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 
 use super::call_client::{CallAction, CallClient, CallError, CallView, MediaRoute};
 use crate::{
@@ -103,6 +103,8 @@ pub struct Inputs(pub(super) mpsc::Receiver<Input>);
 #[derive(Debug)]
 pub struct Messenger {
     inputs: Mutex<mpsc::SyncSender<Input>>,
+    /// Signals an input to a service that shares its thread.
+    pub(super) sent: Notify,
     status: Mutex<ChatStatus>,
     changes: watch::Sender<()>,
     media: Mutex<Option<MediaRoute>>,
@@ -119,6 +121,7 @@ impl Messenger {
         (
             Self {
                 inputs: inputs.into(),
+                sent: Notify::new(),
                 status,
                 changes,
                 media: Mutex::default(),
@@ -139,6 +142,8 @@ impl Messenger {
     }
 
     fn sender(&self) -> mpsc::SyncSender<Input> {
+        // Such a service cannot run before the caller has sent.
+        self.sent.notify_one();
         self.inputs
             .lock()
             .unwrap_or_else(PoisonError::into_inner)

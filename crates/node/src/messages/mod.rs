@@ -51,6 +51,7 @@ pub(crate) mod readers;
 pub(crate) mod requests;
 mod retired;
 pub(crate) mod service;
+pub(crate) mod unmirrored;
 mod uploads;
 pub(crate) mod view;
 mod view_details;

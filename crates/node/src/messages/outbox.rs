@@ -94,7 +94,7 @@ pub(super) fn publish(
                 if !session.changes.is_empty() {
                     vault::write(session)?;
                 }
-                Ok(plan.record_delivery(session.private, here.own, &published)?)
+                Ok(plan.record_delivery(session.writer, here.own, &published)?)
             })
         })?;
     }

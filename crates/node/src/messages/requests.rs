@@ -15,7 +15,7 @@ use ourspace_protocol::{
     time::Millis,
     tox::Peer,
 };
-use ourspace_store::{Contact, ContactState, Delivery, Private, StoreError, Writer};
+use ourspace_store::{Contact, ContactState, Private, StoreError, Writer};
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -255,7 +255,7 @@ pub(super) fn send(home: &Home, own: Account, now: Millis) -> Result<bool, Messa
             if let Request::Message { message, complete } = &request {
                 shown = private.message(Peer::Account(to), message.id)?;
                 if let Some(stored) = shown.as_ref().filter(|_| *complete) {
-                    private.advance_message(stored.number, Delivery::Sent, false)?;
+                    super::unmirrored::mark_sent(writer, stored)?;
                 }
             }
             let message = Message {

@@ -12,6 +12,7 @@ use std::{
     },
 };
 
+use ourspace_platform::task::recv_timeout;
 use ourspace_protocol::{seams::Tox, time::Millis, tox::ToxKey};
 use ourspace_store::Private;
 
@@ -45,7 +46,7 @@ const IDLE_INTERVAL: Millis = 30_000;
 const ERASURE_INTERVAL: Millis = 30_000;
 
 /// The rest of the daemon.
-pub(crate) trait Host {
+pub(crate) trait Host: Sync {
     fn now(&self) -> Millis;
     /// The time for what is signed without the user.
     fn signing_time(&self) -> Millis;
@@ -114,7 +115,7 @@ impl Schedule {
 }
 
 /// Runs until the messenger is stopped.
-pub(crate) fn run(
+pub(crate) async fn run(
     home: &Arc<Home>,
     host: &dyn Host,
     messenger: &Messenger,
@@ -152,7 +153,7 @@ pub(crate) fn run(
         messenger,
         link,
     };
-    service.serve(inputs);
+    service.serve(inputs).await;
     (service.here.now, service.due) = (host.now(), Schedule::default());
     service.disconnect(|_| false);
     *messenger.media() = None;
@@ -173,12 +174,12 @@ fn log(result: Result<(), MessageError>) {
 impl Service<'_> {
     /// Drops the inputs at the end, also in a panic, so that the client's last events cannot block
     /// its shutdown.
-    fn serve(&mut self, Inputs(inputs): Inputs) {
-        while self.round(&inputs) {}
+    async fn serve(&mut self, Inputs(mut inputs): Inputs) {
+        while self.round(&mut inputs).await {}
     }
 
     /// Sends what is due, then waits for inputs and handles them. False once it is stopped.
-    fn round(&mut self, inputs: &Receiver<Input>) -> bool {
+    async fn round(&mut self, inputs: &mut Receiver<Input>) -> bool {
         let results = [
             self.sync(),
             self.sync_files(),
@@ -193,7 +194,7 @@ impl Service<'_> {
         }
         results.into_iter().for_each(log);
         self.report();
-        let first = match inputs.recv_timeout(self.timeout()) {
+        let first = match recv_timeout(inputs, &self.messenger.sent, self.timeout()).await {
             Ok(input) => Some(input),
             Err(RecvTimeoutError::Timeout) => None,
             Err(RecvTimeoutError::Disconnected) => return false,

@@ -133,7 +133,7 @@ impl MessageView {
             date: rfc3339(private.message_time(&message)?),
             waiting: waiting(private, &message, now)?,
             via: if message.via_tox { "tox" } else { "feed" },
-            status: message.status,
+            status: super::unmirrored::status(private, &message)?,
             text: message.text,
         })
     }

@@ -21,8 +21,9 @@ use libp2p::{
         dial_opts::{DialOpts, PeerCondition},
     },
 };
+use ourspace_platform::task::spawn_blocking;
 use ourspace_protocol::{dag::BlockSource, machine::rate::Rate};
-use tokio::task::{JoinHandle, spawn_blocking};
+use tokio::task::JoinHandle;
 
 use super::{
     client::{self, Client, Id},

@@ -23,8 +23,9 @@ use libp2p::{
         handler::{ConnectionEvent, DialUpgradeError, FullyNegotiatedOutbound},
     },
 };
+use ourspace_platform::task::spawn_blocking;
 use ourspace_protocol::dag::Block;
-use tokio::task::{JoinHandle, spawn_blocking};
+use tokio::task::JoinHandle;
 
 use super::{
     client::Received,

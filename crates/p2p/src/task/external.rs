@@ -14,7 +14,7 @@ use super::Task;
 use crate::{
     address::{host_name, is_outside, is_quic},
     autonat::ProbeResult,
-    dial_filter, dns,
+    dial_filter, sockets,
 };
 
 /// Between lookups of the names: after an answer, and after a failure.
@@ -73,7 +73,7 @@ impl Task {
         }
         reach.external.lookup_at = now + RETRY;
         reach.external.lookups.spawn(async {
-            let answers = join_all(names.into_iter().map(dns::resolve)).await;
+            let answers = join_all(names.into_iter().map(sockets::resolve)).await;
             let all = answers.into_iter().flatten().flatten();
             all.filter(is_outside).collect()
         });

@@ -16,6 +16,7 @@ use libp2p::{
     kad::{self, QueryId},
     swarm::{ConnectionId, FromSwarm, NetworkBehaviour as _, behaviour::ExternalAddrConfirmed},
 };
+use ourspace_platform::task::spawn_blocking_in;
 use ourspace_protocol::{account::Account, dag::Cid, machine::rng::Rng, time::Millis};
 use tokio::task::{JoinError, JoinSet};
 
@@ -211,7 +212,7 @@ impl Task {
         if let Some((account, root)) = self.ipfs.offers.due(now) {
             let blocks = Arc::clone(&self.ipfs.blocks);
             // Disk I/O runs on a blocking thread.
-            self.ipfs.checks.spawn_blocking(move || {
+            spawn_blocking_in(&mut self.ipfs.checks, move || {
                 let held = blocks.length(&root);
                 ((account, root), matches!(held, Ok(Some(_))))
             });

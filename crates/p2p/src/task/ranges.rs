@@ -6,6 +6,7 @@ use libp2p::{
     PeerId,
     request_response::{Event, Message, OutboundRequestId, ResponseChannel},
 };
+use ourspace_platform::task::spawn_blocking_in;
 use ourspace_protocol::{account::Account, machine::rate::Rate};
 use tokio::{sync::oneshot, task::JoinSet};
 
@@ -111,7 +112,7 @@ impl Task {
             return;
         }
         let blocks = Arc::clone(&ranges.blocks);
-        ranges.reads.spawn_blocking(move || {
+        spawn_blocking_in(&mut ranges.reads, move || {
             let block = blocks.get(&request.cid).ok().flatten().unwrap_or_default();
             (channel, Response::of(&block, request.offset))
         });

@@ -183,7 +183,7 @@ fn is_unsupported(error: &dyn std::error::Error) -> bool {
 }
 
 fn swarm_config() -> libp2p::swarm::Config {
-    libp2p::swarm::Config::with_tokio_executor()
+    libp2p::swarm::Config::with_executor(|task| drop(tokio::spawn(task)))
         .with_idle_connection_timeout(IDLE)
         // Send the protocol ID with the first message (decision 0020), so that a request takes one
         // round trip instead of two.

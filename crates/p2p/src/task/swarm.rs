@@ -1,7 +1,7 @@
 //! Swarm event handling.
 
 use libp2p::{
-    PeerId, identify, kad, mdns, ping, relay,
+    PeerId, identify, kad, ping, relay,
     swarm::{ConnectionId, ListenError, SwarmEvent},
 };
 use ourspace_protocol::machine::rows;
@@ -15,7 +15,7 @@ use crate::{
     behaviour::{BehaviourEvent, ReachEvent},
     bitswap,
     dial_filter::is_relayed,
-    peer_protocol,
+    peer_protocol, sockets,
 };
 
 /// Whether an event can change the peers, their subscriptions or the node's addresses.
@@ -139,8 +139,8 @@ impl Task {
                 info,
                 connection_id,
             }) => self.identified(peer_id, connection_id, &info),
-            BehaviourEvent::Mdns(mdns::Event::Discovered(found)) => {
-                for (peer, address) in found {
+            BehaviourEvent::Mdns(event) => {
+                for (peer, address) in sockets::discovered(event) {
                     self.found_near(peer, address);
                 }
             }
@@ -164,7 +164,11 @@ impl Task {
             BehaviourEvent::Hosts(event) => self.host_event(event),
             BehaviourEvent::PeerExchange(event) => self.peer_exchange_event(event),
             BehaviourEvent::Ranges(event) => self.range_event(event),
-            BehaviourEvent::Upnp(event) => self.upnp.on_event(event),
+            BehaviourEvent::Upnp(event) => {
+                if let Some((address, is_mapped)) = sockets::mapping(event) {
+                    self.upnp.set_mapped(address, is_mapped);
+                }
+            }
             BehaviourEvent::Reach(event) => self.reach_event(event),
             BehaviourEvent::Bitswap(event) => self.bitswap_event(event),
             _ => {}

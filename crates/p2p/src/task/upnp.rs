@@ -12,7 +12,6 @@ use libp2p::{
     Multiaddr,
     core::transport::ListenerId,
     swarm::{FromSwarm, NetworkBehaviour as _, NewListenAddr},
-    upnp,
 };
 use ourspace_protocol::{backoff::Backoff, time::Millis};
 
@@ -64,13 +63,10 @@ impl Upnp {
         (self.retry, self.deadline, self.is_stale) = (Retry::default(), Some(now + DEBOUNCE), true);
     }
 
-    pub(super) fn on_event(&mut self, event: upnp::Event) {
-        match event {
-            upnp::Event::NewExternalAddr { external_addr, .. } => self.mapped.insert(external_addr),
-            upnp::Event::ExpiredExternalAddr { external_addr, .. } => {
-                self.mapped.remove(&external_addr)
-            }
-            upnp::Event::GatewayNotFound | upnp::Event::NonRoutableGateway => return,
+    pub(super) fn set_mapped(&mut self, address: Multiaddr, is_mapped: bool) {
+        match is_mapped {
+            true => self.mapped.insert(address),
+            false => self.mapped.remove(&address),
         };
         if !self.is_stale {
             self.deadline = self.mapped.is_empty().then_some(self.retry.at);
@@ -91,7 +87,7 @@ impl Task {
             self.moved();
         }
         let search = (!self.upnp.listeners.is_empty()).then(|| {
-            let mut search = upnp::tokio::Behaviour::default();
+            let mut search = crate::sockets::upnp();
             for (addr, &listener_id) in &self.upnp.listeners {
                 search.on_swarm_event(FromSwarm::NewListenAddr(NewListenAddr {
                     listener_id,

@@ -1,5 +1,6 @@
 //! This process and its children.
 
+pub use std::process::id;
 use std::{
     fs::File,
     io,

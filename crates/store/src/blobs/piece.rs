@@ -102,7 +102,8 @@ impl Output {
             self.file.write_all_at(bytes, self.size)?;
         }
         self.size += bytes.len() as u64;
-        if self.size.is_multiple_of(FLUSH_BYTES)
+        if !ourspace_platform::IN_BROWSER
+            && self.size.is_multiple_of(FLUSH_BYTES)
             && self.flush.as_ref().is_none_or(JoinHandle::is_finished)
         {
             self.join_flush()?;

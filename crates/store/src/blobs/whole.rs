@@ -70,27 +70,11 @@ fn write_to(
 ) -> Result<Whole, StoreError> {
     let path = volumes.path(volume);
     let mut output = Output::new(file, &path);
-    let pieces = thread::scope(|scope| {
-        let (work, jobs) = channel();
-        let (report, done) = channel();
-        let jobs = Arc::new(Mutex::new(jobs));
-        let hashers = thread::available_parallelism().map_or(1, usize::from);
-        let hashers = hashers.min(HASHERS);
-        for _ in 0..hashers {
-            let report = report.clone();
-            let jobs = Arc::clone(&jobs);
-            scope.spawn(move || hash(&jobs, &report));
-        }
-        drop((report, jobs));
-        let mut pump = Pump {
-            work,
-            done,
-            spare: 2 * hashers,
-            digests: Vec::new(),
-        };
-        pump.run(&mut output, begin, input)?;
-        Ok(pump.finish())
-    });
+    let pieces = if ourspace_platform::IN_BROWSER {
+        copy_serially(&mut output, begin, input)
+    } else {
+        copy_in_parallel(&mut output, begin, input)
+    };
     let failed = |error| match error {
         PumpError::Input(error) => error,
         PumpError::Write(error) => StoreError::file("write", &path)(error),
@@ -108,6 +92,52 @@ fn write_to(
         pieces,
         nodes,
     })
+}
+
+/// Writes all chunks, and returns their digests.
+fn copy_in_parallel(
+    output: &mut Output,
+    begin: [AlignedBuf; 2],
+    input: &mut dyn Read,
+) -> Result<Vec<[u8; 32]>, PumpError> {
+    thread::scope(|scope| {
+        let (work, jobs) = channel();
+        let (report, done) = channel();
+        let jobs = Arc::new(Mutex::new(jobs));
+        let hashers = thread::available_parallelism().map_or(1, usize::from);
+        let hashers = hashers.min(HASHERS);
+        for _ in 0..hashers {
+            let report = report.clone();
+            let jobs = Arc::clone(&jobs);
+            scope.spawn(move || hash(&jobs, &report));
+        }
+        drop((report, jobs));
+        let mut pump = Pump {
+            work,
+            done,
+            spare: 2 * hashers,
+            digests: Vec::new(),
+        };
+        pump.run(output, begin, input)?;
+        Ok(pump.finish())
+    })
+}
+
+/// The same on one thread.
+fn copy_serially(
+    output: &mut Output,
+    begin: [AlignedBuf; 2],
+    input: &mut dyn Read,
+) -> Result<Vec<[u8; 32]>, PumpError> {
+    let [mut piece, mut next] = begin;
+    let mut digests = Vec::new();
+    while !piece.is_empty() {
+        output.push(&piece).map_err(PumpError::Write)?;
+        digests.push(*Cid::of(Codec::Raw, piece.bytes()).digest());
+        piece.fill(input).map_err(PumpError::Input)?;
+        std::mem::swap(&mut piece, &mut next);
+    }
+    Ok(digests)
 }
 
 fn stopped() -> io::Error {

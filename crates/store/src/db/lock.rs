@@ -156,7 +156,7 @@ fn noted(file: &mut File) -> Option<u32> {
 
 /// Writes our PID to the lock file, but only if it differs: a node locks thousands of times.
 fn sign(file: &mut File) -> std::io::Result<()> {
-    let own = std::process::id();
+    let own = ourspace_platform::process::id();
     if noted(file) == Some(own) {
         return Ok(());
     }

@@ -13,6 +13,7 @@ use ourspace_node::{
     api::{FollowsError, ModerationError, TargetError},
     payments::names::LookupError,
 };
+use ourspace_platform::task::spawn_blocking;
 use ourspace_protocol::hash::sha256;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -157,7 +158,7 @@ impl From<Refusal> for Problem {
 /// Runs a route's handler, which may block on disk I/O.
 pub(super) async fn answer(call: ApiCall, route: &'static Route) -> Response {
     let known = call.headers.get(IF_NONE_MATCH).cloned();
-    let done = tokio::task::spawn_blocking(move || {
+    let done = spawn_blocking(move || {
         if !matches!(method(route), Method::PATCH | Method::DELETE) {
             return (route.handle)(&call);
         }

@@ -19,11 +19,11 @@ use futures::{
     stream::{SplitSink, SplitStream},
 };
 use ourspace_node::messages::{CallClient, CallError, CallFrames, Messenger};
+use ourspace_platform::task::spawn_blocking;
 use ourspace_protocol::call::{Frame, MAX_FRAME};
 use serde_json::{Value, json};
 use tokio::{
     sync::{Semaphore, mpsc},
-    task::spawn_blocking,
     time::{sleep, timeout},
 };
 

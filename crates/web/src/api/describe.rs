@@ -7,9 +7,7 @@ use axum::{
 };
 use serde_json::{Map, Value, json};
 
-use super::{
-    FILE, ROOT, Route, call, message_files, operations, routes, schemas::api_schemas, uploads,
-};
+use super::{FILE, ROOT, Route, message_files, operations, routes, schemas::api_schemas, uploads};
 use crate::assets;
 
 pub(super) async fn openapi() -> Response {
@@ -44,7 +42,11 @@ fn document() -> Value {
     }
     paths.insert("/events".to_owned(), events());
     paths.insert(FILE.to_owned(), file());
-    paths.insert(call::SOCKET.to_owned(), call::described(&problem()));
+    #[cfg(not(target_os = "wasi"))]
+    paths.insert(
+        super::call::SOCKET.to_owned(),
+        super::call::described(&problem()),
+    );
     let uploads = uploads::described(&problem()).into_iter();
     let uploads = uploads.chain(message_files::described(&problem(), &content("message")));
     paths.extend(uploads.map(|(path, what)| (path.to_owned(), what)));

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use ourspace_node::hosting::{self, HostError};
+use ourspace_platform::task::block_on;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -260,7 +261,7 @@ fn add(call: &ApiCall) -> Result<Answer, Problem> {
         replace,
         backup,
     } = call.object()?;
-    node.hosts().add(
+    block_on(node.hosts().add(
         &code,
         hosting::NewHost {
             contacts,
@@ -268,7 +269,7 @@ fn add(call: &ApiCall) -> Result<Answer, Problem> {
             handle: handle.as_deref(),
             replace,
         },
-    )?;
+    ))?;
     status(call).map(Answer::made)
 }
 
@@ -308,16 +309,16 @@ fn remove_user(call: &ApiCall) -> Result<Answer, Problem> {
 fn set_handle(call: &ApiCall) -> Result<Answer, Problem> {
     let hosts = node(call)?.hosts();
     let NewHandle { handle } = call.object()?;
-    hosts.set_handle(call.path.get("mirror").map(String::as_str), &handle)?;
+    block_on(hosts.set_handle(call.path.get("mirror").map(String::as_str), &handle))?;
     status(call)
 }
 
 fn invite(call: &ApiCall) -> Result<Answer, Problem> {
-    Answer::of(
-        &node(call)?
+    Answer::of(&block_on(
+        node(call)?
             .hosts()
-            .invite(call.path.get("mirror").map(String::as_str))?,
-    )
+            .invite(call.path.get("mirror").map(String::as_str)),
+    )?)
     .map(Answer::made)
 }
 

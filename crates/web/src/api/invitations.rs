@@ -1,6 +1,7 @@
 //! Routes for invitations. They need the friends scope, or for a group the messages scope.
 
 use ourspace_node::api::{InvitationError, InvitationView};
+use ourspace_platform::task::block_on;
 use ourspace_protocol::tox::Peer;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -21,6 +22,16 @@ pub(super) const ROUTES: &[Route] = &[
             "Make an invitation for one friend, or a link to a group.",
             Some("invite-create"),
             create,
+        ),
+        "invitation_purpose",
+    ),
+    taking(
+        route(
+            "POST",
+            "/invitations/phone",
+            "Make an invitation that opens the browser app, with a guest code.",
+            Some("invite-create"),
+            create_for_phone,
         ),
         "invitation_purpose",
     ),
@@ -74,6 +85,7 @@ impl From<InvitationError> for Problem {
     fn from(error: InvitationError) -> Self {
         match error {
             InvitationError::Chat(error) => error.into(),
+            InvitationError::Host(error) => error.into(),
             error => Self::refused(error),
         }
     }
@@ -91,6 +103,13 @@ fn create(call: &ApiCall) -> Result<Answer, Problem> {
     authorize(call, group)?;
     let link = Handle::current().block_on(call.app.node.invite()).link;
     Ok(Answer::of(&call.app.node.invitations().create(&link, group)?)?.made())
+}
+
+fn create_for_phone(call: &ApiCall) -> Result<Answer, Problem> {
+    let Purpose { group } = call.sent()?;
+    authorize(call, group)?;
+    let invitations = super::admin::node(call)?.invitations();
+    Ok(Answer::of(&block_on(invitations.create_for_phone(group))?)?.made())
 }
 
 fn revoke(call: &ApiCall) -> Result<Answer, Problem> {

@@ -14,9 +14,9 @@ use ourspace_node::{
     api::FileOptions,
     messages::{MAX_FILE, parse_id},
 };
+use ourspace_platform::task::spawn_blocking;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use tokio::task::spawn_blocking;
 
 use super::{
     Access,

@@ -7,6 +7,8 @@
 mod admin;
 mod answer;
 mod apps;
+// axum's WebSockets do not compile for WASI.
+#[cfg(not(target_os = "wasi"))]
 mod call;
 mod chats;
 mod connections;
@@ -167,14 +169,30 @@ fn routes() -> impl Iterator<Item = &'static Route> {
 }
 
 pub(crate) fn router(app: Arc<AppState>) -> Router {
+    let mut router = uploads::router();
+    // No other program can reach the browser app.
+    if crate::ON_DESKTOP {
+        router = router.merge(for_programs());
+    }
+    router
+        .fallback(|| async { Problem::absent().response() })
+        .method_not_allowed_fallback(|| async { Problem::method().response() })
+        .layer(DefaultBodyLimit::max(MAX_BODY_BYTES))
+        .layer(middleware::from_fn_with_state(Arc::clone(&app), auth))
+        .with_state(app)
+}
+
+fn for_programs() -> Router<Arc<AppState>> {
     let mut router = Router::new()
         .route("/openapi.json", get(describe::openapi))
         .route("/", get(describe::page))
         .route("/events", get(events))
         .route(FILE, get(file))
-        .route(call::SOCKET, get(call::socket))
-        .merge(message_files::router())
-        .merge(uploads::router());
+        .merge(message_files::router());
+    #[cfg(not(target_os = "wasi"))]
+    {
+        router = router.route(call::SOCKET, get(call::socket));
+    }
     for route in routes() {
         let filter = MethodFilter::try_from(method(route)).unwrap_or(MethodFilter::GET);
         let handler = move |State(app): State<Arc<AppState>>,
@@ -201,11 +219,6 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         router = router.route(route.path, on(filter, handler));
     }
     router
-        .fallback(|| async { Problem::absent().response() })
-        .method_not_allowed_fallback(|| async { Problem::method().response() })
-        .layer(DefaultBodyLimit::max(MAX_BODY_BYTES))
-        .layer(middleware::from_fn_with_state(Arc::clone(&app), auth))
-        .with_state(app)
 }
 
 fn method(route: &Route) -> Method {

@@ -14,7 +14,8 @@ use axum::{
     response::Response,
 };
 use ourspace_node::api::{FindError, Found, HostedPage, HostedSites, Node};
-use tokio::{sync::Semaphore, task::spawn_blocking};
+use ourspace_platform::task::spawn_blocking;
+use tokio::sync::Semaphore;
 
 use self::report::Reports;
 use crate::{

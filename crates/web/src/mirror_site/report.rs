@@ -15,7 +15,8 @@ use axum::{
     response::Response,
 };
 use ourspace_node::api::Node;
-use tokio::{task::spawn_blocking, time::timeout};
+use ourspace_platform::task::spawn_blocking;
+use tokio::time::timeout;
 use url::{Url, form_urlencoded};
 
 use crate::{i18n::Locale, site::reply};

@@ -17,6 +17,7 @@ use ourspace_node::{
     recovery::backup::{self, Options},
 };
 use ourspace_platform::fs::FileExt as _;
+use ourspace_platform::task::spawn_blocking;
 use serde::Deserialize;
 use zeroize::Zeroizing;
 
@@ -81,7 +82,7 @@ pub(super) fn saved(file: &File, name: &str) -> io::Result<Response> {
 /// Streams a file in chunks, reading each on a blocking thread.
 fn chunks(file: File) -> impl futures::Stream<Item = io::Result<Bytes>> {
     stream::try_unfold((file, 0), |(file, at)| async move {
-        let read = tokio::task::spawn_blocking(move || {
+        let read = spawn_blocking(move || {
             let mut piece = vec![0; CHUNK_BYTES];
             // Use positional reads: other requests may share the open file.
             let length = file.read_at(&mut piece, at)?;

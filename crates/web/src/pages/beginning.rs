@@ -26,6 +26,7 @@ use ourspace_node::{
     },
     sync::tor,
 };
+use ourspace_platform::task::offload;
 use ourspace_protocol::{
     account::Account, grant::Grant, succession::SignedSuccession, time::Millis,
 };
@@ -275,6 +276,15 @@ impl Beginning {
         step: impl FnOnce() -> Result<(), String> + Send + 'static,
         again: impl FnOnce(String) -> P,
     ) -> Response {
+        self.end_async(async { step() }, again).await
+    }
+
+    /// The same for a step that also waits for the network.
+    pub(super) async fn end_async<P: Template>(
+        self: Arc<Self>,
+        step: impl Future<Output = Result<(), String>> + Send + 'static,
+        again: impl FnOnce(String) -> P,
+    ) -> Response {
         match self.done(step).await {
             Ok(()) => go("/"),
             Err(why) => refused(&again(why)),
@@ -285,10 +295,10 @@ impl Beginning {
     /// A double submission also succeeds, because the account exists.
     pub(super) async fn done(
         self: Arc<Self>,
-        step: impl FnOnce() -> Result<(), String> + Send + 'static,
+        step: impl Future<Output = Result<(), String>> + Send + 'static,
     ) -> Result<(), String> {
         let ending = tokio::spawn(async move {
-            let done = tokio::task::spawn_blocking(step).await;
+            let done = offload(step).await;
             let done = done.unwrap_or_else(|error| Err(error.to_string()));
             let there = || matches!(account::place(&self.home), Err(InitError::Exists { .. }));
             if let Err(why) = done

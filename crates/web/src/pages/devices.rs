@@ -147,6 +147,7 @@ struct ConsentPage {
     /// EIP-712 typed data for a browser wallet to sign, as a JSON array. `None` if the key is
     /// local.
     requests: Option<(String, String)>,
+    has_key: bool,
 }
 
 /// Shows what is going to be signed.
@@ -183,6 +184,7 @@ pub(super) async fn ask(request: PageRequest, Form(form): Form<Fields>) -> Respo
                 device,
                 fingerprint: fingerprint(&device),
                 requests,
+                has_key: request.node().has_password(),
             })
         })
         .await
@@ -194,7 +196,7 @@ fn elsewhere<D>(
     draft: impl FnOnce() -> Result<D, devices::DevicesError>,
     typed: impl FnOnce(D) -> Vec<(Value, String)>,
 ) -> Result<Option<(String, String)>, PageError> {
-    match request.home().keystore_path().exists() {
+    match request.home().keystore_path().exists() || !crate::ON_DESKTOP {
         true => Ok(None),
         false => {
             let (typed, texts): (Vec<Value>, Vec<String>) = typed(draft()?).into_iter().unzip();

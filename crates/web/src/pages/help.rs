@@ -29,6 +29,7 @@ static PAGES: &[(&str, &str)] = pages![
     "other-networks",
     "payments",
     "names",
+    "browser-app",
     "phone",
     "devices",
     "backup-and-recovery",

@@ -61,26 +61,17 @@ pub(super) async fn page(request: PageRequest) -> Response {
 }
 
 pub(super) async fn invite(request: PageRequest, Form(form): Form<Chosen>) -> Response {
-    request
-        .answer(move |request| {
-            render(
-                request,
-                Some(request.node().hosts().invite(Some(&form.id))?),
-            )
-        })
-        .await
+    let code = request
+        .offload(|node| async move { node.hosts().invite(Some(&form.id)).await })
+        .await;
+    request.answer(|request| render(request, Some(code?))).await
 }
 
 pub(super) async fn set_handle(request: PageRequest, Form(form): Form<Chosen>) -> Response {
-    request
-        .answer(move |request| {
-            request
-                .node()
-                .hosts()
-                .set_handle(Some(&form.id), &form.handle)?;
-            Ok(go(PATH))
-        })
-        .await
+    let result = request
+        .offload(|node| async move { node.hosts().set_handle(Some(&form.id), &form.handle).await })
+        .await;
+    request.answer(|_| result.map(|()| go(PATH))).await
 }
 
 fn render(request: &PageRequest, code: Option<HostPairing>) -> Result<Response, PageError> {
@@ -109,20 +100,18 @@ fn render(request: &PageRequest, code: Option<HostPairing>) -> Result<Response, 
 }
 
 pub(super) async fn add(request: PageRequest, Form(form): Form<Add>) -> Response {
-    request
-        .answer(move |request| {
-            request.node().hosts().add(
-                &form.code,
-                NewHost {
-                    contacts: form.contacts.is_some(),
-                    backup: form.backup.is_some(),
-                    handle: Some(form.handle.trim()).filter(|handle| !handle.is_empty()),
-                    replace: form.replace.is_some(),
-                },
-            )?;
-            Ok(go(PATH))
+    let result = request
+        .offload(|node| async move {
+            let host = NewHost {
+                contacts: form.contacts.is_some(),
+                backup: form.backup.is_some(),
+                handle: Some(form.handle.trim()).filter(|handle| !handle.is_empty()),
+                replace: form.replace.is_some(),
+            };
+            node.hosts().add(&form.code, host).await
         })
-        .await
+        .await;
+    request.answer(|_| result.map(|()| go(PATH))).await
 }
 
 pub(super) async fn change(request: PageRequest, Form(form): Form<Change>) -> Response {

@@ -2,7 +2,11 @@
 
 use askama::Template;
 use axum::{Form, extract::Query, response::Response};
-use ourspace_node::api::{InvitationError, InvitationState, InvitationView, Invitations};
+use ourspace_node::{
+    api::{InvitationError, InvitationState, InvitationView, Invitations},
+    hosting::HostError,
+};
+use ourspace_protocol::host::Refusal;
 use serde::Deserialize;
 
 use super::{
@@ -17,6 +21,9 @@ impl From<InvitationError> for PageError {
             InvitationError::Expired => "invitation-expired",
             InvitationError::Own => "invitation-own",
             InvitationError::Chat(error) => return error.into(),
+            InvitationError::Host(HostError::Refused(Refusal::Code)) => "invitation-code-used",
+            InvitationError::Host(HostError::Unreachable) => "invitation-unreachable",
+            InvitationError::Host(error) => return error.into(),
             error => return Self::failed(error),
         })
     }
@@ -77,8 +84,16 @@ pub(super) async fn accept(
     request: PageRequest,
     Form(Received { link }): Form<Received>,
 ) -> Response {
+    let mut joined = Ok(());
+    if !crate::ON_DESKTOP {
+        let link = link.clone();
+        joined = request
+            .offload(|node| async move { Box::pin(node.invitations().join_mirror(&link)).await })
+            .await;
+    }
     request
         .answer(move |request| {
+            joined?;
             Ok(go(
                 &match request.node().invitations().accept(&link)?.group {
                     Some(id) => format!("/messages/{id}"),

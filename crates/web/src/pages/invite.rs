@@ -3,7 +3,7 @@
 use askama::Template;
 use axum::{Form, extract::Query, response::Response};
 use ourspace_media::Qr;
-use ourspace_node::sync::connectivity::Invite;
+use ourspace_node::{api::InvitationError, sync::connectivity::Invite};
 use ourspace_protocol::{feed::model::Target, link::unwrap_url, tox::Peer};
 
 use super::{
@@ -31,6 +31,15 @@ struct Page {
     /// Why there is no relay, if Tor is offered.
     no_relay: Option<String>,
     /// The invitation's QR code, as SVG.
+    code: String,
+    offers_app: bool,
+}
+
+#[derive(Template)]
+#[template(path = "invite_phone.html")]
+struct PhonePage {
+    shell: Shell,
+    link: String,
     code: String,
 }
 
@@ -88,6 +97,12 @@ pub(super) async fn invite(
                     .then(|| Explain(request.words).reach(&report).text),
                 code: Qr::of(&link).map_err(PageError::failed)?.svg(),
                 invite,
+                offers_app: request
+                    .node()
+                    .hosting()?
+                    .hosts
+                    .iter()
+                    .any(|host| host.app.is_some()),
             })
         })
         .await
@@ -115,4 +130,35 @@ pub(super) fn show_link(request: &PageRequest, link: &str) -> Result<Response, P
     let account = request.node().friend_target(&link.parse()?)?;
     let link: String = url::form_urlencoded::byte_serialize(link.as_bytes()).collect();
     Ok(go(&format!("/at/{account}?invite={link}")))
+}
+
+/// Makes an invitation to the browser app, which uses up a guest code.
+pub(super) async fn for_phone(
+    request: PageRequest,
+    Form(Purpose { group }): Form<Purpose>,
+) -> Response {
+    let new = request
+        .offload(|node| async move {
+            Box::pin(node.invitations().create_for_phone(group))
+                .await
+                .map_err(|error| match error {
+                    InvitationError::Host(error) => PageError::from(error),
+                    error => error.into(),
+                })
+        })
+        .await;
+    request
+        .answer(|request| {
+            let link = new?.link;
+            html(&PhonePage {
+                shell: request.shell(
+                    &request.view(&request.snapshot()?)?,
+                    "people",
+                    request.words.t("invite-phone"),
+                )?,
+                code: Qr::of(&link).map_err(PageError::failed)?.svg(),
+                link,
+            })
+        })
+        .await
 }

@@ -94,7 +94,7 @@ use axum::{
 
 use request::PageRequest;
 
-use crate::{assets, auth::Session, live, state::AppState};
+use crate::{ON_DESKTOP, assets, auth::Session, live, state::AppState};
 
 /// Maximum size in bytes of a form without files, enough for the longest text when URL-encoded.
 const BODY: usize = 8 << 20;
@@ -109,7 +109,11 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         )
         .route("/lists", post(lists::put))
         .route("/scan", post(scan::scan).layer(files()))
-        .merge(import_and_export())
+        .merge(if ON_DESKTOP {
+            desktop_only()
+        } else {
+            browser_only()
+        })
         .route("/follows/how", post(act::how))
         .route("/advise", post(act::advise))
         .route("/settings/alerts", post(settings::alerts))
@@ -120,7 +124,6 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .route("/at/{account}/{id}/reactions", get(reactions::page))
         .route("/edit/{id}", get(edit::edit).post(edit::save))
         .route("/bookmarks", get(bookmarks::bookmarks))
-        .route("/look", get(demo::enter).post(demo::look))
         .route("/people", get(people::people).post(people::follow))
         .route(
             "/alerts",
@@ -131,7 +134,6 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .route("/search", get(search::search))
         .route("/names", get(search::names))
         .merge(connecting())
-        .merge(payments_and_names())
         .merge(friends_and_groups())
         .merge(
             messages::router()
@@ -145,7 +147,6 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .route("/media/{account}/{*path}", get(media))
         .route("/face/{account}", get(crate::identicon::face))
         .route("/preview/{hash}", get(crate::identicon::preview))
-        .route("/backup", post(backup::backup))
         .route("/devices", get(devices::devices).post(devices::consent))
         .merge(begun())
         .merge(open())
@@ -175,9 +176,41 @@ pub(crate) fn mirror_router(app: Arc<AppState>) -> Router {
         .with_state(app)
 }
 
+/// The pages that need sockets, threads, other programs or a password.
+fn desktop_only() -> Router<Arc<AppState>> {
+    import_and_export()
+        .merge(payments_and_names())
+        .merge(connections::router())
+        .merge(contacts::router())
+        .merge(website::router())
+        .merge(apps::router())
+        .merge(authorize::router())
+        .route("/look", get(demo::enter).post(demo::look))
+        .route("/backup", post(backup::backup))
+        .route("/settings/password", post(password::change))
+        .route("/password-strength", post(password::rate))
+        .route("/settings/phone/revoke", post(phone::revoke))
+        .route("/settings/startup", post(startup::set))
+        .route("/settings/quit", post(startup::quit))
+        .route("/network", get(network::network))
+        .route("/network/tor", post(network::tor))
+        .route("/network/gittorrent", post(network::gittorrent))
+        .route("/magnet", post(magnet::create))
+        .route("/network/public", post(network::share))
+        .route("/settings/encryption", post(encryption::switch))
+        .route("/settings/encryption/decline", post(encryption::decline))
+}
+
+fn browser_only() -> Router<Arc<AppState>> {
+    Router::new().route(
+        "/network",
+        get(|| async { request::go("/settings/mirror") }),
+    )
+}
+
 fn writing() -> Router<Arc<AppState>> {
     articles::router()
-        .merge(website::router().merge(feeds::router()))
+        .merge(feeds::router())
         .route(
             "/write",
             get(compose::page).post(compose::publish).layer(files()),
@@ -202,10 +235,7 @@ fn settings_and_access() -> Router<Arc<AppState>> {
         .route("/help/{name}", get(help::page))
         .route("/settings/storage", post(settings::storage))
         .route("/settings/muted", post(settings::mute))
-        .route("/settings/password", post(password::change))
-        .route("/password-strength", post(password::rate))
         .route("/settings/phone", get(phone::page).post(phone::switch))
-        .route("/settings/phone/revoke", post(phone::revoke))
         .route("/settings/phone/alerts", post(phone::alerts))
         .route("/settings/mirror", get(hosts::page).post(hosts::add))
         .route("/settings/mirror/handle", post(hosts::set_handle))
@@ -214,14 +244,7 @@ fn settings_and_access() -> Router<Arc<AppState>> {
             get(hosts::page).post(hosts::invite),
         )
         .route("/settings/mirror/change", post(hosts::change))
-        .merge(connections::router())
-        .merge(
-            phrases::router()
-                .merge(apps::router())
-                .merge(authorize::router()),
-        )
-        .route("/settings/startup", post(startup::set))
-        .route("/settings/quit", post(startup::quit))
+        .merge(phrases::router())
         .route("/devices/ask", post(devices::ask))
         .route("/devices/approval", post(devices::approve))
 }
@@ -248,8 +271,8 @@ fn connecting() -> Router<Arc<AppState>> {
             "/invitation",
             get(invitation::page).post(invitation::accept),
         )
+        .route("/invite/phone", post(invite::for_phone))
         .route("/open", get(invite::open))
-        .merge(contacts::router())
         .route("/previews", post(preview::fetch))
         .route("/previews/{account}/{*path}", get(preview::image))
         .route(
@@ -259,11 +282,6 @@ fn connecting() -> Router<Arc<AppState>> {
         .route("/starter-packs/follow", post(starter_packs::follow))
         .route("/link.svg", get(people::qr))
         .route("/follows/retry", post(people::retry))
-        .route("/network", get(network::network))
-        .route("/network/tor", post(network::tor))
-        .route("/network/gittorrent", post(network::gittorrent))
-        .route("/magnet", post(magnet::create))
-        .route("/network/public", post(network::share))
 }
 
 fn payments_and_names() -> Router<Arc<AppState>> {
@@ -291,8 +309,6 @@ fn friends_and_groups() -> Router<Arc<AppState>> {
         .route("/friends/confirm", post(friends::confirm))
         .route("/friends/group", post(friends::group))
         .route("/moves", get(moves::page).post(moves::decide))
-        .route("/settings/encryption", post(encryption::switch))
-        .route("/settings/encryption/decline", post(encryption::decline))
         .route("/held", get(held::page).post(held::decide))
 }
 

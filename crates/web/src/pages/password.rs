@@ -5,6 +5,7 @@ use axum::{
     http::header::SET_COOKIE,
     response::{IntoResponse as _, Response},
 };
+use ourspace_platform::task::spawn_blocking;
 use ourspace_wallet::strength::Strength;
 use serde::Deserialize;
 use zeroize::Zeroizing;
@@ -27,7 +28,7 @@ pub(super) struct Change {
 pub(super) fn check_new(form: &Form) -> Result<(), PageError> {
     match form.field("again") {
         Some(again) if again != form.text("password") => Err(PageError::known("password-differs")),
-        Some(again) if Strength::of(again) == Strength::TooWeak => {
+        Some(again) if crate::ON_DESKTOP && Strength::of(again) == Strength::TooWeak => {
             Err(PageError::known("password-too-weak"))
         }
         _ => Ok(()),
@@ -36,7 +37,7 @@ pub(super) fn check_new(form: &Form) -> Result<(), PageError> {
 
 /// Rates the password in the request body from 0 to 3.
 pub(super) async fn rate(password: String) -> Response {
-    let rated = tokio::task::spawn_blocking(move || Strength::of(&Zeroizing::new(password)) as u8);
+    let rated = spawn_blocking(move || Strength::of(&Zeroizing::new(password)) as u8);
     rated.await.map_or_else(
         |error| broken(&error),
         |level| level.to_string().into_response(),

@@ -248,7 +248,7 @@ pub(super) async fn follow(request: PageRequest, Form(sent): Form<Whom>) -> Resp
             }
             let target = match sent.whom.parse() {
                 // Trying it as a Nostr name would tell its domain about the search.
-                Err(TargetError::Contact) if !sent.whom.contains("nostr:") => {
+                Err(TargetError::Contact) if crate::ON_DESKTOP && !sent.whom.contains("nostr:") => {
                     return contacts::search(request, &sent.whom);
                 }
                 _ if let Some(account) = request

@@ -83,6 +83,10 @@ pub(super) async fn alerts(request: PageRequest, Form(form): Form<Alerts>) -> Re
             if form.off.is_some() || form.topic.is_some() {
                 request.node().set_phone_alerts(form.topic.as_deref())?;
             }
+            // A page may not post to a push service; only the mirror does.
+            if !crate::ON_DESKTOP {
+                return Ok(go("/settings/phone"));
+            }
             match request.node().send_phone_alert() {
                 // The page shows the cause.
                 Ok(()) | Err(HostError::Alert(_)) => Ok(go("/settings/phone#ntfy")),

@@ -10,12 +10,13 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use ourspace_node::people::preview::{Depth, PreviewError};
+use ourspace_platform::task::try_block_on;
 use ourspace_protocol::{
     account::Account,
     feed::model::{Item, ItemId},
 };
 use serde::Deserialize;
-use tokio::{runtime::Handle, time::timeout};
+use tokio::time::timeout;
 
 use super::{error::PageError, request::PageRequest};
 use crate::{
@@ -57,7 +58,7 @@ pub(super) fn start(request: &PageRequest, account: Account, post: Option<ItemId
     if let Some(previews) = request.node().daemon().previews() {
         let preview = previews.get(account, post.map_or(Depth::Posts, Depth::Post));
         // The page reads the outcome from the cache.
-        drop(Handle::current().block_on(async { timeout(WAIT, preview).await }));
+        drop(try_block_on(timeout(WAIT, preview)));
     }
 }
 

@@ -28,12 +28,13 @@ use ourspace_node::{
     publishing::attach::MediaWarning,
     sync::{discovery::Discovery, mirror::DiskProblem},
 };
+use ourspace_platform::task::{offload, spawn_blocking};
 use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
-use ourspace_wallet::SecretKey;
+use ourspace_wallet::{Mnemonic, SecretKey};
 
 use super::{composer_state::Typed, error::PageError, navigation::Navigation};
 use crate::{
-    assets,
+    ON_DESKTOP, assets,
     explain::{Explain, Finding},
     i18n::Locale,
     state::AppState,
@@ -178,13 +179,25 @@ impl PageRequest {
 
     /// Not generic, so that Tokio's task is compiled once instead of once per page.
     async fn answer_boxed(mut self, make: Handler) -> Response {
-        let made = tokio::task::spawn_blocking(move || {
+        let made = spawn_blocking(move || {
             if let Some(words) = self.chosen_words() {
                 self.words = words;
             }
             make(&self).unwrap_or_else(|error| self.error(error))
         });
         made.await.unwrap_or_else(|error| broken(&error))
+    }
+
+    /// Runs a step that waits for the network, which `make` cannot do in the browser app.
+    pub(super) async fn offload<T: Send + 'static, E: Into<PageError> + Send + 'static, F>(
+        &self,
+        step: impl FnOnce(Arc<Node>) -> F,
+    ) -> Result<T, PageError>
+    where
+        F: Future<Output = Result<T, E>> + Send + 'static,
+    {
+        let result = offload(step(Arc::clone(&self.app.node))).await;
+        result.map_err(PageError::failed)?.map_err(Into::into)
     }
 
     /// Renders an error as a page, or as plain text for a fragment request.
@@ -233,8 +246,17 @@ impl PageRequest {
         }
     }
 
-    /// The account key, within the rate limit on passwords.
+    /// The account key, within the rate limit on passwords. Once the browser app has erased the key, it
+    /// takes the recovery phrase instead.
     pub(super) fn unlock(&self, password: &str) -> Result<SecretKey, PageError> {
+        if !ON_DESKTOP && !self.node().has_password() {
+            let key = Mnemonic::parse(password)
+                .and_then(|phrase| phrase.account_key())
+                .ok();
+            return key
+                .filter(|key| key.address() == self.own())
+                .ok_or(PageError::known("phrase-not-yours"));
+        }
         self.node()
             .unlock(password, self.channel)
             .map_err(|error| PageError::of_access(error, self.words))
@@ -279,7 +301,7 @@ impl PageRequest {
             words: self.words,
             account,
             id,
-            waits: self.alone && account == self.own(),
+            waits: (self.alone || !ON_DESKTOP) && account == self.own(),
             warning: warning
                 .map(|warning| match warning {
                     MediaWarning::Codec(name) => format!("{} ({name})", self.words.t("file-codec")),
@@ -308,7 +330,14 @@ impl PageRequest {
             .iter()
             .map(|host| host.state)
             .min();
-        Ok(best.map(|state| Explain(self.words).host(state)))
+        let missing = || Finding {
+            what: "mirror",
+            ok: false,
+            text: self.words.t("host-needed"),
+        };
+        Ok(best
+            .map(|state| Explain(self.words).host(state))
+            .or_else(|| (!ON_DESKTOP).then(missing)))
     }
 
     /// The follows whose feed has never arrived, each with what was tried.

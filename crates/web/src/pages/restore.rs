@@ -23,6 +23,7 @@ use ourspace_node::{
     publishing::import::parse_date,
     recovery::{backup, guardians},
 };
+use ourspace_platform::task::spawn_blocking;
 use ourspace_protocol::time::Millis;
 use ourspace_wallet::{Mnemonic, fingerprint::fingerprint, keystore, mnemonic::Length};
 use serde::Deserialize;
@@ -81,7 +82,14 @@ struct Finish {
 }
 
 pub(super) fn router() -> Router<Arc<Beginning>> {
-    Router::new()
+    let mut router = Router::new();
+    // Their passwords take more memory to check than a phone has to spare.
+    if crate::ON_DESKTOP {
+        router = router
+            .route("/return/backup", post(take_backup).layer(files()))
+            .route("/return/key", post(take_key).layer(files()));
+    }
+    router
         .route("/return", get(options_page))
         .route("/return/words", post(take_words).layer(files()))
         .route(
@@ -90,9 +98,7 @@ pub(super) fn router() -> Router<Arc<Beginning>> {
                 .post(restore_mirror::restore)
                 .layer(files()),
         )
-        .route("/return/backup", post(take_backup).layer(files()))
         .route("/return/recover", post(take_successor).layer(files()))
-        .route("/return/key", post(take_key).layer(files()))
         .route("/join", get(join).post(take_answer))
         .route("/join/scan", post(scan_answer).layer(files()))
         .route("/finish", get(unfinished).post(finish))
@@ -284,7 +290,7 @@ impl Join {
         error: Option<String>,
     ) -> Result<Self, String> {
         let asking = Arc::clone(beginning);
-        let requested = tokio::task::spawn_blocking(move || {
+        let requested = spawn_blocking(move || {
             let home = asking.begin().map_err(|error| error.to_string())?;
             devices::ask_to_join(&home).map_err(|error| error.to_string())
         });
@@ -332,7 +338,7 @@ async fn scan_answer(
     let words = Locale::wanted(&headers);
     let script = headers.contains_key(PART_HEADER);
     let form = beginning.read(body).await;
-    let found = tokio::task::spawn_blocking(move || scan::code(form?));
+    let found = spawn_blocking(move || scan::code(form?));
     let why = match found.await {
         Ok(Ok(Some(text))) => {
             let text: String = url::form_urlencoded::byte_serialize(text.as_bytes()).collect();
@@ -369,7 +375,7 @@ async fn take_answer(
         joined.map_err(why)?;
         note_return(&home).map_err(|error| error.to_string())
     };
-    let Err(why) = Arc::clone(&beginning).done(step).await else {
+    let Err(why) = Arc::clone(&beginning).done(async move { step() }).await else {
         return go("/");
     };
     match Join::new(&beginning, words, Some(why)).await {

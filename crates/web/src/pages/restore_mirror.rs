@@ -71,9 +71,13 @@ pub(super) async fn restore(
     let choices = Arc::new(OnceLock::new());
     let found = Arc::clone(&choices);
     let setup = Arc::clone(&beginning);
-    let step = move || run(&setup, &form, &found).map_err(|error| error_text(error, words));
+    let step = async move {
+        Box::pin(run(&setup, &form, &found))
+            .await
+            .map_err(|error| error_text(error, words))
+    };
     beginning
-        .end(step, |why| Page {
+        .end_async(step, |why| Page {
             error: Some(why),
             choices: choices.get().cloned().unwrap_or_default(),
             ..again
@@ -81,7 +85,7 @@ pub(super) async fn restore(
         .await
 }
 
-fn run(
+async fn run(
     beginning: &Beginning,
     form: &Form,
     choices: &OnceLock<Vec<KeptBackup>>,
@@ -101,7 +105,9 @@ fn run(
     };
     beginning.cancel_pending()?;
     let runner = beginning.runner.as_deref().ok_or(HostError::NotRunning)?;
-    let result = restore.run(beginning.home(), runner, beginning.now(), &|_, _| {});
+    let result = restore
+        .run(beginning.home(), runner, beginning.now(), &|_, _| {})
+        .await;
     if let Err(HostError::WhichBackup(all)) = &result {
         choices.get_or_init(|| all.clone());
     }

@@ -15,7 +15,8 @@ use ourspace_node::{
     account::access::{AccessError, Channel},
     api::Node,
 };
-use tokio::{sync::Semaphore, task::spawn_blocking, time::timeout};
+use ourspace_platform::task::spawn_blocking;
+use tokio::{sync::Semaphore, time::timeout};
 use zeroize::Zeroizing;
 
 use super::{

@@ -13,6 +13,7 @@ use axum::{
     routing::{get, post},
 };
 use ourspace_node::account::Unfinished;
+use ourspace_platform::task::spawn_blocking;
 use ourspace_protocol::account::Account;
 use ourspace_wallet::{Mnemonic, MnemonicError, mnemonic::Length, successor::Successor};
 use serde::Deserialize;
@@ -75,15 +76,19 @@ struct Seen {
 
 /// Routes of the setup pages.
 pub(crate) fn router(beginning: Arc<Beginning>, auth: Auth) -> Router {
-    Router::new()
+    let mut router = Router::new();
+    if crate::ON_DESKTOP {
+        router = router
+            .route("/password-strength", post(password::rate))
+            .route("/wallet", get(wallet::connect).post(wallet::choose))
+            .route("/signed", post(wallet::sign));
+    }
+    router
         .route("/", get(first))
         .route("/new", get(welcome))
         .route("/words", get(show_words).post(make_words).layer(files()))
         .route("/check", get(check))
-        .route("/password-strength", post(password::rate))
         .route("/made", post(make))
-        .route("/wallet", get(wallet::connect).post(wallet::choose))
-        .route("/signed", post(wallet::sign))
         .merge(restore::router())
         .merge(open())
         .fallback(|| async { go("/") })
@@ -98,7 +103,7 @@ async fn first(State(beginning): State<Arc<Beginning>>, headers: HeaderMap) -> R
         return go("/words");
     }
     let reading = Arc::clone(&beginning);
-    let unfinished = tokio::task::spawn_blocking(move || reading.unfinished());
+    let unfinished = spawn_blocking(move || reading.unfinished());
     match unfinished.await.ok().flatten() {
         Some(Unfinished::Key) => go("/finish"),
         begun => page(&Welcome {

@@ -249,7 +249,7 @@ fn shell(request: &PageRequest, view: &View<'_>) -> Result<Shell, PageError> {
     if request.visits {
         request.node().refresh_connections_soon();
     }
-    shell.banners.encryption = request.node().offers_encryption();
+    shell.banners.encryption = crate::ON_DESKTOP && request.node().offers_encryption();
     shell.banners.mirror = request.mirror_state()?;
     Ok(shell)
 }

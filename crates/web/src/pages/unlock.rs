@@ -18,8 +18,8 @@ use ourspace_node::{
     },
     home::running,
 };
+use ourspace_platform::task::spawn_blocking;
 use serde::Deserialize;
-use tokio::task::spawn_blocking;
 use zeroize::Zeroizing;
 
 use super::{

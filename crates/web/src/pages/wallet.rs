@@ -12,6 +12,7 @@ use axum::{
 };
 use ourspace_node::account::{self, InitError};
 use ourspace_node::sync::tor;
+use ourspace_platform::task::spawn_blocking;
 use ourspace_protocol::{account::Account, eip712::TypedData as _};
 use ourspace_wallet::{
     Mnemonic, elsewhere::ElsewhereError, mnemonic::Length, successor::Successor,
@@ -96,7 +97,7 @@ pub(super) async fn choose(
     };
     let name = form.text("name").to_owned();
     let drafting = Arc::clone(&beginning);
-    let drafted = tokio::task::spawn_blocking(move || draft(&drafting, form, words));
+    let drafted = spawn_blocking(move || draft(&drafting, form, words));
     match drafted.await {
         Ok(Ok((asked, successor))) => {
             let sign = Sign {

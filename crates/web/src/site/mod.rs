@@ -36,6 +36,7 @@ use ourspace_node::{
     publishing::site::BaseUrl,
     sync::mirror::Served,
 };
+use ourspace_platform::task::spawn_blocking;
 use ourspace_protocol::account::Account;
 
 use crate::{auth::Hosts, i18n::Locale};
@@ -179,7 +180,7 @@ async fn answer(
     let openly = hosts.are_any();
     let podcast = PodcastFiles::has(&path).then(|| base(&parts)).flatten();
     // Rendering and reading are blocking operations.
-    let found = tokio::task::spawn_blocking(move || match podcast {
+    let found = spawn_blocking(move || match podcast {
         _ if path.is_empty() && site.home().is_mirror_only()? => {
             let page = MirrorPage {
                 words,

@@ -2,7 +2,7 @@
 //! client.
 
 use std::{
-    io::{self, Read, Seek as _, SeekFrom},
+    io::{self, Read, Seek, SeekFrom},
     ops::Range,
     pin::Pin,
     task::{Context, Poll},
@@ -12,6 +12,7 @@ use axum::body::{Body, Bytes};
 use futures::stream;
 use http_body::Frame;
 use ourspace_node::{api::KeptFile, sync::network::Playing};
+use ourspace_platform::task::offload;
 use tokio::sync::mpsc;
 
 use ourspace_node::people::friends::{Cipher, DecryptingStream, Decryptor};
@@ -22,39 +23,45 @@ const CHUNK_BYTES: usize = 256 * 1024;
 const READ_AHEAD: usize = 2;
 
 /// A range of a stored file, or with a `cipher` a range of its plaintext.
-pub(crate) fn stored(mut file: KeptFile, cipher: Option<Cipher>, range: Range<u64>) -> Body {
+pub(crate) fn stored(file: KeptFile, cipher: Option<Cipher>, range: Range<u64>) -> Body {
     let (sender, receiver) = mpsc::channel(READ_AHEAD);
-    tokio::task::spawn_blocking(move || {
+    offload(async move {
         let cid = file.cid();
         let length = range.end - range.start;
         let sent = match cipher {
-            Some(cipher) => send(Decryptor::new(file, cipher, range.start), length, &sender),
-            None => file
-                .seek(SeekFrom::Start(range.start))
-                .and_then(|_| send(file, length, &sender)),
+            Some(cipher) => send(Decryptor::new(file, cipher, range.start), length, &sender).await,
+            None => send_range(file, range, &sender).await,
         };
         if let Err(error) = sent {
             tracing::error!(%error, %cid, "could not read a stored file");
             // `Content-Length` was already promised, so abort the connection.
-            sender.blocking_send(Err(error)).ok();
+            sender.send(Err(error)).await.ok();
         }
     });
     Body::new(Chunks(receiver))
 }
 
 /// A range of an ordinary file.
-pub(crate) fn on_disk(mut file: std::fs::File, range: Range<u64>) -> Body {
+pub(crate) fn on_disk(file: std::fs::File, range: Range<u64>) -> Body {
     let (sender, receiver) = mpsc::channel(READ_AHEAD);
-    tokio::task::spawn_blocking(move || {
-        let sent = file
-            .seek(SeekFrom::Start(range.start))
-            .and_then(|_| send(file, range.end - range.start, &sender));
-        sent.or_else(|error| sender.blocking_send(Err(error)))
+    offload(async move {
+        if let Err(error) = send_range(file, range, &sender).await {
+            sender.send(Err(error)).await.ok();
+        }
     });
     Body::new(Chunks(receiver))
 }
 
-fn send(
+async fn send_range(
+    mut file: impl Read + Seek,
+    range: Range<u64>,
+    to: &mpsc::Sender<io::Result<Bytes>>,
+) -> io::Result<()> {
+    file.seek(SeekFrom::Start(range.start))?;
+    send(file, range.end - range.start, to).await
+}
+
+async fn send(
     mut file: impl Read,
     mut rest: u64,
     to: &mpsc::Sender<io::Result<Bytes>>,
@@ -66,7 +73,7 @@ fn send(
         let mut piece = vec![0; length];
         file.read_exact(&mut piece)?;
         rest -= length as u64;
-        if to.blocking_send(Ok(Bytes::from(piece))).is_err() {
+        if to.send(Ok(Bytes::from(piece))).await.is_err() {
             // The client disconnected.
             return Ok(());
         }

@@ -16,7 +16,7 @@ use ourspace_e2ee::{
 use ourspace_protocol::{
     account::Account, carrier::Detached, hash::sha256, time::Millis, tox::Peer,
 };
-use ourspace_store::{Delivery, MessageBody, Private, StoreError, StoredMessage};
+use ourspace_store::{MessageBody, Private, StoreError, StoredMessage, Writer};
 
 use super::{RETENTION, queue_cache::QueueCache};
 use crate::home::copies;
@@ -386,10 +386,11 @@ impl Plan {
     /// Marks the messages with these keys as sent, and those that were displaced as waiting.
     pub(super) fn record_delivery(
         &self,
-        private: Private<'_>,
+        writer: &Writer<'_>,
         own: Account,
         published: &BTreeSet<u64>,
     ) -> Result<(), StoreError> {
+        let private = writer.private();
         let channels = self
             .channels
             .iter()
@@ -399,7 +400,7 @@ impl Plan {
             .filter(|one| published.contains(&one.key))
         {
             if let Some(message) = item.message(private)? {
-                private.advance_message(message.number, Delivery::Sent, false)?;
+                crate::messages::unmirrored::mark_sent(writer, &message)?;
             }
         }
         self.displaced

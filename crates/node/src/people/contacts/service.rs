@@ -9,6 +9,7 @@ use std::{
 
 use futures::future::join_all;
 use ourspace_e2ee::{Key, contact::Hasher};
+use ourspace_platform::task::spawn_blocking;
 use ourspace_protocol::{
     account::Account,
     seams::{ContactDht, ContactLookup},
@@ -19,7 +20,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::{
     sync::{Notify, oneshot},
-    task::spawn_blocking,
     time::sleep,
 };
 

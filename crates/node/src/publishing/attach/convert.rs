@@ -14,7 +14,7 @@ use std::{
 };
 
 use ourspace_media::{Heif, MediaError, PICTURE_BYTES};
-use ourspace_platform::fs::{is_program, private_temp_dir};
+use ourspace_platform::fs::{is_program, private_temp_dir, temp_dir};
 use ourspace_platform::{SYSTEM, System};
 
 /// The programs that may decode HEIC and AVIF, best first. libheif's was renamed in version 1.18.
@@ -77,7 +77,7 @@ pub fn decodable(bytes: Vec<u8>) -> Result<Vec<u8>, MediaError> {
         return Err(MediaError::TooLarge { what, size, limit });
     }
     check(heif)?;
-    let folder = private_temp_dir(&env::temp_dir(), "ourspace-");
+    let folder = private_temp_dir(&temp_dir(), "ourspace-");
     let folder = folder.map_err(MediaError::Write)?;
     let input = if heif.is_avif { "in.avif" } else { "in.heic" };
     fs::write(folder.path().join(input), bytes).map_err(MediaError::Write)?;

@@ -1,10 +1,11 @@
 //! Connects a concurrent writer and reader through a small buffer.
 
 use std::{
-    io::{self, PipeReader, Write},
+    io::{self, Read, Seek as _, Write},
     thread,
 };
 
+use ourspace_platform::{IN_BROWSER, fs::temp_dir};
 use ourspace_wallet::backup::BackupError as SealError;
 
 use super::BackupError;
@@ -15,8 +16,15 @@ use super::BackupError;
 /// If both fail, one failure caused the other, and the root cause is returned.
 pub(super) fn through<T>(
     write: impl FnOnce(&mut dyn Write) -> Result<(), BackupError> + Send,
-    read: impl FnOnce(&mut PipeReader) -> Result<T, BackupError>,
+    read: impl FnOnce(&mut dyn Read) -> Result<T, BackupError>,
 ) -> Result<T, BackupError> {
+    if IN_BROWSER {
+        // Without a second thread, a file holds all the output.
+        let mut spool = tempfile::tempfile_in(temp_dir()).map_err(SealError::Write)?;
+        write(&mut spool)?;
+        spool.rewind().map_err(SealError::Read)?;
+        return read(&mut spool);
+    }
     let (mut reader, mut writer) = io::pipe().map_err(SealError::Read)?;
     thread::scope(|scope| {
         let writing = scope.spawn(move || write(&mut writer));

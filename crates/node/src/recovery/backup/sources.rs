@@ -6,7 +6,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use ourspace_platform::fs::private_temp_dir;
+use ourspace_platform::fs::{private_temp_dir, temp_dir};
 use ourspace_protocol::time::{Millis, rfc3339};
 
 use super::{
@@ -38,7 +38,7 @@ pub(super) struct Sources {
 fn scratch(home: &Path, beside: &Path) -> Result<tempfile::TempDir, BackupError> {
     let needed = disk::database_bytes(home) + (1 << 20);
     let fits = |place: &&Path| Space::of(place).is_some_and(|space| space.free >= needed);
-    let temporary = std::env::temp_dir();
+    let temporary = temp_dir();
     let places = [home, &temporary, Path::new("/dev/shm"), beside];
     let place = places.into_iter().find(fits).unwrap_or(home);
     private_temp_dir(place, SCRATCH).map_err(BackupError::file("write to", place))
@@ -118,11 +118,11 @@ impl Sources {
         .map_err(BackupError::file("write", Path::new("manifest.json")))?;
         for (at, (entry, path)) in self.files.iter().enumerate() {
             let failed = BackupError::file("read", path);
-            let file = match at {
-                0 => self.database.try_clone(),
-                _ => File::open(path),
-            };
-            let file = file.map_err(BackupError::file("open", path))?;
+            let opened = (at > 0)
+                .then(|| File::open(path))
+                .transpose()
+                .map_err(BackupError::file("open", path))?;
+            let file = opened.as_ref().unwrap_or(&self.database);
             let counted = Counted {
                 from: file.take(entry.size),
                 told: |read| {

@@ -12,6 +12,7 @@ use std::{
     time::Duration,
 };
 
+use ourspace_platform::task::spawn_blocking;
 use ourspace_protocol::{
     account::Account,
     seams::{BoxFuture, Presence},
@@ -282,7 +283,7 @@ impl Discovery {
             let requests = std::mem::take(&mut self.state().requests);
             let this = self.clone();
             let directories = directories.clone();
-            let update = tokio::task::spawn_blocking(move || {
+            let update = spawn_blocking(move || {
                 let busy = this.update(presence);
                 let mut due = Vec::new();
                 for directory in &directories {

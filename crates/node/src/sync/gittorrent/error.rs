@@ -2,6 +2,7 @@
 
 use std::io;
 
+use ourspace_platform::task::spawn_blocking;
 use ourspace_protocol::{
     account::Account,
     dag::DagError,
@@ -96,6 +97,6 @@ pub(super) fn invalid(reason: impl Into<String>) -> GitTorrentError {
 pub(super) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T> + Send + 'static,
 ) -> Result<T> {
-    let done = tokio::task::spawn_blocking(work).await;
+    let done = spawn_blocking(work).await;
     done.map_err(io::Error::other)?
 }

@@ -10,6 +10,7 @@ use std::{
     time::Duration,
 };
 
+use ourspace_platform::task::spawn_blocking;
 use ourspace_protocol::{
     account::Account,
     backoff::Backoff,
@@ -20,7 +21,7 @@ use ourspace_protocol::{
 };
 use tokio::{
     sync::{Notify, broadcast::error::RecvError, watch},
-    task::{JoinSet, spawn_blocking},
+    task::JoinSet,
     time::{Instant, sleep, timeout},
 };
 

@@ -40,11 +40,15 @@ pub(super) fn choose(home: &Home, total: u64) -> Result<(), StoreError> {
 }
 
 impl Default for Quotas {
-    /// 1 GiB per account, 20 GiB in total.
+    /// 1 GiB per account, 20 GiB in total; in a browser, 1 GB in total.
     fn default() -> Self {
         Self {
             account: 1 << 30,
-            total: 20 << 30,
+            total: if ourspace_platform::IN_BROWSER {
+                1_000_000_000
+            } else {
+                20 << 30
+            },
         }
     }
 }

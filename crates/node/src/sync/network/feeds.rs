@@ -7,8 +7,9 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
+use ourspace_platform::task::offload;
 use ourspace_protocol::{account::Account, time::Millis};
-use tokio::{runtime::Handle, sync::Semaphore, task::spawn_blocking};
+use tokio::sync::Semaphore;
 
 use super::adapters::{Adapters, EventBus, NodeEvent};
 use crate::sync::{
@@ -137,6 +138,5 @@ impl Drop for BusyGuard {
 
 /// Runs a future that does disk I/O on a blocking thread. Returns `None` on shutdown.
 async fn beside<T: Send + 'static>(work: impl Future<Output = T> + Send + 'static) -> Option<T> {
-    let handle = Handle::current();
-    spawn_blocking(move || handle.block_on(work)).await.ok()
+    offload(work).await.ok()
 }

@@ -1,15 +1,11 @@
 //! Schedules feed fetches. Text and media have separate queues, so videos cannot starve text.
 
-use std::{
-    collections::BTreeMap,
-    future::pending,
-    panic::{AssertUnwindSafe, catch_unwind},
-    sync::Arc,
-};
+use std::{collections::BTreeMap, future::pending, panic::AssertUnwindSafe, sync::Arc};
 
+use futures::FutureExt as _;
+use ourspace_platform::task::offload_in;
 use ourspace_protocol::{account::Account, time::Millis};
 use tokio::{
-    runtime::Handle,
     sync::Notify,
     task::{JoinError, JoinSet},
 };
@@ -87,19 +83,22 @@ impl Work {
                 let announced = Arc::new(Notify::new());
                 self.tried.insert(account, (retry, Arc::clone(&announced)));
                 let run = Box::pin(tools(account, announced).run(account, part));
-                let handle = Handle::current();
+
                 let stop = stop.clone();
                 // A video download can take hours, so allow cancellation. Received data is kept.
                 let run = async move { stop.run_until_cancelled(run).await };
-                line.running.spawn_blocking(move || {
+                offload_in(&mut line.running, async move {
                     // One feed must not stop the others, so a panic is retried like missing data.
-                    catch_unwind(AssertUnwindSafe(|| handle.block_on(run))).unwrap_or(Some(Done {
-                        account,
-                        part,
-                        new: false,
-                        missing: true,
-                        lacks_media: false,
-                    }))
+                    AssertUnwindSafe(run)
+                        .catch_unwind()
+                        .await
+                        .unwrap_or(Some(Done {
+                            account,
+                            part,
+                            new: false,
+                            missing: true,
+                            lacks_media: false,
+                        }))
                 });
             }
         }

@@ -3,13 +3,14 @@
 use std::{sync::Arc, time::Duration};
 
 use futures::future::join_all;
+use ourspace_platform::task::spawn_blocking;
 use ourspace_protocol::{
     account::Account,
     announcement::Announcement,
     seams::Resolver,
     verify::{Context, KnownGrants, verify},
 };
-use tokio::{task::spawn_blocking, time::timeout};
+use tokio::time::timeout;
 
 use super::adapters::Adapters;
 use crate::sync::mirror;

@@ -12,6 +12,7 @@ use std::{
     time::Duration,
 };
 
+use ourspace_platform::task::{spawn_blocking, try_block_on};
 use ourspace_store::{Named, StoreError, Writer};
 
 use ourspace_protocol::{
@@ -253,7 +254,7 @@ impl Rounds {
         let inputs = self.inputs.upgrade();
         let free_at = Arc::clone(&self.free_at);
         let mirrors = Arc::clone(&parts.mirrors);
-        tokio::task::spawn_blocking(move || {
+        spawn_blocking(move || {
             if free_at.load(Ordering::Relaxed) <= now
                 && let Err(error) = home.store().free_space()
             {
@@ -277,7 +278,7 @@ impl Rounds {
                 Ok((now, free)) => {
                     kept.store(now, Ordering::Relaxed);
                     if let Some(inputs) = inputs.filter(|_| free) {
-                        drop(inputs.blocking_send(Input::Again));
+                        drop(try_block_on(inputs.send(Input::Again)));
                     }
                 }
                 Err(error) => tracing::warn!(%error, "could not measure storage use"),
@@ -288,7 +289,7 @@ impl Rounds {
 
 /// Records a feed's web host error for diagnostics.
 fn note_trouble(home: Arc<Home>, account: Account, trouble: Option<String>) {
-    tokio::task::spawn_blocking(move || {
+    spawn_blocking(move || {
         let note = |writer: &Writer<'_>| writer.locations_said(account, trouble.as_deref());
         if let Err::<(), StoreError>(error) = home.store().write(note) {
             tracing::warn!(%account, %error, "could not save a feed's sync status");

@@ -6,9 +6,9 @@ use std::{
     time::{Duration, Instant},
 };
 
+use ourspace_platform::task::spawn_blocking;
 use ourspace_protocol::account::Account;
 use ourspace_store::{CarrierState, StoreError};
-use tokio::task::spawn_blocking;
 
 use super::adapters::Adapters;
 use crate::{

@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
+use ourspace_platform::task::spawn_blocking;
 use ourspace_protocol::{
     account::Account, announcement::Announcement, heads::Heads, record::SignedRecord, time::Millis,
     verify::Verified,
@@ -245,7 +246,7 @@ impl Runtime {
             return Vec::new();
         }
         let home = Arc::clone(&self.parts.home);
-        let applied = tokio::task::spawn_blocking(move || announcements::apply(&home, some));
+        let applied = spawn_blocking(move || announcements::apply(&home, some));
         applied.await.unwrap_or_default()
     }
 
@@ -327,7 +328,7 @@ impl Runtime {
         let mirrors = Arc::clone(&self.parts.mirrors);
         let now = self.now();
         let update_replication = move || replication_status::look(&home, &*mirrors, now);
-        match tokio::task::spawn_blocking(update_replication).await {
+        match spawn_blocking(update_replication).await {
             Ok(Ok(true)) => self.events.tell(NodeEvent::Feed(self.own)),
             Ok(Err(error)) => {
                 tracing::warn!(%error, "could not update which peers have your newest posts")
@@ -365,8 +366,7 @@ impl Runtime {
         let home = Arc::clone(&self.parts.home);
         let seen = std::mem::take(&mut self.seen);
         let now = self.now();
-        let looked =
-            tokio::task::spawn_blocking(move || local_state::read(&home, &seen, now)).await;
+        let looked = spawn_blocking(move || local_state::read(&home, &seen, now)).await;
         let Ok(state) = looked else {
             return Ok(());
         };
@@ -415,7 +415,7 @@ impl Runtime {
         self.events.tell(NodeEvent::Feed(self.own));
         // The node now owns delivery, and keeps checking that the DHT has the record.
         let home = Arc::clone(&self.parts.home);
-        let removed = tokio::task::spawn_blocking(move || home.store().announced(&numbers));
+        let removed = spawn_blocking(move || home.store().announced(&numbers));
         match removed.await {
             Ok(removed) => Ok(removed?),
             Err(_) => Ok(()),

@@ -14,6 +14,7 @@ use ourspace_node::{
         MirrorStatus, NewHost,
     },
 };
+use ourspace_platform::task::block_on;
 use ourspace_protocol::account::Account;
 use ourspace_web::Explain;
 
@@ -153,9 +154,11 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         Action::Status => {}
         Action::Add(pairing) => add(&node, pairing, false, context)?,
         Action::Move(pairing) => add(&node, pairing, true, context)?,
-        Action::Handle { handle, mirror } => node.hosts().set_handle(mirror.as_deref(), handle)?,
+        Action::Handle { handle, mirror } => {
+            block_on(node.hosts().set_handle(mirror.as_deref(), handle))?
+        }
         Action::Invite { mirror } => {
-            return show_code(&node.hosts().invite(mirror.as_deref())?, context);
+            return show_code(&block_on(node.hosts().invite(mirror.as_deref()))?, context);
         }
         Action::Backup { switch, mirror } => {
             launch::link(&context.home).ok_or(HostError::NotRunning)?;
@@ -220,7 +223,7 @@ fn add(node: &Node, pairing: &Pairing, replace: bool, context: &Context) -> Resu
     }
     let backup = offers_backup
         && (pairing.yes || !context.can_ask() || prompt::yes("Let this mirror keep your backup?")?);
-    Ok(node.hosts().add(
+    Ok(block_on(node.hosts().add(
         &code,
         NewHost {
             contacts,
@@ -228,7 +231,7 @@ fn add(node: &Node, pairing: &Pairing, replace: bool, context: &Context) -> Resu
             handle: pairing.handle.as_deref(),
             replace,
         },
-    )?)
+    ))?)
 }
 
 fn show(view: &HostingView, context: &Context) -> Outcome {

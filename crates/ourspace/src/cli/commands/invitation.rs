@@ -8,6 +8,7 @@ use ourspace_node::{
     api::{InvitationState, InvitationView},
     sync::connectivity::Invite,
 };
+use ourspace_platform::task::block_on;
 use ourspace_web::Explain;
 
 use super::{Outcome, chat};
@@ -31,6 +32,9 @@ pub(super) enum Action {
         /// The ID or name of a group of which you are an admin
         #[arg(long)]
         group: Option<String>,
+        /// For someone who has only a phone: it opens the browser app, and uses a guest code of your mirror
+        #[arg(long)]
+        phone: bool,
         /// Save it as a QR code (.svg or .png)
         #[arg(long, value_name = "FILE")]
         qr: Option<PathBuf>,
@@ -67,7 +71,21 @@ pub(super) fn run(action: &Action, context: &Context) -> Outcome {
             .transpose()
     };
     match action {
-        Action::Create { group, qr } => {
+        Action::Create {
+            group,
+            qr,
+            phone: true,
+        } => {
+            let new = block_on(node.invitations().create_for_phone(find(group)?))?;
+            let picture = qr::show(&new.link, qr.as_deref())?;
+            context
+                .output
+                .answer(&new, format!("{picture}{}", new.link))?;
+            context
+                .output
+                .say("One person can open it on their phone, within seven days.");
+        }
+        Action::Create { group, qr, .. } => {
             let network = control::network(&context.home)?;
             let link = invite_link::of(node.account(), &network).to_string();
             let new = node.invitations().create(&link, find(group)?)?;

@@ -5,6 +5,7 @@ use std::path::Path;
 use clap::Args;
 use ourspace_daemon::{Options, net::is_local_mode};
 use ourspace_node::{api::MirrorRestore, recovery::backup::Restored};
+use ourspace_platform::task::block_on;
 use ourspace_protocol::account::Account;
 
 use super::init::source;
@@ -71,7 +72,7 @@ impl FromMirror {
                 .say("Searching for your mirror, for up to a minute.");
         }
         let bar = context.output.progress(0, "downloading");
-        let (restored, others) = restore.run(
+        let (restored, others) = block_on(restore.run(
             &context.home,
             &*ourspace_daemon::runner(&options),
             context.now()?,
@@ -79,7 +80,7 @@ impl FromMirror {
                 bar.set_length(total);
                 bar.set_position(done);
             },
-        )?;
+        ))?;
         bar.finish_and_clear();
         for other in others {
             context.output.say(format!(

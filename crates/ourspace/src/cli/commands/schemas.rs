@@ -86,6 +86,8 @@ const OUTPUTS: &[Entry] = schemas! {
     /// Output of `ourspace verify --json`. The verification result. The exit code is 0 if valid,
     /// otherwise 1.
     "verify" as Verify: verify::Report;
+    /// Output of `ourspace verify URL --json`. The exit code is 0 if valid, otherwise 1.
+    "verify-app" as VerifyApp: ourspace_node::hosting::bundle::BundleReport;
     /// ourspace whoami --json. The restored account.
     "whoami" as Whoami: super::whoami::Answer;
 };

@@ -2,8 +2,15 @@
 
 use std::{fmt::Write as _, path::PathBuf, process::ExitCode};
 
+use anyhow::Context as _;
 use clap::Args;
-use ourspace_node::publishing::verify::{self, Report, State};
+use ourspace_daemon::control::Remote;
+use ourspace_node::{
+    api::Daemon as _,
+    hosting::bundle::{Bundle, app_url},
+    publishing::verify::{self, Report, State},
+    sync::services::Offline,
+};
 use ourspace_protocol::time::rfc3339;
 
 use super::Outcome;
@@ -14,8 +21,9 @@ Examples:
   ourspace verify                             your data directory
   ourspace verify site                        a site from `ourspace export`, or a copy
   ourspace verify tree --record record.cbor   feed files with a separate signed record
+  ourspace verify https://app.example.org     a hosted browser app, against the installed one
 
-Works offline. Exits with 0 if everything matches the signed record, and 1 otherwise.";
+Only a URL needs the network. Exits with 0 if everything matches, and 1 otherwise.";
 
 /// Maximum errors in text output; JSON has more.
 const SHOWN: usize = 20;
@@ -23,11 +31,14 @@ const SHOWN: usize = 20;
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct Arguments {
-    /// Directory containing a feed [default: your data directory]
+    /// Directory containing a feed, or the URL of a browser app [default: your data directory]
     path: Option<PathBuf>,
     /// Signed record to verify against, if it is not in the directory
     #[arg(long, value_name = "FILE", requires = "path")]
     record: Option<PathBuf>,
+    /// Browser app to compare a URL with [default: the installed one]
+    #[arg(long, value_name = "DIR", requires = "path", conflicts_with = "record")]
+    app_dir: Option<PathBuf>,
 }
 
 impl Arguments {
@@ -38,6 +49,10 @@ impl Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    let text = arguments.path.as_ref().and_then(|path| path.to_str());
+    if let Some(url) = text.filter(|text| text.contains("://") || arguments.app_dir.is_some()) {
+        return verify_app(url, arguments, context);
+    }
     let bar = context.output.counter("files");
     let mut progress = || bar.inc(1);
     let report = match &arguments.path {
@@ -55,6 +70,33 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     };
     bar.finish_and_clear();
     context.output.answer(&report, describe(&report))?;
+    Ok(if report.valid {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::from(REFUSED)
+    })
+}
+
+fn verify_app(url: &str, arguments: &Arguments, context: &Context) -> Outcome {
+    let url = app_url(url).context("expected the https:// URL of a browser app")?;
+    let bundle = Bundle::load(arguments.app_dir.as_deref())?;
+    let daemon = Remote::new(context.home.clone(), context.program.clone());
+    let services = daemon.services().ok_or(Offline)?;
+    let report = services
+        .runtime
+        .block_on(bundle.compare(&*services.web, &url))?;
+    let text = match report.valid {
+        true => format!(
+            "valid: {url} serves bundle {}. It could serve something else later, or to others.",
+            report.hash
+        ),
+        false => format!(
+            "NOT VALID: it is another version, or has been changed. These differ from bundle {}:\n{}",
+            report.hash,
+            report.different.join("\n")
+        ),
+    };
+    context.output.answer(&report, text)?;
     Ok(if report.valid {
         ExitCode::SUCCESS
     } else {

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use ourspace_platform::task::spawn_blocking;
 use ourspace_protocol::{
     account::Account,
     backoff::Backoff,
@@ -223,7 +224,7 @@ impl NoticeService {
         change: impl FnOnce(&ourspace_store::Writer<'_>) -> Result<(), StoreError> + Send + 'static,
     ) -> Result<(), HomeError> {
         let home = std::sync::Arc::clone(&self.home);
-        let noted = tokio::task::spawn_blocking(move || home.store().write(change)).await;
+        let noted = spawn_blocking(move || home.store().write(change)).await;
         match noted {
             Ok(noted) => Ok(noted?),
             Err(_) => Ok(()),

@@ -5,6 +5,7 @@ use std::{
     sync::{Arc, PoisonError, atomic::Ordering},
 };
 
+use ourspace_platform::task::spawn_blocking;
 use ourspace_protocol::{
     account::Account,
     hash::sha256,
@@ -56,8 +57,7 @@ impl NoticeService {
             me: self.mailer.own(),
             now: self.now(),
         };
-        let worked =
-            tokio::task::spawn_blocking(move || work.all(mail).map(|out| (out, work.kept)));
+        let worked = spawn_blocking(move || work.all(mail).map(|out| (out, work.kept)));
         let Ok(outcome) = worked.await else {
             return Ok(());
         };

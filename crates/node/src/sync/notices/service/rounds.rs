@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use ourspace_platform::task::spawn_blocking;
 use ourspace_protocol::{
     account::Account,
     limits,
@@ -152,7 +153,7 @@ impl NoticeService {
         let before = now.saturating_sub(limits::NOTICE_LIFE);
         let home = std::sync::Arc::clone(&self.home);
         let own = self.home.account()?;
-        let expired = tokio::task::spawn_blocking(move || {
+        let expired = spawn_blocking(move || {
             home.store().write(|writer| {
                 writer.expire_notices(own, before)?;
                 writer.bound_notices(own, limits::MAILBOXES_BYTES)

@@ -31,6 +31,15 @@ pub(super) struct Https {
     /// Offer visitors the OurSpace packages in this folder
     #[arg(long, value_name = "DIR", requires = "domain")]
     downloads: Option<PathBuf>,
+    /// Serve the browser app for phones under this second name
+    #[arg(long, value_name = "NAME", value_parser = domain, requires = "domain")]
+    app_domain: Option<String>,
+    /// Take that app from this folder [default: the installed one]
+    #[arg(long, value_name = "DIR", requires = "app_domain")]
+    app_dir: Option<PathBuf>,
+    /// Send guests to the browser app on another host instead
+    #[arg(long, value_name = "URL", value_parser = app_url, requires = "domain", conflicts_with = "app_domain")]
+    app_url: Option<String>,
 }
 
 impl Https {
@@ -42,6 +51,9 @@ impl Https {
             acme_url: self.acme_url.clone(),
             proxy_port: self.proxy_port,
             downloads: self.downloads.clone(),
+            app_domain: self.app_domain.clone(),
+            app_dir: self.app_dir.clone(),
+            app_url: self.app_url.clone(),
         })
     }
 }
@@ -63,6 +75,10 @@ fn domain(text: &str) -> Result<String, &'static str> {
         }
         _ => Err("expected a domain name without a port, such as club.example.org"),
     }
+}
+
+fn app_url(text: &str) -> Result<String, &'static str> {
+    ourspace_node::hosting::bundle::app_url(text).ok_or("expected an https:// URL")
 }
 
 fn acme_url(text: &str) -> Result<String, &'static str> {

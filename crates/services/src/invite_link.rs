@@ -5,6 +5,7 @@
 
 use std::net::{IpAddr, Ipv4Addr};
 
+use ourspace_node::{api, sync::network::Transfers};
 use ourspace_protocol::{
     account::Account,
     link::{Address, Link},
@@ -26,7 +27,29 @@ pub fn of(account: Account, node: &NetworkView) -> Link {
     }
 }
 
-/// The same link in the form that release 0.1.0 reads.
+/// The network as the node's API shows it, with the invite link.
+pub fn network_summary(
+    account: Account,
+    network: NetworkView,
+    transfers: &Transfers,
+) -> api::NetworkView {
+    let link = of(account, &network).to_string();
+    let peers = network.peers.into_iter().map(|peer| api::PeerView {
+        address: peer.address,
+        agent: peer.agent,
+        ourspace: peer.ourspace,
+        relayed: peer.relayed,
+        overlap: peer.overlap,
+    });
+    api::NetworkView {
+        link,
+        peers: peers.collect(),
+        listen: network.listen,
+        transfers: transfers.all(),
+    }
+}
+
+/// The link of [`of`] in the form that release 0.1.0 reads.
 ///
 /// Beside the node's own addresses it has those of the user's mirror, which works while the node is
 /// offline, and of IPFS peers, for a friend whose bootstrap hosts do not respond.
@@ -49,7 +72,7 @@ pub fn without_onion(account: Account, node: &NetworkView) -> Link {
 }
 
 /// The node's addresses, the most useful first.
-pub(crate) fn own_addresses(node: &NetworkView) -> Vec<String> {
+pub fn own_addresses(node: &NetworkView) -> Vec<String> {
     let mut all: Vec<(u8, Address)> = Vec::new();
     for text in node.confirmed.iter().chain(&node.listen) {
         let Ok(address) = text.parse::<Address>() else {

@@ -24,7 +24,7 @@ const BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_sec
 
 /// When a service stops. A stage ends before the next one begins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Stage {
+pub enum Stage {
     /// Services that create posts and messages.
     Producers,
     /// Services that deliver them.
@@ -37,19 +37,18 @@ type Run = BoxFuture<'static, Result<()>>;
 
 /// A named task. It runs until its token is canceled, or returns earlier if it has no more work. An
 /// error or a panic is a failure.
-pub(crate) struct Service {
+pub struct Service {
     name: &'static str,
     stage: Stage,
     /// Creates the next run; `None` if the service cannot be restarted.
     next_run: Box<dyn FnMut(CancellationToken) -> Option<Run> + Send>,
 }
 
+ourspace_store::redacted_debug!(Service);
+
 impl Service {
     /// A service that is restarted after a failure. Each run gets a clone of `state`.
-    pub(crate) fn new<
-        S: Clone + Send + 'static,
-        F: Future<Output = Result<()>> + Send + 'static,
-    >(
+    pub fn new<S: Clone + Send + 'static, F: Future<Output = Result<()>> + Send + 'static>(
         name: &'static str,
         stage: Stage,
         state: &S,
@@ -65,7 +64,7 @@ impl Service {
     }
 
     /// A service that stays down after a failure.
-    pub(crate) fn once<S: Send + 'static, F: Future<Output = Result<()>> + Send + 'static>(
+    pub fn once<S: Send + 'static, F: Future<Output = Result<()>> + Send + 'static>(
         name: &'static str,
         stage: Stage,
         state: S,
@@ -117,10 +116,10 @@ impl Service {
 
 /// The shared state of all services.
 #[derive(Clone, Debug)]
-pub(crate) struct Health {
+pub struct Health {
     services: Arc<Mutex<BTreeMap<&'static str, ServiceHealth>>>,
     /// The names of services that a test wants to panic.
-    pub(crate) faults: broadcast::Sender<String>,
+    pub faults: broadcast::Sender<String>,
 }
 
 impl Default for Health {
@@ -133,7 +132,7 @@ impl Default for Health {
 }
 
 impl Health {
-    pub(crate) fn report(&self) -> Vec<ServiceHealth> {
+    pub fn report(&self) -> Vec<ServiceHealth> {
         self.lock().values().cloned().collect()
     }
 
@@ -163,13 +162,13 @@ impl Health {
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct Supervisor {
-    pub(crate) health: Health,
+pub struct Supervisor {
+    pub health: Health,
     stages: BTreeMap<Stage, (CancellationToken, JoinSet<()>)>,
 }
 
 impl Supervisor {
-    pub(crate) fn start(&mut self, service: Service) {
+    pub fn start(&mut self, service: Service) {
         self.health
             .update(service.name, |one| one.name = service.name.to_owned());
         let (stop, tasks) = self.stages.entry(service.stage).or_default();
@@ -177,7 +176,7 @@ impl Supervisor {
     }
 
     /// Stops the stages up to and including `last`.
-    pub(crate) async fn stop(&mut self, last: Stage) {
+    pub async fn stop(&mut self, last: Stage) {
         for (_, (stop, tasks)) in self.stages.range_mut(..=last) {
             stop.cancel();
             while tasks.join_next().await.is_some() {}

@@ -7,26 +7,29 @@ use std::{
 
 use ourspace_node::api::Node;
 use ourspace_p2p::WebSockets;
+use ourspace_platform::task::offload;
 use ourspace_protocol::{
     account::Account,
     seams::{BoxFuture, Candidate, Lookup, Resolver},
 };
-use tokio::{sync::Semaphore, task::spawn_blocking, time::sleep};
+use tokio::{sync::Semaphore, time::sleep};
 
 /// The seconds before each request, while the mirror fetches the feed.
 const PAUSES: [u64; 7] = [0, 1, 1, 2, 3, 5, 8];
 /// A connection carries four requests to a mirror at a time, and others need room too.
 const REQUESTS: usize = 2;
 
-pub(crate) struct MirrorResolver {
+pub struct MirrorResolver {
     dht: Box<dyn Resolver>,
     websockets: WebSockets,
     node: OnceLock<Weak<Node>>,
     requests: Arc<Semaphore>,
 }
 
+ourspace_store::redacted_debug!(MirrorResolver);
+
 impl MirrorResolver {
-    pub(crate) fn new(dht: impl Resolver + 'static, websockets: WebSockets) -> Self {
+    pub fn new(dht: impl Resolver + 'static, websockets: WebSockets) -> Self {
         Self {
             dht: Box::new(dht),
             websockets,
@@ -36,7 +39,7 @@ impl MirrorResolver {
     }
 
     /// Supplies the node, which is built after its adapters.
-    pub(crate) fn connect(&self, node: &Arc<Node>) {
+    pub fn connect(&self, node: &Arc<Node>) {
         self.node.get_or_init(|| Arc::downgrade(node));
     }
 }
@@ -68,9 +71,9 @@ async fn ask(node: Arc<Node>, requests: Arc<Semaphore>, account: Account) -> Opt
         sleep(Duration::from_secs(pause)).await;
         let permit = Arc::clone(&requests).acquire_owned().await.ok()?;
         let node = Arc::clone(&node);
-        let request = spawn_blocking(move || {
+        let request = offload(async move {
             let _permit = permit;
-            node.hosts().resolve(account)
+            node.hosts().resolve(account).await
         });
         if let Some(found) = request.await.ok()?.ok()? {
             return Some(found);

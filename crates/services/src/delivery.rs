@@ -1,0 +1,184 @@
+//! The services that carry posts and notices between the store and the network.
+
+use std::{sync::Arc, time::Duration};
+
+use ourspace_node::{
+    Home,
+    api::Node,
+    background::BackgroundCheck,
+    sync::{
+        network::{Adapters, EventBus, Input, NEWS, Runtime, Transfers},
+        notices::{Letter, NoticeService},
+    },
+};
+use ourspace_p2p::{Event, Task};
+use ourspace_store::NetworkStore;
+use tokio::sync::{Mutex, mpsc};
+use tokio_util::sync::CancellationToken;
+
+use crate::{
+    clock::now,
+    error::Result,
+    supervisor::{Service, Stage},
+};
+
+/// The minimum interval between notifications of network changes.
+const CHANGE_INTERVAL: Duration = Duration::from_millis(250);
+
+/// State that passes from one run of a service to the next. This lock is not poisoned by a panic.
+type Shared<T> = Arc<Mutex<T>>;
+
+/// The handles of the loops.
+#[derive(Clone)]
+pub struct Delivery {
+    pub home: Arc<Home>,
+    pub node: ourspace_p2p::Node,
+    /// The input channels of the sync loop and the notice service.
+    pub inputs: mpsc::Sender<Input>,
+    pub notices: mpsc::Sender<Letter>,
+    pub transfers: Arc<Transfers>,
+    pub events: EventBus,
+}
+
+/// The event loops, which have not started.
+pub struct Loops {
+    pub delivery: Delivery,
+    network: Box<Task>,
+    network_events: mpsc::Receiver<Event>,
+    sync: Runtime,
+    notices: NoticeService,
+}
+
+ourspace_store::redacted_debug!(Delivery, Loops);
+
+impl Loops {
+    pub fn new(
+        node: &ourspace_p2p::Node,
+        network_events: mpsc::Receiver<Event>,
+        task: Task,
+        adapters: &Adapters,
+        network_store: &Arc<NetworkStore>,
+        transfers: Arc<Transfers>,
+    ) -> Result<Self> {
+        let home = Arc::clone(&adapters.home);
+        let (sync, inputs, events) = Runtime::new(adapters.clone())?;
+        let (notice_service, notices) = NoticeService::new(
+            home.clone(),
+            network_store.clone(),
+            Arc::new(node.clone()),
+            Arc::new(now),
+            events.clone(),
+        );
+        Ok(Self {
+            delivery: Delivery {
+                home,
+                node: node.clone(),
+                inputs,
+                notices,
+                transfers,
+                events,
+            },
+            network: Box::new(task),
+            network_events,
+            sync,
+            notices: notice_service,
+        })
+    }
+
+    pub fn into_services(self) -> Vec<Service> {
+        let events = (Arc::new(self.delivery), shared(self.network_events));
+        vec![
+            // A panic can leave libp2p's state inconsistent, and every other service has a handle to it.
+            Service::once("network", Stage::Network, self.network, network),
+            Service::new(
+                "events",
+                Stage::Delivery,
+                &events,
+                |(delivery, events), stop| route_events(delivery, events, stop),
+            ),
+            Service::new("sync", Stage::Delivery, &shared(self.sync), sync),
+            Service::new("notices", Stage::Delivery, &shared(self.notices), notices),
+        ]
+    }
+}
+
+/// A background check as a service.
+pub fn check(name: &'static str, node: &Arc<Node>, check: BackgroundCheck) -> Service {
+    Service::new(name, Stage::Producers, node, move |node, stop| async move {
+        node.run_check(check, stop).await;
+        Ok(())
+    })
+}
+
+fn shared<T>(state: T) -> Shared<T> {
+    Arc::new(Mutex::new(state))
+}
+
+async fn network(task: Box<Task>, stop: CancellationToken) -> Result<()> {
+    task.run(stop).await;
+    Ok(())
+}
+
+async fn sync(runtime: Shared<Runtime>, stop: CancellationToken) -> Result<()> {
+    Ok(runtime.lock().await.serve(stop).await?)
+}
+
+async fn notices(service: Shared<NoticeService>, stop: CancellationToken) -> Result<()> {
+    service.lock().await.serve(stop).await;
+    Ok(())
+}
+
+/// Passes network events on to the other services.
+async fn route_events(
+    delivery: Arc<Delivery>,
+    events: Shared<mpsc::Receiver<Event>>,
+    stop: CancellationToken,
+) -> Result<()> {
+    let mut events = events.lock().await;
+    let mut changes = delivery.node.changes();
+    let messages = async {
+        while let Some(event) = events.recv().await {
+            route(&delivery, event).await;
+        }
+    };
+    let changes = async {
+        while changes.changed().await.is_ok() {
+            delivery.home.changes().notify_network();
+            tokio::time::sleep(CHANGE_INTERVAL).await;
+        }
+    };
+    stop.run_until_cancelled(async { tokio::join!(messages, changes) })
+        .await;
+    Ok(())
+}
+
+/// A slow notice service never blocks this, since mailboxes are resynced later.
+async fn route(delivery: &Delivery, event: Event) {
+    let input = match event {
+        Event::News {
+            news: announcement, ..
+        } => {
+            delivery.transfers.came(
+                announcement.record().record().account,
+                NEWS,
+                announcement.size(),
+            );
+            // It fails only during shutdown.
+            drop(
+                delivery
+                    .inputs
+                    .send(Input::News(Arc::clone(&announcement)))
+                    .await,
+            );
+            Letter::News(announcement)
+        }
+        Event::Mail { from, origin, mail } => Letter::Mail { from, origin, mail },
+        Event::Met { peer, accounts } => {
+            delivery.home.changes().note_provider(&accounts);
+            Letter::Met { peer, accounts }
+        }
+    };
+    if delivery.notices.try_send(input).is_err() {
+        tracing::debug!("dropped a notification message");
+    }
+}

@@ -1,0 +1,122 @@
+// Keeps the bundle for offline use, and passes the pages' requests to the shell that runs the node.
+//
+// A service worker sees navigations only inside its own folder, so the pages' paths are moved below `PAGES`.
+
+/** The SHA-256 hash of each file, filled in by the build. @type {Record<string, string>} */
+const FILES = {};
+const VERSION = "";
+
+const serviceWorker = /** @type {any} */ (self);
+const FOLDER = new URL(".", location.href);
+const PAGES = `${FOLDER.pathname}_`;
+const CACHE_PREFIX = `ourspace ${FOLDER.pathname} `;
+/** The pages' styles and scripts, since no HTTP cache applies. @type {Map<string, {body: ArrayBuffer, headers: Headers}>} */
+const assets = new Map();
+
+serviceWorker.oninstall = (/** @type {any} */ event) => event.waitUntil(Promise.all(Object.keys(FILES).map(bundled)));
+serviceWorker.onactivate = (/** @type {any} */ event) => event.waitUntil(activate());
+serviceWorker.onmessage = (/** @type {MessageEvent} */ { data }) => {
+  if (data === "update") serviceWorker.skipWaiting();
+  if (data === "claim") serviceWorker.clients.claim();
+};
+serviceWorker.onfetch = (/** @type {any} */ event) => {
+  const response = route(event.request);
+  if (response) event.respondWith(response);
+};
+
+async function activate() {
+  for (const name of await caches.keys()) if (name.startsWith(CACHE_PREFIX) && name !== CACHE_PREFIX + VERSION) await caches.delete(name);
+  await serviceWorker.clients.claim();
+}
+
+/** A file of the bundle. The hashes keep a half-finished upload from mixing two versions. @param {string} name */
+async function bundled(name) {
+  const cache = await caches.open(CACHE_PREFIX + VERSION);
+  const cached = await cache.match(name);
+  if (cached) return cached;
+  const digest = FILES[name].replace(/../g, (hex) => String.fromCharCode(parseInt(hex, 16)));
+  const download = await fetch(name, { cache: "no-cache", integrity: `sha256-${btoa(digest)}` });
+  // Not every host compresses WebAssembly, so the build does.
+  const isModule = name === "node.bin";
+  const body = isModule ? download.body?.pipeThrough(new DecompressionStream("gzip")) : download.body;
+  await cache.put(name, new Response(body, { headers: { "Content-Type": isModule ? "application/wasm" : (download.headers.get("Content-Type") ?? "") } }));
+  return cache.match(name);
+}
+
+/** @param {Request} request */
+function route(request) {
+  const url = new URL(request.url);
+  if (url.origin !== FOLDER.origin) return undefined;
+  const name = url.pathname.slice(FOLDER.pathname.length);
+  const isPage = url.pathname.startsWith(`${PAGES}/`);
+  if (url.pathname.startsWith(FOLDER.pathname) && Object.hasOwn(FILES, name)) return bundled(name);
+  // This is the app's CSRF protection: a tab gets only the shell, and only the app may navigate its frame.
+  if (request.destination === "document") return isPage ? Response.redirect(FOLDER, 303) : name ? undefined : bundled("index.html");
+  if (request.mode === "navigate" && !(isPage && request.referrer.startsWith(FOLDER.href))) return Response.error();
+  return respond(request, url.pathname.slice(isPage ? PAGES.length : 0) + url.search).catch(() => Response.error());
+}
+
+/** @param {string} path */
+const mounted = (path) => (/^\/(?!\/)/.test(path) && !path.startsWith(`${PAGES}/`) ? PAGES + path : path);
+
+/** @param {Request} request @param {string} path */
+async function respond(request, path) {
+  const asset = assets.get(path);
+  if (asset) return new Response(asset.body, asset);
+  const { status, headers, body } = await forward(request, path);
+  const target = headers.get("Location");
+  if (target) headers.set("Location", mounted(target));
+  headers.set("Content-Security-Policy", headers.get("Content-Security-Policy")?.replace("frame-ancestors 'none'", "frame-ancestors 'self'") ?? "sandbox");
+  if (status === 204 || (status >= 300 && status < 400)) {
+    body.cancel();
+    return target && status !== 204 ? Response.redirect(new URL(mounted(target), request.url), status) : new Response(null, { status, headers });
+  }
+  if (status === 200 && path.startsWith("/assets/")) {
+    assets.set(path, { body: await new Response(body).arrayBuffer(), headers });
+    return respond(request, path);
+  }
+  if (!headers.get("Content-Type")?.startsWith("text/html") || headers.has("Content-Disposition")) return new Response(body, { status, headers });
+  // Users' text cannot match, because its quotation marks are escaped.
+  const html = (await new Response(body).text()).replace(/( (?:href|src|action|formaction)=")([^"]*)/g, (_, start, value) => start + mounted(value));
+  headers.delete("Content-Length");
+  return new Response(html, { status, headers });
+}
+
+/** Offers a request to every tab. All decline it but the one that runs the node. @param {Request} request @param {string} path */
+async function forward(request, path) {
+  const headers = [...request.headers].filter(([name]) => !["origin", "referer", "accept-encoding", "accept-language"].includes(name));
+  headers.push(["sec-fetch-mode", request.mode], ["accept-language", navigator.languages.join()], ["referer", request.referrer.replace(`${PAGES}/`, "/")]);
+  const message = { method: request.method, path, headers, body: await request.arrayBuffer() };
+  /** @type {(ServiceWorker & {frameType: string})[]} */
+  const clients = await serviceWorker.clients.matchAll({ type: "window" });
+  const offers = clients.filter((client) => client.frameType !== "nested").map((client) => {
+    const { port1, port2 } = new MessageChannel();
+    client.postMessage(message, [port2]);
+    return receive(port1);
+  });
+  return Promise.any(offers);
+}
+
+/** @param {MessagePort} port @returns {Promise<{status: number, headers: Headers, body: ReadableStream}>} */
+function receive(port) {
+  return new Promise((resolve, reject) => {
+    /** @type {ReadableStream} */
+    const body = new ReadableStream({
+      start(controller) {
+        port.onmessage = ({ data: { head, chunk, finished } }) => {
+          if (head) return resolve({ status: head[0], headers: new Headers(head[1]), body });
+          if (chunk) return controller.enqueue(chunk);
+          port.close();
+          if (finished) return controller.close();
+          reject();
+          controller.error(new TypeError("the node has ended the response"));
+        };
+      },
+      pull: () => port.postMessage(true),
+      cancel() {
+        port.onmessage = null;
+        port.postMessage(false);
+      },
+    });
+  });
+}

@@ -1,0 +1,149 @@
+// The texts of the shell, which shows them before the node and its translations have loaded.
+
+/** @type {Record<string, Record<"en" | "de" | "es" | "ar", string>>} */
+const TEXTS = {
+  invited: {
+    en: "{x} invites you to OurSpace",
+    de: "{x} lädt dich zu OurSpace ein",
+    es: "{x} te invita a OurSpace",
+    ar: "دعوة من {x} إلى OurSpace",
+  },
+  about: {
+    en: "Share posts and chat with friends. Your account stays in this browser, so don't use a private tab.",
+    de: "Teile Beiträge und chatte mit Freunden. Dein Konto bleibt in diesem Browser, nutze also keinen privaten Tab.",
+    es: "Comparte publicaciones y chatea con tus amigos. Tu cuenta se guarda en este navegador, así que no uses una pestaña privada.",
+    ar: "شارك المنشورات وتحدث مع أصدقائك. يبقى حسابك في هذا المتصفح، فلا تستخدم علامة تبويب خاصة.",
+  },
+  name: {
+    en: "Your name",
+    de: "Dein Name",
+    es: "Tu nombre",
+    ar: "اسمك",
+  },
+  join: {
+    en: "Join",
+    de: "Beitreten",
+    es: "Unirme",
+    ar: "انضمام",
+  },
+  returns: {
+    en: "I have an account",
+    de: "Ich habe ein Konto",
+    es: "Ya tengo una cuenta",
+    ar: "لديّ حساب",
+  },
+  privacy: {
+    en: "You connect through your friend's mirror. It sees who you know, but can't read your messages.",
+    de: "Du verbindest dich über den Spiegel der einladenden Person. Er sieht, wen du kennst, kann deine Nachrichten aber nicht lesen.",
+    es: "Te conectas a través de la réplica de quien te invita. Ve a quién conoces, pero no puede leer tus mensajes.",
+    ar: "تتصل عبر مرآة صديقك. ترى المرآة من تعرفهم، لكنها لا تستطيع قراءة رسائلك.",
+  },
+  trust: {
+    en: "This app comes from {x}, whose operator could change it to steal your keys.",
+    de: "Diese App kommt von {x}. Wer diese Website betreibt, könnte sie ändern und so deine Schlüssel stehlen.",
+    es: "Esta app viene de {x}, cuyo operador podría modificarla para robar tus claves.",
+    ar: "يأتي هذا التطبيق من {x}، ويستطيع مشغّل الموقع تعديله لسرقة مفاتيحك.",
+  },
+  loading: {
+    en: "Loading…",
+    de: "Wird geladen …",
+    es: "Cargando…",
+    ar: "جارٍ التحميل…",
+  },
+  joining: {
+    en: "Setting up your account…",
+    de: "Dein Konto wird eingerichtet …",
+    es: "Preparando tu cuenta…",
+    ar: "جارٍ إعداد حسابك…",
+  },
+  retry: {
+    en: "Try again",
+    de: "Erneut versuchen",
+    es: "Reintentar",
+    ar: "إعادة المحاولة",
+  },
+  skip: {
+    en: "Continue without the invitation",
+    de: "Ohne die Einladung fortfahren",
+    es: "Continuar sin la invitación",
+    ar: "المتابعة دون الدعوة",
+  },
+  stay: {
+    en: "Continue here anyway",
+    de: "Trotzdem hier fortfahren",
+    es: "Continuar aquí de todos modos",
+    ar: "المتابعة هنا على أي حال",
+  },
+  inApp: {
+    en: "This page is open inside another app, which may delete your account when it closes. Choose \"Open in browser\" from its menu.",
+    de: "Diese Seite ist in einer anderen App geöffnet, die dein Konto beim Schließen löschen kann. Wähle in ihrem Menü „Im Browser öffnen“.",
+    es: "Esta página está abierta dentro de otra app, que puede borrar tu cuenta al cerrarse. Elige «Abrir en el navegador» en su menú.",
+    ar: "هذه الصفحة مفتوحة داخل تطبيق آخر قد يحذف حسابك عند إغلاقه. اختر «فتح في المتصفح» من قائمته.",
+  },
+  homeScreen: {
+    en: "First tap Share, then \"Add to Home Screen\", and open OurSpace from there. In Safari itself, your data is deleted after a week without a visit.",
+    de: "Tippe zuerst auf „Teilen“, dann auf „Zum Home-Bildschirm“, und öffne OurSpace von dort. In Safari selbst werden deine Daten nach einer Woche ohne Besuch gelöscht.",
+    es: "Primero toca Compartir, luego «Añadir a pantalla de inicio», y abre OurSpace desde allí. En Safari, tus datos se borran tras una semana sin visitas.",
+    ar: "اضغط أولًا على «مشاركة» ثم «إضافة إلى الشاشة الرئيسية»، وافتح OurSpace من هناك. في Safari نفسه تُحذف بياناتك بعد أسبوع دون زيارة.",
+  },
+  otherTab: {
+    en: "OurSpace is open in another tab.",
+    de: "OurSpace ist in einem anderen Tab geöffnet.",
+    es: "OurSpace está abierto en otra pestaña.",
+    ar: "تطبيق OurSpace مفتوح في علامة تبويب أخرى.",
+  },
+  useHere: {
+    en: "Use here",
+    de: "Hier verwenden",
+    es: "Usar aquí",
+    ar: "الاستخدام هنا",
+  },
+  insecure: {
+    en: "Open this page in a tab of its own, at an address that starts with https.",
+    de: "Öffne diese Seite in einem eigenen Tab, unter einer Adresse, die mit https beginnt.",
+    es: "Abre esta página en su propia pestaña, con una dirección que empiece por https.",
+    ar: "افتح هذه الصفحة في علامة تبويب مستقلة، بعنوان يبدأ بـ https.",
+  },
+  noWasm: {
+    en: "WebAssembly is turned off in this browser. On an iPhone, turn off Lockdown Mode for this website. Otherwise, try another browser.",
+    de: "WebAssembly ist in diesem Browser ausgeschaltet. Schalte auf dem iPhone den Blockierungsmodus für diese Website aus, oder nimm einen anderen Browser.",
+    es: "WebAssembly está desactivado en este navegador. En un iPhone, desactiva el modo de aislamiento para este sitio. Si no, prueba otro navegador.",
+    ar: "تقنية WebAssembly معطّلة في هذا المتصفح. على iPhone أوقف نمط المنع لهذا الموقع، وإلا فجرّب متصفحًا آخر.",
+  },
+  outdated: {
+    en: "This browser is too old for OurSpace. Update it, or your phone.",
+    de: "Dieser Browser ist zu alt für OurSpace. Aktualisiere ihn oder dein Handy.",
+    es: "Este navegador es demasiado antiguo para OurSpace. Actualízalo, o actualiza tu teléfono.",
+    ar: "هذا المتصفح أقدم من أن يشغّل OurSpace. حدّثه أو حدّث هاتفك.",
+  },
+  noStorage: {
+    en: "OurSpace can't use this browser's storage. Close its other tabs, and open it in your usual browser: not in a private tab or inside another app.",
+    de: "OurSpace kann den Speicher dieses Browsers nicht nutzen. Schließe seine anderen Tabs und öffne es in deinem gewohnten Browser: nicht in einem privaten Tab oder einer anderen App.",
+    es: "OurSpace no puede usar el almacenamiento de este navegador. Cierra sus otras pestañas y ábrelo en tu navegador habitual, no en una pestaña privada ni dentro de otra app.",
+    ar: "لا يستطيع OurSpace استخدام تخزين هذا المتصفح. أغلق علامات تبويبه الأخرى وافتحه في متصفحك المعتاد، لا في علامة تبويب خاصة أو داخل تطبيق آخر.",
+  },
+  full: {
+    en: "This device's storage is full. Free up some space, but keep this site's data.",
+    de: "Der Speicher dieses Geräts ist voll. Gib Platz frei, aber behalte die Daten dieser Website.",
+    es: "El almacenamiento de este dispositivo está lleno. Libera espacio, pero conserva los datos de este sitio.",
+    ar: "مساحة تخزين هذا الجهاز ممتلئة. حرّر بعض المساحة مع الاحتفاظ ببيانات هذا الموقع.",
+  },
+  download: {
+    en: "OurSpace couldn't be downloaded. Check your connection and your free storage.",
+    de: "OurSpace konnte nicht heruntergeladen werden. Prüfe deine Verbindung und den freien Speicher.",
+    es: "No se pudo descargar OurSpace. Comprueba tu conexión y el espacio libre.",
+    ar: "تعذّر تنزيل OurSpace. تحقق من اتصالك ومن المساحة المتاحة.",
+  },
+  failed: {
+    en: "OurSpace has stopped because of an error. Don't clear this site's data unless you have your recovery phrase.",
+    de: "OurSpace wurde wegen eines Fehlers beendet. Lösche die Daten dieser Website nur, wenn du deine Wiederherstellungsphrase hast.",
+    es: "OurSpace se ha detenido por un error. No borres los datos de este sitio si no tienes tu frase de recuperación.",
+    ar: "توقف OurSpace بسبب خطأ. لا تمسح بيانات هذا الموقع ما لم تكن لديك عبارة الاسترداد.",
+  },
+};
+
+const wanted = navigator.languages.map((tag) => tag.split("-")[0]).find((tag) => tag in TEXTS.name);
+export const language = /** @type {keyof TEXTS["name"]} */ (wanted ?? "en");
+
+/** @param {string} key */
+export const text = (key, value = "") => TEXTS[key][language].replace("{x}", () => `\u2068${value}\u2069`);

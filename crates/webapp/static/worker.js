@@ -1,0 +1,105 @@
+// The dedicated worker, which alone may use storage synchronously. It runs the node.
+import { Exchange, Queue, Socket } from "./channels.js";
+import { Disk } from "./disk.js";
+import { decoder } from "./memory.js";
+import { runNode } from "./node.js";
+
+/** A worker that was just terminated keeps its file open for a while. */
+const OPEN_TIMEOUT_MS = 15_000;
+const FETCH_TIMEOUT_MS = 15_000;
+const FETCH_BYTES = 100;
+const QUOTA_INTERVAL_MS = 60_000;
+/** For browsers that do not report theirs. */
+const DEFAULT_QUOTA = 1e9;
+/** Not every browser cancels the event streams of a page that was left. */
+const EVENT_STREAMS = 4;
+
+/** @type {Map<number, Exchange | Socket>} */
+const channels = new Map();
+/** @type {Queue<object>} */
+const requests = new Queue();
+/** @type {Exchange[]} */
+const eventStreams = [];
+let lastHandle = 0;
+
+/** @param {number} milliseconds */
+const sleep = (milliseconds) => new Promise((resolve) => setTimeout(resolve, milliseconds));
+/** @param {number} handle */
+const portOf = (handle) => /** @type {Exchange} */ (channels.get(handle)).port;
+
+/** @param {Exchange | Socket} channel */
+function register(channel) {
+  channels.set(++lastHandle, channel);
+  return lastHandle;
+}
+
+/** In the order of `Operation` in `src/ffi.rs`. @type {Record<string, import("./node.js").Operation>} */
+const operations = {
+  accept: () => requests.next(),
+  respond: (handle, head) => portOf(handle).postMessage({ head: JSON.parse(decoder.decode(head)) }),
+  async connect(_handle, url) {
+    const socket = new Socket(decoder.decode(url));
+    await socket.opened;
+    return register(socket);
+  },
+  read: (handle) => channels.get(handle)?.read(),
+  write: (handle, bytes) => channels.get(handle)?.write(bytes),
+  finish: (handle) => portOf(handle).postMessage({ finished: true }),
+  close(handle) {
+    channels.get(handle)?.close();
+    channels.delete(handle);
+  },
+  async fetch(_handle, url) {
+    const response = await fetch(decoder.decode(url), { signal: AbortSignal.timeout(FETCH_TIMEOUT_MS), referrerPolicy: "no-referrer" });
+    if (!response.ok) throw new Error(`status ${response.status}`);
+    return (await response.body?.getReader().read())?.value?.subarray(0, FETCH_BYTES);
+  },
+  awaitResume: () => new Promise((resolve) => addEventListener("resume", () => resolve(undefined), { once: true })),
+  fail: (_handle, cause) => postMessage({ problem: "failed", cause: decoder.decode(cause) }),
+};
+
+onmessage = ({ data, ports: [port] }) => {
+  if (data === "resume") return dispatchEvent(new Event("resume"));
+  const { body, ...head } = data;
+  const exchange = new Exchange(port, body);
+  if (head.path.startsWith("/live?") && eventStreams.push(exchange) > EVENT_STREAMS) eventStreams.shift()?.close();
+  requests.push({ ...head, handle: register(exchange) });
+};
+
+/** Each folder of a host has its own account. @returns {Promise<import("./blocks.js").AccessHandle>} */
+async function openStorage() {
+  const name = `ourspace${encodeURIComponent(new URL(".", location.href).pathname)}`;
+  const file = await (await navigator.storage.getDirectory()).getFileHandle(name, { create: true });
+  for (const deadline = performance.now() + OPEN_TIMEOUT_MS; ; await sleep(50)) {
+    try {
+      return await /** @type {any} */ (file).createSyncAccessHandle();
+    } catch (error) {
+      if (error instanceof TypeError || performance.now() > deadline) throw error;
+    }
+  }
+}
+
+async function start() {
+  const module = WebAssembly.compileStreaming(fetch("node.bin"));
+  const handle = await openStorage().catch((error) => postMessage({ problem: "noStorage", cause: String(error) }));
+  if (!handle) return;
+  const disk = new Disk(handle);
+  disk.clear(disk.root.entries?.get("tmp") ?? disk.create(disk.root, "tmp", true));
+  let available = DEFAULT_QUOTA;
+  async function estimate() {
+    const { quota = DEFAULT_QUOTA, usage = 0 } = (await navigator.storage.estimate?.()) ?? {};
+    available = Math.floor(Math.min(quota, Math.max(0, quota - usage) + Number(handle?.getSize())));
+  }
+  await estimate();
+  setInterval(estimate, QUOTA_INTERVAL_MS);
+  await runNode(await module, {
+    disk,
+    quota: () => available,
+    operations: Object.values(operations),
+    onCrash: (cause) => postMessage({ problem: "crashed", cause }),
+  });
+  do await sleep(500);
+  while (disk.blocks.scrub());
+}
+
+start().catch((error) => postMessage({ problem: error.name === "QuotaExceededError" ? "full" : "failed", cause: String(error) }));

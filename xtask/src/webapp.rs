@@ -1,0 +1,162 @@
+//! `cargo xtask webapp`: builds the browser app as a folder of static files.
+//!
+//! With the same Rust version, the result is the same on every machine: Zig, which compiles the C code and supplies
+//! the C library, is pinned, and no path or date gets into the files.
+
+use std::{
+    collections::BTreeMap,
+    env, fs,
+    path::{Path, PathBuf},
+    process::{Command, ExitCode},
+};
+
+use anyhow::{Context as _, Result};
+
+use crate::{
+    cross, no_arguments,
+    peers::{Peers, Tier},
+    run::{self, command, output, succeed},
+};
+
+const TARGET: &str = "wasm32-wasip1";
+const MANIFEST: &str = "SHA256SUMS";
+const SERVICE_WORKER: &str = "service-worker.js";
+/// What the shell shares with the app's pages.
+const ASSETS: [&str; 5] = [
+    "app.css",
+    "icon-192.png",
+    "icon-512.png",
+    "mark.svg",
+    "push-worker.js",
+];
+const EXPORTS: [&str; 4] = ["complete", "sleep", "start", "turn"];
+const ENVIRONMENT: [(&str, &str); 7] = [
+    ("RUSTC_BOOTSTRAP", "1"),
+    // Tokio otherwise refuses the features that axum turns on, although nothing here uses them.
+    (
+        "RUSTFLAGS",
+        "--cfg tokio_unstable -C target-feature=+simd128",
+    ),
+    ("CARGO_INCREMENTAL", "0"),
+    ("CARGO_PROFILE_WEBAPP_TRIM_PATHS", "all"),
+    ("CC_wasm32_wasip1", "wasi-cc"),
+    ("AR_wasm32_wasip1", "cargo-zigbuild zig ar --"),
+    (
+        "CFLAGS_wasm32_wasip1",
+        "-g0 -DNDEBUG -fno-sanitize=all -U_REENTRANT -no-pthread",
+    ),
+];
+
+/// Runs the task.
+pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
+    no_arguments(arguments)?;
+    build()?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Builds the bundle, prints its hash, and returns its folder.
+pub(crate) fn build() -> Result<PathBuf> {
+    let out = run::target_dir()?.join("webapp");
+    let module = compile()?;
+    if out.exists() {
+        fs::remove_dir_all(&out)?;
+    }
+    succeed(command("cp").args(["-R", "crates/webapp/static"]).arg(&out))?;
+    for name in ASSETS {
+        fs::copy(
+            run::root().join("crates/web/assets").join(name),
+            out.join(name),
+        )?;
+    }
+    // Under a name that ends in .gz, some hosts would have the browser decompress it.
+    succeed(
+        command("gzip")
+            .arg("-9nc")
+            .arg(module)
+            .stdout(fs::File::create(out.join("node.bin"))?),
+    )?;
+    let (sums, version) = write_manifest(&out)?;
+    let files: BTreeMap<_, _> = sums
+        .lines()
+        .filter_map(|line| line.split_once("  "))
+        .filter(|(_, name)| *name != SERVICE_WORKER)
+        .map(|(hash, name)| (name, hash))
+        .collect();
+    let script = fs::read_to_string(out.join(SERVICE_WORKER))?
+        .replace(
+            "FILES = {}",
+            &format!("FILES = {}", serde_json::to_string_pretty(&files)?),
+        )
+        .replace("VERSION = \"\"", &format!("VERSION = \"{version}\""));
+    fs::write(out.join(SERVICE_WORKER), script)?;
+    println!("{}  {}", write_manifest(&out)?.1, out.display());
+    Ok(out)
+}
+
+/// The bundle for a package: the one in `OURSPACE_WEBAPP`, or else a new one.
+pub(crate) fn for_package() -> Result<PathBuf> {
+    env::var_os("OURSPACE_WEBAPP").map_or_else(build, |folder| Ok(folder.into()))
+}
+
+/// Runs the bundle's tests in real browsers, beside native nodes.
+pub(crate) fn test() -> Result<()> {
+    let bundle = build()?;
+    succeed(run::cargo().args(["build", "--locked", "--bin", "ourspace"]))?;
+    let mut node = command("sh");
+    Peers::install(Tier::Full)?.lend(&mut node)?;
+    node.args(["-c", "\"$OURSPACE_PEERS/node22/bin/node\" --test --test-concurrency=1 --test-reporter=spec crates/webapp/tests/*.test.mjs"]);
+    succeed(node.env("OURSPACE_WEBAPP", bundle).env(
+        "OURSPACE_PROGRAM",
+        run::target_dir()?.join("debug/ourspace"),
+    ))
+}
+
+fn compile() -> Result<PathBuf> {
+    // In the usual folder, these settings would make Cargo rebuild the native program's dependencies.
+    let folder = run::target_dir()?.join("webapp-build");
+    let mut path = cross::path_with_zig()?;
+    path.push(":");
+    path.push(run::root().join("xtask/webapp"));
+    cross::install_std_source(&cross::rustlib()?, TARGET)?;
+    let mut cargo = run::cargo();
+    cargo
+        .args(
+            "rustc --locked -p ourspace-webapp --crate-type staticlib --profile webapp".split(' '),
+        )
+        .args([
+            "-Zbuild-std=std,panic_abort",
+            "-Ztrim-paths",
+            "--target",
+            TARGET,
+        ]);
+    succeed(
+        cargo
+            .envs(ENVIRONMENT)
+            .env("PATH", &path)
+            .env("CARGO_TARGET_DIR", &folder),
+    )?;
+    let module = folder.join("node.wasm");
+    let mut linker = command("python-zig");
+    linker.env("PATH", path)
+        .args("cc -target wasm32-wasi -mcpu=baseline+bulk_memory -mexec-model=reactor -O2 -s -Wl,-z,stack-size=4194304".split(' '))
+        .args(EXPORTS.map(|name| format!("-Wl,--export=ourspace_{name}")))
+        .arg(folder.join(TARGET).join("webapp/libourspace_webapp.a"));
+    succeed(linker.arg("-o").arg(&module))?;
+    Ok(module)
+}
+
+/// Lists the files with their hashes. Returns that list and its own hash.
+fn write_manifest(folder: &Path) -> Result<(String, String)> {
+    let mut names = fs::read_dir(folder)?
+        .map(|entry| Ok(entry?.file_name()))
+        .collect::<Result<Vec<_>>>()?;
+    names.retain(|name| name != MANIFEST);
+    names.sort();
+    let sums = output(Command::new("sha256sum").current_dir(folder).args(names))?;
+    fs::write(folder.join(MANIFEST), &sums)?;
+    let hash = output(Command::new("sha256sum").current_dir(folder).arg(MANIFEST))?;
+    Ok((
+        sums,
+        hash.get(..64).context("sha256sum gave no hash")?.to_owned(),
+    ))
+}
