@@ -10,7 +10,6 @@ use ourspace_node::{
         discovery::Discovery,
         mirror::{PeerBlocks, Served},
         network::{Adapters, EventBus, Input, Transfers},
-        notices::Letter,
     },
 };
 use ourspace_p2p::{Budget, Config, Event, Ipfs, Node, Task, WebSockets};
@@ -44,9 +43,8 @@ pub(crate) struct Parts {
     pub(crate) home: Arc<Home>,
     /// Handle to the network task.
     pub(crate) node: Node,
-    /// The input channels of the sync loop and the notice service.
+    /// The input channel of the sync loop.
     pub(crate) inputs: mpsc::Sender<Input>,
-    pub(crate) notices: mpsc::Sender<Letter>,
     pub(crate) adapters: Adapters,
     /// What finds other nodes.
     pub(crate) uplink: Uplink,
@@ -114,7 +112,6 @@ pub(crate) fn assemble(
     )?;
     let Delivery {
         inputs,
-        notices,
         transfers,
         events,
         ..
@@ -132,7 +129,6 @@ pub(crate) fn assemble(
         home: Arc::clone(home),
         node,
         inputs,
-        notices,
         adapters,
         uplink,
         transfers,

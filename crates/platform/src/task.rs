@@ -153,3 +153,25 @@ impl Wake for Signal {
         self.thread.unpark();
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_wake_up_survives_a_nested_wait() {
+        let (sender, done) = std::sync::mpsc::channel();
+        let mut is_first = true;
+        thread::spawn(move || {
+            block_on(std::future::poll_fn(|cx| {
+                if !std::mem::take(&mut is_first) {
+                    return Poll::Ready(sender.send(()));
+                }
+                cx.waker().wake_by_ref();
+                thread::park();
+                Poll::Pending
+            }))
+        });
+        assert_eq!(done.recv_timeout(Duration::from_secs(30)), Ok(()));
+    }
+}

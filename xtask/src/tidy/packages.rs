@@ -136,6 +136,8 @@ const OWNERS: &[(&[&str], &[&str])] = &[
     (
         &["anyhow"],
         &[
+            "ourspace-services",
+            "ourspace-webapp",
             "ourspace",
             "ourspace-daemon",
             "ourspace-testkit",
@@ -145,6 +147,7 @@ const OWNERS: &[(&[&str], &[&str])] = &[
     (
         &["getrandom"],
         &[
+            "ourspace-webapp",
             "ourspace-platform",
             "ourspace-wallet",
             "ourspace-p2p",

@@ -63,6 +63,7 @@ mod reactions;
 mod read_position;
 mod recipients;
 mod recovery;
+mod redirect;
 mod request;
 mod restore;
 mod restore_mirror;

@@ -11,8 +11,8 @@ use askama::Template;
 use axum::{
     extract::FromRequestParts,
     http::{
-        HeaderName, HeaderValue, StatusCode,
-        header::{CONTENT_TYPE, LOCATION, REFERER},
+        HeaderName, StatusCode,
+        header::{CONTENT_TYPE, REFERER},
         request::Parts,
     },
     response::{IntoResponse as _, Response},
@@ -32,6 +32,7 @@ use ourspace_platform::task::{offload, spawn_blocking};
 use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
 use ourspace_wallet::{Mnemonic, SecretKey};
 
+pub(super) use super::redirect::{go, lead};
 use super::{composer_state::Typed, error::PageError, navigation::Navigation};
 use crate::{
     ON_DESKTOP, assets,
@@ -473,49 +474,9 @@ pub(super) fn html(page: &impl Template) -> Result<Response, PageError> {
     Ok((kind, text).into_response())
 }
 
-/// Redirects within the app. External targets are replaced with `/`.
-pub(super) fn go(path: &str) -> Response {
-    let inside = path.starts_with('/') && !path.starts_with("//") && !path.contains(['\\', '\t']);
-    let path = if inside { path } else { "/" };
-    let mut response = StatusCode::SEE_OTHER.into_response();
-    let app = HeaderValue::try_from(path).unwrap_or(HeaderValue::from_static("/"));
-    response.headers_mut().insert(LOCATION, app);
-    response
-}
-
-/// Redirects. A script gets a 204 with `Location`, so that it does not download the page.
-pub(super) fn lead(path: &str, script: bool) -> Response {
-    let mut response = go(path);
-    if script {
-        *response.status_mut() = StatusCode::NO_CONTENT;
-    }
-    response
-}
-
 /// Parses an `ACCOUNT/ID` reference from a link or form.
 pub(super) fn item(text: &str) -> Result<(Account, ItemId), PageError> {
     let parts = text.split_once('/');
     let parsed = parts.and_then(|(account, id)| Some((account.parse().ok()?, id.parse().ok()?)));
     parsed.ok_or_else(PageError::absent)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn redirects_stay_on_the_same_origin() {
-        let app = |path| go(path).headers()[LOCATION].to_str().unwrap().to_owned();
-        assert_eq!(app("/at/0x1?tab=media"), "/at/0x1?tab=media");
-        for path in [
-            "https://a.example/",
-            "//a.example",
-            "/\\a.example",
-            "a",
-            "",
-            "/\n",
-        ] {
-            assert_eq!(app(path), "/", "{path}");
-        }
-    }
 }

@@ -1,0 +1,46 @@
+//! Redirects that stay inside the app.
+
+use axum::{
+    http::{HeaderValue, StatusCode, header::LOCATION},
+    response::{IntoResponse as _, Response},
+};
+
+/// Redirects within the app. External targets are replaced with `/`.
+pub(super) fn go(path: &str) -> Response {
+    let inside = path.starts_with('/') && !path.starts_with("//") && !path.contains(['\\', '\t']);
+    let path = if inside { path } else { "/" };
+    let mut response = StatusCode::SEE_OTHER.into_response();
+    let app = HeaderValue::try_from(path).unwrap_or(HeaderValue::from_static("/"));
+    response.headers_mut().insert(LOCATION, app);
+    response
+}
+
+/// Redirects. A script gets a 204 with `Location`, so that it does not download the page.
+pub(super) fn lead(path: &str, script: bool) -> Response {
+    let mut response = go(path);
+    if script {
+        *response.status_mut() = StatusCode::NO_CONTENT;
+    }
+    response
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn redirects_stay_on_the_same_origin() {
+        let app = |path| go(path).headers()[LOCATION].to_str().unwrap().to_owned();
+        assert_eq!(app("/at/0x1?tab=media"), "/at/0x1?tab=media");
+        for path in [
+            "https://a.example/",
+            "//a.example",
+            "/\\a.example",
+            "a",
+            "",
+            "/\n",
+        ] {
+            assert_eq!(app(path), "/", "{path}");
+        }
+    }
+}
