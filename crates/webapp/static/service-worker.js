@@ -12,11 +12,14 @@ const PAGES = `${FOLDER.pathname}_`;
 const CACHE_PREFIX = `ourspace ${FOLDER.pathname} `;
 /** The pages' styles and scripts, since no HTTP cache applies. @type {Map<string, {body: ArrayBuffer, headers: Headers}>} */
 const assets = new Map();
+/** Ends each unfinished response. Those of a node that is gone would hold up an update. @type {Set<() => void>} */
+const unfinished = new Set();
 
 serviceWorker.oninstall = (/** @type {any} */ event) => event.waitUntil(Promise.all(Object.keys(FILES).map(bundled)));
 serviceWorker.onactivate = (/** @type {any} */ event) => event.waitUntil(activate());
 serviceWorker.onmessage = (/** @type {MessageEvent} */ { data }) => {
   if (data === "update") serviceWorker.skipWaiting();
+  if (data === "reset") for (const abort of unfinished) abort();
   if (data === "claim") serviceWorker.clients.claim();
 };
 serviceWorker.onfetch = (/** @type {any} */ event) => {
@@ -100,23 +103,27 @@ async function forward(request, path) {
 /** @param {MessagePort} port @returns {Promise<{status: number, headers: Headers, body: ReadableStream}>} */
 function receive(port) {
   return new Promise((resolve, reject) => {
-    /** @type {ReadableStream} */
-    const body = new ReadableStream({
-      start(controller) {
-        port.onmessage = ({ data: { head, chunk, finished } }) => {
-          if (head) return resolve({ status: head[0], headers: new Headers(head[1]), body });
-          if (chunk) return controller.enqueue(chunk);
-          port.close();
-          if (finished) return controller.close();
-          reject();
-          controller.error(new TypeError("the node has ended the response"));
-        };
-      },
-      pull: () => port.postMessage(true),
-      cancel() {
-        port.onmessage = null;
-        port.postMessage(false);
-      },
-    });
+    /** @type {ReadableStreamDefaultController} */
+    let controller;
+    function close() {
+      unfinished.delete(abort);
+      port.onmessage = null;
+      port.postMessage(false);
+      port.close();
+    }
+    function abort() {
+      close();
+      reject();
+      controller.error(new TypeError("the node has ended the response"));
+    }
+    const body = new ReadableStream({ start: (own) => (controller = own), pull: () => port.postMessage(true), cancel: close });
+    unfinished.add(abort);
+    port.onmessage = ({ data: { head, chunk, finished } }) => {
+      if (head) return resolve({ status: head[0], headers: new Headers(head[1]), body });
+      if (chunk) return controller.enqueue(chunk);
+      if (!finished) return abort();
+      close();
+      controller.close();
+    };
   });
 }

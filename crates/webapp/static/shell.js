@@ -12,6 +12,8 @@ const HEARTBEAT_MS = 10_000;
 const SLEEP_MS = 30_000;
 /** A worker that crashes sooner is not restarted without the user. */
 const STABLE_MS = 30_000;
+/** If the browser delays an update for longer, the old version runs meanwhile. */
+const UPDATE_TIMEOUT_MS = 5000;
 
 /** @type {Worker | undefined} */
 let worker;
@@ -56,12 +58,12 @@ function lock(options) {
 
 /** A new version is downloaded in the background, and takes over at the next start. */
 async function update() {
+  navigator.serviceWorker.controller?.postMessage("reset");
   const registration = await navigator.serviceWorker.getRegistration();
   if (!registration?.waiting || !navigator.serviceWorker.controller) return;
   registration.waiting.postMessage("update");
-  await next(navigator.serviceWorker, "controllerchange");
-  location.reload();
-  await aborted;
+  navigator.serviceWorker.oncontrollerchange = () => location.reload();
+  await new Promise((resolve) => setTimeout(resolve, UPDATE_TIMEOUT_MS));
 }
 
 function startWorker() {
