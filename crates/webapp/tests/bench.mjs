@@ -1,4 +1,4 @@
-// Measures the figures of docs/BENCHMARKS.md. It runs like the tests, with `node --test`.
+// Measures times, traffic and memory. It runs like the tests, with `node --test`.
 import { execFileSync, execSync, spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
@@ -11,7 +11,8 @@ const THROTTLE = `
   const pause = (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
   const signal = (name) => process.argv.slice(1).forEach((id) => { try { process.kill(id, name) } catch {} })
   for (;;) { signal('SIGSTOP'); pause(6); signal('SIGCONT'); pause(2) }`
-const renderers = (phone) => `${execFileSync('pgrep', ['-f', `type=renderer.*${phone.profile}`])}`.trim().split('\n')
+const pgrep = (...words) => `${execFileSync('pgrep', words)}`.trim().split('\n')
+const renderers = (phone) => pgrep('-g', ...pgrep('-of', phone.profile), '-f', 'type=renderer')
 
 async function timed(step, runs = 1) {
   const times = []
