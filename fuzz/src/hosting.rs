@@ -4,11 +4,12 @@ use ourspace_protocol::{
     host::{
         MAX_ACCOUNTS, PairingCode, Request, Response,
         backup::{DESCRIPTOR_BYTES, Descriptor, Query},
+        link::{Claim, LinkCode},
     },
     seams::is_public,
 };
 
-/// A pairing code, a web link, a backup's descriptor, a request or a response.
+/// A pairing or link code, a web link, a backup's descriptor, a request or a response.
 pub fn host(bytes: &[u8]) {
     if let Ok(code) = String::from_utf8_lossy(bytes).parse::<PairingCode>() {
         assert_eq!(code.to_string().parse(), Ok(code));
@@ -26,6 +27,12 @@ pub fn host(bytes: &[u8]) {
     if let Some((request, _)) = Request::verify(bytes, ("device", "mirror")) {
         assert!(request.accounts.len() <= MAX_ACCOUNTS);
         assert!(Request::verify(bytes, ("other", "mirror")).is_none());
+    }
+    if let Ok(code) = String::from_utf8_lossy(bytes).parse::<LinkCode>() {
+        assert_eq!(code.to_string().parse(), Ok(code));
+    }
+    if Claim::verify(bytes, ("device", "mirror")).is_some() {
+        assert!(Claim::verify(bytes, ("other", "mirror")).is_none());
     }
     if Descriptor::verify(bytes).is_some() {
         assert!(bytes.len() <= DESCRIPTOR_BYTES);

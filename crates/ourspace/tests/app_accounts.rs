@@ -21,7 +21,7 @@ impl Drop for Running {
 }
 
 /// Starts a node that awaits setup. Also returns a reader of its JSON output.
-pub(crate) fn beginning(shell: &Shell) -> (Running, impl FnMut() -> serde_json::Value) {
+pub(crate) fn beginning(shell: &Shell) -> (Running, impl FnMut() -> serde_json::Value + use<>) {
     let words = "run --local --json --port 0 --feed-port 0".split(' ');
     let mut command = shell.command(&words.collect::<Vec<_>>());
     let mut child = Running(command.stdout(Stdio::piped()).spawn().unwrap());

@@ -113,6 +113,7 @@ mod peers_payments_app;
 mod peers_payments_networks;
 mod peers_payments_retries;
 mod peers_phone;
+mod peers_phone_link;
 mod peers_ports;
 mod peers_prekeys;
 mod peers_push;

@@ -4,6 +4,8 @@
 pub mod alerts;
 #[doc(hidden)]
 pub mod backup;
+#[doc(hidden)]
+pub mod link;
 
 use std::{fmt, str::FromStr};
 
@@ -203,6 +205,8 @@ pub enum Action {
     Backup(backup::Part),
     /// Deletes the backups of all the user's devices.
     DeleteBackups {},
+    /// Opens, polls or answers the user's link to a new device.
+    Link(link::Offer),
 }
 
 impl Action {
@@ -211,7 +215,7 @@ impl Action {
     pub fn stands_alone(&self) -> bool {
         matches!(
             self,
-            Self::Rules(_) | Self::Backup(_) | Self::DeleteBackups {}
+            Self::Rules(_) | Self::Backup(_) | Self::DeleteBackups {} | Self::Link(_)
         )
     }
 }
@@ -398,10 +402,14 @@ pub struct Response {
     /// Whether it has a much larger backup of a device that no longer uses it.
     #[doc(hidden)]
     pub has_orphan: bool,
-    /// For a [`backup::Query`]: the descriptors, or one part.
+    /// For a [`backup::Query`]: the descriptors, or one part. For a [`link::Claim`]: the confirmation code.
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub data: Vec<Blob>,
+    /// For [`Action::Link`]: the device that has scanned the code.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub claim: Option<Box<link::Claim>>,
 }
 
 /// Why a mirror refuses a request.

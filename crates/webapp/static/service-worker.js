@@ -51,6 +51,7 @@ function route(request) {
   const url = new URL(request.url);
   if (url.origin !== FOLDER.origin) return undefined;
   const name = url.pathname.slice(FOLDER.pathname.length);
+  if (name === "SHA256SUMS") return undefined;
   const isPage = url.pathname.startsWith(`${PAGES}/`);
   if (url.pathname.startsWith(FOLDER.pathname) && Object.hasOwn(FILES, name)) return bundled(name);
   // This is the app's CSRF protection: a tab gets only the shell, and only the app may navigate its frame.

@@ -1,8 +1,9 @@
 // The one top-level page. It owns the worker, which a navigation would end, and shows the app in a frame.
 import { FOLDER, find, show, showPage } from "./screen.js";
 import { text } from "./strings.js";
-import { askName, checkBrowser, inviter, join } from "./welcome.js";
+import { askName, checkBrowser, checkClock, hasExpired, inviter, join } from "./welcome.js";
 
+const DEVICE_LINK = "ourspace-link:";
 const HAS_ACCOUNT = `account:${FOLDER}`;
 /** A Home Screen app starts with its first link every time. */
 const FIRST_LINK = `link:${FOLDER}`;
@@ -95,7 +96,7 @@ function keepAlive() {
 function takeLink() {
   const link = location.hash.slice(1);
   history.replaceState(null, "", FOLDER);
-  if (!link.startsWith("ourspace:") || link === localStorage.getItem(FIRST_LINK)) return undefined;
+  if (!/^ourspace(-link)?:/.test(link) || link === localStorage.getItem(FIRST_LINK)) return undefined;
   if ("standalone" in navigator && navigator.standalone) localStorage.setItem(FIRST_LINK, link);
   return link;
 }
@@ -104,6 +105,7 @@ function takeLink() {
 function onPage(event) {
   if (!(/** @type {CustomEvent<Document>} */ (event).detail.querySelector(".rail"))) return;
   removeEventListener("page", onPage);
+  if (!localStorage.getItem(HAS_ACCOUNT) && location.hash.startsWith(`#${DEVICE_LINK}`)) takeLink();
   localStorage.setItem(HAS_ACCOUNT, "1");
   navigator.storage.persist?.();
   const open = () => {
@@ -129,9 +131,15 @@ async function start() {
   keepAlive();
   let path;
   if (!localStorage.getItem(HAS_ACCOUNT)) {
-    const sender = inviter(link);
+    let sender = inviter(link);
     if (sender) find("h1").textContent = text("invited", sender);
     await checkBrowser();
+    await checkClock();
+    if (sender && hasExpired(link)) {
+      await show(text("expired"), ["skip"]);
+      takeLink();
+      sender = undefined;
+    }
     const name = sender && (await askName());
     show(text(name ? "joining" : "loading"));
     await running;
@@ -139,6 +147,7 @@ async function start() {
       path = await join(link, name);
       takeLink();
     } else if (sender) path = "/return";
+    else if (link.startsWith(DEVICE_LINK)) path = `/join/link?${new URLSearchParams({ link })}`;
   }
   await running;
   addEventListener("page", onPage);

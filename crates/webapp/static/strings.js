@@ -134,6 +134,18 @@ const TEXTS = {
     es: "No se pudo descargar OurSpace. Comprueba tu conexión y el espacio libre.",
     ar: "تعذّر تنزيل OurSpace. تحقق من اتصالك ومن المساحة المتاحة.",
   },
+  clock: {
+    en: "This device's clock is wrong: it's now {x}. Turn on automatic date and time in its settings.",
+    de: "Die Uhr dieses Geräts geht falsch: Es ist jetzt {x}. Stelle Datum und Uhrzeit in den Einstellungen auf automatisch.",
+    es: "El reloj de este dispositivo no está en hora: ahora es {x}. Activa la fecha y la hora automáticas en sus ajustes.",
+    ar: "ساعة هذا الجهاز غير مضبوطة: الوقت الآن {x}. فعّل الضبط التلقائي للتاريخ والوقت في إعداداته.",
+  },
+  expired: {
+    en: "This invitation has expired. Ask for a new one.",
+    de: "Diese Einladung ist abgelaufen. Bitte um eine neue.",
+    es: "Esta invitación ha caducado. Pide una nueva.",
+    ar: "انتهت صلاحية هذه الدعوة. اطلب دعوة جديدة.",
+  },
   failed: {
     en: "OurSpace has stopped because of an error. Don't clear this site's data unless you have your recovery phrase.",
     de: "OurSpace wurde wegen eines Fehlers beendet. Lösche die Daten dieser Website nur, wenn du deine Wiederherstellungsphrase hast.",

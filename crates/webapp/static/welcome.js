@@ -4,6 +4,10 @@ import { text } from "./strings.js";
 
 const IN_APP = /; wv\)|FBAN|FBAV|Instagram|Line\/|MicroMessenger|Snapchat|musical_ly|LinkedInApp|GSA\//;
 const TICKET_BYTES = 24;
+const MINUTE_MS = 60_000;
+/** Peers refuse what is dated further ahead. */
+const CLOCK_SKEW_MS = 5 * MINUTE_MS;
+const CLOCK_TIMEOUT_MS = 1500;
 
 /** Warns before an account is created in storage that will not last. */
 export async function checkBrowser() {
@@ -15,16 +19,34 @@ export async function checkBrowser() {
   }
 }
 
-/** The sender's name, which nothing proves; `undefined` if the link is no invitation. @param {string} link */
-export function inviter(link) {
-  try {
-    const token = link.match(/\?invite=([\w-]+)/)?.[1] ?? "";
-    const bytes = Uint8Array.from(atob(token.replaceAll("-", "+").replaceAll("_", "/")), (character) => character.charCodeAt(0)).subarray(TICKET_BYTES);
-    return bytes.length ? new TextDecoder().decode(bytes.subarray(1, 1 + bytes[0])) || link.slice(9, 19) : undefined;
-  } catch {
-    return undefined;
+/** Compares the clock with the host's, because an account that is created with a wrong date cannot publish. */
+export async function checkClock() {
+  for (;;) {
+    const response = await fetch(`SHA256SUMS?${crypto.randomUUID()}`, { method: "HEAD", signal: AbortSignal.timeout(CLOCK_TIMEOUT_MS) }).catch(() => undefined);
+    const time = Date.parse(response?.headers.get("Date") ?? "");
+    if (Number.isNaN(time) || Math.abs(time - Date.now()) < CLOCK_SKEW_MS) return;
+    if ((await show(text("clock", new Date(time).toLocaleString()), ["retry", "stay"])) === "stay") return;
   }
 }
+
+/** The invitation's ticket, then its sender's name. @param {string} link */
+function decode(link) {
+  try {
+    const token = link.match(/\?invite=([\w-]+)/)?.[1] ?? "";
+    return Uint8Array.from(atob(token.replaceAll("-", "+").replaceAll("_", "/")), (character) => character.charCodeAt(0));
+  } catch {
+    return new Uint8Array();
+  }
+}
+
+/** The sender's name, which nothing proves; `undefined` if the link is no invitation. @param {string} link */
+export function inviter(link) {
+  const bytes = decode(link).subarray(TICKET_BYTES);
+  return bytes.length ? new TextDecoder().decode(bytes.subarray(1, 1 + bytes[0])) || link.slice(9, 19) : undefined;
+}
+
+/** @param {string} link An invitation. */
+export const hasExpired = (link) => new DataView(decode(link).buffer).getUint32(0) * MINUTE_MS < Date.now();
 
 /** Returns nothing if the user has an account elsewhere. @returns {Promise<string | undefined>} */
 export function askName() {

@@ -12,6 +12,7 @@ test('an invitation leads to an account, a friend, posts and messages', async (t
   await bea.open(link)
   await bea.page.getByText(/Ada <b>.* invites you/).waitFor()
   await bea.page.getByText(/app.localhost.* steal your keys/).waitFor()
+  await bea.isAccessible()
   await bea.join(link, 'Bea')
   await bea.app.locator('.post img[alt=Noise]').evaluate((image) => image.decode())
   await ada.sees('"state":"friends"', 'friend', 'list')

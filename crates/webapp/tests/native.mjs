@@ -5,10 +5,12 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { createServer } from 'node:https'
 import { tmpdir } from 'node:os'
 import { extname, join } from 'node:path'
+import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 
 export const { OURSPACE_PROGRAM: PROGRAM, OURSPACE_WEBAPP: BUNDLE } = process.env
+export const PASSWORD = 'insecure test password'
 const TYPES = { '.html': 'text/html', '.js': 'text/javascript', '.css': 'text/css', '.svg': 'image/svg+xml' }
 
 const scratch = mkdtempSync(join(tmpdir(), 'ourspace-webapp-'))
@@ -30,9 +32,9 @@ export async function until(what, check) {
 export class Computer {
   home = join(folder(), 'home')
   flags = []
-  #options = {
+  options = {
     cwd: scratch,
-    env: { PATH: process.env.PATH, OURSPACE_HOME: this.home, OURSPACE_PASSWORD: 'insecure test password', OURSPACE_LOCAL: '1', OURSPACE_KEYRING: 'off', SSL_CERT_FILE: 'authority.pem' },
+    env: { PATH: process.env.PATH, OURSPACE_HOME: this.home, OURSPACE_PASSWORD: PASSWORD, OURSPACE_LOCAL: '1', OURSPACE_KEYRING: 'off', SSL_CERT_FILE: 'authority.pem' },
   }
 
   constructor(t) { t.after(() => this.stop()) }
@@ -40,16 +42,17 @@ export class Computer {
   sees(text, ...words) { return until(text, async () => JSON.stringify(await this.run(...words)).includes(text)) }
 
   async pipe(input, ...words) {
-    const done = promisify(execFile)(PROGRAM, [...words, '--json'], { ...this.#options, timeout: 120_000, maxBuffer: 1 << 28 })
+    const done = promisify(execFile)(PROGRAM, [...words, '--json'], { ...this.options, timeout: 120_000, maxBuffer: 1 << 28 })
     done.child.stdin.end(input || undefined)
     return JSON.parse((await done).stdout)
   }
 
   async start() {
     const line = 'run --json --local --no-browser --no-tox --port 0 --feed-port 0'.split(' ')
-    this.process = spawn(PROGRAM, [...line, ...this.flags], { ...this.#options, stdio: ['ignore', 'pipe', 'inherit'] })
+    this.process = spawn(PROGRAM, [...line, ...this.flags], { ...this.options, stdio: ['ignore', 'pipe', 'inherit'] })
     this.exited = once(this.process, 'exit')
-    await once(this.process.stdout, 'data', { signal: AbortSignal.timeout(60_000) })
+    const [first] = await once(createInterface(this.process.stdout), 'line', { signal: AbortSignal.timeout(60_000) })
+    this.app = JSON.parse(first).app
   }
 
   async stop() {
@@ -86,7 +89,7 @@ export async function staticHost(t) {
   const [key, cert] = ['key.pem', 'cert.pem'].map((name) => readFileSync(join(scratch, name)))
   const server = createServer({ key, cert }, async (request, response) => {
     if (host.isDown) return request.socket.destroy()
-    const path = join(host.bundle, request.url.replace('/a/folder/', '') || 'index.html')
+    const path = join(host.bundle, request.url.split('?')[0].replace('/a/folder/', '') || 'index.html')
     if (request.url.startsWith('/a/folder/') && existsSync(path)) {
       const bytes = readFileSync(path)
       host.sentBytes += bytes.length

@@ -77,6 +77,17 @@ export class Phone {
     }), `_${path}`)
   }
 
+  // Shifts the clock of the shell, and of the node while it runs.
+  async shiftClock(offset) {
+    const script = `globalThis.trueNow ??= Date.now; Date.now = () => trueNow() + ${offset}; 0`
+    await Promise.all([this.page, ...this.page.workers()].map((scope) => scope.evaluate(script)))
+  }
+
+  async isAccessible(frame = this.page.frames().at(-1)) {
+    await frame.evaluate(readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8'))
+    assert.deepEqual(await frame.evaluate('axe.run().then(({ violations }) => violations.map((one) => one.id))'), [])
+  }
+
   async arrive() {
     this.account = (await this.app.locator('.rail .me').getAttribute('href')).split('/').pop()
     return this

@@ -3,7 +3,10 @@
 use ourspace_platform::task::block_on;
 use ourspace_protocol::{
     account::Account,
-    host::{Action, PairingCode, Refusal, Request, Response, addresses_of, backup::Query},
+    host::{
+        Action, Blob, PairingCode, Refusal, Request, Response, addresses_of, backup::Query,
+        link::Claim,
+    },
     link::{self, Address},
     seams::is_public,
     time::MAX_MILLIS,
@@ -16,7 +19,7 @@ use crate::{
         HostCall, HostError, HostPairing, HostState, HostingView, NewHost, NodeAddresses,
         backup_files::Backups,
         client::{self, Host},
-        handles, server, status,
+        handles, rendezvous, server, status,
     },
     identity::Identity,
 };
@@ -189,12 +192,8 @@ impl Node {
         self.require_mirror(true)?;
         let own: NodeAddresses = self.host_call(HostCall::Addresses)?;
         let Some(verified) = Request::verify(request, (peer, &own.peer)) else {
-            let (query, account) =
-                Query::verify(request, (peer, &own.peer)).ok_or(Refusal::Other)?;
             let mut response = Response::default();
-            response.data = Backups::of(self.home(), account)
-                .answer(query)
-                .map_err(|_| Refusal::Other)?;
+            response.data = self.answer_without_grant(request, peer, &own.peer)?;
             return Ok(response);
         };
         if server::handle(self.home(), &verified, peer, self.now())? {
@@ -203,6 +202,10 @@ impl Node {
         let (request, grant) = verified;
         server::handle_backup(self.home(), &request, &grant)?;
         let mut response = status::report(self.home(), &grant, &request, self.now())?;
+        if let Some(Action::Link(offer)) = &request.action {
+            response.claim =
+                rendezvous::offer(self.home(), grant.account, offer, self.now())?.map(Box::new);
+        }
         let mut feeds = request.accounts;
         if let Some(Action::Resolve(account)) = request.action {
             feeds.push(account);
@@ -237,6 +240,23 @@ impl Node {
             .map(|https| https.origin);
         (response.addresses, response.page_port) = (own.addresses, self.daemon().public_port());
         Ok(response)
+    }
+
+    /// Serves a user who is restoring a backup, or a device that is being linked.
+    fn answer_without_grant(
+        &self,
+        request: &[u8],
+        peer: &str,
+        own: &str,
+    ) -> Result<Vec<Blob>, HostError> {
+        if let Some(claim) = Claim::verify(request, (peer, own)) {
+            let answer = rendezvous::claim(self.home(), &claim, self.now())?;
+            return Ok(Vec::from_iter(answer.map(|text| Blob(text.into_bytes()))));
+        }
+        let (query, account) = Query::verify(request, (peer, own)).ok_or(Refusal::Other)?;
+        Ok(Backups::of(self.home(), account)
+            .answer(query)
+            .map_err(|_| Refusal::Other)?)
     }
 
     /// Sends an action that [stands alone](Action::stands_alone).

@@ -61,7 +61,7 @@ impl Hosts<'_> {
     }
 
     /// The mirror with an ID, or the only one that the user is not moving away from.
-    fn one(self, id: Option<&str>) -> Result<Host> {
+    pub(super) fn one(self, id: Option<&str>) -> Result<Host> {
         let mut all = self.all()?;
         all.retain(|host| id.map_or(host.successor.is_none(), |id| host.peer == id.trim()));
         all.pop()
@@ -209,14 +209,18 @@ impl Hosts<'_> {
         ))
     }
 
-    /// Creates a guest code for a browser, and returns it after the URL of the browser app.
-    pub(super) async fn invite_browser(self) -> Result<(String, PairingCode)> {
+    /// The URL of the browser app, and the best mirror that offers one.
+    pub(super) fn with_app(self) -> Result<(String, Host)> {
         let mut all = self.all()?;
         all.sort_by_key(|host| (host.successor.is_some(), host.failure.is_some()));
-        let (app, host) = all
-            .iter()
+        all.into_iter()
             .find_map(|host| Some((host.app()?, host)))
-            .ok_or(HostError::NoApp)?;
+            .ok_or(HostError::NoApp)
+    }
+
+    /// Creates a guest code for a browser, and returns it after the URL of the browser app.
+    pub(super) async fn invite_browser(self) -> Result<(String, PairingCode)> {
+        let (app, host) = self.with_app()?;
         let mut code: PairingCode = self.invite(Some(&host.peer)).await?.code.parse()?;
         code.addresses.retain(|one| one.contains("/tls/ws"));
         Ok((app, code))

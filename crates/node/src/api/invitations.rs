@@ -1,14 +1,19 @@
 //! Invitations to be friends, and the links of groups.
 
 use ourspace_e2ee::invitation::{Invitation, Ticket};
-use ourspace_protocol::{account::Account, link::LinkError, time::rfc3339, tox::Peer};
+use ourspace_protocol::{
+    account::Account,
+    link::LinkError,
+    time::{Millis, rfc3339},
+    tox::Peer,
+};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{Node, Wake};
 use crate::{
     home::ticket_keys,
-    hosting::HostError,
+    hosting::{HostError, guests::CODE_LIFETIME},
     identity::device_key_of,
     messages::{
         ChatError, ChatState, MessageError, contacts,
@@ -122,6 +127,15 @@ impl Invitations<'_> {
 
     /// Turns the node's invite link into an invitation for one friend, or for anyone to join a group.
     pub fn create(self, link: &str, group: Option<Peer>) -> Result<NewInvitation, InvitationError> {
+        self.create_with_lifetime(link, group, tickets::LIFETIME)
+    }
+
+    fn create_with_lifetime(
+        self,
+        link: &str,
+        group: Option<Peer>,
+        lifetime: Millis,
+    ) -> Result<NewInvitation, InvitationError> {
         let own = self.0.account();
         let device = device_key_of(self.0.home()).map_err(FriendError::from)?;
         let chat = group.map(|id| self.0.snapshot()?.chat(id)).transpose()?;
@@ -133,7 +147,7 @@ impl Invitations<'_> {
         }) {
             return Err(ChatError::NotAdmin.into());
         }
-        let expires = self.0.safe_time() + tickets::LIFETIME;
+        let expires = self.0.safe_time() + lifetime;
         let reader = self.0.home().store().read()?;
         let private = reader.private()?;
         let ticket = Ticket::new(
@@ -164,7 +178,11 @@ impl Invitations<'_> {
         group: Option<Peer>,
     ) -> Result<NewInvitation, InvitationError> {
         // The mirror has the user's feed, so the link needs no peers.
-        let mut new = self.create(&format!("ourspace:{}", self.0.account()), group)?;
+        let mut new = self.create_with_lifetime(
+            &format!("ourspace:{}", self.0.account()),
+            group,
+            CODE_LIFETIME,
+        )?;
         let (app, code) = self
             .0
             .hosts()

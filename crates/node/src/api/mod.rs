@@ -49,6 +49,7 @@ mod payment_notices;
 mod payments;
 mod people;
 pub(crate) mod phone_alerts;
+mod phone_link;
 mod phrases;
 mod pins;
 mod podcast;
@@ -81,6 +82,7 @@ pub use self::{
     hosts::Hosts,
     mirror_restore::{MirrorRestore, NodeRunner},
     operator::Operator,
+    phone_link::{PhoneLink, PhoneLinkView, join_by_link},
 };
 pub use crate::identity::vault::VaultState;
 pub use composer::Composer;

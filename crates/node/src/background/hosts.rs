@@ -32,7 +32,8 @@ const MIN_INTERVAL: Duration = Duration::from_secs(1);
 const SYNCING_INTERVAL: Duration = Duration::from_secs(8);
 const RETRY_INTERVAL: Duration = Duration::from_secs(30);
 const REMOVED_INTERVAL: Duration = Duration::from_secs(256);
-const IDLE_INTERVAL: Duration = Duration::from_mins(1);
+const IDLE_INTERVAL: Duration =
+    Duration::from_mins(if ourspace_platform::IN_BROWSER { 5 } else { 1 });
 /// How often a removed mirror is tried before it is forgotten: for about an hour.
 const LEAVE_ATTEMPTS: u32 = 120;
 

@@ -15,11 +15,15 @@ mod website;
 
 use std::{sync::Arc, time::Duration};
 
-use ourspace_platform::task::offload;
+use ourspace_platform::{IN_BROWSER, task::offload};
+use ourspace_protocol::seams::BoxFuture;
 use tokio::{sync::broadcast::Receiver, task::JoinSet, time::sleep};
 use tokio_util::sync::CancellationToken;
 
-use crate::{api::Node, sync::network::NodeEvent};
+use crate::{
+    api::Node,
+    sync::network::{EventBus, NodeEvent},
+};
 
 /// The minimum interval between syncs of friends that no event has caused.
 const FRIEND_INTERVAL: Duration = Duration::from_secs(2);
@@ -107,28 +111,47 @@ impl Node {
                 self.home().changes().started().await;
             }
             match check {
-                BackgroundCheck::Payments => self.watch_payments(events.hear()).await,
-                BackgroundCheck::Names => self.watch_names(events.hear()).await,
                 BackgroundCheck::Friends => self.watch_friends(events.hear()).await,
-                BackgroundCheck::Export => self.watch_export(&stop).await,
                 BackgroundCheck::Account => self.watch_account().await,
-                BackgroundCheck::Backups => self.watch_backups().await,
                 BackgroundCheck::Hosts => self.watch_hosts().await,
-                BackgroundCheck::Alerts
-                    if self
-                        .home()
-                        .is_mirror_only()
-                        .is_ok_and(|is_mirror| is_mirror) =>
-                {
-                    self.watch_hosted().await
-                }
-                BackgroundCheck::Alerts => self.watch_alerts().await,
-                BackgroundCheck::Connections => self.watch_connections().await,
                 BackgroundCheck::Drafts => self.watch_drafts().await,
-                BackgroundCheck::Website => self.watch_website(&stop).await,
+                _ => self.desktop_check(check, events, &stop).await,
             }
         };
         stop.run_until_cancelled(work).await;
+    }
+
+    /// The checks that a browser cannot run. An `async fn` would link their code there too.
+    fn desktop_check<'a>(
+        self: &'a Arc<Self>,
+        check: BackgroundCheck,
+        events: &EventBus,
+        stop: &'a CancellationToken,
+    ) -> BoxFuture<'a, ()> {
+        if IN_BROWSER {
+            return Box::pin(async {});
+        }
+        match check {
+            BackgroundCheck::Payments => Box::pin(self.watch_payments(events.hear())),
+            BackgroundCheck::Names => Box::pin(self.watch_names(events.hear())),
+            BackgroundCheck::Export => Box::pin(self.watch_export(stop)),
+            BackgroundCheck::Backups => Box::pin(self.watch_backups()),
+            BackgroundCheck::Alerts
+                if self
+                    .home()
+                    .is_mirror_only()
+                    .is_ok_and(|is_mirror| is_mirror) =>
+            {
+                Box::pin(self.watch_hosted())
+            }
+            BackgroundCheck::Alerts => Box::pin(self.watch_alerts()),
+            BackgroundCheck::Connections => Box::pin(self.watch_connections()),
+            BackgroundCheck::Website => Box::pin(self.watch_website(stop)),
+            BackgroundCheck::Friends
+            | BackgroundCheck::Account
+            | BackgroundCheck::Hosts
+            | BackgroundCheck::Drafts => Box::pin(async {}),
+        }
     }
 
     /// Events are not debounced here, so that an encrypted post shows as soon as a public one.

@@ -8,7 +8,10 @@ use ourspace_store::StoreError;
 
 use super::view::KeptBackup;
 use crate::{
-    HomeError, account::InitError, identity::IdentityError, reading::read::ReadError,
+    HomeError,
+    account::{InitError, devices::DevicesError},
+    identity::IdentityError,
+    reading::read::ReadError,
     recovery::backup::BackupError,
 };
 
@@ -129,4 +132,24 @@ pub enum HostError {
         "expected the JSON of a browser's push subscription, with an https endpoint and the keys p256dh and auth"
     )]
     Subscription,
+    /// See [`DevicesError`].
+    #[doc(hidden)]
+    #[error(transparent)]
+    Devices(#[from] DevicesError),
+    /// There is no valid code for linking a phone.
+    #[doc(hidden)]
+    #[error(
+        "the code for linking a phone is incomplete, used or expired: get a new one with `ourspace device link`"
+    )]
+    LinkCode,
+    /// The other device has not authorized this one in time.
+    #[doc(hidden)]
+    #[error("the other device has not confirmed the link yet")]
+    LinkUnconfirmed,
+    /// A phone would reveal the IP address of a Tor-only account.
+    #[doc(hidden)]
+    #[error(
+        "the browser app cannot use Tor, so a Tor-only account cannot link a phone: see `ourspace phone on --tor`"
+    )]
+    LinkNeedsTor,
 }

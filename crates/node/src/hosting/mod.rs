@@ -25,6 +25,7 @@ pub(crate) mod feeds;
 pub(crate) mod guests;
 pub(crate) mod handles;
 pub(crate) mod quota;
+pub(crate) mod rendezvous;
 pub(crate) mod server;
 pub(crate) mod status;
 pub(crate) mod takedown;

@@ -17,7 +17,7 @@ use super::{
     backup_files::Backups,
     feeds,
     guests::{self, CODE_LIFETIME},
-    handles, quota,
+    handles, quota, rendezvous,
     user::{MAX_USERS, USERS, User, key, rules_key},
 };
 use crate::{
@@ -273,6 +273,7 @@ fn save(home: &Home, writer: &Writer<'_>, user: &User, now: Millis) -> Result<()
     }
     if user.devices.is_empty() {
         writer.remove_setting(&key(account))?;
+        writer.remove_setting(&rendezvous::key(account))?;
         writer.remove_setting(&alert_queue::cursor_key(account))?;
         writer.private().forget_guest_codes(account)?;
         writer.private().remove_hosted_limits(account)?;

@@ -1,7 +1,7 @@
 //! Messages and contacts as the CLI and the API show them (`spec/schemas`).
 
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
-use ourspace_e2ee::chat::MessageId;
+use ourspace_e2ee::chat::{MessageId, SMALL_FILE};
 use ourspace_protocol::{
     account::Account,
     time::{Millis, rfc3339},
@@ -73,6 +73,15 @@ pub struct FileView {
     pub state: Download,
     /// The bytes so far, while it is sent or received over Tox.
     pub transferred: Option<u64>,
+}
+
+impl FileView {
+    /// Whether it travels only over Tox, which the browser app lacks.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn needs_computer(&self) -> bool {
+        ourspace_platform::IN_BROWSER && self.size > SMALL_FILE
+    }
 }
 
 /// The state of a file on this device.

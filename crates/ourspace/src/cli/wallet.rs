@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// Options for authorization by the wallet.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub(crate) struct WalletArgs {
     #[command(flatten)]
     pub(crate) password: PasswordArgs,

@@ -33,6 +33,7 @@ mod operations;
 mod payments;
 mod people;
 mod personal;
+mod phone_link;
 mod read;
 mod recovery;
 pub(crate) mod schemas;
@@ -163,6 +164,7 @@ fn routes() -> impl Iterator<Item = &'static Route> {
         .chain(drafts::ROUTES)
         .chain(website::ROUTES)
         .chain(recovery::ROUTES)
+        .chain(phone_link::ROUTES)
         .chain(apps::ROUTES)
         .chain(feeds::ROUTES)
         .chain(settings::ROUTES)

@@ -110,6 +110,8 @@ const SHARED: &[Entry] = schemas! {
     /// Output of `ourspace host --json`. The mirrors that this device uses or, on a mirror, its
     /// users.
     "host" as Hosting: hosting::HostingView;
+    /// Output of `ourspace device link --json`. The state of linking a phone.
+    "device-link" as DeviceLink: api::PhoneLinkView;
     /// Output of `ourspace host pair --json`. A new pairing code.
     "host-pair" as HostPair: hosting::HostPairing;
     /// ourspace import --json. What an import did; with --dry-run, what it would do.
@@ -281,6 +283,8 @@ const REQUESTS: &[Entry] = schemas! {
     "friend_confirmation" as FriendConfirmation: super::friends::Confirmation;
     /// What invitations are for.
     "invitation_purpose" as InvitationPurpose: super::invitations::Purpose;
+    /// The phone to authorize.
+    "phone_confirmation" as PhoneConfirmation: super::phone_link::Confirmation;
     /// An invitation from someone else.
     "received_invitation" as ReceivedInvitation: super::invitations::Received;
     /// The recipient of a forwarded message.

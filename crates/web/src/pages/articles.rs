@@ -28,7 +28,6 @@ pub(super) fn router() -> Router<Arc<AppState>> {
             get(list).post(submit).layer(DefaultBodyLimit::disable()),
         )
         .route("/articles/new", get(new))
-        .route("/articles/paste", post(paste))
         .route("/articles/{id}", get(edit).post(change_post))
         .route("/articles/{id}/delete", post(delete))
         .route("/articles/{id}/preview", get(preview))
@@ -303,7 +302,7 @@ fn act(request: &PageRequest, form: &Form, id: ItemId) -> Result<Option<String>,
 }
 
 /// Converts the HTML in the request body to Markdown.
-async fn paste(request: PageRequest, html: String) -> Response {
+pub(super) async fn paste(request: PageRequest, html: String) -> Response {
     request
         .answer(move |_| {
             Ok(ourspace_node::publishing::import::pasted_markdown(&html).into_response())

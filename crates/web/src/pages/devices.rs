@@ -6,14 +6,16 @@ use axum::{Form, extract::Query, response::Response};
 use ourspace_media::Qr;
 use ourspace_node::{
     Home,
-    account::devices::{self, Consent, DeviceApproval, DeviceState, DeviceView, Keep},
+    account::devices::{
+        self, Consent, DeviceApproval, DeviceState, DeviceView, DevicesError, Keep,
+    },
 };
 use ourspace_protocol::{
     account::Account, eip712::TypedData, grant::SignedGrant, time::Millis, verify::Verified,
 };
 use ourspace_wallet::{
     fingerprint::fingerprint,
-    join::{REQUEST_PREFIX, Request},
+    join::{ANSWER_PREFIX, REQUEST_PREFIX, Request},
 };
 use serde::Deserialize;
 use serde_json::Value;
@@ -48,7 +50,8 @@ impl What {
 struct Page {
     shell: Shell,
     devices: Vec<DeviceView>,
-    /// A new device's link code, if already scanned.
+    can_link: bool,
+    /// A link code or a confirmation code, if already scanned.
     code: String,
 }
 
@@ -59,8 +62,14 @@ pub(super) struct Read {
     code: String,
 }
 
-/// The URL that handles `code`, or `None` if it is not a link code.
+/// The URL that handles `code`, or `None` if it is neither a link code nor a confirmation code.
 pub(super) fn address(code: &str) -> Option<String> {
+    if code.starts_with(ANSWER_PREFIX) {
+        return Some(format!(
+            "/devices?code={}",
+            String::from_iter(url::form_urlencoded::byte_serialize(code.as_bytes()))
+        ));
+    }
     is_code(code).then(|| format!("/devices?code={}", code.to_ascii_lowercase()))
 }
 
@@ -96,6 +105,7 @@ pub(super) async fn devices(request: PageRequest, Query(read): Query<Read>) -> R
                 shell: request.shell(&view, "settings", request.words.t("devices"))?,
                 devices: devices::list(request.home(), view.now)?,
                 code: read.code,
+                can_link: request.node().phone_link().is_available(),
             })
         })
         .await
@@ -150,6 +160,27 @@ struct ConsentPage {
     has_key: bool,
 }
 
+/// A new grant for this device, after another has renewed it or revoked a third.
+#[derive(Deserialize)]
+pub(super) struct Confirmation {
+    answer: String,
+}
+
+pub(super) async fn confirm(request: PageRequest, Form(sent): Form<Confirmation>) -> Response {
+    request
+        .answer(move |request| {
+            match request
+                .node()
+                .publish_with(|home, now| devices::join(home, sent.answer.trim(), None, now))
+            {
+                Ok(_) => Ok(go("/devices")),
+                Err(DevicesError::Join(_)) => Err(PageError::known("join-answer-wrong")),
+                Err(error) => Err(error.into()),
+            }
+        })
+        .await
+}
+
 /// Shows what is going to be signed.
 pub(super) async fn ask(request: PageRequest, Form(form): Form<Fields>) -> Response {
     request
@@ -193,7 +224,7 @@ pub(super) async fn ask(request: PageRequest, Form(form): Form<Fields>) -> Respo
 /// Builds the signing requests for a browser wallet, unless the account key is local.
 fn elsewhere<D>(
     request: &PageRequest,
-    draft: impl FnOnce() -> Result<D, devices::DevicesError>,
+    draft: impl FnOnce() -> Result<D, DevicesError>,
     typed: impl FnOnce(D) -> Vec<(Value, String)>,
 ) -> Result<Option<(String, String)>, PageError> {
     match request.home().keystore_path().exists() || !crate::ON_DESKTOP {
@@ -259,6 +290,11 @@ pub(super) async fn consent(request: PageRequest, Form(given): Form<Given>) -> R
             let granted = request
                 .node()
                 .publish_with(|home, now| done(home, now, &given.form, consent))?;
+            if given.form.what == What::Add
+                && request.node().phone_link().is_for(given.form.device()?)?
+            {
+                return Ok(go(super::phone_link::PATH));
+            }
             let this = devices::list(request.home(), request.node().now())?;
             let this = this
                 .iter()

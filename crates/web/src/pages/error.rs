@@ -197,6 +197,8 @@ known!(
         HostError::WhichBackup(_) => Some("return-mirror-which"),
         HostError::VaultOff => Some("host-backup-vault"),
         HostError::OrphanedBackup => Some("host-backup-orphan"),
+        HostError::LinkCode => Some("link-invalid"),
+        HostError::LinkUnconfirmed => Some("link-unconfirmed"),
         HostError::NoFile => Some("host-no-file"),
         HostError::Topic => Some("ntfy-invalid"),
         _ => None,

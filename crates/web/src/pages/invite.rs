@@ -121,6 +121,9 @@ pub(super) async fn open(request: PageRequest, Query(Opened { link }): Query<Ope
 }
 
 pub(super) fn show_link(request: &PageRequest, link: &str) -> Result<Response, PageError> {
+    if link.starts_with(ourspace_protocol::host::link::PREFIX) {
+        return Err(PageError::known("link-has-account"));
+    }
     if let Some(path) = super::invitation::path(link)? {
         return Ok(go(&path));
     }

@@ -55,6 +55,7 @@ mod payment_errors;
 mod payments;
 mod people;
 mod phone;
+mod phone_link;
 mod phrase_check;
 mod phrases;
 mod preview;
@@ -186,6 +187,7 @@ fn desktop_only() -> Router<Arc<AppState>> {
         .merge(website::router())
         .merge(apps::router())
         .merge(authorize::router())
+        .route("/articles/paste", post(articles::paste))
         .route("/look", get(demo::enter).post(demo::look))
         .route("/backup", post(backup::backup))
         .route("/settings/password", post(password::change))
@@ -247,6 +249,11 @@ fn settings_and_access() -> Router<Arc<AppState>> {
         .route("/settings/mirror/change", post(hosts::change))
         .merge(phrases::router())
         .route("/devices/ask", post(devices::ask))
+        .route(
+            phone_link::PATH,
+            get(phone_link::offer).post(phone_link::create),
+        )
+        .route("/devices/confirmation", post(devices::confirm))
         .route("/devices/approval", post(devices::approve))
 }
 
@@ -316,7 +323,15 @@ fn friends_and_groups() -> Router<Arc<AppState>> {
 /// Redirects the setup pages to the app, since the account already exists.
 fn begun() -> Router<Arc<AppState>> {
     let pages = [
-        "/new", "/words", "/check", "/sign-in", "/wallet", "/return", "/join", "/finish",
+        "/new",
+        "/words",
+        "/check",
+        "/sign-in",
+        "/wallet",
+        "/return",
+        "/join",
+        "/join/link",
+        "/finish",
     ];
     let leads = |router: Router<_>, page| router.route(page, get(|| async { request::go("/") }));
     pages.into_iter().fold(Router::new(), leads)

@@ -228,6 +228,15 @@ pub(super) async fn retry(request: PageRequest, Form(sent): Form<Retry>) -> Resp
         .await
 }
 
+/// The browser app can read no website, and so resolves no name.
+pub(super) fn check_reachable(target: &FollowTarget) -> Result<(), PageError> {
+    match crate::ON_DESKTOP || matches!(target, FollowTarget::Account(_) | FollowTarget::Invite(_))
+    {
+        true => Ok(()),
+        false => Err(PageError::known("people-needs-link")),
+    }
+}
+
 /// Follows or opens the target, or searches for an email address or phone number.
 pub(super) async fn follow(request: PageRequest, Form(sent): Form<Whom>) -> Response {
     request
@@ -259,6 +268,7 @@ pub(super) async fn follow(request: PageRequest, Form(sent): Form<Whom>) -> Resp
                 }
                 target => target?,
             };
+            check_reachable(&target)?;
             let account = match sent.look {
                 Some(_) => request
                     .node()

@@ -23,6 +23,7 @@ struct Page {
     phone: PhoneView,
     alerts: AlertsView,
     tor_only: bool,
+    can_link: bool,
     now: Millis,
     tor_status: Option<String>,
     /// The login of the browser that shows the page.
@@ -147,6 +148,7 @@ fn render(
         .into_iter()
         .map(|link| Qr::of(&link.url).map(|code| (link, code.svg())));
     html(&Page {
+        can_link: request.node().phone_link().is_available(),
         shell: request.shell(&request.view(&snapshot)?, "settings", words.t("phone"))?,
         now: request.node().now(),
         tor_only: snapshot.is_tor_only()?,

@@ -24,7 +24,7 @@ use ourspace_node::{
     recovery::{backup, guardians},
 };
 use ourspace_platform::task::spawn_blocking;
-use ourspace_protocol::time::Millis;
+use ourspace_protocol::{host::link, time::Millis};
 use ourspace_wallet::{Mnemonic, fingerprint::fingerprint, keystore, mnemonic::Length};
 use serde::Deserialize;
 
@@ -33,7 +33,7 @@ use super::{
         Beginning, Draft, Newcomer, error_text, note_return, page, refused, wants_tor_only,
     },
     error::PageError,
-    files,
+    files, phone_link,
     request::{PART_HEADER, broken, go, lead},
     restore_mirror, scan,
     upload::Form,
@@ -100,6 +100,7 @@ pub(super) fn router() -> Router<Arc<Beginning>> {
         )
         .route("/return/recover", post(take_successor).layer(files()))
         .route("/join", get(join).post(take_answer))
+        .route("/join/link", get(phone_link::form).post(phone_link::join))
         .route("/join/scan", post(scan_answer).layer(files()))
         .route("/finish", get(unfinished).post(finish))
 }
@@ -322,10 +323,20 @@ async fn join(
     Query(Read { answer }): Query<Read>,
     headers: HeaderMap,
 ) -> Response {
+    if answer.contains(link::PREFIX) {
+        return open_link(&answer);
+    }
     match Join::new(&beginning, Locale::wanted(&headers), None).await {
         Ok(shown) => page(&Join { answer, ..shown }),
         Err(why) => refused(&Return::new(&headers, "device", Some(why))),
     }
+}
+
+fn open_link(link: &str) -> Response {
+    go(&format!(
+        "/join/link?link={}",
+        String::from_iter(url::form_urlencoded::byte_serialize(link.as_bytes()))
+    ))
 }
 
 /// Scans the confirmation code from a photo of the other device's screen. Live camera frames
@@ -363,6 +374,9 @@ async fn take_answer(
     headers: HeaderMap,
     Fields(sent): Fields<Answer>,
 ) -> Response {
+    if sent.answer.contains(link::PREFIX) {
+        return open_link(&sent.answer);
+    }
     let joining = Arc::clone(&beginning);
     let words = Locale::wanted(&headers);
     let why = move |error| match error {

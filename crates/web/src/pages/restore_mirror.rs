@@ -111,5 +111,8 @@ async fn run(
     if let Err(HostError::WhichBackup(all)) = &result {
         choices.get_or_init(|| all.clone());
     }
-    Ok(result.map(drop)?)
+    match result {
+        Err(HostError::Unreachable) => Err(PageError::known("setup-unreachable")),
+        result => Ok(result.map(drop)?),
+    }
 }

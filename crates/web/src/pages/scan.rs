@@ -40,9 +40,11 @@ pub(super) async fn scan(request: PageRequest, body: Multipart) -> Response {
             if let Some(address) = devices::address(&text) {
                 return Ok(request.lead(&address));
             }
+            let target = text.parse()?;
+            super::people::check_reachable(&target)?;
             let account = request
                 .node()
-                .follow(&text.parse()?, &FollowOptions::default())?
+                .follow(&target, &FollowOptions::default())?
                 .account;
             Ok(request.lead(&format!("/at/{account}")))
         })

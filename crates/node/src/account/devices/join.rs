@@ -2,7 +2,7 @@
 //! confirmation code.
 
 use ourspace_protocol::{account::Account, grant::SignedGrant, time::Millis, verify::Verified};
-use ourspace_store::StoreError;
+use ourspace_store::{StoreError, Writer};
 use ourspace_wallet::{
     device,
     join::{ANSWER_PREFIX, Request, decode_answer, encode_answer},
@@ -100,6 +100,17 @@ pub fn join(
     expected: Option<Account>,
     now: Millis,
 ) -> Result<Joined, DevicesError> {
+    join_with(home, answer, expected, now, |_| Ok(()))
+}
+
+/// [`join`], with a further change in its transaction.
+pub(crate) fn join_with(
+    home: &Home,
+    answer: &str,
+    expected: Option<Account>,
+    now: Millis,
+    also: impl FnOnce(&Writer<'_>) -> Result<(), StoreError>,
+) -> Result<Joined, DevicesError> {
     let device = device::load(&home.device_path()).map_err(InitError::from)?;
     let ordinary = of_tor_only(answer);
     let answer = ordinary.as_deref().unwrap_or(answer);
@@ -150,6 +161,7 @@ pub fn join(
             device_trust::note_joined(writer, granted.issued_at)?;
         }
         forget(writer, granted.device)?;
+        also(writer)?;
         writer.remove_setting(JOINING)
     })?;
     Ok(Joined { grant, new })

@@ -35,6 +35,7 @@ use crate::{
 };
 
 pub use crate::identity::device_trust::DeviceApproval;
+pub(crate) use join::join_with;
 pub use join::{Joined, ask_no_more, ask_to_join, confirmation_code, join};
 pub(crate) use revoke::sign_record;
 pub use revoke::{Keep, Revocation, draft_revocation, may_revoke, revoke};

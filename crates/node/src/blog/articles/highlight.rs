@@ -45,6 +45,10 @@ fn class(token: &str) -> Option<&'static str> {
 
 /// Code as escaped HTML with a `span` around each token.
 pub(super) fn highlight(language: &str, code: &str) -> Option<String> {
+    // Its regular expressions would be a twentieth of the download.
+    if ourspace_platform::IN_BROWSER {
+        return None;
+    }
     // The highlighter expands tabs and counts columns, so it sees one ASCII character for each of ours.
     let narrow = |c: char| match c {
         ' '..='~' => c,

@@ -54,6 +54,10 @@ impl Feeds {
 
     /// Polls the feeds that are due and not busy. Returns the time of the next poll.
     pub(super) fn start_due(&self, parts: &Adapters, now: Millis) -> Option<Millis> {
+        // A page may not read other sites.
+        if ourspace_platform::IN_BROWSER {
+            return None;
+        }
         let due = webfeeds::due(&parts.home, now).unwrap_or_else(|error| {
             tracing::warn!(%error, "could not check which web feeds are due");
             Vec::new()

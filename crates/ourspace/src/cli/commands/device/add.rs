@@ -6,9 +6,11 @@ use std::{
     process::ExitCode,
 };
 
+use anyhow::Context as _;
 use clap::Args;
 use ourspace_media::Qr;
 use ourspace_node::{Home, account::devices, identity::Identity};
+use ourspace_platform::task::block_on;
 use ourspace_protocol::{account::Account, grant::Grant, time::rfc3339};
 use ourspace_wallet::{fingerprint::fingerprint, join::Request as JoinRequest};
 use schemars::JsonSchema;
@@ -24,7 +26,7 @@ use crate::{
     failure::Failure,
 };
 
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 #[command(after_help = "Examples:
   ourspace device add ourspace-join:AbCd…
   ourspace device add ourspace-join:AbCd… --qr confirmation.png
@@ -33,7 +35,7 @@ use crate::{
 Check that both devices show the same six verification words. This command then prints a
 confirmation code. Enter it on the new device with `ourspace device join --answer CODE`.")]
 pub(super) struct AddArguments {
-    /// Link code shown on the new device
+    /// Link code shown on the new device, or the address from `device link --status`
     code: String,
     #[command(flatten)]
     wallet: WalletArgs,
@@ -81,14 +83,30 @@ pub(crate) struct Answer {
     request: Option<Request>,
 }
 
+impl AddArguments {
+    pub(super) fn of(phone: Account) -> Self {
+        Self {
+            code: phone.to_string(),
+            ..Self::default()
+        }
+    }
+}
+
 /// Authorizes a new device.
 pub(super) fn add(arguments: &AddArguments, context: &Context) -> Outcome {
-    let request = JoinRequest::decode(&arguments.code)?;
+    let (device, delivery) = match arguments.code.parse() {
+        Ok(phone) if context.read_only_node()?.phone_link().is_for(phone)? => {
+            (phone, Delivery::Mirror)
+        }
+        _ => (
+            JoinRequest::decode(&arguments.code)?.device(),
+            Delivery::ByHand,
+        ),
+    };
     if let Some(path) = &arguments.qr {
         qr::check(path)?;
     }
     let home = context.open()?;
-    let device = request.device();
     if !arguments.yes && !arguments.wallet.signed() {
         if !context.can_ask() {
             return Err(Failure::usage(format!(
@@ -110,6 +128,7 @@ pub(super) fn add(arguments: &AddArguments, context: &Context) -> Outcome {
         context,
         wallet: &arguments.wallet,
         qr: arguments.qr.as_ref(),
+        delivery,
     };
     granting.run(device, false, "device add CODE")
 }
@@ -131,11 +150,20 @@ pub(super) fn renew(arguments: &RenewArguments, context: &Context) -> Outcome {
         context,
         wallet: &arguments.wallet,
         qr: arguments.qr.as_ref(),
+        delivery: Delivery::ByHand,
     };
     granting.run(device, true, &format!("device renew {device}"))
 }
 
+/// How another device gets its grant.
+#[derive(PartialEq)]
+enum Delivery {
+    ByHand,
+    Mirror,
+}
+
 struct Granting<'g> {
+    delivery: Delivery,
     home: &'g Home,
     context: &'g Context,
     wallet: &'g WalletArgs,
@@ -171,7 +199,9 @@ impl Granting<'_> {
             grant.device,
             rfc3339(grant.expires_at)
         );
-        if !this {
+        if self.delivery == Delivery::Mirror {
+            block_on(self.context.read_only_node()?.phone_link().sync()).context("the phone is authorized, but does not know it yet; run `ourspace device link --status` to try again")?;
+        } else if !this {
             if let Some(path) = self.qr {
                 qr::write(&Qr::of(&answer)?, path)?;
             }

@@ -2,6 +2,7 @@
 
 pub(super) mod add;
 pub(super) mod join;
+mod link;
 pub(super) mod revoke;
 
 use std::{fmt::Write as _, process::ExitCode};
@@ -16,6 +17,7 @@ use crate::{cli::context::Context, failure::Failure};
 const ABOUT: &str = "\
 Examples:
   ourspace device list
+  ourspace device link                 shows a QR code for your phone
   ourspace device join                 on the new device: shows a link code
   ourspace device add ourspace-join:…  on your existing device: authorizes it
   ourspace device renew
@@ -43,6 +45,8 @@ The current device is marked. Devices that this node has not seen yet are not li
     List,
     /// Authorize a new device using its link code
     Add(add::AddArguments),
+    /// Link a phone by showing a QR code
+    Link(link::Arguments),
     /// Renew a device authorization for another year
     Renew(add::RenewArguments),
     /// Revoke a device authorization
@@ -76,6 +80,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             list(context)
         }
         Command::Add(arguments) => add::add(arguments, context),
+        Command::Link(arguments) => link::run(arguments, context),
         Command::Renew(arguments) => add::renew(arguments, context),
         Command::Revoke(arguments) => revoke::run(arguments, context),
         Command::Join(arguments) => join::run(arguments, context),
