@@ -29,7 +29,16 @@ const ASSETS: [&str; 5] = [
     "mark.svg",
     "push-worker.js",
 ];
-const EXPORTS: [&str; 4] = ["complete", "sleep", "start", "turn"];
+const NODE_EXPORTS: [&str; 4] = [
+    "ourspace_complete",
+    "ourspace_sleep",
+    "ourspace_start",
+    "ourspace_turn",
+];
+const DECODER_EXPORTS: [&str; 2] = ["BrotliDecoderDecompress", "malloc"];
+/// Writes the size as four little-endian bytes, and then the Brotli stream.
+const COMPRESS: &str = "import brotli, sys; data = sys.stdin.buffer.read(); \
+    sys.stdout.buffer.write(len(data).to_bytes(4, 'little') + brotli.compress(data, lgwin=24))";
 const ENVIRONMENT: [(&str, &str); 7] = [
     ("RUSTC_BOOTSTRAP", "1"),
     // Tokio otherwise refuses the features that axum turns on, although nothing here uses them.
@@ -41,9 +50,11 @@ const ENVIRONMENT: [(&str, &str); 7] = [
     ("CARGO_PROFILE_WEBAPP_TRIM_PATHS", "all"),
     ("CC_wasm32_wasip1", "wasi-cc"),
     ("AR_wasm32_wasip1", "cargo-zigbuild zig ar --"),
+    // secp256k1 would emulate 128-bit multiplication, and zstd would inline much.
     (
         "CFLAGS_wasm32_wasip1",
-        "-g0 -DNDEBUG -fno-sanitize=all -U_REENTRANT -no-pthread",
+        "-g0 -DNDEBUG -fno-sanitize=all -U_REENTRANT -no-pthread -DUSE_FORCE_WIDEMUL_INT64 \
+         -DZSTD_NO_INLINE -DHUF_FORCE_DECOMPRESS_X1 -DZSTD_FORCE_DECOMPRESS_SEQUENCES_SHORT",
     ),
 ];
 
@@ -57,7 +68,8 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
 /// Builds the bundle, prints its hash, and returns its folder.
 pub(crate) fn build() -> Result<PathBuf> {
     let out = run::target_dir()?.join("webapp");
-    let module = compile()?;
+    let decoder = compile("brotli-decompressor", &DECODER_EXPORTS)?;
+    let module = compile("ourspace-webapp", &NODE_EXPORTS)?;
     if out.exists() {
         fs::remove_dir_all(&out)?;
     }
@@ -72,7 +84,14 @@ pub(crate) fn build() -> Result<PathBuf> {
     succeed(
         command("gzip")
             .arg("-9nc")
-            .arg(module)
+            .arg(decoder)
+            .stdout(fs::File::create(out.join("brotli.bin"))?),
+    )?;
+    succeed(
+        command("python3")
+            .env("PATH", cross::path_with_zig()?)
+            .args(["-c", COMPRESS])
+            .stdin(fs::File::open(module)?)
             .stdout(fs::File::create(out.join("node.bin"))?),
     )?;
     let (sums, version) = write_manifest(&out)?;
@@ -111,7 +130,8 @@ pub(crate) fn test() -> Result<()> {
     ))
 }
 
-fn compile() -> Result<PathBuf> {
+/// Builds a package as a WebAssembly module.
+fn compile(package: &str, exports: &[&str]) -> Result<PathBuf> {
     // In the usual folder, these settings would make Cargo rebuild the native program's dependencies.
     let folder = run::target_dir()?.join("webapp-build");
     let mut path = cross::path_with_zig()?;
@@ -120,11 +140,13 @@ fn compile() -> Result<PathBuf> {
     cross::install_std_source(&cross::rustlib()?, TARGET)?;
     let mut cargo = run::cargo();
     cargo
-        .args(
-            "rustc --locked -p ourspace-webapp --crate-type staticlib --profile webapp".split(' '),
-        )
+        .args("rustc --locked --lib --crate-type staticlib --profile webapp".split(' '))
         .args([
+            "--manifest-path=crates/webapp/Cargo.toml",
+            "-p",
+            package,
             "-Zbuild-std=std,panic_abort",
+            "-Zbuild-std-features=optimize_for_size",
             "-Ztrim-paths",
             "--target",
             TARGET,
@@ -135,12 +157,12 @@ fn compile() -> Result<PathBuf> {
             .env("PATH", &path)
             .env("CARGO_TARGET_DIR", &folder),
     )?;
-    let module = folder.join("node.wasm");
+    let module = folder.join(format!("{package}.wasm"));
     let mut linker = command("python-zig");
     linker.env("PATH", path)
         .args("cc -target wasm32-wasi -mcpu=baseline+bulk_memory -mexec-model=reactor -O2 -s -Wl,-z,stack-size=4194304".split(' '))
-        .args(EXPORTS.map(|name| format!("-Wl,--export=ourspace_{name}")))
-        .arg(folder.join(TARGET).join("webapp/libourspace_webapp.a"));
+        .args(exports.iter().map(|name| format!("-Wl,--export={name}")))
+        .arg(folder.join(TARGET).join(format!("webapp/lib{}.a", package.replace('-', "_"))));
     succeed(linker.arg("-o").arg(&module))?;
     Ok(module)
 }

@@ -38,6 +38,7 @@ fn the_node_updates_a_folder_after_each_post() {
     assert!(!site.exists());
     let status = node.shell.run(&["status"]);
     assert!(status.ok().contains("is missing"), "{}", status.out);
+    assert!(node.shell.run(&["doctor"]).out.contains("is missing"));
 
     let guest = Guest::enter(&node.app);
     let program = Program::new(&guest, &[("name", "test"), ("writes", "1")]);

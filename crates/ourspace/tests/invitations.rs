@@ -42,6 +42,7 @@ fn an_invitation_makes_one_friend_who_is_never_online_with_the_inviter() {
     ada.shell.run(&["profile", "--name", "Ada"]).ok();
     follower.follow(&ada.account, &ada);
     catches_up(&follower, &ada, "one");
+    follower.wait_for_feed(&ada);
     let link = &create(&ada.shell, &[]);
     ada.stop();
     assert_eq!(
@@ -59,6 +60,7 @@ fn an_invitation_makes_one_friend_who_is_never_online_with_the_inviter() {
     until("the answer", || friendship(&ada, &bea) == "friends");
     ada.post(&["--audience", "friends", "secret"]);
     catches_up(&follower, &ada, "two");
+    follower.wait_for_feed(&ada);
     ada.stop();
     bea.start();
     bea.dial(&follower);

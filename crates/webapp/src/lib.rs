@@ -63,21 +63,22 @@ async fn run() -> Result<()> {
     // It first runs when there are pages to serve.
     let server = tokio::spawn(http::serve(app.router(), key));
     disk::make_room(path, Need::Open);
-    match Home::open_reader(path).map(drop) {
+    let home = match Home::open_resident(path) {
         Err(HomeError::NoAccount(_) | HomeError::Store(StoreError::Absent(_))) => {
             let runner = |path: &Path| {
-                let running =
-                    Running::start(path).map_err(|error| HostError::Other(error.describe()))?;
+                let running = Running::start(Home::open_resident(path)?)
+                    .map_err(|error| HostError::Other(error.describe()))?;
                 let node = Arc::clone(&running.node);
                 Ok((Box::new(running) as Box<dyn Send>, node))
             };
             app.begin_with(path.to_owned(), now, Some(Arc::new(runner)))
                 .recv()
                 .await;
+            Home::open_resident(path)?
         }
         opened => opened?,
-    }
-    let running = Running::start(path)?;
+    };
+    let running = Running::start(home)?;
     running.node.erase_unprotected_key()?;
     let site = Site::new(Arc::clone(running.node.home()), Arc::clone(&running.served))?;
     app.serve_shared(Arc::new(site), Arc::clone(&running.node));

@@ -1,6 +1,6 @@
 //! Assembles a node whose only link is a WebSocket, and starts its services.
 
-use std::{path::Path, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use ourspace_node::{
     Home,
@@ -41,8 +41,8 @@ pub(crate) struct Running {
 }
 
 impl Running {
-    pub(crate) fn start(path: &Path) -> Result<Self> {
-        let home = Arc::new(Home::open_resident(path)?);
+    pub(crate) fn start(home: Home) -> Result<Self> {
+        let home = Arc::new(home);
         home.changes().set_monitored();
         let served = Arc::new(Served::new(Arc::clone(&home))?);
         let (daemon, loops, resolver) = assemble(&home, &served)?;

@@ -1,6 +1,6 @@
 // What the node reads from and writes to: the pages' requests, and WebSockets.
 
-const CHUNK_BYTES = 256 * 1024;
+const CHUNK_BYTES = 1024 * 1024;
 const CONNECT_TIMEOUT_MS = 15_000;
 
 /** An unbounded queue with one reader. @template Item */
@@ -28,15 +28,16 @@ export class Exchange {
   #body;
   #offset = 0;
 
-  /** @param {MessagePort} port @param {ArrayBuffer} body */
+  /** @param {MessagePort} port @param {Blob} [body] */
   constructor(port, body) {
     this.port = port;
-    this.#body = new Uint8Array(body);
+    this.#body = body;
     port.onmessage = ({ data }) => this.#demand.push(data);
   }
 
-  read() {
-    return this.#body.subarray(this.#offset, (this.#offset += CHUNK_BYTES));
+  async read() {
+    if (!this.#body || this.#offset >= this.#body.size) return new Uint8Array();
+    return new Uint8Array(await this.#body.slice(this.#offset, (this.#offset += CHUNK_BYTES)).arrayBuffer());
   }
 
   /** @param {Uint8Array<ArrayBuffer>} chunk */

@@ -32,7 +32,7 @@ async function activate() {
   await serviceWorker.clients.claim();
 }
 
-/** A file of the bundle. The hashes keep a half-finished upload from mixing two versions. @param {string} name */
+/** A file of the bundle. The hashes keep a half-finished upload from mixing two versions. @param {string} name @returns {Promise<Response>} */
 async function bundled(name) {
   const cache = await caches.open(CACHE_PREFIX + VERSION);
   const cached = await cache.match(name);
@@ -40,10 +40,24 @@ async function bundled(name) {
   const digest = FILES[name].replace(/../g, (hex) => String.fromCharCode(parseInt(hex, 16)));
   const download = await fetch(name, { cache: "no-cache", integrity: `sha256-${btoa(digest)}` });
   // Not every host compresses WebAssembly, so the build does.
-  const isModule = name === "node.bin";
-  const body = isModule ? download.body?.pipeThrough(new DecompressionStream("gzip")) : download.body;
-  await cache.put(name, new Response(body, { headers: { "Content-Type": isModule ? "application/wasm" : (download.headers.get("Content-Type") ?? "") } }));
-  return cache.match(name);
+  const body = name === "node.bin" ? await decompress(download) : name === "brotli.bin" ? download.body?.pipeThrough(new DecompressionStream("gzip")) : download.body;
+  await cache.put(name, new Response(body, { headers: { "Content-Type": name.endsWith(".bin") ? "application/wasm" : (download.headers.get("Content-Type") ?? "") } }));
+  return /** @type {Promise<Response>} */ (cache.match(name));
+}
+
+/** Decodes a size and a Brotli stream, which Chrome's `DecompressionStream` cannot. @param {Response} download */
+async function decompress(download) {
+  const packed = new Uint8Array(await download.arrayBuffer());
+  const module = await WebAssembly.compileStreaming(bundled("brotli.bin"));
+  // It makes system calls only to report a panic.
+  const calls = Object.fromEntries(WebAssembly.Module.imports(module).map(({ name }) => [name, () => 0]));
+  const { memory, malloc, BrotliDecoderDecompress } = /** @type {any} */ ((await WebAssembly.instantiate(module, { wasi_snapshot_preview1: calls })).exports);
+  const size = new DataView(packed.buffer).getUint32(0, true);
+  const input = malloc(packed.length);
+  const output = malloc(size);
+  new Uint8Array(memory.buffer, input).set(packed);
+  if (BrotliDecoderDecompress(packed.length - 4, input + 4, input, output) !== 1) throw new Error("could not decompress the node");
+  return new Uint8Array(memory.buffer, output, size);
 }
 
 /** @param {Request} request */
@@ -90,7 +104,8 @@ async function respond(request, path) {
 async function forward(request, path) {
   const headers = [...request.headers].filter(([name]) => !["origin", "referer", "accept-encoding", "accept-language"].includes(name));
   headers.push(["sec-fetch-mode", request.mode], ["accept-language", navigator.languages.join()], ["referer", request.referrer.replace(`${PAGES}/`, "/")]);
-  const message = { method: request.method, path, headers, body: await request.arrayBuffer() };
+  // As a blob, a video stays on disk.
+  const message = { method: request.method, path, headers, body: request.method === "GET" ? undefined : await request.blob() };
   /** @type {(ServiceWorker & {frameType: string})[]} */
   const clients = await serviceWorker.clients.matchAll({ type: "window" });
   const offers = clients.filter((client) => client.frameType !== "nested").map((client) => {

@@ -67,6 +67,7 @@ test('a phone that is linked by command and photo outlasts the revocation of ano
   await phone.open((await ada.run('device', 'link', '--qr', photo)).link.split('#')[0])
   await phone.go('/join')
   await phone.app.locator('[type=file]').setInputFiles(photo)
+  await phone.app.locator('[data-scan] button').first().click()
   await phone.app.locator('[action$="/join/link"] button').click({ noWaitAfter: true })
   const device = await until('the scan', async () => (await ada.run('device', 'link', '--status')).device)
   // The browser closes before the user has confirmed.

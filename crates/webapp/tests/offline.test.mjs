@@ -19,6 +19,7 @@ test('it posts and searches without a network, and the native program verifies i
   await phone.post('Waves', { file: sample('a.mp4', '640x480', 100), audience: 'friends' })
   await phone.app.locator('.post video').evaluate((video) => Object.assign(video, { muted: true, currentTime: 3 }).play())
   await phone.post('Type href="/x"')
+  await phone.post('Hello @example.org and @ada.eth')
   await phone.go('/search?q=lake')
   await phone.app.locator('.post').waitFor()
   const { computer } = await phone.extract()

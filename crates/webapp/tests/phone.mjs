@@ -61,6 +61,16 @@ export class Phone {
     this.context = undefined
   }
 
+  renderers() {
+    const pgrep = (...words) => `${execFileSync('pgrep', words)}`.trim().split('\n')
+    return pgrep('-g', ...pgrep('-of', this.profile), '-f', 'type=renderer')
+  }
+
+  // The anonymous memory of the process that runs the pages and both workers.
+  megabytes() {
+    return Math.round(Math.max(...this.renderers().map((id) => readFileSync(`/proc/${id}/status`, 'utf8').match(/RssAnon:\s*(\d+)/)[1])) * 0.001024)
+  }
+
   // SIGKILL for all of the browser's processes.
   async kill() {
     const first = Number(spawnSync('pgrep', ['-of', this.profile]).stdout)

@@ -90,7 +90,7 @@ pub(super) fn zig() -> Result<Part> {
     const PINS: &str = "requirements-zig.txt";
     Part::new(
         "zig",
-        "Zig and cargo-zigbuild",
+        "Zig, cargo-zigbuild and Brotli",
         "100 MB download",
         &[PINS],
         |folder| environment(folder, "venv", PINS),

@@ -48,6 +48,9 @@ impl Node {
     }
 
     pub(super) fn best_client(&self, network: Network) -> Result<Client<'_>, ForeignError> {
+        if ourspace_platform::IN_BROWSER {
+            return Err(Offline.into());
+        }
         self.signed_in_client(network)
             .or_else(|_| self.anonymous_client(network))
     }

@@ -109,6 +109,9 @@ impl Node {
         wait: Duration,
         job: impl FnOnce(&Self) -> Result<(), ForeignError> + Send + 'static,
     ) -> bool {
+        if ourspace_platform::IN_BROWSER {
+            return false;
+        }
         let node = Arc::clone(self);
         let owned = name.to_owned();
         let run = move || {

@@ -17,7 +17,10 @@ use crate::{
     payments::names::{LookupError, cache},
     people::preview::Depth,
     reading::read::{self, ReadError},
-    sync::webfeeds::{self, handles},
+    sync::{
+        services::Offline,
+        webfeeds::{self, handles},
+    },
 };
 
 /// The setting with imported Mastodon handles that are still followed through RSS.
@@ -40,7 +43,7 @@ impl Node {
         text: &str,
         options: &FollowOptions,
     ) -> Result<Option<Account>, ForeignError> {
-        let Some(handle) = Handle::parse(text) else {
+        let Some(handle) = Handle::parse(text).filter(|_| !ourspace_platform::IN_BROWSER) else {
             return Ok(None);
         };
         if let Some(account) = self.snapshot()?.followed_foreign(text)? {
@@ -124,6 +127,9 @@ impl Node {
         &self,
         account: Account,
     ) -> Result<(Client<'_>, ForeignPerson), ForeignError> {
+        if ourspace_platform::IN_BROWSER {
+            return Err(Offline.into());
+        }
         let person = self
             .home()
             .store()

@@ -188,6 +188,11 @@ impl Node {
     /// The accounts that a text mentions by name. The names are looked up in parallel.
     pub(super) fn mentioned_by_name(&self, text: &str) -> Vec<Account> {
         let names = mentioned_names(text).into_iter().take(MAX_MENTIONS);
+        if ourspace_platform::IN_BROWSER {
+            return names
+                .filter_map(|name| self.account_of(&Who::Name(name)).ok())
+                .collect();
+        }
         std::thread::scope(|scope| {
             let lookups: Vec<_> = names
                 .map(|name| scope.spawn(move || self.account_of(&Who::Name(name)).ok()))

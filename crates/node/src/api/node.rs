@@ -123,6 +123,10 @@ impl Node {
     }
 
     pub(crate) fn online(&self) -> Result<Online<'_>, Offline> {
+        // Known at compile time, so that the browser app links none of the callers' network code.
+        if ourspace_platform::IN_BROWSER {
+            return Err(Offline);
+        }
         Ok(Online {
             home: &self.home,
             services: self.daemon.services().ok_or(Offline)?,

@@ -1,7 +1,7 @@
 //! Scans HTML without building a DOM, and turns it into plain text.
 
 use percent_encoding::percent_decode_str;
-use quick_xml::escape::resolve_html5_entity;
+use quick_xml::escape::{resolve_html5_entity, resolve_xml_entity};
 
 /// Maximum attributes kept per tag.
 const ATTRIBUTES: usize = 32;
@@ -222,6 +222,9 @@ fn entity(out: &mut String, text: &str) -> Option<usize> {
             None => number.parse().ok()?,
         };
         out.push(char::from_u32(value)?);
+    } else if ourspace_platform::IN_BROWSER {
+        // It reads only the renderer's output.
+        out.push_str(resolve_xml_entity(name)?);
     } else {
         out.push_str(resolve_html5_entity(name)?);
     }

@@ -200,7 +200,7 @@ pub(super) fn missed_calls(view: &View<'_>) -> Result<Vec<[String; 3]>, PageErro
 }
 
 fn age(view: &View<'_>, message: &MessageView) -> String {
-    let date = ourspace_node::publishing::import::parse_date(&message.date).unwrap_or(view.now);
+    let date = ourspace_protocol::time::parse_rfc3339(&message.date).unwrap_or(view.now);
     view.words.ago(date, view.now)
 }
 

@@ -86,6 +86,7 @@ struct Page {
     has_pending_phrases: bool,
     clock_needs_password: bool,
     backups: BackupSchedule,
+    has_mirror_backup: bool,
     vault: VaultState,
     guardians: Guardians,
     friends: Vec<Person>,
@@ -116,6 +117,13 @@ impl Page {
             has_key: request.node().has_password(),
             clock_needs_password: request.node().clock_repair_needs_password()?,
             backups: snapshot.backups()?,
+            has_mirror_backup: request
+                .node()
+                .hosting()?
+                .hosts
+                .iter()
+                .filter_map(|host| host.backup.as_ref())
+                .any(|one| one.created.is_some() && one.problem.is_none()),
             vault: snapshot.vault()?,
             guardians: snapshot.guardians()?,
             friends: view.people(friends.map(|one| one.account))?,

@@ -45,7 +45,7 @@ fn class(token: &str) -> Option<&'static str> {
 
 /// Code as escaped HTML with a `span` around each token.
 pub(super) fn highlight(language: &str, code: &str) -> Option<String> {
-    // Its regular expressions would be a twentieth of the download.
+    // The browser app leaves out the regular expression engine, for its size.
     if ourspace_platform::IN_BROWSER {
         return None;
     }

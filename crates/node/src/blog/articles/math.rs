@@ -23,7 +23,7 @@ const STACK_BYTES: usize = MAX_FORMULA_BYTES * 64 * 1024;
 /// Replaces the formulas in the renderer's output. One that is too long or not understood stays code.
 #[must_use]
 pub fn typeset(html: String) -> String {
-    if !FORMS.iter().any(|(open, ..)| html.contains(open)) {
+    if ourspace_platform::IN_BROWSER || !FORMS.iter().any(|(open, ..)| html.contains(open)) {
         return html;
     }
     let convert = || {

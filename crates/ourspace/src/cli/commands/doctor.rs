@@ -85,6 +85,7 @@ pub(crate) fn run(context: &Context) -> Outcome {
         findings.extend(device(context));
         findings.extend(backups(context));
         findings.extend(storage(context));
+        findings.extend(export(context));
     }
     if !is_unresponsive
         && let Ok(node) = context.read_only_node()
@@ -151,6 +152,21 @@ pub(crate) fn run(context: &Context) -> Outcome {
         ExitCode::SUCCESS
     } else {
         ExitCode::FAILURE
+    })
+}
+
+/// Reports an exported folder that the node cannot update.
+fn export(context: &Context) -> Option<Finding> {
+    let text = context
+        .read_only_node()
+        .ok()?
+        .kept_export()
+        .ok()??
+        .problem?;
+    Some(Finding {
+        what: "export",
+        ok: false,
+        text,
     })
 }
 
