@@ -6,6 +6,8 @@ function update() {
   const link = location.hash.slice(1);
   // A stranger's link must not appear under this name.
   button.href = link.startsWith(`${account}?`) && !link.includes("ourspace:", 1) ? link : account;
+  const phone = document.getElementById("open-phone");
+  if (phone instanceof HTMLAnchorElement) phone.hash = button.href;
   const isInvitation = button.href.startsWith(`${account}?invite=`);
   document.getElementById("invites")?.toggleAttribute("hidden", !isInvitation);
   document.getElementById("subscribe")?.toggleAttribute("hidden", isInvitation);

@@ -193,6 +193,8 @@ pub enum Action {
     Handle(String),
     /// Registers the hash of a guest code's secret.
     Invite([u8; 32]),
+    /// Deletes those of these guest codes that the user has issued, and nobody has used.
+    Uninvite(Vec<[u8; 32]>),
     /// Fetches an account's feed, for a device that reaches nobody else.
     Resolve(Account),
     /// Dials the peers of an invite link, likewise.

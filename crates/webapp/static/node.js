@@ -17,7 +17,7 @@ const LOG_CHARACTERS = 400;
  * @returns {import("./files.js").Calls}
  */
 function systemCalls(memory, sleep) {
-  const variable = encoder.encode(`OURSPACE_BUNDLE_HOST=${location.host}\0`);
+  const variable = encoder.encode(`OURSPACE_BUNDLE_HOST=${location.host}${new URL(".", location.href).pathname.slice(0, -1)}\0`);
   return {
     environ_sizes_get(count, size) {
       memory.set32(count, 1);

@@ -131,7 +131,9 @@ async function start() {
   keepAlive();
   let path;
   if (!localStorage.getItem(HAS_ACCOUNT)) {
-    let sender = inviter(link);
+    const lacksMirror = link.startsWith("ourspace:") && !link.includes("~ourspace-mirror:");
+    if (lacksMirror) await show(text("noAccount"), ["stay"]);
+    let sender = lacksMirror ? undefined : inviter(link);
     if (sender) find("h1").textContent = text("invited", sender);
     await checkBrowser();
     await checkClock();

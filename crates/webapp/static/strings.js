@@ -146,6 +146,12 @@ const TEXTS = {
     es: "Esta invitación ha caducado. Pide una nueva.",
     ar: "انتهت صلاحية هذه الدعوة. اطلب دعوة جديدة.",
   },
+  noAccount: {
+    en: "There is no account in this browser. If you're new, ask for a link made with \"Invite to the phone app\". If your OurSpace is on the Home Screen or at another address, paste the link under People there.",
+    de: "In diesem Browser gibt es kein Konto. Wenn du neu bist, bitte um eine Einladung zur Smartphone-App. Liegt dein OurSpace auf dem Home-Bildschirm oder unter einer anderen Adresse, füge den Link dort unter Personen ein.",
+    es: "No hay ninguna cuenta en este navegador. Si aún no tienes una, pide una invitación a la app del móvil. Si tu OurSpace está en la pantalla de inicio o en otra dirección, pega allí el enlace en Personas.",
+    ar: "لا يوجد حساب في هذا المتصفح. إن كنت جديدًا فاطلب دعوة إلى تطبيق الهاتف. وإن كان OurSpace على شاشتك الرئيسية أو على عنوان آخر، فالصق الرابط هناك في صفحة الأشخاص.",
+  },
   failed: {
     en: "OurSpace has stopped because of an error. Don't clear this site's data unless you have your recovery phrase.",
     de: "OurSpace wurde wegen eines Fehlers beendet. Lösche die Daten dieser Website nur, wenn du deine Wiederherstellungsphrase hast.",

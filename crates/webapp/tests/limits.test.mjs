@@ -27,7 +27,7 @@ test('beyond 1 GB, the oldest media of others is evicted, and no text or own med
     await player(number).waitFor()
     await until(`episode ${number}`, async () => {
       await bea.go('/')
-      return !(await player(number).locator('.coming').count())
+      return !(await player(number).locator('p.small').count())
     })
   }
   await Promise.all([mirror.stop(), ada.stop()])
@@ -37,7 +37,7 @@ test('beyond 1 GB, the oldest media of others is evicted, and no text or own med
   for (const [number, missing] of [[1, 1], [5, 1], [7, 0], [24, 0]]) {
     await bea.go(`/search?q="Episode ${number}"`)
     await player(number).waitFor()
-    assert.equal(await player(number).locator('.coming').count(), missing, `episode ${number}`)
+    assert.equal(await player(number).locator('p.small').count(), missing, `episode ${number}`)
   }
   await bea.go('/search?q=Mine')
   await bea.app.locator('.post img[alt=Noise]').evaluate((image) => image.decode())

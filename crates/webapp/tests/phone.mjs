@@ -157,6 +157,7 @@ export class Phone {
     await this.press('Show my recovery phrase')
     await this.app.locator('[action$="/phrases/check"]').waitFor()
     const [recovery, successor] = await Promise.all([0, 1].map((at) => this.app.locator('.words').nth(at).locator('li').allTextContents()))
+    this.mirrorName = (await this.app.locator('.mirror-name').allTextContents())[0]
     await this.go('/phrases/check')
     for (const input of await this.app.locator('.pair input').all()) {
       const [phrase, number] = (await input.getAttribute('name')).split('-')

@@ -218,6 +218,7 @@ impl HostedSites {
             OnMirror {
                 url,
                 downloads: self.downloads(),
+                app: self.node.browser_app(),
             },
         )?;
         let Some(id) = path

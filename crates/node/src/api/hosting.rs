@@ -314,6 +314,14 @@ impl Node {
             .map_err(|error| HostError::Other(error.to_string()))
     }
 
+    /// On a mirror: the URL of the browser app that it offers.
+    pub(super) fn browser_app(&self) -> Option<String> {
+        self.host_call::<NodeAddresses>(HostCall::Addresses)
+            .ok()?
+            .https?
+            .app
+    }
+
     pub(super) fn require_mirror(&self, wanted: bool) -> Result<(), HostError> {
         match (wanted, self.home().is_mirror_only()?) {
             (true, false) => Err(HostError::NotAMirror),

@@ -7,6 +7,7 @@ use ourspace_protocol::{
     host::{Action, PairingCode, Refusal, Request, Response},
     link::Address,
     seams::Candidate,
+    tox::Peer,
 };
 
 use super::{Node, Wake};
@@ -15,7 +16,7 @@ use crate::{
     blog::website::hosted,
     hosting::{
         HostCall, HostError, HostPairing, NewHost, NodeAddresses, backup_schedule,
-        client::{self, Host, MAX_HOSTS},
+        client::{self, GuestCode, Host, MAX_HOSTS},
         guests::CODE_LIFETIME,
         handles, server,
     },
@@ -23,6 +24,9 @@ use crate::{
 };
 
 type Result<T> = std::result::Result<T, HostError>;
+
+/// Older guest codes can no longer be revoked.
+const KEPT_CODES: usize = 250;
 
 /// The handle from [`Node::hosts`]. Methods fail with a [`HostError`]. The `async` ones block too, so
 /// [offload](ourspace_platform::task::offload) them.
@@ -77,6 +81,11 @@ impl Hosts<'_> {
         Ok((all.is_empty() || all.iter().any(|one| one.backup.enabled))
             && account::origin(home)? != Some(Origin::Elsewhere)
             && !vault::is_off(home.store().read()?.private()?)?)
+    }
+
+    /// The host names of the mirrors, which a restore asks for.
+    pub fn names(self) -> Result<Vec<String>> {
+        Ok(self.all()?.iter().filter_map(Host::name).collect())
     }
 
     /// Has every mirror delete the user's backups.
@@ -180,16 +189,28 @@ impl Hosts<'_> {
         })
     }
 
+    fn is_backup_outdated(self, host: &Host) -> Result<bool> {
+        let reader = self.0.home().store().read()?;
+        Ok(host.keeps_backup(&reader)?
+            && (host.response.backup.is_none()
+                || host.backup.failures > 0
+                || host.backup.summary != backup_schedule::summary(&reader, self.0.account())?))
+    }
+
+    /// Whether the backup on a reachable mirror lacks something.
+    pub fn awaits_backup(self) -> Result<bool> {
+        self.all()?
+            .iter()
+            .filter(|host| host.failure.is_none())
+            .try_fold(false, |found, host| {
+                Ok(found || self.is_backup_outdated(host)?)
+            })
+    }
+
     /// Asks for a new backup on each mirror whose last one lacks something.
     pub fn refresh_backups(self) -> Result<()> {
         for host in self.all()? {
-            let reader = self.0.home().store().read()?;
-            if host.keeps_backup(&reader)?
-                && (host.response.backup.is_none()
-                    || host.backup.failures > 0
-                    || host.backup.summary != backup_schedule::summary(&reader, self.0.account())?)
-            {
-                drop(reader);
+            if self.is_backup_outdated(&host)? {
                 self.0.change_host(&host.peer, |mut host| {
                     host.backup.requests += 1;
                     host
@@ -219,11 +240,40 @@ impl Hosts<'_> {
     }
 
     /// Creates a guest code for a browser, and returns it after the URL of the browser app.
-    pub(super) async fn invite_browser(self) -> Result<(String, PairingCode)> {
+    pub(super) async fn invite_browser(self, group: Option<Peer>) -> Result<(String, PairingCode)> {
         let (app, host) = self.with_app()?;
         let mut code: PairingCode = self.invite(Some(&host.peer)).await?.code.parse()?;
         code.addresses.retain(|one| one.contains("/tls/ws"));
+        self.0.change_host(&host.peer, |mut host| {
+            host.guest_codes.insert(
+                0,
+                GuestCode {
+                    hash: sha256(&code.secret),
+                    group,
+                    is_revoked: false,
+                },
+            );
+            host.guest_codes.truncate(KEPT_CODES);
+            host
+        })?;
         Ok((app, code))
+    }
+
+    /// Has the running node free the codes from [`invite_browser`](Self::invite_browser) that are unused.
+    pub(super) fn revoke_guest_codes(self, group: Option<Peer>) -> Result<()> {
+        for host in self
+            .all()?
+            .iter()
+            .filter(|host| !host.guest_codes.is_empty())
+        {
+            self.0.change_host(&host.peer, |mut host| {
+                for code in &mut host.guest_codes {
+                    code.is_revoked |= code.group == group;
+                }
+                host
+            })?;
+        }
+        Ok(())
     }
 
     /// Pairs by a guest code, unless the device has a mirror.

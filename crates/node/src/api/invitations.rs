@@ -186,7 +186,7 @@ impl Invitations<'_> {
         let (app, code) = self
             .0
             .hosts()
-            .invite_browser()
+            .invite_browser(group)
             .await
             .map_err(InvitationError::Host)?;
         new.link = format!("{app}#{}~{code}", Self::link_in(&new.link)?);
@@ -210,6 +210,10 @@ impl Invitations<'_> {
     /// Ends the unused invitations to be friends, or the links of a group, that this device has made.
     pub fn revoke(self, group: Option<Peer>) -> Result<(), InvitationError> {
         group.map(|id| self.0.snapshot()?.chat(id)).transpose()?;
+        self.0
+            .hosts()
+            .revoke_guest_codes(group)
+            .map_err(InvitationError::Host)?;
         Ok(self
             .0
             .home()

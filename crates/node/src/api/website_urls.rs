@@ -72,6 +72,7 @@ impl Node {
             OnMirror {
                 url,
                 downloads: Vec::new(),
+                app: None,
             },
         )?;
         let id = site.article_at(&format!(

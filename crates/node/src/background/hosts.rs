@@ -203,12 +203,13 @@ impl Node {
 
     async fn exchange(
         &self,
-        host: Host,
+        mut host: Host,
         request: &Request,
         fingerprint: [u8; 32],
     ) -> Result<Host, HostError> {
         let failure = match self.send_with_rules(&host, request).await {
             Ok(mut response) => {
+                host.guest_codes.retain(|one| !one.is_revoked);
                 return Ok(Host {
                     // Without the time, equal responses need no write.
                     is_behind: response

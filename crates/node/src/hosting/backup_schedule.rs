@@ -9,13 +9,13 @@ use super::BackupCause;
 const MINUTE: Millis = 60_000;
 /// The browser app is open only briefly.
 const MIN_INTERVAL: Millis = if ourspace_platform::IN_BROWSER {
-    MINUTE / 4
+    MINUTE / 6
 } else {
     10 * MINUTE
 };
 const MAX_INTERVAL: Millis = 24 * 60 * MINUTE;
-/// The average rate of uploads, 7.2 MB an hour.
-const BYTES_PER_MILLISECOND: u64 = 2;
+/// The average rate of uploads, 7.2 MB an hour. The browser app sends up to 1.2 MB a minute while it is in use.
+const BYTES_PER_MILLISECOND: u64 = if ourspace_platform::IN_BROWSER { 20 } else { 2 };
 const FIRST_RETRY: Millis = 5_000;
 
 /// The user's choice for one mirror, and the last attempt.

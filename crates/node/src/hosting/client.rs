@@ -54,6 +54,16 @@ pub(crate) struct Host {
     pub(crate) successor: Option<String>,
     #[serde(default)]
     pub(crate) backup: Schedule,
+    #[serde(default)]
+    pub(crate) guest_codes: Vec<GuestCode>,
+}
+
+/// The guest code in an invitation, which is revoked with it.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct GuestCode {
+    pub(crate) hash: [u8; 32],
+    pub(crate) group: Option<Peer>,
+    pub(crate) is_revoked: bool,
 }
 
 pub(crate) fn hosts(reader: &Reader<'_>) -> Result<Vec<Host>, StoreError> {
@@ -124,6 +134,7 @@ impl Host {
             failure: None,
             successor: None,
             backup: Schedule::default(),
+            guest_codes: Vec::new(),
         }
     }
 
@@ -143,6 +154,20 @@ impl Host {
 
     pub(crate) fn app(&self) -> Option<String> {
         super::bundle::app_url(self.response.app.as_ref().filter(|_| self.is_active())?)
+    }
+
+    /// The host of its WebSocket address, with the port if that is unusual.
+    pub(crate) fn name(&self) -> Option<String> {
+        let address = self
+            .response
+            .addresses
+            .iter()
+            .find(|one| one.contains("/tls/ws"))?;
+        match Vec::from_iter(address.split('/')).as_slice() {
+            [_, _, host, _, "443", ..] => Some((*host).to_owned()),
+            [_, _, host, _, port, ..] => Some(format!("{host}:{port}")),
+            _ => None,
+        }
     }
 
     fn ip_addresses(&self) -> impl Iterator<Item = Address> {
@@ -167,6 +192,13 @@ impl Host {
                 .map(Action::Redirect);
             return Ok((request, 0));
         }
+        let revoked = Vec::from_iter(
+            self.guest_codes
+                .iter()
+                .filter(|one| one.is_revoked)
+                .map(|one| one.hash),
+        );
+        request.action = (!revoked.is_empty()).then_some(Action::Uninvite(revoked));
         let mut accounts = Vec::new();
         if self.contacts {
             let contacts: BTreeSet<Account> = friends_and_contacts(reader)?.into_iter().collect();

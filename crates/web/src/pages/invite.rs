@@ -32,7 +32,8 @@ struct Page {
     no_relay: Option<String>,
     /// The invitation's QR code, as SVG.
     code: String,
-    offers_app: bool,
+    /// The guest codes that are left, if a mirror offers the browser app.
+    guest_codes: Option<usize>,
 }
 
 #[derive(Template)]
@@ -97,12 +98,13 @@ pub(super) async fn invite(
                     .then(|| Explain(request.words).reach(&report).text),
                 code: Qr::of(&link).map_err(PageError::failed)?.svg(),
                 invite,
-                offers_app: request
+                guest_codes: request
                     .node()
                     .hosting()?
                     .hosts
                     .iter()
-                    .any(|host| host.app.is_some()),
+                    .find(|host| host.app.is_some())
+                    .map(|host| host.guests.unwrap_or(0) as usize),
             })
         })
         .await

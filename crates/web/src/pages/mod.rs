@@ -42,6 +42,7 @@ mod lists;
 mod magnet;
 mod message_files;
 mod messages;
+mod mirror_state;
 mod mirror_status;
 mod moves;
 mod name;

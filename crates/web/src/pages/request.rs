@@ -322,25 +322,6 @@ impl PageRequest {
         Ok(view)
     }
 
-    /// The state of the user's best mirror.
-    pub(super) fn mirror_state(&self) -> Result<Option<Finding>, PageError> {
-        let best = self
-            .node()
-            .hosting()?
-            .hosts
-            .iter()
-            .map(|host| host.state)
-            .min();
-        let missing = || Finding {
-            what: "mirror",
-            ok: false,
-            text: self.words.t("host-needed"),
-        };
-        Ok(best
-            .map(|state| Explain(self.words).host(state))
-            .or_else(|| (!ON_DESKTOP).then(missing)))
-    }
-
     /// The follows whose feed has never arrived, each with what was tried.
     pub(super) fn pending(
         &self,

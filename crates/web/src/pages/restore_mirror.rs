@@ -112,7 +112,7 @@ async fn run(
         choices.get_or_init(|| all.clone());
     }
     match result {
-        Err(HostError::Unreachable) => Err(PageError::known("setup-unreachable")),
+        Err(HostError::Unreachable) => Err(PageError::known("return-mirror-unreachable")),
         result => Ok(result.map(drop)?),
     }
 }

@@ -95,6 +95,8 @@ pub(crate) struct OnMirror {
     pub(crate) url: String,
     /// The file names of the packages that it offers.
     pub(crate) downloads: Vec<String>,
+    /// The URL of its browser app.
+    pub(crate) app: Option<String>,
 }
 
 /// The path for a slug.

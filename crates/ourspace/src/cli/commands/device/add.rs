@@ -201,6 +201,9 @@ impl Granting<'_> {
         );
         if self.delivery == Delivery::Mirror {
             block_on(self.context.read_only_node()?.phone_link().sync()).context("the phone is authorized, but does not know it yet; run `ourspace device link --status` to try again")?;
+            text.push_str(
+                "\n\nKeep the node running and the phone open until your messages appear there.",
+            );
         } else if !this {
             if let Some(path) = self.qr {
                 qr::write(&Qr::of(&answer)?, path)?;
