@@ -147,6 +147,7 @@ async function start() {
     await running;
     if (name) {
       path = await join(link, name);
+      localStorage.setItem(HAS_ACCOUNT, "1");
       takeLink();
     } else if (sender) path = "/return";
     else if (link.startsWith(DEVICE_LINK)) path = `/join/link?${new URLSearchParams({ link })}`;
