@@ -28,7 +28,7 @@ impl SetupLock {
         write!(file, "{} {link}", std::process::id())?;
         let path = folder.join(name);
         Ok(Self {
-            _file: file.persist(&path)?,
+            _file: ourspace_platform::fs::persist(file, &path, NamedTempFile::persist)?,
             path,
         })
     }

@@ -8,7 +8,7 @@ use std::{
 
 use ourspace_media::Kind;
 use ourspace_node::publishing::attach::{self, HEAD};
-use ourspace_protocol::time::Millis;
+use ourspace_protocol::{account::Account, time::Millis};
 
 use crate::error::{Error, Result};
 
@@ -26,6 +26,8 @@ pub(crate) struct Upload {
     pub(crate) kind: &'static str,
     pub(crate) extension: &'static str,
     pub(crate) description: String,
+    /// The recipient and the ID of the message that it became, so that a repeated status does not send it again.
+    pub(crate) sent: Arc<Mutex<Option<(Account, String)>>>,
     file: Arc<Mutex<File>>,
 }
 
@@ -59,6 +61,7 @@ impl Uploads {
             kind,
             extension,
             description: String::new(),
+            sent: Arc::default(),
             file: Arc::new(file.try_clone()?.into()),
         });
         Ok(id.to_string())

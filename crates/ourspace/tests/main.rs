@@ -73,6 +73,7 @@ mod message_changes;
 mod message_files;
 mod messages;
 mod messenger;
+mod mirror_attachments;
 mod mirror_backups;
 mod mirror_quotas;
 mod moderation;

@@ -22,20 +22,20 @@ use crate::{
     tox::{conversation, follow_each_other, send},
 };
 
-fn join(shell: Shell, code: &str) -> Node {
+pub(crate) fn join(shell: Shell, code: &str) -> Node {
     let user = without_tox(shell);
     user.shell.run(&["host", "add", code]).ok();
     user
 }
 
-fn restore(shell: &Shell, phrase: &str, options: &[&str]) -> Done {
+pub(crate) fn restore(shell: &Shell, phrase: &str, options: &[&str]) -> Done {
     shell.run_with(
         &[&["restore", "--json", "--mnemonic", "-"], options].concat(),
         phrase,
     )
 }
 
-fn folder(mirror: &Node, user: &Node) -> PathBuf {
+pub(crate) fn folder(mirror: &Node, user: &Node) -> PathBuf {
     mirror.shell.home().join("backups").join(&user.account)
 }
 

@@ -180,6 +180,12 @@ fn exchange(windows: &Shell, account: &str, linux: &Node) {
 }
 
 fn back_up_and_export(windows: &Shell, account: &str) {
+    assert!(
+        windows
+            .run(&["backup", "at 12:30.backup"])
+            .refused(1)
+            .contains("does not allow this name")
+    );
     windows.run(&["backup", "Sicherung ä.backup"]).ok();
     windows
         .run(&["--home", "wieder da", "restore", "Sicherung ä.backup"])

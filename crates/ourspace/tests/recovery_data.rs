@@ -213,7 +213,7 @@ fn the_app_renews_a_device_from_the_phrase_after_an_earlier_revocation() {
     let lost = owner::device(&second_device(&ada).shell);
     ada.shell.run(&["device", "revoke", &lost]).ok();
     let new = beside(phrases.restore().1, &ada);
-    until("the banner", || has_banner(&new, "has to be renewed"));
+    until("the banner", || has_banner(&new, "until it is renewed"));
     let app = Guest::enter(&new.app);
     let device = owner::device(&new.shell);
     assert!(
@@ -227,7 +227,7 @@ fn the_app_renews_a_device_from_the_phrase_after_an_earlier_revocation() {
     ];
     assert_eq!(app.send("/devices", &fields).status, 303);
     until("the posts", || reads(&new, &ada.account, "Hello"));
-    assert!(!has_banner(&new, "has to be renewed"));
+    assert!(!has_banner(&new, "until it is renewed"));
 }
 
 #[test]

@@ -8,7 +8,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use tempfile::NamedTempFile;
+use tempfile::{NamedTempFile, PersistError};
 
 pub use crate::sys::fs::*;
 
@@ -26,9 +26,44 @@ pub fn data_dir() -> Option<PathBuf> {
 /// Renames a file or directory, and replaces a file. On Windows, nothing inside a directory may be
 /// open, and the target cannot be a directory.
 pub fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<()> {
+    while_busy(|| fs::rename(&from, &to))
+}
+
+/// Fails if this system would take a file's name for a device or a stream.
+#[doc(hidden)]
+pub fn check_name(path: &Path) -> io::Result<()> {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    match crate::names::local(&name) == name {
+        true => Ok(()),
+        false => Err(io::Error::new(
+            io::ErrorKind::InvalidFilename,
+            "Windows does not allow this name",
+        )),
+    }
+}
+
+/// Gives a temporary file its name, waiting as [`rename`] does. `how` is [`NamedTempFile::persist`] or
+/// [`NamedTempFile::persist_noclobber`].
+#[doc(hidden)]
+pub fn persist<'p>(
+    file: NamedTempFile,
+    path: &'p Path,
+    how: fn(NamedTempFile, &'p Path) -> Result<File, PersistError>,
+) -> io::Result<File> {
+    check_name(path)?;
+    let mut file = Some(file);
+    while_busy(|| {
+        how(file.take().ok_or(io::ErrorKind::NotFound)?, path).map_err(|failure| {
+            file = Some(failure.file);
+            failure.error
+        })
+    })
+}
+
+pub(crate) fn while_busy<T>(mut rename: impl FnMut() -> io::Result<T>) -> io::Result<T> {
     let start = Instant::now();
     loop {
-        match fs::rename(&from, &to) {
+        match rename() {
             Err(error) if is_busy(&error) && start.elapsed() < BUSY_TIMEOUT => {
                 thread::sleep(BUSY_INTERVAL);
             }

@@ -3,6 +3,8 @@
 #[doc(hidden)]
 pub mod alerts;
 #[doc(hidden)]
+pub mod attachment;
+#[doc(hidden)]
 pub mod backup;
 #[doc(hidden)]
 pub mod link;
@@ -209,6 +211,8 @@ pub enum Action {
     DeleteBackups {},
     /// Opens, polls or answers the user's link to a new device.
     Link(link::Offer),
+    /// Reads or changes the files that belong to the user's backups.
+    Attachment(attachment::Operation),
 }
 
 impl Action {
@@ -217,7 +221,11 @@ impl Action {
     pub fn stands_alone(&self) -> bool {
         matches!(
             self,
-            Self::Rules(_) | Self::Backup(_) | Self::DeleteBackups {} | Self::Link(_)
+            Self::Rules(_)
+                | Self::Backup(_)
+                | Self::DeleteBackups {}
+                | Self::Link(_)
+                | Self::Attachment(_)
         )
     }
 }
@@ -405,6 +413,7 @@ pub struct Response {
     #[doc(hidden)]
     pub has_orphan: bool,
     /// For a [`backup::Query`]: the descriptors, or one part. For a [`link::Claim`]: the confirmation code.
+    /// For [`Action::Attachment`]: its result.
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub data: Vec<Blob>,

@@ -93,6 +93,7 @@ impl crate::Reader<'_> {
     #[doc(hidden)]
     pub fn private_summary(&self) -> Result<String, StoreError> {
         let sql = "SELECT json_array((SELECT max(number) FROM message), (SELECT count(*) FROM message WHERE text <> ''),
+            (SELECT count(*) FROM message WHERE file_state = 1), (SELECT count(*) FROM message WHERE file_state = 2),
             (SELECT total(octet_length(state)) FROM draft), (SELECT total(since) FROM bookmark), (SELECT count(*) FROM muted),
             (SELECT max(revision) FROM follow_change), (SELECT count(*) FROM contact), (SELECT count(*) FROM address_book))";
         Ok(self.conn()?.query_row(sql, [], |row| row.get(0))?)

@@ -95,13 +95,16 @@ impl Explain {
                 self.0.t("host-backup-stale")
             }
             (Some(problem), _) if !backup.pending => self.0.x("host-backup-failed", problem),
+            _ if backup.skipped_files > 0 => self
+                .0
+                .x("host-backup-skipped", &backup.skipped_files.to_string()),
             (_, None) if !backup.enabled => self.0.t("host-backup-off"),
             (_, Some(time)) if !backup.pending => self.0.x("host-backup-last", &self.0.day(time)),
             _ => self.0.t("host-backup-pending"),
         };
         Some(Finding {
             what: "mirror",
-            ok: backup.problem.is_none(),
+            ok: backup.problem.is_none() && backup.skipped_files == 0,
             text,
         })
     }

@@ -142,7 +142,7 @@ async function start() {
       takeLink();
       sender = undefined;
     }
-    const name = sender && (await askName());
+    const name = sender && (await askName(link));
     show(text(name ? "joining" : "loading"));
     await running;
     if (name) {

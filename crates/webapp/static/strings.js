@@ -152,6 +152,12 @@ const TEXTS = {
     es: "No hay ninguna cuenta en este navegador. Si aún no tienes una, pide una invitación a la app del móvil. Si tu OurSpace está en la pantalla de inicio o en otra dirección, pega allí el enlace en Personas.",
     ar: "لا يوجد حساب في هذا المتصفح. إن كنت جديدًا فاطلب دعوة إلى تطبيق الهاتف. وإن كان OurSpace على شاشتك الرئيسية أو على عنوان آخر، فالصق الرابط هناك في صفحة الأشخاص.",
   },
+  group: {
+    en: "You will join the group “{x}”.",
+    de: "Du trittst der Gruppe „{x}“ bei.",
+    es: "Te unirás al grupo «{x}».",
+    ar: "ستنضم إلى المجموعة «{x}».",
+  },
   failed: {
     en: "OurSpace has stopped because of an error. Don't clear this site's data unless you have your recovery phrase.",
     de: "OurSpace wurde wegen eines Fehlers beendet. Lösche die Daten dieser Website nur, wenn du deine Wiederherstellungsphrase hast.",

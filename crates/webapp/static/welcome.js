@@ -4,6 +4,8 @@ import { text } from "./strings.js";
 
 const IN_APP = /; wv\)|FBAN|FBAV|Instagram|Line\/|MicroMessenger|Snapchat|musical_ly|LinkedInApp|GSA\//;
 const TICKET_BYTES = 24;
+const GROUP_ID_BYTES = 32;
+const CHECKSUM_BYTES = 4;
 const MINUTE_MS = 60_000;
 /** Peers refuse what is dated further ahead. */
 const CLOCK_SKEW_MS = 5 * MINUTE_MS;
@@ -29,7 +31,7 @@ export async function checkClock() {
   }
 }
 
-/** The invitation's ticket, then its sender's name. @param {string} link */
+/** The invitation's ticket, its sender's name, any group, and a checksum. @param {string} link */
 function decode(link) {
   try {
     const token = link.match(/\?invite=([\w-]+)/)?.[1] ?? "";
@@ -48,10 +50,17 @@ export function inviter(link) {
 /** @param {string} link An invitation. */
 export const hasExpired = (link) => new DataView(decode(link).buffer).getUint32(0) * MINUTE_MS < Date.now();
 
-/** Returns nothing if the user has an account elsewhere. @returns {Promise<string | undefined>} */
-export function askName() {
+/** Empty unless it invites to a group. @param {string} link An invitation. */
+function groupName(link) {
+  const bytes = decode(link).subarray(TICKET_BYTES, -CHECKSUM_BYTES);
+  return new TextDecoder().decode(bytes.subarray(1 + bytes[0] + GROUP_ID_BYTES));
+}
+
+/** Returns nothing if the user has an account elsewhere. @param {string} link @returns {Promise<string | undefined>} */
+export function askName(link) {
   const form = /** @type {HTMLFormElement} */ (find("form"));
-  show(text("about"));
+  const group = groupName(link);
+  show(group ? `${text("group", group)} ${text("about")}` : text("about"));
   form.hidden = false;
   return new Promise((resolve) => {
     form.onsubmit = (event) => {

@@ -168,6 +168,17 @@ export class Phone {
     return recovery.join(' ')
   }
 
+  async wipeAndRestore(phrase) {
+    await this.page.goto('about:blank')
+    await this.devtools.send('Storage.clearDataForOrigin', { origin: new URL(this.url).origin, storageTypes: 'all' })
+    await this.open()
+    await this.go('/return/mirror')
+    await this.app.locator('[name=list]').fill(phrase)
+    await this.app.locator('[name=mirror]').fill(this.mirrorName)
+    await this.press('Continue')
+    await this.arrive()
+  }
+
   // Closes the browser, and copies its data directory for the native program.
   async extract() {
     await this.close()

@@ -141,23 +141,23 @@ fn deliver(call: &Call, with: Account) -> Result<String> {
         return Err(MessageError::TooLong(text.len()).into());
     }
     for upload in &uploads {
-        ids.push(
-            upload
-                .read(|file| {
-                    call.node.send_file(
-                        to,
-                        &format!("{}.{}", upload.kind, upload.extension),
-                        file,
-                        false,
-                    )
-                })??
-                .id,
-        );
+        let mut sent = lock(&upload.sent);
+        let name = format!("{}.{}", upload.kind, upload.extension);
+        let id = match &*sent {
+            Some((recipient, id)) if *recipient == with => id.clone(),
+            _ => {
+                upload
+                    .read(|file| call.node.send_file(to, &name, file, false))??
+                    .id
+            }
+        };
+        *sent = Some((with, id.clone()));
+        ids.push(id);
     }
-    lock(&call.uploads).remove(&uploads);
     if ids.is_empty() || !text.is_empty() {
         ids.push(call.node.send_message(to, &text)?.id);
     }
+    lock(&call.uploads).remove(&uploads);
     if ids.len() > 1 {
         let mut all = MESSAGE_PARTS.get(call.node.home())?;
         all.insert(0, ids.clone());

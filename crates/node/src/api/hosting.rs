@@ -98,12 +98,13 @@ impl Node {
     /// # Errors
     /// [`HostError::Unknown`], [`HostError::OrphanedBackup`].
     pub fn remove_host(&self, id: &str) -> Result<(), HostError> {
-        if client::hosts(&self.home().store().read()?)?
-            .iter()
-            .any(|host| host.peer == id.trim() && host.has_irreplaceable_backup())
-        {
-            return Err(HostError::OrphanedBackup);
+        let reader = self.home().store().read()?;
+        for host in client::hosts(&reader)? {
+            if host.peer == id.trim() && host.has_irreplaceable_backup(&reader)? {
+                return Err(HostError::OrphanedBackup);
+            }
         }
+        drop(reader);
         self.change_host(id, |host| Host {
             leaving: true,
             ..host
@@ -200,7 +201,12 @@ impl Node {
             self.daemon().wake(Wake::Changed);
         }
         let (request, grant) = verified;
-        server::handle_backup(self.home(), &request, &grant)?;
+        let data = server::handle_backup(self.home(), &request, &grant)?;
+        if matches!(request.action, Some(Action::Attachment(_))) {
+            let mut response = Response::default();
+            response.data = data;
+            return Ok(response);
+        }
         let mut response = status::report(self.home(), &grant, &request, self.now())?;
         if let Some(Action::Link(offer)) = &request.action {
             response.claim =
@@ -289,7 +295,9 @@ impl Node {
             .await?;
         let mut response = response.ok_or(HostError::Unreachable)?;
         response.handle = response.handle.and_then(|text| handles::parse(&text).ok());
-        response.data.clear();
+        if !matches!(request.action, Some(Action::Attachment(_))) {
+            response.data.clear();
+        }
         response.backup.take_if(|time| *time > MAX_MILLIS);
         response.alert_problem = response
             .alert_problem

@@ -15,7 +15,9 @@ use crate::{
     account::{self, Origin},
     blog::website::hosted,
     hosting::{
-        HostCall, HostError, HostPairing, NewHost, NodeAddresses, backup_schedule,
+        HostCall, HostError, HostPairing, NewHost, NodeAddresses,
+        attachments::Progress,
+        backup_schedule,
         client::{self, GuestCode, Host, MAX_HOSTS},
         guests::CODE_LIFETIME,
         handles, server,
@@ -119,11 +121,12 @@ impl Hosts<'_> {
             return Err(HostError::TooMany);
         }
         others.retain(|_| replace);
-        if others
-            .iter()
-            .any(|one| one.has_irreplaceable_backup() && one.failure.is_none())
-        {
-            return Err(HostError::OrphanedBackup);
+        for old in &others {
+            if old.failure.is_none()
+                && old.has_irreplaceable_backup(&self.0.home().store().read()?)?
+            {
+                return Err(HostError::OrphanedBackup);
+            }
         }
         let mut request = Request::default();
         request.pair = Some(code.secret);
@@ -203,7 +206,9 @@ impl Hosts<'_> {
             .iter()
             .filter(|host| host.failure.is_none())
             .try_fold(false, |found, host| {
-                Ok(found || self.is_backup_outdated(host)?)
+                Ok(found
+                    || self.is_backup_outdated(host)?
+                    || !Progress::of(&self.0.home().store().read()?, host)?.is_done())
             })
     }
 

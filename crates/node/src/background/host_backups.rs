@@ -20,9 +20,12 @@ use crate::{
     },
     identity::{Identity, vault},
     recovery::backup::{automatic, for_mirror},
+    sync::replication_status,
 };
 
 const INTERVAL: Duration = Duration::from_millis(500);
+/// How long a backup waits for a mirror to confirm a new version of the feed, which would outdate it.
+const CONFIRMATION: Millis = 5_000;
 /// The settings with the latest date of a backup for each mirror.
 const LATEST: &str = "backup.latest/";
 
@@ -65,10 +68,15 @@ impl Node {
             return Ok(None);
         }
         let summary = summary(&reader, self.account())?;
+        let confirmation = replication_status::pending(&reader, self.account())?
+            .map_or(0, |signed| {
+                CONFIRMATION.saturating_sub(signed.abs_diff(self.now()))
+            });
         drop(reader);
         let delay = host
             .backup
-            .delay(&summary, is_kept && is_wanted, self.now());
+            .delay(&summary, is_kept && is_wanted, self.now())
+            .max(confirmation);
         if delay > 0 {
             return Ok(Some(Duration::from_millis(delay)));
         }

@@ -24,6 +24,7 @@ use crate::{
     },
     identity::Identity,
     messages::unmirrored,
+    sync::replication_status,
 };
 
 /// The pause between equal requests doubles from this.
@@ -70,6 +71,7 @@ impl Node {
                         tokio::select! {
                             () = self.watch_host(&peer) => {}
                             _ = self.watch_host_backup(&peer) => {}
+                            _ = self.watch_host_attachments(&peer) => {}
                         }
                         peer
                     });
@@ -122,6 +124,7 @@ impl Node {
         let (request, _) = host.request(&reader, own)?;
         let fingerprint = client::fingerprint(&reader, own, &request)?;
         let is_replaced = host.is_replaced(&reader, own)?;
+        let unreplicated = replication_status::pending(&reader, own)?;
         drop(reader);
         let node: NodeAddresses = self.host_call(HostCall::Addresses)?;
 
@@ -137,6 +140,11 @@ impl Node {
         }
         let repeats = last.map_or(0, |last| last.repeats.saturating_add(1));
         let mut new = self.exchange(host.clone(), &request, fingerprint).await?;
+        if let Some(signed) =
+            unreplicated.filter(|_| new.failure.is_none() && new.response.has_root)
+        {
+            replication_status::note(self.home(), signed)?;
+        }
         if new.response.backups_off && new.failure.is_none() && !new.backup.is_chosen {
             new.backup = Schedule::default();
         }

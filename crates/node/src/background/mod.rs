@@ -6,6 +6,7 @@ mod alerts;
 mod connections;
 mod drafts;
 mod export;
+mod host_attachments;
 mod host_backups;
 mod hosted;
 mod hosts;

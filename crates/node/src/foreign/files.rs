@@ -76,7 +76,7 @@ pub(crate) fn download(client: &mut Client<'_>, url: &str, to: &Path) -> io::Res
         .map_err(io::Error::other)??
         .map_err(io::Error::other)?;
     open(file.path()).ok_or(io::ErrorKind::InvalidData)?;
-    file.persist(to)?;
+    ourspace_platform::fs::persist(file, to, tempfile::NamedTempFile::persist)?;
     trim(&folder, MAX_BYTES);
     Ok(())
 }

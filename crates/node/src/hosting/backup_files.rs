@@ -21,7 +21,10 @@ use ourspace_protocol::{
     time::Millis,
 };
 
-use super::HostError;
+use super::{
+    HostError,
+    attachment_files::{self, Attachments},
+};
 use crate::{
     home::{Home, disk},
     recovery::backup::for_mirror::hash,
@@ -65,7 +68,9 @@ impl Backups {
             .into_iter()
             .flatten()
             .flatten()
-            .filter(|entry| entry.file_name() != UPLOAD);
+            .filter(|entry| {
+                entry.file_name() != UPLOAD && entry.file_name() != attachment_files::FOLDER
+            });
         let mut all = Vec::from_iter(
             entries.filter_map(|entry| Some((entry.path(), entry.metadata().ok()?))),
         );
@@ -76,7 +81,11 @@ impl Backups {
     }
 
     pub(super) fn bytes(&self) -> u64 {
-        self.list().iter().map(|(_, size)| size).sum()
+        self.list().iter().map(|(_, size)| size).sum::<u64>() + self.attachments().totals().1
+    }
+
+    pub(super) fn attachments(&self) -> Attachments {
+        Attachments::inside(&self.0)
     }
 
     pub(super) fn created(&self, device: Account) -> Option<Millis> {
@@ -146,6 +155,7 @@ impl Backups {
         usage.backups = staying
             .iter()
             .map(|(_, size)| *size)
+            .chain([self.attachments().totals().1])
             .fold(size, u64::saturating_add);
         if usage.without_media() > usage.quota
             || usage.media > usage.media_limit().saturating_add(ALLOWANCE)

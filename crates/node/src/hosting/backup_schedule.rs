@@ -39,7 +39,9 @@ pub(crate) struct Schedule {
 /// Differs after most changes that the user would miss. The others wait for the daily backup.
 pub(crate) fn summary(reader: &Reader<'_>, own: Account) -> Result<String, StoreError> {
     Ok(format!(
-        "{} {} {}",
+        "{:?} {} {} {}",
+        // A restore holds back the group messages that are newer.
+        crate::sync::replication_status::reached(reader)?,
         reader.private_summary()?,
         reader.heads(own)?.epoch(),
         reader

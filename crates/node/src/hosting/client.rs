@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     BackupCause, HostBackup, HostState, HostView, alert_rules::Outline, alerts,
-    backup_schedule::Schedule, handles,
+    attachments::Progress, backup_schedule::Schedule, handles,
 };
 use crate::{
     home::{Home, held::SCHEDULED_DRAFTS},
@@ -239,12 +239,14 @@ impl Host {
     }
 
     /// Whether leaving it would delete a backup with data that this device lacks, and that the user has not given up.
-    pub(crate) fn has_irreplaceable_backup(&self) -> bool {
+    pub(crate) fn has_irreplaceable_backup(&self, reader: &Reader<'_>) -> Result<bool, StoreError> {
         let is_given_up =
             self.response.backups_off || !self.backup.enabled && self.backup != Schedule::default();
-        !is_given_up
+        Ok(!is_given_up
             && self.is_active()
-            && (self.response.has_orphan || self.backup.cause == Some(BackupCause::Stale))
+            && (self.response.has_orphan
+                || self.backup.cause == Some(BackupCause::Stale)
+                || Progress::of(reader, self)?.is_restoring(reader)?))
     }
 
     /// Whether the mirror that replaces it has the user's whole feed, and their backup.
@@ -266,11 +268,28 @@ impl Host {
         let has_all_files =
             successor.response.files >= self.response.files || !reader.lacks_media(own)?;
         let has_backup = successor.response.backup.is_some()
+            && Progress::of(reader, &successor)?.is_done()
             || !successor.backup.enabled
             || !self.keeps_backup(reader)?;
         Ok(has_all_files
             && has_backup
             && successor.view(reader, own)?.state <= HostState::Undelivered)
+    }
+
+    fn backup_view(&self, reader: &Reader<'_>) -> Result<HostBackup, StoreError> {
+        let files = Progress::of(reader, self)?;
+        let (problem, cause) = match (&self.backup.problem, files.problem) {
+            (None, Some(problem)) => (Some(problem), Some(BackupCause::Interrupted)),
+            (problem, _) => (problem.clone(), self.backup.cause),
+        };
+        Ok(HostBackup {
+            enabled: self.keeps_backup(reader)?,
+            created: self.response.backup.map(rfc3339),
+            pending: self.backup.requests > 0 || files.is_outdated,
+            problem,
+            cause,
+            skipped_files: files.skipped,
+        })
     }
 
     /// Compares the last response with the store, so a new post counts before the daemon has seen it.
@@ -318,13 +337,7 @@ impl Host {
             used: response.usage.map_or(response.used, |usage| usage.total()),
             quota: response.usage.map_or(response.quota, |usage| usage.quota),
             usage: response.usage,
-            backup: response.usage.and(Some(HostBackup {
-                enabled: self.keeps_backup(reader)?,
-                created: response.backup.map(rfc3339),
-                pending: self.backup.requests > 0,
-                problem: self.backup.problem.clone(),
-                cause: self.backup.cause,
-            })),
+            backup: response.usage.and(Some(self.backup_view(reader)?)),
             page: server
                 .filter(|_| state != HostState::Removed)
                 .map(|at| format!("http://{at}/feeds/{own}/")),

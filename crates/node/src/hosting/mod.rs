@@ -14,6 +14,8 @@
 pub(crate) mod alert_queue;
 pub(crate) mod alert_rules;
 pub(crate) mod alerts;
+mod attachment_files;
+pub(crate) mod attachments;
 pub(crate) mod backup_files;
 pub(crate) mod backup_schedule;
 #[doc(hidden)]

@@ -6,7 +6,7 @@ use ourspace_protocol::{
     account::Account,
     grant::Grant,
     hash::sha256,
-    host::{Action, Refusal, Request},
+    host::{Action, Blob, Refusal, Request},
     time::Millis,
 };
 use ourspace_store::Writer;
@@ -152,12 +152,12 @@ fn pair(
     Ok(user)
 }
 
-/// Carries out a request about backups, after [`handle`] has accepted it.
+/// Carries out a request about backups, after [`handle`] has accepted it. Returns the response's `data`.
 pub(crate) fn handle_backup(
     home: &Home,
     request: &Request,
     grant: &Grant,
-) -> Result<(), HostError> {
+) -> Result<Vec<Blob>, HostError> {
     let backups = Backups::of(home, grant.account);
     let usage = || {
         let reader = home.store().read()?;
@@ -167,14 +167,23 @@ pub(crate) fn handle_backup(
             .ok_or(Refusal::Other)?;
         Ok(quota::usage(home, reader.private()?, &user)?)
     };
-    match &request.action {
-        Some(Action::Backup(part)) if backups.receive(home, part, grant, usage)? => {}
-        Some(Action::DeleteBackups {}) => backups.delete()?,
-        _ => return Ok(()),
+    let mut data = Vec::new();
+    let has_changed = match &request.action {
+        Some(Action::Backup(part)) => backups.receive(home, part, grant, usage)?,
+        Some(Action::DeleteBackups {}) => backups.delete().map(|()| true)?,
+        Some(Action::Attachment(operation)) => {
+            let attachments = backups.attachments();
+            let before = attachments.totals();
+            data = attachments.handle(home, operation, usage)?;
+            attachments.totals() != before
+        }
+        _ => false,
+    };
+    if has_changed {
+        home.store()
+            .write(|writer| writer.private().note_hosted_change(grant.account))?;
     }
-    Ok(home
-        .store()
-        .write(|writer| writer.private().note_hosted_change(grant.account))?)
+    Ok(data)
 }
 
 /// Applies a verified request from `peer`, and returns whether anything changed. A refusal changes nothing.

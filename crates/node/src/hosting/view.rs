@@ -72,12 +72,14 @@ pub struct HostBackup {
     pub enabled: bool,
     /// When it was made (RFC 3339).
     pub created: Option<String>,
-    /// Whether a requested update is still to come.
+    /// Whether a requested update is still to come, or files of messages are being copied.
     pub pending: bool,
     /// Why the last attempt failed.
     pub problem: Option<String>,
     /// The kind of problem, if it is one of these.
     pub cause: Option<BackupCause>,
+    /// How many files of messages it lacks, because the mirror has no room for them.
+    pub skipped_files: u32,
 }
 
 /// Why a backup was not updated.

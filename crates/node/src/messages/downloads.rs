@@ -344,7 +344,10 @@ impl Downloads {
         let path = self.path(message.number);
         let copy = message.clone();
         let job = spawn_thread(move || {
-            if let Err(error) = files::store(&home, &message, &path) {
+            if let Err(error) = fs::File::open(&path)
+                .map_err(MessageError::from)
+                .and_then(|file| files::store(&home, &message, file))
+            {
                 tracing::warn!(%error, "could not store a downloaded file");
                 drop(fs::remove_file(path));
                 drop(set_state(&home, number, FileState::Failed));

@@ -1,10 +1,6 @@
 //! Puts the files of messages into the store, and reads them.
 
-use std::{
-    fs::File,
-    io::{Read, Seek},
-    path::Path,
-};
+use std::io::{Read, Seek};
 
 use ourspace_e2ee::{
     chat::{MAX_FILE, SMALL_FILE},
@@ -230,10 +226,10 @@ pub(super) fn is_mirrored(reader: &Reader<'_>, message: &StoredMessage) -> bool 
 }
 
 /// Stores a complete download. It fails unless it encrypts to the CID that the message names.
-pub(super) fn store(
+pub(crate) fn store(
     home: &Home,
     message: &StoredMessage,
-    download: &Path,
+    download: impl Read,
 ) -> Result<(), MessageError> {
     let file = message.body.file().ok_or(MessageError::NotFound)?;
     let key = match &file.secret {
@@ -241,9 +237,7 @@ pub(super) fn store(
         None => attach::rng()?.key(),
     };
     let mut stage = home.store().stage()?;
-    let cid = stage
-        .add(&mut Encryptor::new(File::open(download)?, key.clone()))?
-        .cid;
+    let cid = stage.add(&mut Encryptor::new(download, key.clone()))?.cid;
     if file.secret.as_ref().is_some_and(|secret| secret.cid != cid) {
         return Err(MessageError::NotDownloaded);
     }

@@ -2,7 +2,7 @@
 //!
 //! A node pushes each new version immediately to connected mirrors of the user's feed. Anything
 //! signed some time before such a connection was observed therefore counts as replicated; anything
-//! signed later is pending. Readers that do not identify themselves are not counted.
+//! signed later is pending. Readers that do not identify themselves are not counted. An always-on mirror confirms each version.
 
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::{Reader, StoreError, Writer};
@@ -30,7 +30,18 @@ pub(crate) fn was_mirrored(reader: &Reader<'_>) -> Result<bool, StoreError> {
     Ok(reached(reader)? > Some(0) || reader.setting::<bool>(MIRRORED)?.is_some())
 }
 
-fn note(home: &Home, signed: Millis) -> Result<(), StoreError> {
+/// The timestamp of the newest version, unless that is replicated.
+pub(crate) fn pending(reader: &Reader<'_>, own: Account) -> Result<Option<Millis>, StoreError> {
+    let reached = reached(reader)?;
+    Ok(reader
+        .heads(own)?
+        .newest()
+        .map(|head| head.record().timestamp)
+        .filter(|newest| Some(*newest) > reached))
+}
+
+/// Records that the version with this timestamp is replicated.
+pub(crate) fn note(home: &Home, signed: Millis) -> Result<(), StoreError> {
     let note = |writer: &Writer<'_>| writer.put_setting(REACHED, &signed);
     home.store().write(note)
 }

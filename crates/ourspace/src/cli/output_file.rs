@@ -5,21 +5,21 @@ use std::{
     path::Path,
 };
 
-use ourspace_platform::fs::ordinary_temp_file;
+use ourspace_platform::fs::{check_name, ordinary_temp_file, persist};
 use tempfile::NamedTempFile;
 
 use crate::failure::Failure;
 
 /// Writes a file, replacing any existing one.
 pub(crate) fn write(path: &Path, bytes: &[u8]) -> Result<(), Failure> {
-    let written = fill(path, bytes).and_then(|file| file.persist(path).map_err(|e| e.error));
+    let written = fill(path, bytes).and_then(|file| persist(file, path, NamedTempFile::persist));
     written.map(drop).map_err(|error| failed(path, &error))
 }
 
 /// Writes a file that must not exist yet.
 pub(crate) fn write_new(path: &Path, bytes: &[u8]) -> Result<(), Failure> {
     let written =
-        fill(path, bytes).and_then(|file| file.persist_noclobber(path).map_err(|e| e.error));
+        fill(path, bytes).and_then(|file| persist(file, path, NamedTempFile::persist_noclobber));
     written.map(drop).map_err(|error| failed(path, &error))
 }
 
@@ -39,6 +39,7 @@ pub(crate) fn check_new(path: &Path) -> Result<(), Failure> {
 
 /// Writes a temporary file next to `path`, which is deleted unless persisted.
 fn fill(path: &Path, bytes: &[u8]) -> io::Result<NamedTempFile> {
+    check_name(path)?;
     let above = path.parent().filter(|above| !above.as_os_str().is_empty());
     let mut file = ordinary_temp_file(above.unwrap_or(Path::new(".")), ".ourspace-")
         .map_err(|error| io::Error::from(error.kind()))?;

@@ -115,7 +115,7 @@ impl Dir {
 
     /// Renames a file, replacing the destination.
     pub fn rename(&self, name: &str, to: &Self, new_name: &str) -> io::Result<()> {
-        self.0.rename(checked(name)?, &to.0, checked(new_name)?)
+        crate::fs::while_busy(|| self.0.rename(checked(name)?, &to.0, checked(new_name)?))
     }
 
     /// Removes a file or a link.

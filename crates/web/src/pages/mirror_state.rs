@@ -11,13 +11,18 @@ use crate::{
 impl PageRequest {
     /// The state of the user's best mirror.
     pub(super) fn mirror_state(&self) -> Result<Option<Finding>, PageError> {
-        let best = self
-            .node()
-            .hosting()?
-            .hosts
-            .iter()
-            .map(|host| host.state)
-            .min();
+        let hosts = self.node().hosting()?.hosts;
+        let best = hosts.iter().map(|host| host.state).min();
+        if !ON_DESKTOP
+            && best == Some(HostState::Synced)
+            && let Some(host) = hosts.iter().find(|host| {
+                host.backup
+                    .as_ref()
+                    .is_some_and(|backup| backup.skipped_files > 0)
+            })
+        {
+            return Ok(Explain(self.words).host_backup(host));
+        }
         if !ON_DESKTOP && best == Some(HostState::Synced) && self.node().hosts().awaits_backup()? {
             return Ok(Some(Finding {
                 what: "mirror",

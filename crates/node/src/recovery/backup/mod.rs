@@ -59,7 +59,8 @@ const KEYS: [&str; 4] = [
     "successor.json",
 ];
 /// The settings that stay out of a backup: what may be revoked after it, and what is about this computer.
-const EXCLUDED_SETTINGS: [&str; 9] = [
+const EXCLUDED_SETTINGS: [&str; 10] = [
+    ATTACHMENT_PROGRESS,
     BROWSERS,
     copies::FINGERPRINT,
     TOKENS,
@@ -70,6 +71,8 @@ const EXCLUDED_SETTINGS: [&str; 9] = [
     automatic::SCHEDULE,
     SCHEDULED_DRAFTS,
 ];
+/// The setting that says how far each mirror has the files of messages.
+pub(crate) const ATTACHMENT_PROGRESS: &str = "backup.attachment_progress";
 /// The setting with the Web Push subscriptions.
 pub(crate) const BROWSERS: &str = "alerts.browsers";
 /// The setting with the API tokens.
@@ -205,6 +208,7 @@ pub fn backup(
     options: Options<'_>,
     progress: &mut (dyn FnMut(u64, u64) + Send),
 ) -> Result<BackedUp, BackupError> {
+    ourspace_platform::fs::check_name(file).map_err(BackupError::file("write", file))?;
     if file.exists() {
         return Err(BackupError::Exists(file.to_owned()));
     }
@@ -244,11 +248,10 @@ fn write(
     )?;
     let failed = || BackupError::file("write", file);
     target.as_file().sync_all().map_err(failed())?;
-    target
-        .persist_noclobber(file)
-        .map_err(|error| match error.error.kind() {
+    ourspace_platform::fs::persist(target, file, tempfile::NamedTempFile::persist_noclobber)
+        .map_err(|error| match error.kind() {
             io::ErrorKind::AlreadyExists => BackupError::Exists(file.to_owned()),
-            _ => failed()(error.error),
+            _ => failed()(error),
         })?;
     sync_folder(above)?;
     Ok(BackedUp {

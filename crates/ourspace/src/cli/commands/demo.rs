@@ -87,7 +87,11 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     // The file gets its name only once it is locked.
     let lock = tempfile::NamedTempFile::new_in(folder.path())?;
     lock.as_file().lock()?;
-    let lock = lock.persist(folder.path().join(LOCK))?;
+    let lock = ourspace_platform::fs::persist(
+        lock,
+        &folder.path().join(LOCK),
+        tempfile::NamedTempFile::persist,
+    )?;
     let requests = arguments.attached.then(read_requests);
     let done = until_stopped(&runtime, context, folder.path(), requests);
     // Stop all tasks before deleting their directory.

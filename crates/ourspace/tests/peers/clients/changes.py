@@ -11,9 +11,14 @@ call = api(SECRET)
 
 def deletions():
     photo = requests.post(f"{URL}/api/v2/media?access_token={SECRET}", files={"file": Path(PHOTO).read_bytes()}).json()
+    start = Path(PHOTO).read_bytes()[:5000]
+    cut_off = requests.post(f"{URL}/api/v2/media?access_token={SECRET}", files={"file": start}).json()
+    both = [photo["id"], cut_off["id"]]
+    call("POST v1/statuses", 422, status=f"@{bob.account} Look", visibility="direct", media_ids=both)
     sent = call("POST v1/statuses", status=f"@{bob.account} Look", visibility="direct", media_ids=[photo["id"]]).json()
     assert requests.get(sent["media_attachments"][0]["url"]).ok
     assert call(f"GET v1/statuses/{sent['id']}/context").json()["ancestors"] == []
+    assert len(ada("message", "list", bob.account)) == 2
     until(lambda: len(bob("message", "list", ada.account)) == 2)
     call(f"DELETE v1/statuses/{sent['id']}")
     until(lambda: bob("message", "list", ada.account) == [])

@@ -74,7 +74,7 @@ fn details(one: &MessageView) -> String {
         (Some(bytes), _) => &format!(", {}% transferred", bytes * 100 / file.size),
         (_, Download::Offered) => "; get it with `ourspace message download`",
         (_, Download::Downloading) => ", waiting for the sender",
-        (_, Download::Failed) => "; the download was cancelled, or the disk is full",
+        (_, Download::Failed) => "; the download was cancelled or damaged, or the disk is full",
         (_, Download::Complete) => "",
     };
     format!(" (file, {}{state})", size(file.size))

@@ -268,7 +268,7 @@ fn save(context: &Context, peer: Peer, id: MessageId, path: &Path) -> Result<(),
     let write = || {
         let mut copy = tempfile::NamedTempFile::new_in(path.parent().unwrap_or(Path::new(".")))?;
         io::copy(&mut file.reader(0), &mut copy)?;
-        copy.persist_noclobber(&path).map_err(|error| error.error)
+        ourspace_platform::fs::persist(copy, &path, tempfile::NamedTempFile::persist_noclobber)
     };
     let shown = harmless(&path.display().to_string());
     write().map_err(|error| io::Error::other(format!("could not save {shown}: {error}")))?;

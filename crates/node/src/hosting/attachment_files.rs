@@ -1,0 +1,166 @@
+//! The attachments on a mirror: `backups/ACCOUNT/attachments/ID` (spec 15.13).
+//!
+//! An ID includes the size, so a shorter file is an unfinished upload.
+
+use std::{
+    collections::BTreeMap,
+    fs::{self, File},
+    io::{self, Read as _, Seek as _, SeekFrom, Write as _},
+    path::{Path, PathBuf},
+    sync::{Mutex, PoisonError},
+};
+
+use data_encoding::HEXLOWER;
+use ourspace_platform::fs::{private_file, sync_dir};
+use ourspace_protocol::host::{
+    Blob, Refusal, Usage,
+    attachment::{AttachmentId, MAX_ATTACHMENTS, Operation, PAGE},
+    backup::PART_BYTES,
+};
+
+use super::HostError;
+use crate::home::{Home, disk};
+
+pub(super) const FOLDER: &str = "attachments";
+/// Caches their number and size, which every request needs. Each listing corrects it.
+const TOTALS: &str = "totals";
+
+/// Serializes changes, since two devices may upload the same attachment.
+static CHANGING: Mutex<()> = Mutex::new(());
+
+/// Those of one user.
+pub(super) struct Attachments(PathBuf);
+
+impl Attachments {
+    pub(super) fn inside(backups: &Path) -> Self {
+        Self(backups.join(FOLDER))
+    }
+
+    fn path(&self, id: AttachmentId) -> PathBuf {
+        self.0.join(HEXLOWER.encode(&Blob::from(id).0))
+    }
+
+    /// Their number and size, with unfinished ones counted in full.
+    pub(super) fn totals(&self) -> (usize, u64) {
+        serde_json::from_slice(&fs::read(self.0.join(TOTALS)).unwrap_or_default())
+            .unwrap_or_default()
+    }
+
+    /// Overwrites in place, which also works on a full disk.
+    fn set_totals(&self, count: usize, bytes: u64) -> io::Result<()> {
+        if self.totals() == (count, bytes) {
+            return Ok(());
+        }
+        private_file()
+            .write(true)
+            .create(true)
+            .truncate(false)
+            .open(self.0.join(TOTALS))?
+            .write_all(format!("[{count:20},{bytes:20}]").as_bytes())
+    }
+
+    /// Lists them all, and corrects the totals.
+    fn scan(&self) -> io::Result<BTreeMap<AttachmentId, PathBuf>> {
+        if !self.0.exists() {
+            return Ok(BTreeMap::new());
+        }
+        let mut all = BTreeMap::new();
+        for entry in fs::read_dir(&self.0)? {
+            let entry = entry?;
+            let name = HEXLOWER
+                .decode(entry.file_name().as_encoded_bytes())
+                .unwrap_or_default();
+            all.extend(AttachmentId::try_from(Blob(name)).map(|id| (id, entry.path())));
+        }
+        self.set_totals(all.len(), all.keys().map(|id| u64::from(id.size)).sum())?;
+        Ok(all)
+    }
+
+    /// Makes room for a new one. Half of the quota always stays free for posts and for the backups themselves.
+    fn reserve(&self, size: u64, usage: Usage) -> Result<(), HostError> {
+        let (count, bytes) = self.totals();
+        if count >= MAX_ATTACHMENTS
+            || bytes + size > usage.quota / 2
+            || usage.media + size > usage.media_limit()
+        {
+            return Err(Refusal::Quota.into());
+        }
+        fs::create_dir_all(&self.0)?;
+        Ok(self.set_totals(count + 1, bytes + size)?)
+    }
+
+    /// Returns the file and its new length.
+    fn append(&self, id: AttachmentId, offset: u32, data: &[u8]) -> io::Result<(File, u64)> {
+        let mut file = private_file()
+            .write(true)
+            .create(true)
+            .truncate(false)
+            .open(self.path(id))?;
+        let length = file.seek(SeekFrom::End(0))?;
+        let start = u64::from(offset);
+        let end = start + data.len() as u64;
+        if !(start..end).contains(&length) || end > id.size.into() {
+            return Ok((file, length));
+        }
+        file.seek(SeekFrom::Start(start))?;
+        file.write_all(data)?;
+        Ok((file, end))
+    }
+
+    pub(super) fn handle(
+        &self,
+        home: &Home,
+        operation: &Operation,
+        usage: impl FnOnce() -> Result<Usage, HostError>,
+    ) -> Result<Vec<Blob>, HostError> {
+        let guard = CHANGING.lock().unwrap_or_else(PoisonError::into_inner);
+        match operation {
+            Operation::List { after } => {
+                let all = self.scan()?;
+                drop(guard);
+                let complete = all.into_iter().filter(|(id, path)| {
+                    Some(*id) > *after
+                        && fs::metadata(path).is_ok_and(|file| file.len() == u64::from(id.size))
+                });
+                Ok(complete.take(PAGE).map(|(id, _)| id.into()).collect())
+            }
+            Operation::Put { id, offset, data } => {
+                let size = u64::from(id.size);
+                if size > disk::available(home.path()) {
+                    return Err(Refusal::Disk.into());
+                }
+                if !self.path(*id).exists() {
+                    self.reserve(size, usage()?)?;
+                }
+                let (file, length) = self.append(*id, *offset, &data.0)?;
+                drop(guard);
+                if length == size {
+                    file.sync_all()?;
+                    self.0.ancestors().take(2).try_for_each(sync_dir)?;
+                }
+                Ok(vec![Blob(
+                    u32::try_from(length)
+                        .unwrap_or(u32::MAX)
+                        .to_be_bytes()
+                        .into(),
+                )])
+            }
+            Operation::Get { id, offset } => {
+                drop(guard);
+                let mut file = File::open(self.path(*id))?;
+                let mut part = Blob::default();
+                file.seek(SeekFrom::Start((*offset).into()))?;
+                file.take(PART_BYTES).read_to_end(&mut part.0)?;
+                Ok(vec![part])
+            }
+            Operation::Delete(ids) => {
+                ids.iter()
+                    .map(|id| self.path(*id))
+                    .filter(|path| path.exists())
+                    .try_for_each(fs::remove_file)?;
+                self.scan()?;
+                Ok(Vec::new())
+            }
+        }
+    }
+}
