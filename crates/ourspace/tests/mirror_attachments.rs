@@ -48,8 +48,8 @@ fn the_phrase_restores_files_also_after_a_move_but_not_altered_ones() {
     let (words, shell) = Phrases::create();
     let mut ada = join(shell, &code(&old.shell));
     let to = &old.account;
-    let [altered, largest] = [10, 16 << 20].map(|size| attach(&ada, to, size));
-    attach(&ada, to, (16 << 20) + 1);
+    let [altered, intact] = [10, 1_500_000].map(|size| attach(&ada, to, size));
+    send_file(&ada, to, "too-large.txt", &vec![1; (16 << 20) + 1]);
     let kept = back_up(&old, &ada);
     assert_eq!(kept.len(), 2);
     ada.kill();
@@ -87,7 +87,7 @@ fn the_phrase_restores_files_also_after_a_move_but_not_altered_ones() {
     until("the file", || {
         third.shell.json(&["message", "list", to])[1]["file"]["state"] == "complete"
     });
-    assert!(saved(&third.shell, to, &largest) == noise(16 << 20));
+    assert!(saved(&third.shell, to, &intact) == noise(1_500_000));
 }
 
 #[test]

@@ -100,10 +100,17 @@ fn an_empty_device_replaces_no_backup_and_an_altered_one_is_refused() {
     let mut ada = join(shell, code);
     let bea = user_of(&club);
     for seed in 0..4 {
-        bea.post(&[&long_text(seed)]);
+        // Drafts reach no other device.
+        ada.shell
+            .run(&[
+                "post",
+                "--at=2099-01-01T09:00",
+                "--title",
+                "Notes",
+                &long_text(seed),
+            ])
+            .ok();
     }
-    ada.shell.run(&["follow", "--quiet", &bea.account]).ok();
-    until("the feed", || ada.texts(&bea.account).len() == 4);
     ada.shell.run(&["host", "backup"]).ok();
     let website = text(&status(&ada)["hosts"][0]["website"]).to_owned();
     ada.kill();
@@ -156,7 +163,7 @@ fn an_empty_device_replaces_no_backup_and_an_altered_one_is_refused() {
     };
     assert!(submit("").text().contains(&format!("value=\"{first}\"")));
     assert_eq!(submit(first).status, 303);
-    assert!(browser.page("/people").contains(&bea.account));
+    assert!(browser.page("/articles").contains("Notes"));
 }
 
 #[test]

@@ -4,17 +4,12 @@ use std::{
     fs::{self, File},
     io::{self, Write as _},
     path::{Path, PathBuf},
-    thread,
-    time::{Duration, Instant},
 };
 
 use tempfile::{NamedTempFile, PersistError};
 
+use crate::busy::while_busy;
 pub use crate::sys::fs::*;
-
-/// How long a rename waits for a virus scanner or a reader to close the file.
-const BUSY_TIMEOUT: Duration = Duration::from_secs(3);
-const BUSY_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The default data directory. On Windows it is outside the roaming profile, which would copy the
 /// device key to other computers.
@@ -26,7 +21,7 @@ pub fn data_dir() -> Option<PathBuf> {
 /// Renames a file or directory, and replaces a file. On Windows, nothing inside a directory may be
 /// open, and the target cannot be a directory.
 pub fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<()> {
-    while_busy(|| fs::rename(&from, &to))
+    while_busy(is_busy, || fs::rename(&from, &to))
 }
 
 /// Fails if this system would take a file's name for a device or a stream.
@@ -52,24 +47,12 @@ pub fn persist<'p>(
 ) -> io::Result<File> {
     check_name(path)?;
     let mut file = Some(file);
-    while_busy(|| {
+    while_busy(is_busy, || {
         how(file.take().ok_or(io::ErrorKind::NotFound)?, path).map_err(|failure| {
             file = Some(failure.file);
             failure.error
         })
     })
-}
-
-pub(crate) fn while_busy<T>(mut rename: impl FnMut() -> io::Result<T>) -> io::Result<T> {
-    let start = Instant::now();
-    loop {
-        match rename() {
-            Err(error) if is_busy(&error) && start.elapsed() < BUSY_TIMEOUT => {
-                thread::sleep(BUSY_INTERVAL);
-            }
-            result => return result,
-        }
-    }
 }
 
 /// Renames a directory that `guard` has locked. Windows needs the guard's files closed first, and

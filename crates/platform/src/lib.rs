@@ -6,6 +6,7 @@
 
 pub mod at_rest;
 pub mod autostart;
+mod busy;
 pub mod fs;
 pub mod keyring;
 #[cfg(all(unix, not(target_os = "macos")))]

@@ -53,7 +53,7 @@ test('a 300 MB upload is not held in memory', async (t) => {
   assert.ok(peak - before < 150)
 })
 
-test('a file in a message can have 16 MiB', async (t) => {
+test('a file in a message can have 16 MiB, and survives a restore', async (t) => {
   const { ada, invite } = await club(t)
   const bea = await new Phone(t).join(await invite(), 'Bea')
   await ada.sees('"state":"friends"', 'friend', 'list')
@@ -70,4 +70,9 @@ test('a file in a message can have 16 MiB', async (t) => {
   await bea.sees('at most 16 MiB')
   await ada.run('message', 'send-file', bea.account, path)
   await bea.sees('only on a computer')
+  const phrase = await bea.writePhrases()
+  await bea.sent()
+  await bea.wipeAndRestore(phrase)
+  await bea.go(`/messages/${ada.account}`)
+  assert.equal(await bea.app.locator('.bubble a[download]').first().evaluate(async ({ href }) => (await (await fetch(href)).blob()).size), 16 << 20)
 })

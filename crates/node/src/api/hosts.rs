@@ -15,9 +15,7 @@ use crate::{
     account::{self, Origin},
     blog::website::hosted,
     hosting::{
-        HostCall, HostError, HostPairing, NewHost, NodeAddresses,
-        attachments::Progress,
-        backup_schedule,
+        HostCall, HostError, HostPairing, NewHost, NodeAddresses, backup_schedule,
         client::{self, GuestCode, Host, MAX_HOSTS},
         guests::CODE_LIFETIME,
         handles, server,
@@ -208,7 +206,7 @@ impl Hosts<'_> {
             .try_fold(false, |found, host| {
                 Ok(found
                     || self.is_backup_outdated(host)?
-                    || !Progress::of(&self.0.home().store().read()?, host)?.is_done())
+                    || !host.attachments(&self.0.home().store().read()?)?.is_done())
             })
     }
 

@@ -71,7 +71,7 @@ impl Node {
         else {
             return Ok(true);
         };
-        let mut progress = Progress::of(&reader, &host)?;
+        let mut progress = host.attachments(&reader)?;
         if progress.is_done() {
             return Ok(true);
         }

@@ -13,7 +13,6 @@ use ourspace_protocol::{
 use ourspace_store::{FileState, Reader, StoreError, StoredMessage, Writer};
 use serde::{Deserialize, Serialize};
 
-use super::client::Host;
 use crate::recovery::backup::ATTACHMENT_PROGRESS;
 
 /// A message's file, as a mirror stores it.
@@ -91,17 +90,17 @@ pub(crate) struct Progress {
 }
 
 impl Progress {
-    pub(crate) fn of(reader: &Reader<'_>, host: &Host) -> Result<Self, StoreError> {
-        if !host.keeps_backup(reader)? {
-            return Ok(Self::default());
-        }
+    /// `backup` is the date of the mirror's current one.
+    pub(super) fn load(
+        reader: &Reader<'_>,
+        peer: &str,
+        backup: Option<Millis>,
+    ) -> Result<Self, StoreError> {
         let mut all: BTreeMap<String, Self> =
             reader.setting(ATTACHMENT_PROGRESS)?.unwrap_or_default();
-        let stored = all.remove(&host.peer);
+        let stored = all.remove(peer);
         Ok(Self {
-            is_outdated: stored
-                .as_ref()
-                .is_none_or(|one| one.backup != host.response.backup),
+            is_outdated: stored.as_ref().is_none_or(|one| one.backup != backup),
             ..stored.unwrap_or_default()
         })
     }

@@ -238,6 +238,13 @@ impl Host {
             && !vault::is_off(reader.private()?)?)
     }
 
+    pub(crate) fn attachments(&self, reader: &Reader<'_>) -> Result<Progress, StoreError> {
+        match self.keeps_backup(reader)? {
+            true => Progress::load(reader, &self.peer, self.response.backup),
+            false => Ok(Progress::default()),
+        }
+    }
+
     /// Whether leaving it would delete a backup with data that this device lacks, and that the user has not given up.
     pub(crate) fn has_irreplaceable_backup(&self, reader: &Reader<'_>) -> Result<bool, StoreError> {
         let is_given_up =
@@ -246,7 +253,7 @@ impl Host {
             && self.is_active()
             && (self.response.has_orphan
                 || self.backup.cause == Some(BackupCause::Stale)
-                || Progress::of(reader, self)?.is_restoring(reader)?))
+                || self.attachments(reader)?.is_restoring(reader)?))
     }
 
     /// Whether the mirror that replaces it has the user's whole feed, and their backup.
@@ -268,7 +275,7 @@ impl Host {
         let has_all_files =
             successor.response.files >= self.response.files || !reader.lacks_media(own)?;
         let has_backup = successor.response.backup.is_some()
-            && Progress::of(reader, &successor)?.is_done()
+            && successor.attachments(reader)?.is_done()
             || !successor.backup.enabled
             || !self.keeps_backup(reader)?;
         Ok(has_all_files
@@ -277,7 +284,7 @@ impl Host {
     }
 
     fn backup_view(&self, reader: &Reader<'_>) -> Result<HostBackup, StoreError> {
-        let files = Progress::of(reader, self)?;
+        let files = self.attachments(reader)?;
         let (problem, cause) = match (&self.backup.problem, files.problem) {
             (None, Some(problem)) => (Some(problem), Some(BackupCause::Interrupted)),
             (problem, _) => (problem.clone(), self.backup.cause),

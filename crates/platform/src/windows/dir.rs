@@ -11,9 +11,9 @@ use std::{
 use cap_fs_ext::{DirExt as _, FollowSymlinks, OpenOptionsFollowExt as _};
 use cap_std::{ambient_authority, fs::OpenOptions};
 
-use super::lock;
-use crate::names::portable;
+use super::{fs::is_busy, lock};
 pub use crate::types::{Found, Stat};
+use crate::{busy::while_busy, names::portable};
 
 /// A directory's lock, released on drop.
 pub type Lock = File;
@@ -115,7 +115,9 @@ impl Dir {
 
     /// Renames a file, replacing the destination.
     pub fn rename(&self, name: &str, to: &Self, new_name: &str) -> io::Result<()> {
-        crate::fs::while_busy(|| self.0.rename(checked(name)?, &to.0, checked(new_name)?))
+        while_busy(is_busy, || {
+            self.0.rename(checked(name)?, &to.0, checked(new_name)?)
+        })
     }
 
     /// Removes a file or a link.

@@ -6,11 +6,7 @@ use rusqlite::{Row, params};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Private,
-    messages::{StoredMessage, message_of},
-    uint,
-};
+use super::{Private, uint};
 use crate::{error::StoreError, tables::columns::instant};
 
 /// The kind of a message.
@@ -144,14 +140,6 @@ impl Private<'_> {
             ),
         }
         .map(drop)
-    }
-
-    /// The messages with a file of up to `size` bytes that do not disappear, newest first.
-    #[doc(hidden)]
-    pub fn lasting_files(&self, size: u64) -> Result<Vec<StoredMessage>, StoreError> {
-        let sql = "SELECT * FROM message INDEXED BY message_file WHERE file_state IS NOT NULL AND file_size <= ? AND NOT EXISTS
-                     (SELECT 1 FROM message_detail WHERE number = message.number AND timer IS NOT NULL) ORDER BY date DESC";
-        self.all(sql, [instant(size)?], message_of)
     }
 
     /// Changes the state of a message's file, if it still has one.

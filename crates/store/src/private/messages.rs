@@ -152,6 +152,14 @@ impl Private<'_> {
         self.all(sql, [most(limit)], message_of)
     }
 
+    /// The messages with a file of up to `size` bytes that do not disappear, newest first.
+    #[doc(hidden)]
+    pub fn lasting_files(&self, size: u64) -> Result<Vec<StoredMessage>, StoreError> {
+        let sql = "SELECT * FROM message INDEXED BY message_file WHERE file_state IS NOT NULL AND file_size <= ? AND NOT EXISTS
+                     (SELECT 1 FROM message_detail WHERE number = message.number AND timer IS NOT NULL) ORDER BY date DESC";
+        self.all(sql, [instant(size)?], message_of)
+    }
+
     /// The unread missed calls, latest first.
     pub fn missed_calls(&self, limit: usize) -> Result<Vec<StoredMessage>, StoreError> {
         let sql = "SELECT message.* FROM contact CROSS JOIN message USING (peer)
