@@ -181,7 +181,7 @@ test('an invitation names its group, whose conversation goes on after a restore'
   await ada.sees('After', 'message', 'list', id)
   await ada.run('message', 'send', id, 'Welcome back')
   await bea.sees('Welcome back')
-  await bea.leave()
+  await bea.sent()
 })
 
 test('a phone replaces a mirror that is gone, and follows a stranger there', async (t) => {
