@@ -102,13 +102,7 @@ fn an_empty_device_replaces_no_backup_and_an_altered_one_is_refused() {
     for seed in 0..4 {
         // Drafts reach no other device.
         ada.shell
-            .run(&[
-                "post",
-                "--at=2099-01-01T09:00",
-                "--title",
-                "Notes",
-                &long_text(seed),
-            ])
+            .run(&["post", "--at=2099-01-01T09:00", &long_text(seed)])
             .ok();
     }
     ada.shell.run(&["host", "backup"]).ok();
@@ -163,7 +157,7 @@ fn an_empty_device_replaces_no_backup_and_an_altered_one_is_refused() {
     };
     assert!(submit("").text().contains(&format!("value=\"{first}\"")));
     assert_eq!(submit(first).status, 303);
-    assert!(browser.page("/articles").contains("Notes"));
+    assert!(browser.page("/articles").contains(&long_text(0)));
 }
 
 #[test]
