@@ -1,8 +1,11 @@
 //! The files of messages in the backup on a mirror.
 
-use std::{fs, path::PathBuf};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
 
-use ourspace_protocol::host::attachment::PAGE;
+use ourspace_protocol::host::attachment::{MAX_ATTACHMENTS, PAGE};
 use ourspace_testkit::random::Random;
 
 use crate::{
@@ -42,6 +45,13 @@ fn attach(user: &Node, to: &str, size: usize) -> serde_json::Value {
     last(user, to)["id"].clone()
 }
 
+/// Adds empty attachments beside one on a mirror. They come first in its list.
+fn add_empty(beside: &Path, count: usize) {
+    for name in 0..count {
+        fs::write(beside.with_file_name(format!("{name:032x}00000000")), "").unwrap();
+    }
+}
+
 #[test]
 fn the_phrase_restores_files_also_after_a_move_but_not_altered_ones() {
     let old = mirror();
@@ -56,10 +66,7 @@ fn the_phrase_restores_files_also_after_a_move_but_not_altered_ones() {
     let mut bytes = fs::read(&kept[0]).unwrap();
     bytes[3] ^= 1;
     fs::write(&kept[0], bytes).unwrap();
-    // Empty attachments fill the first page of the list.
-    for name in 0..PAGE {
-        fs::write(kept[0].with_file_name(format!("{name:032x}00000000")), "").unwrap();
-    }
+    add_empty(&kept[0], PAGE);
 
     let shell = Shell::empty();
     restore(&shell, &words.recovery, &["--mirror", &code(&old.shell)]).ok();
@@ -151,4 +158,26 @@ fn files_take_at_most_half_of_the_quota_and_an_interrupted_upload_resumes() {
         assert!(fs::read(&kept[0]).unwrap() == whole);
     }
     assert!(status(&ada)["hosts"][0]["usage"]["backups"].as_u64() > Some(1_900_000));
+}
+
+#[test]
+fn a_mirror_keeps_100_000_files_and_restores_the_last_of_them() {
+    let mirror = mirror();
+    let (words, shell) = Phrases::create();
+    let mut ada = join(shell, &code(&mirror.shell));
+    let to = &mirror.account;
+    attach(&ada, to, 100);
+    add_empty(&back_up(&mirror, &ada)[0], MAX_ATTACHMENTS - 2);
+    let [fitting, _] = [200, 300].map(|size| attach(&ada, to, size));
+    assert_eq!(back_up(&mirror, &ada).len(), MAX_ATTACHMENTS);
+    assert_eq!(status(&ada)["hosts"][0]["backup"]["skipped_files"], 1);
+    ada.kill();
+
+    let shell = Shell::empty();
+    restore(&shell, &words.recovery, &["--mirror", &code(&mirror.shell)]).ok();
+    let restored = without_tox(shell);
+    until("the file", || {
+        restored.shell.json(&["message", "list", to])[1]["file"]["state"] == "complete"
+    });
+    assert!(saved(&restored.shell, to, &fitting) == noise(200));
 }
