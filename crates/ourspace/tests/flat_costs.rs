@@ -89,7 +89,7 @@ fn grow(user: &Node, numbers: Range<u32>) {
 }
 
 /// The SQL steps of each action and page, with the statement that takes the most. Each is the least of three
-/// rounds, which leaves out unrelated background work.
+/// rounds over all of them, so that a burst of background work cannot cover every sample of one.
 fn costs(user: &Node, first: usize) -> BTreeMap<&'static str, (u64, String)> {
     let client = Client::sign_in(&user.app).unwrap();
     let store = user.daemon().node().home().store();
@@ -111,19 +111,16 @@ fn costs(user: &Node, first: usize) -> BTreeMap<&'static str, (u64, String)> {
             steps.into_iter().max_by_key(|(_, count)| *count).unwrap().0,
         )
     };
-    PAGES
-        .into_iter()
-        .chain(ACTIONS)
-        .map(|name| {
-            (
-                name,
-                (first..first + 3)
-                    .map(|number| cost(name, number))
-                    .min()
-                    .unwrap(),
-            )
-        })
-        .collect()
+    let mut least = BTreeMap::new();
+    for number in first..first + 3 {
+        for name in PAGES.into_iter().chain(ACTIONS) {
+            let sample = cost(name, number);
+            if least.get(name).is_none_or(|best| sample < *best) {
+                least.insert(name, sample);
+            }
+        }
+    }
+    least
 }
 
 #[test]
