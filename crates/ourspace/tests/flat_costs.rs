@@ -112,11 +112,14 @@ fn costs(user: &Node, first: usize) -> BTreeMap<&'static str, (u64, String)> {
         )
     };
     let mut least = BTreeMap::new();
-    for number in first..first + 3 {
-        for name in PAGES.into_iter().chain(ACTIONS) {
-            let sample = cost(name, number);
-            if least.get(name).is_none_or(|best| sample < *best) {
-                least.insert(name, sample);
+    // The pages go first, because an action empties caches that they use.
+    for names in [&PAGES[..], &ACTIONS[..]] {
+        for number in first..first + 3 {
+            for &name in names {
+                let sample = cost(name, number);
+                if least.get(name).is_none_or(|best| sample < *best) {
+                    least.insert(name, sample);
+                }
             }
         }
     }
