@@ -168,7 +168,7 @@ fn a_mirror_keeps_100_000_files_and_restores_the_last_of_them() {
     let to = &mirror.account;
     attach(&ada, to, 100);
     add_empty(&back_up(&mirror, &ada)[0], MAX_ATTACHMENTS - 2);
-    let [fitting, _] = [200, 300].map(|size| attach(&ada, to, size));
+    let [fitting, _] = [200, 30_000].map(|size| attach(&ada, to, size));
     assert_eq!(back_up(&mirror, &ada).len(), MAX_ATTACHMENTS);
     assert_eq!(status(&ada)["hosts"][0]["backup"]["skipped_files"], 1);
     ada.kill();

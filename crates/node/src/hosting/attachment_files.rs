@@ -3,11 +3,10 @@
 //! An ID includes the size, so a shorter file is an unfinished upload.
 
 use std::{
-    collections::BTreeMap,
     fs::{self, File},
     io::{self, Read as _, Seek as _, SeekFrom, Write as _},
     path::{Path, PathBuf},
-    sync::{Mutex, PoisonError},
+    sync::{Arc, Mutex, PoisonError},
 };
 
 use data_encoding::HEXLOWER;
@@ -25,8 +24,14 @@ pub(super) const FOLDER: &str = "attachments";
 /// Caches their number and size, which every request needs. Each listing corrects it.
 const TOTALS: &str = "totals";
 
-/// Serializes changes, since two devices may upload the same attachment.
-static CHANGING: Mutex<()> = Mutex::new(());
+/// Serializes changes, since two devices may upload the same attachment. It holds the last listing of several pages.
+static CHANGING: Mutex<Option<Listing>> = Mutex::new(None);
+
+/// A folder's attachments as of a first page, so that the later pages need not scan it again.
+struct Listing {
+    folder: PathBuf,
+    ids: Arc<[AttachmentId]>,
+}
 
 /// Those of one user.
 pub(super) struct Attachments(PathBuf);
@@ -59,21 +64,33 @@ impl Attachments {
             .write_all(format!("[{count:20},{bytes:20}]").as_bytes())
     }
 
-    /// Lists them all, and corrects the totals.
-    fn scan(&self) -> io::Result<BTreeMap<AttachmentId, PathBuf>> {
+    /// Lists them all in order, and corrects the totals.
+    fn scan(&self) -> io::Result<Vec<AttachmentId>> {
         if !self.0.exists() {
-            return Ok(BTreeMap::new());
+            return Ok(Vec::new());
         }
-        let mut all = BTreeMap::new();
+        let mut all = Vec::new();
         for entry in fs::read_dir(&self.0)? {
-            let entry = entry?;
             let name = HEXLOWER
-                .decode(entry.file_name().as_encoded_bytes())
+                .decode(entry?.file_name().as_encoded_bytes())
                 .unwrap_or_default();
-            all.extend(AttachmentId::try_from(Blob(name)).map(|id| (id, entry.path())));
+            all.extend(AttachmentId::try_from(Blob(name)));
         }
-        self.set_totals(all.len(), all.keys().map(|id| u64::from(id.size)).sum())?;
+        self.set_totals(all.len(), all.iter().map(|id| u64::from(id.size)).sum())?;
+        all.sort_unstable();
         Ok(all)
+    }
+
+    /// The next page of the complete ones.
+    fn page(&self, all: &[AttachmentId], after: Option<AttachmentId>) -> Vec<Blob> {
+        all[all.partition_point(|id| Some(*id) <= after)..]
+            .iter()
+            .filter(|id| {
+                fs::metadata(self.path(**id)).is_ok_and(|file| file.len() == u64::from(id.size))
+            })
+            .take(PAGE)
+            .map(|id| (*id).into())
+            .collect()
     }
 
     /// Makes room for a new one. Half of the quota always stays free for posts and for the backups themselves.
@@ -113,16 +130,23 @@ impl Attachments {
         operation: &Operation,
         usage: impl FnOnce() -> Result<Usage, HostError>,
     ) -> Result<Vec<Blob>, HostError> {
-        let guard = CHANGING.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut guard = CHANGING.lock().unwrap_or_else(PoisonError::into_inner);
         match operation {
             Operation::List { after } => {
-                let all = self.scan()?;
+                let all = match guard.as_ref() {
+                    Some(last) if after.is_some() && last.folder == self.0 => Arc::clone(&last.ids),
+                    _ => self.scan()?.into(),
+                };
+                if all.len() >= PAGE {
+                    *guard = Some(Listing {
+                        folder: self.0.clone(),
+                        ids: Arc::clone(&all),
+                    });
+                } else {
+                    guard.take_if(|last| last.folder == self.0);
+                }
                 drop(guard);
-                let complete = all.into_iter().filter(|(id, path)| {
-                    Some(*id) > *after
-                        && fs::metadata(path).is_ok_and(|file| file.len() == u64::from(id.size))
-                });
-                Ok(complete.take(PAGE).map(|(id, _)| id.into()).collect())
+                Ok(self.page(&all, *after))
             }
             Operation::Put { id, offset, data } => {
                 let size = u64::from(id.size);
