@@ -9,6 +9,7 @@ use std::{
 };
 
 use crate::{
+    chats::refuses,
     hosting::{close_laptop, mirror_with, public_file, user_of},
     nodes::until,
     owner::{node, reads},
@@ -31,6 +32,15 @@ pub(crate) fn script(path: &Path, text: &str) -> PathBuf {
 
 fn output(command: &mut Command) -> String {
     Done::of(&command.output().unwrap()).ok().to_owned()
+}
+
+/// `verify` finds and checks the installed browser app before it downloads anything.
+pub(crate) fn assert_has_browser_app(shell: &Shell) {
+    refuses(
+        shell,
+        &["verify", "https://127.0.0.1:1/"],
+        "could not download https://127.0.0.1:1/",
+    );
 }
 
 fn mirrors_a_feed(emulator: &str) {
@@ -66,6 +76,7 @@ fn mirrors_a_feed(emulator: &str) {
         );
     }
     let mirror = mirror_with(Shell::with_program(wrapper));
+    assert_has_browser_app(&mirror.shell);
     let mut ann = user_of(&mirror);
     ann.post(&["a lake", "--media", PHOTO]);
     close_laptop(&mut ann);

@@ -18,7 +18,7 @@ use crate::{
     hosting,
     nodes::{Node, until},
     owner::{node, reads},
-    platform_linux::{PHOTO, script, subject},
+    platform_linux::{PHOTO, assert_has_browser_app, script, subject},
     served::Guest,
     support::{PASSWORD, Shell, browse, peers},
     tox,
@@ -233,6 +233,7 @@ fn windows_app_from_installation_to_removal() {
             .to_owned();
         exchange(&windows, &account, &linux);
         back_up_and_export(&windows, &account);
+        assert_has_browser_app(&windows);
         let mirror = hosting::mirror();
         windows
             .run(&["host", "add", &hosting::code(&mirror.shell)])
