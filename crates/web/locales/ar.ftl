@@ -1426,6 +1426,7 @@ held-article = مقالة مجدولة
 held-send = إرسال
 held-send-all = إرسال الكل
 held-discard = تجاهل
+problem-expiring = ستنتهي صلاحية تفويض هذا الجهاز قريبًا. جدّده لتواصل النشر.
 problem-expired = انتهت صلاحية تفويض هذا الجهاز. جدّده لتتمكن من النشر مجددًا.
 held-discard-all = تجاهل الكل
 held-resume-sure = لم أنشر شيئًا ولم أُزل أحدًا منذ إنشاء هذه النسخة

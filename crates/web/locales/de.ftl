@@ -1354,6 +1354,7 @@ held-article = Geplanter Artikel
 held-send = Senden
 held-send-all = Alle senden
 held-discard = Verwerfen
+problem-expiring = Die Autorisierung dieses Geräts läuft bald ab. Verlängere sie, um weiter posten zu können.
 problem-expired = Die Autorisierung dieses Geräts ist abgelaufen. Verlängere sie, um wieder zu posten.
 held-discard-all = Alle verwerfen
 held-resume-sure = Ich habe seit dieser Kopie nichts gepostet und niemanden entfernt

@@ -1355,6 +1355,7 @@ held-article = Scheduled article
 held-send = Send
 held-send-all = Send all
 held-discard = Discard
+problem-expiring = This device's authorization expires soon. Renew it to keep posting.
 problem-expired = This device's authorization has expired. Renew it to post again.
 held-discard-all = Discard all
 held-resume-sure = I have posted nothing and removed nobody since this copy was made

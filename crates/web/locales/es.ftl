@@ -1354,6 +1354,7 @@ held-article = Artículo programado
 held-send = Enviar
 held-send-all = Enviar todo
 held-discard = Descartar
+problem-expiring = La autorización de este dispositivo caducará pronto. Renuévala para seguir publicando.
 problem-expired = La autorización de este dispositivo ha caducado. Renuévala para volver a publicar.
 held-discard-all = Descartar todo
 held-resume-sure = No he publicado nada ni eliminado a nadie desde que se hizo esta copia

@@ -17,7 +17,7 @@ const scratch = mkdtempSync(join(tmpdir(), 'ourspace-webapp-'))
 process.on('exit', () => rmSync(scratch, { recursive: true, force: true }))
 export const folder = () => mkdtempSync(join(scratch, 'x'))
 
-const openssl = (line) => execFileSync('openssl', `req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 ${line}`.split(' '), { cwd: scratch, stdio: 'pipe' })
+const openssl = (line) => execFileSync('openssl', `req -x509 -days 800 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 ${line}`.split(' '), { cwd: scratch, stdio: 'pipe' })
 openssl('-subj /CN=Authority -keyout authority.key -out authority.pem')
 openssl('-subj /CN=localhost -CA authority.pem -CAkey authority.key -keyout key.pem -out cert.pem -addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:localhost,DNS:app.localhost')
 
@@ -45,6 +45,11 @@ export class Computer {
     const done = promisify(execFile)(PROGRAM, [...words, '--json'], { ...this.options, timeout: 120_000, maxBuffer: 1 << 28 })
     done.child.stdin.end(input || undefined)
     return JSON.parse((await done).stdout)
+  }
+
+  // For the commands and nodes that start from now on.
+  shiftClock(days) {
+    Object.assign(this.options.env, { LD_PRELOAD: '/usr/$LIB/faketime/libfaketimeMT.so.1', FAKETIME: `${days < 0 ? '' : '+'}${days}d`, FAKETIME_DONT_FAKE_MONOTONIC: '1' })
   }
 
   async start() {

@@ -13,7 +13,7 @@ use crate::{
     account::phrases::are_pending,
     home::health::ServiceState,
     identity::{
-        Identity, IdentityError,
+        Identity, IdentityError, RENEW_AHEAD,
         device_trust::{self, DeviceApproval, OwnDevices},
         recover, successors,
         vault::{self, VaultState},
@@ -55,6 +55,8 @@ pub enum AccountProblem {
     Expired,
     /// A scheduled post or article could not be published.
     ScheduleFailed,
+    /// This device's authorization runs out within [`RENEW_AHEAD`].
+    Expiring,
 }
 
 impl Node {
@@ -131,6 +133,13 @@ impl Node {
             ),
             (AccountProblem::PendingPhrases, are_pending(&reader, own)?),
             (AccountProblem::NoVault, lacks_vault),
+            (
+                AccountProblem::Expiring,
+                grant
+                    .expires_at
+                    .checked_sub(self.now())
+                    .is_some_and(|left| left <= RENEW_AHEAD),
+            ),
         ];
         Ok(all
             .into_iter()

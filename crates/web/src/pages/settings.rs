@@ -138,7 +138,11 @@ pub(super) async fn settings(request: PageRequest, Query(open): Query<Open>) -> 
                 Some(tab) => tab,
             };
             let view = request.view(&snapshot)?;
-            let warnings = account::warnings(request.home(), request.node().now());
+            // They name commands, which the browser app lacks. Its timeline has banners instead.
+            let warnings = match crate::ON_DESKTOP {
+                true => account::warnings(request.home(), request.node().now()),
+                false => Ok(Vec::new()),
+            };
             html(&Page {
                 shell: request.shell(&view, "settings", request.words.t("settings"))?,
                 tabs: tabs(request.words, tab),

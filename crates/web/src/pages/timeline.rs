@@ -258,6 +258,7 @@ fn banner(problem: AccountProblem) -> Option<(&'static str, &'static str)> {
     Some(match problem {
         AccountProblem::Revoked => ("problem-revoked", "/devices"),
         AccountProblem::Expired => ("problem-expired", "/devices"),
+        AccountProblem::Expiring => ("problem-expiring", "/devices"),
         AccountProblem::PendingDevice => ("problem-new-device", "/devices"),
         AccountProblem::DeniedDevice => ("problem-denied-device", "/settings/recovery#recover"),
         AccountProblem::EarlierSuccessor => ("problem-successor", "/devices"),
