@@ -1,8 +1,10 @@
 //! The backup on a mirror.
 
-use std::{fs, path::PathBuf, thread::sleep, time::Duration};
+use std::{fs, path::PathBuf, sync::Once, thread::sleep, time::Duration};
 
-use ourspace_node::{Home, account::phrases};
+use ourspace_daemon::{Options, clock::now, runner};
+use ourspace_node::{Home, account::phrases, api::MirrorRestore};
+use ourspace_platform::task::block_on;
 use ourspace_testkit::random::Random;
 use ourspace_wallet::Mnemonic;
 
@@ -18,7 +20,7 @@ use crate::{
     owner::{Phrases, device, reads},
     schema,
     served::Guest,
-    support::{Done, Shell},
+    support::{Done, PASSWORD, Shell},
     tox::{conversation, follow_each_other, send},
 };
 
@@ -271,6 +273,38 @@ fn three_devices_keep_their_backups_and_leaving_does_not_drop_the_one_with_messa
 }
 
 /// `OURSPACE_SOAK_KILLS` sets the number of kills.
+#[test]
+fn a_restore_starts_again_when_the_device_replaces_its_backup() {
+    let mirror = mirror();
+    let (words, shell) = Phrases::create();
+    let ada = join(shell, &code(&mirror.shell));
+    ada.shell.run(&["host", "backup"]).ok();
+    let request = MirrorRestore {
+        key: &Mnemonic::parse(&words.recovery)
+            .unwrap()
+            .account_key()
+            .unwrap(),
+        password: PASSWORD,
+        mirror: Some(&code(&mirror.shell)),
+        device: None,
+        tor_only: false,
+    };
+    let mut options = Options::default();
+    options.local = true;
+    options.well_known_hosts = false;
+    let first_part = Once::new();
+    let shell = &ada.shell;
+    let replace = |_, _| {
+        first_part.call_once(|| {
+            shell.run(&["post", "Meanwhile"]).ok();
+            shell.run(&["host", "backup"]).ok();
+        });
+    };
+    let copy = Shell::empty();
+    block_on(request.run(&copy.home(), &*runner(&options), now(), &replace)).unwrap();
+    assert!(copy.run(&["timeline"]).ok().contains("Meanwhile"));
+}
+
 #[test]
 fn a_mirror_that_is_killed_at_random_and_then_replaced_loses_nothing() {
     let mut old = mirror();

@@ -6,7 +6,7 @@ use std::{
     cmp::Reverse,
     collections::BTreeSet,
     fs::{self, File},
-    io::Write as _,
+    io::{Seek as _, Write as _},
     path::Path,
     sync::Arc,
     time::{Duration, Instant},
@@ -47,6 +47,8 @@ const REPEAT: Duration = Duration::from_secs(15);
 const PAUSE: Duration = Duration::from_secs(1);
 /// The attempts for each part, so that a long download survives a restart of the mirror.
 const ATTEMPTS: u32 = 5;
+/// How often a download starts again with a newer backup.
+const RESTARTS: u32 = 3;
 
 /// Starts the node of a data directory. It runs until the guard beside it is dropped.
 pub type NodeRunner = dyn Fn(&Path) -> Result<(Box<dyn Send>, Arc<Node>)> + Send + Sync;
@@ -102,8 +104,10 @@ impl MirrorRestore<'_> {
         let (descriptor, others) = {
             let (_running, node) = runner(folder.path())?;
             let (chosen, others) = self.choose(self.search(&node).await?)?;
-            self.download(&node, &chosen, &mut file, progress).await?;
-            (chosen.descriptor, others)
+            let descriptor = self
+                .download_current(&node, chosen, &mut file, progress)
+                .await?;
+            (descriptor, others)
         };
         let restored = for_mirror::restore(home, file, &descriptor, self.key, self.password, now)?;
         tor::restrict(&Home::open(home)?, self.tor_only)?;
@@ -238,6 +242,38 @@ impl MirrorRestore<'_> {
         };
         list.remove(position);
         Ok((all.swap_remove(position), list))
+    }
+
+    /// Starts again if the device replaces its backup meanwhile, as an open phone does after every change.
+    async fn download_current(
+        &self,
+        node: &Node,
+        mut found: Found,
+        file: &mut File,
+        progress: &(dyn Fn(u64, u64) + Sync),
+    ) -> Result<Descriptor> {
+        self.download(node, &found, file, progress).await?;
+        for _ in 0..RESTARTS {
+            if for_mirror::has_hash(file, &found.descriptor)? {
+                break;
+            }
+            let Some(newer) = self
+                .list(node, &found.mirror)
+                .await?
+                .into_iter()
+                .find(|one| {
+                    one.grant.device == found.grant.device
+                        && one.descriptor.created > found.descriptor.created
+                })
+            else {
+                break;
+            };
+            found = newer;
+            file.set_len(0)?;
+            file.rewind()?;
+            self.download(node, &found, file, progress).await?;
+        }
+        Ok(found.descriptor)
     }
 
     async fn download(

@@ -38,6 +38,12 @@ pub(crate) fn hash(source: impl Read) -> io::Result<Blob> {
     Ok(Blob(hash.finish().into()))
 }
 
+/// Whether a download is the backup that a descriptor names.
+pub(crate) fn has_hash(file: &mut File, descriptor: &Descriptor) -> io::Result<bool> {
+    file.rewind()?;
+    Ok(hash(file)? == descriptor.hash)
+}
+
 /// Writes one to a file without a name.
 pub(crate) fn create(
     home: &Home,
@@ -115,12 +121,7 @@ pub(crate) fn restore(
     password: &str,
     now: Millis,
 ) -> Result<Restored, BackupError> {
-    if file
-        .rewind()
-        .and_then(|()| hash(&file))
-        .map_err(SealError::Read)?
-        != descriptor.hash
-    {
+    if !has_hash(&mut file, descriptor).map_err(SealError::Read)? {
         return Err(BackupError::Archive(
             "it is not what your device signed; if that has just sent a new one, try again"
                 .to_owned(),
