@@ -210,8 +210,11 @@ export async function published(path, parent) {
 
 // How many notifications are not read.
 export async function counted() {
-  const answer = await fetch("/alerts/count");
-  setBadge($("#alerts"), answer.ok ? Number(await answer.text()) : 0);
+  // Firefox fails the requests of a page that is being left.
+  const answer = await fetch("/alerts/count").catch(() => {});
+  const text = await answer?.text().catch(() => {});
+  if (text === undefined) return;
+  setBadge($("#alerts"), answer.ok ? Number(text) : 0);
   setBadge($("#messages"), Number(answer.headers.get("X-Messages")));
   const count = all(".rail .badge").reduce((sum, badge) => sum + Number(badge.textContent), 0);
   document.title = (count ? `(${count}) ` : "") + title;
@@ -221,7 +224,7 @@ export async function counted() {
 let counting;
 export function countLater() {
   dispatchEvent(new Event("conversations"));
-  counting ??= setTimeout(() => (counting = void counted().catch(() => {})), 200);
+  counting ??= setTimeout(() => (counting = void counted()), 200);
 }
 export const retitle = (text) => (title = document.title = text);
 let title = $(".rail .badge") ? document.title.replace(/^\(\d+\) /, "") : document.title;
@@ -238,7 +241,7 @@ const unread = $("[data-read]");
 if (unread)
   setTimeout(async () => {
     if (document.hidden) return;
-    await fetch(unread.action, { method: "POST", redirect: "manual" });
+    if (!(await fetch(unread.action, { method: "POST", redirect: "manual" }).catch(() => {}))) return;
     unread.remove();
     counted();
   }, 3000);
@@ -274,7 +277,7 @@ addEventListener("visibilitychange", () => {
   const seen = { newest: there.reduce((one, other) => (date(other) > date(one) ? other : one)).dataset.post };
   // Who went on where they were is there also before they read on.
   if (at && (!posts || there.indexOf(at) > 2)) seen.at = at.dataset.post;
-  fetch("/read", { method: "POST", body: new URLSearchParams(seen), keepalive: true });
+  fetch("/read", { method: "POST", body: new URLSearchParams(seen), keepalive: true }).catch(() => {});
 });
 // Whoever opens something far down and comes back finds the page beginning there: what stood above it is not loaded again.
 document.addEventListener("click", (event) => {

@@ -35,7 +35,7 @@ async function announce(silently) {
 
 // One background tab listens for all of them, because a browser has six connections to a host.
 const tabs = new BroadcastChannel("unread");
-tabs.onmessage = () => document.hidden && counted().catch(() => {});
+tabs.onmessage = () => document.hidden && counted();
 /** @type {AbortController | undefined} */
 let background;
 /** @type {number | undefined} */
@@ -48,7 +48,7 @@ function listen(signal) {
     timer ??= setTimeout(() => {
       timer = undefined;
       tabs.postMessage("");
-      counted().catch(() => {});
+      counted();
     }, DEBOUNCE_MS);
   });
   return new Promise((release) => signal.addEventListener("abort", () => release(events.close())));
