@@ -160,8 +160,11 @@ test('after the storage is wiped, the phrase restores the account there and on a
   assert.ok(await bea.app.locator('voice-note audio').evaluate(async ({ src }) => (await new AudioContext().decodeAudioData(await (await fetch(src)).arrayBuffer())).duration) > 0.5)
   await bea.go('/settings')
   assert.doesNotMatch(await bea.app.locator('main').innerText(), /`ourspace/)
-  await bea.post('Back again', { audience: 'friends' })
+  await bea.post('Back again')
   await ada.sees('Back again', 'timeline')
+  await until('the friend list to be accepted', () => bea.go('/friends').then(async () => !(await bea.app.getByText('Unconfirmed').count())))
+  await bea.post('Still friends', { audience: 'friends' })
+  await ada.sees('Still friends', 'timeline')
   assert.ok(!(await bea.extract()).image.includes('kdfparams'))
 })
 
