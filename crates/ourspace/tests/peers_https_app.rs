@@ -42,13 +42,13 @@ fn the_app_has_its_own_certificate_and_origin_and_invitations_lead_there() {
     );
     let mut shell = with_bundle();
     shell.run_options = options(&format!(
-        "--domain club.localhost --app-domain app.localhost --app-dir . --https-port 0 --acme-url https://localhost:{acme}/dir"
+        "--domain club.localhost --app-domain localhost --app-dir . --https-port 0 --acme-url https://localhost:{acme}/dir"
     ));
-    let mirror = mirror_with(shell);
+    let mut mirror = mirror_with(shell);
     let status = || mirror.shell.json(&["host"])["mirror"]["https"].clone();
     assert!(status()["app"].is_null());
     let origin = text(&status()["origin"]).to_owned();
-    let app = origin.replace("club.", "app.");
+    let app = origin.replace("club.", "");
     let _authority = pebble(
         &mirror.shell,
         acme,
@@ -82,6 +82,11 @@ fn the_app_has_its_own_certificate_and_origin_and_invitations_lead_there() {
         node().shell.json(&["invite", "show", link])["display_name"],
         "ada"
     );
+
+    // The operator checks the app on the mirror itself, which has no account.
+    mirror.shell.env.push(("SSL_CERT_FILE", "root.pem".into()));
+    let report = mirror.shell.json(&["verify", link, "--app-dir", "."]);
+    assert_eq!(report["valid"], true);
 }
 
 #[test]

@@ -270,7 +270,7 @@ fn chosen(arguments: Arguments) -> Result<Command, Failure> {
 fn check_mirror(command: Command, context: &Context) -> Result<Command, Failure> {
     use Command::{
         Completions, Doctor, Follows, Host, Init, Man, Mirror, Open, Peers, Purge,
-        Recovery as Other, Resolve, Run, Service, Status, Stop, Timeline, Tor,
+        Recovery as Other, Resolve, Run, Service, Status, Stop, Timeline, Tor, Verify,
     };
     match command {
         Completions(_)
@@ -290,6 +290,7 @@ fn check_mirror(command: Command, context: &Context) -> Result<Command, Failure>
         | Timeline(_)
         | Tor(_)
         | Other(Recovery::Repair(_)) => Ok(command),
+        Verify(ref arguments) if arguments.has_target() => Ok(command),
         _ if !context.is_mirror_only() => Ok(command),
         Status(_) => Ok(Host(host::Arguments::default())),
         _ => Err(ourspace_node::hosting::HostError::MirrorOnly.into()),
@@ -336,7 +337,7 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
         // Its output already includes the warnings.
         Command::Status(_) | Command::Recovery(Recovery::Held(_)) => true,
         // Local warnings would be mistaken for part of the other feed's report.
-        Command::Verify(arguments) => arguments.is_of_a_folder(),
+        Command::Verify(arguments) => arguments.has_target(),
         _ => false,
     };
     // It changes nothing, and must not wait for a node that it found unresponsive.

@@ -42,8 +42,8 @@ pub(crate) struct Arguments {
 }
 
 impl Arguments {
-    /// Whether a given directory is verified instead of the data directory.
-    pub(crate) fn is_of_a_folder(&self) -> bool {
+    /// Whether a given directory or URL is verified instead of the data directory.
+    pub(crate) fn has_target(&self) -> bool {
         self.path.is_some()
     }
 }
