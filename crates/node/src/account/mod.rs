@@ -13,8 +13,10 @@ mod init;
 mod origin;
 mod pending;
 pub mod phrases;
+pub(crate) mod problems;
 mod setup_state;
 mod view;
+mod warnings;
 
 use ourspace_protocol::{
     account::Account,
@@ -40,7 +42,8 @@ pub use pending::{pending, waiting};
 pub(crate) use setup_state::worth_keeping;
 pub use setup_state::{Place, Unfinished, place, unfinished};
 pub(crate) use view::signed_ahead;
-pub use view::{GrantView, WalletPlace, Whoami, warnings, whoami};
+pub use view::{GrantView, WalletPlace, Whoami, whoami};
+pub use warnings::warnings;
 
 /// How long a new grant lasts: 365 days.
 pub const GRANT_LIFE: Millis = 365 * 24 * 60 * 60 * 1000;

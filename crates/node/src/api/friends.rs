@@ -3,6 +3,7 @@
 use ourspace_protocol::account::Account;
 
 use super::{FollowTarget, FollowsError, LookError, Node, Snapshot, Wake};
+use crate::home::catch_up::CatchUp;
 use crate::{
     people::friends::{
         AudienceView, FriendError, FriendState, FriendStats, FriendView, GroupEdit, UnreadablePost,
@@ -71,7 +72,7 @@ impl Node {
             }
             self.refresh_clients();
         }
-        if self.home().is_paused()? {
+        if !self.home().may_sign_unasked()? {
             return Ok(());
         }
         if let Err(error) = self.invitations().answer() {
@@ -161,7 +162,7 @@ impl Snapshot<'_> {
 
     /// Whether the friend list may lack removals, as after a restore.
     pub fn has_stale_friends(&self) -> Result<bool, ReadError> {
-        Ok(crate::home::stale::get(self.reader.private()?)?.is_some())
+        Ok(CatchUp::of(self.reader.private()?).has_stale_friends()?)
     }
 
     /// The audience of all friends, then the user's groups.

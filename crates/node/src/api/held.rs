@@ -10,7 +10,7 @@ use crate::{
     account::held::{self, Held},
     blog::articles::{ArticleError, drafts},
     foreign::connection::Connection,
-    home::{copies, held::release_payment, stale},
+    home::held::release_payment,
     identity::{IdentityError, restore_guard},
     messages::{changes, groups::Group, view},
     payments::ledger,
@@ -86,8 +86,7 @@ impl HeldItems<'_> {
         let reader = self.0.home().store().read()?;
         let all = held::all(reader.private()?)?;
         Ok(HeldView {
-            paused: copies::is_marked(reader.private()?)?
-                || stale::holds_group_messages(reader.private()?)?,
+            paused: self.0.home().pause()?.is_some(),
             items: all
                 .iter()
                 .map(|one| describe(&reader, one))
@@ -107,10 +106,9 @@ impl HeldItems<'_> {
 
     /// Stops waiting for newer posts and changes to groups. Friends stay unconfirmed, and items held.
     pub fn resume(self) -> Result<(), HeldError> {
-        self.0.home().store().write(stale::confirm_groups)?;
-        Ok(self
-            .0
-            .publish_with(|home, _| restore_guard::is_up_to_date(home))?)
+        self.0.publish_with(|home, _| restore_guard::resume(home))?;
+        self.0.refresh_clients();
+        Ok(())
     }
 
     fn decide(

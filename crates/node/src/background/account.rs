@@ -82,7 +82,7 @@ impl Node {
 
     /// One round. A job that fails does not hold up the others.
     fn keep_up(&self, memory: &mut Memory) -> Result<(), MoveError> {
-        if self.home().is_mirror_only()? || self.home().is_paused()? {
+        if self.home().is_mirror_only()? || !self.home().may_sign_unasked()? {
             return self.exchange_claims(memory);
         }
         let results = [

@@ -64,7 +64,7 @@ impl Node {
             || host.backup.failures > 0
             || is_kept && vault::is_off(reader.private()?)?;
         // A paused device is still catching up.
-        if !is_due || self.home().is_paused()? {
+        if !is_due || !self.home().may_sign_unasked()? {
             return Ok(None);
         }
         let summary = summary(&reader, self.account())?;

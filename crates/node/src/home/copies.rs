@@ -11,12 +11,10 @@ use ourspace_protocol::{account::Account, time::MAX_MILLIS};
 use ourspace_store::{Private, Store, StoreError, Writer};
 use ourspace_wallet::device;
 
-use super::{held, stale};
+use super::{catch_up::transitions, held};
 
 /// The fingerprint of the files when the data directory was last opened for writing.
 pub(crate) const FINGERPRINT: &str = "node.fingerprint";
-/// Present from the detection of a copy until it has caught up.
-const COPIED: &str = "node.copied";
 /// Counts the restores and merged forks. What was derived under another count may be out of date.
 const ROLLBACKS: &str = "node.rollbacks";
 
@@ -49,16 +47,8 @@ pub(super) fn check(store: &Store, own: Account) -> Result<(), StoreError> {
 
 /// Pauses the node, and unconfirms its friends and groups.
 pub(crate) fn mark(writer: &Writer<'_>, own: Account, device: Account) -> Result<(), StoreError> {
-    let grants = writer.private().grants(own)?;
-    let grants = grants.iter().map(|one| &one.get().grant);
-    let epoch = grants
-        .clone()
-        .find(|one| one.device == device)
-        .map_or(0, |one| one.epoch);
-    let others = grants.map(|one| one.device).filter(|one| *one != device);
-    stale::mark_copied(writer, epoch, &Vec::from_iter(others.chain([own])))?;
-    note_rollback(writer)?;
-    writer.put_setting(COPIED, &true)
+    transitions::copy_detected(writer, own, device)?;
+    note_rollback(writer)
 }
 
 /// Ensures that no invitation, audience key, sequence number or outbox carrier of the other history is reused.
@@ -72,25 +62,10 @@ pub(crate) fn rollbacks(private: Private<'_>) -> Result<u64, StoreError> {
     Ok(private.setting(ROLLBACKS)?.unwrap_or(0))
 }
 
-/// Whether it is marked as a copy that has yet to catch up.
-pub(crate) fn is_marked(private: Private<'_>) -> Result<bool, StoreError> {
-    Ok(private.setting::<bool>(COPIED)?.is_some())
-}
-
-/// Like [`is_marked`], but also for a copy that has only been read so far.
-pub(crate) fn is_copy(store: &Store) -> Result<bool, StoreError> {
-    let reader = store.read()?;
-    let stored: Option<String> = reader.setting(FINGERPRINT)?;
-    Ok(is_marked(reader.private()?)?
-        || stored
-            .zip(fingerprint(store.home()))
-            .is_some_and(|(old, new)| old != new))
-}
-
-/// Ends the pause. A fork that could not be fetched may have removed friends.
-pub(crate) fn resume(writer: &Writer<'_>) -> Result<(), StoreError> {
-    if writer.private().close_fork(None)? {
-        stale::note_incomplete(writer)?;
-    }
-    writer.remove_setting(COPIED)
+/// Whether it is a copy that has not been opened for writing yet.
+pub(crate) fn is_unnoticed(store: &Store) -> Result<bool, StoreError> {
+    let stored: Option<String> = store.read()?.setting(FINGERPRINT)?;
+    Ok(stored
+        .zip(fingerprint(store.home()))
+        .is_some_and(|(old, new)| old != new))
 }

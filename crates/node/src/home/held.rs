@@ -9,6 +9,8 @@ use serde::Deserialize;
 
 /// The setting with the times at which drafts are published.
 pub(crate) const SCHEDULED_DRAFTS: &str = "drafts.schedule";
+/// The prefix of the settings with the drafts that could not be published at their time.
+pub(crate) const FAILED_DRAFTS: &str = "drafts.failed/";
 /// The prefix of the settings with the IDs of the payments that are still tracked.
 pub(crate) const OPEN_PAYMENTS: &str = "payment.open/";
 /// The prefix of the settings that record each message request and invitation.

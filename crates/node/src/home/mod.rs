@@ -10,6 +10,7 @@
 //! ```
 
 pub mod autostart;
+pub(crate) mod catch_up;
 pub mod changes;
 pub(crate) mod copies;
 pub mod disk;
@@ -17,7 +18,6 @@ pub mod health;
 pub(crate) mod held;
 pub(crate) mod reservation;
 pub mod running;
-pub(crate) mod stale;
 pub(crate) mod ticket_keys;
 
 use std::{
@@ -31,7 +31,11 @@ use ourspace_platform::fs::disk_space;
 use ourspace_protocol::{account::Account, dag::Cid};
 use ourspace_store::{Store, StoreError};
 
-use crate::home::{changes::Changes, reservation::Reservations};
+use crate::home::{
+    catch_up::{CatchUp, Reason},
+    changes::Changes,
+    reservation::Reservations,
+};
 
 /// The setting that holds the account. Written last when a data directory is created.
 const ACCOUNT: &str = "node.account";
@@ -139,12 +143,23 @@ impl Home {
     /// [`StoreError`].
     #[doc(hidden)]
     pub fn is_copy(&self) -> Result<bool, StoreError> {
-        copies::is_copy(&self.store)
+        Ok(self.pause()? == Some(Reason::Copied))
     }
 
-    /// Whether the node may not sign anything by itself, because it may lack some of its own history.
-    pub(crate) fn is_paused(&self) -> Result<bool, StoreError> {
-        Ok(self.changes.is_starting() || copies::is_marked(self.store.read()?.private()?)?)
+    /// Why something waits, if it does. A copy that has only been read so far counts too.
+    pub(crate) fn pause(&self) -> Result<Option<Reason>, StoreError> {
+        let reason = CatchUp::of(self.store.read()?.private()?).reason()?;
+        Ok(match reason {
+            Some(Reason::RestoredKey) => reason,
+            _ if copies::is_unnoticed(&self.store)? => Some(Reason::Copied),
+            _ => reason,
+        })
+    }
+
+    /// Whether the node may sign without the user. It may not while it may lack some of its own history.
+    pub(crate) fn may_sign_unasked(&self) -> Result<bool, StoreError> {
+        Ok(!self.changes.is_starting()
+            && CatchUp::of(self.store.read()?.private()?).may_announce()?)
     }
 
     /// Opens a data directory read-only. Works alongside a writer and on a read-only disk.

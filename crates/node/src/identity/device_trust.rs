@@ -11,7 +11,7 @@ use ourspace_store::{CarrierState, Private, StoreError, Writer};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::home::stale;
+use crate::home::catch_up::CatchUp;
 use crate::identity::{alerts, vault};
 
 const SETTING: &str = "devices.trust";
@@ -383,7 +383,9 @@ impl OwnDevices {
             epoch: epoch(private, own)?,
             trust: private.setting(SETTING)?,
             has_vault: !vault::is_off(private)? && vault::is_published(private, own)?,
-            unsynced: stale::unsynced(private)?.unwrap_or_default(),
+            unsynced: CatchUp::of(private)
+                .unverified_devices()?
+                .unwrap_or_default(),
         })
     }
 

@@ -7,20 +7,17 @@ use ourspace_protocol::{
     carrier::Carrier,
     feed::{model::ItemId, set::Changes},
     record::SignedRecord,
-    time::Millis,
     verify::Verified,
 };
-use ourspace_store::{Private, StoreError, Writer};
+use ourspace_store::{StoreError, Writer};
 
-use super::restore_guard::{Behind, behind_in};
-use crate::home::{copies, held};
+use crate::home::{
+    catch_up::{CatchUp, transitions},
+    copies, held,
+};
 
 /// The payload of this device's prekey in the last merged fork.
 pub(crate) const PREKEY: &str = "chat.forked_prekey";
-/// The timestamp of the last fork of a copy that is in use beside this one.
-const RIVAL: &str = "node.rival";
-/// A new fork within this time of a merged one means that both copies are in use.
-const RIVAL_WINDOW: Millis = 3_600_000;
 
 /// Checks a record of this device's key that came from a peer.
 pub(crate) fn check(
@@ -36,17 +33,16 @@ pub(crate) fn check(
     }
     let previous = private.last_fork()?;
     private.put_fork(record)?;
-    if behind_in(writer)? == Some(Behind::Own) {
+    let state = CatchUp::of(private);
+    if !state.may_publish()? {
         return Ok(());
     }
-    let was_marked = copies::is_marked(private)?;
+    let was_marked = !state.may_announce()?;
     copies::mark(writer, own, record.signer())?;
     if was_marked {
         return Ok(());
     }
-    if previous.is_some_and(|previous| previous.abs_diff(timestamp) < RIVAL_WINDOW) {
-        writer.put_setting(RIVAL, &timestamp)?;
-    }
+    transitions::fork_seen(writer, timestamp, previous)?;
     held::hold(writer, own, timestamp)
 }
 
@@ -70,11 +66,4 @@ pub(crate) fn note_merged(
         writer.put_setting(PREKEY, &prekey.payload)?;
     }
     copies::note_rollback(writer).map(|()| true)
-}
-
-/// Whether another copy has published within the last hour, while this one was in use.
-pub(crate) fn has_rival(private: Private<'_>, now: Millis) -> Result<bool, StoreError> {
-    Ok(private
-        .setting::<Millis>(RIVAL)?
-        .is_some_and(|last| last.abs_diff(now) < RIVAL_WINDOW))
 }

@@ -6,49 +6,25 @@
 
 use ourspace_protocol::account::Account;
 use ourspace_store::{StoreError, Writer};
-use serde::{Deserialize, Serialize};
 
+pub use crate::home::catch_up::Behind;
 use crate::{
-    home::{Home, copies},
+    home::{
+        Home,
+        catch_up::{CatchUp, transitions},
+    },
     identity::{IdentityError, device_key_of},
 };
 
-/// The setting that marks the data directory as possibly behind.
-const BEHIND: &str = "node.behind";
 /// The setting that identifies a record whose tree was never fetched.
 const UNREAD: &str = "node.unread";
-
-/// The devices that may have signed missing posts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Behind {
-    /// This device's key, so publishing is blocked.
-    Own,
-    /// Only other devices, so revoking is blocked.
-    Others,
-}
 
 /// Returns whether posts may be missing, and from which devices.
 ///
 /// # Errors
 /// [`StoreError`] if the database fails.
 pub fn behind(home: &Home) -> Result<Option<Behind>, StoreError> {
-    home.store().read()?.setting(BEHIND)
-}
-
-/// Like `behind`, within a transaction.
-pub(crate) fn behind_in(writer: &Writer<'_>) -> Result<Option<Behind>, StoreError> {
-    writer.setting(BEHIND)
-}
-
-/// Sets the guard.
-pub(crate) fn note(writer: &Writer<'_>, behind: Behind) -> Result<(), StoreError> {
-    writer.put_setting(BEHIND, &behind)
-}
-
-/// Clears the guard.
-pub(crate) fn forget(writer: &Writer<'_>) -> Result<(), StoreError> {
-    writer.remove_setting(BEHIND)
+    CatchUp::of(home.store().read()?.private()?).behind()
 }
 
 /// Clears the guard once all newer posts are fetched or found to be unavailable.
@@ -56,14 +32,30 @@ pub(crate) fn forget(writer: &Writer<'_>) -> Result<(), StoreError> {
 /// # Errors
 /// [`IdentityError`] if the device key or the database cannot be read.
 pub fn is_up_to_date(home: &Home) -> Result<(), IdentityError> {
+    end_pause(home, transitions::search_ended)
+}
+
+/// Ends every pause, because the user has stopped waiting. Friends stay unconfirmed.
+///
+/// # Errors
+/// As [`is_up_to_date`].
+#[doc(hidden)]
+pub fn resume(home: &Home) -> Result<(), IdentityError> {
+    end_pause(home, transitions::user_resumed)
+}
+
+fn end_pause(
+    home: &Home,
+    transition: fn(&Writer<'_>) -> Result<(), StoreError>,
+) -> Result<(), IdentityError> {
     let account = home.account()?;
     let device = device_key_of(home)?.address();
     Ok(home.store().write(|writer| {
-        if behind_in(writer)? == Some(Behind::Own) || copies::is_marked(writer.private())? {
+        let state = CatchUp::of(writer.private());
+        if !state.may_publish()? || !state.may_announce()? {
             note_unread(writer, account, device)?;
         }
-        copies::resume(writer)?;
-        forget(writer)
+        transition(writer)
     })?)
 }
 
@@ -73,7 +65,7 @@ pub fn is_up_to_date(home: &Home) -> Result<(), IdentityError> {
 /// # Errors
 /// [`StoreError`] if the database fails.
 pub fn note_synced(home: &Home) -> Result<(), StoreError> {
-    home.store().write(crate::home::stale::note_synced)
+    home.store().write(transitions::synced)
 }
 
 /// Marks this device's last record if its tree could not be fetched. The content of its parents is

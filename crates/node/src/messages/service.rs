@@ -69,7 +69,7 @@ struct Service<'a> {
     calls: Calls,
     progress: BTreeMap<String, u64>,
     due: Schedule,
-    /// See `Home::is_paused`.
+    /// The opposite of `Home::may_sign_unasked`.
     is_paused: bool,
 }
 
@@ -253,7 +253,7 @@ impl Service<'_> {
     fn sync(&mut self) -> Result<(), MessageError> {
         let home = self.home;
         let here = self.here;
-        if std::mem::replace(&mut self.is_paused, home.is_paused()?) {
+        if std::mem::replace(&mut self.is_paused, !home.may_sign_unasked()?) {
             self.due.last_input.0 = here.now;
         }
         self.link.expire_typing(here.now);

@@ -1,5 +1,6 @@
 //! Follows a sent payment until it is in a block, and then announces its tip.
 
+use crate::home::catch_up::CatchUp;
 use crate::home::{copies, held};
 use crate::identity::successors;
 use ourspace_protocol::{
@@ -157,7 +158,7 @@ fn is_stopped(online: Online<'_>, payment: &Payment) -> Result<bool, PayError> {
     let reader = store.read()?;
     let private = reader.private()?;
     // A command may be the first to open a copy, and only for reading.
-    let is_unmarked_copy = copies::is_copy(store)? && !copies::is_marked(private)?;
+    let is_unmarked_copy = copies::is_unnoticed(store)? && CatchUp::of(private).may_announce()?;
     Ok(is_unmarked_copy
         || held::payments(private)?.contains(&payment.id)
         || successors::get(private, payment.recipient.account)?

@@ -15,6 +15,8 @@ use super::{
 struct Page {
     shell: Shell,
     held: HeldView,
+    /// The key of the text that explains the pause.
+    pause: Option<&'static str>,
 }
 
 impl Page {
@@ -45,9 +47,13 @@ pub(super) async fn page(request: PageRequest) -> Response {
         .answer(|request| {
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
+            let held = request.node().held().list()?;
+            let mut banners = request.problems().into_iter();
+            let pause = banners.find(|(_, page)| held.paused && *page == "/held");
             html(&Page {
                 shell: request.shell(&view, "settings", request.words.t("held"))?,
-                held: request.node().held().list()?,
+                pause: pause.map(|(text, _)| text),
+                held,
             })
         })
         .await

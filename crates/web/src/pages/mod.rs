@@ -60,6 +60,7 @@ mod phone_link;
 mod phrase_check;
 mod phrases;
 mod preview;
+mod problems;
 mod profile;
 mod reactions;
 mod read_position;

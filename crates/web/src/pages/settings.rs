@@ -46,7 +46,6 @@ const BLOCKED: usize = 200;
 struct Page {
     shell: Shell,
     tabs: Vec<Tab>,
-    warnings: Vec<String>,
     section: Section,
 }
 
@@ -138,15 +137,11 @@ pub(super) async fn settings(request: PageRequest, Query(open): Query<Open>) -> 
                 Some(tab) => tab,
             };
             let view = request.view(&snapshot)?;
-            // They name commands, which the browser app lacks. Its timeline has banners instead.
-            let warnings = match crate::ON_DESKTOP {
-                true => account::warnings(request.home(), request.node().now()),
-                false => Ok(Vec::new()),
-            };
+            let mut shell = request.shell(&view, "settings", request.words.t("settings"))?;
+            shell.banners.problems = request.problems();
             html(&Page {
-                shell: request.shell(&view, "settings", request.words.t("settings"))?,
+                shell,
                 tabs: tabs(request.words, tab),
-                warnings: warnings.map_err(PageError::failed)?,
                 section: section(request, &view, tab)?,
             })
         })

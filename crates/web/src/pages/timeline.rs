@@ -4,7 +4,7 @@ use askama::Template;
 use axum::{extract::Query, response::Response};
 use ourspace_node::{
     api::{
-        AccountProblem, Cursor, Hit, Snapshot,
+        Cursor, Hit, Snapshot,
         settings::{DEMO_ACCOUNTS, RESTORED},
     },
     reading::read::ReadError,
@@ -232,9 +232,7 @@ pub(super) async fn timeline(request: PageRequest, Query(params): Query<Params>)
 
 fn shell(request: &PageRequest, view: &View<'_>) -> Result<Shell, PageError> {
     let mut shell = request.shell(view, "timeline", request.words.t("timeline"))?;
-    // Reading works without a device key, too.
-    let problems = request.node().account_problems().unwrap_or_default();
-    shell.banners.problems = problems.into_iter().filter_map(banner).collect();
+    shell.banners.problems = request.problems();
     if view
         .snapshot
         .connections()?
@@ -252,28 +250,6 @@ fn shell(request: &PageRequest, view: &View<'_>) -> Result<Shell, PageError> {
     shell.banners.encryption = crate::ON_DESKTOP && request.node().offers_encryption();
     shell.banners.mirror = request.mirror_state()?;
     Ok(shell)
-}
-
-fn banner(problem: AccountProblem) -> Option<(&'static str, &'static str)> {
-    Some(match problem {
-        AccountProblem::Revoked => ("problem-revoked", "/devices"),
-        AccountProblem::Expired => ("problem-expired", "/devices"),
-        AccountProblem::Expiring => ("problem-expiring", "/devices"),
-        AccountProblem::PendingDevice => ("problem-new-device", "/devices"),
-        AccountProblem::DeniedDevice => ("problem-denied-device", "/settings/recovery#recover"),
-        AccountProblem::EarlierSuccessor => ("problem-successor", "/devices"),
-        AccountProblem::UnprovenRecovery => ("move-own-waiting", "/moves"),
-        AccountProblem::ServiceDown => ("problem-service", "/network"),
-        AccountProblem::BackupFailed => ("backups-failed", "/settings/recovery"),
-        AccountProblem::PendingPhrases => ("problem-phrases", "/phrases"),
-        AccountProblem::Copied => ("problem-copied", "/held"),
-        AccountProblem::CopyInUse => ("problem-copy-in-use", "/devices"),
-        AccountProblem::ScheduleFailed => ("problem-schedule", "/articles"),
-        AccountProblem::HeldItems => ("problem-held", "/held"),
-        AccountProblem::Damaged => ("problem-damaged", "/settings/recovery"),
-        AccountProblem::NoVault => ("problem-no-vault", "/settings/recovery#vault"),
-        _ => return None,
-    })
 }
 
 fn posts(request: &PageRequest, view: &View<'_>, params: &Params) -> Result<Posts, PageError> {

@@ -1,6 +1,7 @@
 //! Device revocation: the wallet signs a record for the next epoch with the feed to preserve, and
 //! reauthorizes the remaining devices.
 
+use crate::home::catch_up::{CatchUp, transitions};
 use crate::identity::{
     device_trust::{self, DeviceApproval, OwnDevices},
     vault,
@@ -25,7 +26,7 @@ use super::{Consent, DeviceState, DevicesError, state};
 use crate::{
     account::{self, check_grant, draft_grant, forget, remember, sign_grant},
     home::Home,
-    identity::{Identity, restore_guard},
+    identity::Identity,
 };
 
 /// Setting key for a pending revocation: the device, and the hex-encoded record with an all-zero
@@ -115,7 +116,9 @@ fn draft(
     let reader = home.store().read()?;
     let epoch = account::epoch(&reader, account)?;
     let outdated = reader.outdated(account)?.is_some();
-    if keep == Keep::Newest && (outdated || restore_guard::behind(home)?.is_some()) {
+    if keep == Keep::Newest
+        && (outdated || !CatchUp::of(home.store().read()?.private()?).may_revoke()?)
+    {
         return Err(DevicesError::NotWhole(device));
     }
     let heads = reader.heads(account)?;
@@ -263,7 +266,7 @@ fn keep(
     forget(writer, gone)?;
     // The local feed is the one that the revocation preserves.
     writer.feed_is_current(record.record().account)?;
-    restore_guard::forget(writer)?;
+    transitions::revoked(writer)?;
     writer.remove_setting(REVOCATION)
 }
 

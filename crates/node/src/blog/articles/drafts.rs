@@ -22,7 +22,7 @@ use super::{
     fields::Article,
 };
 use crate::{
-    home::held::{self, SCHEDULED_DRAFTS},
+    home::held::{self, FAILED_DRAFTS, SCHEDULED_DRAFTS},
     publishing::{
         attach::{self, AttachError},
         compose,
@@ -30,8 +30,6 @@ use crate::{
     },
 };
 
-/// The prefix of the settings with the drafts that could not be published at their time.
-pub(crate) const FAILED: &str = "drafts.failed/";
 const CONFIRMED: &str = "drafts.confirmed_times";
 /// A draft may outgrow an article, so that the excess is not lost.
 const MAX_BYTES: usize = 8 * limits::TEXT_BYTES;
@@ -169,7 +167,7 @@ pub(crate) fn set_schedule(
 
 fn set_due(writer: &Writer<'_>, id: ItemId, at: Option<Millis>) -> Result<()> {
     held::release_draft(writer, id)?;
-    writer.remove_setting(&format!("{FAILED}{id}"))?;
+    writer.remove_setting(&format!("{FAILED_DRAFTS}{id}"))?;
     let mut all = schedule(writer.private())?;
     all.remove(&id);
     all.extend(at.map(|at| (id, at)));
@@ -206,7 +204,7 @@ pub(crate) fn reschedule(
     if problem.is_some()
         && get(writer.private(), id)?.is_some_and(|draft| draft.publish_at.is_some())
     {
-        writer.put_setting(&format!("{FAILED}{id}"), &id)?;
+        writer.put_setting(&format!("{FAILED_DRAFTS}{id}"), &id)?;
     }
     update(writer, id, |draft| {
         (draft.publish_at, draft.problem) = (at.map(rfc3339), problem)

@@ -14,8 +14,8 @@ use super::{
     pacing::IN_TRANSIT,
     state::{ChatState, Group, Invitation},
 };
+use crate::home::catch_up::CatchUp;
 use crate::{
-    home::stale,
     identity::{
         device_trust::{DeviceApproval, OwnDevices},
         successors,
@@ -306,7 +306,8 @@ pub(in crate::messages) fn missing(
     let reader = audience::devices(private, here, account)?
         .into_iter()
         .find(|one| one.device == device);
-    let is_sending = group.state(here.own) == ChatState::Joined && !stale::affects_groups(private)?;
+    let is_sending =
+        group.state(here.own) == ChatState::Joined && CatchUp::of(private).may_send_to_groups()?;
     let Some(reader) = reader.filter(|_| account == here.own || is_sending) else {
         return Ok(all);
     };

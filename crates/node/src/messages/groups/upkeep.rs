@@ -9,10 +9,8 @@ use super::{
     owners,
     state::{ChatState, Group},
 };
-use crate::{
-    home::{Home, stale},
-    messages::ChatError,
-};
+use crate::home::catch_up::CatchUp;
+use crate::{home::Home, messages::ChatError};
 
 /// The shortest time between two requests that only serve as receipts; in a large group, for each member.
 const RECEIPT_INTERVAL: Millis = 10_000;
@@ -64,7 +62,7 @@ impl Editor<'_> {
                 _ => {}
             }
         }
-        if !stale::affects_groups(self.writer.private())? {
+        if CatchUp::of(self.writer.private()).may_send_to_groups()? {
             self.settle_owner()?;
         }
         if must_enter(&self.group, own, self.now) {
@@ -158,7 +156,8 @@ fn is_due(
         || group.pacing.awaited_until(now).is_some_and(|at| at <= now)
         || must_enter(group, own, now)
         || request_time(group, now).is_some_and(|at| at <= now)
-        || !stale::affects_groups(private)? && owners::duty(private, group, own)?.is_some())
+        || CatchUp::of(private).may_send_to_groups()?
+            && owners::duty(private, group, own)?.is_some())
 }
 
 /// When the next request is due.

@@ -10,8 +10,9 @@ use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::{Private, StoreError};
 
 use super::state::{ChatState, Group, VaultProgress};
+use crate::home::catch_up::CatchUp;
 use crate::{
-    home::{Home, stale},
+    home::Home,
     identity::device_trust::OwnDevices,
     people::friends::{
         FriendError,
@@ -30,7 +31,7 @@ fn epoch(private: Private<'_>, own: Account) -> Result<Option<u64>, StoreError> 
 
 fn due(private: Private<'_>, own: Account) -> Result<Vec<Group>, StoreError> {
     let mut all = Group::all(private)?;
-    if all.is_empty() || stale::unsynced(private)?.is_some() {
+    if all.is_empty() || CatchUp::of(private).is_unsynced()? {
         return Ok(Vec::new());
     }
     let epoch = epoch(private, own)?;

@@ -13,8 +13,8 @@ use ourspace_protocol::{
 use ourspace_store::{Private, Reader, StoreError};
 
 use super::{Link, WINDOW};
+use crate::home::catch_up::CatchUp;
 use crate::{
-    home::stale,
     identity::successors,
     messages::{
         groups::{ChatState, Group, audience, exchange},
@@ -102,7 +102,7 @@ impl Link {
         private: Private<'_>,
         here: Here,
     ) -> Result<(), StoreError> {
-        if stale::affects_groups(private)? {
+        if !CatchUp::of(private).may_send_to_groups()? {
             return Ok(());
         }
         let last = private.last_entry()?;

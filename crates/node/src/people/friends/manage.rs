@@ -14,7 +14,7 @@ use super::{
     session::{self, Session},
     share,
 };
-use crate::home::stale;
+use crate::home::catch_up::transitions;
 use crate::{
     home::Home,
     identity::{device_key_of, successors},
@@ -142,7 +142,7 @@ fn admit(
         }
     };
     session.private.put_membership(&new)?;
-    stale::confirm(session.writer, (account, audience))?;
+    transitions::member_confirmed(session.writer, (account, audience))?;
     Ok(Some(new))
 }
 
@@ -222,7 +222,7 @@ pub(crate) fn confirm(
         let all: Vec<Account> = roster.accounts().into_keys().collect();
         let mut changed = Vec::new();
         if only.is_none() {
-            stale::clear(session.writer)?;
+            transitions::list_confirmed(session.writer)?;
         }
         for &account in only.unwrap_or(&all) {
             if only.is_some() && roster.membership(account, AudienceId::FRIENDS).is_none() {

@@ -9,7 +9,7 @@ use ourspace_protocol::{account::Account, carrier::Carrier, hash::sha256, time::
 use ourspace_store::{Private, Recipient, StoreError};
 
 use super::{FriendError, guarded, preferences, session::Session, view};
-use crate::home::stale;
+use crate::home::catch_up::CatchUp;
 use crate::{
     identity::{
         device_trust::{self, OwnDevices},
@@ -56,7 +56,7 @@ pub(super) fn send(session: &mut Session<'_>) -> Result<(), FriendError> {
     let private = session.private;
     let own = session.own;
     let devices = OwnDevices::load(private, own)?;
-    let is_stale = stale::get(private)?.is_some();
+    let is_stale = CatchUp::of(private).has_stale_friends()?;
     for level in [Level::Removals, Level::Friends, Level::Everything] {
         let mut due = session.devices_of(own)?;
         due.retain(|one| {
@@ -160,7 +160,7 @@ pub(super) fn publish_vault(session: &mut Session<'_>) -> Result<(), FriendError
     let epoch = session.identity.grant.get().grant.epoch;
     let is_due = !vault::is_off(private)?
         && !vault::is_published(private, session.own)?
-        && stale::get(private)?.is_none()
+        && !CatchUp::of(private).has_stale_friends()?
         && !session.writer.is_dead(session.own, vault::carrier_id())?;
     match vault::payload(private, epoch)?.filter(|_| is_due) {
         Some(payload) => put_vault(session, payload, VAULT_DATE + epoch),
@@ -181,7 +181,7 @@ pub(crate) fn set_vault(session: &mut Session<'_>, on: bool) -> Result<(), Frien
         return Ok(());
     }
     let refuse = |why: &str| FriendError::from(PublishError::AccountOptions(why.to_owned()));
-    if on && stale::get(private)?.is_some() {
+    if on && CatchUp::of(private).has_stale_friends()? {
         return Err(refuse(
             "confirm your friends first (`ourspace friend confirm`)",
         ));

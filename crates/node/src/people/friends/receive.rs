@@ -26,7 +26,7 @@ use ourspace_store::ChangeScope;
 use ourspace_store::{CarrierState, StoreError, Writer};
 
 use super::{FriendError, FriendState, guarded, items, pending, preferences, roster, tickets};
-use crate::home::stale;
+use crate::home::catch_up::transitions;
 use crate::{
     home::Home,
     identity::{
@@ -240,7 +240,7 @@ impl<'a> Receiver<'a> {
         let is_current = !from_vault
             || devices.has_vault && secret.is_some_and(|(epoch, _)| epoch == devices.epoch);
         if has_members && !is_current {
-            stale::mark(writer, devices.epoch)?;
+            transitions::changes_missed(writer, devices.epoch)?;
         }
         if !devices.is_approved(signer) {
             return Ok(());
@@ -250,7 +250,7 @@ impl<'a> Receiver<'a> {
             .iter()
             .partition(|one: &&Approval| one.device == signer);
         if is_current && own.iter().any(|one: &Approval| one.epoch == devices.epoch) {
-            stale::note_complete(writer, devices.epoch)?;
+            transitions::list_received(writer, devices.epoch)?;
         }
         device_trust::merge(writer, self.own, self.now, &others)?;
         for note in &message.guardian {

@@ -1,6 +1,6 @@
 //! The state of each friendship, and the members of each audience.
 
-use crate::home::stale;
+use crate::home::catch_up::CatchUp;
 use crate::identity::{
     device_trust::{self, DeviceApproval, OwnDevices},
     successors, vault,
@@ -84,7 +84,7 @@ pub(crate) struct Roster {
     /// The user's devices whose decisions count; `None` if those of all do.
     trusted: Option<BTreeSet<Account>>,
     /// The only memberships that count, while the list is stale.
-    confirmed: Option<stale::Confirmed>,
+    confirmed: Option<crate::home::catch_up::Confirmed>,
     /// The accounts that have moved.
     suspended: BTreeSet<Account>,
 }
@@ -112,7 +112,7 @@ impl Roster {
                 .collect(),
             statuses: statuses.map(|one| (one.account, one)).collect(),
             trusted: trusted_devices(private, own)?,
-            confirmed: stale::get(private)?,
+            confirmed: CatchUp::of(private).confirmed_friends()?,
             suspended: successors::all(private)?
                 .into_iter()
                 .filter(successors::Move::is_suspended)
@@ -206,7 +206,7 @@ impl Roster {
 
 /// The number of accounts with a membership that the user has yet to confirm.
 pub(crate) fn unconfirmed(private: Private<'_>, own: Account) -> Result<usize, StoreError> {
-    if stale::get(private)?.is_none() && trusted_devices(private, own)?.is_none() {
+    if !CatchUp::of(private).has_stale_friends()? && trusted_devices(private, own)?.is_none() {
         return Ok(0);
     }
     let roster = Roster::load(private, own)?;
@@ -239,8 +239,8 @@ fn trusted_devices(
 /// Whether a stale list can be accepted: the feed has synced, and all changes were decrypted or
 /// there is nothing to confirm.
 pub(super) fn is_complete(private: Private<'_>, own: Account) -> Result<bool, StoreError> {
-    Ok(stale::get(private)?.is_some()
-        && stale::unsynced(private)?.is_none()
-        && (stale::complete_epoch(private)? == Some(device_trust::epoch(private, own)?)
+    Ok(CatchUp::of(private).has_stale_friends()?
+        && !CatchUp::of(private).is_unsynced()?
+        && (CatchUp::of(private).complete_epoch()? == Some(device_trust::epoch(private, own)?)
             || unconfirmed(private, own)? == 0))
 }

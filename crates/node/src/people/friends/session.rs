@@ -12,14 +12,13 @@ use ourspace_protocol::{
 use ourspace_store::{CarrierState, Private, Recipient, Stage, StoreError, Writer};
 
 use super::{FriendError, prekeys::Prekeys, receive, roster};
-use crate::home::copies;
-use crate::home::stale;
+use crate::home::catch_up::{CatchUp, transitions};
 use crate::{
     home::Home,
     identity::{
         Identity, alerts,
         device_trust::{self, OwnDevices},
-        forks, restore_guard,
+        forks,
     },
     publishing::{
         attach::rng,
@@ -55,7 +54,7 @@ pub(crate) fn run<T>(
     let rng = rng()?;
     home.write(|writer| {
         // A backup may list friends who have been removed since.
-        if restore_guard::behind_in(writer)?.is_some() {
+        if !CatchUp::of(writer.private()).may_encrypt()? {
             return Err(PublishError::Behind.into());
         }
         if !device_trust::has_begun(writer.private())? {
@@ -67,7 +66,7 @@ pub(crate) fn run<T>(
             if roster::unconfirmed(writer.private(), own)? > 0 {
                 alerts::raise(writer, own, alerts::FRIENDS_RESTORED, own, now)?;
             }
-            stale::clear(writer)?;
+            transitions::list_confirmed(writer)?;
         }
         let mut session = Session {
             home,
@@ -154,10 +153,9 @@ impl Session<'_> {
         let payload = published_prekey(self.private, self.own, self.device())?;
         let old = Prekeys::load(self.home)?;
         let published = prekey::verify(&payload).ok();
-        // A copy does not know the last serial number, and two running copies would rotate forever.
         if published.is_some()
             && old.seed.is_some()
-            && (copies::is_marked(self.private)? || forks::has_rival(self.private, self.now)?)
+            && !CatchUp::of(self.private).may_rotate_prekey(self.now)?
         {
             return Ok(payload);
         }
@@ -207,7 +205,7 @@ impl Session<'_> {
                 let was_away =
                     grant.epoch > 0 && !device_trust::stayed(&self.private.heads(self.own)?, grant);
                 if was_away && self.has_older_key(grant.epoch)? {
-                    stale::mark(self.writer, grant.epoch)?;
+                    transitions::changes_missed(self.writer, grant.epoch)?;
                 }
                 let secret = self.rng.key();
                 self.private.put_secret_key(device, grant.epoch, &secret)?;

@@ -1,6 +1,6 @@
 //! Friends and audiences as the CLI and the API show them (`spec/schemas`).
 
-use crate::home::stale;
+use crate::home::catch_up::CatchUp;
 use crate::reading::item_ref;
 use ourspace_e2ee::message::AudienceId;
 use ourspace_protocol::feed::model::ItemId;
@@ -177,34 +177,8 @@ pub(crate) fn stats(private: Private<'_>) -> Result<FriendStats, StoreError> {
 pub(crate) fn lacks_keys(private: Private<'_>, own: Account) -> Result<bool, StoreError> {
     Ok(private.has_carrier(own, CarrierState::Locked)?
         && private.memberships()?.is_empty()
-        && stale::complete_epoch(private)?.is_none()
+        && CatchUp::of(private).complete_epoch()?.is_none()
         && private.count_posts(own)? == 0)
-}
-
-/// What the user must do before friends can read their posts, if anything.
-pub(crate) fn warning(private: Private<'_>, own: Account) -> Result<Option<String>, StoreError> {
-    if lacks_keys(private, own)? {
-        return Ok(Some(
-            "this device does not have your friend list or the keys to your friends-only posts; \
-             start another of your devices, restore a backup, or add your friends again"
-                .to_owned(),
-        ));
-    }
-    let count = roster::unconfirmed(private, own)?;
-    if count > 0 && stale::get(private)?.is_some() {
-        return Ok(Some(format!(
-            "your friend list may lack recent removals, so {count} of your friends cannot read your new \
-                 friends-only posts yet; leave your node running until it has synced, or review \
-                 `ourspace friend list` and run `ourspace friend confirm`"
-        )));
-    }
-    Ok((count > 0).then(|| {
-        format!(
-            "a revoked device added {count} of your friends or group members, who cannot read your \
-             new friends-only posts until you confirm them; review `ourspace friend list`, then run \
-             `ourspace friend confirm`"
-        )
-    }))
 }
 
 /// An encrypted post of the user's that this device cannot read.

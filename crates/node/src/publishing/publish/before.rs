@@ -8,10 +8,8 @@ use ourspace_protocol::feed::{
 use ourspace_store::{Feed, Writer};
 
 use super::PublishError;
-use crate::identity::{
-    Identity,
-    restore_guard::{Behind, behind_in},
-};
+use crate::home::catch_up::CatchUp;
+use crate::identity::Identity;
 
 /// Checks every part of a change.
 pub(super) fn check_changes(changes: &Changes) -> Result<(), PublishError> {
@@ -26,7 +24,7 @@ pub(super) fn check_changes(changes: &Changes) -> Result<(), PublishError> {
 
 /// Ensures that a change builds on this device's last record and on the newest epoch's feed.
 pub(super) fn check_current(writer: &Writer<'_>, identity: &Identity) -> Result<(), PublishError> {
-    if behind_in(writer)? == Some(Behind::Own) {
+    if !CatchUp::of(writer.private()).may_publish()? {
         return Err(PublishError::Behind);
     }
     let outdated = writer.outdated(identity.account)?;

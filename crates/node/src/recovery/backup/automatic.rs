@@ -18,7 +18,7 @@ use crate::{
     identity::{IdentityError, device_key_of},
 };
 
-pub(super) const SCHEDULE: &str = "backup.schedule";
+pub(super) use crate::account::problems::BACKUP_SCHEDULE as SCHEDULE;
 /// The setting with the time of the last backup, automatic or not.
 const LAST: &str = "backup.last";
 const INTERVAL: Millis = 24 * 3_600_000;

@@ -6,8 +6,7 @@
 //! feeds are then shown, and merged when they meet. Otherwise it keeps the old key and is marked as
 //! behind until it has searched for what that key signed.
 
-use crate::home::stale;
-use crate::home::{copies, held};
+use crate::home::{catch_up::transitions, copies, held};
 use crate::{
     identity::{device_trust, grant_of, vault},
     messages::KNOWN_DEVICES,
@@ -25,7 +24,7 @@ use super::BackupError;
 use crate::{
     account::{self, draft_grant, sign_grant},
     home::Home,
-    identity::{restore_guard, restore_guard::Behind},
+    identity::restore_guard::Behind,
 };
 
 /// Lets a data directory that was just restored publish again. Its friends stay unconfirmed until it
@@ -64,13 +63,12 @@ pub(crate) fn begin(
         let readable = grant
             .filter(|grant| has_keys && grant.expires_at >= now)
             .map(|grant| grant.epoch);
-        stale::mark_restored(writer, readable, &others)?;
+        transitions::restored(writer, behind, readable, &others)?;
         // Backups of earlier releases have it, and browsers may have been signed out since.
         writer.remove_setting("web.key")?;
         copies::note_rollback(writer)?;
         held::hold(writer, own, MAX_MILLIS)?;
-        writer.remove_setting(copies::FINGERPRINT)?;
-        restore_guard::note(writer, behind)
+        writer.remove_setting(copies::FINGERPRINT)
     })?)
 }
 

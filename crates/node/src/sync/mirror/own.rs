@@ -18,12 +18,10 @@ use super::{
     fetch::{Fetcher, Progress},
     rebase::start_over,
 };
+use crate::home::catch_up::CatchUp;
 use crate::{
     home::Home,
-    identity::{
-        Identity, device_key_of, forks,
-        restore_guard::{Behind, behind_in},
-    },
+    identity::{Identity, device_key_of, forks},
     publishing::publish::{PublishError, When, publish_as},
 };
 
@@ -72,7 +70,7 @@ pub async fn merge(
             return Err(MirrorError::Outdated(own));
         }
         let is_fork = forks::note_merged(writer, head, &whole.changes)?;
-        if behind_in(writer)? == Some(Behind::Own) {
+        if !CatchUp::of(writer.private()).may_publish()? {
             if head.signer() != device {
                 return Err(PublishError::Behind.into());
             }

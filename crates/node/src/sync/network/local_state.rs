@@ -8,9 +8,10 @@ use std::{
 use ourspace_protocol::{account::Account, announcement::Announcement, time::Millis};
 use ourspace_store::Named;
 
+use crate::home::catch_up::CatchUp;
 use crate::{
     HomeError,
-    home::{Home, copies, held},
+    home::{Home, held},
     sync::{
         follows::{self, friends_and_contacts},
         webfeeds,
@@ -91,7 +92,7 @@ pub(super) fn read(home: &Home, before: &Seen, now: Millis) -> Result<LocalState
             .transpose()?,
         seen,
         named: reader.locations()?,
-        is_copy: copies::is_marked(reader.private()?)?,
+        is_copy: !CatchUp::of(reader.private()?).may_announce()?,
         has_held: reader.setting::<Millis>(held::WITHDRAW)?.is_some(),
         outgoing: outgoing.collect(),
     })

@@ -11,9 +11,10 @@ use ourspace_protocol::account::Account;
 use ourspace_store::{CarrierState, StoreError};
 
 use super::adapters::Adapters;
+use crate::home::catch_up::{CatchUp, transitions};
 use crate::{
     HomeError,
-    home::{Home, copies, stale},
+    home::Home,
     identity::{device_key_of, restore_guard, restore_guard::Behind},
     publishing::publish::PublishError,
     sync::mirror,
@@ -43,7 +44,7 @@ impl RestoreSync {
     /// # Errors
     /// [`HomeError`].
     pub(super) fn begin(parts: &Adapters) -> Result<Option<Self>, HomeError> {
-        let is_unsynced = stale::unsynced(parts.home.store().read()?.private()?)?.is_some();
+        let is_unsynced = CatchUp::of(parts.home.store().read()?.private()?).is_unsynced()?;
         Ok((is_unsynced || restore_guard::behind(&parts.home)?.is_some()).then(Self::default))
     }
 
@@ -78,14 +79,14 @@ impl RestoreSync {
         let enough = since(self.connected, TREE_TIMEOUT);
         let look = move || -> Result<_, mirror::MirrorError> {
             let own = home.account()?;
-            let is_copy = copies::is_marked(home.store().read()?.private()?)?;
+            let is_copy = !CatchUp::of(home.store().read()?.private()?).may_announce()?;
             let needed = if is_copy { witnesses(&home)? } else { 1 };
             let waited = heard || timed_out && needed == 1;
             let mut is_behind = is_copy || restore_guard::behind(&home)?.is_some();
             if is_behind && (enough || waited && !lacks(&home, own)? && is_decrypted(&home, own)?) {
                 if is_copy && !heard {
                     // Its next record supersedes any fork, so later mirrors prove nothing.
-                    home.store().write(stale::note_incomplete)?;
+                    home.store().write(transitions::gave_up)?;
                 }
                 restore_guard::is_up_to_date(&home).map_err(PublishError::from)?;
                 is_behind = false;

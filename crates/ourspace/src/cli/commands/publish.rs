@@ -32,7 +32,7 @@ pub(super) struct Answer {
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     if arguments.as_here {
-        restore_guard::is_up_to_date(&context.open()?)?;
+        restore_guard::resume(&context.open()?)?;
     }
     let mut node = node(context)?;
     node.one(&Request::Changed)?;

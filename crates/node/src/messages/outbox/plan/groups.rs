@@ -7,12 +7,10 @@ use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::{EntryRow, Private, QueuedEntry, StoreError};
 
 use super::{Item, Part, Plan};
-use crate::{
-    home::stale,
-    messages::{
-        groups::{ChatState, Group, audience, pacing::JOIN_BATCH},
-        readers::{Here, Reader},
-    },
+use crate::home::catch_up::CatchUp;
+use crate::messages::{
+    groups::{ChatState, Group, audience, pacing::JOIN_BATCH},
+    readers::{Here, Reader},
 };
 
 /// While some members' devices are unknown, how long a large group waits for the next one to turn up.
@@ -198,7 +196,7 @@ impl Plan {
             self.wait_until(later.queued);
             joining.extend(later.recipient.is_none().then_some(later.origin.0));
         }
-        if stale::affects_groups(private)? {
+        if !CatchUp::of(private).may_send_to_groups()? {
             // No message is encrypted, but the envelopes of those that are about to disappear stay.
             queue.retain(|one| one.entry.is_operation || one.disappears);
             queue
