@@ -89,7 +89,10 @@ jobs:
       - run: cargo build --locked -p ourspace -p ourspace-platform
       - run: sh xtask/dist/smoke.sh target/debug/ourspace
       - if: runner.os == 'Linux'
-        run: cargo xtask test --quick
+        # Ubuntu's AppArmor forbids the user namespace in which the tests mount a small disk.
+        run: |
+          sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+          cargo xtask test --quick
 
   installer:
     needs: package
