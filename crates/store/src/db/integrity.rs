@@ -36,7 +36,8 @@ impl Reader<'_> {
 
     fn collect_damage(&self, lines: &mut Vec<String>) -> Result<(), StoreError> {
         let sql = format!("PRAGMA integrity_check({LINES})");
-        let mut check = self.conn()?.prepare(&sql)?;
+        let conn = self.shared.fresh_connection()?;
+        let mut check = conn.prepare(&sql)?;
         let mut rows = check.query([])?;
         while let Some(row) = rows.next()? {
             let line: String = row.get(0)?;

@@ -65,12 +65,19 @@ impl Shared {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Opens a read connection that has cached nothing. An integrity check needs one: FTS5 keeps the list of
+    /// its segments on each connection, and refreshes it for a query but not for that check. After another
+    /// connection has merged segments, the check looks for pages that are gone, and reports damage.
+    pub(crate) fn fresh_connection(&self) -> Result<Connection, StoreError> {
+        schema::open_reader_since(&database(&self.home), self.oldest_layout)
+    }
+
     /// Takes a read connection from the pool, or opens a new one.
     pub(crate) fn connection(&self) -> Result<Connection, StoreError> {
         let kept = self.readers().pop();
         let conn = match kept {
             Some(conn) => conn,
-            None => schema::open_reader_since(&database(&self.home), self.oldest_layout)?,
+            None => self.fresh_connection()?,
         };
         if let Some(steps) = self.steps.get() {
             steps.attach(&conn)?;
