@@ -11,27 +11,44 @@ pub use crate::types::KeyringError;
 pub const VARIABLE: &str = "OURSPACE_KEYRING";
 /// The Keychain may ask the user, as it does after an update of the program.
 const TIMEOUT: Duration = Duration::from_secs(if cfg!(target_os = "macos") { 60 } else { 5 });
+/// How long the user has to answer the keyring's prompt.
+const PROMPT_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Checks that a secret could be stored.
 pub fn check() -> Result<(), KeyringError> {
-    call("", |_| backend::check())
+    call("", TIMEOUT, |_| backend::check())
 }
 
 pub(crate) fn get(name: &str) -> Result<Zeroizing<Vec<u8>>, KeyringError> {
-    call(name, |name| backend::get(name).map(Zeroizing::new))
+    call(name, TIMEOUT, |name| backend::get(name).map(Zeroizing::new))
+}
+
+/// Like [`get`], but asks the keyring to unlock the secret, for which it may prompt.
+pub(crate) fn unlock(name: &str) -> Result<Zeroizing<Vec<u8>>, KeyringError> {
+    // Over SSH, the prompt would be on another screen.
+    let timeout = match env::var_os("SSH_CONNECTION") {
+        Some(_) => TIMEOUT,
+        None => PROMPT_TIMEOUT,
+    };
+    call(name, timeout, |name| {
+        backend::unlock(name).map(Zeroizing::new)
+    })
 }
 
 pub(crate) fn set(name: &str, secret: Zeroizing<String>) -> Result<(), KeyringError> {
-    call(name, move |name| backend::set(name, secret.as_bytes()))
+    call(name, TIMEOUT, move |name| {
+        backend::set(name, secret.as_bytes())
+    })
 }
 
 pub(crate) fn delete(name: &str) -> Result<(), KeyringError> {
-    call(name, backend::delete)
+    call(name, TIMEOUT, backend::delete)
 }
 
 /// Runs a request on its own thread, which a keyring that hangs can keep.
 fn call<T: Send + 'static>(
     name: &str,
+    timeout: Duration,
     request: impl FnOnce(&str) -> Result<T, KeyringError> + Send + 'static,
 ) -> Result<T, KeyringError> {
     if env::var_os(VARIABLE).is_some_and(|value| value.eq_ignore_ascii_case("off")) {
@@ -46,6 +63,6 @@ fn call<T: Send + 'static>(
         .spawn(move || drop(sender.send(request(&name))))
         .map_err(|_| KeyringError::Unresponsive)?;
     receiver
-        .recv_timeout(TIMEOUT)
+        .recv_timeout(timeout)
         .unwrap_or(Err(KeyringError::Unresponsive))
 }

@@ -1,4 +1,4 @@
-//! The Secret Service. A locked keyring is reported, because its prompt may be on another screen.
+//! The Secret Service. Only [`unlock`] and [`delete`] may show a prompt.
 
 use std::collections::HashMap;
 
@@ -43,12 +43,26 @@ pub(crate) fn check() -> Result<(), KeyringError> {
 }
 
 pub(crate) fn get(name: &str) -> Result<Vec<u8>, KeyringError> {
+    read(name, false)
+}
+
+/// KeePassXC locks each item until a client asks for it, and KWallet may report a wallet as locked until then.
+/// The permission holds for one connection.
+pub(crate) fn unlock(name: &str) -> Result<Vec<u8>, KeyringError> {
+    read(name, true)
+}
+
+fn read(name: &str, may_prompt: bool) -> Result<Vec<u8>, KeyringError> {
     let service = connect()?;
     let found = service.search_items(attributes(name))?;
-    match found.unlocked.first() {
-        Some(item) => Ok(item.get_secret()?),
-        None if found.locked.is_empty() => Err(KeyringError::NoEntry),
-        None => Err(KeyringError::Locked),
+    match (found.unlocked.first(), found.locked.first()) {
+        (Some(item), _) => Ok(item.get_secret()?),
+        (None, Some(item)) if may_prompt => {
+            let secret = item.unlock().and_then(|()| item.get_secret());
+            secret.map_err(|_| KeyringError::Locked)
+        }
+        (None, Some(_)) => Err(KeyringError::Locked),
+        (None, None) => Err(KeyringError::NoEntry),
     }
 }
 
@@ -67,7 +81,12 @@ pub(crate) fn set(name: &str, secret: &[u8]) -> Result<(), KeyringError> {
 }
 
 pub(crate) fn delete(name: &str) -> Result<(), KeyringError> {
-    for item in connect()?.search_items(attributes(name))?.unlocked {
+    let service = connect()?;
+    let found = service.search_items(attributes(name))?;
+    for item in &found.locked {
+        item.unlock()?;
+    }
+    for item in found.unlocked.iter().chain(&found.locked) {
         item.delete()?;
     }
     Ok(())

@@ -37,6 +37,9 @@ pub(crate) fn get(name: &str) -> Result<Vec<u8>, KeyringError> {
     Ok(entry(name)?.get_secret()?)
 }
 
+/// These keyrings prompt by themselves.
+pub(crate) use get as unlock;
+
 pub(crate) fn set(name: &str, secret: &[u8]) -> Result<(), KeyringError> {
     Ok(entry(name)?.set_secret(secret)?)
 }

@@ -84,8 +84,8 @@ pub enum KeyringError {
     /// There is none, as under cron or SSH.
     #[error("no system keyring is available")]
     Missing,
-    /// It is locked.
-    #[error("the system keyring is locked")]
+    /// It is locked, or the entry is.
+    #[error("the system keyring is locked, or has not allowed access to the key")]
     Locked,
     /// It timed out.
     #[error("the system keyring does not answer")]

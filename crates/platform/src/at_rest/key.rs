@@ -58,7 +58,17 @@ impl StorageKey {
 
     /// The key with an ID, from the keyring alone.
     pub fn from_keyring(id: &str) -> Result<Self, KeyringError> {
-        let bytes = Zeroizing::new(HEXLOWER.decode(&keyring::get(id)?).unwrap_or_default());
+        Self::decode(id, &keyring::get(id)?)
+    }
+
+    /// Asks the keyring to unlock the key with an ID, and remembers it. The keyring may prompt the user.
+    #[doc(hidden)]
+    pub fn request(id: &str) -> Result<(), KeyringError> {
+        Self::decode(id, &keyring::unlock(id)?).map(|key| key.remember())
+    }
+
+    fn decode(id: &str, secret: &[u8]) -> Result<Self, KeyringError> {
+        let bytes = Zeroizing::new(HEXLOWER.decode(secret).unwrap_or_default());
         Self::from_slice(&bytes)
             .filter(|key| key.id() == id)
             .ok_or(KeyringError::NoEntry)

@@ -12,6 +12,9 @@ use zeroize::Zeroizing;
 
 /// The header's path in a data directory.
 pub const HEADER: &str = "keys/storage.json";
+/// A second copy of the header. Without either, not even the recovery phrase opens the data.
+#[doc(hidden)]
+pub const SPARE_HEADER: &str = "keys/storage-copy.json";
 
 /// The wrapped copies of a storage key.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -49,14 +52,44 @@ impl Header {
                 Ok(None)
             };
         }
-        serde_json::from_slice(&fs::read(home.join(HEADER))?)
-            .map(Some)
-            .map_err(|_| lost_header())
+        match Self::read_file(&home.join(HEADER)) {
+            Ok(header) => Ok(Some(header)),
+            Err(error) => Self::read_file(&home.join(SPARE_HEADER))
+                .map(Some)
+                .map_err(|_| error),
+        }
     }
 
-    /// Writes it atomically.
+    fn read_file(file: &Path) -> io::Result<Self> {
+        match fs::read(file) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
+            bytes => serde_json::from_slice(&bytes.unwrap_or_default()).map_err(|_| lost_header()),
+        }
+    }
+
+    /// Writes both copies, each atomically.
     pub fn save(&self, home: &Path) -> io::Result<()> {
-        crate::fs::save(&home.join(HEADER), &serde_json::to_vec_pretty(self)?)
+        let json = serde_json::to_vec_pretty(self)?;
+        crate::fs::save(&home.join(HEADER), &json)?;
+        crate::fs::save(&home.join(SPARE_HEADER), &json)
+    }
+
+    /// Writes a copy again if it is missing or damaged. The caller holds the write lock.
+    #[doc(hidden)]
+    pub fn repair(home: &Path) -> io::Result<()> {
+        let [first, second] = [HEADER, SPARE_HEADER].map(|name| fs::read(home.join(name)).ok());
+        if first == second {
+            return Ok(());
+        }
+        Self::read(home)?.map_or(Ok(()), |header| header.save(home))
+    }
+
+    /// Deletes both copies.
+    #[doc(hidden)]
+    pub fn remove(home: &Path) -> io::Result<()> {
+        let files = [SPARE_HEADER, HEADER].map(|name| home.join(name));
+        let mut present = files.iter().filter(|file| file.exists());
+        present.try_for_each(fs::remove_file)
     }
 
     /// The key, unless it takes a password.
@@ -71,14 +104,14 @@ impl Header {
 
 fn lost_header() -> io::Error {
     io::Error::other(format!(
-        "it is encrypted, and {HEADER} is missing or damaged; put back a copy of that file, or restore a backup"
+        "it is encrypted, and {HEADER} is missing or damaged, as is {SPARE_HEADER}; put back a copy of either file, or restore a backup"
     ))
 }
 
 /// Whether a data directory is encrypted, at least in part.
 #[must_use]
 pub fn is_encrypted(home: &Path) -> bool {
-    home.join(HEADER).exists()
+    home.join(HEADER).exists() || home.join(SPARE_HEADER).exists()
 }
 
 /// The key for a data directory's new files; `None` if they are not to be encrypted.

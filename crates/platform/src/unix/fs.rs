@@ -100,6 +100,13 @@ pub fn copy_fingerprint(unchanging: &Path, changing: &Path) -> io::Result<String
     ))
 }
 
+/// When a file that is never written was put in its place, in Unix milliseconds.
+#[doc(hidden)]
+pub fn arrival_time(path: &Path) -> io::Result<u64> {
+    let file = fs::metadata(path)?;
+    u64::try_from(file.ctime() * 1_000 + file.ctime_nsec() / 1_000_000).map_err(io::Error::other)
+}
+
 /// Whether a file can be run.
 #[must_use]
 pub fn is_program(path: &Path) -> bool {

@@ -85,6 +85,12 @@ pub fn copy_fingerprint(_unchanging: &Path, _changing: &Path) -> io::Result<Stri
     Ok("browser".to_owned())
 }
 
+/// A browser does not record when a file was put in its place.
+#[doc(hidden)]
+pub fn arrival_time(_path: &Path) -> io::Result<u64> {
+    Err(io::ErrorKind::Unsupported.into())
+}
+
 /// No file can be run.
 #[must_use]
 pub fn is_program(_path: &Path) -> bool {

@@ -174,6 +174,14 @@ pub fn copy_fingerprint(unchanging: &Path, _changing: &Path) -> io::Result<Strin
     Ok(fs::metadata(unchanging)?.creation_time().to_string())
 }
 
+/// When a file was put in its place, in Unix milliseconds, unless that preserved its creation time.
+#[doc(hidden)]
+pub fn arrival_time(path: &Path) -> io::Result<u64> {
+    let created = fs::metadata(path)?.created()?;
+    let since = created.duration_since(std::time::UNIX_EPOCH);
+    u64::try_from(since.map_err(io::Error::other)?.as_millis()).map_err(io::Error::other)
+}
+
 /// Runs `unlink`, which replaces or removes a file. The old content is not overwritten, because an open
 /// file cannot be replaced on every file system.
 pub fn wipe_after(path: &Path, unlink: impl FnOnce() -> io::Result<()>) -> io::Result<()> {

@@ -3,16 +3,17 @@
 use std::{fs, io, path::Path};
 
 use ourspace_platform::{
-    at_rest::{self, HEADER, Header, Phase},
+    at_rest::{self, Header, Phase},
     fs::{sync_dir, wipe_after},
 };
 use ourspace_store::{Store, StoreError};
 
-use crate::home::{Home, copies};
+use crate::home::{FORMER_DEVICE_KEY, Home, copies};
 
 /// The key files, besides the certificates in `access`.
-const KEY_FILES: [&str; 4] = [
+const KEY_FILES: [&str; 5] = [
     "keys/device.json",
+    FORMER_DEVICE_KEY,
     "keys/chat.json",
     "keys/backup.key",
     "access/state.json",
@@ -108,7 +109,7 @@ fn convert_files(home: &Path, header: &Header) -> io::Result<()> {
         .save(home);
     }
     let key = header.key()?;
-    fs::remove_file(home.join(HEADER))?;
+    Header::remove(home)?;
     sync_dir(home.join("keys"))?;
     if let Err(error) = key.remove_from_keyring() {
         tracing::debug!(%error, "could not delete the storage key");
