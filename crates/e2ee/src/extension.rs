@@ -1,6 +1,7 @@
 //! The `more` key of envelopes and Tox packets, which release 0.2.0 ignores (spec 16.2).
 
 use ourspace_protocol::{
+    link::is_peer,
     time::{MAX_MILLIS, Millis},
     tox::Peer,
 };
@@ -44,6 +45,9 @@ pub struct Extension {
     /// In a friend request, the invitation that it accepts. In an envelope, one that was refused.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ticket: Option<Ticket>,
+    /// Only between the user's devices: the sender's peer ID.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub peer: Option<String>,
 }
 
 /// The state of a conversation that the user's devices share. Each field's greatest value counts.
@@ -103,6 +107,7 @@ impl Extension {
             .iter()
             .all(|one| one.date <= MAX_MILLIS && one.text.is_empty() && one.file.is_none())
             && self.details.iter().all(|(_, one)| one.is_valid())
+            && self.peer.as_deref().is_none_or(is_peer)
             && self.read.iter().all(|(_, ids)| ids.len() <= MAX_READ)
             && self.conversations.iter().all(|(_, one)| is_in_range(one))
     }

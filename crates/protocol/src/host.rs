@@ -170,6 +170,10 @@ pub struct Request {
     pub pair: Option<[u8; 16]>,
     /// Ends this device's use of the mirror.
     pub leave: bool,
+    /// With `leave`: also ends the use by the account's other devices.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub all_devices: bool,
     /// The root of the user's feed on this device.
     pub root: String,
     /// Other accounts whose feeds and mailboxes to keep, the most important first.
@@ -403,9 +407,21 @@ pub struct Response {
     /// Why its last alert for the device failed.
     #[doc(hidden)]
     pub alert_problem: Option<String>,
-    /// When the device's backup was made.
+    /// When the device's backup, or its last increment, was made.
     #[doc(hidden)]
     pub backup: Option<Millis>,
+    /// The number of that backup's increments. `None` from a mirror that keeps none.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub increments: Option<u32>,
+    /// With [`Refusal::NotPaired`]: until when the backups of the removed user can be restored.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub backups_until: Option<Millis>,
+    /// The account's other devices that use it.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub devices: Vec<Account>,
     /// Whether the user has deleted their backups, on any device, and has not asked for one since.
     #[doc(hidden)]
     pub backups_off: bool,

@@ -120,7 +120,9 @@ impl FromStr for Address {
 }
 
 /// Whether `text` looks like a base58 peer ID: 52 characters for Ed25519 keys, 46 for hashed keys.
-pub(crate) fn is_peer(text: &str) -> bool {
+#[doc(hidden)]
+#[must_use]
+pub fn is_peer(text: &str) -> bool {
     let base58 = |byte: u8| byte.is_ascii_alphanumeric() && !b"0OIl".contains(&byte);
     (46..=52).contains(&text.len()) && text.bytes().all(base58)
 }

@@ -11,6 +11,7 @@
 //! reads the clock.
 
 mod blobs;
+mod change_log;
 mod convert;
 mod db;
 mod error;
@@ -27,6 +28,8 @@ mod wal;
 
 pub use blobs::{incoming::Incoming, kept::KeptFile, partial::PartialFile, stage::Stage};
 #[doc(hidden)]
+pub use change_log::{BackupChain, Unsaved, increment::Increment};
+#[doc(hidden)]
 pub use db::writer::ChangeScope;
 pub use db::{
     holdings::{Info, Kept},
@@ -34,6 +37,8 @@ pub use db::{
     writer::Writer,
 };
 pub use error::StoreError;
+#[doc(hidden)]
+pub use feeds::lost_versions::{LostVersion, MissingEntry};
 pub use feeds::{
     media::Media,
     mirror::{Tree, TreeState},

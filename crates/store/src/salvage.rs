@@ -28,7 +28,7 @@ use crate::{
 };
 
 /// The tables that hold feeds, or follow from them.
-const FEED_TABLES: [&str; 24] = [
+const FEED_TABLES: [&str; 25] = [
     "media_post",
     "web_answer",
     "post",
@@ -53,6 +53,7 @@ const FEED_TABLES: [&str; 24] = [
     "answer",
     "authored",
     "last_whole",
+    "lost_version",
 ];
 
 /// Keeps other programs out of a data directory whose database cannot be opened.
@@ -119,6 +120,8 @@ impl Salvage {
              ON CONFLICT DO UPDATE SET post = excluded.post",
             [],
         )?;
+        // The log may have lost rows, so the next backup is a full one.
+        crate::change_log::clear(&tx)?;
         tx.commit()?;
         drop(old);
         drop(fs::remove_file(copy));

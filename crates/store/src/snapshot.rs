@@ -57,6 +57,9 @@ impl Store {
                 copy.execute("DELETE FROM setting WHERE name = ?", [name])?;
             }
             crate::private::message_details::erase_disappearing(&copy)?;
+            if copy.table_exists(None, "backup_round")? {
+                crate::change_log::clear(&copy)?;
+            }
             if media {
                 return files(&copy, &folder(self.home()));
             }
@@ -78,27 +81,17 @@ impl Store {
     /// # Errors
     /// [`StoreError::Damaged`] if they are not.
     pub fn check(&self) -> Result<(), StoreError> {
-        self.with_writer(|conn| {
-            let found: String = conn.query_row("PRAGMA quick_check(1)", [], |row| row.get(0))?;
-            if found == "ok" {
-                return Ok(());
-            }
-            Err(StoreError::damaged(format!("database ({found})")))
-        })
+        self.writing()?;
+        let conn = self.shared.fresh_connection()?;
+        let found: String = conn.query_row("PRAGMA quick_check(1)", [], |row| row.get(0))?;
+        if found == "ok" {
+            return Ok(());
+        }
+        Err(StoreError::damaged(format!("database ({found})")))
     }
 }
 
 impl crate::Reader<'_> {
-    /// A cheap summary of messages, drafts, bookmarks, mutes, follows and contacts, which most changes to them alter.
-    #[doc(hidden)]
-    pub fn private_summary(&self) -> Result<String, StoreError> {
-        let sql = "SELECT json_array((SELECT max(number) FROM message), (SELECT count(*) FROM message WHERE text <> ''),
-            (SELECT count(*) FROM message WHERE file_state = 1), (SELECT count(*) FROM message WHERE file_state = 2),
-            (SELECT total(octet_length(state)) FROM draft), (SELECT total(since) FROM bookmark), (SELECT count(*) FROM muted),
-            (SELECT max(revision) FROM follow_change), (SELECT count(*) FROM contact), (SELECT count(*) FROM address_book))";
-        Ok(self.conn()?.query_row(sql, [], |row| row.get(0))?)
-    }
-
     /// The number of text messages that do not disappear.
     #[doc(hidden)]
     pub fn lasting_messages(&self) -> Result<u32, StoreError> {

@@ -15,6 +15,11 @@ pub const PART_BYTES: u64 = 90 * 1024;
 pub const DESCRIPTOR_BYTES: usize = 2_048;
 /// A mirror keeps the newest backup of this many of a user's devices.
 pub const MAX_BACKUPS: usize = 3;
+/// The most increments of one backup, and the most bytes of one before and after compression.
+pub const MAX_INCREMENTS: u32 = 4_096;
+pub const INCREMENT_BYTES: u64 = 16 << 20;
+/// The most bytes of all increments of one backup, with their descriptors.
+pub const LOG_BYTES: u64 = 256 << 20;
 const CONTEXT: &str = "ourspace/mirror-backup/1\n";
 
 /// What a device signs about its backup. Anyone can encrypt to an account, so only this shows who made one.
@@ -31,6 +36,18 @@ pub struct Descriptor {
     /// The number of messages in it. The size does not show them: any device soon has all the feeds.
     #[serde(default)]
     pub messages: u64,
+    /// Present if it is an increment.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub extends: Option<Position>,
+}
+
+/// The place of an increment.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Position {
+    /// The hash of its full backup.
+    pub backup: Blob,
+    /// It counts from 1.
+    pub number: u32,
 }
 
 impl Descriptor {
@@ -40,6 +57,16 @@ impl Descriptor {
         let most = |all: u64| all - all / 10;
         most(older.messages) <= self.messages
             && (self.lineage == older.lineage || most(older.size) <= self.size)
+    }
+
+    /// A backup's descriptor, with the date and the messages of its last increment.
+    #[must_use]
+    pub fn extended_by(self, last: Option<&Self>) -> Self {
+        Self {
+            created: last.map_or(self.created, |one| one.created),
+            messages: last.map_or(self.messages, |one| one.messages),
+            ..self
+        }
     }
 
     pub fn sign(&self, grant: &SignedGrant, sign: impl FnOnce(&[u8; 32]) -> Signature) -> Blob {
@@ -70,6 +97,9 @@ pub struct Query {
     /// The device whose backup to read; `None` lists them.
     pub device: Option<Account>,
     pub offset: u64,
+    /// Reads the device's increments instead. A list then has the descriptor of each device's last one.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub increments: bool,
 }
 
 impl Query {

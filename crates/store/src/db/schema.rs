@@ -50,10 +50,11 @@ const MIGRATIONS: &[&str] = &[
     ADDED[15],
     ADDED[16],
     ADDED[17],
+    ADDED[18],
 ];
 
 /// The migrations since release 0.1.0, which only add tables, up to any `WRITERS_ONLY`.
-const ADDED: [&str; 18] = [
+const ADDED: [&str; 19] = [
     include_str!("../../migrations/0014_friends.sql"),
     include_str!("../../migrations/0015_messages.sql"),
     include_str!("../../migrations/0016_address_book.sql"),
@@ -72,10 +73,13 @@ const ADDED: [&str; 18] = [
     include_str!("../../migrations/0029_files_and_names.sql"),
     include_str!("../../migrations/0030_hosting.sql"),
     include_str!("../../migrations/0031_quotas.sql"),
+    include_str!("../../migrations/0032_catch_up.sql"),
 ];
 const WRITERS_ONLY: &str = "-- Writers only";
-/// The layouts of releases 0.1.0, 0.2.0 and 0.3.0. They can be read without the rest of [`ADDED`].
-pub(crate) const RELEASED: [i64; 3] = [13, 16, 21];
+/// The layouts of releases 0.1.0 to 0.4.0. They can be read without the rest of [`ADDED`].
+pub(crate) const RELEASED: [i64; 4] = [13, 16, 21, 31];
+/// The first layout in which `followed` has the column `is_followed`.
+const HAS_IS_FOLLOWED: i64 = 25;
 
 /// SQLite application ID ("OuSp"), by which tools identify the file.
 const APPLICATION: i64 = 0x4f75_5370;
@@ -107,6 +111,7 @@ pub(crate) fn open_writer(path: &Path, observer: &dyn Observer) -> Result<Connec
     )?;
     keep_statements(&conn)?;
     migrate(&mut conn, version, observer)?;
+    crate::change_log::attach(&conn)?;
     // A full disk must not keep the database from opening.
     if let Err(error) = super::root_pages::save(&conn) {
         tracing::debug!(%error, "could not save the tables' root pages");
@@ -173,6 +178,8 @@ pub(crate) fn open_reader_since(path: &Path, oldest: i64) -> Result<Connection, 
             .filter_map(|sql| sql.split(WRITERS_ONLY).next())
             .collect();
         conn.execute_batch(&missing.replace("CREATE TABLE", "CREATE TEMP TABLE"))?;
+    }
+    if layout < HAS_IS_FOLLOWED {
         conn.execute_batch(
             "CREATE TEMP VIEW followed AS SELECT *, 0 AS is_followed FROM main.followed",
         )?;
@@ -234,6 +241,8 @@ fn migrate(conn: &mut Connection, version: i64, observer: &dyn Observer) -> Resu
     for migration in MIGRATIONS.iter().skip(done) {
         tx.execute_batch(migration)?;
     }
+    // An increment must have the layout of its backup.
+    tx.execute("DELETE FROM backup_chain", [])?;
     tx.pragma_update(None, "application_id", APPLICATION)?;
     tx.pragma_update(None, "user_version", known())?;
     observer.reached(Step::Migrated);

@@ -1,6 +1,7 @@
 //! Feeds: records, trees, mirrors, timelines and threads.
 
 pub(crate) mod authored;
+pub(crate) mod lost_versions;
 pub(crate) mod media;
 pub(crate) mod mirror;
 pub(crate) mod records;

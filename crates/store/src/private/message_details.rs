@@ -44,7 +44,7 @@ fn details_of(row: &Row<'_>) -> Result<MessageDetails, StoreError> {
 
 /// Erases messages with their edits and signed entries, and cancels their delivery. `numbers` is a
 /// JSON array. The IDs stay, so that a second copy does not bring a message back.
-fn erase(conn: &Connection, numbers: &str) -> Result<(), StoreError> {
+pub(crate) fn erase(conn: &Connection, numbers: &str) -> Result<(), StoreError> {
     let all: String = conn.prepare_cached(
         "SELECT json_group_array(value) FROM (SELECT value FROM json_each(?1) UNION ALL
            SELECT edit.number FROM json_each(?1) CROSS JOIN message ON message.number = value

@@ -355,10 +355,14 @@ impl Private<'_> {
     }
 
     /// All messages to acknowledge, each with the account whose feed has it. One with a small
-    /// file waits for that, because the acknowledgement removes the file from the feed.
+    /// file waits for that, because the acknowledgement removes the file from the feed. For the same
+    /// reason, each waits until a backup has it.
     pub fn acks(&self) -> Result<Vec<(Account, MessageId)>, StoreError> {
         let sql = "SELECT DISTINCT address, id FROM message_ack WHERE NOT EXISTS (SELECT 1 FROM message
-                     WHERE id = message_ack.id AND peer = address AND file_state = 1 AND file_size <= ?)
+                     WHERE id = message_ack.id AND peer = address AND (file_state = 1 AND file_size <= ?
+                       OR EXISTS (SELECT 1 FROM backup_change
+                                  WHERE name = 'message' AND key1 = +number AND
+                                    inserted > (SELECT max(round) FROM backup_chain WHERE holds_acks))))
                    ORDER BY address, id";
         self.all(sql, [instant(SMALL_FILE)?], |row| {
             Ok((Account(row.get(0)?), MessageId(row.get(1)?)))

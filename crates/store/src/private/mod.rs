@@ -19,6 +19,7 @@ mod chat_context;
 pub(crate) mod chats;
 pub(crate) mod contact_topics;
 pub(crate) mod contacts;
+mod device_peers;
 mod drafts;
 pub(crate) mod files;
 pub(crate) mod foreign_accounts;

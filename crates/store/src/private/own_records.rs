@@ -29,6 +29,11 @@ impl Private<'_> {
         self.execute(sql, [MAX_RECORDS]).map(drop)
     }
 
+    /// False in a data directory that has signed nothing since release 0.3.0.
+    pub fn remembers_own_records(&self) -> Result<bool, StoreError> {
+        self.exists("SELECT 1 FROM own_record", [])
+    }
+
     /// Whether a record of this device's key is new to it. One that `is_newest` cannot predate the
     /// history; any other must also be later than every known fork.
     pub fn is_fork(
@@ -43,14 +48,37 @@ impl Private<'_> {
         )
     }
 
+    /// Whether an unknown record of this device's key is dated within its history, although before a known fork.
+    pub fn is_late_fork(&self, record: &Verified<SignedRecord>) -> Result<bool, StoreError> {
+        self.exists(
+            "SELECT 1 WHERE NOT EXISTS (SELECT 1 FROM own_record WHERE digest = ?1)
+               AND ?2 > (SELECT min(timestamp) FROM own_record)",
+            params![record.digest(), instant(record.record().timestamp)?],
+        )
+    }
+
     /// Stores a fork, in place of an unmerged earlier one.
     pub fn put_fork(&self, record: &Verified<SignedRecord>) -> Result<(), StoreError> {
-        self.close_fork(None)?;
+        self.abandon_fork()?;
+        self.put_unmerged(record, true)
+    }
+
+    /// Stores a late fork, which nothing waits for.
+    pub fn put_late_fork(&self, record: &Verified<SignedRecord>) -> Result<(), StoreError> {
+        self.put_unmerged(record, false)
+    }
+
+    fn put_unmerged(
+        &self,
+        record: &Verified<SignedRecord>,
+        is_fork: bool,
+    ) -> Result<(), StoreError> {
         self.execute(
-            "INSERT INTO own_record VALUES (NULL, ?, ?, 1, ?)",
+            "INSERT INTO own_record VALUES (NULL, ?, ?, ?, ?)",
             params![
                 record.digest(),
                 instant(record.record().timestamp)?,
+                is_fork,
                 record.get().to_bytes()
             ],
         )
@@ -64,9 +92,35 @@ impl Private<'_> {
         Ok(self.execute(sql, [digest])? > 0)
     }
 
+    /// Stops waiting for the unmerged fork and forgets its digest, so that it can turn up again as a late one.
+    pub fn abandon_fork(&self) -> Result<(), StoreError> {
+        let sql = "UPDATE own_record SET unmerged = NULL, digest = x'' WHERE is_fork AND unmerged IS NOT NULL";
+        self.execute(sql, []).map(drop)
+    }
+
+    /// Ends a late fork. One that was not merged is forgotten, and so can turn up again. False if there was none.
+    pub fn close_late_fork(&self, digest: [u8; 32], is_merged: bool) -> Result<bool, StoreError> {
+        let start = match is_merged {
+            true => "UPDATE own_record SET unmerged = NULL",
+            false => "DELETE FROM own_record",
+        };
+        let sql = format!("{start} WHERE NOT is_fork AND unmerged IS NOT NULL AND digest = ?");
+        Ok(self.execute(&sql, [digest])? > 0)
+    }
+
     pub fn unmerged_fork(&self) -> Result<Option<Verified<SignedRecord>>, StoreError> {
-        let sql = "SELECT unmerged FROM own_record WHERE is_fork AND unmerged IS NOT NULL";
-        self.one(sql, [], |row| {
+        Ok(self.unmerged(true)?.pop())
+    }
+
+    /// The late forks that have yet to be merged, newest first.
+    pub fn late_forks(&self) -> Result<Vec<Verified<SignedRecord>>, StoreError> {
+        self.unmerged(false)
+    }
+
+    fn unmerged(&self, is_fork: bool) -> Result<Vec<Verified<SignedRecord>>, StoreError> {
+        let sql = "SELECT unmerged FROM own_record WHERE unmerged IS NOT NULL AND is_fork = ?
+                   ORDER BY timestamp DESC";
+        self.all(sql, [is_fork], |row| {
             let record = self.shared.known().record(&row.get::<_, Vec<u8>>(0)?);
             record.map_err(|refusal| StoreError::damaged(format!("record ({refusal})")))
         })

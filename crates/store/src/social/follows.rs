@@ -338,6 +338,7 @@ impl Writer<'_> {
             "about",
             "mirror",
             "early",
+            "lost_version",
             "foreign_file",
             "served_file",
             "unindexed",
