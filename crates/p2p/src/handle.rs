@@ -97,6 +97,7 @@ pub(crate) enum HostCommand {
     Serve(mpsc::Sender<HostRequest>),
     SetMirrors(Vec<PeerId>),
     Offer(PeerId, Vec<Account>),
+    Ask(PeerId, Account, mpsc::Sender<Candidate>),
     Send {
         mirror: PeerId,
         trusted: Vec<String>,

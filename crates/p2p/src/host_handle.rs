@@ -3,7 +3,7 @@
 use ourspace_protocol::account::Account;
 use tokio::sync::mpsc;
 
-use crate::handle::{Command, HostCommand, HostRequest, Node};
+use crate::handle::{Command, FOUND, HostCommand, HostRequest, Node};
 
 /// Further requests are dropped while this many wait.
 const QUEUE: usize = 64;
@@ -35,6 +35,23 @@ impl Node {
                     .await,
             );
         }
+    }
+
+    /// Asks a connected peer for its records of an account. The caller sets a timeout.
+    #[doc(hidden)]
+    pub async fn records_of(&self, peer: &str, account: Account) -> Vec<Vec<u8>> {
+        let (found, mut candidates) = mpsc::channel(FOUND);
+        let mut records = Vec::new();
+        if let Ok(peer) = peer.parse() {
+            let ask = Command::Host(HostCommand::Ask(peer, account, found));
+            drop(self.ask(ask).await);
+            while records.len() < FOUND
+                && let Some(candidate) = candidates.recv().await
+            {
+                records.push(candidate.bytes);
+            }
+        }
+        records
     }
 
     /// Sends a request to a mirror, dialing it if needed. The `trusted` addresses are from the user and

@@ -14,6 +14,8 @@ pub mod invite_link;
 #[doc(hidden)]
 pub mod mirror_resolver;
 #[doc(hidden)]
+pub mod own_records;
+#[doc(hidden)]
 pub mod status;
 #[doc(hidden)]
 pub mod supervisor;

@@ -99,7 +99,7 @@ impl Node {
             && let Some(post) = draft.post.clone()
         {
             return match due.is_none() || draft.scheduled {
-                true => self.publish_planned(draft, post),
+                true => self.publish_planned(draft, post, due.is_some()),
                 false => Err(ArticleError::Conflict),
             };
         }

@@ -48,6 +48,8 @@ pub struct Composer<'n> {
     audience: String,
     /// The texts of further posts.
     thread: Vec<String>,
+    /// Whether this device has asked for the removals of the user's other devices.
+    has_asked: bool,
 }
 
 impl std::fmt::Debug for Composer<'_> {
@@ -100,7 +102,21 @@ impl Node {
             replies: ReplyPolicy::Everyone,
             audience: audience.unwrap_or("public").to_owned(),
             thread: Vec::new(),
+            has_asked: false,
         })
+    }
+
+    /// Whether a post with this audience and relation would be encrypted, and if so, whether the friend list
+    /// decides who reads it.
+    #[doc(hidden)]
+    pub fn encrypts_for_audience(
+        &self,
+        audience: Option<&str>,
+        relation: &Relation,
+    ) -> Result<Option<bool>, FriendError> {
+        let reader = self.home().store().read()?;
+        let readers = posts::readers(reader.private()?, self.account(), audience, relation)?;
+        Ok(readers.map(|readers| readers.is_audience(self.account())))
     }
 
     /// Checks a response to another network's post. A quote of one becomes a quote of its page.
@@ -143,6 +159,29 @@ impl<'n> Composer<'n> {
     #[must_use]
     pub fn is_private(&self) -> bool {
         self.readers.is_some()
+    }
+
+    /// Whether the friend list decides who reads it. A response to a friend's post goes only to that friend.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_for_audience(&self) -> bool {
+        self.readers
+            .is_some_and(|readers| readers.is_audience(self.node.account()))
+    }
+
+    /// In a running node, catches up with the user's other devices before an encrypted post, as publishing would.
+    /// Returns a warning if that was not possible.
+    #[doc(hidden)]
+    pub fn catch_up(&mut self) -> Option<&'static str> {
+        let is_needed = self.is_private() && !std::mem::replace(&mut self.has_asked, true);
+        let has_failed = is_needed && !self.node.own_feed().catch_up_blocking();
+        (has_failed && self.is_for_audience()).then_some(super::NOT_CAUGHT_UP)
+    }
+
+    /// Says that the caller has just [caught up](super::OwnFeed::catch_up), or the user sends it anyway.
+    #[doc(hidden)]
+    pub fn skip_catching_up(&mut self) {
+        self.has_asked = true;
     }
 
     /// Cross-posts it to these networks.
@@ -248,7 +287,10 @@ impl<'n> Composer<'n> {
         draft
     }
 
-    fn publish_one(self, draft: Draft) -> Result<Posted, FriendError> {
+    fn publish_one(mut self, draft: Draft) -> Result<Posted, FriendError> {
+        if let Some(warning) = self.catch_up() {
+            tracing::warn!("{warning}");
+        }
         let node = self.node;
         let draft = self.complete(draft);
         let (stage, keys) = self.attacher.finish_with_keys();

@@ -2,7 +2,7 @@
 
 use ourspace_protocol::account::Account;
 
-use super::{FollowTarget, FollowsError, LookError, Node, Snapshot, Wake};
+use super::{FollowTarget, FollowsError, LookError, Node, Otherwise, Snapshot, Wake};
 use crate::home::catch_up::CatchUp;
 use crate::{
     people::friends::{
@@ -61,6 +61,25 @@ impl Node {
     /// Decrypts what has arrived, and publishes the keys, answers and relays that are due. The
     /// daemon calls this after every change; it only reads if there is nothing to do.
     pub fn sync_friends(&self) -> Result<(), FriendError> {
+        match self.sync_keys()? {
+            true => self.publish_relays(),
+            false => Ok(()),
+        }
+    }
+
+    /// The same in a running node. A relay is encrypted for friends, so it first asks for removals.
+    pub(crate) async fn sync_friends_online(&self) -> Result<(), FriendError> {
+        if !self.sync_keys()? || !relay::is_due(self.home())? {
+            return Ok(());
+        }
+        if let Err(error) = self.own_feed().catch_up(Otherwise::Hold).await {
+            tracing::debug!(%error, "could not ask for the changes of your other devices");
+        }
+        self.publish_relays()
+    }
+
+    /// Everything but the relays. Returns whether the node may sign.
+    fn sync_keys(&self) -> Result<bool, FriendError> {
         self.decrypt()?;
         let own = self.account();
         let now = self.now();
@@ -73,7 +92,7 @@ impl Node {
             self.refresh_clients();
         }
         if !self.home().may_sign_unasked()? {
-            return Ok(());
+            return Ok(false);
         }
         if let Err(error) = self.invitations().answer() {
             tracing::debug!(%error, "could not answer an accepted invitation yet");
@@ -85,6 +104,10 @@ impl Node {
                 .into_iter()
                 .for_each(|account| self.daemon().find(account, Vec::new()));
         }
+        Ok(true)
+    }
+
+    fn publish_relays(&self) -> Result<(), FriendError> {
         if relay::publish_due(self.home(), || self.safe_time())? {
             self.daemon().wake(Wake::Changed);
         }

@@ -1,6 +1,10 @@
-//! The review of what a restored data directory was about to send.
+//! What waits to be sent: the queues of a restored data directory, and the posts for friends on a device that
+//! has not caught up.
 
-use ourspace_protocol::time::{Millis, rfc3339};
+use ourspace_protocol::{
+    feed::model::ItemId,
+    time::{Millis, rfc3339},
+};
 use ourspace_store::{Reader, StoreError, Writer};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -10,20 +14,21 @@ use crate::{
     account::held::{self, Held},
     blog::articles::{ArticleError, drafts},
     foreign::connection::Connection,
-    home::held::release_payment,
+    home::held::{release_payment, waiting_posts},
     identity::{IdentityError, restore_guard},
     messages::{changes, groups::Group, view},
     payments::ledger,
     reading::read::ReadError,
 };
 
-/// What waits after a restore.
+/// What waits to be sent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct HeldView {
     /// Whether new posts or group messages wait until the node has caught up.
     pub paused: bool,
-    /// The items that may have been sent or canceled since the data directory was saved.
+    /// The items that may have been sent or canceled since the data directory was saved, and the posts that wait
+    /// until this device has heard from the user's others.
     pub items: Vec<HeldItem>,
 }
 
@@ -33,7 +38,7 @@ pub struct HeldView {
 pub struct HeldItem {
     /// Its ID in this list.
     pub id: String,
-    /// `message`, `cross-post`, `article` or `payment`.
+    /// `message`, `cross-post`, `article`, `payment` or `post`.
     pub kind: &'static str,
     /// The person, group or network that it is for; empty for an article.
     pub to: String,
@@ -85,23 +90,46 @@ impl HeldItems<'_> {
     pub fn list(self) -> Result<HeldView, HeldError> {
         let reader = self.0.home().store().read()?;
         let all = held::all(reader.private()?)?;
+        let posts = waiting_posts(reader.private()?)?;
         Ok(HeldView {
             paused: self.0.home().pause()?.is_some(),
-            items: all
+            items: (posts
                 .iter()
-                .map(|one| describe(&reader, one))
-                .collect::<Result<_, _>>()?,
+                .map(|(id, due)| describe_post(&reader, *id, *due)))
+            .chain(all.iter().map(|one| describe(&reader, one)))
+            .collect::<Result<_, _>>()?,
         })
     }
 
     /// Sends the item with an ID, or all of them.
     pub fn send(self, id: Option<&str>) -> Result<(), HeldError> {
-        self.decide(id, |writer, one| send(writer, one, self.0.now()))
+        let posts = self.posts(id)?;
+        for post in &posts {
+            self.0.publish_draft(*post)?;
+        }
+        self.decide(id, !posts.is_empty(), |writer, one| {
+            send(writer, one, self.0.now())
+        })
     }
 
-    /// Discards the item with an ID, or all of them. A message is deleted; an article stays a draft.
+    /// Discards the item with an ID, or all of them. A message or a post is deleted; an article stays a draft.
     pub fn discard(self, id: Option<&str>) -> Result<(), HeldError> {
-        self.decide(id, |writer, one| discard(writer, one, self.0.now()))
+        let posts = self.posts(id)?;
+        for post in &posts {
+            self.0.delete_draft(*post)?;
+        }
+        self.decide(id, !posts.is_empty(), |writer, one| {
+            discard(writer, one, self.0.now())
+        })
+    }
+
+    /// The waiting post with an ID, or all of them.
+    fn posts(self, id: Option<&str>) -> Result<Vec<ItemId>, HeldError> {
+        let all = waiting_posts(self.0.home().store().read()?.private()?)?;
+        let all = all.into_iter().map(|(post, _)| post);
+        Ok(all
+            .filter(|post| id.is_none_or(|id| id == post.to_string()))
+            .collect())
     }
 
     /// Stops waiting for newer posts and changes to groups. Friends stay unconfirmed, and items held.
@@ -114,12 +142,13 @@ impl HeldItems<'_> {
     fn decide(
         self,
         id: Option<&str>,
+        is_post: bool,
         apply: impl Fn(&Writer<'_>, Held) -> Result<(), HeldError>,
     ) -> Result<(), HeldError> {
         self.0.home().store().write(|writer| {
             let mut all = held::all(writer.private())?;
             all.retain(|one| id.is_none_or(|id| id == id_of(one)));
-            if all.is_empty() && id.is_some() {
+            if all.is_empty() && id.is_some() && !is_post {
                 return Err(HeldError::NotFound);
             }
             // This makes the message service plan its outbox again.
@@ -139,6 +168,18 @@ fn id_of(one: &Held) -> String {
         Held::Article(id, _) => id.to_string(),
         Held::Payment(payment) => payment.id.clone(),
     }
+}
+
+fn describe_post(reader: &Reader<'_>, id: ItemId, due: Millis) -> Result<HeldItem, HeldError> {
+    let draft = drafts::get(reader.private()?, id)?.ok_or(HeldError::NotFound)?;
+    let audience = draft.post.as_ref().and_then(|post| post.destination().0);
+    Ok(HeldItem {
+        id: id.to_string(),
+        kind: "post",
+        to: audience.unwrap_or_default().to_owned(),
+        text: draft.content.text,
+        date: rfc3339(due),
+    })
 }
 
 fn describe(reader: &Reader<'_>, one: &Held) -> Result<HeldItem, HeldError> {

@@ -130,6 +130,9 @@ impl Node {
             .private()?
             .is_private((self.account(), id))?
         {
+            if !self.own_feed().catch_up_blocking() {
+                tracing::warn!("{}", super::NOT_CAUGHT_UP);
+            }
             return self.published(Ok(crate::people::friends::posts::edit(
                 self.home(),
                 self.now(),

@@ -1,7 +1,8 @@
 //! Publishes scheduled articles when they are due.
 //!
 //! The clock alone does not decide that, because it may have jumped. Peers have to confirm the time,
-//! or else the node has to have been running for about that long.
+//! or else the node has to have been running for about that long. A post for friends also waits until this
+//! device has caught up with the user's others.
 
 use std::{
     sync::Arc,
@@ -10,13 +11,16 @@ use std::{
 
 use ourspace_protocol::{feed::model::ItemId, limits::CLOCK_SKEW, time::Millis};
 
+use super::run_offloaded;
 use crate::{
-    api::Node,
-    blog::articles::{ArticleError, drafts},
+    api::{Node, Otherwise},
+    blog::articles::{ArticleError, PlannedPost, drafts},
+    home::held,
     publishing::{attach::AttachError, publish::PublishError},
 };
 
 const MIN_INTERVAL: Duration = Duration::from_secs(2);
+const WAITING_INTERVAL: Duration = Duration::from_millis(500);
 /// The pause after a failure that may pass, such as a full disk or an expired device.
 const RETRY: Duration = Duration::from_secs(30);
 /// How far ahead of the confirmed time the clock is believed.
@@ -25,6 +29,15 @@ const MAX_JUMP: Millis = 3_600_000;
 const SAVE_INTERVAL: Duration = Duration::from_mins(5);
 const UNCONFIRMED: &str = "waiting for a peer to confirm the time, because the clock has jumped or the node was off; \
                            if the clock is right, you can publish it now";
+
+/// What the service waits for.
+#[derive(Default)]
+struct Next {
+    /// When the next draft is due.
+    due: Option<Millis>,
+    /// Whether a post waits for one of the user's mirrors or devices.
+    is_waiting: bool,
+}
 
 impl Node {
     pub(super) async fn watch_drafts(self: &Arc<Self>) {
@@ -37,13 +50,19 @@ impl Node {
                 self.run_job(move |node| node.advance_confirmed_times(elapsed))
                     .await;
             }
-            let Some(next) = self.run_job(Self::publish_due_drafts).await else {
+            let node = Arc::clone(self);
+            let published = run_offloaded(async move { node.publish_due_drafts().await });
+            let Some(next) = published.await else {
                 tokio::time::sleep(RETRY).await;
                 continue;
             };
-            watcher.set_dormant(next.is_none());
-            watcher.wake_at(next, self.now());
-            watcher.wait().await;
+            watcher.set_dormant(next.due.is_none());
+            watcher.wake_at(next.due, self.now());
+            let mut network = self.home().changes().watch_all(WAITING_INTERVAL);
+            tokio::select! {
+                () = watcher.wait() => {}
+                () = network.wait(), if next.is_waiting => {}
+            }
         }
     }
 
@@ -86,16 +105,48 @@ impl Node {
         Ok(seems_due && !must_wait)
     }
 
-    /// Returns when the next draft is due.
-    fn publish_due_drafts(&self) -> Result<Option<Millis>, ArticleError> {
+    /// Whether a post for friends has to wait for the removals of the user's other devices. If so, its draft says it.
+    async fn must_wait(&self, id: ItemId) -> Result<bool, ArticleError> {
         let store = self.home().store();
-        let schedule = drafts::schedule(store.read()?.private()?)?;
-        for (&id, &due) in &schedule {
-            if !self.is_draft_due(id, due)? {
+        let Some(draft) = drafts::get(store.read()?.private()?, id)? else {
+            return Ok(false);
+        };
+        if !draft.post.as_ref().is_some_and(PlannedPost::is_for_friends) {
+            return Ok(false);
+        }
+        let feed = self.own_feed();
+        if draft.is_waiting() && !feed.is_worth_asking().unwrap_or(true) {
+            return Ok(true);
+        }
+        let must_wait = !matches!(feed.catch_up(Otherwise::Hold).await, Ok(true));
+        if must_wait && !draft.is_waiting() {
+            let problem = Some(held::WAITING.to_owned());
+            store.write(|writer| drafts::update(writer, id, |draft| draft.problem = problem))?;
+            self.refresh_clients();
+        }
+        Ok(must_wait)
+    }
+
+    async fn publish_due_drafts(&self) -> Result<Next, ArticleError> {
+        let store = self.home().store();
+        let mut schedule = Vec::from_iter(drafts::schedule(store.read()?.private()?)?);
+        schedule.sort_by_key(|(_, due)| *due);
+        let mut next = Next::default();
+        for (id, due) in schedule {
+            let is_due = self.is_draft_due(id, due)?;
+            if is_due && self.must_wait(id).await? {
+                next.is_waiting = true;
+                continue;
+            }
+            next.due = next.due.or(Some(due));
+            if !is_due {
                 continue;
             }
             let error = match self.publish_draft_at(id, Some(due)) {
-                Ok(_) | Err(ArticleError::Conflict | ArticleError::NotFound) => continue,
+                Ok(_) | Err(ArticleError::Conflict | ArticleError::NotFound) => {
+                    self.refresh_clients();
+                    continue;
+                }
                 Err(error) => error,
             };
             let may_pass = match &error {
@@ -116,6 +167,6 @@ impl Node {
             }
             store.write(|writer| drafts::reschedule(writer, id, None, problem))?;
         }
-        Ok(schedule.into_values().min())
+        Ok(next)
     }
 }

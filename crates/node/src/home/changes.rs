@@ -21,13 +21,24 @@ const MAX_SLEEP: Duration = Duration::from_mins(10);
 /// The default delay after a change, so that background work does not compete with its delivery.
 const DEBOUNCE: Duration = Duration::from_millis(100);
 
+/// What a starting node does before it signs anything without the user.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Startup {
+    /// It asks its peers for records of its own device.
+    Forks = 1,
+    /// It merges the changes of the user's other devices.
+    OtherDevices = 2,
+}
+
 /// Signals changes to a data directory and to its node's connections. Clones share their state.
 #[derive(Clone, Debug, Default)]
 pub struct Changes {
     /// For each scope, the signal of the changes that are at least that wide.
     store: [watch::Sender<()>; 4],
     all: [watch::Sender<()>; 4],
-    is_starting: watch::Sender<bool>,
+    /// The [`Startup`] steps that are not done, as bits.
+    starting: watch::Sender<u8>,
+    has_witness: Arc<AtomicBool>,
     is_monitored: Arc<AtomicBool>,
     commits: Arc<AtomicU64>,
     edits: Arc<AtomicU64>,
@@ -98,25 +109,47 @@ impl Changes {
         self.max_delay.get_or_init(|| delay);
     }
 
-    /// Sets whether the node has yet to ask its peers for records of its own device.
-    pub(crate) fn set_starting(&self, is_starting: bool) {
-        if self.is_starting.send_replace(is_starting) {
+    /// Sets whether a step of the node's start is still to come.
+    pub(crate) fn set_starting(&self, step: Startup, is_pending: bool) {
+        let bit = step as u8;
+        let mut was_pending = false;
+        self.starting.send_modify(|steps| {
+            was_pending = *steps & bit != 0;
+            *steps = if is_pending {
+                *steps | bit
+            } else {
+                *steps & !bit
+            };
+        });
+        if was_pending {
             self.notify();
         }
     }
 
     pub(crate) fn is_starting(&self) -> bool {
-        *self.is_starting.borrow()
+        *self.starting.borrow() != 0
     }
 
     /// Waits until the node has asked its peers, or has found none.
     pub(crate) async fn started(&self) {
         drop(
-            self.is_starting
+            self.starting
                 .subscribe()
-                .wait_for(|is_starting| !is_starting)
+                .wait_for(|steps| *steps == 0)
                 .await,
         );
+    }
+
+    /// Notes that a mirror or another device of the user's has named the account's records.
+    pub(crate) fn note_witness(&self) {
+        if !self.has_witness.swap(true, Ordering::SeqCst) {
+            self.notify_network();
+        }
+    }
+
+    /// Whether one has since the node started.
+    pub(crate) fn has_witness(&self) -> bool {
+        self.has_witness.load(Ordering::SeqCst)
     }
 
     pub(crate) fn is_monitored(&self) -> bool {

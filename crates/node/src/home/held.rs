@@ -19,6 +19,8 @@ pub(crate) const SENT_REQUESTS: &str = "chat.request/";
 pub(crate) const REACHED: &str = "node.reached";
 /// Present while the feed may have envelopes with held messages, with the timestamp of that feed.
 pub(crate) const WITHDRAW: &str = "held.withdraw";
+/// The `problem` of a scheduled post that is due, but waits until this device has caught up.
+pub(crate) const WAITING: &str = "waiting to hear from your mirror or another of your devices, in case you have removed a friend there";
 const DRAFTS: &str = "held.drafts";
 const PAYMENTS: &str = "held.payments";
 
@@ -56,6 +58,22 @@ pub(crate) fn cancel_request(writer: &Writer<'_>, to: Account) -> Result<(), Sto
 /// The held drafts, with the times that they were scheduled for.
 pub(crate) fn drafts(private: Private<'_>) -> Result<BTreeMap<ItemId, Millis>, StoreError> {
     Ok(private.setting(DRAFTS)?.unwrap_or_default())
+}
+
+/// The posts for friends that are [`WAITING`], with the times at which they were due.
+pub(crate) fn waiting_posts(private: Private<'_>) -> Result<Vec<(ItemId, Millis)>, StoreError> {
+    #[derive(Deserialize)]
+    struct Draft {
+        problem: Option<String>,
+    }
+    let schedule: BTreeMap<ItemId, Millis> = private.setting(SCHEDULED_DRAFTS)?.unwrap_or_default();
+    let mut waiting = Vec::new();
+    for (id, due) in schedule {
+        let problem = private.draft::<Draft>(id)?.and_then(|one| one.problem);
+        waiting.extend((problem.as_deref() == Some(WAITING)).then_some((id, due)));
+    }
+    waiting.sort_by_key(|(_, due)| *due);
+    Ok(waiting)
 }
 
 pub(crate) fn release_draft(writer: &Writer<'_>, id: ItemId) -> Result<(), StoreError> {

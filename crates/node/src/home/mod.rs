@@ -4,7 +4,7 @@
 //! store.db …           the store: items, records, trees, settings, media files
 //! keys/account.json    the password-encrypted account key; absent with an external wallet
 //! keys/device.json     the device key, readable by its owner only
-//! keys/storage.json    the wrapped storage key, if the directory is encrypted
+//! keys/storage.json    the wrapped storage key, if the directory is encrypted; storage-copy.json is a spare
 //! keys/successor.json  the successor commitment (not secret)
 //! tor/                 Tor's guards, service keys and directory cache, once Tor has run
 //! ```
@@ -27,7 +27,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ourspace_platform::fs::disk_space;
+use ourspace_platform::{at_rest::Header, fs::disk_space};
 use ourspace_protocol::{account::Account, dag::Cid};
 use ourspace_store::{Store, StoreError};
 
@@ -53,6 +53,8 @@ pub(crate) const DAMAGED: &str = "node.damaged";
 pub(crate) const DATABASE: &str = "store.db";
 pub(crate) const KEYSTORE: &str = "keys/account.json";
 const DEVICE_KEY: &str = "keys/device.json";
+/// The key of the device that a restore has replaced. It signs nothing, and is in no backup.
+pub(crate) const FORMER_DEVICE_KEY: &str = "keys/former-device.json";
 
 /// Timeout for the write lock while another command writes to the same data directory.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(20);
@@ -84,6 +86,7 @@ pub struct Home {
     account: OnceLock<Account>,
     /// The version of the public follow list that the local follows are known to match.
     reconciled: Mutex<Option<Cid>>,
+    opened: Instant,
 }
 
 impl Home {
@@ -127,6 +130,9 @@ impl Home {
     }
 
     fn checked(self) -> Result<Self, HomeError> {
+        if let Err(error) = Header::repair(self.path()) {
+            tracing::warn!(%error, "could not keep a second copy of the storage key");
+        }
         self.check_copy()?;
         Ok(self)
     }
@@ -203,6 +209,7 @@ impl Home {
             reservations: Reservations::default(),
             account: OnceLock::new(),
             reconciled: Mutex::default(),
+            opened: Instant::now(),
         }
     }
 
@@ -224,6 +231,13 @@ impl Home {
         change: impl FnOnce(&ourspace_store::Writer<'_>) -> Result<T, E>,
     ) -> Result<T, E> {
         self.writable(|home| home.store.write(change))
+    }
+
+    /// How long it has been open.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn uptime(&self) -> Duration {
+        self.opened.elapsed()
     }
 
     /// Space reserved for downloads in progress.

@@ -28,8 +28,16 @@ pub(crate) fn check(
     let private = writer.private();
     let own = record.record().account;
     let timestamp = record.record().timestamp;
-    if record.record().epoch < writer.heads(own)?.epoch() || !private.is_fork(record, is_newest)? {
+    if record.record().epoch < writer.heads(own)?.epoch() {
         return Ok(());
+    }
+    if !private.is_fork(record, is_newest)? {
+        // It is probably an ancestor of a known fork, so nothing pauses. But it may be a third history.
+        let is_late = private.is_late_fork(record)? && CatchUp::of(private).may_publish()?;
+        return match is_late {
+            true => private.put_late_fork(record),
+            false => Ok(()),
+        };
     }
     let previous = private.last_fork()?;
     private.put_fork(record)?;

@@ -59,13 +59,14 @@ fn end_pause(
     })?)
 }
 
-/// Records that a mirror has no newer version of the user's feed, which reactivates restored
-/// friends.
+/// Records that a mirror has no newer version of the user's feed, which reactivates the friends and
+/// groups of a restore as a new device. Those of a copy wait for the user.
 ///
 /// # Errors
 /// [`StoreError`] if the database fails.
 pub fn note_synced(home: &Home) -> Result<(), StoreError> {
-    home.store().write(transitions::synced)
+    home.store()
+        .write(|writer| transitions::synced(writer, true))
 }
 
 /// Marks this device's last record if its tree could not be fetched. The content of its parents is

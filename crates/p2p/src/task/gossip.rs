@@ -303,7 +303,7 @@ impl Gossip {
             Message::Hello { clock, run, .. } => self.hello(peer, clock, run, now),
             Message::Interests { joined, left } => {
                 let met = self.met(peer, &joined);
-                let mut out = Vec::from_iter(self.greet_follower(peer, &joined));
+                let mut out = self.greet_follower(peer, &joined);
                 out.extend(self.reciprocate(peer, &joined));
                 out.extend(self.input(Input::Interests { peer, joined, left }, now));
                 out.extend(met);
@@ -340,6 +340,7 @@ impl Gossip {
             Err(error) => return vec![Action::Count(error.name())],
         };
         let mut out = vec![Action::Count("news_received")];
+        out.extend(self.report_superseded(announcement.record(), peer));
         out.extend(self.input(
             Input::News {
                 peer,

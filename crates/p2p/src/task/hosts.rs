@@ -68,6 +68,10 @@ impl Task {
                 let actions = self.gossip.offer(peer, &accounts);
                 self.execute(actions);
             }
+            HostCommand::Ask(peer, account, found) => {
+                let actions = self.gossip.ask(&[peer], account, &found);
+                self.execute(actions);
+            }
             HostCommand::Send {
                 mirror,
                 trusted,

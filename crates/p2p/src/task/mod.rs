@@ -241,7 +241,10 @@ impl Task {
                 self.execute(out);
                 self.note_newest(account, now);
             }
-            Command::Older(account, record) => self.gossip.offer_older(account, *record),
+            Command::Older(account, record) => {
+                let out = self.gossip.offer_older(account, *record);
+                self.execute(out);
+            }
             Command::Count(what) => self.count(what, 1),
             Command::Put(account, tell) => self.put_row(account, Some(tell)),
             Command::Resolve(account, LookupSource::Dht, found) => {

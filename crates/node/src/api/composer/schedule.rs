@@ -11,6 +11,7 @@ use ourspace_protocol::{
 use super::{Composer, Node};
 use crate::{
     blog::articles::{ArticleDraft, ArticleError, Content, PlannedPost, drafts},
+    home::held,
     publishing::{
         attach,
         compose::{Draft, Key, Posted, Relation},
@@ -31,19 +32,48 @@ impl Composer<'_> {
     /// Checks a post and its files, each with its alt text, and stores them to be published `at` a time.
     #[doc(hidden)]
     pub fn schedule(
-        mut self,
-        mut draft: Draft,
+        self,
+        draft: Draft,
         files: Vec<(impl Read, String)>,
         at: Millis,
     ) -> Result<ArticleDraft, ArticleError> {
-        let node = self.node;
-        let now = node.now();
-        if !(now + 1..MAX_MILLIS).contains(&at) {
+        if !(self.node.now() + 1..MAX_MILLIS).contains(&at) {
             return Err(ArticleError::Past);
         }
         if !matches!(self.relation, Relation::Post | Relation::Quote(_)) {
             return Err(invalid("replies, likes and reposts cannot be scheduled"));
         }
+        self.store(draft, files, at, None)
+    }
+
+    /// Stores a post or a reply until this device has caught up, or the user sends it anyway.
+    #[doc(hidden)]
+    pub fn hold(
+        self,
+        draft: Draft,
+        files: Vec<(impl Read, String)>,
+    ) -> Result<ArticleDraft, ArticleError> {
+        let now = self.node.now();
+        self.store(draft, files, now, Some(held::WAITING))
+    }
+
+    /// Whether files of this many bytes can wait.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn can_hold(bytes: u64) -> bool {
+        bytes <= MAX_BYTES
+    }
+
+    fn store(
+        mut self,
+        mut draft: Draft,
+        files: Vec<(impl Read, String)>,
+        at: Millis,
+        problem: Option<&str>,
+    ) -> Result<ArticleDraft, ArticleError> {
+        let node = self.node;
+        let now = node.now();
+        let is_reply = matches!(self.relation, Relation::Reply(_));
         let mut contents = Vec::new();
         let mut alts = Vec::new();
         let mut size = 0;
@@ -66,7 +96,8 @@ impl Composer<'_> {
             audience: self.audience,
             thread: self.thread,
             alts,
-            quote: self.relation.target().cloned(),
+            quote: self.relation.target().filter(|_| !is_reply).cloned(),
+            reply: self.relation.target().filter(|_| is_reply).cloned(),
             labels: draft.labels,
             poll: self.poll.map(|poll| Poll {
                 ends: poll.ends.saturating_sub(now).next_multiple_of(1_000),
@@ -90,18 +121,22 @@ impl Composer<'_> {
                     .private()
                     .set_draft_image(id, &format!("file-{index}"), Some(bytes))?;
             }
-            drafts::set_schedule(writer, id, Some(at), now)
+            drafts::set_schedule(writer, id, Some(at), now)?;
+            drafts::update(writer, id, |draft| {
+                draft.problem = problem.map(str::to_owned)
+            })
         })
     }
 }
 
 impl Node {
     /// Publishes a scheduled post, and deletes its draft. After a crash in between, the idempotency key
-    /// keeps it from being published again.
+    /// keeps it from being published again. `is_checked` if this device has just caught up.
     pub(crate) fn publish_planned(
         &self,
         draft: ArticleDraft,
         post: PlannedPost,
+        is_checked: bool,
     ) -> Result<Posted, ArticleError> {
         let store = self.home().store();
         let now = self.now();
@@ -111,11 +146,11 @@ impl Node {
             ));
         }
         let id = draft.id;
-        let mut composer = self.composer(
-            Some(&post.audience),
-            post.quote.map_or(Relation::Post, Relation::Quote),
-            now,
-        )?;
+        let (audience, relation) = post.destination();
+        let mut composer = self.composer(audience, relation, now)?;
+        if is_checked {
+            composer.skip_catching_up();
+        }
         composer.also(&post.also).map_err(PublishError::from)?;
         composer.configure(
             post.poll.map(|poll| Poll {

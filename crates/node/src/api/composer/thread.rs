@@ -84,6 +84,7 @@ impl<'n> Composer<'n> {
             )?;
             composer.also(&also).map_err(PublishError::from)?;
             composer.copying.no_card = no_card;
+            composer.skip_catching_up();
             let key = Some(Key::new(canonical(&("thread", parent)).as_bytes(), &[]));
             composer.publish_one(Draft {
                 text,

@@ -98,6 +98,13 @@ impl ArticleDraft {
         }
     }
 
+    /// Whether it is due, but waits until this device has caught up with the user's others.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_waiting(&self) -> bool {
+        self.scheduled && self.problem.as_deref() == Some(held::WAITING)
+    }
+
     /// Its title, or else the start of a scheduled post.
     #[doc(hidden)]
     #[must_use]

@@ -4,7 +4,10 @@ use ourspace_protocol::feed::model::{Labels, Target};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{foreign::Network, publishing::polls::Poll};
+use crate::{
+    foreign::Network,
+    publishing::{compose::Relation, polls::Poll},
+};
 
 /// What a scheduled post has besides the title, the text and the reply limit of its draft.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -17,6 +20,9 @@ pub struct PlannedPost {
     /// The alt text of each file.
     pub alts: Vec<String>,
     pub(crate) quote: Option<Target>,
+    /// The post that it answers. Only a held post can be a reply.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) reply: Option<Target>,
     #[schemars(with = "serde_json::Value")]
     pub(crate) labels: Labels,
     /// Its `ends` counts from publication.
@@ -29,3 +35,23 @@ pub struct PlannedPost {
 }
 
 ourspace_store::redacted_debug!(PlannedPost);
+
+impl PlannedPost {
+    /// Whether it will be encrypted.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_for_friends(&self) -> bool {
+        self.reply.is_some() || !self.audience.trim().eq_ignore_ascii_case("public")
+    }
+
+    /// Its audience and its relation, as for a composer.
+    pub(crate) fn destination(&self) -> (Option<&str>, Relation) {
+        match (self.reply.clone(), self.quote.clone()) {
+            (Some(parent), _) => (None, Relation::Reply(parent)),
+            (None, quote) => (
+                Some(&self.audience),
+                quote.map_or(Relation::Post, Relation::Quote),
+            ),
+        }
+    }
+}

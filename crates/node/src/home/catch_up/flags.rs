@@ -12,7 +12,8 @@ pub(super) const RIVAL: &str = "node.rival";
 pub(super) const UNSYNCED: &str = "node.unsynced";
 /// Present while the friend list is stale, with the memberships that the user has confirmed since.
 pub(super) const STALE: &str = "friends.stale";
-/// The last epoch in which this device can decrypt all changes to the list.
+/// The last epoch in which this device can decrypt all changes to the list; null if only the user can
+/// confirm it.
 pub(super) const COMPLETE: &str = "friends.complete";
 /// Present while the rosters of groups may lack removals.
 pub(super) const GROUPS: &str = "chat.stale";

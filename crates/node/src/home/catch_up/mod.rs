@@ -11,8 +11,9 @@
 //! | `Copied` | stays here | stays here | waits | yes | waits |
 //! | `Groups` | yes | yes | waits | yes | yes |
 //!
-//! Apart from those pauses, the friend list is *stale* from a restore or a copy until it is known to be
-//! complete, or the user confirms it. Unconfirmed friends get no keys.
+//! Apart from those pauses, the friend list is *stale* from a restore or a copy until the user confirms it. Only
+//! a restore as a new device also accepts the word of a *witness*: one of the user's mirrors or devices.
+//! Unconfirmed friends get no keys.
 
 mod flags;
 pub(crate) mod transitions;

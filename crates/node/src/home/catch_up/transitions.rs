@@ -26,15 +26,35 @@ pub(crate) fn restored(
 /// The data directory of this `device` turned out to be a copy.
 pub(crate) fn copy_detected(writer: &Writer<'_>, own: Account, device: Account) -> Result {
     let grants = writer.private().grants(own)?;
-    let grants = grants.iter().map(|one| &one.get().grant);
-    let this = grants.clone().find(|one| one.device == device);
-    let epoch = this.map_or(0, |one| one.epoch);
-    let others = grants.map(|one| one.device).filter(|one| *one != device);
-    let state = CatchUp::of(writer.private());
-    let is_complete = !state.has_stale_friends()? || state.complete_epoch()? == Some(epoch);
-    let devices = Vec::from_iter(others.chain([own]));
-    unconfirm(writer, is_complete.then_some(epoch), &devices)?;
+    let all = grants.iter().map(|one| one.get().grant.device);
+    let devices = Vec::from_iter(all.filter(|one| *one != device).chain([own]));
+    unconfirm(writer, None, &devices)?;
+    leave_to_user(writer)?;
     writer.put_setting(COPIED, &true)
+}
+
+/// Files of an early release look as if they were copied. That is too uncertain for a pause.
+pub(crate) fn copy_suspected(writer: &Writer<'_>) -> Result {
+    writer.put_setting(STALE, &Confirmed::new())?;
+    leave_to_user(writer)?;
+    writer.private().recipients_changed()
+}
+
+/// The user has paired with a new mirror, which proves nothing about the time before a restore.
+pub(crate) fn mirror_added(writer: &Writer<'_>) -> Result {
+    match CatchUp::of(writer.private()).is_unsynced()? {
+        true => leave_to_user(writer),
+        false => Ok(()),
+    }
+}
+
+/// From now on only the user confirms the stale friend list: even newer history can predate a removal.
+fn leave_to_user(writer: &Writer<'_>) -> Result {
+    writer.put_setting(COMPLETE, &None::<u64>)
+}
+
+fn is_left_to_user(writer: &Writer<'_>) -> Result<bool> {
+    Ok(writer.setting::<Option<u64>>(COMPLETE)? == Some(None))
 }
 
 /// A running copy saw a fork with this `timestamp`, after a `previous` one.
@@ -62,17 +82,14 @@ fn unconfirm(writer: &Writer<'_>, complete: Option<u64>, devices: &[Account]) ->
 
 /// The search for newer posts has ended, with or without them.
 pub(crate) fn search_ended(writer: &Writer<'_>) -> Result {
-    // A fork that could not be fetched may have removed friends.
-    if writer.private().close_fork(None)? {
-        gave_up(writer)?;
+    // This device's own key may have signed a removal that no peer has supplied.
+    let state = CatchUp::of(writer.private());
+    if (!state.may_publish()? || !state.may_announce()?) && state.has_stale_friends()? {
+        leave_to_user(writer)?;
     }
+    writer.private().abandon_fork()?;
     writer.remove_setting(COPIED)?;
     writer.remove_setting(BEHIND)
-}
-
-/// Some changes are lost, so that only the user can confirm the friend list.
-pub(crate) fn gave_up(writer: &Writer<'_>) -> Result {
-    writer.remove_setting(COMPLETE)
 }
 
 /// A revocation has fixed the set of posts, so there are no newer ones to look for.
@@ -80,10 +97,19 @@ pub(crate) fn revoked(writer: &Writer<'_>) -> Result {
     writer.remove_setting(BEHIND)
 }
 
-/// A peer has nothing newer of the user's feed.
-pub(crate) fn synced(writer: &Writer<'_>) -> Result {
+/// The peers within reach have nothing newer of the user's feed. `has_witness` if a mirror or another device
+/// of the user's is among them. Followers prove nothing: one may be a removed friend with an old version.
+pub(crate) fn synced(writer: &Writer<'_>, has_witness: bool) -> Result {
     writer.remove_setting(UNSYNCED)?;
-    confirm_groups(writer)
+    let is_left_to_user = is_left_to_user(writer)?;
+    if !has_witness && !is_left_to_user {
+        // Another device can still send the whole list.
+        writer.remove_setting(COMPLETE)?;
+    }
+    match has_witness && !is_left_to_user {
+        true => confirm_groups(writer),
+        false => writer.private().recipients_changed(),
+    }
 }
 
 /// The user has stopped waiting. Friends stay unconfirmed.
@@ -92,7 +118,8 @@ pub(crate) fn user_resumed(writer: &Writer<'_>) -> Result {
     confirm_groups(writer)
 }
 
-fn confirm_groups(writer: &Writer<'_>) -> Result {
+/// The rosters of groups count as they are.
+pub(crate) fn confirm_groups(writer: &Writer<'_>) -> Result {
     writer.remove_setting(GROUPS)?;
     writer.private().recipients_changed()
 }
@@ -109,7 +136,10 @@ pub(crate) fn changes_missed(writer: &Writer<'_>, epoch: u64) -> Result {
 
 /// The whole friend list has arrived from another device in an `epoch`.
 pub(crate) fn list_received(writer: &Writer<'_>, epoch: u64) -> Result {
-    writer.put_setting(COMPLETE, &epoch)
+    match is_left_to_user(writer)? && CatchUp::of(writer.private()).has_stale_friends()? {
+        true => Ok(()),
+        false => writer.put_setting(COMPLETE, &epoch),
+    }
 }
 
 /// The user has decided about one membership.

@@ -9,7 +9,7 @@ use super::{
     owners,
     state::{ChatState, Group},
 };
-use crate::home::catch_up::CatchUp;
+use crate::home::catch_up::{CatchUp, transitions};
 use crate::{home::Home, messages::ChatError};
 
 /// The shortest time between two requests that only serve as receipts; in a large group, for each member.
@@ -181,6 +181,10 @@ pub(crate) fn deadline(private: Private<'_>, now: Millis) -> Result<Option<Milli
 /// for missing entries. True if any group has changed. One that fails does not hold up the others.
 pub(crate) fn maintain(home: &Home, own: Account, now: Millis) -> Result<bool, ChatError> {
     let reader = home.store().read()?;
+    if may_trust_rosters(reader.private()?, own)? {
+        home.store().write(transitions::confirm_groups)?;
+        return Ok(true);
+    }
     let mut due = Vec::new();
     for group in Group::all(reader.private()?)? {
         due.extend(is_due(reader.private()?, &group, own, now)?.then_some(group.id));
@@ -194,4 +198,15 @@ pub(crate) fn maintain(home: &Home, own: Account, now: Millis) -> Result<bool, C
         }));
     }
     result.map(|()| !due.is_empty())
+}
+
+/// Whether rosters that wait for the user after a copy or a restore need not: only an admin can have removed a
+/// member in a history that is lost.
+fn may_trust_rosters(private: Private<'_>, own: Account) -> Result<bool, StoreError> {
+    let state = CatchUp::of(private);
+    Ok(!state.may_send_to_groups()?
+        && !state.is_unsynced()?
+        && !Group::all(private)?
+            .iter()
+            .any(|group| group.roster.is_admin(own)))
 }

@@ -95,6 +95,9 @@ fn send_state(
     let mut messages = split(&memberships, MESSAGE_ENTRIES, |message| {
         &mut message.memberships
     });
+    if to.iter().any(|one| one.device != session.own) {
+        messages.extend(private.device_peer(session.device())?.map(peer_message));
+    }
     if level != Level::Removals {
         messages.extend(friend_state(private)?);
         let mut approvals = device_trust::decisions(private, false)?;
@@ -123,6 +126,21 @@ fn send_state(
     messages
         .iter()
         .try_for_each(|message| session.send(message, to))
+}
+
+fn peer_message(peer: String) -> Message {
+    let mut message = Message::default();
+    message.more.peer = Some(peer);
+    message
+}
+
+/// Stores this device's peer ID, and sends it to the user's other devices. Later ones get it with the state.
+pub(crate) fn set_peer(session: &mut Session<'_>, peer: String) -> Result<(), FriendError> {
+    let this = session.device();
+    session.private.put_device_peer(this, &peer)?;
+    let mut others = session.devices_of(session.own)?;
+    others.retain(|one| one.device != this && one.device != session.own && one.shared.is_some());
+    session.send(&peer_message(peer), &mut others)
 }
 
 fn friend_state(private: Private<'_>) -> Result<Vec<Message>, StoreError> {

@@ -42,6 +42,16 @@ pub(crate) enum Readers {
     Thread(PostId),
 }
 
+impl Readers {
+    /// Whether they are one of the user's audiences.
+    pub(crate) fn is_audience(self, own: Account) -> bool {
+        match self {
+            Self::Audience(_) => true,
+            Self::Thread((author, _)) => author == own,
+        }
+    }
+}
+
 /// The readers of a draft; `None` if it is public. An item about an encrypted one is never public.
 pub(crate) fn readers(
     private: Private<'_>,
@@ -110,6 +120,7 @@ pub(crate) fn post(
         }
         seal(session, item, files, readers)?;
         compose::remember(session.writer, key, id)?;
+        session.writer.outdate_backups()?;
         Ok(id)
     })?;
     finish(home, now, posted)

@@ -227,6 +227,9 @@ impl<'a> Receiver<'a> {
         from_vault: bool,
     ) -> Result<(), StoreError> {
         let writer = self.writer;
+        if let Some(peer) = &message.more.peer {
+            writer.private().put_device_peer(signer, peer)?;
+        }
         for one in &message.preferences {
             preferences::receive(writer, signer, one)?;
         }

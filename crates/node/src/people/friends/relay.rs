@@ -28,15 +28,10 @@ pub(crate) fn publish_due(
     let mut published = false;
     for row in due {
         let reader = home.store().read()?;
-        let (mut files, new) = files(&reader, &row)?;
-        let is_current = row
-            .relay
-            .is_some_and(|relay| relay.written >= row.item.written());
-        if is_current && new.is_empty()
-            || Roster::load(reader.private()?, row.root.0)?.is_unconfirmed(row.author)
-        {
+        if !has_news(&reader, &row)? {
             continue;
         }
+        let (mut files, new) = files(&reader, &row)?;
         let mut stage = home.store().stage()?;
         for file in new {
             files.extend(encrypt_again(&reader, &file, &mut stage)?.map(|key| (file.path, key)));
@@ -143,4 +138,24 @@ fn relay(
     let carrier = post.seal(place, times, [&current, &root.key], &mut session.rng)?;
     session.changes.items.push(carrier);
     Ok(())
+}
+
+/// Whether [`publish_due`] would publish anything.
+pub(crate) fn is_due(home: &Home) -> Result<bool, FriendError> {
+    let reader = home.store().read()?;
+    for row in reader.private()?.relays_due()? {
+        if has_news(&reader, &row)? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Whether a confirmed friend's item has a version or a file that its relay lacks.
+fn has_news(reader: &Reader<'_>, row: &PrivateItem) -> Result<bool, FriendError> {
+    let is_current = row
+        .relay
+        .is_some_and(|relay| relay.written >= row.item.written());
+    Ok((!is_current || !files(reader, row)?.1.is_empty())
+        && !Roster::load(reader.private()?, row.root.0)?.is_unconfirmed(row.author))
 }

@@ -1,5 +1,6 @@
 //! Precondition checks and bookkeeping before a change is applied.
 
+use ourspace_protocol::carrier::is_carrier;
 use ourspace_protocol::feed::{
     check,
     set::{Changes, changed_fields},
@@ -45,5 +46,9 @@ pub(super) fn remember(
         Some(profile) => Some(changed_fields(profile.clone(), &feed.profile()?)),
         None => None,
     };
+    // Most carriers only deliver messages and keys.
+    if profile.is_some() || !changes.follows.is_empty() || !changes.items.iter().all(is_carrier) {
+        writer.outdate_backups()?;
+    }
     Ok(writer.put_authored(changes, profile)?)
 }

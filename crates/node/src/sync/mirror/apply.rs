@@ -20,7 +20,7 @@ use ourspace_store::{StoreError, Writer};
 
 use super::{
     error::MirrorError,
-    records::{Taken, current, take_one},
+    records::{Taken, current, retained, take_one},
     signed::{is_beside, keep_before},
     text_limit,
 };
@@ -180,7 +180,7 @@ fn recompute(
     writer.advance_tree(account, old, new)?;
     writer.put_last_whole(record)?;
     if record.record().parents.len() > 1 || !early.is_empty() {
-        match current(&writer.heads(account)?)[..] == [new.cid] {
+        match retained(writer, account, &writer.heads(account)?)?[..] == [new.cid] {
             true => writer.drop_foreign(account)?,
             false => put_back(writer, account, &early).map_err(Stop::Failed)?,
         }

@@ -17,7 +17,8 @@ use super::{
     apply::{put_back, release},
     error::{MirrorError, of_store},
     index,
-    records::{current, promote},
+    lost::{self, Replaced},
+    records::{current, promote, retained},
     signed::keep,
 };
 use crate::home::Home;
@@ -39,6 +40,8 @@ pub struct Batch {
     pub(super) files: Vec<Cid>,
     /// The tree's root, if this is its last batch.
     pub(super) whole: Option<Link>,
+    /// In the last batch: the version that the tree replaces, if it may not include that.
+    pub(super) replaced: Option<Replaced>,
 }
 
 impl Batch {
@@ -51,6 +54,7 @@ impl Batch {
             signed: Vec::new(),
             files: Vec::new(),
             whole: None,
+            replaced: None,
         }
     }
 
@@ -133,6 +137,7 @@ pub(super) fn take_in(writer: &Writer<'_>, mut batch: Batch) -> Result<(), Mirro
         return Ok(());
     }
     keep(writer, account, &batch.signed)?;
+    lost::update(writer, account, &batch.changes, batch.replaced.take())?;
     let early = writer.take_early(account)?;
     if !batch.changes.is_empty() {
         let changes = mem::take(&mut batch.changes);
@@ -149,7 +154,12 @@ pub(super) fn take_in(writer: &Writer<'_>, mut batch: Batch) -> Result<(), Mirro
     };
     let wrong = |error| of_store("the directories", error);
     let posts = writer
-        .adopt_tree(account, root, &batch.nodes, &current(&heads))
+        .adopt_tree(
+            account,
+            root,
+            &batch.nodes,
+            &retained(writer, account, &heads)?,
+        )
         .map_err(wrong)?;
     writer.put_last_whole(&batch.record)?;
     index::note(writer, account, &posts)?;

@@ -7,6 +7,8 @@
 
 mod beside;
 mod reading;
+mod renewal;
+mod replaced;
 mod walking;
 
 use std::{
@@ -26,6 +28,7 @@ use ourspace_store::{Branch, TreeState};
 use super::{
     batch::{Batch, commit},
     error::MirrorError,
+    lost::Replaced,
     pool::Pool,
     records::is_here,
     signed::{is_beside, keep},
@@ -86,7 +89,7 @@ pub async fn fetch(
         .outdated(record.record().account)?
         .is_some()
     {
-        replace(home, record, session, watch).await?;
+        renewal::replace(home, record, session, watch).await?;
     }
     let Some(mut fetcher) = Fetcher::begin(home, record)? else {
         return Ok(Fetched::Here);
@@ -108,49 +111,6 @@ pub async fn fetch(
     }
 }
 
-/// Fetches every block of a replacement tree before clearing the outdated feed, so this node always
-/// has a copy.
-async fn replace(
-    home: &Home,
-    record: &Verified<SignedRecord>,
-    session: &mut dyn Session,
-    watch: &mut (dyn FnMut(Progress) + Send),
-) -> Result<(), MirrorError> {
-    let Some(mut fetcher) = Fetcher::begin(home, record)? else {
-        return Ok(());
-    };
-    let account = record.record().account;
-    loop {
-        let next = fetcher.next(session).await;
-        if next.is_err() {
-            fetcher.rescue()?;
-        }
-        let Some(mut batch) = fetcher.judged(next)? else {
-            break;
-        };
-        let blocks = mem::take(&mut batch.nodes);
-        home.store().write(|writer| {
-            // Store nothing if the account was unfollowed meanwhile.
-            match writer.follow(account)?.is_some() {
-                true => writer.put_fetched(account, &blocks, &[]),
-                false => Ok(()),
-            }
-        })?;
-        fetcher.stands()?;
-        fetcher.committed();
-        watch(fetcher.progress());
-    }
-    home.store().write(|writer| {
-        if record.record().epoch < writer.heads(account)?.epoch() {
-            return Err(MirrorError::Outdated(account));
-        }
-        match writer.outdated(account)?.is_some() && writer.follow(account)?.is_some() {
-            true => Ok(writer.renew_feed(account)?),
-            false => Ok(()),
-        }
-    })
-}
-
 /// A fetch in progress, for callers that combine several fetches in one [transaction](commit).
 #[derive(Debug)]
 pub struct Fetcher<'h> {
@@ -169,6 +129,7 @@ pub struct Fetcher<'h> {
     done: bool,
     taking: Taking,
     spent: Spent,
+    replaced: Option<Replaced>,
 }
 
 /// How a tree is merged into the feed.
@@ -254,6 +215,7 @@ impl<'h> Fetcher<'h> {
             done: false,
             taking,
             spent: Spent::default(),
+            replaced: None,
             record: record.clone(),
         }))
     }
@@ -349,6 +311,7 @@ impl<'h> Fetcher<'h> {
         let jobs = self.next_jobs();
         if !jobs.is_empty() {
             self.sources(session, jobs).await?;
+            self.compare_with_replaced();
             if self.plan.as_ref().is_some_and(|plan| !plan.is_empty()) {
                 return Ok(Some(self.take_batch()));
             }
@@ -356,6 +319,7 @@ impl<'h> Fetcher<'h> {
         if self.directories(session).await? {
             self.check_names()?;
             self.batch.whole = Some(self.tree()?);
+            self.batch.replaced = self.take_replaced()?;
             self.done = true;
         }
         Ok(Some(self.take_batch()))
@@ -402,6 +366,7 @@ impl<'h> Fetcher<'h> {
             }
         }
         self.keep_ours(&top)?;
+        self.replaced = self.read_replaced(&top)?;
         let mut replaced = replaced_bytes(&before, &top);
         for name in [LIVE, PROFILE] {
             self.plan_file(&mut plan, name, top.get(name), before.get(name))?;

@@ -20,7 +20,7 @@ use super::{
 };
 use crate::home::catch_up::CatchUp;
 use crate::{
-    home::Home,
+    home::{Home, copies},
     identity::{Identity, device_key_of, forks},
     publishing::publish::{PublishError, When, publish_as},
 };
@@ -55,8 +55,10 @@ pub async fn merge(
         None => None,
     };
     let Some(whole) = whole else {
-        home.store()
-            .write(|writer| writer.private().close_fork(Some(head.digest())))?;
+        home.store().write(|writer| {
+            writer.private().close_late_fork(head.digest(), true)?;
+            writer.private().close_fork(Some(head.digest()))
+        })?;
         return Ok(Merged::Here);
     };
     let device = device_key_of(home).map_err(PublishError::from)?.address();
@@ -69,6 +71,7 @@ pub async fn merge(
             // A device was revoked meanwhile, so its records must be rejected.
             return Err(MirrorError::Outdated(own));
         }
+        let is_late = writer.private().close_late_fork(head.digest(), true)?;
         let is_fork = forks::note_merged(writer, head, &whole.changes)?;
         if !CatchUp::of(writer.private()).may_publish()? {
             if head.signer() != device {
@@ -90,7 +93,7 @@ pub async fn merge(
                 false => Merged::Taken,
             });
         }
-        if !is_fork && holds_all(writer, device, head)? {
+        if !is_fork && !is_late && holds_all(writer, device, head)? {
             commit_one(writer, whole)?;
             return Ok(Merged::Taken);
         }
@@ -101,6 +104,9 @@ pub async fn merge(
         };
         writer.forget_fetched(identity.account)?;
         let published = publish_as(writer, &identity, when, None, |_| Ok(whole.changes))?;
+        if is_late && published.changed {
+            copies::note_rollback(writer)?;
+        }
         Ok(Merged::Published(published.root))
     })
 }

@@ -138,10 +138,10 @@ pub(super) fn promote(
             .iter()
             .find(|tree| is_here(&trees, *root) && tree.root.cid == *root)
     };
-    let roots = current(heads);
-    let Some(tree) = roots.iter().find_map(here) else {
+    let Some(tree) = current(heads).iter().find_map(here) else {
         return Ok(());
     };
+    let roots = retained(writer, account, heads)?;
     if let [_] = &roots[..] {
         // The diverged versions have been merged.
         writer.drop_foreign(account)?;
@@ -158,21 +158,37 @@ pub(super) fn promote(
 }
 
 /// Returns the heads whose trees must be fetched, newest first: those not merged, stored or
-/// rejected. For the user's account, these are its other devices' heads, after any fork.
+/// rejected. For the user's account, these are its other devices' heads, between a fork and the late ones.
 ///
 /// # Errors
 /// [`MirrorError::Store`].
 pub fn wanted(home: &Home, account: Account) -> Result<Vec<Verified<SignedRecord>>, MirrorError> {
     let reader = home.store().read()?;
     let mut all = wanted_in(&reader, account)?;
-    if account == home.account()?
-        && let Some(fork) = reader.private()?.unmerged_fork()?
-        && fork.record().epoch >= reader.heads(account)?.epoch()
-    {
+    if account != home.account()? {
+        return Ok(all);
+    }
+    let epoch = reader.heads(account)?.epoch();
+    let is_current = |fork: &Verified<SignedRecord>| fork.record().epoch >= epoch;
+    if let Some(fork) = reader.private()?.unmerged_fork()?.filter(is_current) {
         all.retain(|head| head.digest() != fork.digest());
         all.insert(0, fork);
     }
+    if reader.outdated(account)?.is_none() {
+        all.extend(
+            reader
+                .private()?
+                .late_forks()?
+                .into_iter()
+                .filter(is_current),
+        );
+    }
     Ok(all)
+}
+
+/// Whether the user's feed lacks the changes of one of its heads.
+pub(crate) fn lacks_own_head(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError> {
+    Ok(reader.outdated(own)?.is_some() || !wanted_in(reader, own)?.is_empty())
 }
 
 pub(super) fn wanted_in(
@@ -213,6 +229,18 @@ pub(super) fn current(heads: &Heads) -> Vec<Cid> {
         .into_iter()
         .map(|head| head.record().root)
         .collect()
+}
+
+/// The same, and the root of a version that the author has [lost](super::lost).
+pub(super) fn retained(
+    writer: &Writer<'_>,
+    account: Account,
+    heads: &Heads,
+) -> Result<Vec<Cid>, StoreError> {
+    let lost = writer.lost_version(account)?;
+    let mut roots = current(heads);
+    roots.extend(lost.map(|one| one.record.record().root));
+    Ok(roots)
 }
 
 /// Whether a tree's sources are all in the feed.

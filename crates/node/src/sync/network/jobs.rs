@@ -302,7 +302,14 @@ impl Tools {
         match own {
             true => {
                 let merging = mirror::merge(&self.home, head, self.now, &mut session, &mut watch);
-                Ok(merging.await? != Merged::Here)
+                let merged = merging.await;
+                if merged.is_err() {
+                    // The peer that has a late fork names it again when it next connects.
+                    self.home
+                        .store()
+                        .write(|writer| writer.private().close_late_fork(head.digest(), false))?;
+                }
+                Ok(merged? != Merged::Here)
             }
             false if mirror::rebuild(&self.home, head, MAX_EAGER_POSTS)? => Ok(true),
             false => {

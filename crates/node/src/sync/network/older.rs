@@ -22,16 +22,17 @@ const SWARM: &str = "swarm";
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(3);
 const HEARD: usize = 64;
 
-/// Returns the stored tree's record, if a newer record supersedes it without revoking it.
+/// Returns the stored tree's record, if a newer record supersedes it without revoking it. Or else that of
+/// a version that the author has lost.
 pub(super) fn here(
     home: &Home,
     account: Account,
 ) -> Result<Option<Verified<SignedRecord>>, StoreError> {
     let reader = home.store().read()?;
     let heads = reader.heads(account)?;
-    Ok(reader
-        .last_whole(account)?
-        .filter(|one| is_older(one, &heads)))
+    let lost = reader.lost_version(account)?.map(|one| one.record);
+    let mut all = reader.last_whole(account)?.into_iter().chain(lost);
+    Ok(all.find(|one| is_older(one, &heads)))
 }
 
 /// Returns the older records that mirrors offer in place of these heads, newest first.

@@ -13,7 +13,7 @@ use ourspace_protocol::{
 use tokio::time::timeout;
 
 use super::adapters::Adapters;
-use crate::sync::mirror;
+use crate::{home::changes::Startup, sync::mirror};
 
 /// Without any peer, the node signs after this time. It announces nothing before it has asked one.
 const ALONE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -25,7 +25,7 @@ const RESOLVERS: [&str; 2] = ["swarm", "dht"];
 /// Waits for a peer, and asks.
 pub(super) async fn ask_at_startup(parts: Adapters, own: Account) {
     if timeout(ALONE_TIMEOUT, first_peer(&parts)).await.is_err() {
-        parts.home.changes().set_starting(false);
+        parts.home.changes().set_starting(Startup::Forks, false);
         first_peer(&parts).await;
     }
     let had_mirror = has_mirror(&parts, own).await;

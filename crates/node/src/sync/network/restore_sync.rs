@@ -11,7 +11,7 @@ use ourspace_protocol::account::Account;
 use ourspace_store::{CarrierState, StoreError};
 
 use super::adapters::Adapters;
-use crate::home::catch_up::{CatchUp, transitions};
+use crate::home::catch_up::{CatchUp, Reason, transitions};
 use crate::{
     HomeError,
     home::Home,
@@ -79,23 +79,24 @@ impl RestoreSync {
         let enough = since(self.connected, TREE_TIMEOUT);
         let look = move || -> Result<_, mirror::MirrorError> {
             let own = home.account()?;
-            let is_copy = !CatchUp::of(home.store().read()?.private()?).may_announce()?;
-            let needed = if is_copy { witnesses(&home)? } else { 1 };
+            let is_copy = home.pause()? == Some(Reason::Copied);
+            let needed = if is_copy { required_mirrors(&home)? } else { 1 };
+            let behind = restore_guard::behind(&home)?;
+            // A fork of this device's key may be with any follower, so a copy waits for them too.
+            let has_witness = home.changes().has_witness();
+            let heard = heard || has_witness && !is_copy && behind != Some(Behind::Own);
             let waited = heard || timed_out && needed == 1;
-            let mut is_behind = is_copy || restore_guard::behind(&home)?.is_some();
+            let mut is_behind = is_copy || behind.is_some();
             if is_behind && (enough || waited && !lacks(&home, own)? && is_decrypted(&home, own)?) {
-                if is_copy && !heard {
-                    // Its next record supersedes any fork, so later mirrors prove nothing.
-                    home.store().write(transitions::gave_up)?;
-                }
                 restore_guard::is_up_to_date(&home).map_err(PublishError::from)?;
                 is_behind = false;
             }
-            let is_whole = heard && !is_behind && home.store().read()?.outdated(own)?.is_none();
-            let over =
-                is_whole && mirror::wanted(&home, own)?.is_empty() && is_decrypted(&home, own)?;
+            let is_whole =
+                heard && !is_behind && !mirror::lacks_own_head(&home.store().read()?, own)?;
+            let over = is_whole && is_decrypted(&home, own)?;
             if over {
-                restore_guard::note_synced(&home)?;
+                home.store()
+                    .write(|writer| transitions::synced(writer, has_witness))?;
             }
             Ok((over, peers() > 0, mirrors(own) >= needed))
         };
@@ -118,14 +119,17 @@ impl RestoreSync {
 }
 
 /// How many mirrors a copy waits for. A single one may be a removed friend, who has an old version.
-fn witnesses(home: &Home) -> Result<u32, StoreError> {
+fn required_mirrors(home: &Home) -> Result<u32, StoreError> {
     let friends = home.store().read()?.private()?.added_friends()?;
     Ok(if friends.len() > 1 { 2 } else { 1 })
 }
 
 /// Whether any known head is unfetched. With the old device key, only this device's head counts.
 fn lacks(home: &Home, own: Account) -> Result<bool, mirror::MirrorError> {
-    let mut wanted = mirror::wanted(home, own)?.into_iter();
+    let late = home.store().read()?.private()?.late_forks()?;
+    let mut wanted = mirror::wanted(home, own)?
+        .into_iter()
+        .filter(|head| !late.contains(head));
     if restore_guard::behind(home)? == Some(Behind::Others) {
         return Ok(wanted.next().is_some());
     }

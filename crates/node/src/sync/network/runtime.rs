@@ -4,7 +4,11 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use ourspace_platform::task::spawn_blocking;
 use ourspace_protocol::{
-    account::Account, announcement::Announcement, heads::Heads, record::SignedRecord, time::Millis,
+    account::Account,
+    announcement::Announcement,
+    heads::{Heads, Insert},
+    record::SignedRecord,
+    time::Millis,
     verify::Verified,
 };
 use tokio::{
@@ -27,11 +31,11 @@ use super::{
 };
 use crate::{
     HomeError,
-    home::changes::Watcher,
+    home::changes::{Startup, Watcher},
     identity::restore_guard,
     sync::{
         mirror,
-        mirror::{Applied, MirrorError},
+        mirror::{Applied, MirrorError, Taken},
         replication_status,
     },
 };
@@ -80,7 +84,7 @@ impl Runtime {
         let events = EventBus::new();
         let own = parts.home.account()?;
         let must_ask = replication_status::was_mirrored(&parts.home.store().read()?)?;
-        parts.home.changes().set_starting(must_ask);
+        parts.home.changes().set_starting(Startup::Forks, must_ask);
         let runtime = Self {
             must_ask,
             asking: JoinSet::new(),
@@ -152,7 +156,10 @@ impl Runtime {
     /// Fetches what a lookup of the user's own records has found, or announces what was waiting.
     async fn asked(&mut self) -> Result<(), HomeError> {
         self.must_ask = false;
-        self.parts.home.changes().set_starting(false);
+        self.parts
+            .home
+            .changes()
+            .set_starting(Startup::Forks, false);
         self.work.push(self.own, self.now());
         self.reload().await
     }
@@ -266,6 +273,10 @@ impl Runtime {
                     self.parts.push.count("deltas_not_applied").await;
                 }
                 !early.is_empty()
+            }
+            // A superseded record of the user's may be a fork.
+            Ok(Applied::Nothing(Taken::Among(Insert::Older))) if account == self.own => {
+                return self.work.push(account, self.now());
             }
             Ok(Applied::Nothing(_)) => return,
             Err(error) => {

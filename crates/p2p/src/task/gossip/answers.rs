@@ -1,8 +1,11 @@
 //! Responses to requests for records, in both directions.
 
+use std::sync::Arc;
+
 use libp2p::PeerId;
 use ourspace_protocol::{
     account::Account,
+    announcement::Announcement,
     limits,
     machine::rows,
     message::{Message, Short},
@@ -13,7 +16,7 @@ use ourspace_protocol::{
 };
 
 use super::{Action, Gossip, send};
-use crate::dht::RowStore;
+use crate::{dht::RowStore, handle::Event};
 
 /// Maximum record bytes per response frame.
 const RESPONSE_BYTES: usize = limits::FRAME_BYTES - 1024;
@@ -28,16 +31,41 @@ impl Gossip {
         Some(send(peer, &Message::News { record, delta }))
     }
 
-    /// Includes this record in future responses, if its account is followed publicly.
+    /// Includes this record in future responses, if its account is followed. A new one also goes to the
+    /// connected peers that say they are the author, who may have lost that version.
     pub(in crate::task) fn offer_older(
         &mut self,
         account: Account,
         record: Option<Verified<SignedRecord>>,
-    ) {
-        match record.filter(|_| self.heads.contains_key(&account)) {
-            Some(record) => self.older.insert(account, record),
-            None => self.older.remove(&account),
+    ) -> Vec<Action> {
+        let Some(record) = record.filter(|_| self.heads.contains_key(&account)) else {
+            self.older.remove(&account);
+            return Vec::new();
         };
+        if self.older.insert(account, record.clone()).as_ref() == Some(&record) {
+            return Vec::new();
+        }
+        let message = Message::News {
+            record: record.get().to_bytes(),
+            delta: None,
+        };
+        let authors = self.authors(account).into_iter();
+        authors.map(|peer| send(peer, &message)).collect()
+    }
+
+    /// Passes on a record of the user's that a newer head supersedes. It may be a fork (spec 2.8).
+    pub(super) fn report_superseded(
+        &self,
+        record: &Verified<SignedRecord>,
+        from: PeerId,
+    ) -> Option<Action> {
+        let account = self.own().filter(|own| *own == record.record().account)?;
+        let mut heads = self.heads.get(&account)?.iter();
+        heads.find(|head| head.signer() == record.signer() && head.order() > record.order())?;
+        Some(Action::Tell(Event::News {
+            news: Arc::new(Announcement::of(record.clone(), None).ok()?),
+            from: from.to_string(),
+        }))
     }
 
     pub(super) fn on_response(
@@ -88,6 +116,7 @@ impl Gossip {
                     from: peer.to_string(),
                 }));
             }
+            out.extend(self.report_superseded(&record, peer));
             out.extend(self.learnt(&record, peer, now));
         }
         out
@@ -104,11 +133,12 @@ impl Gossip {
         let mut records = Vec::new();
         for (account, known) in accounts {
             match self.heads.get(account) {
-                Some(heads) if Short::of_heads(heads) == *known => {}
                 Some(heads) => {
+                    let is_known = Short::of_heads(heads) == *known;
                     let older = self.older.get(account);
                     let older = older.filter(|one| one.record().epoch == heads.epoch());
-                    records.extend(heads.iter().chain(older).map(|one| one.get().to_bytes()));
+                    let unknown = heads.iter().filter(|_| !is_known);
+                    records.extend(unknown.chain(older).map(|one| one.get().to_bytes()));
                 }
                 None => {
                     let row = rows.row(&rows::key_of(*account)).map(rows::decode);

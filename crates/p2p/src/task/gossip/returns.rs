@@ -22,7 +22,7 @@ const FORWARDED: Rate = Rate {
 
 #[derive(Debug)]
 pub(super) struct Returns {
-    own: Option<Topic>,
+    own: Option<(Account, Topic)>,
     until: Millis,
     /// The topic that each peer says is its own. Only its first hint is forwarded.
     pub(super) heard: BTreeMap<PeerId, Topic>,
@@ -43,7 +43,7 @@ impl Default for Returns {
 impl Gossip {
     /// Names the user's account, and tells the peers that have connected already.
     pub(in crate::task) fn set_own(&mut self, account: Account, now: Millis) -> Vec<Action> {
-        self.returns.own = Some(Topic::of(account));
+        self.returns.own = Some((account, Topic::of(account)));
         self.push
             .peers()
             .into_iter()
@@ -56,19 +56,31 @@ impl Gossip {
             self.returns.until = now + WINDOW;
         }
         let hint = Returned {
-            topic: self.returns.own?,
+            topic: self.returns.own?.1,
             is_forwarded: false,
         };
         (now < self.returns.until).then(|| Action::Send(peer, hint.to_bytes().into()))
     }
 
-    /// Tells a new subscriber of the user's topic where its newest version is sure to be.
-    pub(super) fn greet_follower(&self, peer: PeerId, joined: &[Topic]) -> Option<Action> {
+    /// The user's account.
+    pub(super) fn own(&self) -> Option<Account> {
+        Some(self.returns.own?.0)
+    }
+
+    /// Tells a new subscriber of the user's topic where its newest version is sure to be, and asks it for
+    /// versions that this device lacks.
+    pub(super) fn greet_follower(&mut self, peer: PeerId, joined: &[Topic]) -> Vec<Action> {
+        let Some((own, topic)) = self.returns.own.filter(|(_, own)| joined.contains(own)) else {
+            return Vec::new();
+        };
         let hint = Returned {
-            topic: self.returns.own.filter(|own| joined.contains(own))?,
+            topic,
             is_forwarded: false,
         };
-        Some(Action::Send(peer, hint.to_bytes().into()))
+        vec![
+            Action::Send(peer, hint.to_bytes().into()),
+            self.send_request(peer, &[own], None),
+        ]
     }
 
     /// The connected peers that say they are an account's own nodes.

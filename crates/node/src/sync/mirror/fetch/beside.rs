@@ -35,11 +35,28 @@ impl Fetcher<'_> {
         if !current(&heads).contains(&old.cid) {
             return Ok(());
         }
-        let ours = self.names(".", Some(old.cid))?;
+        let differ = self.files_lacking_in(theirs, old.cid)?;
+        if differ.is_empty() {
+            return Ok(());
+        }
+        self.without_early(|| {
+            let mut batches = differ.chunks(BATCH);
+            batches.try_for_each(|some| self.keep_blocks(&self.regenerate(some)?))
+        })
+    }
+
+    /// The source files of the stored tree that the incoming one lacks, by path.
+    pub(super) fn files_lacking_in(
+        &self,
+        theirs: &HashMap<String, Link>,
+        old: Cid,
+    ) -> Result<Vec<(String, Cid)>, MirrorError> {
+        let ours = self.names(".", Some(old))?;
         let mut differ = Vec::new();
         for name in [LIVE, PROFILE, FOLLOWS] {
-            let link = ours.get(name).map(|link| link.cid);
-            differ.extend(link.filter(|cid| theirs.get(name).is_none_or(|link| link.cid != *cid)));
+            let cid = ours.get(name).map(|link| link.cid);
+            let cid = cid.filter(|cid| theirs.get(name).is_none_or(|link| link.cid != *cid));
+            differ.extend(cid.map(|cid| (name.to_owned(), cid)));
         }
         for folder in [ARCHIVE, REACTIONS, TOMBSTONES] {
             let cid = |top: &HashMap<String, Link>| top.get(folder).map(|link| link.cid);
@@ -48,20 +65,27 @@ impl Fetcher<'_> {
             }
             let theirs = self.names(folder, cid(theirs))?;
             let theirs: HashSet<Cid> = theirs.values().map(|link| link.cid).collect();
-            let ours = self.names(folder, cid(&ours))?;
-            let links = ours.values().map(|link| link.cid);
-            differ.extend(links.filter(|cid| !theirs.contains(cid)));
+            let ours = self.names(folder, cid(&ours))?.into_iter();
+            let lacking = ours.filter(|(_, link)| !theirs.contains(&link.cid));
+            differ.extend(lacking.map(|(name, link)| (format!("{folder}/{name}"), link.cid)));
         }
-        if differ.is_empty() {
-            return Ok(());
+        Ok(differ)
+    }
+
+    /// Runs a job on the stored tree alone. Posts that are shown ahead of their tree are not part of it.
+    pub(super) fn without_early<T>(
+        &self,
+        job: impl FnOnce() -> Result<T, MirrorError>,
+    ) -> Result<T, MirrorError> {
+        let account = self.account();
+        self.pool.refresh();
+        if !self.pool.with(|reader| reader.shows_early(account))? {
+            return job();
         }
-        // Posts shown ahead of their tree are not part of any stored tree.
         let store = self.pool.home().store();
         let early = store.write(|writer| writer.take_early(account))?;
         self.pool.refresh();
-        let made = differ
-            .chunks(BATCH)
-            .try_for_each(|some| self.keep_made(some));
+        let result = job();
         store.write(|writer| -> Result<(), StoreError> {
             // Do not restore them after an intervening unfollow or revocation.
             let since = writer.follow(account)?.map(|follow| follow.since);
@@ -73,7 +97,7 @@ impl Fetcher<'_> {
             let again = |item| writer.put_early(account, item).map(drop);
             early.iter().try_for_each(again)
         })?;
-        made
+        result
     }
 
     /// Preserves the histories and directories of posts that the incoming tree may change or
@@ -100,11 +124,11 @@ impl Fetcher<'_> {
         self.keep_blocks(&blocks)
     }
 
-    /// Regenerates files from the store and saves their blocks.
-    fn keep_made(&self, files: &[Cid]) -> Result<(), MirrorError> {
+    /// Regenerates the blocks of files from the store.
+    pub(super) fn regenerate(&self, files: &[(String, Cid)]) -> Result<Vec<Block>, MirrorError> {
         let account = self.account();
         let mut blocks = Vec::new();
-        let mut waiting = files.to_vec();
+        let mut waiting = Vec::from_iter(files.iter().map(|(_, cid)| *cid));
         while let Some(cid) = waiting.pop() {
             let made = self
                 .pool
@@ -120,7 +144,7 @@ impl Fetcher<'_> {
             }
             blocks.push(block);
         }
-        self.keep_blocks(&blocks)
+        Ok(blocks)
     }
 
     fn keep_blocks(&self, blocks: &[Block]) -> Result<(), MirrorError> {

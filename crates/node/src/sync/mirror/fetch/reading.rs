@@ -3,7 +3,7 @@
 use std::{mem, sync::Arc};
 
 use ourspace_protocol::{
-    dag::{BlockSource as _, Cid, Codec, DagError, Link, entries},
+    dag::{Block, BlockSource, Cid, Codec, DagError, Link, SourceError, entries},
     feed::{
         model::{Item, ItemId},
         set::Changes,
@@ -28,6 +28,15 @@ struct Need {
     path: Option<String>,
     /// That file's root, if known.
     file: Option<Cid>,
+}
+
+struct Blocks<'b>(&'b [Block]);
+
+impl BlockSource for Blocks<'_> {
+    fn get(&self, cid: &Cid) -> Result<Option<Vec<u8>>, SourceError> {
+        let block = self.0.iter().find(|block| block.cid() == *cid);
+        Ok(block.map(|block| block.bytes().to_vec()))
+    }
 }
 
 impl Fetcher<'_> {
@@ -71,8 +80,17 @@ impl Fetcher<'_> {
     }
 
     fn read(&self, job: &Job) -> Result<Changes, Halt> {
+        self.read_in(&self.pool, job)
+    }
+
+    /// Reads a source file of another tree from its blocks.
+    pub(super) fn read_from(&self, blocks: &[Block], job: &Job) -> Option<Changes> {
+        self.read_in(&Blocks(blocks), job).ok()
+    }
+
+    fn read_in(&self, blocks: &impl BlockSource, job: &Job) -> Result<Changes, Halt> {
         let path = job.path.as_str();
-        let files = LinkedFiles::new(&self.pool, [(job.path.clone(), job.link.cid)]);
+        let files = LinkedFiles::new(blocks, [(job.path.clone(), job.link.cid)]);
         let at = self.record.record().timestamp;
         let sources = Sources::signed(&files, self.account(), at);
         let mut changes = Changes::default();

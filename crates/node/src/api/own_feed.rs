@@ -1,0 +1,207 @@
+//! Catches up with the user's other devices before this one encrypts for friends (decision 0057).
+//!
+//! Another device may have removed a friend while this one was off. So it first asks the peers within reach for
+//! the account's records, and merges them. Only a *witness* shows that nothing is missing: one of the user's
+//! mirrors or devices. A follower may be the removed friend, who has an old version.
+
+use std::time::{Duration, Instant};
+
+use ourspace_platform::task::{sleep, try_block_on};
+use ourspace_protocol::{account::Account, time::Millis};
+use ourspace_store::Reader;
+
+use super::{Node, Wake};
+use crate::{
+    home::catch_up::CatchUp,
+    hosting::{HostCall, HostError, MirrorAddress, NodeAddresses, Witnesses, client},
+    identity::{device_key_of, device_trust},
+    people::friends::{FriendError, own_state, session},
+    sync::mirror,
+};
+
+/// How long a merge may take: if the post can be held meanwhile, and if it would have to be sent.
+const SHORT_WAIT: Duration = Duration::from_secs(3);
+const LONG_WAIT: Duration = Duration::from_secs(30);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// The warning for a friends-only post that is sent although this device has not caught up.
+pub const NOT_CAUGHT_UP: &str = "this device could not check with your mirror or your other devices, so anyone \
+    whom you have removed on another device since can read this";
+
+/// What happens to a post if this device has not caught up.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Otherwise {
+    /// It waits.
+    Hold,
+    /// It is sent, so the check waits longer.
+    Send,
+}
+
+/// The handle from [`Node::own_feed`]. Its `async` methods block too, so
+/// [offload](ourspace_platform::task::offload) them. A command must not hold the write lock.
+#[derive(Clone, Copy, Debug)]
+pub struct OwnFeed<'n>(&'n Node);
+
+/// Whom to ask, and whether a post has to wait for their answer.
+struct Plan {
+    witnesses: Witnesses,
+    needs_witness: bool,
+}
+
+impl Node {
+    /// The user's feed, as their other devices have changed it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn own_feed(&self) -> OwnFeed<'_> {
+        OwnFeed(self)
+    }
+}
+
+impl OwnFeed<'_> {
+    fn plan(self, reader: &Reader<'_>) -> Result<Plan, HostError> {
+        let own = self.0.account();
+        let this = device_key_of(self.0.home())?.address();
+        let private = reader.private()?;
+        let mut hosts = client::hosts(reader)?;
+        hosts.retain(client::Host::is_active);
+        let mut others = device_trust::devices(private, own, device_trust::epoch(private, own)?)?;
+        let authorized = others.remove(&this).flatten().map(|one| one.issued_at);
+        others.retain(|_, grant| {
+            grant
+                .as_ref()
+                .is_none_or(|one| one.expires_at >= self.0.now())
+        });
+        // Without a mirror, the device that this one has replaced would hold up every post.
+        let heads = reader.heads(own)?;
+        let last_seen = |device: Account| -> Option<Millis> {
+            let head = heads.iter().find(|head| head.signer() == device);
+            let granted = others[&device].as_ref().map(|one| one.issued_at);
+            head.map(|head| head.record().timestamp).max(granted)
+        };
+        let is_in_use = |device: &Account| !hosts.is_empty() || last_seen(*device) >= authorized;
+        let needs_witness = others.keys().any(is_in_use);
+        let peers = others.keys().map(|device| private.device_peer(*device));
+        let address = |host: client::Host| MirrorAddress {
+            peer: host.peer,
+            trusted: host.addresses,
+            reported: host.response.addresses,
+        };
+        Ok(Plan {
+            witnesses: Witnesses {
+                devices: peers
+                    .filter_map(Result::transpose)
+                    .collect::<Result<_, _>>()?,
+                mirrors: hosts.into_iter().map(address).collect(),
+                only_at_startup: others.is_empty(),
+            },
+            needs_witness,
+        })
+    }
+
+    /// Whether a check could change who reads the next friends-only post.
+    fn matters(self) -> Result<bool, HostError> {
+        let reader = self.0.home().store().read()?;
+        let private = reader.private()?;
+        Ok(CatchUp::of(private).may_encrypt()? && !private.added_friends()?.is_empty())
+    }
+
+    /// Whether a command should start a node for [`catch_up`](Self::catch_up), if none is running.
+    pub fn has_source(self) -> Result<bool, HostError> {
+        let witnesses = self.plan(&self.0.home().store().read()?)?.witnesses;
+        let has_witness = !witnesses.mirrors.is_empty() || !witnesses.devices.is_empty();
+        Ok(has_witness && self.matters()? && !self.0.home().is_tor_only()?)
+    }
+
+    /// Whether one of the user's mirrors or devices is connected.
+    pub(crate) fn is_witness_connected(self) -> Result<bool, HostError> {
+        let witnesses = self.plan(&self.0.home().store().read()?)?.witnesses;
+        let node: NodeAddresses = self.0.host_call(HostCall::Addresses)?;
+        let mirrors = witnesses.mirrors.iter().map(|one| &one.peer);
+        Ok(mirrors
+            .chain(&witnesses.devices)
+            .any(|peer| node.connected.contains(peer)))
+    }
+
+    /// Whether another attempt to catch up could succeed.
+    pub(crate) fn is_worth_asking(self) -> Result<bool, HostError> {
+        let needs_witness = self.plan(&self.0.home().store().read()?)?.needs_witness;
+        Ok(!needs_witness || self.is_witness_connected()?)
+    }
+
+    /// Fetches and merges what the user's other devices have published. Returns false if the account has several
+    /// devices, and this one cannot tell whether it lacks a removal.
+    pub async fn catch_up(self, otherwise: Otherwise) -> Result<bool, HostError> {
+        match self.matters()? {
+            true => self.fetch(otherwise).await,
+            false => Ok(true),
+        }
+    }
+
+    /// The same for a caller that sends in any case. In a command, which holds the write lock by now, and in the
+    /// browser, which cannot block, the frontend has caught up beforehand.
+    pub(crate) fn catch_up_blocking(self) -> bool {
+        let is_node = self.0.daemon().events().is_some() && !ourspace_platform::IN_BROWSER;
+        !is_node || matches!(try_block_on(self.catch_up(Otherwise::Send)), Some(Ok(true)))
+    }
+
+    /// Like [`catch_up`](Self::catch_up), also for an account without friends.
+    pub(crate) async fn fetch(self, otherwise: Otherwise) -> Result<bool, HostError> {
+        let home = self.0.home();
+        let mut plan = self.plan(&home.store().read()?)?;
+        plan.witnesses.only_at_startup &=
+            !CatchUp::of(home.store().read()?.private()?).is_unsynced()?;
+        let call = HostCall::OwnRecords(plan.witnesses);
+        let has_witness = match self.0.host_request::<Option<bool>>(call).await {
+            Ok(None) => return Ok(true),
+            Ok(Some(has_witness)) => has_witness,
+            Err(HostError::NotRunning) => return Ok(!plan.needs_witness),
+            Err(error) => return Err(error),
+        };
+        if has_witness {
+            home.changes().note_witness();
+        }
+        let is_worth_waiting = has_witness && otherwise == Otherwise::Send;
+        let deadline = Instant::now()
+            + if is_worth_waiting {
+                LONG_WAIT
+            } else {
+                SHORT_WAIT
+            };
+        while mirror::lacks_own_head(&home.store().read()?, self.0.account())? {
+            if Instant::now() >= deadline {
+                return Ok(!self.plan(&home.store().read()?)?.needs_witness);
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+        // The merge may have revealed another device.
+        Ok(has_witness || !self.plan(&home.store().read()?)?.needs_witness)
+    }
+
+    /// Whether the account has another device.
+    pub(crate) fn has_other_devices(self) -> Result<bool, HostError> {
+        let plan = self.plan(&self.0.home().store().read()?)?;
+        Ok(!plan.witnesses.only_at_startup)
+    }
+
+    /// Tells the user's other devices this one's peer ID, unless they know it.
+    pub(crate) fn announce_peer(self, peer: &str) -> Result<(), FriendError> {
+        let home = self.0.home();
+        let this = device_key_of(home)?.address();
+        if home
+            .store()
+            .read()?
+            .private()?
+            .device_peer(this)?
+            .as_deref()
+            == Some(peer)
+        {
+            return Ok(());
+        }
+        session::run(home, self.0.safe_time(), None, |session| {
+            own_state::set_peer(session, peer.to_owned())
+        })?;
+        self.0.daemon().wake(Wake::Changed);
+        Ok(())
+    }
+}
