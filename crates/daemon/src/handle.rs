@@ -1,7 +1,8 @@
 //! The handle of a running node, and its shutdown.
 
-use std::{fmt, future::pending, sync::Arc};
+use std::{fmt, future::pending, pin::pin, sync::Arc};
 
+use futures::{FutureExt as _, future::FusedFuture as _};
 use ourspace_node::{api::Node, home::running::Running as NodeLock};
 use ourspace_web::AppRouter;
 use tokio::runtime::Runtime;
@@ -165,7 +166,8 @@ impl Handle {
         );
     }
 
-    /// Gives connected peers up to four seconds to receive recent posts, stops all services, and
+    /// Gives a connected mirror up to 20 seconds to get the backup's last changes, and peers up to four to receive
+    /// recent posts. Then it stops all services, and
     /// releases the data directory.
     pub fn stop(self) {}
 
@@ -175,7 +177,7 @@ impl Handle {
     }
 
     fn shut_down(&mut self, interrupt: impl Future) {
-        let Some(Control { parts, .. }) = self.control.take() else {
+        let Some(Control { parts, offline, .. }) = self.control.take() else {
             return;
         };
         let Executor {
@@ -185,11 +187,20 @@ impl Handle {
             ..
         } = &mut self.executor;
         stop.cancel();
+        let node = Arc::clone(&self.node);
         runtime.block_on(async {
-            supervisor.stop(Stage::Producers).await;
+            let mut interrupt = pin!(interrupt.map(drop).fuse());
             tokio::select! {
-                () = shutdown::deliver_recent(&parts.home, &parts.node, &parts.inputs) => {}
-                _ = interrupt => {}
+                () = shutdown::finish_backups(node) => {}
+                () = &mut interrupt => {}
+            }
+            offline.cancel();
+            supervisor.stop(Stage::Producers).await;
+            if !interrupt.is_terminated() {
+                tokio::select! {
+                    () = shutdown::deliver_recent(&parts.home, &parts.node, &parts.inputs) => {}
+                    () = interrupt => {}
+                }
             }
             known_peers::save_all(&parts).await;
             supervisor.stop(Stage::Network).await;

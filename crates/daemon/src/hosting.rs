@@ -19,7 +19,10 @@ use ourspace_protocol::{
         is_public,
     },
 };
-use ourspace_services::host_calls::{self, PEER_PATH};
+use ourspace_services::{
+    host_calls::{self, PEER_PATH},
+    own_records,
+};
 use serde_json::{Value, json};
 use tokio::{task::spawn_blocking, time::sleep};
 use tokio_util::sync::CancellationToken;
@@ -61,6 +64,9 @@ pub(crate) async fn serve(
 pub(crate) async fn call(parts: &Parts, call: HostCall) -> Result<Value> {
     Ok(match call {
         HostCall::Addresses => json!(addresses(parts).await?),
+        HostCall::OwnRecords(witnesses) => {
+            json!(own_records::ask(&parts.home, &parts.node, &parts.inputs, witnesses).await?)
+        }
         HostCall::CheckHttps => match &parts.https {
             Some(https) => json!(https.check(&parts.uplink.tor.egress).await?),
             None => json!(HttpsCheck::default()),

@@ -353,8 +353,15 @@ impl Daemon for InProcess {
     }
 
     fn host_call(&self, call: HostCall) -> Result<serde_json::Value, HostError> {
+        let end = match call {
+            HostCall::Addresses | HostCall::Send { .. } => &self.control.offline,
+            _ => &self.services.stop,
+        };
+        let call = end.run_until_cancelled(crate::hosting::call(&self.control.parts, call));
         let result = self
-            .wait(crate::hosting::call(&self.control.parts, call))
+            .services
+            .runtime
+            .block_on(call)
             .ok_or(HostError::NotRunning)?;
         result.map_err(|error| HostError::Other(error.describe()))
     }

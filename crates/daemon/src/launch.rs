@@ -303,7 +303,7 @@ impl Launch {
             for service in services::all(&node, &control, &site, loops, &self.options)? {
                 supervisor.start(service);
             }
-            if !node.home().is_mirror_only()? {
+            if !node.home().is_mirror_only()? && !self.options.sync_only {
                 supervisor.start(services::mastodon(&MastodonServer {
                     node: Arc::clone(&node),
                     site: Arc::clone(&site),

@@ -25,6 +25,8 @@ pub mod adapters;
 #[doc(hidden)]
 pub mod bootstrap;
 #[doc(hidden)]
+pub mod catch_up;
+#[doc(hidden)]
 pub mod control;
 #[doc(hidden)]
 pub mod egress;

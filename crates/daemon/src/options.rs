@@ -76,6 +76,9 @@ pub struct Options {
     /// On a mirror: serves websites and WebSockets under a domain name.
     #[doc(hidden)]
     pub https: Option<HttpsOptions>,
+    /// Runs only the services that fetch feeds, for a command that has to catch up first.
+    #[doc(hidden)]
+    pub sync_only: bool,
 }
 
 /// The HTTPS server of a mirror.
@@ -144,6 +147,7 @@ impl Default for Options {
             gittorrent_port: None,
             max_service_delay: None,
             https: None,
+            sync_only: false,
         }
     }
 }

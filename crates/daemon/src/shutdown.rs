@@ -3,24 +3,50 @@
 //! Otherwise, a reply written just before the user goes offline would not be delivered until the
 //! node runs again.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use ourspace_node::{
-    Home, HomeError,
+    Home, HomeError, api,
+    hosting::HostError,
     sync::{network::Input, notices},
 };
 use ourspace_p2p::Node;
 use ourspace_protocol::time::Millis;
-use tokio::sync::mpsc;
+use tokio::{sync::mpsc, task::spawn_blocking};
 
 use crate::clock::now;
 
 /// Maximum shutdown delay.
 const MAX_DELAY: Duration = Duration::from_secs(4);
+/// The same for the backup.
+const BACKUP_DELAY: Duration = Duration::from_secs(20);
 /// Interval between completion checks.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Older items have had time to propagate.
 const PROPAGATION_TIME: Millis = 60 * 1000;
+
+/// Waits until the connected mirrors have the last changes of the backup.
+pub(crate) async fn finish_backups(node: Arc<api::Node>) {
+    let ask = |job: fn(&api::Node) -> Result<bool, HostError>| {
+        let node = Arc::clone(&node);
+        async move { matches!(spawn_blocking(move || job(&node)).await, Ok(Ok(true))) }
+    };
+    if !ask(|node| node.hosts().awaits_backup()).await {
+        return;
+    }
+    tracing::info!("updating the backup on your mirror before shutdown");
+    ask(|node| node.hosts().refresh_backups(false).map(|()| true)).await;
+    let done = async {
+        while ask(|node| node.hosts().awaits_backup()).await {
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    };
+    if tokio::time::timeout(BACKUP_DELAY, done).await.is_err() {
+        tracing::warn!(
+            "the backup on your mirror lacks your latest changes; it gets them at the next start"
+        );
+    }
+}
 
 /// Waits for connected peers, if any, to receive items from the last minute.
 pub(crate) async fn deliver_recent(home: &Home, node: &Node, inputs: &mpsc::Sender<Input>) {

@@ -1,6 +1,8 @@
 //! Always-on mirrors in words, for the app and the command line.
 
-use ourspace_node::hosting::{BackupCause, HostPairing, HostState, HostView, MirrorStatus};
+use ourspace_node::hosting::{
+    BackupCause, HostPairing, HostState, HostView, MirrorStatus, NotBackedUp,
+};
 use ourspace_protocol::{host::Usage, time::parse_rfc3339};
 
 use crate::explain::{Explain, Finding};
@@ -25,6 +27,47 @@ impl Explain {
             ok: state <= HostState::Syncing,
             text,
         }
+    }
+
+    /// Whether it is safe to turn off the computer, and what a restore would lack.
+    #[must_use]
+    pub fn safety(self, host: &HostView) -> Finding {
+        let mut finding = self.host(host.state);
+        let has_failed = host
+            .backup
+            .as_ref()
+            .is_some_and(|one| one.enabled && one.problem.is_some());
+        match (host.state, host.not_backed_up) {
+            (HostState::Synced, Some(NotBackedUp::Messages)) => {
+                finding.text = self.0.t("host-synced-no-backup")
+            }
+            (HostState::Synced, Some(_)) => return self.host_backup(host).unwrap_or(finding),
+            (HostState::Undelivered, _) if has_failed => {
+                return self.host_backup(host).unwrap_or(finding);
+            }
+            (HostState::Removed, _) => {
+                let backup = self.host_backup(host).map(|one| one.text);
+                finding.text = [finding.text]
+                    .into_iter()
+                    .chain(backup)
+                    .collect::<Vec<_>>()
+                    .join(" ");
+            }
+            _ => {}
+        }
+        finding
+    }
+
+    /// The devices that would stay on a mirror if this one left it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn host_other_devices(self, host: &HostView) -> Option<String> {
+        let devices = host
+            .other_devices
+            .as_ref()
+            .filter(|all| !all.is_empty() && host.state < HostState::Revoked)?;
+        let names = Vec::from_iter(devices.iter().map(ToString::to_string));
+        Some(self.0.x("host-other-devices", &names.join(", ")))
     }
 
     /// For a mirror's operator: what to do if it is full.
@@ -54,6 +97,7 @@ impl Explain {
             (host.removed_files > 0).then(|| self.0.n("host-files-removed", host.removed_files)),
         );
         all.extend(host.moving.then(|| self.0.t("host-moving")));
+        all.extend(self.host_other_devices(host).filter(|_| host.moving));
         all
     }
 
@@ -91,6 +135,9 @@ impl Explain {
             &backup.problem,
             backup.created.as_deref().and_then(parse_rfc3339),
         ) {
+            _ if let Some(until) = backup.expires.as_deref().and_then(parse_rfc3339) => {
+                self.0.x("host-backup-expires", &self.0.day(until))
+            }
             _ if backup.cause == Some(BackupCause::Stale) && !backup.pending => {
                 self.0.t("host-backup-stale")
             }
@@ -107,6 +154,13 @@ impl Explain {
             ok: backup.problem.is_none() && backup.skipped_files == 0,
             text,
         })
+    }
+
+    /// What removing a user does.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn host_removal(self) -> String {
+        self.0.t("host-remove-user-text")
     }
 
     /// What a backup on a mirror is.

@@ -247,10 +247,18 @@ impl Daemon for BrowserDaemon {
     }
 
     fn host_request(&self, call: HostCall) -> BoxFuture<'_, Result<Value, HostError>> {
-        let node = self.delivery.node.clone();
+        let Delivery {
+            home, node, inputs, ..
+        } = Delivery::clone(&self.delivery);
         let request = tokio::spawn(async move {
-            let HostCall::PeerAt(origin) = call else {
-                return host_calls::over_libp2p(&node, call).await;
+            let origin = match call {
+                HostCall::PeerAt(origin) => origin,
+                HostCall::OwnRecords(witnesses) => {
+                    let asked =
+                        ourspace_services::own_records::ask(&home, &node, &inputs, witnesses);
+                    return Ok(json!(asked.await?));
+                }
+                call => return host_calls::over_libp2p(&node, call).await,
             };
             let peer = worker::call(
                 Operation::Fetch,

@@ -39,6 +39,8 @@ pub(crate) struct Control {
     pub(crate) health: Health,
     /// Asks for the node to be shut down.
     pub(crate) stop: CancellationToken,
+    /// Ends the requests to mirrors, which go on for a moment after `stop`.
+    pub(crate) offline: CancellationToken,
     pub(crate) clock_set_back: CancellationToken,
     pub(crate) restart: CancellationToken,
 }
@@ -103,6 +105,7 @@ impl Control {
             phone: Arc::new(phone),
             health,
             stop,
+            offline: CancellationToken::new(),
             clock_set_back: CancellationToken::new(),
             restart: CancellationToken::new(),
         }

@@ -51,6 +51,10 @@ pub(crate) fn all(
         inputs: parts.inputs.clone(),
     };
     let mut all = loops.into_services();
+    if options.sync_only {
+        all.push(Service::new("peers", Delivery, parts, peers));
+        return Ok(all);
+    }
     all.extend([
         Service::new("tor", Network, &tor, TorService::run),
         Service::new("control", Network, &socket, |(control, listener), stop| {

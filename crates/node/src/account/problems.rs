@@ -11,7 +11,7 @@ use crate::{
     home::{
         DAMAGED, Home,
         catch_up::{CatchUp, Reason},
-        held::FAILED_DRAFTS,
+        held::{FAILED_DRAFTS, waiting_posts},
     },
     identity::{
         IdentityError, RENEW_AHEAD, device_key_of,
@@ -21,6 +21,7 @@ use crate::{
         recover, successors,
         vault::{self, VaultState},
     },
+    messages::waiting,
     people::friends::{roster, view::lacks_keys},
 };
 
@@ -86,6 +87,10 @@ pub enum AccountProblem {
     ContactMoved,
     /// A revocation has removed posts from the feed, which are saved in a folder.
     OrphanedPosts,
+    /// A post for friends waits until this device has heard from a mirror or another device.
+    WaitingPosts,
+    /// Messages for the device that a restore has replaced arrive when their senders are next online.
+    WaitingMessages,
 }
 
 /// The problems that the data directory shows, the most urgent first. A device without a grant has none.
@@ -114,6 +119,10 @@ pub(crate) fn of(home: &Home, now: Millis) -> Result<Vec<AccountProblem>, Identi
     let failed_drafts = reader.settings_under::<IgnoredAny>(FAILED_DRAFTS)?;
     let time_left = grant.expires_at.checked_sub(now);
     all.extend(applying([
+        (
+            AccountProblem::WaitingMessages,
+            !waiting::senders(home, own, now)?.is_empty(),
+        ),
         (AccountProblem::OrphanedPosts, !left_out(home).is_empty()),
         (AccountProblem::BackupFailed, has_backup_failed(private)?),
         (AccountProblem::ScheduleFailed, !failed_drafts.is_empty()),
@@ -181,6 +190,10 @@ fn of_saved_data(
         (
             AccountProblem::UnconfirmedFriends,
             has_unconfirmed && !is_stale,
+        ),
+        (
+            AccountProblem::WaitingPosts,
+            !waiting_posts(private)?.is_empty(),
         ),
         (AccountProblem::HeldItems, !held::all(private)?.is_empty()),
         (

@@ -16,6 +16,7 @@ use crate::{
         IdentityError, device_key_of, device_trust::DeviceApproval, grant_of,
         orphaned_posts::left_out, recover,
     },
+    messages::waiting,
     people::friends::roster,
 };
 
@@ -71,6 +72,10 @@ fn fixed_text(problem: AccountProblem) -> Option<&'static str> {
         AccountProblem::HeldItems => {
             "some items were waiting to be sent when this data directory was saved, and you may have \
              canceled them since; review them with `ourspace held`"
+        }
+        AccountProblem::WaitingPosts => {
+            "a friends-only post waits until this device has heard from your mirror or another of your \
+             devices; to send it anyway, see `ourspace held`"
         }
         AccountProblem::Damaged => {
             "the last backup found damaged data, which it may contain too; run `ourspace repair`, then back up again"
@@ -178,6 +183,12 @@ fn with_details(
                      running, and check the address and the successor phrase that you recovered with"
                 )
             })
+        }
+        AccountProblem::WaitingMessages => {
+            let names = waiting::senders(home, own, now)?.into_iter();
+            Vec::from_iter(names.map(|name| {
+                format!("{name} sent messages before your restore, which will arrive when they are next online")
+            }))
         }
         AccountProblem::OrphanedPosts => Vec::from_iter(left_out(home).iter().map(|folder| {
             let folder = folder.display();

@@ -4,9 +4,11 @@ use ourspace_platform::task::block_on;
 use ourspace_protocol::{
     account::Account,
     host::{
-        Action, Blob, PairingCode, Refusal, Request, Response, addresses_of, backup::Query,
+        Action, Blob, PairingCode, Refusal, Request, Response, addresses_of,
+        backup::{Descriptor, Query},
         link::Claim,
     },
+    limits,
     link::{self, Address},
     seams::is_public,
     time::MAX_MILLIS,
@@ -64,6 +66,7 @@ impl Node {
                 backup: self.hosts().suggests_backup()?,
                 handle: None,
                 replace: false,
+                all_devices: false,
             },
         ))
     }
@@ -155,7 +158,8 @@ impl Node {
         self.change_user(user, Some(quota), Wake::Resync)
     }
 
-    /// On a mirror: removes a user, and the feeds that were kept only for them.
+    /// On a mirror: removes a user, and the feeds that were kept only for them. Their backups can be restored
+    /// for 30 more days.
     ///
     /// # Errors
     /// [`HostError::NotAMirror`], [`HostError::Unknown`].
@@ -197,11 +201,22 @@ impl Node {
             response.data = self.answer_without_grant(request, peer, &own.peer)?;
             return Ok(response);
         };
-        if server::handle(self.home(), &verified, peer, self.now())? {
+        let handled = server::handle(self.home(), &verified, peer, self.now());
+        let (request, grant) = verified;
+        if let Err(HostError::Refused(Refusal::NotPaired)) = handled {
+            return server::answer_removed(self.home(), &request, &grant, self.now());
+        }
+        if handled? {
             self.daemon().wake(Wake::Changed);
         }
-        let (request, grant) = verified;
         let data = server::handle_backup(self.home(), &request, &grant)?;
+        if let Some(Action::Backup(part)) = &request.action
+            && Descriptor::verify(&part.descriptor.0).is_some_and(|(one, _)| one.extends.is_some())
+        {
+            let mut response = Response::default();
+            Backups::of(self.home(), grant.account).report(grant.device, &mut response);
+            return Ok(response);
+        }
         if matches!(request.action, Some(Action::Attachment(_))) {
             let mut response = Response::default();
             response.data = data;
@@ -281,6 +296,18 @@ impl Node {
         host: &Host,
         request: &Request,
     ) -> Result<Response, HostError> {
+        let response = self.exchange_with_host(host, request).await?;
+        response
+            .refused
+            .map_or(Ok(response), |refusal| Err(refusal.into()))
+    }
+
+    /// The same, but a refusal is a response too.
+    pub(crate) async fn exchange_with_host(
+        &self,
+        host: &Host,
+        request: &Request,
+    ) -> Result<Response, HostError> {
         let own: NodeAddresses = self.host_call(HostCall::Addresses)?;
         let Identity { device, grant, .. } = Identity::load(self.home())?;
         let response: Option<Response> = self
@@ -303,9 +330,9 @@ impl Node {
             .alert_problem
             .map(|text| text.chars().filter(|c| !c.is_control()).take(300).collect());
         response.addresses = addresses_of(&host.peer, response.addresses);
-        response
-            .refused
-            .map_or(Ok(response), |refusal| Err(refusal.into()))
+        response.backups_until.take_if(|time| *time > MAX_MILLIS);
+        response.devices.truncate(limits::SIGNERS);
+        Ok(response)
     }
 
     pub(crate) fn host_call<T: DeserializeOwned>(&self, call: HostCall) -> Result<T, HostError> {

@@ -14,8 +14,10 @@ use super::{Node, Wake};
 use crate::{
     account::{self, Origin},
     blog::website::hosted,
+    home::catch_up::transitions,
     hosting::{
-        HostCall, HostError, HostPairing, NewHost, NodeAddresses, backup_schedule,
+        HostCall, HostError, HostPairing, HostState, HostView, NewHost, NodeAddresses,
+        backup_schedule::Need,
         client::{self, GuestCode, Host, MAX_HOSTS},
         guests::CODE_LIFETIME,
         handles, server,
@@ -105,16 +107,21 @@ impl Hosts<'_> {
             backup,
             handle,
             replace,
+            all_devices,
         }: NewHost<'_>,
     ) -> Result<()> {
         let mut others = self.all()?;
         let code: PairingCode = code.parse()?;
         let handle = handle.map(handles::parse).transpose()?;
         let mut host = Host::new(&code, contacts);
-        if others.iter().any(|one| one.code == host.code) {
+        if others
+            .iter()
+            .any(|one| one.code == host.code && one.is_active())
+        {
             return Err(HostError::AlreadyPaired);
         }
-        others.retain(|one| one.peer != host.peer);
+        // A mirror that was rebuilt, or has removed the user, takes the place of its old entry.
+        let former = Vec::from_iter(others.extract_if(.., |one| one.is_replaced_by(&code)));
         if others.len() >= MAX_HOSTS {
             return Err(HostError::TooMany);
         }
@@ -129,15 +136,26 @@ impl Hosts<'_> {
         let mut request = Request::default();
         request.pair = Some(code.secret);
         request.action = handle
-            .or_else(|| others.iter().find_map(|one| one.response.handle.clone()))
+            .or_else(|| {
+                former
+                    .iter()
+                    .chain(&others)
+                    .find_map(|one| one.response.handle.clone())
+            })
             .map(Action::Handle);
         host.response = self.0.send_to_host(&host, &request).await?;
         host.backup.enabled = backup && host.response.usage.is_some() && !host.response.backups_off;
         self.0.home().write(|writer| {
+            transitions::mirror_added(writer)?;
+            writer.outdate_backups()?;
+            for old in &former {
+                client::update(writer, &old.peer, |_| None)?;
+            }
             for old in &others {
                 client::update(writer, &old.peer, |old| {
                     Some(Host {
                         successor: Some(code.peer.clone()),
+                        all_devices,
                         ..old?
                     })
                 })?;
@@ -190,30 +208,32 @@ impl Hosts<'_> {
         })
     }
 
-    fn is_backup_outdated(self, host: &Host) -> Result<bool> {
-        let reader = self.0.home().store().read()?;
-        Ok(host.keeps_backup(&reader)?
-            && (host.response.backup.is_none()
-                || host.backup.failures > 0
-                || host.backup.summary != backup_schedule::summary(&reader, self.0.account())?))
-    }
-
-    /// Whether the backup on a reachable mirror lacks something.
+    /// Whether the backup on a connected mirror lacks something that it can still get.
     pub fn awaits_backup(self) -> Result<bool> {
-        self.all()?
-            .iter()
-            .filter(|host| host.failure.is_none())
-            .try_fold(false, |found, host| {
-                Ok(found
-                    || self.is_backup_outdated(host)?
-                    || !host.attachments(&self.0.home().store().read()?)?.is_done())
-            })
+        let node: NodeAddresses = self.0.host_call(HostCall::Addresses)?;
+        let is_pending = |host: &HostView| {
+            host.state < HostState::Unreachable
+                && node.connected.contains(&host.id)
+                && host.backup.as_ref().is_some_and(|backup| backup.pending)
+        };
+        Ok(self.0.home().may_sign_unasked()? && self.0.hosting()?.hosts.iter().any(is_pending))
     }
 
-    /// Asks for a new backup on each mirror whose last one lacks something.
-    pub fn refresh_backups(self) -> Result<()> {
+    /// Asks for a full backup now on each mirror that an increment cannot bring up to date. With `outdated`, also
+    /// where the next scheduled one would have more.
+    pub fn refresh_backups(self, outdated: bool) -> Result<()> {
         for host in self.all()? {
-            if self.is_backup_outdated(&host)? {
+            let reader = self.0.home().store().read()?;
+            let is_needed = match host.need(&reader)? {
+                _ if !host.keeps_backup(&reader)? || !host.is_active() => false,
+                Need::Full => true,
+                _ if host.backup.failures > 0 => true,
+                Need::Nothing(chain) | Need::Increment(chain) => {
+                    outdated && host.is_outdated(&reader, &chain)?
+                }
+            };
+            drop(reader);
+            if is_needed {
                 self.0.change_host(&host.peer, |mut host| {
                     host.backup.requests += 1;
                     host
@@ -292,6 +312,7 @@ impl Hosts<'_> {
                 backup,
                 handle: None,
                 replace: false,
+                all_devices: false,
             },
         )
         .await

@@ -6,7 +6,7 @@ use std::{
     cmp::Reverse,
     collections::BTreeSet,
     fs::{self, File},
-    io::{Seek as _, Write as _},
+    io::Write as _,
     path::Path,
     sync::Arc,
     time::{Duration, Instant},
@@ -19,7 +19,7 @@ use ourspace_protocol::{
     grant::Grant,
     host::{
         Blob, PairingCode, Response,
-        backup::{Descriptor, MAX_BACKUPS, PART_BYTES, Query},
+        backup::{Descriptor, LOG_BYTES, MAX_BACKUPS, PART_BYTES, Position, Query},
     },
     time::Millis,
 };
@@ -33,7 +33,11 @@ use crate::{
     home::Home,
     hosting::{self, HostCall, HostError, KeptBackup, NodeAddresses, server::PUBLIC_SERVER},
     reading::read::ReadError,
-    recovery::backup::{Restored, for_mirror},
+    recovery::backup::{
+        Restored,
+        for_mirror::{self, Download},
+        increments::Increments,
+    },
     sync::tor,
 };
 
@@ -83,6 +87,15 @@ struct Found {
     mirror: Mirror,
     descriptor: Descriptor,
     grant: Grant,
+    /// The descriptor of its last increment.
+    last: Option<Descriptor>,
+}
+
+impl Found {
+    /// Its descriptor, with the date and the messages of its last increment.
+    fn summary(&self) -> Descriptor {
+        self.descriptor.clone().extended_by(self.last.as_ref())
+    }
 }
 
 impl MirrorRestore<'_> {
@@ -98,18 +111,15 @@ impl MirrorRestore<'_> {
         let absolute = std::path::absolute(home)?;
         let above = absolute.parent().unwrap_or(home);
         fs::create_dir_all(above)?;
-        let mut file = tempfile::tempfile_in(above)?;
         let folder = tempfile::tempdir()?;
         self.prepare(folder.path(), now)?;
-        let (descriptor, others) = {
+        let (download, others) = {
             let (_running, node) = runner(folder.path())?;
             let (chosen, others) = self.choose(self.search(&node).await?)?;
-            let descriptor = self
-                .download_current(&node, chosen, &mut file, progress)
-                .await?;
-            (descriptor, others)
+            let download = self.download_current(&node, chosen, above, progress);
+            (download.await?, others)
         };
-        let restored = for_mirror::restore(home, file, &descriptor, self.key, self.password, now)?;
+        let restored = for_mirror::restore(home, download, self.key, self.password, now)?;
         tor::restrict(&Home::open(home)?, self.tor_only)?;
         Ok((restored, others))
     }
@@ -145,21 +155,49 @@ impl MirrorRestore<'_> {
         Ok(response.ok_or(HostError::Unreachable)?.data)
     }
 
-    async fn list(&self, node: &Node, mirror: &Mirror) -> Result<Vec<Found>> {
+    /// The descriptors of the account's backups, or of their last increments.
+    async fn descriptors(
+        &self,
+        node: &Node,
+        mirror: &Mirror,
+        increments: bool,
+    ) -> Result<Vec<(Descriptor, Grant)>> {
+        let query = Query {
+            increments,
+            ..Query::default()
+        };
         let all = self
-            .ask(node, mirror, Query::default())
+            .ask(node, mirror, query)
             .await?
             .into_iter()
-            .take(MAX_BACKUPS)
-            .filter_map(|one| Descriptor::verify(&one.0));
+            .take(MAX_BACKUPS);
         Ok(all
-            .filter(|(_, grant)| grant.account == self.key.address())
-            .map(|(descriptor, grant)| Found {
-                mirror: mirror.clone(),
-                descriptor,
-                grant,
+            .filter_map(|one| Descriptor::verify(&one.0))
+            .filter(|(one, grant)| {
+                grant.account == self.key.address() && one.extends.is_some() == increments
             })
             .collect())
+    }
+
+    async fn list(&self, node: &Node, mirror: &Mirror) -> Result<Vec<Found>> {
+        let backups = self.descriptors(node, mirror, false).await?;
+        let increments = match backups.is_empty() {
+            true => Vec::new(),
+            false => self.descriptors(node, mirror, true).await?,
+        };
+        let found = |(descriptor, grant): (Descriptor, Grant)| {
+            let extends_it = |one: &Position| one.backup == descriptor.hash;
+            let last = increments.iter().find(|(one, signer)| {
+                signer.device == grant.device && one.extends.as_ref().is_some_and(extends_it)
+            });
+            Found {
+                mirror: mirror.clone(),
+                last: last.map(|(one, _)| one.clone()),
+                descriptor,
+                grant,
+            }
+        };
+        Ok(backups.into_iter().map(found).collect())
     }
 
     async fn search(&self, node: &Node) -> Result<Vec<Found>> {
@@ -218,23 +256,23 @@ impl MirrorRestore<'_> {
     /// Takes the newest, unless it may be that of a device without the user's history.
     fn choose(&self, mut all: Vec<Found>) -> Result<(Found, Vec<KeptBackup>)> {
         let mut seen = BTreeSet::new();
-        all.sort_by_key(|one| Reverse((one.grant.epoch, one.descriptor.created)));
+        all.sort_by_key(|one| Reverse((one.grant.epoch, one.summary().created)));
         all.retain(|one| seen.insert(one.grant.device));
         let mut list = Vec::from_iter(all.iter().map(|one| KeptBackup {
             device: one.grant.device,
-            created: one.descriptor.created,
+            created: one.summary().created,
             size: one.descriptor.size,
-            messages: one.descriptor.messages,
+            messages: one.summary().messages,
         }));
-        let newest = &all
+        let newest = all
             .first()
             .ok_or(HostError::NoBackup(self.key.address()))?
-            .descriptor;
+            .summary();
         let position = match self.device {
             Some(device) => list.iter().position(|one| one.device == device),
             None => all
                 .iter()
-                .all(|one| newest.covers(&one.descriptor))
+                .all(|one| newest.covers(&one.summary()))
                 .then_some(0),
         };
         let Some(position) = position else {
@@ -244,67 +282,94 @@ impl MirrorRestore<'_> {
         Ok((all.swap_remove(position), list))
     }
 
-    /// Starts again if the device replaces its backup meanwhile, as an open phone does after every change.
+    /// Starts again if the device replaces its backup meanwhile, which also deletes the increments.
     async fn download_current(
         &self,
         node: &Node,
         mut found: Found,
-        file: &mut File,
+        folder: &Path,
         progress: &(dyn Fn(u64, u64) + Sync),
-    ) -> Result<Descriptor> {
-        self.download(node, &found, file, progress).await?;
-        for _ in 0..RESTARTS {
-            if for_mirror::has_hash(file, &found.descriptor)? {
-                break;
+    ) -> Result<Download> {
+        let mut restarts = 0;
+        loop {
+            let file = self.download(node, &found, folder, progress).await?;
+            let log = self.download_increments(node, &found, folder).await?;
+            let mut current = self.list(node, &found.mirror).await?.into_iter();
+            let newer = current.find(|one| {
+                one.grant.device == found.grant.device
+                    && one.descriptor.created > found.descriptor.created
+            });
+            match newer {
+                Some(newer) if restarts < RESTARTS => found = newer,
+                _ => {
+                    let last = found.last.and_then(|one| one.extends);
+                    let count = last.map_or(0, |position| position.number);
+                    return Ok(Download {
+                        increments: Increments::read(
+                            log,
+                            found.grant.device,
+                            &found.descriptor,
+                            count,
+                        )?,
+                        descriptor: found.descriptor,
+                        file,
+                    });
+                }
             }
-            let Some(newer) = self
-                .list(node, &found.mirror)
-                .await?
-                .into_iter()
-                .find(|one| {
-                    one.grant.device == found.grant.device
-                        && one.descriptor.created > found.descriptor.created
-                })
-            else {
-                break;
-            };
-            found = newer;
-            file.set_len(0)?;
-            file.rewind()?;
-            self.download(node, &found, file, progress).await?;
+            restarts += 1;
         }
-        Ok(found.descriptor)
     }
 
     async fn download(
         &self,
         node: &Node,
         found: &Found,
-        file: &mut File,
+        folder: &Path,
         progress: &(dyn Fn(u64, u64) + Sync),
-    ) -> Result<()> {
+    ) -> Result<File> {
+        let mut file = tempfile::tempfile_in(folder)?;
         let size = found.descriptor.size;
         for offset in (0..size).step_by(PART_BYTES as usize) {
             progress(offset, size);
-            let mut part = None;
-            for attempt in 0..ATTEMPTS {
-                sleep(PAUSE * attempt).await;
-                let query = Query {
-                    device: Some(found.grant.device),
-                    offset,
-                };
-                part = self
-                    .ask(node, &found.mirror, query)
-                    .await
-                    .ok()
-                    .and_then(|mut data| data.pop());
-                if part.is_some() {
-                    break;
-                }
-            }
-            file.write_all(&part.ok_or(HostError::Unreachable)?.0)?;
+            file.write_all(&self.part(node, found, offset, false).await?)?;
         }
-        Ok(())
+        Ok(file)
+    }
+
+    /// Downloads the log of increments, which ends with a short part.
+    async fn download_increments(&self, node: &Node, found: &Found, folder: &Path) -> Result<File> {
+        let mut log = tempfile::tempfile_in(folder)?;
+        let limit = found.last.as_ref().map_or(0, |_| LOG_BYTES);
+        for offset in (0..limit).step_by(PART_BYTES as usize) {
+            let part = self.part(node, found, offset, true).await?;
+            log.write_all(&part)?;
+            if (part.len() as u64) < PART_BYTES {
+                break;
+            }
+        }
+        Ok(log)
+    }
+
+    async fn part(
+        &self,
+        node: &Node,
+        found: &Found,
+        offset: u64,
+        increments: bool,
+    ) -> Result<Vec<u8>> {
+        let query = Query {
+            device: Some(found.grant.device),
+            offset,
+            increments,
+        };
+        for attempt in 0..ATTEMPTS {
+            sleep(PAUSE * attempt).await;
+            let data = self.ask(node, &found.mirror, query).await;
+            if let Some(part) = data.ok().and_then(|mut data| data.pop()) {
+                return Ok(part.0);
+            }
+        }
+        Err(HostError::Unreachable)
     }
 }
 

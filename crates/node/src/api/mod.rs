@@ -45,6 +45,7 @@ mod notifications;
 mod numeric_ids;
 mod operator;
 mod options;
+mod own_feed;
 mod payment_notices;
 mod payments;
 mod people;
@@ -113,6 +114,8 @@ pub use ourspace_store::{
     Bookmark, Circle, Cursor, Follow, Hit, KeptFile, Muted, SearchCursor, StoreError, Suggestion,
     Timeline, WebFeed,
 };
+#[doc(hidden)]
+pub use own_feed::{NOT_CAUGHT_UP, Otherwise, OwnFeed};
 pub use payment_notices::NotedPayment;
 pub use podcast::PodcastFiles;
 pub use posts::{Reaction, ReactionError};

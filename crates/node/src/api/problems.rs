@@ -2,7 +2,9 @@
 
 use super::Node;
 pub use crate::account::problems::AccountProblem;
-use crate::{account::problems, home::health::ServiceState, identity::IdentityError};
+use crate::{
+    account::problems, home::health::ServiceState, identity::IdentityError, messages::waiting,
+};
 
 impl Node {
     /// The current problems, the most urgent first.
@@ -16,5 +18,11 @@ impl Node {
             all.push(AccountProblem::ServiceDown);
         }
         Ok(all)
+    }
+
+    /// The names behind [`AccountProblem::WaitingMessages`].
+    #[doc(hidden)]
+    pub fn waiting_senders(&self) -> Result<Vec<String>, IdentityError> {
+        Ok(waiting::senders(self.home(), self.account(), self.now())?)
     }
 }

@@ -67,7 +67,8 @@ impl Node {
         let reader = self.home().store().read()?;
         let Some(host) = client::hosts(&reader)?
             .into_iter()
-            .find(|host| host.peer == peer && !host.leaving && host.failure.is_none())
+            .find(|host| host.peer == peer && !host.leaving)
+            .filter(|host| host.failure.is_none() || host.is_read_only())
         else {
             return Ok(true);
         };
@@ -83,7 +84,7 @@ impl Node {
         }
         .run(all, &mut progress)
         .await;
-        progress.backup = host.response.backup;
+        progress.backup = host.backup.files_changed;
         progress.problem = result.as_ref().err().map(ToString::to_string);
         self.home()
             .store()
@@ -108,8 +109,11 @@ impl Transfer<'_> {
     }
 
     async fn run(&self, mut all: Vec<Attachment>, progress: &mut Progress) -> Result<()> {
-        self.delete_others(all.iter().map(|one| one.id).collect())
-            .await?;
+        let may_write = !self.host.is_read_only();
+        if may_write {
+            self.delete_others(all.iter().map(|one| one.id).collect())
+                .await?;
+        }
         let kept = if all.is_empty() {
             BTreeSet::new()
         } else {
@@ -117,7 +121,9 @@ impl Transfer<'_> {
         };
         let restored = self.restore(&all, &kept).await;
         progress.unrestored = restored.as_ref().ok().copied();
-        all.retain(|one| self.host.response.backup.is_some() && !kept.contains(&one.id));
+        all.retain(|one| {
+            may_write && self.host.response.backup.is_some() && !kept.contains(&one.id)
+        });
         // Once one does not fit, none of the rest does.
         all.sort_by_key(|one| one.id.size);
         progress.skipped = 0;

@@ -1,6 +1,10 @@
 //! On a mirror: applies quotas and sends alerts as the users' feeds and mailboxes change.
 
-use std::{collections::BTreeSet, sync::Arc, time::Duration};
+use std::{
+    collections::BTreeSet,
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 use futures::{StreamExt as _, stream::FuturesUnordered};
 use ourspace_protocol::account::Account;
@@ -12,6 +16,7 @@ use crate::{
         HostCall, HostError, NodeAddresses,
         alert_queue::{self, Queued, Step},
         alerts::Destination,
+        backup_files::Backups,
         feeds, quota, user,
     },
     sync::mirror,
@@ -20,6 +25,8 @@ use crate::{
 const INTERVAL: Duration = Duration::from_secs(1);
 /// How often queued alerts are looked at without a change.
 const RECHECK: Duration = Duration::from_secs(3);
+/// How often the backups of removed users are checked for expiry.
+const SWEEP_INTERVAL: Duration = Duration::from_hours(1);
 /// The feeds of one transaction.
 const BATCH: u32 = 100;
 /// Alerts in flight, so that slow servers hold up no others.
@@ -31,7 +38,13 @@ impl Node {
             .await;
         let mut watcher = self.home().changes().watch_store(INTERVAL);
         let mut sending = FuturesUnordered::new();
+        let mut swept: Option<Instant> = None;
         loop {
+            if swept.is_none_or(|at| at.elapsed() >= SWEEP_INTERVAL) {
+                swept = Some(Instant::now());
+                self.run_job(|node| Backups::expire(node.home(), node.safe_time()))
+                    .await;
+            }
             watcher.retry_if(self.run_job(Self::check_hosted_changes).await.is_none());
             let room = MAX_SENDING - sending.len();
             let due = self.run_job(move |node| node.due_alerts(room)).await;

@@ -152,7 +152,7 @@ impl Node {
         let has_left = host.leaving && new.failure != Some(Refusal::Other)
             || (host.leaving || is_replaced) && repeats >= LEAVE_ATTEMPTS;
         let backoff = |max| Backoff::new(MIN_INTERVAL, max).delay(repeats);
-        let state = new.view(&self.home().store().read()?, own)?.state;
+        let state = new.feed_state(&self.home().store().read()?, own)?;
         if state <= HostState::Undelivered
             && !host.leaving
             && unmirrored::clear(self.home())?
@@ -191,7 +191,7 @@ impl Node {
 
     /// Sends a request, and then the alert rules if the mirror's are outdated.
     async fn send_with_rules(&self, host: &Host, request: &Request) -> Result<Response, HostError> {
-        let mut response = self.send_to_host(host, request).await?;
+        let mut response = self.exchange_with_host(host, request).await?;
         let reader = self.home().store().read()?;
         if response.usage.is_some()
             && response.rules != request.rules
@@ -216,6 +216,14 @@ impl Node {
         fingerprint: [u8; 32],
     ) -> Result<Host, HostError> {
         let failure = match self.send_with_rules(&host, request).await {
+            Ok(Response {
+                refused: Some(refusal),
+                backups_until,
+                ..
+            }) => {
+                host.response.backups_until = backups_until;
+                Some(refusal)
+            }
             Ok(mut response) => {
                 host.guest_codes.retain(|one| !one.is_revoked);
                 return Ok(Host {

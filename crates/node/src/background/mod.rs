@@ -11,6 +11,7 @@ mod host_backups;
 mod hosted;
 mod hosts;
 mod names;
+mod own_feed;
 mod payments;
 mod website;
 
@@ -112,7 +113,9 @@ impl Node {
                 self.home().changes().started().await;
             }
             match check {
-                BackgroundCheck::Friends => self.watch_friends(events.hear()).await,
+                BackgroundCheck::Friends => {
+                    tokio::join!(self.watch_own_feed(), self.watch_friends(events.hear()));
+                }
                 BackgroundCheck::Account => self.watch_account().await,
                 BackgroundCheck::Hosts => self.watch_hosts().await,
                 BackgroundCheck::Drafts => self.watch_drafts().await,
@@ -159,7 +162,9 @@ impl Node {
     async fn watch_friends(self: &Arc<Self>, mut events: Receiver<NodeEvent>) {
         let mut watcher = self.home().changes().watch_store(FRIEND_INTERVAL);
         loop {
-            watcher.retry_if(self.run_job(Self::sync_friends).await.is_none());
+            let node = Arc::clone(self);
+            let synced = run_offloaded(async move { node.sync_friends_online().await });
+            watcher.retry_if(synced.await.is_none());
             tokio::select! {
                 () = watcher.wait() => {}
                 _ = events.recv() => {}

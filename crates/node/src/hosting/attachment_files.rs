@@ -20,7 +20,7 @@ use ourspace_protocol::host::{
 use super::HostError;
 use crate::home::{Home, disk};
 
-pub(super) const FOLDER: &str = "attachments";
+const FOLDER: &str = "attachments";
 /// Caches their number and size, which every request needs. Each listing corrects it.
 const TOTALS: &str = "totals";
 
@@ -33,8 +33,8 @@ struct Listing {
     ids: Arc<[AttachmentId]>,
 }
 
-/// Those of one user.
-pub(super) struct Attachments(PathBuf);
+/// The message attachments that a mirror stores for one user.
+pub(crate) struct Attachments(PathBuf);
 
 impl Attachments {
     pub(super) fn inside(backups: &Path) -> Self {

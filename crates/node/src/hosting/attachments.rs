@@ -74,7 +74,7 @@ pub(crate) fn is_missing(reader: &Reader<'_>, message: &StoredMessage) -> Result
     }
 }
 
-/// The outcome of the last comparison with a mirror. One follows each backup.
+/// The outcome of the last comparison with a mirror. One follows each backup, and each increment with a file.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Progress {
     /// The date of that backup.
@@ -90,7 +90,7 @@ pub(crate) struct Progress {
 }
 
 impl Progress {
-    /// `backup` is the date of the mirror's current one.
+    /// `backup` is the date of the last of those.
     pub(super) fn load(
         reader: &Reader<'_>,
         peer: &str,

@@ -1,21 +1,27 @@
-//! When this device sends a mirror its backup.
+//! What a mirror's backup of this device lacks, and when that is sent.
 
-use ourspace_protocol::{account::Account, time::Millis};
-use ourspace_store::{Reader, StoreError};
+use ourspace_protocol::{
+    host::backup::{LOG_BYTES, MAX_INCREMENTS},
+    time::Millis,
+};
+use ourspace_store::{BackupChain, Reader, StoreError, Unsaved};
 use serde::{Deserialize, Serialize};
 
-use super::BackupCause;
+use super::{BackupCause, client::Host};
 
 const MINUTE: Millis = 60_000;
-/// The browser app is open only briefly.
+/// The limits of the time between scheduled full backups. The browser app is open only briefly.
 const MIN_INTERVAL: Millis = if ourspace_platform::IN_BROWSER {
     MINUTE / 6
 } else {
     10 * MINUTE
 };
 const MAX_INTERVAL: Millis = 24 * 60 * MINUTE;
-/// The average rate of uploads, 7.2 MB an hour. The browser app sends up to 1.2 MB a minute while it is in use.
+/// Their average rate, 7.2 MB an hour. The browser app sends up to 1.2 MB a minute while it is in use.
 const BYTES_PER_MILLISECOND: u64 = if ourspace_platform::IN_BROWSER { 20 } else { 2 };
+/// The least interval and the rate of full backups that have a change which no increment can carry.
+const URGENT_INTERVAL: Millis = 2_000;
+const URGENT_BYTES_PER_MILLISECOND: u64 = 20;
 const FIRST_RETRY: Millis = 5_000;
 
 /// The user's choice for one mirror, and the last attempt.
@@ -27,42 +33,108 @@ pub(crate) struct Schedule {
     pub(crate) is_chosen: bool,
     /// Counts the user's requests that are still open: to send a backup now or, while it is off, to delete them.
     pub(crate) requests: u32,
+    /// The time of the last full backup or failure.
     pub(crate) attempted: Millis,
+    /// The size of the last full backup.
     pub(crate) size: u64,
-    /// The [`summary`] at the last success.
-    pub(crate) summary: String,
+    /// The date of the last backup or increment that the mirror has acknowledged, and its number of messages.
+    #[serde(default)]
+    pub(crate) kept: Option<Millis>,
+    #[serde(default)]
+    pub(crate) messages: u64,
+    /// The date of the last of those that may have changed which files of messages there are.
+    #[serde(default)]
+    pub(crate) files_changed: Option<Millis>,
     pub(crate) failures: u32,
     pub(crate) problem: Option<String>,
     pub(crate) cause: Option<BackupCause>,
 }
 
-/// Differs after most changes that the user would miss. The others wait for the daily backup.
-pub(crate) fn summary(reader: &Reader<'_>, own: Account) -> Result<String, StoreError> {
-    Ok(format!(
-        "{:?} {} {} {}",
-        // A restore holds back the group messages that are newer.
-        crate::sync::replication_status::reached(reader)?,
-        reader.private_summary()?,
-        reader.heads(own)?.epoch(),
-        reader
-            .root(own)?
-            .map(|root| root.cid.to_string())
-            .unwrap_or_default()
-    ))
+/// What a mirror needs in order to have everything.
+pub(crate) enum Need {
+    Nothing(BackupChain),
+    Increment(BackupChain),
+    Full,
+}
+
+impl Host {
+    pub(crate) fn need(&self, reader: &Reader<'_>) -> Result<Need, StoreError> {
+        // A mirror that was wiped, or has come back from a copy, has less than it has acknowledged.
+        let is_kept = self.backup.kept.is_some() && self.backup.kept <= self.response.backup;
+        let chain = reader.backup_chain(&self.peer)?;
+        let Some(chain) = chain.filter(|chain| is_kept && !chain.hash.is_empty()) else {
+            return Ok(Need::Full);
+        };
+        let has_room = self.response.increments.is_some()
+            && chain.increments < MAX_INCREMENTS
+            && u64::from(chain.bytes) < LOG_BYTES / 2;
+        Ok(match reader.unsaved_since(chain.round)? {
+            Unsaved::Nothing => Need::Nothing(chain),
+            Unsaved::Rows if has_room => Need::Increment(chain),
+            Unsaved::Rows | Unsaved::Structure => Need::Full,
+        })
+    }
+
+    /// Whether a full backup should follow at the usual pace, although increments keep it current. It then has the
+    /// newest posts, lacks deleted messages, and restores faster.
+    pub(crate) fn is_outdated(
+        &self,
+        reader: &Reader<'_>,
+        chain: &BackupChain,
+    ) -> Result<bool, StoreError> {
+        Ok(reader.is_backup_outdated(chain)? || chain.increments >= MAX_INCREMENTS / 2)
+    }
+
+    /// How soon a full backup is due.
+    pub(crate) fn urgency(&self, reader: &Reader<'_>, need: &Need) -> Result<Urgency, StoreError> {
+        Ok(match need {
+            Need::Full if self.response.backup.is_none() => Urgency::First,
+            Need::Full if self.response.increments.is_some() => Urgency::Urgent,
+            Need::Full => Urgency::NoIncrements,
+            Need::Nothing(chain) | Need::Increment(chain) if self.is_outdated(reader, chain)? => {
+                Urgency::Usual
+            }
+            Need::Nothing(_) | Need::Increment(_) => Urgency::Daily,
+        })
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Urgency {
+    /// The mirror has no backup of this device.
+    First,
+    /// It lacks a change that no increment can carry.
+    Urgent,
+    /// It lacks a change, and its version keeps no increments.
+    NoIncrements,
+    Usual,
+    Daily,
 }
 
 impl Schedule {
-    /// The time until the next backup. `is_kept` if the mirror has one of this device.
-    pub(crate) fn delay(&self, summary: &str, is_kept: bool, now: Millis) -> Millis {
-        let usual = (self.size / BYTES_PER_MILLISECOND).clamp(MIN_INTERVAL, MAX_INTERVAL);
-        let interval = match self.failures {
+    /// The time until the next full backup.
+    pub(crate) fn delay(&self, urgency: Urgency, now: Millis) -> Millis {
+        let paced = |rate: u64, least| (self.size / rate).clamp(least, MAX_INTERVAL);
+        let interval = match urgency {
             _ if self.requests > 0 => 0,
-            failures @ 1.. => (FIRST_RETRY << (failures - 1).min(16)).min(usual),
-            0 if !is_kept => FIRST_RETRY,
-            0 if self.summary != summary => usual,
-            0 => MAX_INTERVAL,
+            _ if self.failures > 0 => return self.retry_delay(now),
+            Urgency::First => URGENT_INTERVAL,
+            Urgency::Urgent => paced(URGENT_BYTES_PER_MILLISECOND, URGENT_INTERVAL),
+            Urgency::NoIncrements => paced(BYTES_PER_MILLISECOND, URGENT_INTERVAL),
+            Urgency::Usual => paced(BYTES_PER_MILLISECOND, MIN_INTERVAL),
+            Urgency::Daily => MAX_INTERVAL,
         };
         // A clock that was set back makes one due.
+        interval.saturating_sub(self.attempted.abs_diff(now))
+    }
+
+    /// The time until a failed upload is repeated.
+    pub(crate) fn retry_delay(&self, now: Millis) -> Millis {
+        let Some(retries) = self.failures.checked_sub(1) else {
+            return 0;
+        };
+        let usual = (self.size / BYTES_PER_MILLISECOND).clamp(MIN_INTERVAL, MAX_INTERVAL);
+        let interval = (FIRST_RETRY << retries.min(16)).min(usual);
         interval.saturating_sub(self.attempted.abs_diff(now))
     }
 }
@@ -73,18 +145,22 @@ mod tests {
 
     #[test]
     fn larger_and_unchanged_data_is_sent_less_often() {
-        let minutes = |size, summary| {
-            Schedule {
+        let minutes = |size, urgency| {
+            let schedule = Schedule {
                 size,
                 ..Schedule::default()
-            }
-            .delay(summary, true, 0)
-                / MINUTE
+            };
+            schedule.delay(urgency, 0) / MINUTE
         };
+        let sizes = [100_000, 7_200_000, 1 << 30];
         assert_eq!(
-            [100_000, 7_200_000, 1 << 30].map(|size| minutes(size, "new")),
+            sizes.map(|size| minutes(size, Urgency::Usual)),
             [10, 60, 1_440]
         );
-        assert_eq!(minutes(100_000, ""), 1_440);
+        assert_eq!(
+            sizes.map(|size| minutes(size, Urgency::Urgent)),
+            [0, 6, 894]
+        );
+        assert_eq!(minutes(100_000, Urgency::Daily), 1_440);
     }
 }

@@ -51,6 +51,32 @@ pub enum HostCall {
     /// Tells a peer that the mirror subscribes to these accounts, and returns null.
     #[doc(hidden)]
     Offer(String, Vec<Account>),
+    /// Asks the peers within reach for the user's records, and has the node fetch what is new. Returns whether
+    /// one of the witnesses has answered, or null if it has not asked.
+    #[doc(hidden)]
+    OwnRecords(Witnesses),
+}
+
+/// The nodes that would know of a change by another device of the user's.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Witnesses {
+    /// The user's mirrors.
+    pub mirrors: Vec<MirrorAddress>,
+    /// The peer IDs of the other devices.
+    pub devices: Vec<String>,
+    /// Whether to ask only if the node has just started.
+    pub only_at_startup: bool,
+}
+
+/// Where a mirror is, as in [`HostCall::Send`].
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct MirrorAddress {
+    /// Its peer ID.
+    pub peer: String,
+    /// The addresses in its pairing code.
+    pub trusted: Vec<String>,
+    /// Those in its last response.
+    pub reported: Vec<String>,
 }
 
 impl fmt::Debug for HostCall {

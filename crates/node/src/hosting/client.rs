@@ -1,32 +1,27 @@
-//! The mirrors that this device uses: what it asks of them, and whether they have it.
+//! The mirrors that this device uses: what it asks of them, and what they have answered.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    net::SocketAddr,
-};
+use std::collections::BTreeSet;
 
-use ourspace_e2ee::chat::SMALL_FILE;
 use ourspace_protocol::{
     account::Account,
-    feed::model::ItemId,
     hash::sha256,
     host::{Action, MAX_ACCOUNTS, PairingCode, Refusal, Request, Response},
     link::Address,
-    time::{Millis, rfc3339},
     tox::Peer,
 };
-use ourspace_store::{Delivery, MessageBody, Pending, Reader, StoreError, Writer};
+use ourspace_store::{Reader, StoreError, Writer};
 use serde::{Deserialize, Serialize};
 
 use super::{
-    BackupCause, HostBackup, HostState, HostView, alert_rules::Outline, alerts,
-    attachments::Progress, backup_schedule::Schedule, handles,
+    BackupCause, HostState,
+    alert_rules::Outline,
+    alerts,
+    attachments::Progress,
+    backup_schedule::{Need, Schedule},
+    handles,
 };
 use crate::{
-    home::{Home, held::SCHEDULED_DRAFTS},
-    identity::vault,
-    messages::contacts,
-    publishing::mailbox::DEMO_SETTING,
+    home::Home, identity::vault, publishing::mailbox::DEMO_SETTING,
     sync::follows::friends_and_contacts,
 };
 
@@ -52,6 +47,9 @@ pub(crate) struct Host {
     pub(crate) failure: Option<Refusal>,
     /// The peer ID of the mirror to which the user is moving.
     pub(crate) successor: Option<String>,
+    /// Whether leaving it also ends its use by the account's other devices.
+    #[serde(default)]
+    pub(crate) all_devices: bool,
     #[serde(default)]
     pub(crate) backup: Schedule,
     #[serde(default)]
@@ -79,7 +77,11 @@ pub(crate) fn update(
     let key = format!("{HOSTS}{peer}");
     match change(writer.setting(&key)?) {
         Some(host) => writer.put_setting(&key, &host),
-        None => writer.remove_setting(&key),
+        None => {
+            writer.put_backup_chain(peer, None)?;
+            writer.stop_unused_change_log()?;
+            writer.remove_setting(&key)
+        }
     }
 }
 
@@ -104,7 +106,13 @@ pub fn mirror_addresses(home: &Home) -> Result<Vec<String>, StoreError> {
 /// The URL of the user's website on one of their mirrors.
 pub(crate) fn website(reader: &Reader<'_>, own: Account) -> Result<Option<String>, StoreError> {
     let mut all = hosts(reader)?;
-    all.sort_by_key(|host| (host.successor.is_some(), host.response.handle.is_none()));
+    all.sort_by_key(|host| {
+        (
+            host.successor.is_some(),
+            host.response.handle.is_none(),
+            host.failure.is_some(),
+        )
+    });
     Ok(all.iter().find_map(|host| host.website(own)))
 }
 
@@ -120,6 +128,15 @@ pub(crate) fn fingerprint(
     ))
 }
 
+/// The host of a WebSocket address, with the port if that is unusual.
+fn domain(address: &str) -> Option<String> {
+    match Vec::from_iter(address.split('/')).as_slice() {
+        [_, _, host, _, "443", "tls", "ws", ..] => Some((*host).to_owned()),
+        [_, _, host, _, port, "tls", "ws", ..] => Some(format!("{host}:{port}")),
+        _ => None,
+    }
+}
+
 impl Host {
     pub(crate) fn new(code: &PairingCode, contacts: bool) -> Self {
         Self {
@@ -133,6 +150,7 @@ impl Host {
             is_behind: false,
             failure: None,
             successor: None,
+            all_devices: false,
             backup: Schedule::default(),
             guest_codes: Vec::new(),
         }
@@ -143,7 +161,12 @@ impl Host {
         !self.leaving && self.failure != Some(Refusal::NotPaired)
     }
 
-    fn website(&self, own: Account) -> Option<String> {
+    /// Whether its operator has removed the user, whose backups it still has.
+    pub(crate) fn is_read_only(&self) -> bool {
+        self.failure == Some(Refusal::NotPaired) && self.response.backups_until.is_some()
+    }
+
+    pub(super) fn website(&self, own: Account) -> Option<String> {
         let url = handles::website(
             self.response.origin.as_ref()?,
             own,
@@ -158,19 +181,30 @@ impl Host {
 
     /// The host of its WebSocket address, with the port if that is unusual.
     pub(crate) fn name(&self) -> Option<String> {
-        let address = self
-            .response
-            .addresses
-            .iter()
-            .find(|one| one.contains("/tls/ws"))?;
-        match Vec::from_iter(address.split('/')).as_slice() {
-            [_, _, host, _, "443", ..] => Some((*host).to_owned()),
-            [_, _, host, _, port, ..] => Some(format!("{host}:{port}")),
-            _ => None,
-        }
+        self.response.addresses.iter().find_map(|one| domain(one))
     }
 
-    fn ip_addresses(&self) -> impl Iterator<Item = Address> {
+    /// Whether a pairing code is of a mirror that has taken this one's place: its domain name, or its address.
+    pub(crate) fn is_replaced_by(&self, code: &PairingCode) -> bool {
+        let place = |address: &String| Some(address.split_once("/p2p/")?.0.to_owned());
+        let known = Vec::from_iter(self.addresses.iter().chain(&self.response.addresses));
+        let has_name = |name: String| known.iter().any(|one| domain(one).as_ref() == Some(&name));
+        // Two mirrors in different networks may have the same private address.
+        let has_address = |new: &String| {
+            self.failure.is_some()
+                && !new.contains("/p2p-circuit")
+                && known.iter().any(|old| place(old) == place(new))
+        };
+        code.peer == self.peer
+            || code
+                .addresses
+                .iter()
+                .filter_map(|one| domain(one))
+                .any(has_name)
+            || code.addresses.iter().any(has_address)
+    }
+
+    pub(super) fn ip_addresses(&self) -> impl Iterator<Item = Address> {
         self.response
             .addresses
             .iter()
@@ -187,6 +221,7 @@ impl Host {
         let mut request = Request::default();
         request.leave = self.leaving;
         if self.leaving {
+            request.all_devices = self.all_devices;
             request.action = website(reader, own)?
                 .filter(|_| self.successor.is_some())
                 .map(Action::Redirect);
@@ -240,7 +275,7 @@ impl Host {
 
     pub(crate) fn attachments(&self, reader: &Reader<'_>) -> Result<Progress, StoreError> {
         match self.keeps_backup(reader)? {
-            true => Progress::load(reader, &self.peer, self.response.backup),
+            true => Progress::load(reader, &self.peer, self.backup.files_changed),
             false => Ok(Progress::default()),
         }
     }
@@ -274,125 +309,14 @@ impl Host {
         // It may have media that this device lacks.
         let has_all_files =
             successor.response.files >= self.response.files || !reader.lacks_media(own)?;
-        let has_backup = successor.response.backup.is_some()
+        let has_backup = matches!(successor.need(reader)?, Need::Nothing(_))
             && successor.attachments(reader)?.is_done()
             || !successor.backup.enabled
             || !self.keeps_backup(reader)?;
         Ok(has_all_files
             && has_backup
-            && successor.view(reader, own)?.state <= HostState::Undelivered)
+            && successor.feed_state(reader, own)? <= HostState::Undelivered)
     }
-
-    fn backup_view(&self, reader: &Reader<'_>) -> Result<HostBackup, StoreError> {
-        let files = self.attachments(reader)?;
-        let (problem, cause) = match (&self.backup.problem, files.problem) {
-            (None, Some(problem)) => (Some(problem), Some(BackupCause::Interrupted)),
-            (problem, _) => (problem.clone(), self.backup.cause),
-        };
-        Ok(HostBackup {
-            enabled: self.keeps_backup(reader)?,
-            created: self.response.backup.map(rfc3339),
-            pending: self.backup.requests > 0 || files.is_outdated,
-            problem,
-            cause,
-            skipped_files: files.skipped,
-        })
-    }
-
-    /// Compares the last response with the store, so a new post counts before the daemon has seen it.
-    pub(crate) fn view(&self, reader: &Reader<'_>, own: Account) -> Result<HostView, StoreError> {
-        let (request, skipped) = self.request(reader, own)?;
-        let response = &self.response;
-        let media = reader.media(own)?;
-        let lacks_media = response.files < media.files_here || response.used < media.bytes_here;
-        let state = match self.failure {
-            Some(Refusal::Revoked) => HostState::Revoked,
-            Some(Refusal::NotPaired) => HostState::Removed,
-            Some(_) => HostState::Unreachable,
-            None if self.is_behind && !response.has_root => HostState::WrongClock,
-            None if response.over_quota => HostState::OverQuota,
-            None if response.full && !response.has_root => HostState::Full,
-            None if self.answered != fingerprint(reader, own, &request)?
-                || !response.has_root && !request.root.is_empty() =>
-            {
-                HostState::Syncing
-            }
-            None if lacks_media && media.bytes_here > response.quota => HostState::OverQuota,
-            None if response.full => HostState::Full,
-            None if lacks_media => HostState::Syncing,
-            None if has_undelivered(reader, own)? => HostState::Undelivered,
-            None => HostState::Synced,
-        };
-        let direct = self
-            .ip_addresses()
-            .find(|one| one.ip().is_ipv4() && !one.as_str().contains("/p2p-circuit"));
-        let server = direct
-            .zip(response.page_port)
-            .map(|(one, port)| SocketAddr::new(one.ip(), port));
-        Ok(HostView {
-            id: self.peer.clone(),
-            state,
-            contacts: self.contacts,
-            handle: response.handle.clone(),
-            website: self.website(own),
-            app: self.app(),
-            guests: response.guests,
-            removed_files: response.removed,
-            moving: self.successor.is_some(),
-            accounts: request.accounts.len(),
-            skipped,
-            used: response.usage.map_or(response.used, |usage| usage.total()),
-            quota: response.usage.map_or(response.quota, |usage| usage.quota),
-            usage: response.usage,
-            backup: response.usage.and(Some(self.backup_view(reader)?)),
-            page: server
-                .filter(|_| state != HostState::Removed)
-                .map(|at| format!("http://{at}/feeds/{own}/")),
-            addresses: response.addresses.clone(),
-        })
-    }
-}
-
-/// Whether a notice has reached no mailbox, a message or its file cannot arrive through the feed
-/// alone, or a cross-post or a scheduled article is waiting.
-fn has_undelivered(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError> {
-    let private = reader.private()?;
-    let mut recipients = private.outbox_recipients()?;
-    recipients.retain(|peer| *peer != Peer::Account(own));
-    let mutual = contacts::mutual(private, own)?;
-    for peer in recipients {
-        // A stranger does not read the feed before accepting the request.
-        let reads_feed = peer
-            .account()
-            .is_some_and(|account| mutual.contains(&account))
-            || private
-                .contact(peer)?
-                .is_some_and(|contact| contact.confirmed)
-            || private.unread_messages(peer, 0)?.0 > 0;
-        for Pending {
-            message, receipts, ..
-        } in private.pending_messages(peer, None)?
-        {
-            let is_large =
-                matches!(&message.body, MessageBody::File(file) if file.size > SMALL_FILE);
-            if receipts.is_empty()
-                && (message.status == Delivery::Waiting || is_large || !reads_feed)
-            {
-                return Ok(true);
-            }
-        }
-    }
-    let schedule: BTreeMap<ItemId, Millis> = reader.setting(SCHEDULED_DRAFTS)?.unwrap_or_default();
-    Ok(crate::people::friends::outbox::has_unsent(private)?
-        || private.has_unsent_entry()?
-        || private.has_pending_file()?
-        || private.has_pending_copy()?
-        || !private.held_messages()?.is_empty()
-        || !schedule.is_empty()
-        || reader
-            .notice_recipients()?
-            .iter()
-            .any(|(_, is_unsent)| *is_unsent))
 }
 
 /// The choices when pairing with a mirror.
@@ -406,4 +330,6 @@ pub struct NewHost<'a> {
     pub handle: Option<&'a str>,
     /// Whether the others are removed once it has everything. The user then keeps their handle.
     pub replace: bool,
+    /// With `replace`: whether the account's other devices leave them too, which deletes their backups there.
+    pub all_devices: bool,
 }

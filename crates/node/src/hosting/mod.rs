@@ -6,7 +6,7 @@
 //! A mirror-only home has a placeholder account and no keys, and its daemon leaves out the services
 //! that need them. On a user's device, `background::hosts` sends each mirror a signed list of
 //! accounts (`protocol::host`), through `daemon::hosting` and `p2p`, which does not read it.
-//! `feeds` turns the lists into follows, and ordinary mirroring does the rest. `client` compares
+//! `feeds` turns the lists into follows, and ordinary mirroring does the rest. `safety` compares
 //! the response with the store to say whether it is safe to go offline.
 //!
 //! `background::hosted` passes the feeds that change on a mirror to `quota` and `alert_queue`.
@@ -26,8 +26,10 @@ mod error;
 pub(crate) mod feeds;
 pub(crate) mod guests;
 pub(crate) mod handles;
+mod increment_files;
 pub(crate) mod quota;
 pub(crate) mod rendezvous;
+mod safety;
 pub(crate) mod server;
 pub(crate) mod status;
 pub(crate) mod takedown;
@@ -38,12 +40,15 @@ pub(crate) mod web_push;
 pub use alerts::ALERT_TEXT;
 pub use call::{HostCall, NodeAddresses};
 #[doc(hidden)]
+pub use call::{MirrorAddress, Witnesses};
+#[doc(hidden)]
 pub use client::NewHost;
 pub use client::mirror_addresses;
 pub use error::HostError;
 pub use server::{DEFAULT_QUOTA, init};
 pub use view::{
     AlertsView, HostPairing, HostState, HostView, HostedUser, HostingView, MirrorStatus,
+    NotBackedUp,
 };
 #[doc(hidden)]
 pub use view::{BackupCause, Browser, HostBackup, HttpsCheck, HttpsStatus, KeptBackup, PageReport};

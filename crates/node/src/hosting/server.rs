@@ -6,7 +6,7 @@ use ourspace_protocol::{
     account::Account,
     grant::Grant,
     hash::sha256,
-    host::{Action, Blob, Refusal, Request},
+    host::{Action, Blob, Refusal, Request, Response, attachment::Operation},
     time::Millis,
 };
 use ourspace_store::Writer;
@@ -186,6 +186,32 @@ pub(crate) fn handle_backup(
     Ok(data)
 }
 
+/// Answers a user whom the operator has removed. While their backups are kept, they can read the attachments.
+pub(crate) fn answer_removed(
+    home: &Home,
+    request: &Request,
+    grant: &Grant,
+    now: Millis,
+) -> Result<Response, HostError> {
+    let backups = Backups::of(home, grant.account);
+    let removal = backups
+        .removal()
+        .filter(|one| one.epoch <= grant.epoch && now <= grant.expires_at);
+    let removal = removal.ok_or(Refusal::NotPaired)?;
+    let mut response = Response::default();
+    match &request.action {
+        Some(Action::Attachment(read @ (Operation::List { .. } | Operation::Get { .. }))) => {
+            let no_quota = || Err(Refusal::NotPaired.into());
+            response.data = backups.attachments().handle(home, read, no_quota)?;
+        }
+        _ => {
+            response.refused = Some(Refusal::NotPaired);
+            response.backups_until = Some(removal.until);
+        }
+    }
+    Ok(response)
+}
+
 /// Applies a verified request from `peer`, and returns whether anything changed. A refusal changes nothing.
 pub(crate) fn handle(
     home: &Home,
@@ -242,12 +268,17 @@ pub(crate) fn handle(
             _ => {}
         }
         save(home, writer, &user, now)?;
+        let backups = Backups::of(home, account);
+        match user.devices.is_empty() {
+            true => backups.delete()?,
+            false => backups.reinstate()?,
+        }
         Ok(true)
     })
 }
 
-/// Sets a user's quota, or with `None` removes the user and what was kept only for them. Removing a
-/// former user releases their handles.
+/// Sets a user's quota, or with `None` removes the user and the feeds that were kept only for them. Their
+/// backups stay for 30 days. Removing a former user releases their handles.
 pub(crate) fn set_quota(
     home: &Home,
     account: Account,
@@ -267,7 +298,11 @@ pub(crate) fn set_quota(
             Some(quota) => user.quota = quota,
             None => user.devices.clear(),
         }
+        let epoch = writer.heads(account)?.epoch().max(user.epoch);
         save(home, writer, &user, now)?;
+        if quota.is_none() {
+            Backups::of(home, account).retire(epoch, now)?;
+        }
         Ok(writer.reopen_trees()?)
     })
 }
@@ -292,8 +327,7 @@ fn save(home: &Home, writer: &Writer<'_>, user: &User, now: Millis) -> Result<()
         writer.remove_setting(&alert_queue::cursor_key(account))?;
         writer.private().forget_guest_codes(account)?;
         writer.private().remove_hosted_limits(account)?;
-        feeds::update(writer, user, home.account()?, now)?;
-        return Ok(Backups::of(home, account).delete()?);
+        return Ok(feeds::update(writer, user, home.account()?, now)?);
     }
     writer.put_setting(&key(account), user)?;
     feeds::update(writer, user, home.account()?, now)?;

@@ -65,7 +65,8 @@ pub(crate) fn report(
         response.over_quota = is_text_limited(&reader, account)?;
         response.rules = device.rules;
         response.alert_problem = device.alert_problem.map(|(_, cause)| cause);
-        response.backup = backups.created(grant.device);
+        response.devices = user.devices.into_keys().collect();
+        backups.report(grant.device, &mut response);
     }
     response.full = response.over_quota
         || disk::is_full(home.path())

@@ -77,6 +77,7 @@ impl User {
         let is_full =
             request.pair.is_none() && !request.action.as_ref().is_some_and(Action::stands_alone);
         if request.leave && is_full {
+            self.devices.retain(|_, _| !request.all_devices);
             return;
         }
         peer.clone_into(&mut device.peer);

@@ -44,7 +44,12 @@ pub struct HostView {
     pub usage: Option<Usage>,
     /// This device's backup there; null if its version keeps none.
     pub backup: Option<HostBackup>,
-    /// The limit of those bytes.
+    /// What a restore would lack although the state is `synced`, besides disappearing messages, files of messages
+    /// over 16 MiB, and sign-ins.
+    pub not_backed_up: Option<NotBackedUp>,
+    /// The account's other devices that use it; null if its version does not say.
+    pub other_devices: Option<Vec<Account>>,
+    /// The limit of the bytes that count.
     pub quota: u64,
     /// The URL of the user's public page there.
     pub page: Option<String>,
@@ -64,15 +69,41 @@ pub struct HostView {
     pub addresses: Vec<String>,
 }
 
+/// What a mirror does not keep.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum NotBackedUp {
+    /// Messages, drafts and settings: it keeps no backup of this device.
+    Messages,
+    /// Some files of messages, for which it has no room.
+    Files,
+}
+
+impl HostingView {
+    /// The mirror that has the most.
+    #[must_use]
+    pub fn best(&self) -> Option<&HostView> {
+        self.hosts.iter().min_by_key(|host| {
+            let lacks_backup = host.not_backed_up == Some(NotBackedUp::Messages);
+            (host.state, lacks_backup, host.not_backed_up.is_some())
+        })
+    }
+}
+
 /// This device's backup on a mirror.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct HostBackup {
     /// Whether it is kept up to date. It never is while the vault is off.
     pub enabled: bool,
-    /// When it was made (RFC 3339).
+    /// When it was last updated (RFC 3339).
     pub created: Option<String>,
-    /// Whether a requested update is still to come, or files of messages are being copied.
+    /// If the operator has removed the user: until when it can be restored (RFC 3339).
+    pub expires: Option<String>,
+    /// Whether it has everything that it is meant to have.
+    pub current: bool,
+    /// Whether an update is still to come, or files of messages are being copied.
     pub pending: bool,
     /// Why the last attempt failed.
     pub problem: Option<String>,
@@ -256,11 +287,11 @@ pub struct Browser {
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum HostState {
-    /// It has everything.
+    /// It has everything, including a current backup unless `not_backed_up` says otherwise.
     Synced,
-    /// It has the feed, but a reply, friend request or message has not left this device.
+    /// It has the feed, but a reply, friend request or message has not left this device, or the backup has failed.
     Undelivered,
-    /// It is still downloading.
+    /// It is still downloading, or the backup lacks recent changes.
     Syncing,
     /// It lacks media or text that exceeds the user's quota.
     OverQuota,

@@ -55,6 +55,7 @@ pub(crate) mod unmirrored;
 mod uploads;
 pub(crate) mod view;
 mod view_details;
+pub(crate) mod waiting;
 
 pub use call_client::{CallAction, CallClient, CallError, CallFrames, CallState, CallView};
 pub use error::{ChatError, MessageError};

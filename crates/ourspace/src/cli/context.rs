@@ -9,14 +9,17 @@ use std::{
 };
 
 use clap::Args;
-use ourspace_daemon::{adapters::doh_servers, control::Remote, net};
-use ourspace_node::{Home, HomeError, account, api::Node};
-use ourspace_platform::fs::data_dir;
+use ourspace_daemon::{adapters::doh_servers, catch_up, control::Remote, net};
+use ourspace_node::{
+    Home, HomeError, account,
+    api::{NOT_CAUGHT_UP, Node, Otherwise},
+};
+use ourspace_platform::{fs::data_dir, task::block_on};
 use ourspace_protocol::time::{Millis, rfc3339};
 use zeroize::Zeroizing;
 
 use crate::{
-    cli::{output::Output, secret_arg::SecretArg},
+    cli::{launch, output::Output, secret_arg::SecretArg},
     failure::Failure,
 };
 
@@ -125,6 +128,30 @@ impl Context {
             Arc::new(self.open_reader()?),
             self.daemon.clone(),
         )?)
+    }
+
+    /// Fetches the changes of the user's other devices before something is encrypted for friends. Returns a warning
+    /// if they may lack a removal. The command must not hold the write lock.
+    pub(crate) fn catch_up(&self) -> Result<Option<&'static str>, Failure> {
+        let node = self.read_only_node()?;
+        let feed = node.own_feed();
+        let has_caught_up = if launch::link(&self.home).is_none() && feed.has_source()? {
+            drop(node);
+            catch_up::with_temporary_node(&self.home)
+                .inspect_err(|error| tracing::debug!(%error, "could not catch up"))
+                .unwrap_or(false)
+        } else {
+            block_on(feed.catch_up(Otherwise::Send))?
+        };
+        Ok((!has_caught_up).then_some(NOT_CAUGHT_UP))
+    }
+
+    /// The same, but prints the warning.
+    pub(crate) fn catch_up_or_warn(&self) -> Result<(), Failure> {
+        if let Some(warning) = self.catch_up()? {
+            self.output.say(format_args!("warning: {warning}"));
+        }
+        Ok(())
     }
 
     /// Tells a running daemon what the API has changed. Drop the [`Node`] first.

@@ -192,6 +192,9 @@ pub(super) struct NewHost {
     /// Whether to stop using the other mirrors once this one has everything.
     #[serde(default)]
     replace: bool,
+    /// With `replace`: whether the account's other devices leave them too, which deletes their backups there.
+    #[serde(default)]
+    all_devices: bool,
     /// Whether it keeps this device's backup, which the recovery phrase opens. By default it does, unless the other mirrors do not.
     backup: Option<bool>,
 }
@@ -259,6 +262,7 @@ fn add(call: &ApiCall) -> Result<Answer, Problem> {
         contacts,
         handle,
         replace,
+        all_devices,
         backup,
     } = call.object()?;
     block_on(node.hosts().add(
@@ -268,6 +272,7 @@ fn add(call: &ApiCall) -> Result<Answer, Problem> {
             backup: backup.unwrap_or(node.hosts().suggests_backup()?),
             handle: handle.as_deref(),
             replace,
+            all_devices,
         },
     ))?;
     status(call).map(Answer::made)

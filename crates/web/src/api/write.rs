@@ -395,11 +395,12 @@ pub(super) fn publish(call: &ApiCall) -> Result<Answer, Problem> {
         return call.shown(id);
     }
     let Prepared {
-        composer,
+        mut composer,
         draft,
         uploads,
-        warnings,
+        mut warnings,
     } = prepare(call, call.sent()?)?;
+    warnings.extend(composer.catch_up().map(str::to_owned));
     let posted = composer.publish(draft)?;
     uploads.iter().for_each(Upload::forget);
     let item = call.view(call.snapshot()?.author_of(posted.id)?, posted.id)?;

@@ -229,10 +229,17 @@ fn linked(
 /// Publishes the submitted post.
 pub(super) async fn publish(request: PageRequest, body: Multipart) -> Response {
     let form = Form::read(body, request.home().path()).await;
+    let has_caught_up = match &form {
+        Ok(form) if form.given("at").is_none() => {
+            let audience = form.given("audience").map(str::to_owned);
+            request.catch_up(audience, relation(form).ok()).await
+        }
+        _ => true,
+    };
     request
         .answer(move |request| {
             let form = form?;
-            match post(request, &form) {
+            match post(request, &form, has_caught_up) {
                 // With JavaScript, the form keeps its input.
                 Err(error) if !request.swaps => again(request, &form, error),
                 done => done,
@@ -241,7 +248,7 @@ pub(super) async fn publish(request: PageRequest, body: Multipart) -> Response {
         .await
 }
 
-fn post(request: &PageRequest, form: &Form) -> Result<Response, PageError> {
+fn post(request: &PageRequest, form: &Form, has_caught_up: bool) -> Result<Response, PageError> {
     let typed = typed(form);
     let text = &typed.text;
     if text.trim().is_empty() && form.files.is_empty() {
@@ -252,22 +259,10 @@ fn post(request: &PageRequest, form: &Form) -> Result<Response, PageError> {
     }
     let mut composer = composer(request, form)?;
     composer.continue_with(form.thread.clone())?;
-    if form.given("at").is_some() {
-        let card = form.given(CARD).and_then(Card::read).map(|mut card| {
-            card.picture = None;
-            (CARD.to_owned(), card.written())
-        });
-        let files = form.files.iter().map(|(file, alt)| (file, alt.clone()));
-        composer.schedule(
-            Draft {
-                more: card.into_iter().collect(),
-                ..typed
-            },
-            files.collect(),
-            form.time()?,
-        )?;
-        form.done();
-        return Ok(request.lead("/articles"));
+    composer.skip_catching_up();
+    let must_wait = !has_caught_up && composer.is_for_audience() && request.can_wait(form)?;
+    if must_wait || form.given("at").is_some() {
+        return store(request, form, composer, must_wait);
     }
     let mut attachments = Vec::new();
     let mut warning = None;
@@ -295,6 +290,32 @@ fn post(request: &PageRequest, form: &Form) -> Result<Response, PageError> {
     let note = warning.map(|warning| format!("note={}&", warning.number()));
     let note = note.unwrap_or_default();
     Ok(request.lead(&format!("{back}{more}{note}posted={}", posted.id)))
+}
+
+/// Stores a post until its time, or until this device has caught up.
+fn store(
+    request: &PageRequest,
+    form: &Form,
+    composer: Composer<'_>,
+    must_wait: bool,
+) -> Result<Response, PageError> {
+    let card = form.given(CARD).and_then(Card::read).map(|mut card| {
+        card.picture = None;
+        (CARD.to_owned(), card.written())
+    });
+    let draft = Draft {
+        more: card.into_iter().collect(),
+        ..typed(form)
+    };
+    let files = Vec::from_iter(form.files.iter().map(|(file, alt)| (file, alt.clone())));
+    let page = match must_wait {
+        true => composer.hold(draft, files).map(|_| "/held")?,
+        false => composer
+            .schedule(draft, files, form.time()?)
+            .map(|_| "/articles")?,
+    };
+    form.done();
+    Ok(request.lead(page))
 }
 
 fn composer<'r>(request: &'r PageRequest, form: &Form) -> Result<Composer<'r>, PageError> {

@@ -1,8 +1,13 @@
-//! The review of what a restored data directory was about to send.
+//! What waits to be sent: after a restore, or until this device has caught up with the user's others.
+
+use std::sync::{Mutex, PoisonError};
 
 use askama::Template;
 use axum::{Form, response::Response};
-use ourspace_node::api::{HeldError, HeldItem, HeldView};
+use ourspace_node::{
+    api::{Composer, HeldError, HeldItem, HeldView, Otherwise},
+    publishing::compose::Relation,
+};
 use serde::Deserialize;
 
 use super::{
@@ -15,18 +20,63 @@ use super::{
 struct Page {
     shell: Shell,
     held: HeldView,
-    /// The key of the text that explains the pause.
-    pause: Option<&'static str>,
+    /// The text that explains the pause.
+    pause: Option<String>,
 }
 
 impl Page {
+    /// The waiting posts, or the items of a restore.
+    fn items(&self, are_posts: bool) -> Vec<&HeldItem> {
+        let all = self.held.items.iter();
+        all.filter(|one| (one.kind == "post") == are_posts)
+            .collect()
+    }
+
     fn heading(&self, one: &HeldItem) -> String {
         let words = self.shell.words;
         match one.kind {
             "message" => words.x("held-message", &one.to),
             "cross-post" => words.x("held-cross-post", &one.to),
             "payment" => words.x("held-payment", &one.to),
+            "post" => words.t("held-post"),
             _ => words.t("held-article"),
+        }
+    }
+}
+
+impl PageRequest {
+    /// Fetches the changes of the user's other devices, if a post would be encrypted. False if it has to wait.
+    pub(super) async fn catch_up(
+        &self,
+        audience: Option<String>,
+        relation: Option<Relation>,
+    ) -> bool {
+        let step = self.offload(|node| async move {
+            let encrypts =
+                relation.map(|one| node.encrypts_for_audience(audience.as_deref(), &one));
+            match encrypts {
+                Some(Ok(Some(_))) => node.own_feed().catch_up(Otherwise::Hold).await,
+                _ => Ok(true),
+            }
+        });
+        step.await.unwrap_or(false)
+    }
+
+    /// Whether the post in a form can be held. One that is too large is refused once, and sent the second time.
+    pub(super) fn can_wait(&self, form: &super::upload::Form) -> Result<bool, PageError> {
+        static REFUSED: Mutex<Option<String>> = Mutex::new(None);
+        let sizes = form
+            .files
+            .iter()
+            .map(|(file, _)| Some(file.metadata().ok()?.len()));
+        if Composer::can_hold(sizes.flatten().sum()) {
+            return Ok(true);
+        }
+        let this = Some(form.text("once").to_owned());
+        let mut refused = REFUSED.lock().unwrap_or_else(PoisonError::into_inner);
+        match std::mem::replace(&mut *refused, this.clone()) == this {
+            true => Ok(false),
+            false => Err(PageError::known("held-too-large")),
         }
     }
 }
@@ -67,6 +117,12 @@ pub(super) struct Decision {
 }
 
 pub(super) async fn decide(request: PageRequest, Form(sent): Form<Decision>) -> Response {
+    if sent.action == "send" && !crate::ON_DESKTOP {
+        // On a computer, publishing does this by itself.
+        request
+            .catch_up(Some("friends".to_owned()), Some(Relation::Post))
+            .await;
+    }
     request
         .answer(move |request| {
             let held = request.node().held();
@@ -76,7 +132,12 @@ pub(super) async fn decide(request: PageRequest, Form(sent): Form<Decision>) -> 
                 "resume" => held.resume()?,
                 _ => return Err(PageError::absent()),
             }
-            Ok(go("/held"))
+            let left = held.list()?;
+            Ok(go(if left.paused || !left.items.is_empty() {
+                "/held"
+            } else {
+                "/"
+            }))
         })
         .await
 }

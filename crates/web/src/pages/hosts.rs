@@ -26,6 +26,13 @@ struct Page {
 }
 
 impl Page {
+    /// What a move would leave behind, for each mirror that other devices use.
+    fn other_devices(&self) -> Vec<String> {
+        let text =
+            |(_, _, host): &(_, _, HostView)| Explain(self.shell.words).host_other_devices(host);
+        self.hosts.iter().filter_map(text).collect()
+    }
+
     fn backup(&self, host: &HostView) -> Option<Finding> {
         Explain(self.shell.words).host_backup(host)
     }
@@ -38,6 +45,7 @@ pub(super) struct Add {
     #[serde(default)]
     handle: String,
     replace: Option<String>,
+    all_devices: Option<String>,
     backup: Option<String>,
 }
 
@@ -79,7 +87,7 @@ fn render(request: &PageRequest, code: Option<HostPairing>) -> Result<Response, 
     let words = request.words;
     let explain = |host: HostView| {
         (
-            Explain(words).host(host.state),
+            Explain(words).safety(&host),
             Explain(words).host_details(&host),
             host,
         )
@@ -107,6 +115,7 @@ pub(super) async fn add(request: PageRequest, Form(form): Form<Add>) -> Response
                 backup: form.backup.is_some(),
                 handle: Some(form.handle.trim()).filter(|handle| !handle.is_empty()),
                 replace: form.replace.is_some(),
+                all_devices: form.all_devices.is_some(),
             };
             node.hosts().add(&form.code, host).await
         })

@@ -1,21 +1,38 @@
 //! The banners for an account's problems.
 
-use ourspace_node::api::AccountProblem;
+use ourspace_node::{api::AccountProblem, identity::orphaned_posts::left_out};
 
 use super::request::PageRequest;
 
-/// The key of a text, and the page that solves the problem.
-pub(super) type Banner = (&'static str, &'static str);
+/// A text, and the page that solves the problem.
+pub(super) type Banner = (String, &'static str);
 
 impl PageRequest {
     /// Reading works without a device key too, so an error shows no banner.
     pub(super) fn problems(&self) -> Vec<Banner> {
         let problems = self.node().account_problems().unwrap_or_default();
+        let banner = |problem| {
+            let (key, page) = banner(problem)?;
+            Some((self.words.x(key, &self.subjects(problem).join(", ")), page))
+        };
         problems.into_iter().filter_map(banner).collect()
+    }
+
+    /// The people or the folders that a problem's text names.
+    fn subjects(&self, problem: AccountProblem) -> Vec<String> {
+        match problem {
+            AccountProblem::WaitingMessages => self.node().waiting_senders().unwrap_or_default(),
+            AccountProblem::OrphanedPosts => {
+                let folders = left_out(self.home()).into_iter();
+                folders.map(|folder| folder.display().to_string()).collect()
+            }
+            _ => Vec::new(),
+        }
     }
 }
 
-fn banner(problem: AccountProblem) -> Option<Banner> {
+/// The key of a problem's text, and its page.
+fn banner(problem: AccountProblem) -> Option<(&'static str, &'static str)> {
     Some(match problem {
         AccountProblem::Revoked => ("problem-revoked", "/devices"),
         AccountProblem::Expired => ("problem-expired", "/devices"),
@@ -34,6 +51,8 @@ fn banner(problem: AccountProblem) -> Option<Banner> {
         AccountProblem::CopyInUse => ("problem-copy-in-use", "/devices"),
         AccountProblem::ScheduleFailed => ("problem-schedule", "/articles"),
         AccountProblem::HeldItems => ("problem-held", "/held"),
+        AccountProblem::WaitingPosts => ("problem-waiting-posts", "/held"),
+        AccountProblem::WaitingMessages => ("problem-waiting-messages", "/messages"),
         AccountProblem::Damaged => ("problem-damaged", "/settings/recovery"),
         AccountProblem::NoVault => ("problem-no-vault", "/settings/recovery#vault"),
         AccountProblem::VaultLocked => ("problem-vault-locked", "/devices"),

@@ -123,7 +123,7 @@ impl Page {
                 .hosts
                 .iter()
                 .filter_map(|host| host.backup.as_ref())
-                .any(|one| one.created.is_some() && one.problem.is_none()),
+                .any(|one| one.current),
             vault: snapshot.vault()?,
             guardians: snapshot.guardians()?,
             friends: view.people(friends.map(|one| one.account))?,

@@ -132,8 +132,8 @@ pub(super) struct Shell {
 /// What is shown above a page's content.
 #[derive(Clone, Debug)]
 pub(super) struct Banners {
-    /// The account's problems, each as the key of a text and the page that solves it.
-    pub(super) problems: Vec<(&'static str, &'static str)>,
+    /// The account's problems, each with the page that solves it.
+    pub(super) problems: Vec<super::problems::Banner>,
     pub(super) posted: Option<Posted>,
     /// Whether it is safe to turn off the computer.
     pub(super) mirror: Option<Finding>,

@@ -9,7 +9,6 @@ use axum::{
     response::Response,
 };
 use ourspace_node::{
-    account,
     account::encryption::Encryption,
     api::{
         Muted,

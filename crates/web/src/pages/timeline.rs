@@ -242,7 +242,7 @@ fn shell(request: &PageRequest, view: &View<'_>) -> Result<Shell, PageError> {
         shell
             .banners
             .problems
-            .push(("connect-expired", "/settings/connections"));
+            .push((request.words.t("connect-expired"), "/settings/connections"));
     }
     if request.visits {
         request.node().refresh_connections_soon();

@@ -20,13 +20,15 @@ use ourspace_wallet::{
 };
 
 use super::{
-    BackupError, Restored, pipe,
-    restore::{self, restore_with},
+    BackupError, Restored,
+    increments::Increments,
+    pipe,
+    restore::{self, FromMirror, restore_with},
     sources::Sources,
 };
 use crate::{account::phrases, home::Home};
 
-const LINEAGE: &str = "backup.lineage";
+pub(super) const LINEAGE: &str = "backup.lineage";
 
 pub(crate) fn hash(source: impl Read) -> io::Result<Blob> {
     let mut source = BufReader::with_capacity(1 << 16, source);
@@ -39,12 +41,12 @@ pub(crate) fn hash(source: impl Read) -> io::Result<Blob> {
 }
 
 /// Whether a download is the backup that a descriptor names.
-pub(crate) fn has_hash(file: &mut File, descriptor: &Descriptor) -> io::Result<bool> {
+fn has_hash(file: &mut File, descriptor: &Descriptor) -> io::Result<bool> {
     file.rewind()?;
     Ok(hash(file)? == descriptor.hash)
 }
 
-/// Writes one to a file without a name.
+/// Writes a full backup to an anonymous temporary file.
 pub(crate) fn create(
     home: &Home,
     grant: &SignedGrant,
@@ -103,6 +105,7 @@ pub(crate) fn create(
             key,
             lineage,
             messages: home.store().read()?.lasting_messages()?.into(),
+            extends: None,
         },
     ))
 }
@@ -112,25 +115,41 @@ pub(crate) fn check_free(home: &Path) -> Result<(), BackupError> {
     restore::check_free(home).map(drop)
 }
 
-/// Restores one whose descriptor is verified. `password` becomes that of the account key.
+/// A downloaded backup whose descriptor is verified.
+pub(crate) struct Download {
+    pub(crate) file: File,
+    pub(crate) descriptor: Descriptor,
+    pub(crate) increments: Increments,
+}
+
+/// Restores a backup with its increments. `password` becomes that of the account key.
 pub(crate) fn restore(
     home: &Path,
-    mut file: File,
-    descriptor: &Descriptor,
+    Download {
+        mut file,
+        descriptor,
+        increments,
+    }: Download,
     key: &SecretKey,
     password: &str,
     now: Millis,
 ) -> Result<Restored, BackupError> {
-    if !has_hash(&mut file, descriptor).map_err(SealError::Read)? {
+    if !has_hash(&mut file, &descriptor).map_err(SealError::Read)? {
         return Err(BackupError::Archive(
             "it is not what your device signed; if that has just sent a new one, try again"
                 .to_owned(),
         ));
     }
     file.rewind().map_err(SealError::Read)?;
-    restore_with(home, password, Some(key), now, |writer| {
-        let mut archive = GzDecoder::new(writer);
-        for_account::open(&mut file, &mut archive, &descriptor.key, key)?;
-        Ok(archive.try_finish().map_err(SealError::Write)?)
-    })
+    restore_with(
+        home,
+        password,
+        Some(FromMirror { key, increments }),
+        now,
+        |writer| {
+            let mut archive = GzDecoder::new(writer);
+            for_account::open(&mut file, &mut archive, &descriptor.key, key)?;
+            Ok(archive.try_finish().map_err(SealError::Write)?)
+        },
+    )
 }

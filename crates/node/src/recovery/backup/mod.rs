@@ -13,6 +13,7 @@
 
 pub(crate) mod automatic;
 pub(crate) mod for_mirror;
+pub(crate) mod increments;
 mod pipe;
 pub(crate) mod republish;
 mod restore;
@@ -269,6 +270,11 @@ fn note_damage(home: &Home, media: bool) -> Result<(), StoreError> {
         None if media && !verify::kept_within(home, u64::MAX)?.damaged.is_empty() => {
             "file".to_owned()
         }
+        // The damage is gone, or release 0.4.0 has raised a false alarm.
+        None if media && home.store().read()?.setting::<bool>(DAMAGED)?.is_some() => {
+            let cleared = home.store().write(|writer| writer.remove_setting(DAMAGED));
+            return cleared.or(Ok(()));
+        }
         None => return Ok(()),
     };
     let noted = home
@@ -341,4 +347,18 @@ impl<R: io::Read, F: FnMut(u64)> io::Read for Counted<R, F> {
 
 fn sync_folder(folder: &Path) -> Result<(), BackupError> {
     sync_dir(folder).map_err(BackupError::file("sync", folder))
+}
+
+#[cfg(test)]
+mod tests {
+    use ourspace_store::Store;
+
+    use super::EXCLUDED_SETTINGS;
+
+    #[test]
+    fn increments_leave_out_what_a_backup_does() {
+        for name in EXCLUDED_SETTINGS.into_iter().chain(["account.phrases/0x"]) {
+            assert!(Store::is_unlogged_setting(name), "{name}");
+        }
+    }
 }

@@ -23,7 +23,7 @@ use ourspace_wallet::{KeystoreError, device, keystore};
 use super::BackupError;
 use crate::{
     account::{self, draft_grant, sign_grant},
-    home::Home,
+    home::{FORMER_DEVICE_KEY, Home},
     identity::restore_guard::Behind,
 };
 
@@ -94,7 +94,8 @@ fn allow_anew(home: &Home, password: &str, now: Millis) -> Result<bool, BackupEr
     }
     let successor = account::commitment(&home.store().read()?, account)?;
     let device = home.device_path();
-    fs::remove_file(&device).map_err(BackupError::file("remove", &device))?;
+    fs::rename(&device, home.path().join(FORMER_DEVICE_KEY))
+        .map_err(BackupError::file("move", &device))?;
     let device = device::create(&device).map_err(|error| wrong(&error))?;
 
     let draft = draft_grant(account, device.address(), successor, epoch, now);

@@ -11,13 +11,16 @@ use ourspace_platform::{
     at_rest::{Header, Phase},
     fs::{create_private_dir, private_file, rename, rename_locked},
 };
-use ourspace_protocol::{account::Account, time::Millis};
+use ourspace_protocol::{
+    account::Account,
+    time::{Millis, parse_rfc3339, rfc3339},
+};
 use ourspace_store::{Store, StoreError, Writer};
 use ourspace_wallet::{SecretKey, backup as sealed, device, keystore, successor::Successor};
 
 use super::{
     BackupError, Entry, KEY_BYTES, KEYS, MANIFEST_BYTES, MAX_ENTRIES, Manifest, TOKENS, VERSION,
-    pipe, republish, sync_folder,
+    increments::Increments, pipe, republish, sync_folder,
 };
 use crate::{
     account::{self, Place},
@@ -76,11 +79,18 @@ pub fn restore_from(
     })
 }
 
-/// Restores the archive that `decrypt` writes. An `account_key` is added to it, under the password.
+/// What a backup from a mirror needs besides its archive.
+pub(super) struct FromMirror<'k> {
+    /// The account key, which is stored under the password.
+    pub(super) key: &'k SecretKey,
+    pub(super) increments: Increments,
+}
+
+/// Restores the archive that `decrypt` writes.
 pub(super) fn restore_with(
     home: &Path,
     password: &str,
-    account_key: Option<&SecretKey>,
+    from_mirror: Option<FromMirror<'_>>,
     now: Millis,
     decrypt: impl FnOnce(&mut dyn io::Write) -> Result<(), BackupError> + Send,
 ) -> Result<Restored, BackupError> {
@@ -90,7 +100,8 @@ pub(super) fn restore_with(
     fs::create_dir_all(above).map_err(BackupError::file("create", above))?;
     let staging = staging(home, above)?;
     let location = staging.path().join("home");
-    let manifest = pipe::through(decrypt, |reader| unpack(reader, &location))?;
+    let mut manifest = pipe::through(decrypt, |reader| unpack(reader, &location))?;
+    let account_key = from_mirror.as_ref().map(|one| one.key);
     if let Some(key) = account_key {
         keystore::create(&location.join(KEYSTORE), key, password)
             .map_err(|error| BackupError::file("write to", above)(io::Error::other(error)))?;
@@ -110,13 +121,21 @@ pub(super) fn restore_with(
                 .map_err(BackupError::file("write to", above))?;
         }
     }
+    if let Some(FromMirror { key, increments }) = from_mirror {
+        increments.apply(&location, key)?;
+        manifest.created = increments.created().map_or(manifest.created, rfc3339);
+    }
     let restored = check(&location, &manifest)?;
     account::encryption::rewrap(&restored, password)?;
     if account_key.is_some() {
         account::encryption::finish(&restored)?;
     }
     republish::begin(&restored, Some(password), now, true)?;
-    restored.store().write(suspend_tokens)?;
+    let saved = parse_rfc3339(&manifest.created).unwrap_or(now);
+    restored.store().write(|writer| {
+        writer.private().put_last_restore(saved, now)?;
+        suspend_tokens(writer)
+    })?;
     drop(restored);
     sync_all(&location)?;
     move_in(&location, home, staging.path())?;

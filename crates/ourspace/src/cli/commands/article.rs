@@ -192,6 +192,10 @@ fn act(action: &Action, context: &Context) -> Result<(), Failure> {
             );
         }
         Action::Publish(_) => {
+            let post = context.read_only_node()?.snapshot()?.draft(id)?.post;
+            if post.is_some_and(|post| post.is_for_friends()) {
+                context.catch_up_or_warn()?;
+            }
             return output.done(
                 &Posted::new(context.signing_node()?.publish_draft(id)?),
                 &format!("published {id}"),

@@ -94,7 +94,7 @@ pub(crate) fn run(context: &Context) -> Outcome {
         findings.extend(
             view.hosts
                 .iter()
-                .map(|host| Explain::english().host(host.state)),
+                .map(|host| Explain::english().safety(host)),
         );
         findings.extend(
             view.hosts

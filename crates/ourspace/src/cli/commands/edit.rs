@@ -101,6 +101,12 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
             warning: arguments.warning,
             alts: arguments.alts,
         };
+        let node = context.read_only_node()?;
+        let is_encrypted = node.snapshot()?.audience(node.account(), id)?.is_some();
+        drop(node);
+        if is_encrypted {
+            context.catch_up_or_warn()?;
+        }
         let posted = Posted::new(
             context
                 .signing_node()?

@@ -12,6 +12,7 @@ use crate::cli::{context::Context, format::harmless};
 #[command(after_help = "\
 A backup or a copy of your data directory may have messages, cross-posts, scheduled articles and
 payments that you have canceled since. They wait here until you send or discard them.
+So does a friends-only post while this device cannot reach your mirror or your other devices.
 
 Examples:
   ourspace held
@@ -26,7 +27,7 @@ enum Action {
     /// Send an item, or schedule an article again
     #[command(after_help = "Examples:\n  ourspace held send --all")]
     Send(Selection),
-    /// Do not send an item. A message is deleted, and an article stays a draft
+    /// Do not send an item. A message or a post is deleted, and an article stays a draft
     #[command(after_help = "Examples:\n  ourspace held discard --all")]
     Discard(Selection),
     /// Stop waiting for newer posts, if you are sure that this copy lacks none
@@ -45,6 +46,12 @@ struct Selection {
 }
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    if matches!(arguments.action, Some(Action::Send(_))) {
+        let items = context.read_only_node()?.held().list()?.items;
+        if items.iter().any(|one| one.kind == "post") {
+            context.catch_up_or_warn()?;
+        }
+    }
     let node = context.node()?;
     match &arguments.action {
         Some(Action::Send(which)) => node.held().send(which.id.as_deref())?,
@@ -53,10 +60,11 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         None => {}
     }
     let view = node.held().list()?;
-    context.output.answer(
-        &view,
-        lines(&view.items, describe, "nothing is waiting for review"),
-    )?;
+    let mut text = lines(&view.items, describe, "nothing is waiting for review");
+    if view.paused {
+        text += "\nsending is paused until your node has caught up; `ourspace held resume` stops waiting";
+    }
+    context.output.answer(&view, text)?;
     Ok(ExitCode::SUCCESS)
 }
 

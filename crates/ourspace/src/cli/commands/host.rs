@@ -74,7 +74,13 @@ enum Action {
     /// Use a mirror
     Add(Pairing),
     /// Use another mirror, and stop using your current ones once it has everything
-    Move(Pairing),
+    Move {
+        #[command(flatten)]
+        pairing: Pairing,
+        /// Also end the use of the old mirrors by your other devices, which deletes their backups there
+        #[arg(long)]
+        all_devices: bool,
+    },
     /// Change the handle of your website; links with the old one keep working
     Handle {
         /// The new handle
@@ -112,6 +118,9 @@ enum Action {
     Remove {
         /// The mirror's ID, or the user's address or @handle
         id: String,
+        /// Don't prompt
+        #[arg(long)]
+        yes: bool,
     },
     /// On a mirror: print a code that admits one account, within 7 days
     Pair {
@@ -152,8 +161,14 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
     match arguments.action.as_ref().unwrap_or(&Action::Status) {
         Action::Status => {}
-        Action::Add(pairing) => add(&node, pairing, false, context)?,
-        Action::Move(pairing) => add(&node, pairing, true, context)?,
+        Action::Add(pairing) => add(&node, pairing, None, context)?,
+        Action::Move {
+            pairing,
+            all_devices,
+        } => {
+            let all_devices = *all_devices || moves_all_devices(&node, pairing.yes, context)?;
+            add(&node, pairing, Some(all_devices), context)?;
+        }
         Action::Handle { handle, mirror } => {
             block_on(node.hosts().set_handle(mirror.as_deref(), handle))?
         }
@@ -191,8 +206,10 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         Action::Dismiss { report, .. } => node.operator()?.dismiss(*report)?,
         Action::Wait => return show(&wait(&node, context)?, context),
         Action::Contacts { id, switch } => node.set_host_contacts(id, switch == "on")?,
-        Action::Remove { id } if context.is_mirror_only() => node.remove_user(user(&node, id)?)?,
-        Action::Remove { id } => node.remove_host(id)?,
+        Action::Remove { id, yes } if context.is_mirror_only() => {
+            remove_user(&node, id, *yes, context)?
+        }
+        Action::Remove { id, .. } => node.remove_host(id)?,
         Action::Pair { quota } => return show_code(&node.create_host_pairing(*quota)?, context),
         Action::Quota { address, size } => node.set_user_quota(user(&node, address)?, *size)?,
     }
@@ -206,7 +223,61 @@ fn user(node: &Node, text: &str) -> Result<Account, Failure> {
     }
 }
 
-fn add(node: &Node, pairing: &Pairing, replace: bool, context: &Context) -> Result<(), Failure> {
+fn remove_user(node: &Node, id: &str, yes: bool, context: &Context) -> Result<(), Failure> {
+    let account = user(node, id)?;
+    let mut users = node
+        .hosting()?
+        .mirror
+        .into_iter()
+        .flat_map(|mirror| mirror.users);
+    let Some(user) = users.find(|one| one.account == account) else {
+        return Ok(node.remove_user(account)?);
+    };
+    let name = format!("{} {account}", harmless(&user.display_name));
+    if !yes && context.can_ask() {
+        context.output.say(Explain::english().host_removal());
+        if !prompt::yes(&format!("Remove {}?", name.trim()))? {
+            return Err(Failure::refused("nobody was removed"));
+        }
+    }
+    node.remove_user(account)?;
+    if !context.json && user.usage.backups > 0 {
+        context
+            .output
+            .say("Removed. Their backup can be restored for 30 days, and is then deleted.");
+    }
+    Ok(())
+}
+
+/// Names the other devices that use the old mirrors, and asks whether they leave too.
+fn moves_all_devices(node: &Node, yes: bool, context: &Context) -> Result<bool, Failure> {
+    let hosts = node.hosting()?.hosts;
+    let texts = Vec::from_iter(
+        hosts
+            .iter()
+            .filter_map(|host| Explain::english().host_other_devices(host)),
+    );
+    if texts.is_empty() {
+        return Ok(false);
+    }
+    let text = texts.join("\n");
+    if yes || !context.can_ask() {
+        context.output.say(format_args!(
+            "warning: {text} To move the whole account, use `ourspace host move --all-devices`."
+        ));
+        return Ok(false);
+    }
+    context.output.say(text);
+    prompt::yes("Move the whole account, and delete their backups there?")
+}
+
+/// `moving` says whether the other devices leave the old mirrors too; without it, those stay in use.
+fn add(
+    node: &Node,
+    pairing: &Pairing,
+    moving: Option<bool>,
+    context: &Context,
+) -> Result<(), Failure> {
     if !pairing.yes && node.home().is_tor_only()? {
         let warning = Explain::english().host_tor_warning();
         return Err(Failure::refused(format!(
@@ -229,7 +300,8 @@ fn add(node: &Node, pairing: &Pairing, replace: bool, context: &Context) -> Resu
             contacts,
             backup,
             handle: pairing.handle.as_deref(),
-            replace,
+            replace: moving.is_some(),
+            all_devices: moving == Some(true),
         },
     ))?)
 }
@@ -287,27 +359,21 @@ fn wait_for_backups(node: &Node, context: &Context) -> Result<HostingView, Failu
 fn wait(node: &Node, context: &Context) -> Result<HostingView, Failure> {
     if launch::link(&context.home).is_some() {
         node.recheck_hosts()?;
-        node.hosts().refresh_backups()?;
+        node.hosts().refresh_backups(true)?;
         wait_for_backups(node, context)?;
     }
     let mut progress = 0;
     let mut since = Instant::now();
     loop {
         let view = node.hosting()?;
-        let best = view
-            .hosts
-            .iter()
-            .min_by_key(|host| (host.state, failed_backup(host).is_some()));
-        let best = best.ok_or_else(|| Failure::refused(NO_MIRROR))?;
-        let mut finding = Explain::english().host(best.state);
         if view.safe_to_close {
-            let Some(backup) = failed_backup(best) else {
-                return Ok(view);
-            };
-            finding = Explain::english().host_backup(best).unwrap_or(finding);
-            if backup.cause != Some(BackupCause::Interrupted) {
-                return Err(Failure::refused(finding.text));
-            }
+            return Ok(view);
+        }
+        let best = view.best().ok_or_else(|| Failure::refused(NO_MIRROR))?;
+        let finding = Explain::english().safety(best);
+        if failed_backup(best).is_some_and(|one| one.cause != Some(BackupCause::Interrupted)) {
+            let backup = Explain::english().host_backup(best);
+            return Err(Failure::refused(backup.unwrap_or(finding).text));
         }
         launch::link(&context.home).ok_or(HostError::NotRunning)?;
         if std::mem::replace(&mut progress, best.used) != best.used {
@@ -328,9 +394,10 @@ fn failed_backup(host: &HostView) -> Option<&HostBackup> {
 
 fn describe_host(host: &HostView) -> Vec<String> {
     let explain = Explain::english();
-    let mut details = vec![explain.host(host.state).text];
+    let mut details = vec![explain.safety(host).text];
     details.extend(explain.host_details(host));
-    details.extend(explain.host_backup(host).map(|backup| backup.text));
+    let backup = explain.host_backup(host).map(|backup| backup.text);
+    details.extend(backup.filter(|text| !details[0].contains(text)));
     match &host.website {
         Some(url) => details.push(format!("Website: {url}")),
         None => details.extend(

@@ -261,6 +261,16 @@ fn publish(arguments: Arguments, text: String, media: Vec<Ready>, context: &Cont
         ));
     }
     let labels = arguments.labels.resolve(context)?;
+    let reader = context.read_only_node()?;
+    let (related, text) = relate(&reader, relation, text)?;
+    let encrypts = reader.encrypts_for_audience(arguments.audience.as_deref(), &related);
+    drop(reader);
+    let not_caught_up = match encrypts {
+        Ok(Some(is_for_audience)) if arguments.at.is_none() => {
+            context.catch_up()?.filter(|_| is_for_audience)
+        }
+        _ => None,
+    };
     let node = context.signing_node()?;
     let now = node.now();
     let there = match (&relation.like, &relation.repost) {
@@ -268,10 +278,9 @@ fn publish(arguments: Arguments, text: String, media: Vec<Ready>, context: &Cont
         (_, Some(_)) => "already reposted:",
         _ => "already published:",
     };
-    let (relation, text) = relate(&node, relation, text)?;
     let date = date(arguments.date, context)?;
     let mut composer =
-        node.composer(arguments.audience.as_deref(), relation, date.unwrap_or(now))?;
+        node.composer(arguments.audience.as_deref(), related, date.unwrap_or(now))?;
     composer.also(&arguments.also)?;
     if arguments.no_card {
         composer.omit_card();
@@ -316,6 +325,7 @@ fn publish(arguments: Arguments, text: String, media: Vec<Ready>, context: &Cont
     let is_private = composer.is_private();
     let mut posted = Posted::new(composer.publish(draft)?);
     posted.warnings = warnings.into_iter().flatten().collect();
+    posted.warnings.extend(not_caught_up.map(str::to_owned));
     let text = match posted.changed {
         true if is_private => format!(
             "published {} ({})",

@@ -1,0 +1,178 @@
+//! What would be lost if this device vanished now. "Safe to turn off", `host wait`, `doctor`, the timeline and
+//! the recovery checklist only word the [`HostView`] from here.
+
+use std::{collections::BTreeMap, net::SocketAddr};
+
+use ourspace_e2ee::chat::SMALL_FILE;
+use ourspace_protocol::{
+    account::Account,
+    feed::model::ItemId,
+    host::{Refusal, Request},
+    time::{Millis, rfc3339},
+    tox::Peer,
+};
+use ourspace_store::{Delivery, MessageBody, Pending, Reader, StoreError};
+
+use super::{
+    BackupCause, HostBackup, HostState, HostView, NotBackedUp,
+    backup_schedule::Need,
+    client::{Host, fingerprint},
+};
+use crate::{home::held::SCHEDULED_DRAFTS, messages::contacts};
+
+impl Host {
+    /// The state without the backup: of the feed, and of what travels in it.
+    pub(crate) fn feed_state(
+        &self,
+        reader: &Reader<'_>,
+        own: Account,
+    ) -> Result<HostState, StoreError> {
+        self.state_after(&self.request(reader, own)?.0, reader, own)
+    }
+
+    /// Compares the last response with the store, so a new post counts before the daemon has seen it.
+    fn state_after(
+        &self,
+        request: &Request,
+        reader: &Reader<'_>,
+        own: Account,
+    ) -> Result<HostState, StoreError> {
+        let response = &self.response;
+        let media = reader.media(own)?;
+        let lacks_media = response.files < media.files_here || response.used < media.bytes_here;
+        Ok(match self.failure {
+            Some(Refusal::Revoked) => HostState::Revoked,
+            Some(Refusal::NotPaired) => HostState::Removed,
+            Some(_) => HostState::Unreachable,
+            None if self.is_behind && !response.has_root => HostState::WrongClock,
+            None if response.over_quota => HostState::OverQuota,
+            None if response.full && !response.has_root => HostState::Full,
+            None if self.answered != fingerprint(reader, own, request)?
+                || !response.has_root && !request.root.is_empty() =>
+            {
+                HostState::Syncing
+            }
+            None if lacks_media && media.bytes_here > response.quota => HostState::OverQuota,
+            None if response.full => HostState::Full,
+            None if lacks_media => HostState::Syncing,
+            None if has_undelivered(reader, own)? => HostState::Undelivered,
+            None => HostState::Synced,
+        })
+    }
+
+    fn backup_view(&self, reader: &Reader<'_>) -> Result<HostBackup, StoreError> {
+        let is_removed = self.failure == Some(Refusal::NotPaired);
+        let enabled = self.keeps_backup(reader)? && !is_removed;
+        let files = self.attachments(reader)?;
+        let (problem, cause) = match (&self.backup.problem, files.problem) {
+            _ if is_removed => (None, None),
+            (None, Some(problem)) => (Some(problem), Some(BackupCause::Interrupted)),
+            (problem, _) => (problem.clone(), self.backup.cause),
+        };
+        let lacks_changes = enabled && !matches!(self.need(reader)?, Need::Nothing(_));
+        let is_incomplete = lacks_changes || enabled && files.is_outdated;
+        Ok(HostBackup {
+            enabled,
+            created: self.response.backup.filter(|_| !is_removed).map(rfc3339),
+            expires: self
+                .response
+                .backups_until
+                .filter(|_| is_removed)
+                .map(rfc3339),
+            current: enabled && !is_incomplete && problem.is_none(),
+            pending: !is_removed && self.backup.requests > 0 || is_incomplete && problem.is_none(),
+            problem,
+            cause,
+            skipped_files: files.skipped,
+        })
+    }
+
+    pub(crate) fn view(&self, reader: &Reader<'_>, own: Account) -> Result<HostView, StoreError> {
+        let (request, skipped) = self.request(reader, own)?;
+        let response = &self.response;
+        let backup = self.backup_view(reader)?;
+        let has_failed = backup.problem.is_some() && backup.cause != Some(BackupCause::Interrupted);
+        let state = self
+            .state_after(&request, reader, own)?
+            .max(match backup.enabled {
+                true if has_failed => HostState::Undelivered,
+                true if !backup.current => HostState::Syncing,
+                _ => HostState::Synced,
+            });
+        let not_backed_up = match backup.enabled {
+            false => Some(NotBackedUp::Messages),
+            true => (backup.skipped_files > 0).then_some(NotBackedUp::Files),
+        };
+        let direct = self
+            .ip_addresses()
+            .find(|one| one.ip().is_ipv4() && !one.as_str().contains("/p2p-circuit"));
+        let server = direct
+            .zip(response.page_port)
+            .map(|(one, port)| SocketAddr::new(one.ip(), port));
+        Ok(HostView {
+            id: self.peer.clone(),
+            state,
+            contacts: self.contacts,
+            handle: response.handle.clone(),
+            website: self.website(own),
+            app: self.app(),
+            guests: response.guests,
+            removed_files: response.removed,
+            moving: self.successor.is_some(),
+            accounts: request.accounts.len(),
+            skipped,
+            used: response.usage.map_or(response.used, |usage| usage.total()),
+            quota: response.usage.map_or(response.quota, |usage| usage.quota),
+            usage: response.usage,
+            backup: response.usage.and(Some(backup)),
+            not_backed_up,
+            other_devices: Some(response.devices.clone()).filter(|_| response.increments.is_some()),
+            page: server
+                .filter(|_| state != HostState::Removed)
+                .map(|at| format!("http://{at}/feeds/{own}/")),
+            addresses: response.addresses.clone(),
+        })
+    }
+}
+
+/// Whether a notice has reached no mailbox, a message or its file cannot arrive through the feed
+/// alone, or a cross-post or a scheduled article is waiting.
+fn has_undelivered(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError> {
+    let private = reader.private()?;
+    let mut recipients = private.outbox_recipients()?;
+    recipients.retain(|peer| *peer != Peer::Account(own));
+    let mutual = contacts::mutual(private, own)?;
+    for peer in recipients {
+        // A stranger does not read the feed before accepting the request.
+        let reads_feed = peer
+            .account()
+            .is_some_and(|account| mutual.contains(&account))
+            || private
+                .contact(peer)?
+                .is_some_and(|contact| contact.confirmed)
+            || private.unread_messages(peer, 0)?.0 > 0;
+        for Pending {
+            message, receipts, ..
+        } in private.pending_messages(peer, None)?
+        {
+            let is_large =
+                matches!(&message.body, MessageBody::File(file) if file.size > SMALL_FILE);
+            if receipts.is_empty()
+                && (message.status == Delivery::Waiting || is_large || !reads_feed)
+            {
+                return Ok(true);
+            }
+        }
+    }
+    let schedule: BTreeMap<ItemId, Millis> = reader.setting(SCHEDULED_DRAFTS)?.unwrap_or_default();
+    Ok(crate::people::friends::outbox::has_unsent(private)?
+        || private.has_unsent_entry()?
+        || private.has_pending_file()?
+        || private.has_pending_copy()?
+        || !private.held_messages()?.is_empty()
+        || !schedule.is_empty()
+        || reader
+            .notice_recipients()?
+            .iter()
+            .any(|(_, is_unsent)| *is_unsent))
+}
