@@ -37,14 +37,27 @@ assert.equal(await download.failure(), null)
 
 await page.click('.rail summary')
 await follow('Help')
-await page.waitForURL(/help\/backup-and-recovery/)
+await page.waitForURL(/help\/keep-your-account/)
 await inspect(page, 'manual')
+await go('/help')
+assert.deepEqual(await page.locator('h2.section').allTextContents(), ['Guide', 'How-to', 'Reference'])
 
-// Every link into the manual, from the app or from the manual itself, leads to a page and a heading.
-const { count, broken } = await page.evaluate(async () => {
+// Every released page still exists, or redirects to a page and a heading.
+const released = [
+  'getting-started posting blog following finding-people friends messages group-chats feeds other-networks payments names browser-app',
+  'phone devices backup-and-recovery mirror hosting-and-import apps networking tor gittorrent privacy limits troubleshooting',
+].flatMap((names) => names.split(' '))
+for (const name of released) {
+  await go(`/help/${name}`)
+  assert.equal(await page.locator(`.manual ${new URL(page.url()).hash || 'h1'}`).count(), 1, name)
+}
+
+// Every link into the manual, from the app or from the manual itself, leads to a page and a heading, and every image exists.
+const { count, imageCount, broken } = await page.evaluate(async () => {
   const starts = 'help,,settings,invite,search,alerts,bookmarks,moves,messages,people,friends,articles,feeds,network,devices,moving'
   const links = new Set(starts.split(',').map((path) => `${location.origin}/${path}`))
   const pages = new Map()
+  const images = new Set()
   const broken = []
   for (const link of links) {
     const [url, id] = link.split('#')
@@ -53,12 +66,15 @@ const { count, broken } = await page.evaluate(async () => {
       if (!answer.ok) broken.push(url)
       pages.set(url, new DOMParser().parseFromString(await answer.text(), 'text/html'))
       for (const one of pages.get(url).querySelectorAll('.manual a:not([href*="://"]), a[href^="/help"]')) links.add(new URL(one.getAttribute('href'), url).href)
+      for (const one of pages.get(url).querySelectorAll('.manual img')) images.add(new URL(one.getAttribute('src'), url).href)
     }
     if (id && !pages.get(url).getElementById(decodeURIComponent(id))) broken.push(link)
   }
-  return { count: links.size, broken }
+  for (const image of images) if (!(await fetch(image)).ok) broken.push(image)
+  return { count: links.size, imageCount: images.size, broken }
 })
 assert.deepEqual(broken, [])
 assert.ok(count > 100)
+assert.ok(imageCount > 0)
 await browser.close()
 console.log(JSON.stringify({ complaints }))

@@ -1,47 +1,88 @@
 //! The manual, which is built into the program.
 
 use askama::Template;
-use axum::{extract::Path, response::Response};
+use axum::{
+    extract::Path,
+    http::{StatusCode, header::CONTENT_TYPE},
+    response::{IntoResponse as _, Response},
+};
 use ourspace_node::reading::manual;
 
 use super::{
     error::PageError,
-    request::{PageRequest, Shell, html},
+    request::{PageRequest, Shell, go, html},
 };
+use crate::ON_DESKTOP;
+
+/// The name and the Markdown of each page of a part, in reading order.
+type Pages = &'static [(&'static str, &'static str)];
 
 macro_rules! pages {
-    ($($name:literal),*) => {
-        &[$(($name, include_str!(concat!("../../../../docs/", $name, ".md")))),*]
+    ($folder:literal: $($name:literal),*) => {
+        &[$(($name, include_str!(concat!("../../../../docs/", $folder, "/", $name, ".md")))),*]
     };
 }
 
-/// The name and the Markdown of each page, in reading order.
-static PAGES: &[(&str, &str)] = pages![
-    "getting-started",
-    "posting",
-    "blog",
-    "following",
-    "finding-people",
+macro_rules! images {
+    ($($name:literal),*) => {
+        &[$(($name, include_bytes!(concat!("../../../../docs/guide/images/", $name)))),*]
+    };
+}
+
+static GUIDE: Pages = pages!["guide":
+    "start",
+    "post",
     "friends",
     "messages",
-    "group-chats",
-    "feeds",
-    "other-networks",
-    "payments",
-    "names",
-    "browser-app",
     "phone",
-    "devices",
-    "backup-and-recovery",
-    "mirror",
-    "hosting-and-import",
+    "keep-your-account",
+    "who-sees-what",
+    "problems"
+];
+
+static HOW_TO: Pages = pages!["how-to":
+    "install",
+    "upgrade",
+    "start-a-club",
+    "blog",
+    "import",
+    "other-networks",
     "apps",
-    "networking",
+    "payments",
+    "devices",
     "tor",
     "gittorrent",
-    "privacy",
-    "limits",
+    "command-line",
+    "networking",
     "troubleshooting"
+];
+
+static REFERENCE: Pages = pages!["reference": "limits", "security", "api"];
+
+/// The guide's screenshots, by file name. The browser app leaves them out of its download.
+static IMAGES: &[(&str, &[u8])] = images![
+    "begin.jpg",
+    "people.jpg",
+    "phone.jpg",
+    "post.jpg",
+    "thread.jpg",
+    "timeline.jpg"
+];
+
+/// The names of released pages that no longer exist, each with the place of its content.
+const MOVED: &[(&str, &str)] = &[
+    ("getting-started", "start"),
+    ("posting", "post"),
+    ("following", "friends#follow-someone"),
+    ("finding-people", "friends#follow-someone"),
+    ("group-chats", "messages#groups"),
+    ("feeds", "start#lists-feeds-and-bookmarks"),
+    ("names", "blog#use-a-domain-name"),
+    ("browser-app", "phone"),
+    ("backup-and-recovery", "keep-your-account"),
+    ("mirror", "start-a-club"),
+    ("hosting-and-import", "import"),
+    ("privacy", "security"),
 ];
 
 #[derive(Template)]
@@ -52,8 +93,32 @@ struct Page {
     text: Option<String>,
 }
 
+/// The heading and the pages of each part. A page's name is unique across them, because the route
+/// does not name the part.
+fn parts() -> [(&'static str, Pages); 3] {
+    [
+        ("Guide", GUIDE),
+        ("How-to", HOW_TO),
+        ("Reference", REFERENCE),
+    ]
+}
+
 fn source(name: &str) -> Option<&'static str> {
-    PAGES.iter().find(|page| page.0 == name).map(|page| page.1)
+    let mut pages = parts().into_iter().flat_map(|part| part.1);
+    pages.find(|page| page.0 == name).map(|page| page.1)
+}
+
+fn screenshot(name: &str) -> Option<&'static [u8]> {
+    if !ON_DESKTOP {
+        return None;
+    }
+    let image = IMAGES.iter().find(|image| image.0 == name);
+    image.map(|image| image.1)
+}
+
+/// Whether `name` is a page's name or a screenshot's file name.
+fn is_built_in(name: &str) -> bool {
+    source(name).is_some() || screenshot(name).is_some()
 }
 
 fn title(markdown: &str) -> &str {
@@ -65,12 +130,16 @@ fn title(markdown: &str) -> &str {
 }
 
 pub(super) async fn page(request: PageRequest, name: Option<Path<String>>) -> Response {
+    let name = name.map(|Path(name)| name);
+    if let Some((_, place)) = MOVED.iter().find(|page| name.as_deref() == Some(page.0)) {
+        return go(&format!("/help/{place}"));
+    }
     request
         .answer(move |request| {
             let markdown = name
                 .map(|name| source(&name).ok_or_else(PageError::absent))
                 .transpose()?;
-            let text = markdown.map(|text| manual::render(text, &|name| source(name).is_some()));
+            let text = markdown.map(|text| manual::render(text, &is_built_in));
             let title =
                 markdown.map_or_else(|| request.words.t("help"), |text| title(text).to_owned());
             html(&Page {
@@ -83,4 +152,27 @@ pub(super) async fn page(request: PageRequest, name: Option<Path<String>>) -> Re
             })
         })
         .await
+}
+
+pub(super) async fn image(Path(name): Path<String>) -> Response {
+    match screenshot(&name) {
+        Some(bytes) => ([(CONTENT_TYPE, "image/jpeg")], bytes).into_response(),
+        None => StatusCode::NOT_FOUND.into_response(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn names_are_unique_across_parts_and_redirects() {
+        let pages = parts().into_iter().flat_map(|part| part.1);
+        let mut names = BTreeSet::new();
+        for (name, _) in pages.chain(MOVED) {
+            assert!(names.insert(*name), "{name}");
+        }
+    }
 }

@@ -190,6 +190,7 @@ fn desktop_only() -> Router<Arc<AppState>> {
         .merge(authorize::router())
         .route("/articles/paste", post(articles::paste))
         .route("/look", get(demo::enter).post(demo::look))
+        .route("/help/images/{name}", get(help::image))
         .route("/backup", post(backup::backup))
         .route("/settings/password", post(password::change))
         .route("/password-strength", post(password::rate))
