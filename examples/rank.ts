@@ -1,4 +1,4 @@
-// Ranks the timeline by replies and likes, as the feed "Conversations". docs/api.md shows how to generate its types.
+// Ranks the timeline by replies and likes, as the feed "Conversations". docs/reference/api.md shows how to generate its types.
 //
 // OURSPACE_TOKEN=$(ourspace token create rank --write) node rank.ts
 import createClient from "openapi-fetch";

@@ -1,4 +1,4 @@
-"""Answers "pong" to each recent mention that says "ping". docs/api.md shows how to generate its client.
+"""Answers "pong" to each recent mention that says "ping". docs/reference/api.md shows how to generate its client.
 
 OURSPACE_TOKEN=$(ourspace token create bot --write) PYTHONPATH=. python3 examples/reply_bot.py
 """

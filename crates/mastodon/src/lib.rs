@@ -1,4 +1,4 @@
-//! The Mastodon client API, so that Mastodon apps work with a user's node (`docs/apps.md`).
+//! The Mastodon client API, so that Mastodon apps work with a user's node (`docs/how-to/apps.md`).
 //!
 //! `server` authenticates a request and finds its handler in `routes`. Handlers call `node::api`, and
 //! `view` turns the results into Mastodon's `entities`. The web app's cookie is never accepted here.

@@ -1,5 +1,5 @@
-//! Security headers and access control. Each assertion covers a guard from docs/WEB-SAFETY.md and
-//! fails if that guard is removed.
+//! Security headers and access control. Each assertion covers a guard from
+//! docs/development/WEB-SAFETY.md and fails if that guard is removed.
 
 use std::{collections::BTreeSet, fs};
 

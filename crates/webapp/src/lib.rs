@@ -4,7 +4,7 @@
 //! page (iframe) -> service worker -> shell -> worker -> this crate -> WebSocket -> mirror
 //! ```
 //!
-//! The `static` folder has the JavaScript around it. See `docs/browser-app.md`.
+//! The `static` folder has the JavaScript around it. See `docs/guide/phone.md`.
 
 mod daemon;
 mod ffi;

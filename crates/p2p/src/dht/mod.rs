@@ -27,7 +27,7 @@ const QUERY_TIMEOUT: Duration = Duration::from_secs(30);
 /// Timeout for one request, after which the peer is skipped.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 /// Routing table refresh interval. A refresh costs one lookup per bucket. This is enough in a
-/// simulation where half the nodes leave within two hours (docs/SCALE.md).
+/// simulation where half the nodes leave within two hours (docs/development/SCALE.md).
 const REFRESH: Duration = Duration::from_secs(60 * 60);
 /// Republish interval for provider records, which expire after two days.
 const REPROVIDE_INTERVAL: Duration = Duration::from_secs(36 * 60 * 60);
