@@ -1,8 +1,12 @@
 //! The parsers of always-on mirrors and of peer exchange.
 
+use std::io::Cursor;
+
+use ourspace_node::recovery::backup::index_increments;
 use ourspace_protocol::{
+    account::Account,
     host::{
-        MAX_ACCOUNTS, PairingCode, Request, Response,
+        Blob, MAX_ACCOUNTS, PairingCode, Request, Response,
         backup::{DESCRIPTOR_BYTES, Descriptor, Query},
         link::{Claim, LinkCode},
     },
@@ -44,6 +48,16 @@ pub fn host(bytes: &[u8]) {
         let again = serde_json::to_vec(&response).and_then(|json| serde_json::from_slice(&json));
         assert_eq!(again.ok(), Some(response));
     }
+}
+
+/// A mirror's log of increments, in which nothing counts without the device's signature.
+pub fn increments(bytes: &[u8]) {
+    let backup = Blob(vec![1; 32]);
+    let found = index_increments(Cursor::new(bytes), Account([1; 20]), &backup);
+    assert_eq!(
+        found.ok().map(|all| all.len()),
+        bytes.is_empty().then_some(0)
+    );
 }
 
 /// A list of peers, which leads to few and public hosts.

@@ -255,6 +255,10 @@ pub const TARGETS: &[Target] = &[
         run: hosting::host,
     },
     Target {
+        name: "increments",
+        run: hosting::increments,
+    },
+    Target {
         name: "peers",
         run: hosting::peers,
     },

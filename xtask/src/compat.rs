@@ -20,10 +20,11 @@ use crate::{
 };
 
 /// The version and the commit of each release.
-const RELEASES: [(&str, &str); 3] = [
+const RELEASES: [(&str, &str); 4] = [
     ("0.1.0", "1cd73cb"),
     ("0.2.0", "5c7ebe7"),
     ("0.3.0", "ddb4fe2"),
+    ("0.4.0", "d8b7809"),
 ];
 
 /// Where the tests find the released binary.
@@ -35,7 +36,9 @@ const PROGRAMS: [&str; 4] = ["crates/ourspace", "benches", "sim", "fuzz"];
 /// Runs the task.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
     if arguments.len() > RELEASES.len() {
-        bail!("usage: cargo xtask compat [PROGRAM_0.1.0 [PROGRAM_0.2.0 [PROGRAM_0.3.0]]]");
+        bail!(
+            "usage: cargo xtask compat [PROGRAM_0.1.0 [PROGRAM_0.2.0 [PROGRAM_0.3.0 [PROGRAM_0.4.0]]]]"
+        );
     }
     for (at, (version, commit)) in RELEASES.into_iter().enumerate() {
         let cache = run::cache()?.join(format!("release-{commit}"));

@@ -9,7 +9,7 @@ use ourspace_http::{
 };
 use ourspace_node::{
     api::Node,
-    hosting::{ALERT_TEXT, HostCall, HttpsCheck, NodeAddresses},
+    hosting::{ALERT_TEXT, HostCall, HttpsCheck, NodeAddresses, PushResponse},
     sync::connectivity::Connectivity,
 };
 use ourspace_protocol::{
@@ -108,7 +108,11 @@ pub(crate) async fn call(parts: &Parts, call: HostCall) -> Result<Value> {
             .await;
             json!(
                 response
-                    .map(|response| response.status)
+                    .map(|response| PushResponse {
+                        status: response.status,
+                        retry_after: response.retry_after,
+                        text: String::from_utf8_lossy(&response.body).into_owned(),
+                    })
                     .map_err(|error| error.describe())
             )
         }

@@ -9,7 +9,7 @@ use std::{
 
 use ourspace_node::{
     Home, HomeError,
-    account::{self, Place, Unfinished, encryption},
+    account::{self, Place, Unfinished, encryption, retire},
     api::{Node, NodeRunner},
     home::{
         disk::{self, Need},
@@ -107,6 +107,7 @@ impl Launch {
     /// If another node runs there, or the port is taken.
     pub fn new(path: &Path, options: Options) -> Result<Self> {
         options.validate()?;
+        let former_key = retire_if_requested(path)?;
         let opened = open(path)?;
         if options.https.is_some() {
             let is_mirror = opened
@@ -120,7 +121,7 @@ impl Launch {
         }
         let key = match &opened {
             Some((home, _)) => app_key(home, &options)?,
-            None => new_key()?,
+            None => former_key.map_or_else(new_key, Ok)?,
         };
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(2)
@@ -376,6 +377,20 @@ fn open(path: &Path) -> Result<Option<Opened>> {
         Err(error) if error.is_read_only() => Ok(Some((Arc::new(reader), None))),
         Err(error) => Err(error.into()),
     }
+}
+
+/// Moves the data directory away if the user has begun a recovery. Returns its app's key, with which the browser
+/// stays signed in.
+fn retire_if_requested(path: &Path) -> Result<Option<Key>> {
+    if !retire::take_request(path) {
+        return Ok(None);
+    }
+    let home = Home::open_reader(path)?;
+    let key = new_key()?.of(&home)?;
+    if let Err(error) = retire::retire(home) {
+        tracing::error!(%error, "could not begin the recovery");
+    }
+    Ok(Some(key))
 }
 
 /// Whether no CLI setup is pending. An unanswered wallet request from a browser is repeated.

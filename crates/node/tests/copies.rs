@@ -35,6 +35,8 @@ fn both_histories_are_kept_and_a_removal_stands() {
         ada.tick();
         let late = ada.write("friends", "late", &[]);
         assert_eq!(ada.texts(), ["before", "between", "early", "late"]);
+        assert!(!can_open(&bea, &ada, late) && has(&ada, AccountProblem::StaleFriends));
+        ada.confirm_friends(None).unwrap();
         assert!(can_open(&bea, &ada, early) && can_open(&bea, &ada, late));
         assert!(!can_open(&cy, &ada, late) && (is_image || !can_open(&cy, &ada, early)));
         assert_eq!(warnings(ada.home(), ada.now()).unwrap(), [""; 0]);

@@ -255,6 +255,8 @@ fn a_restored_backup_reads_old_posts_and_learns_of_later_removals() {
     restored.fetch(&ada, ada.account());
     restore_guard::is_up_to_date(restored.home()).unwrap();
     restore_guard::note_synced(restored.home()).unwrap();
+    // It has the lost device's key, which may have signed a removal that no peer has.
+    restored.confirm_friends(None).unwrap();
     restored.write("friends", "after the restore", &[]);
     sync(&[&restored, &bea, &cy]);
     let texts = ["old", "from Bea", "after the backup", "after the restore"];

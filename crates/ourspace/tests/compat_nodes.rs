@@ -242,6 +242,36 @@ mod only_0_1 {
     }
 }
 
+/// The checks of the random histories find the faults of release 0.4.0.
+mod only_0_4 {
+    use super::*;
+    use crate::peers_histories::{
+        COPY_AMONG_STALE_PEERS, LOST_WHEN_SAFE, SCHEDULED_POST, Step, play,
+    };
+
+    /// Some of these faults are races, which the release wins about once in six runs.
+    fn shows(steps: &[Step], violation: &str) {
+        let program = env::var_os("OURSPACE_RELEASED").unwrap();
+        let mut found = (0..5).flat_map(|_| play(program.as_ref(), steps).violations);
+        assert!(found.any(|one| one.contains(violation)));
+    }
+
+    #[test]
+    fn a_scheduled_post_reaches_a_removed_friend() {
+        shows(SCHEDULED_POST, "the removed friend 1 reads");
+    }
+
+    #[test]
+    fn a_copy_undoes_a_removal() {
+        shows(COPY_AMONG_STALE_PEERS, "the removed friend 1 reads");
+    }
+
+    #[test]
+    fn what_was_called_safe_is_lost() {
+        shows(LOST_WHEN_SAFE, "the restore lacks");
+    }
+}
+
 /// What an upgrade from release 0.2.0 adds to its friends and messages.
 mod only_0_2 {
     use super::*;

@@ -14,7 +14,7 @@ use crate::{
 };
 
 const ARCHIVES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/releases");
-const RELEASES: [&str; 3] = ["0.1.0", "0.2.0", "0.3.0"];
+const RELEASES: [&str; 4] = ["0.1.0", "0.2.0", "0.3.0", "0.4.0"];
 
 /// A shell with the password of the archives, whose keys cost the full scrypt run.
 fn with_released_password() -> Shell {
@@ -116,7 +116,16 @@ pub(crate) fn check_encrypted_homes(env: &[(&'static str, String)]) {
 }
 
 fn check_home(release: &str, shell: Shell, encryption: &str) {
-    let expected = unpack(&shell, release, "home");
+    let mut expected = unpack(&shell, release, "home");
+    // An unpacked archive is a copy, whose friends wait for the user.
+    for pointer in [
+        "/api/~1friends/0/unconfirmed",
+        "/cli/friend list/0/unconfirmed",
+    ] {
+        if let Some(unconfirmed) = expected.pointer_mut(pointer) {
+            *unconfirmed = true.into();
+        }
+    }
     shell.run(&["encryption", encryption]).ok();
     for (command, released) in entries(&expected["cli"]) {
         let words: Vec<&str> = command.split(' ').collect();

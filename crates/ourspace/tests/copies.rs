@@ -28,6 +28,15 @@ pub(crate) fn copy(from: &Shell) -> Shell {
     to
 }
 
+/// Waits for the lost history with its removal, and then confirms the friends that are left.
+fn merge_and_confirm(ada: &Node, kept: &Node) {
+    until("the lost history", || {
+        reads(ada, &ada.account, "Between") && ada.shell.json(&["held"])["paused"] == false
+    });
+    ada.shell.run(&["friend", "confirm"]).ok();
+    until("the new post", || reads(kept, &ada.account, "Early"));
+}
+
 fn comes_back(is_image: bool) {
     let [mut lost, mut kept, removed] = [(); 3].map(|()| owner::node());
     removed.follow(&lost.account, &lost);
@@ -60,9 +69,7 @@ fn comes_back(is_image: bool) {
     let ada = beside(shell, &kept);
     ada.dial(&removed);
     until("the warning", || has_banner(&ada, "copied or restored"));
-    until("both histories", || {
-        reads(&ada, &ada.account, "Between") && reads(&kept, &ada.account, "Early")
-    });
+    merge_and_confirm(&ada, &kept);
     assert!(!reaches_reader(&ada, &removed, "Late"));
     assert!(is_image || !reads(&removed, &ada.account, "Early"));
     until("the end of the warnings", || {
@@ -110,9 +117,7 @@ fn a_copy_does_not_take_the_word_of_a_removed_friend_alone() {
     assert!(has_banner(&ada, "copied or restored"));
     kept.start();
     ada.dial(&kept);
-    until("both histories", || {
-        reads(&ada, &ada.account, "Between") && reads(&kept, &ada.account, "Early")
-    });
+    merge_and_confirm(&ada, &kept);
     assert!(!reaches_reader(&ada, &removed, "Late") && !reads(&removed, &ada.account, "Early"));
 }
 

@@ -68,13 +68,7 @@ fn backups_and_followed_feeds_count_and_leave_with_the_user() {
     );
     mirror.shell.run(&["host", "remove", &ada.account]).ok();
     assert_eq!(
-        mirror
-            .shell
-            .home()
-            .join("backups")
-            .read_dir()
-            .unwrap()
-            .count(),
+        status(&mirror)["mirror"]["users"].as_array().unwrap().len(),
         0
     );
 }

@@ -15,8 +15,9 @@ use crate::{
     hosting::{close_laptop, code, mirror, mirror_with},
     nodes::Node,
     owner::{node, reads},
+    peers_push::Service,
     support::{Shell, browse, peers},
-    tox::{last, send},
+    tox::{follow_each_other, last, send},
 };
 
 #[test]
@@ -269,4 +270,28 @@ fn two_users_behind_the_firewall_hold_a_group_chat_without_being_online_together
     close_laptop(&mut bea);
     ada.start();
     until("the answer", || last(&ada, &group)["text"] == "Thanks");
+}
+
+#[test]
+fn a_mirror_refuses_a_push_endpoint_on_its_own_loopback() {
+    let mut club = Club::start();
+    let [mut ada, bea] = [(); 2].map(|()| club.node(Club::host));
+    for user in [&ada, &bea] {
+        user.shell
+            .run(&["host", "add", &code(&club.mirror.shell)])
+            .ok();
+    }
+    follow_each_other(&ada, &bea);
+    let host = club.mirror.shell.host.as_ref().unwrap();
+    let service = Service::start(host.command(peers().join("node22/bin/node")), &ada, "201");
+    ada.shell.run(&["host", "wait"]).ok();
+    ada.stop();
+    send(&bea, &ada.account, "Are you there?");
+    bea.shell.run(&["host", "wait"]).ok();
+    service.stays_silent();
+    ada.start();
+    let problem = || ada.shell.json(&["phone", "alerts"])["mirror_problem"].clone();
+    until("the refusal", || problem().is_string());
+    assert!(text(&problem()).contains("private"), "{}", problem());
+    service.stays_silent();
 }

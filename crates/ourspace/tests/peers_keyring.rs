@@ -1,4 +1,4 @@
-//! Encryption at rest, with GNOME Keyring.
+//! Encryption at rest, with GNOME Keyring and KeePassXC.
 
 use std::{fs, net::TcpStream, process::Command};
 
@@ -128,7 +128,9 @@ fn a_wrong_locked_or_hanging_keyring_is_named_and_loses_nothing() {
     assert_opens(&node.shell, Some(PASSWORD));
     keyring.freeze().unwrap();
     assert_locked(&node.shell, "does not answer");
-    fs::remove_file(node.shell.home().join("keys/storage.json")).unwrap();
+    for name in ["keys/storage.json", "keys/storage-copy.json"] {
+        fs::remove_file(node.shell.home().join(name)).unwrap();
+    }
     assert!(
         node.shell
             .run(&["repair"])
@@ -388,4 +390,20 @@ fn the_app_offers_encryption_restarts_for_it_and_asks_for_the_password() {
 fn the_homes_of_all_releases_are_whole_after_encryption() {
     let keyring = Keyring::start().unwrap();
     crate::compat_release::check_encrypted_homes(&keyring.env());
+}
+
+#[test]
+fn keepassxc_asks_once_and_no_password_is_needed() {
+    let keyring = Keyring::keepassxc().unwrap();
+    let shell = encrypted(&keyring);
+    assert_eq!(shell.json(&["encryption"])["keyring"], true);
+    let answered = |key| {
+        std::thread::scope(|scope| {
+            scope.spawn(|| keyring.answer(key).unwrap());
+            read(&shell, None)
+        })
+    };
+    assert!(answered("Escape").refused(1).contains("is locked"));
+    assert!(answered("Return").ok().contains(SECRET));
+    assert_opens(&shell, None);
 }

@@ -22,7 +22,7 @@ use crate::{
     tox::{follow_each_other, last, send},
 };
 
-struct Service {
+pub(crate) struct Service {
     lines: Receiver<String>,
     _server: Server,
 }
@@ -30,10 +30,14 @@ struct Service {
 impl Service {
     /// Starts one that responds with a status, and subscribes a user.
     fn of(user: &Node, status: &str) -> Self {
+        Self::start(Command::new(peers().join("node22/bin/node")), user, status)
+    }
+
+    /// The same with a command that starts Node.js.
+    pub(crate) fn start(mut node: Command, user: &Node, status: &str) -> Self {
         let key = user.shell.json(&["phone", "alerts"])["push_key"].clone();
         let mut server = Server(
-            Command::new(peers().join("node22/bin/node"))
-                .args(["tests/peers/push-service.mjs", text(&key), status])
+            node.args(["tests/peers/push-service.mjs", text(&key), status])
                 .stdout(Stdio::piped())
                 .spawn()
                 .unwrap(),
@@ -68,7 +72,7 @@ impl Service {
         );
     }
 
-    fn stays_silent(&self) {
+    pub(crate) fn stays_silent(&self) {
         assert_eq!(
             self.lines.recv_timeout(Duration::from_secs(5)),
             Err(RecvTimeoutError::Timeout)
@@ -170,4 +174,36 @@ fn four_browsers_get_a_test_alert() {
     ada.shell.run(&["phone", "alerts", "test"]).ok();
     services.iter().for_each(Service::gets_an_alert);
     assert!(replaced.lines.try_recv().is_err());
+}
+
+#[test]
+fn a_refusal_names_the_cause_that_the_service_gives() {
+    let ada = node();
+    let _service = Service::of(&ada, "403");
+    let done = ada.shell.run(&["phone", "alerts", "test"]);
+    assert!(
+        done.refused(1)
+            .contains("status 403: {\"reason\":\"Refused\"}"),
+        "{done:?}"
+    );
+}
+
+/// Whether a mirror calls a service again, within longer than it waits after other failures.
+fn is_called_again(status: &str) -> bool {
+    let mirror = mirror();
+    let [mut ada, bea] = [(); 2].map(|()| user_of(&mirror));
+    follow_each_other(&ada, &bea);
+    let service = leave(&mut ada, &bea, status);
+    send(&bea, &ada.account, "One");
+    service.gets_an_alert();
+    send(&bea, &ada.account, "Two");
+    service.lines.recv_timeout(Duration::from_secs(75)).is_ok()
+}
+
+#[test]
+fn a_mirror_repeats_an_alert_unless_it_is_told_to_wait_or_stop() {
+    thread::scope(|scope| {
+        let runs = ["500", "429", "410"].map(|status| scope.spawn(move || is_called_again(status)));
+        assert_eq!(runs.map(|run| run.join().unwrap()), [true, false, false]);
+    });
 }

@@ -89,7 +89,7 @@ fn released_fields_keep_their_types() {
             .success()
     );
     let current = fields_in(&root.join("../../spec/schemas"));
-    for version in ["0.1.0", "0.2.0", "0.3.0"] {
+    for version in ["0.1.0", "0.2.0", "0.3.0", "0.4.0"] {
         let released = fields_in(&folder.path().join(version));
         assert!(released.contains("item.attachments[].alt: string"));
         assert_eq!(

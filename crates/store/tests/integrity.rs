@@ -120,3 +120,29 @@ fn a_damaged_search_index_is_found() {
     assert!(!lines.is_empty() && lines.len() <= 5, "{lines:?}");
     assert!(lines.iter().any(|line| line.contains("fts5")), "{lines:?}");
 }
+
+#[test]
+fn a_reader_that_has_searched_sees_no_damage_after_the_index_has_changed() {
+    let home = home();
+    let store = Store::open(home.path()).unwrap();
+    let search = Search {
+        query: "post",
+        account: None,
+        from: None,
+        limit: 1,
+    };
+    // Enough commits for the index to merge its segments several times.
+    for n in 0..40 {
+        assert_eq!(store.read().unwrap().search(&search).unwrap().hits.len(), 1);
+        let item = Item::new(ItemId([n; 10]), 1_800_000_000_000, format!("new {n}"));
+        let put = |writer: &ourspace_store::Writer<'_>| {
+            let mut feed = writer.feed(US)?;
+            feed.put_versions(item.id, std::slice::from_ref(&item))
+                .unwrap();
+            Ok::<_, StoreError>(())
+        };
+        store.write(put).unwrap();
+        assert_eq!(store.read().unwrap().integrity().unwrap(), [""; 0], "{n}");
+        store.check().unwrap();
+    }
+}

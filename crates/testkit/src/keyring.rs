@@ -1,4 +1,4 @@
-//! GNOME Keyring, on a session bus of its own.
+//! GNOME Keyring or KeePassXC, on a session bus of its own.
 
 use std::{
     fs,
@@ -15,47 +15,85 @@ use tempfile::TempDir;
 const BUS: &str = r#"<busconfig><type>session</type><listen>ADDRESS</listen><policy context="default">
 <allow send_destination="*"/><allow receive_sender="*"/><allow own="*"/></policy></busconfig>"#;
 const LOGIN: &str = "/org/freedesktop/secrets/collection/login";
+/// An empty KeePassXC database that offers its root group through the Secret Service.
+const DATABASE: &str = "<KeePassFile><Meta><CustomData><Item><Key>FDO_SECRETS_EXPOSED_GROUP</Key>\
+<Value>{01010101-0101-0101-0101-010101010101}</Value></Item></CustomData></Meta>\
+<Root><Group><UUID>AQEBAQEBAQEBAQEBAQEBAQ==</UUID><Name>Root</Name></Group></Root></KeePassFile>";
 
 /// An empty, unlocked keyring. Dropping it ends its processes.
 #[derive(Debug)]
 pub struct Keyring {
     folder: TempDir,
     children: Vec<Child>,
+    /// The X display of its prompts, if it has one.
+    display: String,
 }
 
 /// Methods fail if a program is missing, or fails.
 impl Keyring {
-    /// Starts the bus and the daemon.
+    /// Starts GNOME Keyring.
     pub fn start() -> Result<Self> {
+        let daemon = "gnome-keyring-daemon --foreground --unlock --components=secrets";
+        Self::with_bus()?.serve(daemon, "login password", LOGIN)
+    }
+
+    /// Starts KeePassXC with its default settings, but for the Secret Service, which is on.
+    pub fn keepassxc() -> Result<Self> {
+        let mut keyring = Self::with_bus()?;
+        let number = keyring.first_line("Xvfb -displayfd 1 -nolisten tcp -nolock")?;
+        keyring.display = format!(":{}", number.trim());
+        let folder = keyring.folder.path();
+        fs::write(folder.join("db.xml"), DATABASE)?;
+        fs::write(folder.join("settings"), "[FdoSecrets]\nEnabled=true\n")?;
+        keyring.run("keepassxc-cli import -p -t 100 db.xml db.kdbx", "pw\npw\n")?;
+        let daemon = "keepassxc --config settings --pw-stdin db.kdbx";
+        keyring.serve(daemon, "pw\n", "/collection/db")
+    }
+
+    /// Waits for KeePassXC's question whether a program may read an entry, and presses a key.
+    pub fn answer(&self, key: &str) -> Result<()> {
+        let find = "timeout 60 xdotool search --sync --onlyvisible --name Access.Request";
+        self.run(&format!("{find} windowfocus --sync key {key}"), "")
+            .map(drop)
+    }
+
+    fn with_bus() -> Result<Self> {
         let mut keyring = Self {
             folder: TempDir::new()?,
             children: Vec::new(),
+            display: String::new(),
         };
         fs::write(
             keyring.folder.path().join("bus.conf"),
             BUS.replace("ADDRESS", &keyring.address()),
         )?;
-        let mut bus = keyring
-            .command("dbus-daemon --config-file=bus.conf --print-address", "")?
-            .stdout(Stdio::piped())
-            .spawn()?;
-        let output = bus.stdout.take();
-        keyring.children.push(bus);
-        BufReader::new(output.context("no output")?).read_line(&mut String::new())?;
-        let daemon = "gnome-keyring-daemon --foreground --unlock --components=secrets";
-        keyring
-            .children
-            .push(keyring.command(daemon, "login password")?.spawn()?);
+        keyring.first_line("dbus-daemon --config-file=bus.conf --print-address")?;
+        Ok(keyring)
+    }
+
+    /// Starts a server, and returns what it prints when it is ready.
+    fn first_line(&mut self, line: &str) -> Result<String> {
+        let mut server = self.command(line, "")?.stdout(Stdio::piped()).spawn()?;
+        let output = server.stdout.take();
+        self.children.push(server);
+        let mut first = String::new();
+        BufReader::new(output.context("no output")?).read_line(&mut first)?;
+        Ok(first)
+    }
+
+    /// Starts a daemon, and waits until its default collection is open.
+    fn serve(mut self, daemon: &str, password: &str, collection: &str) -> Result<Self> {
+        self.children.push(self.command(daemon, password)?.spawn()?);
         for _ in 0..1_000 {
-            if keyring
+            if self
                 .call("ReadAlias string:default")
-                .is_ok_and(|reply| reply.contains(LOGIN))
+                .is_ok_and(|reply| reply.contains(collection))
             {
-                return Ok(keyring);
+                return Ok(self);
             }
             thread::sleep(Duration::from_millis(20));
         }
-        bail!("gnome-keyring-daemon did not start")
+        bail!("{daemon} did not start")
     }
 
     /// The variables that make OurSpace use it.
@@ -111,6 +149,7 @@ impl Keyring {
             .env_clear()
             .envs(self.env())
             .envs([("HOME", folder), ("XDG_RUNTIME_DIR", folder)])
+            .env("DISPLAY", &self.display)
             .stdin(file.reopen()?)
             .stdout(Stdio::null())
             .stderr(Stdio::null());

@@ -98,6 +98,9 @@ const FULL: &[Package] = &[
     program("gpodder", "3.11", "gpo"),
     program("hugo", "0.111", "hugo"),
     program("jekyll", "4.3", "jekyll"),
+    program("keepassxc", "2.7", "keepassxc"),
+    program("xdotool", "3", "xdotool"),
+    program("xvfb", "21", "Xvfb"),
     program("systemd", "247", "systemctl"),
     program("xz-utils", "5", "xz"),
 ];

@@ -6,6 +6,7 @@
 mod cycles;
 mod docs;
 mod edges;
+mod flags;
 mod frontends;
 mod length;
 mod manifests;
@@ -59,6 +60,7 @@ fn complaints() -> Result<Complaints> {
     all.extend(docs::check(&tree));
     all.extend(tests_linked::check(&tree.texts));
     all.extend(cycles::check(&tree));
+    all.extend(flags::check(&tree.sources));
     for source in &tree.sources {
         all.extend(length::check(source));
         all.extend(shape::check(source));

@@ -12,14 +12,15 @@ use axum::{
     http::Request,
 };
 use instant_acme::{
-    Account, AuthorizationStatus, BodyWrapper, BytesResponse, ChallengeType, Error, HttpClient,
-    Identifier, LetsEncrypt, NewAccount, NewOrder, Order, OrderStatus, RetryPolicy,
+    Account, AuthorizationStatus, BodyWrapper, BytesResponse, CertificateIdentifier, ChallengeType,
+    Error, HttpClient, Identifier, LetsEncrypt, NewAccount, NewOrder, Order, OrderStatus,
+    RetryPolicy,
 };
 use ourspace_http::client::Client;
 use ourspace_platform::{at_rest, fs::create_private_dir};
-use ourspace_protocol::{backoff::Backoff, hash::sha256, seams::BoxFuture};
+use ourspace_protocol::{backoff::Backoff, hash::sha256, seams::BoxFuture, time::Millis};
 use rcgen::{CertificateParams, CustomExtension, DistinguishedName, KeyPair};
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 use tokio_rustls::rustls::{
     crypto::ring::sign::any_ecdsa_type, pki_types::PrivateKeyDer, sign::CertifiedKey,
 };
@@ -32,6 +33,10 @@ const UNREACHABLE: Backoff = Backoff::new(Duration::from_secs(5), HOUR);
 /// Let's Encrypt allows five failed validations an hour.
 const REFUSED: Backoff = Backoff::new(Duration::from_mins(2), HOUR);
 const RATE_LIMITED: Backoff = Backoff::new(HOUR, Duration::from_hours(24));
+/// How often the authority is asked when to renew, unless it names another interval.
+const INQUIRY_INTERVAL: Duration = Duration::from_hours(6);
+/// Let's Encrypt's message to a paused name has over 400, with a link at its end.
+const MAX_DETAIL_CHARS: usize = 2_000;
 const POLLING: RetryPolicy = RetryPolicy::new().timeout(Duration::from_secs(90));
 
 struct Http(Client);
@@ -98,7 +103,15 @@ impl<'a> Acme<'a> {
 
     pub(super) async fn run(&self, client: &Client) {
         let mut failures = 0;
+        let mut next_inquiry = Instant::now();
         loop {
+            if next_inquiry <= Instant::now() {
+                let interval = self.ask_when_to_renew(client).await;
+                let interval = interval
+                    .inspect_err(|error| tracing::debug!(%error, "no renewal information"))
+                    .unwrap_or(INQUIRY_INTERVAL);
+                next_inquiry = Instant::now() + interval.clamp(HOUR, 24 * HOUR);
+            }
             let due = self
                 .certificates
                 .lock()
@@ -111,7 +124,9 @@ impl<'a> Acme<'a> {
                 sleep(Duration::from_millis(wait).min(HOUR)).await;
                 continue;
             }
-            let (backoff, error) = match self.order(client).await {
+            // Naming the old certificate exempts a renewal from rate limits, but may be refused.
+            let replaces = self.suggested_for_renewal().filter(|_| failures == 0);
+            let (backoff, error) = match self.order(client, replaces).await {
                 Ok(certificate) => {
                     let is_due = certificate.renewal_time() < now();
                     self.certificates.update(Ok(certificate));
@@ -131,6 +146,30 @@ impl<'a> Acme<'a> {
             sleep(backoff.delay(failures)).await;
             failures += 1;
         }
+    }
+
+    fn suggested_for_renewal(&self) -> Option<CertificateIdentifier<'static>> {
+        let current = self.certificates.lock();
+        let certificate = current.certificate.as_ref()?;
+        certificate.suggested_renewal.and(certificate.identifier())
+    }
+
+    /// Fetches the renewal window (RFC 9773), which the authority moves forward when it revokes a certificate.
+    /// Returns when to ask again.
+    async fn ask_when_to_renew(&self, client: &Client) -> Result<Duration> {
+        let id = (self.certificates.lock().certificate.as_ref()).and_then(Certificate::identifier);
+        let id = id.context("there is no certificate")?;
+        let (info, interval) = self.account(client).await?.renewal_info(&id).await?;
+        let [start, end] = [info.suggested_window.start, info.suggested_window.end]
+            .map(|time| Millis::try_from(time.unix_timestamp()).unwrap_or(0) * 1000);
+        // Servers spread their renewals over the window.
+        let [a, b, c, d, ..] = sha256(id.serial.as_bytes());
+        let offset =
+            Millis::from(u32::from_be_bytes([a, b, c, d])) % end.saturating_sub(start).max(1);
+        if let Some(certificate) = &mut self.certificates.lock().certificate {
+            certificate.suggested_renewal = Some(start + offset);
+        }
+        Ok(interval)
     }
 
     fn explain(&self, error: anyhow::Error) -> (Backoff, anyhow::Error) {
@@ -155,7 +194,7 @@ impl<'a> Acme<'a> {
             .iter()
             .flat_map(|text| text.chars())
             .filter(|c| !c.is_control())
-            .take(400)
+            .take(MAX_DETAIL_CHARS)
             .collect();
         match problem
             .r#type
@@ -198,12 +237,17 @@ impl<'a> Acme<'a> {
         Ok(account)
     }
 
-    async fn order(&self, client: &Client) -> Result<Certificate> {
-        let mut order = self
-            .account(client)
-            .await?
-            .new_order(&NewOrder::new(&[Identifier::Dns(self.domain.to_owned())]))
-            .await?;
+    async fn order(
+        &self,
+        client: &Client,
+        replaces: Option<CertificateIdentifier<'_>>,
+    ) -> Result<Certificate> {
+        let names = [Identifier::Dns(self.domain.to_owned())];
+        let mut request = NewOrder::new(&names);
+        if let Some(old) = replaces {
+            request = request.replaces(old);
+        }
+        let mut order = self.account(client).await?.new_order(&request).await?;
         self.authorize(&mut order).await?;
         let key = KeyPair::generate()?;
         order

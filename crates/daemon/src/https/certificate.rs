@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use anyhow::{Context as _, anyhow};
+use instant_acme::CertificateIdentifier;
 use ourspace_protocol::time::Millis;
 use tokio_rustls::rustls::{
     client::verify_server_name,
@@ -22,6 +23,8 @@ pub(super) struct Certificate {
     key: Arc<CertifiedKey>,
     starts: Millis,
     pub(super) expires: Millis,
+    /// When its authority wants it renewed (RFC 9773).
+    pub(super) suggested_renewal: Option<Millis>,
 }
 
 impl Certificate {
@@ -53,12 +56,20 @@ impl Certificate {
             key: Arc::new(key),
             starts,
             expires,
+            suggested_renewal: None,
         })
     }
 
-    /// When a third of its lifetime is left.
+    /// When a third of its lifetime is left, unless its authority suggests an earlier time.
     pub(super) fn renewal_time(&self) -> Millis {
-        self.expires - self.expires.saturating_sub(self.starts) / 3
+        let by_date = self.expires - self.expires.saturating_sub(self.starts) / 3;
+        by_date.min(self.suggested_renewal.unwrap_or(by_date))
+    }
+
+    /// How its authority knows it.
+    pub(super) fn identifier(&self) -> Option<CertificateIdentifier<'static>> {
+        let leaf = self.key.end_entity_cert().ok()?;
+        Some(CertificateIdentifier::try_from(leaf).ok()?.into_owned())
     }
 }
 

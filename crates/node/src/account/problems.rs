@@ -94,7 +94,7 @@ pub enum AccountProblem {
 }
 
 /// The problems that the data directory shows, the most urgent first. A device without a grant has none.
-pub(crate) fn of(home: &Home, now: Millis) -> Result<Vec<AccountProblem>, IdentityError> {
+pub fn of(home: &Home, now: Millis) -> Result<Vec<AccountProblem>, IdentityError> {
     let own = home.account()?;
     let Some(grant) = grant_of(home, own, device_key_of(home)?.address())? else {
         return Ok(Vec::new());

@@ -1,10 +1,15 @@
 //! Phone access, browser logins and the account password.
 
+use std::path::PathBuf;
+
 use ourspace_protocol::time::rfc3339;
-use ourspace_wallet::{SecretKey, keystore, strength::Strength};
+use ourspace_wallet::{Mnemonic, SecretKey, keystore, strength::Strength};
 
 use super::node::Node;
-use crate::account::encryption;
+use crate::account::{
+    encryption,
+    retire::{self, RetireError},
+};
 use crate::{
     account::access::{
         AccessError, Browser, Channel, LoginView, PAIRING_LIFETIME, Pairing, PhoneView,
@@ -173,7 +178,7 @@ impl Node {
 
     /// Encrypts the account key with a new password, and signs out the browsers that signed in with
     /// the old one. Existing backups keep the old password. On an encrypted device without the account
-    /// key, it changes the password of the data directory.
+    /// key, it changes the password of the data directory. The recovery phrase can stand in for `old`.
     ///
     /// # Errors
     /// [`AccessError`]; the old password then stays.
@@ -190,7 +195,11 @@ impl Node {
             encryption::unlock(self.home().path(), old, channel, self.now())?;
             return Ok(encryption::rewrap(self.home(), new)?);
         }
-        let key = self.unlock(old, channel)?;
+        let from_phrase = Mnemonic::parse(old).and_then(|phrase| phrase.account_key());
+        let key = match from_phrase {
+            Ok(key) if key.address() == self.account() && self.has_password() => key,
+            _ => self.unlock(old, channel)?,
+        };
         self.update_access(|state| {
             state.logins.retain(|login| !login.by_password);
             state.codes.clear();
@@ -213,6 +222,15 @@ impl Node {
         }
         let open = || Ok(keystore::open(&self.home().keystore_path(), password)?);
         self.password_attempts.attempt(channel, self.now(), open)
+    }
+
+    /// Restarts the node without its account, for a recovery. Returns where the data directory will be.
+    #[doc(hidden)]
+    pub fn retire(&self) -> Result<PathBuf, RetireError> {
+        let destination = retire::destination(self.home())?;
+        retire::request(self.home())?;
+        self.daemon().restart();
+        Ok(destination)
     }
 
     fn update_access<T>(

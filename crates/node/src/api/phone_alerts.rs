@@ -5,8 +5,8 @@ use ourspace_protocol::host::alerts::{MAX_BROWSERS, Subscription};
 use super::{Node, Wake};
 use crate::{
     hosting::{
-        AlertsView, HostCall, HostError,
-        alerts::{Destination, PROBLEM, TOPIC, parse_topic},
+        AlertsView, HostCall, HostError, PushResponse,
+        alerts::{Destination, Failure, PROBLEM, TOPIC, parse_topic},
         client, web_push,
     },
     recovery::backup::BROWSERS,
@@ -17,22 +17,6 @@ const MAX_UNREAD: usize = 2_000;
 
 /// The setting with the last count of unread items, so that a restart neither repeats nor skips an alert.
 pub(crate) const UNREAD: &str = "alerts.unread";
-
-/// An alert was not accepted.
-pub(crate) struct Failure {
-    pub(crate) cause: String,
-    /// The endpoint of a subscription that has ended.
-    ended: Option<String>,
-}
-
-impl<E: std::fmt::Display> From<E> for Failure {
-    fn from(cause: E) -> Self {
-        Self {
-            cause: cause.to_string(),
-            ended: None,
-        }
-    }
-}
 
 impl Node {
     /// The state of phone alerts.
@@ -150,18 +134,9 @@ impl Node {
             })?;
             return problem.map_or(Ok(()), |cause| Err(cause.into()));
         };
-        match self.host_call::<Result<u16, String>>(web_push::request(
-            browser,
-            private,
-            self.now(),
-        )?)?? {
-            200..300 => Ok(()),
-            404 | 410 => Err(Failure {
-                cause: "a browser's subscription has ended: turn alerts on again there".to_owned(),
-                ended: Some(browser.endpoint.clone()),
-            }),
-            status => Err(format!("the push service responded with status {status}").into()),
-        }
+        let request = web_push::request(browser, private, self.now())?;
+        let response = self.host_call::<Result<PushResponse, String>>(request)??;
+        Failure::of_push(&response, browser).map_or(Ok(()), Err)
     }
 
     /// Removes the subscriptions that have ended, and stores and returns the cause of the last failure.
@@ -170,7 +145,7 @@ impl Node {
         outcomes: Vec<Result<(), Failure>>,
     ) -> Result<Option<String>, HostError> {
         let mut problem = None;
-        for Failure { cause, ended } in outcomes.into_iter().filter_map(Result::err) {
+        for Failure { cause, ended, .. } in outcomes.into_iter().filter_map(Result::err) {
             if let Some(url) = ended {
                 self.change_subscriptions(|all| all.retain(|one| one.endpoint != url))?;
             }

@@ -54,12 +54,15 @@ impl Node {
                 .entry(destination.url().to_owned())
                 .or_insert(Trigger::since(before));
             trigger.update(unread, unread > 0);
+            let mut pause = Duration::ZERO;
             delay = delay.min(trigger.poll(Instant::now(), || {
                 let outcome = self.send_alert(destination, true);
                 let is_sent = outcome.is_ok();
+                pause = outcome.as_ref().err().map_or(pause, |one| one.retry_after);
                 outcomes.push(outcome);
                 is_sent
             }));
+            trigger.pause(Instant::now() + pause);
         }
         if !outcomes.is_empty() {
             self.record_alerts(outcomes)?;

@@ -54,13 +54,10 @@ impl Node {
             for (queued, destination) in due.flatten().unwrap_or_default() {
                 sending.push(self.run_job(move |node| {
                     // Users must not reach into the operator's network.
-                    let problem = node
-                        .send_alert(&destination, false)
-                        .err()
-                        .map(|failure| failure.cause);
+                    let failure = node.send_alert(&destination, false).err();
                     node.home()
                         .store()
-                        .write(|writer| queued.end_attempt(writer, problem.as_deref()))
+                        .write(|writer| queued.end_attempt(writer, failure.as_ref()))
                 }));
             }
             tokio::select! {

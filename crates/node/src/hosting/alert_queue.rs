@@ -2,7 +2,10 @@
 //!
 //! The queue is in the store, so a restart neither repeats nor loses one.
 
-use std::collections::{BTreeMap, btree_map::Entry};
+use std::{
+    collections::{BTreeMap, btree_map::Entry},
+    time::Duration,
+};
 
 use ourspace_e2ee::{Key, chat, envelope};
 use ourspace_protocol::{
@@ -19,7 +22,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     HostError,
-    alerts::{Destination, MAX_ATTEMPTS, MIN_INTERVAL},
+    alerts::{Destination, Failure, MAX_ATTEMPTS, MIN_INTERVAL},
     user::{User, key, rules_key},
     web_push,
 };
@@ -47,6 +50,9 @@ pub(crate) struct Queued {
     event: Millis,
     attempted: Millis,
     attempts_left: u8,
+    /// How long after that attempt the server wants no other.
+    #[serde(default)]
+    retry_after: Duration,
 }
 
 pub(super) fn are_within_limits(rules: &Rules) -> bool {
@@ -125,16 +131,15 @@ impl Listener {
     fn enqueue(&self, writer: &Writer<'_>, user: Account, now: Millis) -> Result<(), StoreError> {
         for url in self.destinations.iter().map(Destination::url) {
             let key = queue_key(user, url);
-            let attempted = writer
-                .setting::<Queued>(&key)?
-                .map_or(0, |old| old.attempted);
+            let old = writer.setting::<Queued>(&key)?;
             writer.put_setting(
                 &key,
                 &Queued {
                     user,
                     url: url.to_owned(),
                     event: now,
-                    attempted,
+                    attempted: old.as_ref().map_or(0, |old| old.attempted),
+                    retry_after: old.map(|old| old.retry_after).unwrap_or_default(),
                     attempts_left: MAX_ATTEMPTS,
                 },
             )?;
@@ -236,7 +241,8 @@ impl Queued {
         connected: &[String],
         now: Millis,
     ) -> Result<Step, StoreError> {
-        if u128::from(self.attempted.abs_diff(now)) < MIN_INTERVAL.as_millis() {
+        if u128::from(self.attempted.abs_diff(now)) < MIN_INTERVAL.max(self.retry_after).as_millis()
+        {
             return Ok(Step::Wait);
         }
         let mut step = Step::Drop;
@@ -272,6 +278,7 @@ impl Queued {
     ) -> Result<(), StoreError> {
         self.attempted = now;
         self.attempts_left -= 1;
+        self.retry_after = Duration::ZERO;
         writer.put_setting(&queue_key(self.user, &self.url), self)
     }
 
@@ -279,28 +286,35 @@ impl Queued {
     pub(crate) fn end_attempt(
         self,
         writer: &Writer<'_>,
-        problem: Option<&str>,
+        failure: Option<&Failure>,
     ) -> Result<(), StoreError> {
         if let Some(mut user) = writer.setting::<User>(&key(self.user))? {
-            for device in user.devices.values_mut() {
+            for (address, device) in &mut user.devices {
                 // A success at another destination does not clear it.
                 device.alert_problem.take_if(|(url, _)| *url == self.url);
-                if let Some(problem) = problem {
-                    device.alert_problem = Some((self.url.clone(), problem.to_owned()));
+                if let Some(failure) = failure {
+                    device.alert_problem = Some((self.url.clone(), failure.cause.clone()));
+                }
+                let key = rules_key(self.user, *address);
+                if failure.is_some_and(|failure| failure.ended.is_some())
+                    && let Some(mut rules) = writer.setting::<Rules>(&key)?
+                {
+                    rules.browsers.retain(|one| one.endpoint != self.url);
+                    writer.put_setting(&key, &rules)?;
                 }
             }
             writer.put_setting(&key(self.user), &user)?;
         }
         let key = queue_key(self.user, &self.url);
-        if problem.is_none() && writer.setting(&key)?.as_ref() == Some(&self) {
-            writer.put_setting(
-                &key,
-                &Self {
-                    attempts_left: 0,
-                    ..self
-                },
-            )?;
+        let Some(mut stored) = writer.setting::<Self>(&key)? else {
+            return Ok(());
+        };
+        match failure {
+            Some(failure) => stored.retry_after = failure.retry_after,
+            // Otherwise there is a newer event.
+            None if stored == self => stored.attempts_left = 0,
+            None => {}
         }
-        Ok(())
+        writer.put_setting(&key, &stored)
     }
 }

@@ -7,7 +7,7 @@ use ourspace_protocol::host::alerts::Subscription;
 use percent_encoding::percent_decode_str;
 use url::Url;
 
-use super::HostError;
+use super::{HostError, PushResponse};
 
 /// The whole content of every alert.
 pub const ALERT_TEXT: &str = "Something new in OurSpace";
@@ -18,6 +18,64 @@ pub(crate) const PROBLEM: &str = "alerts.problem";
 pub(super) const MIN_INTERVAL: Duration = Duration::from_mins(1);
 pub(super) const MAX_ATTEMPTS: u8 = 5;
 const URL_BYTES: usize = 512;
+/// The most that is kept of a push service's explanation.
+const MAX_CAUSE_CHARS: usize = 200;
+const MAX_RETRY_AFTER: Duration = Duration::from_hours(24);
+
+/// An alert was not accepted.
+pub(crate) struct Failure {
+    pub(crate) cause: String,
+    /// The endpoint of a subscription that has ended.
+    pub(crate) ended: Option<String>,
+    /// How long the server wants no further attempt.
+    pub(crate) retry_after: Duration,
+}
+
+impl<E: std::fmt::Display> From<E> for Failure {
+    fn from(cause: E) -> Self {
+        Self {
+            cause: cause.to_string(),
+            ended: None,
+            retry_after: Duration::ZERO,
+        }
+    }
+}
+
+impl Failure {
+    /// `None` if the push service has accepted the message.
+    pub(crate) fn of_push(response: &PushResponse, to: &Subscription) -> Option<Self> {
+        let mut cause = match response.status {
+            200..300 => return None,
+            404 | 410 => {
+                return Some(Self {
+                    ended: Some(to.endpoint.clone()),
+                    .."a browser's subscription has ended: turn alerts on again there".into()
+                });
+            }
+            status => format!("the push service responded with status {status}"),
+        };
+        // The endpoint is a secret, which an error page may repeat.
+        let token = to.endpoint.rsplit('/').next().unwrap_or_default();
+        let words = response.text.split_whitespace();
+        let words = words.filter(|word| token.len() < 8 || !word.contains(token));
+        let text = Vec::from_iter(words).join(" ");
+        if !text.is_empty() {
+            cause += ": ";
+            cause.extend(
+                text.chars()
+                    .filter(|c| !c.is_control())
+                    .take(MAX_CAUSE_CHARS),
+            );
+        }
+        Some(Self {
+            retry_after: response
+                .retry_after
+                .unwrap_or_default()
+                .min(MAX_RETRY_AFTER),
+            ..cause.into()
+        })
+    }
+}
 
 pub(crate) enum Destination {
     Ntfy(String),
@@ -85,7 +143,7 @@ fn with_auth_parameter(mut url: Url) -> Option<Url> {
 pub(crate) struct Trigger {
     level: u64,
     attempts_left: u8,
-    last_attempt: Option<Instant>,
+    next_attempt: Option<Instant>,
 }
 
 impl Trigger {
@@ -110,18 +168,21 @@ impl Trigger {
     /// Calls `send` if an alert is due, and returns the time until the next one is.
     pub(crate) fn poll(&mut self, now: Instant, send: impl FnOnce() -> bool) -> Duration {
         if self.delay(now).is_zero() {
-            self.last_attempt = Some(now);
+            self.next_attempt = Some(now + MIN_INTERVAL);
             self.attempts_left = if send() { 0 } else { self.attempts_left - 1 };
         }
         self.delay(now)
     }
 
+    /// Makes no attempt before `until`.
+    pub(crate) fn pause(&mut self, until: Instant) {
+        self.next_attempt = self.next_attempt.max(Some(until));
+    }
+
     fn delay(&self, now: Instant) -> Duration {
         match self.attempts_left {
             0 => Duration::MAX,
-            _ => self
-                .last_attempt
-                .map_or(Duration::ZERO, |at| at + MIN_INTERVAL - now),
+            _ => self.next_attempt.map_or(Duration::ZERO, |at| at - now),
         }
     }
 }

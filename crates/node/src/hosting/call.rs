@@ -34,7 +34,7 @@ pub enum HostCall {
     /// Returns [`HttpsCheck`](super::view::HttpsCheck).
     #[doc(hidden)]
     CheckHttps,
-    /// Posts a Web Push message, and returns the response's status or the cause of the failure, as a `Result`.
+    /// Posts a Web Push message, and returns a [`PushResponse`] or the cause of the failure, as a `Result`.
     #[doc(hidden)]
     Push {
         url: String,
@@ -55,6 +55,17 @@ pub enum HostCall {
     /// one of the witnesses has answered, or null if it has not asked.
     #[doc(hidden)]
     OwnRecords(Witnesses),
+}
+
+/// What a push service has answered.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct PushResponse {
+    /// The HTTP status.
+    pub status: u16,
+    /// Its `Retry-After` header.
+    pub retry_after: Option<std::time::Duration>,
+    /// Its body, which may name the cause of a failure.
+    pub text: String,
 }
 
 /// The nodes that would know of a change by another device of the user's.

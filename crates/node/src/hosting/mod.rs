@@ -40,7 +40,7 @@ pub(crate) mod web_push;
 pub use alerts::ALERT_TEXT;
 pub use call::{HostCall, NodeAddresses};
 #[doc(hidden)]
-pub use call::{MirrorAddress, Witnesses};
+pub use call::{MirrorAddress, PushResponse, Witnesses};
 #[doc(hidden)]
 pub use client::NewHost;
 pub use client::mirror_addresses;

@@ -1,12 +1,12 @@
 //! Unlocks an encrypted data directory whose key the system's keyring does not give.
 
-use std::{env, path::PathBuf};
+use std::{env, path::PathBuf, time::Duration};
 
 use clap::ArgMatches;
 use ourspace_daemon::control;
 use ourspace_node::account::{
     access::{AccessError, Channel},
-    encryption,
+    encryption::{self, KeyringError},
 };
 use ourspace_wallet::{KeystoreError, Mnemonic};
 
@@ -20,8 +20,10 @@ use crate::{
 
 /// How often a typed password may be wrong.
 const ATTEMPTS: usize = 3;
+/// How long a command that can go on without the key waits for the keyring's prompt to be answered.
+const SHORT_WAIT: Duration = Duration::from_secs(3);
 
-/// Takes the key from the running node, or else from the password. Without a way to ask, this fails
+/// Takes the key from the running node, or else from the password or a keyring that asks first. Without a way to ask, this fails
 /// only if the key is `required`.
 pub(crate) fn unlock(
     context: &Context,
@@ -32,6 +34,7 @@ pub(crate) fn unlock(
     let Some(cause) = encryption::locked(home).filter(|_| !control::borrow_key(home)) else {
         return Ok(());
     };
+    let may_prompt = cause == KeyringError::Locked;
     let cause = format!("{} is encrypted, and {cause}", home.display());
     let now = context.now()?;
     let attempt = |secret: &str| match encryption::unlock(home, secret, Channel::Loopback, now) {
@@ -46,6 +49,13 @@ pub(crate) fn unlock(
         // A pipe can be read only once.
         context.remember_password(&secret);
         return attempt(&secret)?.then_some(()).ok_or_else(wrong);
+    }
+    let patience = match required || context.can_ask() {
+        true => Duration::MAX,
+        false => SHORT_WAIT,
+    };
+    if may_prompt && encryption::ask_keyring(home, patience) {
+        return Ok(());
     }
     if context.can_ask() {
         context.output.say(format!("{cause}."));

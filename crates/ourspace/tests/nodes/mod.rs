@@ -89,7 +89,11 @@ impl Node {
     fn spawn(&mut self) {
         let mut command = self.shell.command(&["run", "--port", "0", "--json"]);
         if self.shell.host.is_none() {
-            command.args(["--local", "--node-port", "0"]);
+            command.arg("--local");
+            let mut options = self.shell.run_options.iter();
+            if !options.any(|one| one.starts_with("--node-port")) {
+                command.args(["--node-port", "0"]);
+            }
         }
         command.args(&self.shell.run_options);
         let log = self.shell.folder().join("node.log");

@@ -26,16 +26,16 @@ impl Phrases {
     /// A new account.
     pub(crate) fn create() -> (Self, Shell) {
         let shell = Shell::empty();
+        (Self::create_in(&shell), shell)
+    }
+
+    pub(crate) fn create_in(shell: &Shell) -> Self {
         let made = shell.json(&["init", "--yes"]);
-        let account = text(&made["account"]).to_owned();
-        (
-            Self {
-                account,
-                recovery: words(&made["words"]),
-                successor: words(&made["successor_words"]),
-            },
-            shell,
-        )
+        Self {
+            account: text(&made["account"]).to_owned(),
+            recovery: words(&made["words"]),
+            successor: words(&made["successor_words"]),
+        }
     }
 
     /// A device from the recovery phrase alone, and the phrases with the successor that it makes up.

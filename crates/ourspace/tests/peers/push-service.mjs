@@ -18,5 +18,6 @@ const server = createServer(async (request, response) => {
   const { payload } = await require('jose').jwtVerify(token, jwk, { audience: origin(), algorithms: ['ES256'], requiredClaims: ['exp', 'sub'] })
   assert.ok(key === serverKey && payload.exp < Date.now() / 1000 + 86_400 && request.headers.ttl > 0)
   const text = require('http_ece').decrypt(await buffer(request), { version: request.headers['content-encoding'], privateKey, authSecret: keys.auth })
-  response.writeHead(Number(status)).end(() => console.log(text.toString()))
+  response.writeHead(Number(status), status === '429' ? { 'Retry-After': 600 } : {})
+  response.end(Number(status) < 300 ? '' : '{"reason":"Refused"}', () => console.log(text.toString()))
 }).listen(0, '127.0.0.1', () => console.log(JSON.stringify({ endpoint: `${origin()}/secret`, expirationTime: null, keys })))

@@ -97,7 +97,11 @@ impl Shell {
 
     /// A second device of its account.
     pub(crate) fn link_device(&self) -> Self {
-        let shell = Self::empty();
+        self.link(Self::empty())
+    }
+
+    /// Makes an empty data directory a device of its account.
+    pub(crate) fn link(&self, shell: Self) -> Self {
         let code = shell.json(&["device", "join"]);
         let added = self.json(&["device", "add", code["code"].as_str().unwrap(), "--yes"]);
         shell

@@ -59,7 +59,7 @@ const ERASURES: [(&str, &str); 2] = [
 
 /// The prefixes of the settings that increments leave out. Each is about this device or this computer, is a
 /// secret that no backup has, or describes stored feeds, which a restored node fetches again.
-pub(super) const UNLOGGED_SETTINGS: [&str; 37] = [
+pub(super) const UNLOGGED_SETTINGS: [&str; 36] = [
     "account.phrases/",
     "alerts.browsers",
     "alerts.problem",
@@ -69,7 +69,6 @@ pub(super) const UNLOGGED_SETTINGS: [&str; 37] = [
     "chat.forked_prekey",
     "chat.outbox",
     "chat.pairs/",
-    "chat.stale",
     "chat.upgraded",
     "compose.keys",
     "contacts.searching",
@@ -174,7 +173,7 @@ mod tests {
     /// mirror uses. Blocks and quiet follows come back from the vault.
     const REBUILT: &str = "about account alerted_envelope answer audience_key authored backup_chain \
         backup_change backup_round block carrier commitment contact_claim contact_topic contact_withdrawal \
-        denied_account device_key device_peer dictionary discussed early edge fetched file_use \
+        denied_account device_key device_peer dictionary discussed early early_sender edge fetched file_use \
         follow_change follow_revision followed foreign_file foreign_id foreign_media foreign_person foreign_post \
         former_name friend_group friend_status guest_code hosted_change hosted_feed hosted_handle hosted_limit \
         hosted_size internal_follow item_count last_restore last_whole lost_version media_post membership message_ack mirror \

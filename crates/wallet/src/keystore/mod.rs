@@ -67,7 +67,7 @@ pub enum KeystoreError {
     #[error(transparent)]
     File(#[from] FileError),
     /// An error other than a wrong password, with the file's path.
-    #[error("{}: {what}", path.display())]
+    #[error("{}: {what}{}", path.display(), remedy(path))]
     In {
         /// The file.
         path: PathBuf,
@@ -75,6 +75,14 @@ pub enum KeystoreError {
         #[source]
         what: Box<Self>,
     },
+}
+
+/// What to do about a damaged keystore, if it is that of a data directory.
+fn remedy(path: &Path) -> &'static str {
+    match path.ends_with("keys/account.json") {
+        true => "; to replace it, run `ourspace password` and enter your recovery phrase",
+        false => "",
+    }
 }
 
 impl KeystoreError {

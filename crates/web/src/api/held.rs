@@ -1,4 +1,4 @@
-//! Routes for what a restored data directory was about to send.
+//! Routes for what waits to be sent, and for the account's problems.
 
 use ourspace_node::api::{HeldError, HeldItems};
 
@@ -39,6 +39,13 @@ pub(super) const ROUTES: &[Route] = &[
         Some("held"),
         resume,
     ),
+    route(
+        "GET",
+        "/problems",
+        "List the account's problems, which the app shows as banners. This needs the admin scope.",
+        Some("problems"),
+        problems,
+    ),
 ];
 
 impl From<HeldError> for Problem {
@@ -61,6 +68,10 @@ fn id(call: &ApiCall) -> &str {
 
 fn list(call: &ApiCall) -> Result<Answer, Problem> {
     Answer::of(&held(call)?.list()?)
+}
+
+fn problems(call: &ApiCall) -> Result<Answer, Problem> {
+    Answer::of(&node(call)?.account_problems().map_err(Problem::failed)?)
 }
 
 fn send(call: &ApiCall) -> Result<Answer, Problem> {

@@ -145,6 +145,8 @@ const SHARED: &[Entry] = schemas! {
     "encryption" as Encryption: ourspace_node::account::encryption::Encryption;
     /// Output of `ourspace held --json`. What waits for review after a restore.
     "held" as Held: api::HeldView;
+    /// The states of the account that the user has to act on, the most urgent first.
+    "problems" as Problems: Vec<api::AccountProblem>;
     /// Output of `ourspace moves --json`. Accounts that have moved to a successor, newest first.
     "moves" as Moves: Vec<moves::MoveView>;
     /// Output of `ourspace moves import --json`. What was imported from your old account.

@@ -10,7 +10,7 @@ use std::{net::IpAddr, path::PathBuf, sync::Arc};
 use askama::Template as _;
 use axum::{
     extract::Request,
-    http::{Method, StatusCode, request::Parts},
+    http::{HeaderValue, Method, StatusCode, header::VARY, request::Parts},
     response::Response,
 };
 use ourspace_node::api::{FindError, Found, HostedPage, HostedSites, Node};
@@ -74,7 +74,7 @@ impl MirrorSite {
             .strip_prefix("/@")
             .and_then(|path| self.sites.cached(path))
         {
-            return reply::open(reply::found(&request, found));
+            return reply::open(self.reply(&request, found));
         }
         let permit = Arc::clone(&self.renderers).acquire_owned().await;
         let site = Arc::clone(self);
@@ -136,6 +136,20 @@ impl MirrorSite {
                     .find_with(path, request.uri.query().unwrap_or_default(), words, true)?
             }
         };
-        Ok(reply::found(request, found))
+        Ok(self.reply(request, found))
+    }
+
+    fn reply(&self, request: &Parts, found: Found) -> Response {
+        let path = request.uri.path();
+        let is_signed_page = path.ends_with('/') || path.ends_with(".html");
+        let is_signed_page = is_signed_page
+            && (path.starts_with("/feeds/") || path.split('/').nth(2) == Some("feed"));
+        if !is_signed_page {
+            return reply::found(request, found);
+        }
+        let mut response = reply::found(request, self.reports.add_link(request, found));
+        let vary = HeaderValue::from_static("sec-fetch-dest");
+        response.headers_mut().append(VARY, vary);
+        response
     }
 }

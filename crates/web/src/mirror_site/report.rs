@@ -11,10 +11,10 @@ use askama::Template;
 use axum::{
     body::to_bytes,
     extract::Request,
-    http::{Method, StatusCode},
+    http::{Method, StatusCode, request::Parts},
     response::Response,
 };
-use ourspace_node::api::Node;
+use ourspace_node::api::{Content, Found, Node, Resource};
 use ourspace_platform::task::spawn_blocking;
 use tokio::time::timeout;
 use url::{Url, form_urlencoded};
@@ -89,6 +89,30 @@ impl Reports {
         let (status, outcome) = self.file(&page.page, page.reason.clone(), client).await;
         page.outcome = Some(outcome);
         reply::form(status, page.render().unwrap_or_default())
+    }
+
+    /// Appends a link to the form to a page of a signed feed that a browser is about to show. Programs, which
+    /// check its hash, get it unchanged.
+    pub(super) fn add_link(&self, request: &Parts, found: Found) -> Found {
+        let destination = request.headers.get("sec-fetch-dest");
+        let Found::File(Resource {
+            path,
+            content: Content::Bytes(html),
+            ..
+        }) = &found
+        else {
+            return found;
+        };
+        if destination.is_none_or(|destination| destination != "document") {
+            return found;
+        }
+        let page = [&self.prefix, request.uri.path().trim_start_matches('/')].concat();
+        let link = format!(
+            "<footer><p><a rel=\"nofollow\" href=\"/report?page={}\">{}</a></p></footer>\n",
+            String::from_iter(form_urlencoded::byte_serialize(page.as_bytes())),
+            Locale::wanted(&request.headers).t("report-title")
+        );
+        Found::in_memory(path, [html, link.as_bytes()].concat().into())
     }
 
     async fn file(&self, page: &str, reason: String, client: IpAddr) -> (StatusCode, &'static str) {

@@ -14,10 +14,24 @@ use crate::{assets, auth::Session, i18n::Locale};
 
 #[derive(Template)]
 #[template(path = "restarting.html")]
-struct Restarting {
+pub(super) struct Restarting {
     words: Locale,
     assets: String,
+    next: String,
 }
+
+impl Restarting {
+    /// The page that leads on to the path `next`.
+    pub(super) fn before(next: String, words: Locale) -> Self {
+        Self {
+            words,
+            assets: assets::folder(),
+            next,
+        }
+    }
+}
+
+const SECTION: &str = "/settings?tab=account#encryption";
 
 #[derive(Deserialize)]
 pub(super) struct Switch {
@@ -42,11 +56,8 @@ pub(super) async fn switch(
                 .node()
                 .set_encryption(sent.on, &sent.password, session.browser.channel)
             {
-                Ok(state) if state.pending => html(&Restarting {
-                    words,
-                    assets: assets::folder(),
-                }),
-                Ok(_) => Ok(go("/settings?tab=account#encryption")),
+                Ok(state) if state.pending => html(&Restarting::before(SECTION.to_owned(), words)),
+                Ok(_) => Ok(go(SECTION)),
                 Err(EncryptionError::Access(error)) => Err(PageError::of_access(error, words)),
                 Err(EncryptionError::Space(needed)) => {
                     Err(PageError::refused(words.n("encryption-space", needed)))

@@ -9,7 +9,7 @@ use axum::{
     routing::{get, post},
 };
 use ourspace_node::{
-    account::access::Channel,
+    account::{access::Channel, retire},
     api::VaultState,
     people::friends::FriendState,
     recovery::{
@@ -24,6 +24,7 @@ use serde::Deserialize;
 use zeroize::Zeroizing;
 
 use super::{
+    encryption::Restarting,
     error::PageError,
     request::{PageRequest, Shell, go, html},
     settings,
@@ -43,6 +44,7 @@ pub(super) fn router() -> Router<Arc<AppState>> {
         .route("/settings/guardians", post(guardians))
         .route("/settings/release", post(release))
         .route("/settings/repair", post(repair))
+        .route("/settings/recover", post(recover))
 }
 
 impl From<GuardianError> for PageError {
@@ -90,9 +92,8 @@ struct Page {
     vault: VaultState,
     guardians: Guardians,
     friends: Vec<Person>,
-    /// The data directory.
+    /// Where a recovery would move the data directory.
     folder: PathBuf,
-    tor_only: bool,
     outcome: Option<Outcome>,
 }
 
@@ -127,8 +128,7 @@ impl Page {
             vault: snapshot.vault()?,
             guardians: snapshot.guardians()?,
             friends: view.people(friends.map(|one| one.account))?,
-            folder: std::path::absolute(request.home().path())?,
-            tor_only: snapshot.is_tor_only()?,
+            folder: retire::destination(request.home()).unwrap_or_default(),
             outcome: None,
         })
     }
@@ -182,6 +182,23 @@ async fn backups(request: PageRequest, Form(sent): Form<Fields>) -> Response {
             );
             node.schedule_backups(options, &sent.password)?;
             Ok(go(PATH))
+        })
+        .await
+}
+
+async fn recover(request: PageRequest) -> Response {
+    request
+        .answer(|request| {
+            if !crate::ON_DESKTOP || request.channel != Channel::Loopback {
+                return Err(PageError::known("recover-local"));
+            }
+            let next = format!(
+                "/return?account={}&tor_only={}",
+                request.own(),
+                request.snapshot()?.is_tor_only()?
+            );
+            request.node().retire().map_err(PageError::refused)?;
+            html(&Restarting::before(next, request.words))
         })
         .await
 }

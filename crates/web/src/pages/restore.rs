@@ -24,6 +24,7 @@ use ourspace_node::{
     recovery::{backup, guardians},
 };
 use ourspace_platform::task::spawn_blocking;
+use ourspace_protocol::account::Account;
 use ourspace_protocol::{host::link, time::Millis};
 use ourspace_wallet::{Mnemonic, fingerprint::fingerprint, keystore, mnemonic::Length};
 use serde::Deserialize;
@@ -119,8 +120,23 @@ impl Return {
     }
 }
 
-async fn options_page(headers: HeaderMap) -> Response {
-    page(&Return::new(&headers, "words", None))
+/// The account whose recovery was started in its settings.
+#[derive(Deserialize)]
+struct Lost {
+    account: Option<Account>,
+    #[serde(default)]
+    tor_only: bool,
+}
+
+async fn options_page(headers: HeaderMap, Query(lost): Query<Lost>) -> Response {
+    page(&match lost.account {
+        Some(account) => Return {
+            account: account.to_string(),
+            tor_only: lost.tor_only,
+            ..Return::new(&headers, "recover", None)
+        },
+        None => Return::new(&headers, "words", None),
+    })
 }
 
 /// Reads a restore form and runs the final setup step with it.

@@ -3,7 +3,7 @@
 
 mod convert;
 
-use std::{fs, io, path::Path};
+use std::{fs, io, path::Path, sync::mpsc, thread, time::Duration};
 
 pub use convert::finish;
 use convert::{failed, header};
@@ -68,11 +68,11 @@ pub fn state(home: &Path) -> Result<Encryption, StoreError> {
     Ok(Encryption {
         on: phase.is_some_and(|phase| phase != Phase::Encrypting),
         pending: phase.is_some_and(|phase| phase != Phase::Encrypted),
-        keyring: header
-            .map_or_else(keyring::check, |one| {
-                StorageKey::from_keyring(&one.id).map(drop)
-            })
-            .is_ok(),
+        keyring: match header.map(|one| StorageKey::from_keyring(&one.id)) {
+            // An open keyring may lock each entry until a program asks for it.
+            None | Some(Err(KeyringError::Locked)) => keyring::check().is_ok(),
+            Some(found) => found.is_ok(),
+        },
         unencrypted: folders
             .filter(|folder| phase.is_some() && Store::is_unencrypted(&folder.path()))
             .map(|folder| folder.file_name().to_string_lossy().into_owned())
@@ -84,6 +84,20 @@ pub fn state(home: &Path) -> Result<Encryption, StoreError> {
 #[must_use]
 pub fn locked(home: &Path) -> Option<KeyringError> {
     StorageKey::find(&header(home).ok()??.id).err()
+}
+
+/// Asks a keyring that has locked the key to release it, for which it may prompt. Returns whether it has done so
+/// within `patience`. A later answer still unlocks the data directory for this process.
+#[doc(hidden)]
+#[must_use]
+pub fn ask_keyring(home: &Path, patience: Duration) -> bool {
+    let Ok(Some(Header { id, .. })) = header(home) else {
+        return false;
+    };
+    let (sender, receiver) = mpsc::channel();
+    let asking =
+        thread::Builder::new().spawn(move || sender.send(StorageKey::request(&id).is_ok()));
+    asking.is_ok() && receiver.recv_timeout(patience) == Ok(true)
 }
 
 /// Unlocks a data directory for this process with its password or the recovery phrase, and puts the key
@@ -114,6 +128,13 @@ fn unwrap(home: &Path, header: &Header, secret: &str) -> Result<StorageKey, Acce
 
 fn keep(key: &StorageKey) {
     key.remember();
+    // Replacing a locked entry would make the keyring prompt.
+    if matches!(
+        StorageKey::from_keyring(&key.id()),
+        Err(KeyringError::Locked)
+    ) {
+        return;
+    }
     if let Err(error) = key.add_to_keyring() {
         tracing::debug!(%error, "could not store the storage key");
     }

@@ -171,6 +171,10 @@ impl Website {
             }
             Page::Style => Some(
                 [
+                    match self.mirror.is_some() && !self.settings.css.is_empty() {
+                        true => include_str!("../../../templates/report.css"),
+                        false => "",
+                    },
                     include_str!("../../../templates/site.css"),
                     &self.settings.css,
                 ]

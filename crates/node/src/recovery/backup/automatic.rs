@@ -5,6 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use ourspace_platform::fs::create_private_dir;
 use ourspace_protocol::time::{Millis, rfc3339};
 use ourspace_store::{Reader, StoreError};
 use ourspace_wallet::backup::BackupKey;
@@ -25,6 +26,15 @@ const INTERVAL: Millis = 24 * 3_600_000;
 /// How long after a failure the next attempt is made.
 const RETRY: Millis = 600_000;
 const EXTENSION: &str = ".backup";
+/// Folders in the user's home directory that are a good place for backups: first those that are synced elsewhere.
+const PLACES: [&str; 6] = [
+    "Nextcloud",
+    "Dropbox",
+    "OneDrive",
+    "Library/Mobile Documents/com~apple~CloudDocs",
+    "Documents",
+    "",
+];
 
 /// Where automatic backups go, and how many stay.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -50,6 +60,14 @@ impl ScheduleOptions {
             keep: 7,
             media: true,
         }
+    }
+
+    /// A folder to offer the user. Turning backups on creates it.
+    #[must_use]
+    pub fn suggested_folder() -> Option<PathBuf> {
+        let user_home = std::env::home_dir()?;
+        let mut places = PLACES.iter().map(|name| user_home.join(name));
+        Some(places.find(|one| one.is_dir())?.join("OurSpace backups"))
     }
 }
 
@@ -104,6 +122,9 @@ pub struct BackupSchedule {
     pub last: Option<String>,
     /// Why the last automatic one failed.
     pub problem: Option<String>,
+    /// A folder for automatic backups, while they are off. Turning them on creates it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub suggested_folder: Option<PathBuf>,
 }
 
 fn key_path(home: &Home) -> PathBuf {
@@ -115,6 +136,10 @@ pub(crate) fn schedule(reader: &Reader<'_>) -> Result<BackupSchedule, StoreError
     Ok(BackupSchedule {
         last: reader.setting(LAST)?.map(rfc3339),
         problem: stored.as_ref().and_then(|one| one.problem.clone()),
+        suggested_folder: stored
+            .is_none()
+            .then(ScheduleOptions::suggested_folder)
+            .flatten(),
         automatic: stored.map(|one| one.options),
     })
 }
@@ -149,8 +174,15 @@ pub(crate) fn turn_on(
     if password.is_empty() {
         return Err(ScheduleError::NoPassword);
     }
-    check_folder(&options.folder)?;
+    let is_suggested = Some(&options.folder) == ScheduleOptions::suggested_folder().as_ref();
+    if !is_suggested {
+        check_folder(&options.folder)?;
+    }
     check_password(home, password)?;
+    if !options.folder.exists() {
+        create_private_dir(&options.folder)
+            .map_err(BackupError::file("create", &options.folder))?;
+    }
     let key = BackupKey::new(password).map_err(BackupError::from)?;
     back_up(home, &options, &key, now)?;
     save(home, &key)?;

@@ -74,39 +74,45 @@ fn altered() -> BackupError {
     )
 }
 
+/// The descriptors in a log that a device has signed for the backup with a hash, and where each ciphertext starts.
+pub fn index(
+    mut log: impl io::Read + io::Seek,
+    device: Account,
+    backup: &Blob,
+) -> Result<Vec<(Descriptor, u64)>, BackupError> {
+    let length = log.seek(SeekFrom::End(0)).map_err(SealError::Read)?;
+    let mut all = Vec::new();
+    let mut offset = 0;
+    for number in 1..=MAX_INCREMENTS {
+        if offset >= length {
+            break;
+        }
+        log.seek(SeekFrom::Start(offset)).map_err(SealError::Read)?;
+        let signed = read_descriptor(&mut log).map_err(|_| altered())?;
+        let position = Position {
+            backup: backup.clone(),
+            number,
+        };
+        let (descriptor, _) = Descriptor::verify(&signed)
+            .filter(|(one, grant)| grant.device == device && one.size <= INCREMENT_BYTES)
+            .filter(|(one, _)| one.extends == Some(position))
+            .ok_or_else(altered)?;
+        let start = offset + 2 + signed.len() as u64;
+        offset = start + descriptor.size;
+        all.push((descriptor, start));
+    }
+    Ok(all)
+}
+
 impl Increments {
     /// Reads a mirror's log of the increments that a device has signed for a backup. It must have `count` or more.
     pub(crate) fn read(
-        mut log: File,
+        log: File,
         device: Account,
         backup: &Descriptor,
         count: u32,
     ) -> Result<Self, BackupError> {
-        let length = log.seek(SeekFrom::End(0)).map_err(SealError::Read)?;
-        log.rewind().map_err(SealError::Read)?;
-        let mut reader = BufReader::new(&log);
-        let mut all = Vec::new();
-        let mut offset = 0;
-        for number in 1..=MAX_INCREMENTS {
-            if offset >= length {
-                break;
-            }
-            let signed = read_descriptor(&mut reader).map_err(|_| altered())?;
-            let position = Position {
-                backup: backup.hash.clone(),
-                number,
-            };
-            let (descriptor, _) = Descriptor::verify(&signed)
-                .filter(|(one, grant)| grant.device == device && one.size <= INCREMENT_BYTES)
-                .filter(|(one, _)| one.extends == Some(position))
-                .ok_or_else(altered)?;
-            let start = offset + 2 + signed.len() as u64;
-            offset = start + descriptor.size;
-            reader
-                .seek(SeekFrom::Start(offset))
-                .map_err(SealError::Read)?;
-            all.push((descriptor, start));
-        }
+        let all = index(BufReader::new(&log), device, &backup.hash)?;
         match all.len() >= count as usize {
             true => Ok(Self { log, all }),
             false => Err(altered()),

@@ -41,6 +41,8 @@ use crate::home::{DAMAGED, Home, HomeError, copies, held::SCHEDULED_DRAFTS};
 use crate::publishing::verify;
 
 pub use automatic::{BackupSchedule, ScheduleError, ScheduleOptions};
+#[doc(hidden)]
+pub use increments::index as index_increments;
 pub use restore::{Restored, restore, restore_from};
 
 /// The archive format of an unencrypted data directory, and that of an encrypted one.

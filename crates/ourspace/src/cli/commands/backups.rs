@@ -9,7 +9,10 @@ use clap::{Args, Subcommand};
 use ourspace_node::recovery::backup::{BackupSchedule, ScheduleOptions};
 
 use super::Outcome;
-use crate::cli::{context::Context, format::local_date, password::PasswordArgs};
+use crate::{
+    cli::{context::Context, format::local_date, password::PasswordArgs},
+    failure::Failure,
+};
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
@@ -32,8 +35,8 @@ The backups open with your account password. Restore one with `ourspace restore 
 Examples:
   ourspace backups on /media/usb/ourspace --keep 14 --no-media")]
     On {
-        /// An existing folder, ideally on another disk
-        folder: PathBuf,
+        /// An existing folder, ideally on another disk [default: the one that `ourspace backups` suggests]
+        folder: Option<PathBuf>,
         /// How many backups to keep
         #[arg(long, value_name = "N", default_value_t = 7)]
         keep: usize,
@@ -58,6 +61,8 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             no_media,
             password,
         }) => {
+            let folder = folder.clone().or_else(ScheduleOptions::suggested_folder);
+            let folder = folder.ok_or_else(|| Failure::usage("name a folder for the backups"))?;
             let password = match context.read_only_node()?.has_password() {
                 true => password
                     .existing(context, "Account password (used to encrypt the backups): ")?,
@@ -82,6 +87,10 @@ pub(super) fn describe(state: &BackupSchedule) -> String {
             format!("last backup {}", local_date(date))
         });
     match (&state.automatic, &state.problem) {
+        (None, _) if let Some(folder) = &state.suggested_folder => format!(
+            "{last}; `ourspace backups on [FOLDER]` turns on automatic backups, by default to {}",
+            folder.display()
+        ),
         (None, _) => format!("{last}; turn on automatic backups with `ourspace backups on FOLDER`"),
         (Some(_), Some(problem)) => format!("{last}; the last automatic one failed: {problem}"),
         (Some(options), None) => format!(

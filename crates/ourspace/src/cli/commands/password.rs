@@ -18,7 +18,8 @@ use crate::{
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Existing backups keep the old password. Browsers that signed in with it are signed out.
+If you have forgotten the current password, enter your recovery phrase instead. Existing backups keep
+the old password. Browsers that signed in with it are signed out.
 
 Examples:
   ourspace password
@@ -42,7 +43,9 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     if !node.has_password() && !node.encryption()?.on {
         return Err(AccessError::NoPassword.into());
     }
-    let old = arguments.current.existing(context, "Current password: ")?;
+    let old = arguments
+        .current
+        .existing(context, "Current password or recovery phrase: ")?;
     let new = match &arguments.new_password_file {
         Some(path) => PasswordArgs::file(path).new_password(context, "")?,
         None if context.can_ask() => ask_twice(context, "New password: ")?,

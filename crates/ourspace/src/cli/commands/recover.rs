@@ -10,7 +10,7 @@ use std::{
 use clap::Args;
 use ourspace_node::{
     Home,
-    account::{self, Leftover, Place},
+    account::{self, InitError, Leftover, Place, retire},
     identity::recover,
     recovery::guardians::{self, GuardianError},
 };
@@ -42,8 +42,8 @@ Examples:
   ourspace recover --account 0xf39F… --record record.cbor --yes --mnemonic - < successor.txt
 
 Use this if your recovery phrase is lost or stolen. It asks for your SUCCESSOR phrase, or for your
-guardians' codes, and sets up a new account in a new data directory. Then start the node: your
-followers move to the new account, and your old posts and follows come back from their mirrors.
+guardians' codes, and sets up a new account in a new data directory (or with --replace, in place
+of the old one). Then start the node: your followers move to the new account, and your old posts and follows come back from their mirrors.
 Friends confirm the new account and send you a request.
 
 It also writes a succession statement: public proof that the new account continues the old one.
@@ -85,6 +85,9 @@ pub(crate) struct Arguments {
     /// Where to save the succession statement
     #[arg(long, value_name = "FILE", default_value = "succession.cbor")]
     statement: PathBuf,
+    /// If the data directory has the lost account, rename it and keep it, and use its path for the new one
+    #[arg(long)]
+    replace: bool,
     /// Send nothing outside Tor from this data directory, ever
     #[arg(long)]
     tor_only: bool,
@@ -138,12 +141,27 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         true => None,
         false => Some(arguments.password.new_password(context, "")?),
     };
-    let place = account::place(&context.home)?;
-    if place == Place::Free {
+    let occupant = match account::place(&context.home) {
+        Err(InitError::Exists { account, .. }) if arguments.replace => Some(account),
+        Err(InitError::Exists { account, home }) => {
+            return Err(Failure::refused(format!(
+                "{} already contains the account {account}; add --replace to recover it here and keep its data \
+                 in a folder beside it, or use --home DIR to choose another data directory",
+                home.display()
+            )));
+        }
+        _ => None,
+    };
+    if occupant.is_some() || account::place(&context.home)? == Place::Free {
         // Only for a fresh start: an interrupted recovery may have written the statement.
         arguments.check_statement()?;
     }
-    let (lost, wallet) = read_key(asks, named)?;
+    let (lost, wallet) = read_key(asks, named.or(occupant))?;
+    if let Some(other) = occupant.filter(|one| *one != lost) {
+        return Err(Failure::refused(format!(
+            "--replace: the data directory contains {other}, which is not the lost account"
+        )));
+    }
     let now = context.signing_time()?;
     let statement = recover::statement(&wallet.key, lost, now)?;
     if let Some(path) = &arguments.record {
@@ -156,10 +174,23 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             "Choose a password to encrypt the new account key: ",
         )?,
     };
+    let mut tor_only = arguments.tor_only;
+    if occupant.is_some() {
+        let old = Home::open_reader(&context.home)?;
+        if let Some(head) = old.store().read()?.heads(lost)?.newest() {
+            recover::check(&statement, &head.get().to_bytes(), now)?;
+        }
+        tor_only |= old.is_tor_only()?;
+        let kept = retire::retire(old)?;
+        context.output.say(format!(
+            "The old account's data, with its messages, is now in {}.",
+            kept.display()
+        ));
+    }
     let recovering = Recovering {
         arguments,
         context,
-        home: &init::begin(context, arguments.tor_only)?,
+        home: &init::begin(context, tor_only)?,
         asks,
         now,
     };

@@ -5,6 +5,8 @@ use std::{collections::BTreeMap, process::ExitCode};
 use clap::Args;
 use ourspace_daemon::{control, status::RelayedView};
 use ourspace_node::{
+    account,
+    api::AccountProblem,
     recovery::status::{self, GrantState, Status},
     sync::{follows, webfeeds},
 };
@@ -39,6 +41,8 @@ pub(super) struct Answer<'s> {
     mirroring: usize,
     /// Number of followed web feeds.
     web_feeds: usize,
+    /// The states of the account that the user has to act on, the most urgent first.
+    problems: Vec<AccountProblem>,
     /// Counters of what the running node has done and refused since it started. Names may change
     /// between versions.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -59,6 +63,8 @@ pub(crate) fn run(context: &Context) -> Outcome {
         follows: all.len(),
         mirroring: all.iter().filter(|followed| followed.mirrored).count(),
         web_feeds: webfeeds::list_all(&home)?.len(),
+        // The warnings say why, if the device key does not open.
+        problems: account::problems_of(&home, context.now()?).unwrap_or_default(),
     };
     let mut text = describe(&status);
     push(

@@ -4,6 +4,7 @@ use std::{
     env,
     net::SocketAddr,
     path::{Path, PathBuf},
+    time::Duration,
 };
 
 use ourspace_daemon::{
@@ -16,6 +17,7 @@ use ourspace_daemon::{
 };
 use ourspace_node::{
     Home, HomeError,
+    account::encryption::{self, KeyringError},
     sync::{
         connectivity::Reach,
         gittorrent::{Client, GitTorrentError, Offer},
@@ -76,7 +78,9 @@ pub(super) struct Search {
 impl Search {
     /// Refuses to work for a Tor-only home, and for one that may be but cannot be read.
     pub(super) fn new(home: &Path, quarantine: PathBuf) -> Result<Self, Failure> {
-        if ourspace_node::account::encryption::locked(home).is_some() && !control::borrow_key(home)
+        if let Some(cause) = encryption::locked(home)
+            && !control::borrow_key(home)
+            && !(cause == KeyringError::Locked && encryption::ask_keyring(home, Duration::MAX))
         {
             tracing::debug!("no running node has the key of the data directory");
         }

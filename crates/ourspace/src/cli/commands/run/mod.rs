@@ -233,8 +233,13 @@ fn stop_on_signal(launch: &Launch) -> Result<CancellationToken, Failure> {
 /// If there is no account, waits for the user to create one in the browser.
 fn set_up(launch: &mut Launch, arguments: &Arguments, context: &Context) -> Result<(), Failure> {
     let runtime = launch.runtime().clone();
-    launch.set_up(|app| {if let Some(cause) = encryption::locked(&context.home) { context.output.say(format!("Your data is encrypted, and {cause}. The node stays offline until you enter your password in the app.")); }
-
+    launch.set_up(|app| {
+        if let Some(cause) = encryption::locked(&context.home) {
+            context.output.say(format!(
+                "Your data is encrypted, and {cause}. The node stays offline until you enter your \
+                 password in the app."
+            ));
+        }
         if !arguments.background {
             print(
                 context,

@@ -1,0 +1,73 @@
+//! Moves the data directory of a lost or stolen account out of the way, so that its successor can take that path.
+
+use std::{
+    fs, io,
+    path::{Path, PathBuf},
+};
+
+use ourspace_platform::fs::{rename_locked, save, sync_dir};
+
+use crate::home::{
+    Home, HomeError,
+    running::{Running, RunningError},
+};
+
+/// The file with which a running node asks for the move, which happens when it has stopped.
+const REQUEST: &str = "retire";
+
+/// The data directory was not moved.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum RetireError {
+    /// It does not open.
+    #[error(transparent)]
+    Home(#[from] HomeError),
+    /// Its node is running.
+    #[error(transparent)]
+    Running(#[from] RunningError),
+    /// The file system refused.
+    #[error("could not rename the data directory: {0}; use another one (--home DIR)")]
+    File(#[from] io::Error),
+}
+
+/// Where [`retire`] moves a data directory: beside it, under a name with the account's address.
+///
+/// # Errors
+/// [`RetireError`].
+pub fn destination(home: &Home) -> Result<PathBuf, RetireError> {
+    let path = std::path::absolute(home.path())?;
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let name = format!("{name}-{:.10}", home.account()?.to_string());
+    let mut free = path.with_file_name(&name);
+    for number in 2.. {
+        if !free.exists() {
+            break;
+        }
+        free.set_file_name(format!("{name}-{number}"));
+    }
+    Ok(free)
+}
+
+/// Moves a data directory, whole, and returns its new path.
+///
+/// # Errors
+/// [`RetireError`]; it stays where it is.
+pub fn retire(home: Home) -> Result<PathBuf, RetireError> {
+    let lock = Running::claim(&home)?;
+    let from = home.path().to_owned();
+    let to = destination(&home)?;
+    drop(home);
+    rename_locked(lock, &from, &to)?;
+    sync_dir(to.parent().unwrap_or(&to))?;
+    Ok(to)
+}
+
+pub(crate) fn request(home: &Home) -> io::Result<()> {
+    save(&home.path().join(REQUEST), b"")
+}
+
+/// Whether the node asked for the move before it stopped. A request counts once.
+#[must_use]
+pub fn take_request(home: &Path) -> bool {
+    fs::remove_file(home.join(REQUEST)).is_ok()
+}

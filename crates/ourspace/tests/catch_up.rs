@@ -1,0 +1,265 @@
+//! Each way in which a data directory comes back: what it may do, and that the command line, the API and the
+//! app say the same (decision 0057).
+
+use serde_json::{Value, json};
+
+use crate::{
+    chain::{list, text},
+    copies::copy,
+    hosting::{close_laptop, code, mirror},
+    messages::without_tox,
+    mirror_backups::restore,
+    nodes::{Node, until},
+    observed::befriend,
+    owner::{self, Phrases, device, reads},
+    schema,
+    served::{Guest, Program},
+    support::Shell,
+};
+
+/// The problems that pause a node, with their banners in German.
+const PAUSES: [(&str, &str); 3] = [
+    ("restored_key", "problem-restored-key"),
+    ("restored", "problem-restored"),
+    ("copied", "problem-copied"),
+];
+
+#[derive(Clone, Copy, PartialEq)]
+enum Way {
+    RestoreWithKey,
+    RestoreWithoutKey,
+    RestoreFromMirror,
+    FileCopy,
+    DiskImage,
+    SecondCopy,
+}
+
+/// The start of a German text, up to the first character that a page would escape.
+fn german(key: &str) -> &'static str {
+    let mut lines = include_str!("../../web/locales/de.ftl").lines();
+    let text = lines.find_map(|line| line.strip_prefix(key)?.strip_prefix(" = "));
+    text.unwrap().split(['{', '\'', '"', '&']).next().unwrap()
+}
+
+fn german_page(app: &Guest, path: &str) -> String {
+    let line = format!("GET {path}");
+    app.ask(&line, &["Accept-Language: de"], b"").ok().text()
+}
+
+/// A returned data directory, with the views of its state.
+struct Returned {
+    node: Node,
+    app: Guest,
+}
+
+impl Returned {
+    fn problems(&self) -> Value {
+        self.node.shell.json(&["status"])["problems"].clone()
+    }
+
+    fn has(&self, problem: &str) -> bool {
+        list(&self.problems()).contains(&json!(problem))
+    }
+
+    /// Checks that every frontend shows this pause, or none.
+    fn shows(&self, pause: Option<&str>) {
+        let scopes = [("name", "test"), ("admin", "1"), ("messages", "1")];
+        let program = Program::new(&self.app, &scopes);
+        let api = || program.json("GET /api/v1/problems", "", "");
+        schema::holds("problems", &api());
+        until("the same problems", || api() == self.problems());
+        let held = self.node.shell.json(&["held"]);
+        assert_eq!(held["paused"], pause.is_some());
+        assert_eq!(program.json("GET /api/v1/held", "", ""), held);
+        let pages = ["/", "/held", "/settings"].map(|path| german_page(&self.app, path));
+        for (problem, key) in PAUSES {
+            assert_eq!(self.has(problem), pause == Some(problem), "{problem}");
+            assert!(pause != Some(problem) || pages[0].contains(german(key)));
+        }
+        assert_eq!(pages[1].contains("value=\"resume\""), pause.is_some());
+        for warning in list(&self.node.shell.json(&["status"])["warnings"]) {
+            assert!(
+                pages
+                    .iter()
+                    .all(|page| !page.contains(&text(warning)[..30]))
+            );
+        }
+    }
+
+    /// Whether a public post and a friends-only one are accepted.
+    fn may_post(&self) -> [bool; 2] {
+        ["public", "friends"].map(|audience| {
+            let words = ["post", "--audience", audience, audience];
+            self.node.shell.run(&words).code == 0
+        })
+    }
+}
+
+/// Returns the data directory, a friend who has a newer post, and whatever else has to keep running. All but
+/// the first are off.
+fn come_back(way: Way) -> (Returned, Node, Node) {
+    let (phrases, shell) = Phrases::create();
+    let mut lost = without_tox(shell);
+    let mut bea = owner::node();
+    let mut other = mirror();
+    bea.follow(&lost.account, &lost);
+    befriend(&lost, &bea);
+    if way == Way::RestoreWithoutKey {
+        lost = crate::messages::second_device(&lost);
+        lost.dial(&bea);
+        until("the friend", || {
+            crate::observed::friend(&lost, &bea)["unconfirmed"] == false
+        });
+    }
+    let mut shell = Shell::empty();
+    if way == Way::RestoreFromMirror {
+        lost.shell.run(&["host", "add", &code(&other.shell)]).ok();
+        close_laptop(&mut lost);
+        restore(
+            &shell,
+            &phrases.recovery,
+            &["--mirror", &code(&other.shell)],
+        )
+        .ok();
+    } else if matches!(way, Way::RestoreWithKey | Way::RestoreWithoutKey) {
+        let file = shell.folder().join("backup");
+        lost.shell.run(&["backup", file.to_str().unwrap()]).ok();
+        shell.run(&["restore", "backup"]).ok();
+    } else {
+        lost.stop();
+        shell = copy(&lost.shell);
+    }
+    if way == Way::DiskImage {
+        let store = ourspace_store::Store::open(&shell.home()).unwrap();
+        store
+            .write(|writer| writer.remove_setting("node.fingerprint"))
+            .unwrap();
+    }
+    lost.kill();
+    lost.start();
+    lost.dial(&bea);
+    lost.post(&["Newer"]);
+    until("the newer post", || reads(&bea, &lost.account, "Newer"));
+    for node in [&mut lost, &mut bea, &mut other] {
+        node.kill();
+    }
+    let node = without_tox(shell);
+    let app = Guest::enter(&node.app);
+    let other = if way == Way::SecondCopy { lost } else { other };
+    (Returned { node, app }, bea, other)
+}
+
+fn check_row(way: Way, pause: Option<&str>, may_post: [bool; 2]) {
+    // Before a peer, and after the user has resumed in the app.
+    let (alone, _bea, _other) = come_back(way);
+    alone.shows(pause);
+    assert_eq!(alone.may_post(), may_post);
+    if !may_post[1] {
+        let words = ["device", "revoke", "--yes", &device(&alone.node.shell)];
+        assert_ne!(alone.node.shell.run(&words).code, 0);
+    }
+    alone.app.send("/held", &[("action", "resume")]);
+    alone.shows(None);
+    assert_eq!(alone.may_post(), [true; 2]);
+    assert_eq!(alone.has("stale_friends"), pause.is_some());
+
+    // After a peer.
+    let (joined, mut bea, mut other) = come_back(way);
+    for peer in [&mut bea, &mut other] {
+        peer.start();
+        joined.node.dial(peer);
+    }
+    until("the newer post, and the end of the pause", || {
+        reads(&joined.node, &joined.node.account, "Newer")
+            && joined.node.shell.json(&["held"])["paused"] == false
+    });
+    joined.shows(None);
+    assert_eq!(joined.may_post(), [true; 2]);
+    // Only a mirror can vouch for the friend list.
+    until("the friend list", || {
+        joined.has("stale_friends") == (way != Way::RestoreFromMirror)
+    });
+    if way == Way::SecondCopy {
+        until("the other copy", || {
+            other.post(&["Still here"]);
+            joined.has("copy_in_use")
+        });
+        assert!(german_page(&joined.app, "/").contains(german("problem-copy-in-use")));
+    }
+}
+
+#[test]
+fn a_restore_with_the_account_key() {
+    check_row(Way::RestoreWithKey, Some("restored"), [true, false]);
+}
+
+#[test]
+fn a_restore_without_the_account_key() {
+    check_row(Way::RestoreWithoutKey, Some("restored_key"), [false; 2]);
+}
+
+#[test]
+fn a_restore_from_a_mirror() {
+    check_row(Way::RestoreFromMirror, Some("restored"), [true, false]);
+}
+
+#[test]
+fn a_file_copy() {
+    check_row(Way::FileCopy, Some("copied"), [true; 2]);
+}
+
+#[test]
+fn a_disk_image() {
+    check_row(Way::DiskImage, None, [true; 2]);
+}
+
+#[test]
+fn two_running_copies() {
+    check_row(Way::SecondCopy, Some("copied"), [true; 2]);
+}
+
+#[test]
+fn the_app_holds_a_post_for_friends_until_another_device_answers_and_a_command_warns() {
+    let mut first = owner::node();
+    let bea = owner::node();
+    bea.follow(&first.account, &first);
+    befriend(&first, &bea);
+    let mut second = crate::messages::second_device(&first);
+    second.dial(&bea);
+    let warns = |node: &Node| {
+        let done = node.shell.run(&["post", "--audience", "friends", "Typed"]);
+        done.err.contains("could not check")
+    };
+    until("each other's peer IDs", || {
+        !warns(&first) && !warns(&second)
+    });
+    first.stop();
+    second.kill();
+    second.start();
+    second.dial(&bea);
+    assert!(warns(&second));
+    let app = Guest::enter(&second.app);
+    for post in ["Sent anyway", "Sent later"] {
+        app.upload(
+            "/write",
+            &[("text", post.as_bytes()), ("audience", b"friends")],
+        );
+    }
+    assert!(app.page("/").contains("A friends-only post is waiting"));
+    let held = second.shell.json(&["held"]);
+    let mut items = list(&held["items"]).iter();
+    let item = items.find(|one| one.to_string().contains("Sent anyway"));
+    app.send(
+        "/held",
+        &[("action", "send"), ("id", text(&item.unwrap()["id"]))],
+    );
+    until("the first post", || {
+        reads(&bea, &first.account, "Sent anyway")
+    });
+    assert!(!reads(&second, &first.account, "Sent later"));
+    first.start();
+    first.dial(&second);
+    until("the second post", || {
+        reads(&bea, &first.account, "Sent later")
+    });
+}

@@ -1,0 +1,122 @@
+//! Random histories of an account with two devices, a mirror and three friends, all real processes. Two
+//! things hold in every history:
+//!
+//! - Nobody reads what was encrypted after their removal, unless the user has confirmed the old list, or the
+//!   device could not know and no node within reach had the removal.
+//! - What was there when a device said "safe" is there after a restore.
+//!
+//! Only commands are used, so `cargo xtask compat` can show that both checks fail on release 0.4.0.
+
+mod checks;
+mod steps;
+mod world;
+
+use std::{ops::Range, path::Path};
+
+use ourspace_testkit::random::Random;
+
+pub(crate) use self::{checks::Outcome, steps::Step};
+use self::{steps::Step::*, world::World};
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_ourspace");
+const STEPS: usize = 16;
+
+/// A post is scheduled on one device, and a friend is removed on the other.
+pub(crate) const SCHEDULED_POST: &[Step] = &[Schedule(0), Remove(1, 1), Off(1), DaysPass, On(0)];
+
+/// A copy returns while only the peers that missed a removal are online.
+pub(crate) const COPY_AMONG_STALE_PEERS: &[Step] = &[
+    Off(1),
+    MirrorOff,
+    Save(0),
+    Sleep(1),
+    Sleep(2),
+    On(0),
+    Remove(0, 1),
+    Post(0),
+    Sleep(0),
+    Off(0),
+    Wake(1),
+    Wake(2),
+    PutBackCopy(0),
+    Idle(25),
+    Post(0),
+];
+
+/// A device is lost as soon as it says that its mirror has everything.
+pub(crate) const LOST_WHEN_SAFE: &[Step] = &[Off(1), Work(0, 0), RestoreFromMirror(0)];
+
+/// Plays a history with a program.
+pub(crate) fn play(program: &Path, steps: &[Step]) -> Outcome {
+    let mut world = World::new(program);
+    for step in steps {
+        world.take(*step);
+    }
+    world.finish()
+}
+
+#[track_caller]
+fn check(steps: &[Step]) -> Outcome {
+    let outcome = play(PROGRAM.as_ref(), steps);
+    assert_eq!(outcome.violations, [""; 0], "{steps:?}");
+    outcome
+}
+
+#[test]
+fn a_scheduled_post_does_not_reach_a_friend_whom_another_device_has_removed() {
+    let outcome = check(SCHEDULED_POST);
+    assert!(
+        outcome.withheld == 1 && outcome.delivered >= 2,
+        "{outcome:?}"
+    );
+}
+
+#[test]
+fn a_copy_among_stale_peers_keeps_a_removal_and_merges_the_lost_history_later() {
+    assert_eq!(check(COPY_AMONG_STALE_PEERS).withheld, 2);
+}
+
+#[test]
+fn what_was_called_safe_comes_back() {
+    assert!(check(LOST_WHEN_SAFE).restored >= 3);
+}
+
+/// `OURSPACE_SEED` replays one history, and `OURSPACE_RELEASED` plays them with another program.
+#[expect(clippy::print_stderr, reason = "names the history that fails")]
+fn run(seeds: Range<u64>) {
+    let chosen = std::env::var("OURSPACE_SEED").map(|seed| seed.parse().unwrap());
+    let program = std::env::var("OURSPACE_RELEASED").unwrap_or_else(|_| PROGRAM.to_owned());
+    for seed in chosen.map_or(seeds, |seed| seed..seed + 1) {
+        let steps = steps::random(&mut Random::new(seed), STEPS);
+        eprintln!("seed {seed}: {steps:?}");
+        let outcome = play(program.as_ref(), &steps);
+        eprintln!("seed {seed}: {outcome:?}");
+        assert_eq!(outcome.violations, [""; 0], "seed {seed}");
+    }
+}
+
+#[test]
+fn a_random_history() {
+    run(0..1);
+}
+
+/// Four seeds for each test, so that several run at once and none times out.
+macro_rules! more_seeds {
+    ($($name:ident)*) => {
+        mod more_seeds {$(
+            #[test]
+            fn $name() {
+                let first = stringify!($name)[5..].parse().unwrap();
+                super::run(first..first + 4);
+            }
+        )*}
+    };
+}
+
+more_seeds! {
+    from_1 from_5 from_9 from_13 from_17 from_21 from_25 from_29 from_33 from_37
+    from_41 from_45 from_49 from_53 from_57 from_61 from_65 from_69 from_73 from_77
+    from_81 from_85 from_89 from_93 from_97 from_101 from_105 from_109 from_113 from_117
+    from_121 from_125 from_129 from_133 from_137 from_141 from_145 from_149 from_153 from_157
+    from_161 from_165 from_169 from_173 from_177 from_181 from_185 from_189 from_193 from_197
+}
