@@ -105,11 +105,12 @@ fn come_back(way: Way) -> (Returned, Node, Node) {
     bea.follow(&lost.account, &lost);
     befriend(&lost, &bea);
     if way == Way::RestoreWithoutKey {
-        lost = crate::messages::second_device(&lost);
-        lost.dial(&bea);
+        let second = crate::messages::second_device(&lost);
+        second.dial(&bea);
         until("the friend", || {
-            crate::observed::friend(&lost, &bea)["unconfirmed"] == false
+            crate::observed::friend(&second, &bea)["unconfirmed"] == false
         });
+        lost = second;
     }
     let mut shell = Shell::empty();
     if way == Way::RestoreFromMirror {

@@ -117,13 +117,10 @@ pub(crate) fn check_encrypted_homes(env: &[(&'static str, String)]) {
 
 fn check_home(release: &str, shell: Shell, encryption: &str) {
     let mut expected = unpack(&shell, release, "home");
-    // An unpacked archive is a copy, whose friends wait for the user.
-    for pointer in [
-        "/api/~1friends/0/unconfirmed",
-        "/cli/friend list/0/unconfirmed",
-    ] {
-        if let Some(unconfirmed) = expected.pointer_mut(pointer) {
-            *unconfirmed = true.into();
+    // An unpacked archive is a copy, so its friends wait for the user from the first write on.
+    for pointer in ["/api/~1friends/0", "/cli/friend list/0"] {
+        if let Some(Value::Object(friend)) = expected.pointer_mut(pointer) {
+            friend.remove("unconfirmed");
         }
     }
     shell.run(&["encryption", encryption]).ok();

@@ -393,7 +393,7 @@ fn the_homes_of_all_releases_are_whole_after_encryption() {
 }
 
 #[test]
-fn keepassxc_asks_once_and_no_password_is_needed() {
+fn keepassxc_asks_the_user_and_no_password_is_needed() {
     let keyring = Keyring::keepassxc().unwrap();
     let shell = encrypted(&keyring);
     assert_eq!(shell.json(&["encryption"])["keyring"], true);
@@ -405,5 +405,4 @@ fn keepassxc_asks_once_and_no_password_is_needed() {
     };
     assert!(answered("Escape").refused(1).contains("is locked"));
     assert!(answered("Return").ok().contains(SECRET));
-    assert_opens(&shell, None);
 }

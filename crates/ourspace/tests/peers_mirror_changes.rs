@@ -35,7 +35,7 @@ fn removing_a_user_asks_first_and_keeps_the_backup_for_30_days() {
     ada.shell.run(&["host", "backup"]).ok();
     for (answer, users) in [("n", 1), ("y", 0)] {
         let mut prompt = terminal(&mirror.shell, &["host", "remove", &ada.account]);
-        prompt.exp_string("30 days").unwrap();
+        prompt.exp_string("30 more days").unwrap();
         prompt.send_line(answer).unwrap();
         prompt.exp_eof().unwrap();
         let left = status(&mirror)["mirror"]["users"].clone();

@@ -53,8 +53,9 @@ impl Keyring {
     /// Waits for KeePassXC's question whether a program may read an entry, and presses a key.
     pub fn answer(&self, key: &str) -> Result<()> {
         let find = "timeout 60 xdotool search --sync --onlyvisible --name Access.Request";
-        self.run(&format!("{find} windowfocus --sync key {key}"), "")
-            .map(drop)
+        self.run(&format!("{find} windowfocus --sync"), "")?;
+        // In the same command, the key would stay down once the window has closed.
+        self.run(&format!("xdotool key {key}"), "").map(drop)
     }
 
     fn with_bus() -> Result<Self> {

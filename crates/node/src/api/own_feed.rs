@@ -14,7 +14,10 @@ use super::{Node, Wake};
 use crate::{
     home::catch_up::CatchUp,
     hosting::{HostCall, HostError, MirrorAddress, NodeAddresses, Witnesses, client},
-    identity::{device_key_of, device_trust},
+    identity::{
+        device_key_of,
+        device_trust::{self, OwnDevices},
+    },
     people::friends::{FriendError, own_state, session},
     sync::mirror,
 };
@@ -67,10 +70,13 @@ impl OwnFeed<'_> {
         hosts.retain(client::Host::is_active);
         let mut others = device_trust::devices(private, own, device_trust::epoch(private, own)?)?;
         let authorized = others.remove(&this).flatten().map(|one| one.issued_at);
-        others.retain(|_, grant| {
-            grant
+        // An unapproved device may be a thief's, and its removals do not count here.
+        let devices = OwnDevices::load(private, own)?;
+        others.retain(|device, grant| {
+            let is_current = grant
                 .as_ref()
-                .is_none_or(|one| one.expires_at >= self.0.now())
+                .is_none_or(|one| one.expires_at >= self.0.now());
+            is_current && devices.is_approved(*device)
         });
         // Without a mirror, the device that this one has replaced would hold up every post.
         let heads = reader.heads(own)?;

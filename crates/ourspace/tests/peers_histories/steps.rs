@@ -163,7 +163,11 @@ impl World {
             other.shell().run(&words);
             wait_for(3, || self.contents(at).contains(&received));
         }
-        fs::write(shell.folder().join("draft.md"), format!("# {draft}\n\nText")).unwrap();
+        fs::write(
+            shell.folder().join("draft.md"),
+            format!("# {draft}\n\nText"),
+        )
+        .unwrap();
         shell.run(&["article", "draft.md", "--draft"]).ok();
         let contents = self.contents(at);
         let is_safe = || shell.json(&["host"])["safe_to_close"] == true;

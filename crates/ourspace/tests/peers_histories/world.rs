@@ -274,7 +274,7 @@ impl World {
         let mirror = self.mirror.node.listen.rsplit('/').next().unwrap();
         let knows_mirror = list(&hosts["hosts"])
             .iter()
-            .any(|one| text(&one["peer"]) == mirror && one["state"] != "removed");
+            .any(|one| text(&one["id"]) == mirror && one["state"] != "removed");
         let in_reach = self.hosts().filter(|one| {
             let is_mirror = std::ptr::eq(*one, &self.mirror);
             std::ptr::eq(*one, &this.host)

@@ -165,7 +165,7 @@ fn run_once(
     let mut launch = launch?;
     // Before any output, so that no signal is missed.
     let signaled = stop_on_signal(&launch)?;
-    set_up(&mut launch, arguments, context)?;
+    set_up(&mut launch, arguments, context, previous_port.is_some())?;
     let Some(home) = launch.home() else {
         return Ok(None);
     };
@@ -231,9 +231,18 @@ fn stop_on_signal(launch: &Launch) -> Result<CancellationToken, Failure> {
 }
 
 /// If there is no account, waits for the user to create one in the browser.
-fn set_up(launch: &mut Launch, arguments: &Arguments, context: &Context) -> Result<(), Failure> {
+fn set_up(
+    launch: &mut Launch,
+    arguments: &Arguments,
+    context: &Context,
+    is_restart: bool,
+) -> Result<(), Failure> {
     let runtime = launch.runtime().clone();
     launch.set_up(|app| {
+        // The browser is already there.
+        if is_restart {
+            return Ok(());
+        }
         if let Some(cause) = encryption::locked(&context.home) {
             context.output.say(format!(
                 "Your data is encrypted, and {cause}. The node stays offline until you enter your \
