@@ -249,11 +249,10 @@ mod only_0_4 {
         COPY_AMONG_STALE_PEERS, LOST_WHEN_SAFE, SCHEDULED_POST, Step, play,
     };
 
-    /// Some of these faults are races, which the release wins about once in six runs.
     fn shows(steps: &[Step], violation: &str) {
         let program = env::var_os("OURSPACE_RELEASED").unwrap();
-        let mut found = (0..5).flat_map(|_| play(program.as_ref(), steps).violations);
-        assert!(found.any(|one| one.contains(violation)));
+        let found = play(program.as_ref(), steps).violations;
+        assert!(found.iter().any(|one| one.contains(violation)), "{found:?}");
     }
 
     #[test]

@@ -6,10 +6,14 @@ use std::{
 };
 
 use ourspace_platform::fs::{rename_locked, save, sync_dir};
+use ourspace_protocol::{succession::SignedSuccession, time::Millis};
 
-use crate::home::{
-    Home, HomeError,
-    running::{Running, RunningError},
+use crate::{
+    home::{
+        Home, HomeError,
+        running::{Running, RunningError},
+    },
+    identity::recover::{self, RecoverError},
 };
 
 /// The file with which a running node asks for the move, which happens when it has stopped.
@@ -25,6 +29,9 @@ pub enum RetireError {
     /// Its node is running.
     #[error(transparent)]
     Running(#[from] RunningError),
+    /// The successor phrase is not that of its account.
+    #[error(transparent)]
+    Successor(#[from] RecoverError),
     /// The file system refused.
     #[error("could not rename the data directory: {0}; use another one (--home DIR)")]
     File(#[from] io::Error),
@@ -46,6 +53,23 @@ pub fn destination(home: &Home) -> Result<PathBuf, RetireError> {
         free.set_file_name(format!("{name}-{number}"));
     }
     Ok(free)
+}
+
+/// Checks that a statement is signed by the successor of a data directory's account.
+///
+/// # Errors
+/// [`RetireError`].
+pub fn check_successor(
+    home: &Home,
+    statement: &SignedSuccession,
+    now: Millis,
+) -> Result<(), RetireError> {
+    let reader = home.store().read().map_err(HomeError::from)?;
+    let heads = reader.heads(home.account()?).map_err(HomeError::from)?;
+    if let Some(head) = heads.newest() {
+        recover::check(statement, &head.get().to_bytes(), now)?;
+    }
+    Ok(())
 }
 
 /// Moves a data directory, whole, and returns its new path.

@@ -1,13 +1,10 @@
 //! What a mirror's backup of this device lacks, and when that is sent.
 
-use ourspace_protocol::{
-    host::backup::{LOG_BYTES, MAX_INCREMENTS},
-    time::Millis,
-};
-use ourspace_store::{BackupChain, Reader, StoreError, Unsaved};
+use ourspace_protocol::time::Millis;
+use ourspace_store::BackupChain;
 use serde::{Deserialize, Serialize};
 
-use super::{BackupCause, client::Host};
+use super::BackupCause;
 
 const MINUTE: Millis = 60_000;
 /// The limits of the time between scheduled full backups. The browser app is open only briefly.
@@ -55,48 +52,6 @@ pub(crate) enum Need {
     Nothing(BackupChain),
     Increment(BackupChain),
     Full,
-}
-
-impl Host {
-    pub(crate) fn need(&self, reader: &Reader<'_>) -> Result<Need, StoreError> {
-        // A mirror that was wiped, or has come back from a copy, has less than it has acknowledged.
-        let is_kept = self.backup.kept.is_some() && self.backup.kept <= self.response.backup;
-        let chain = reader.backup_chain(&self.peer)?;
-        let Some(chain) = chain.filter(|chain| is_kept && !chain.hash.is_empty()) else {
-            return Ok(Need::Full);
-        };
-        let has_room = self.response.increments.is_some()
-            && chain.increments < MAX_INCREMENTS
-            && u64::from(chain.bytes) < LOG_BYTES / 2;
-        Ok(match reader.unsaved_since(chain.round)? {
-            Unsaved::Nothing => Need::Nothing(chain),
-            Unsaved::Rows if has_room => Need::Increment(chain),
-            Unsaved::Rows | Unsaved::Structure => Need::Full,
-        })
-    }
-
-    /// Whether a full backup should follow at the usual pace, although increments keep it current. It then has the
-    /// newest posts, lacks deleted messages, and restores faster.
-    pub(crate) fn is_outdated(
-        &self,
-        reader: &Reader<'_>,
-        chain: &BackupChain,
-    ) -> Result<bool, StoreError> {
-        Ok(reader.is_backup_outdated(chain)? || chain.increments >= MAX_INCREMENTS / 2)
-    }
-
-    /// How soon a full backup is due.
-    pub(crate) fn urgency(&self, reader: &Reader<'_>, need: &Need) -> Result<Urgency, StoreError> {
-        Ok(match need {
-            Need::Full if self.response.backup.is_none() => Urgency::First,
-            Need::Full if self.response.increments.is_some() => Urgency::Urgent,
-            Need::Full => Urgency::NoIncrements,
-            Need::Nothing(chain) | Need::Increment(chain) if self.is_outdated(reader, chain)? => {
-                Urgency::Usual
-            }
-            Need::Nothing(_) | Need::Increment(_) => Urgency::Daily,
-        })
-    }
 }
 
 #[derive(Clone, Copy, Debug)]

@@ -13,13 +13,14 @@ use ourspace_daemon::{adapters::doh_servers, catch_up, control::Remote, net};
 use ourspace_node::{
     Home, HomeError, account,
     api::{NOT_CAUGHT_UP, Node, Otherwise},
+    home::running,
 };
 use ourspace_platform::{fs::data_dir, task::block_on};
 use ourspace_protocol::time::{Millis, rfc3339};
 use zeroize::Zeroizing;
 
 use crate::{
-    cli::{launch, output::Output, secret_arg::SecretArg},
+    cli::{output::Output, secret_arg::SecretArg},
     failure::Failure,
 };
 
@@ -135,7 +136,7 @@ impl Context {
     pub(crate) fn catch_up(&self) -> Result<Option<&'static str>, Failure> {
         let node = self.read_only_node()?;
         let feed = node.own_feed();
-        let has_caught_up = if launch::link(&self.home).is_none() && feed.has_source()? {
+        let has_caught_up = if running::address(&self.home).is_none() && feed.has_source()? {
             drop(node);
             catch_up::with_temporary_node(&self.home)
                 .inspect_err(|error| tracing::debug!(%error, "could not catch up"))

@@ -22,7 +22,7 @@ const PROGRAM: &str = env!("CARGO_BIN_EXE_ourspace");
 const STEPS: usize = 16;
 
 /// A post is scheduled on one device, and a friend is removed on the other.
-pub(crate) const SCHEDULED_POST: &[Step] = &[Schedule(0), Remove(1, 1), Off(1), DaysPass, On(0)];
+pub(crate) const SCHEDULED_POST: &[Step] = &[Schedule(0), Remove(1, 1), Off(1), On(0)];
 
 /// A copy returns while only the peers that missed a removal are online.
 pub(crate) const COPY_AMONG_STALE_PEERS: &[Step] = &[

@@ -126,7 +126,7 @@ impl World {
         if self.checks.is_removed(friend) || host.shell().run(&words).code != 0 {
             return;
         }
-        // Whoever has this public post has the removal before it.
+        // A node that has this public post has the removal before it.
         host.shell().run(&["post", &marker]);
         if host.is_on && self.mirror.is_on {
             wait_for(3, || self.mirror.has(&self.phrases.account, &marker));

@@ -9,10 +9,13 @@ use rusqlite::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::triggers::{BY_ROW, WHOLE};
 use crate::{
     CarrierState, Store, Writer,
-    db::{cipher::Cipher, shared::database},
+    db::{
+        change_triggers::{BY_ROW, WHOLE},
+        cipher::Cipher,
+        shared::database,
+    },
     error::StoreError,
     private::message_details::erase,
 };

@@ -5,16 +5,14 @@
 //! Without a mirror that keeps a backup there are no triggers.
 
 pub(crate) mod increment;
-mod triggers;
 
 use rusqlite::{Connection, OptionalExtension as _, params};
 
-use crate::{Reader, Store, Writer, error::StoreError};
-
-/// The name under which changes are logged that only a full backup can carry.
-const FULL: &str = "*";
-/// Notes a change that calls for a full backup, but not at once.
-const OUTDATE: &str = "UPDATE backup_round SET outdated = round WHERE outdated < round;";
+use crate::{
+    Reader, Store, Writer,
+    db::change_triggers::{FULL, OUTDATE, UNLOGGED_SETTINGS, attach},
+    error::StoreError,
+};
 
 /// A mirror's full backup, and the increments that it has acknowledged since.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -44,14 +42,6 @@ pub enum Unsaved {
     Structure,
 }
 
-/// Installs the triggers on a write connection, if changes are being logged.
-pub(crate) fn attach(conn: &Connection) -> Result<(), StoreError> {
-    if conn.prepare("SELECT 1 FROM backup_round")?.exists([])? {
-        conn.execute_batch(&triggers::sql())?;
-    }
-    Ok(())
-}
-
 /// Empties the log in a copy of the database, whose history starts anew.
 pub(crate) fn clear(conn: &Connection) -> Result<(), StoreError> {
     Ok(conn.execute_batch(
@@ -63,7 +53,7 @@ pub(crate) fn clear(conn: &Connection) -> Result<(), StoreError> {
 impl Store {
     /// Whether increments leave out a setting.
     pub fn is_unlogged_setting(name: &str) -> bool {
-        triggers::UNLOGGED_SETTINGS
+        UNLOGGED_SETTINGS
             .iter()
             .any(|prefix| name.starts_with(prefix))
     }

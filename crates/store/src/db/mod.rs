@@ -1,6 +1,7 @@
 //! The SQLite database: schema, locking, read snapshots and write transactions.
 
 pub(crate) mod blob_refs;
+pub(crate) mod change_triggers;
 pub(crate) mod cipher;
 pub(crate) mod compact;
 pub(crate) mod holdings;

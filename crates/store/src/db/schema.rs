@@ -111,7 +111,7 @@ pub(crate) fn open_writer(path: &Path, observer: &dyn Observer) -> Result<Connec
     )?;
     keep_statements(&conn)?;
     migrate(&mut conn, version, observer)?;
-    crate::change_log::attach(&conn)?;
+    super::change_triggers::attach(&conn)?;
     // A full disk must not keep the database from opening.
     if let Err(error) = super::root_pages::save(&conn) {
         tracing::debug!(%error, "could not save the tables' root pages");

@@ -5,7 +5,7 @@ use ourspace_node::{api::AccountProblem, identity::orphaned_posts::left_out};
 use super::request::PageRequest;
 
 /// A text, and the page that solves the problem.
-pub(super) type Banner = (String, &'static str);
+type Banner = (String, &'static str);
 
 impl PageRequest {
     /// Reading works without a device key too, so an error shows no banner.

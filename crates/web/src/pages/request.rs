@@ -133,7 +133,7 @@ pub(super) struct Shell {
 #[derive(Clone, Debug)]
 pub(super) struct Banners {
     /// The account's problems, each with the page that solves it.
-    pub(super) problems: Vec<super::problems::Banner>,
+    pub(super) problems: Vec<(String, &'static str)>,
     pub(super) posted: Option<Posted>,
     /// Whether it is safe to turn off the computer.
     pub(super) mirror: Option<Finding>,

@@ -21,14 +21,12 @@ use ourspace_wallet::{
 
 use super::{
     BackupError, Restored,
-    increments::Increments,
+    increments::{Increments, LINEAGE},
     pipe,
     restore::{self, FromMirror, restore_with},
     sources::Sources,
 };
 use crate::{account::phrases, home::Home};
-
-pub(super) const LINEAGE: &str = "backup.lineage";
 
 pub(crate) fn hash(source: impl Read) -> io::Result<Blob> {
     let mut source = BufReader::with_capacity(1 << 16, source);

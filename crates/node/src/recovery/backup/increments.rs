@@ -27,8 +27,10 @@ use ourspace_wallet::{
 };
 use zeroize::Zeroizing;
 
-use super::{BackupError, for_mirror::LINEAGE};
+use super::BackupError;
 use crate::home::Home;
+
+pub(super) const LINEAGE: &str = "backup.lineage";
 
 /// What the descriptor of a new increment says, besides what its content determines.
 pub(crate) struct Header {

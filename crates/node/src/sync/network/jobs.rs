@@ -210,7 +210,7 @@ impl Tools {
             let wanted = wanted.filter(|head| !here.contains(&head.digest()));
             for (at, head) in wanted.enumerate() {
                 // Newest first. An unavailable tree must not block the others.
-                match self.tree_unless_superseded(&head, own, at == 0).await {
+                match Box::pin(self.tree_unless_superseded(&head, own, at == 0)).await {
                     Some(Ok(false)) => {}
                     Some(Err(error)) => failed = failed.or(Some(error)),
                     // Newer heads may have arrived.
@@ -224,7 +224,7 @@ impl Tools {
             }
             if !own && matches!(failed, Some(MirrorError::Missing(_))) {
                 tokio::select! {
-                    came = self.older_tree(account) => *new |= came?,
+                    came = Box::pin(self.older_tree(account)) => *new |= came?,
                     () = self.announced.notified() => continue 'heads,
                 }
             }

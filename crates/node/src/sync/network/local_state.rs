@@ -117,3 +117,9 @@ pub(super) fn is_outside(map: &BTreeMap<Account, bool>) -> impl FnMut(&Account, 
             .is_none()
     }
 }
+
+/// Logs a failure to read the data directory.
+pub(super) fn has_failed(result: Result<(), HomeError>) -> bool {
+    let log = |error: &_| tracing::warn!(%error, "could not read the data directory; will retry");
+    result.inspect_err(log).is_err()
+}

@@ -23,7 +23,7 @@ use super::{
     announcements::Outcome,
     fetch_queue::Work,
     jobs::{Done, Tools},
-    local_state::{self, is_outside},
+    local_state::{self, has_failed, is_outside},
     older, own_records,
     polling::Rounds,
     rate_limit::Shares,
@@ -496,9 +496,4 @@ impl Runtime {
             Err(error) => tracing::warn!(%error, "could not offer an older version of a feed"),
         }
     }
-}
-
-fn has_failed(result: Result<(), HomeError>) -> bool {
-    let log = |error: &_| tracing::warn!(%error, "could not read the data directory; will retry");
-    result.inspect_err(log).is_err()
 }

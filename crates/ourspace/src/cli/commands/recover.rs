@@ -177,9 +177,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     let mut tor_only = arguments.tor_only;
     if occupant.is_some() {
         let old = Home::open_reader(&context.home)?;
-        if let Some(head) = old.store().read()?.heads(lost)?.newest() {
-            recover::check(&statement, &head.get().to_bytes(), now)?;
-        }
+        retire::check_successor(&old, &statement, now)?;
         tor_only |= old.is_tor_only()?;
         let kept = retire::retire(old)?;
         context.output.say(format!(

@@ -1,9 +1,16 @@
 //! Says how each table is backed up between two full backups, and builds the triggers that log it.
 
-use super::{FULL, OUTDATE};
+use rusqlite::Connection;
+
+use crate::error::StoreError;
+
+/// The name under which changes are logged that only a full backup can carry.
+pub(crate) const FULL: &str = "*";
+/// Notes a change that calls for a full backup, but not at once.
+pub(crate) const OUTDATE: &str = "UPDATE backup_round SET outdated = round WHERE outdated < round;";
 
 /// The tables whose changed rows go into an increment, with their primary keys.
-pub(super) const BY_ROW: [(&str, &[&str]); 20] = [
+pub(crate) const BY_ROW: [(&str, &[&str]); 20] = [
     ("bookmark", &["address", "id"]),
     ("chat_context", &["entry"]),
     ("chat_entry", &["number"]),
@@ -27,7 +34,7 @@ pub(super) const BY_ROW: [(&str, &[&str]); 20] = [
 ];
 
 /// The tables that go into an increment whole. Their keys are secrets, which the log must not keep.
-pub(super) const WHOLE: [&str; 3] = ["address_book", "muted", "own_identifier"];
+pub(crate) const WHOLE: [&str; 3] = ["address_book", "muted", "own_identifier"];
 
 /// The changes that need a full backup: an event, and a condition.
 const STRUCTURAL: [(&str, &str); 12] = [
@@ -59,7 +66,7 @@ const ERASURES: [(&str, &str); 2] = [
 
 /// The prefixes of the settings that increments leave out. Each is about this device or this computer, is a
 /// secret that no backup has, or describes stored feeds, which a restored node fetches again.
-pub(super) const UNLOGGED_SETTINGS: [&str; 36] = [
+pub(crate) const UNLOGGED_SETTINGS: [&str; 36] = [
     "account.phrases/",
     "alerts.browsers",
     "alerts.problem",
@@ -115,7 +122,7 @@ fn is_logged_setting(row: &str) -> String {
 }
 
 /// Creates all triggers.
-pub(super) fn sql() -> String {
+fn sql() -> String {
     let mut all = Vec::new();
     let whole = WHOLE.map(|table| (table, &[][..]));
     for (table, key) in BY_ROW.into_iter().chain(whole) {
@@ -162,6 +169,14 @@ pub(super) fn sql() -> String {
         )
     };
     all.into_iter().enumerate().map(create).collect()
+}
+
+/// Installs the triggers on a write connection, if changes are being logged.
+pub(crate) fn attach(conn: &Connection) -> Result<(), StoreError> {
+    if conn.prepare("SELECT 1 FROM backup_round")?.exists([])? {
+        conn.execute_batch(&sql())?;
+    }
+    Ok(())
 }
 
 #[cfg(test)]
