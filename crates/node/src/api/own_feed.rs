@@ -46,7 +46,7 @@ pub enum Otherwise {
 #[derive(Clone, Copy, Debug)]
 pub struct OwnFeed<'n>(&'n Node);
 
-/// Whom to ask, and whether a post has to wait for their answer.
+/// The peers to query, and whether a post has to wait for their response.
 struct Plan {
     witnesses: Witnesses,
     needs_witness: bool,
