@@ -111,6 +111,7 @@ fn the_original_of_an_edited_message_is_erased_and_the_edit_stands_in_for_it() {
     let first = ada.say(id, "zqoriginal");
     ada.say(id, "second");
     settle(&[&ada, &bea]);
+    assert!(bea.stores("zqoriginal"));
     ada.change_message(id, first, MessageChange::Edit("edited".to_owned()))
         .unwrap();
     settle(&[&ada, &bea]);

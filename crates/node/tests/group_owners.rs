@@ -88,5 +88,7 @@ fn a_second_invitation_is_accepted_once_if_the_first_was_never_answered() {
     settle(&[&ada, &bea]);
     ada.change(id, ChatChange::Remove(bea.account()));
     invite(id, &ada, &bea, &[]);
-    assert!(ada.group(id).members.iter().all(|one| one.joined));
+    let members = ada.group(id).members;
+    assert!(members.iter().all(|one| one.joined));
+    assert!(members.iter().any(|one| one.account == bea.account()));
 }

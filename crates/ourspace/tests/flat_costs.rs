@@ -147,6 +147,7 @@ fn ten_times_the_account_takes_no_more_sql_steps() {
     numbers_the_newest_posts_first(&user);
     assert!(!client.get("/search?q=zebr").unwrap().contains("Zebra"));
     user.shell.run(&["profile", "--name", "Zebra"]).ok();
+    assert!(client.get("/search?q=zebr").unwrap().contains("Zebra"));
     let names = user
         .daemon()
         .node()

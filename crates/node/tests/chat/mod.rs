@@ -111,12 +111,13 @@ impl User {
 
     pub(crate) fn stores(&self, text: &str) -> bool {
         assert!(self.home().store().empty_log().unwrap());
-        Command::new("grep")
+        let status = Command::new("grep")
             .args(["-rqF", text])
             .arg(self.home().path())
             .status()
-            .unwrap()
-            .success()
+            .unwrap();
+        assert!(matches!(status.code(), Some(0 | 1)), "grep: {status}");
+        status.success()
     }
 }
 
