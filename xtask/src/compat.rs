@@ -30,6 +30,9 @@ const RELEASES: [(&str, &str); 4] = [
 /// Where the tests find the released binary.
 const VARIABLE: &str = "OURSPACE_RELEASED";
 
+/// Where the browser tests find the bundle of the last release.
+pub(crate) const WEBAPP_VARIABLE: &str = "OURSPACE_RELEASED_WEBAPP";
+
 /// The release's programs, which only use the libraries' public items.
 const PROGRAMS: [&str; 4] = ["crates/ourspace", "benches", "sim", "fuzz"];
 
@@ -76,6 +79,27 @@ fn build_release(commit: &str, cache: &Path) -> Result<PathBuf> {
     fs::rename(source.join("target/debug/ourspace"), &program)?;
     fs::remove_dir_all(source)?;
     Ok(program)
+}
+
+/// The browser app of the last release: the folder in the environment, or else one that is built once.
+pub(crate) fn released_webapp() -> Result<PathBuf> {
+    if let Some(folder) = std::env::var_os(WEBAPP_VARIABLE) {
+        return fs::canonicalize(folder).with_context(|| format!("cannot find {WEBAPP_VARIABLE}"));
+    }
+    let [.., (_, commit)] = RELEASES;
+    let cache = run::cache()?.join(format!("release-{commit}"));
+    let bundle = cache.join("webapp");
+    if !bundle.exists() {
+        let source = cache.join("source");
+        extract(commit, &source, &[])?;
+        println!("building {commit} into {} (once)", bundle.display());
+        let mut cargo = run::cargo();
+        cargo.args(["xtask", "webapp"]).current_dir(&source);
+        run::succeed(cargo.env("CARGO_TARGET_DIR", source.join("target")))?;
+        fs::rename(source.join("target/webapp"), &bundle)?;
+        fs::remove_dir_all(source)?;
+    }
+    Ok(bundle)
 }
 
 /// Type-checks the release's programs in a workspace whose libraries are today's.

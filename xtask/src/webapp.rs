@@ -13,7 +13,7 @@ use std::{
 use anyhow::{Context as _, Result};
 
 use crate::{
-    cross, no_arguments,
+    compat, cross, no_arguments,
     peers::{Peers, Tier},
     run::{self, command, output, succeed},
 };
@@ -120,10 +120,12 @@ pub(crate) fn for_package() -> Result<PathBuf> {
 /// Runs the bundle's tests in real browsers, beside native nodes.
 pub(crate) fn test() -> Result<()> {
     let bundle = build()?;
+    let released = compat::released_webapp()?;
     succeed(run::cargo().args(["build", "--locked", "--bin", "ourspace"]))?;
     let mut node = command("sh");
     Peers::install(Tier::Full)?.lend(&mut node)?;
     node.args(["-c", "\"$OURSPACE_PEERS/node22/bin/node\" --test --test-concurrency=1 --test-reporter=spec crates/webapp/tests/*.test.mjs"]);
+    node.env(compat::WEBAPP_VARIABLE, released);
     succeed(node.env("OURSPACE_WEBAPP", bundle).env(
         "OURSPACE_PROGRAM",
         run::target_dir()?.join("debug/ourspace"),

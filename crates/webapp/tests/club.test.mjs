@@ -168,6 +168,34 @@ test('after the storage is wiped, the phrase restores the account there and on a
   assert.ok(!(await bea.extract()).image.includes('kdfparams'))
 })
 
+test('a phone that is closed right after reading loses no message that was shown as delivered', async (t) => {
+  const { ada, invite } = await club(t)
+  const bea = await new Phone(t).join(await invite(), 'Bea')
+  await ada.sees('"state":"friends"', 'friend', 'list')
+  const phrase = await bea.writePhrases()
+  await bea.sent()
+  await bea.go(`/messages/${ada.account}`)
+  const texts = ['First of three', 'Second of three', 'Third of three']
+  for (const text of texts) await ada.run('message', 'send', bea.account, text)
+  await until('the receipts', async () => (await ada.run('message', 'list', bea.account)).every((one) => one.status === 'delivered'))
+  await bea.kill()
+  await ada.stop()
+  await bea.launch()
+  await bea.wipeAndRestore(phrase)
+  await bea.go(`/messages/${ada.account}`)
+  for (const text of texts) await bea.sees(text)
+
+  // One that it has only shown is either in the backup, or still with its sender.
+  await ada.start()
+  await ada.run('message', 'send', bea.account, 'Read in a hurry')
+  await bea.sees('Read in a hurry')
+  await bea.kill()
+  await bea.launch()
+  await bea.wipeAndRestore(phrase)
+  await bea.go(`/messages/${ada.account}`)
+  await bea.sees('Read in a hurry')
+})
+
 test('an invitation names its group, whose conversation goes on after a restore', async (t) => {
   const { ada } = await club(t)
   const { id } = await ada.run('chat', 'create', 'Choir <i>')
