@@ -2,10 +2,12 @@
 //! of a node that follows those accounts while they are offline.
 //!
 //! `--released PROGRAM` measures that program too, at the same time. `--club USERS` measures a mirror with HTTPS instead.
-//! With that, `--keep FOLDER` keeps the data directories, and a later run reuses them.
+//! With that, `--keep FOLDER` keeps the data directories, and a later run reuses them. `--safety COUNT` measures
+//! backups and catching up, in an account with so many posts and messages.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 mod club;
+mod safety;
 
 use std::{
     collections::HashMap,
@@ -208,6 +210,9 @@ fn measure(case: &str, node: &Running, limit: f64, megabytes: f64) -> Result<()>
 fn main() -> Result<()> {
     if let Some(users) = program::option("--club") {
         return club::run(users.parse()?);
+    }
+    if let Some(count) = program::option("--safety") {
+        return safety::run(count.parse()?);
     }
     let programs = program::with_released()?;
     let folder = tempfile::tempdir()?;
