@@ -1,6 +1,6 @@
 //! What stays when a mirror removes a user, is rebuilt or is left, or a device is lost.
 
-use std::fs;
+use std::{fs, thread::sleep, time::Duration};
 
 use crate::{
     cli_init_terminal::terminal,
@@ -9,7 +9,7 @@ use crate::{
     messages::without_tox,
     mirror_backups::{folder, join, restore},
     nodes::{Node, until},
-    owner::{Phrases, has_banner, set_clock},
+    owner::{Phrases, device, has_banner, set_clock},
     served::Guest,
     support::Shell,
     tox::{conversation, follow_each_other, send},
@@ -58,7 +58,7 @@ fn removing_a_user_asks_first_and_keeps_the_backup_for_30_days() {
         mirror.kill();
         set_clock(&mut mirror.shell, offset);
         mirror.start();
-        std::thread::sleep(std::time::Duration::from_secs(2));
+        sleep(Duration::from_secs(2));
         until(offset, || folder(&mirror, &ada).exists() == is_kept);
     }
 }
@@ -94,7 +94,7 @@ fn a_restored_device_says_whose_messages_wait() {
     close_laptop(&mut ada);
     send(&bea, &ada.account, "Waiting");
     close_laptop(&mut bea);
-    let ada = without_tox(restored(&phrases, &mirror));
+    let mut ada = without_tox(restored(&phrases, &mirror));
     let is_announced = || has_banner(&ada, "will arrive when the sender is next online");
     until("the banner", is_announced);
     assert!(ada.shell.run(&["status"]).ok().contains("Bea"));
@@ -102,6 +102,48 @@ fn a_restored_device_says_whose_messages_wait() {
     until("the message", || {
         conversation(&ada, &bea.account, "text") == ["Waiting"] && !is_announced()
     });
+    let former_key = ada.shell.home().join("keys/former-device.json");
+    assert!(former_key.exists());
+    bea.kill();
+    drop(mirror);
+    ada.kill();
+    set_clock(&mut ada.shell, "+31d");
+    ada.start();
+    until("the deletion of the former key", || !former_key.exists());
+}
+
+#[test]
+fn increments_leave_out_disappearing_messages_and_an_idle_device_uploads_nothing() {
+    let mirror = mirror();
+    let (phrases, shell) = Phrases::create();
+    let mut ada = join(shell, &code(&mirror.shell));
+    let mut bea = user_of(&mirror);
+    follow_each_other(&ada, &bea);
+    ada.shell.run(&["host", "backup"]).ok();
+    let full = folder(&mirror, &ada).join(device(&ada.shell));
+    let before = fs::read(&full).unwrap();
+    send(&bea, &ada.account, "Lasting");
+    let timer = ["message", "settings", &ada.account, "--timer", "7d"];
+    bea.shell.run(&timer).ok();
+    send(&bea, &ada.account, "Disappearing");
+    until("the receipts", || {
+        conversation(&bea, &ada.account, "status") == ["delivered"; 2]
+    });
+    close_laptop(&mut bea);
+    reaches(&ada, "synced");
+    sleep(Duration::from_secs(3));
+    let date = || status(&ada)["hosts"][0]["backup"]["created"].clone();
+    let last = date();
+    sleep(Duration::from_secs(5));
+    assert_eq!(date(), last);
+    ada.kill();
+    assert!(fs::read(&full).unwrap() == before, "no increment was used");
+    let shell = restored(&phrases, &mirror);
+    let list = shell.json(&["message", "list", &bea.account]).to_string();
+    assert!(
+        list.contains("Lasting") && !list.contains("Disappearing"),
+        "{list}"
+    );
 }
 
 #[test]
@@ -112,7 +154,7 @@ fn a_move_names_the_devices_that_are_still_paired_and_can_take_them_along() {
     close_laptop(&mut lost);
     let ada = without_tox(restored(&phrases, &old));
     ada.shell.run(&["host", "wait"]).ok();
-    let device = crate::owner::device(&lost.shell);
+    let device = device(&lost.shell);
     assert_eq!(status(&ada)["hosts"][0]["other_devices"][0], device);
     assert!(
         Guest::enter(&ada.app)

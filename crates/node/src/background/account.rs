@@ -232,6 +232,7 @@ impl Node {
             if messages::tidy_retired_devices(home, own, self.safe_time())? {
                 self.daemon().wake(Wake::Changed);
             }
+            messages::waiting::forget_former_key(home, self.safe_time())?;
             memory.tidied = Some((epoch, Instant::now()));
         }
         Ok(())

@@ -23,11 +23,8 @@ pub(crate) fn senders(home: &Home, own: Account, now: Millis) -> Result<Vec<Stri
     let Some([saved, restored]) = private.last_restore()? else {
         return Ok(Vec::new());
     };
-    let file = home.path().join(FORMER_DEVICE_KEY);
-    if restored + LIFETIME < now && home.store().is_writable() {
-        drop(std::fs::remove_file(&file));
-    }
-    let Ok(former) = device::load(&file) else {
+    let former = device::load(&home.path().join(FORMER_DEVICE_KEY)).ok();
+    let Some(former) = former.filter(|_| now <= restored + LIFETIME) else {
         return Ok(Vec::new());
     };
     let groups = Group::all(private)?;
@@ -54,6 +51,15 @@ pub(crate) fn senders(home: &Home, own: Account, now: Millis) -> Result<Vec<Stri
         }
     }
     Ok(names)
+}
+
+/// Deletes the former device key once it is no longer needed.
+pub(crate) fn forget_former_key(home: &Home, now: Millis) -> Result<(), StoreError> {
+    let restore = home.store().read()?.private()?.last_restore()?;
+    if restore.is_some_and(|[_, restored]| restored + LIFETIME < now) {
+        drop(std::fs::remove_file(home.path().join(FORMER_DEVICE_KEY)));
+    }
+    Ok(())
 }
 
 /// Whether an outbox that this device cannot open has a hint for one of `keys`, and is newer than `since`.
