@@ -26,7 +26,7 @@ use crate::{
 const NEED_PEERS: &str = "test(/^peers_/)";
 /// Tests that make network namespaces, change their user or listen on port 443.
 const NEED_ROOT: &str = "\
-    (test(/^peers_(gittorrent_lab|handles|hosting|internet|lab|launch|networks::tor|phone|ports|systemd|tor[a-z_]*|upnp)::/) \
+    (test(/^peers_(gittorrent_lab|handles|hosting|internet|lab|launch|manual|networks::tor|phone|ports|systemd|tor[a-z_]*|upnp)::/) \
     | test(peers_names::a_website_names_an_account))";
 /// Tests that need the servers of other networks.
 const NEED_SERVERS: &str = "test(/^peers_networks::(bluesky|mastodon)::/)";

@@ -108,6 +108,7 @@ mod peers_ipfs_program;
 mod peers_keyring;
 mod peers_lab;
 mod peers_launch;
+mod peers_manual;
 mod peers_media;
 mod peers_mirror_changes;
 mod peers_names;
