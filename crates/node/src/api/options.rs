@@ -7,11 +7,7 @@ use super::{
     Node, Snapshot,
     settings::{HIDDEN_NOTIFICATIONS, LANGUAGE, NOTIFICATION_REASONS, THEME},
 };
-use crate::{
-    identity::IdentityError,
-    publishing::{compose::refusal, publish::PublishError},
-    reading::read::ReadError,
-};
+use crate::{identity::IdentityError, publishing::publish::PublishError, reading::read::ReadError};
 
 /// The preferences of this device.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -53,7 +49,9 @@ impl Node {
             if values.len() > known.len()
                 || values.iter().any(|value| !known.contains(&value.as_str()))
             {
-                return Err(refusal(format!("unknown value; choose from {known:?}")));
+                return Err(PublishError::refused(format!(
+                    "unknown value; choose from {known:?}"
+                )));
             }
         }
         let save = || {

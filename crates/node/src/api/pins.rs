@@ -12,7 +12,7 @@ use ourspace_protocol::{
 use super::{Node, Snapshot};
 use crate::{
     publishing::{
-        compose::{after, refusal},
+        compose::after,
         publish::{PublishError, publish},
     },
     reading::read::ReadError,
@@ -59,13 +59,15 @@ impl Node {
                     match feed.versions(pin)?.first().is_some_and(is_pinnable) {
                         true => pins.push(pin.to_string()),
                         false if pin == id => {
-                            return Err(refusal("only your own public posts can be pinned"));
+                            return Err(PublishError::refused(
+                                "only your own public posts can be pinned",
+                            ));
                         }
                         false => {}
                     }
                 }
                 if pins.len() > MAX_PINS {
-                    return Err(refusal(format!(
+                    return Err(PublishError::refused(format!(
                         "you can pin up to {MAX_PINS} posts; unpin one first"
                     )));
                 }

@@ -67,7 +67,7 @@ impl Node {
         }) {
             Some(one) => self
                 .accept_move(one.account, None)
-                .map_err(|error| PublishError::AccountOptions(error.to_string()).into()),
+                .map_err(|error| PublishError::refused(error.to_string()).into()),
             None => Ok(account),
         };
         accounts.iter().map(accept).collect()

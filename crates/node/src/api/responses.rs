@@ -113,7 +113,7 @@ impl Node {
         if let Target::Item(account, _) = target
             && self.home().store().read()?.is_placeholder(account)?
         {
-            return Err(compose::refusal(
+            return Err(PublishError::refused(
                 "this poll is from a web feed; follow its author's account to vote",
             ));
         }

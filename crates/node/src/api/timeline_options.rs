@@ -7,10 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{Node, Snapshot};
-use crate::{
-    publishing::{compose::refusal, publish::PublishError},
-    reading::read::ReadError,
-};
+use crate::{publishing::publish::PublishError, reading::read::ReadError};
 
 pub(super) const SETTING: &str = "timeline.options";
 const MAX_HASHTAGS: usize = 100;
@@ -40,8 +37,8 @@ impl Node {
     /// # Errors
     /// [`PublishError`] for an invalid tag, or too many.
     pub fn follow_hashtag(&self, tag: &str, on: bool) -> Result<(), PublishError> {
-        let tag =
-            clean::tag(tag).ok_or_else(|| refusal("a hashtag is one word, such as #garden"))?;
+        let tag = clean::tag(tag)
+            .ok_or_else(|| PublishError::refused("a hashtag is one word, such as #garden"))?;
         self.change_timeline(|options| switch(&mut options.hashtags, tag.to_lowercase(), on))
     }
 
@@ -60,7 +57,7 @@ impl Node {
         self.home().store().write(|writer| {
             let mut options: TimelineOptions = writer.setting(SETTING)?.unwrap_or_default();
             if change(&mut options) && (options.hashtags.len() > MAX_HASHTAGS || options.hidden_reposts.len() > MAX_ACCOUNTS) {
-                return Err(refusal(format!("you can follow {MAX_HASHTAGS} hashtags and hide the reposts of {MAX_ACCOUNTS} accounts; remove one first")));
+                return Err(PublishError::refused(format!("you can follow {MAX_HASHTAGS} hashtags and hide the reposts of {MAX_ACCOUNTS} accounts; remove one first")));
             }
             Ok(writer.put_setting(SETTING, &options)?)
         })?;

@@ -91,7 +91,7 @@ impl From<ForeignError> for PublishError {
     fn from(error: ForeignError) -> Self {
         match error {
             ForeignError::Local(error) => error,
-            error => Self::AccountOptions(error.to_string()),
+            error => Self::refused(error.to_string()),
         }
     }
 }

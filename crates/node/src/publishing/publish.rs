@@ -102,6 +102,13 @@ pub enum PublishError {
     AccountOptions(String),
 }
 
+impl PublishError {
+    /// Refuses the user's request with a message for them. The variant's name is released, and so stays.
+    pub(crate) fn refused(why: impl Into<String>) -> Self {
+        Self::AccountOptions(why.into())
+    }
+}
+
 impl From<StateError> for PublishError {
     fn from(error: StateError) -> Self {
         Self::Tree(error.into())

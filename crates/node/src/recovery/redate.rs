@@ -81,7 +81,7 @@ pub(crate) fn run(home: &Home, now: Millis, key: Option<&SecretKey>) -> Result<b
         let has_regranted = match key {
             Some(key) => regrant(writer, &mut identity, key, now)?,
             None if identity.grant.get().grant.issued_at > now + CLOCK_SKEW => {
-                return Err(PublishError::AccountOptions(format!(
+                return Err(PublishError::refused(format!(
                     "this device's authorization starts on {}, and only the account key can correct \
                      that; enter your password if the key is stored here, or wait until then",
                     rfc3339(identity.grant.get().grant.issued_at)
@@ -103,7 +103,7 @@ pub(crate) fn run(home: &Home, now: Millis, key: Option<&SecretKey>) -> Result<b
         if let Some((old, key)) = revocation {
             let record = Record { timestamp: now, root, ..old.record().clone() };
             let signed = devices::sign_record(&record, Consent::Key(key), now)
-                .map_err(|error| PublishError::AccountOptions(error.to_string()))?;
+                .map_err(|error| PublishError::refused(error.to_string()))?;
             writer.remove_record(own, device)?;
             writer.put_record(&signed)?;
             writer.put_outgoing(&signed, None)?;

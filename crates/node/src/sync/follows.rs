@@ -116,13 +116,11 @@ pub fn follow(
         return Err(FollowError::Own);
     }
     if account == Account([0; 20]) {
-        return Err(
-            PublishError::AccountOptions("the zero address is not an account".to_owned()).into(),
-        );
+        return Err(PublishError::refused("the zero address is not an account").into());
     }
     if ourspace_protocol::foreign::Network::of(account).is_some() {
-        return Err(PublishError::AccountOptions(
-            "that account is on another service; follow it by its handle".to_owned(),
+        return Err(PublishError::refused(
+            "that account is on another service; follow it by its handle",
         )
         .into());
     }
@@ -407,7 +405,7 @@ fn list(
             let old = current.get(&who).cloned();
             count += usize::from(following && old.as_ref().is_none_or(|old| !old.value.following));
             if count > limits::FOLLOWS {
-                return Err(PublishError::AccountOptions(format!(
+                return Err(PublishError::refused(format!(
                     "you can follow at most {} accounts and feeds publicly; unfollow one first",
                     limits::FOLLOWS
                 )));

@@ -23,13 +23,15 @@ impl<'n> Composer<'n> {
     pub fn continue_with(&mut self, mut texts: Vec<String>) -> Result<(), FriendError> {
         texts.retain(|text| !text.trim().is_empty());
         if texts.len() >= MAX_POSTS {
-            return Err(compose::refusal("a thread can have at most 25 posts").into());
+            return Err(PublishError::refused("a thread can have at most 25 posts").into());
         }
         for text in &texts {
             if matches!(self.relation, Relation::Like(..) | Relation::Repost(_))
                 || foreign_target(&self.relation).is_some()
             {
-                return Err(compose::refusal("only a post on OurSpace can start a thread").into());
+                return Err(
+                    PublishError::refused("only a post on OurSpace can start a thread").into(),
+                );
             }
             self.check(Draft {
                 text: text.clone(),
@@ -97,7 +99,7 @@ impl<'n> Composer<'n> {
             for (text, done) in thread.into_iter().zip(1..) {
                 parent = reply(parent, text)
                     .map_err(|error| {
-                        PublishError::AccountOptions(format!(
+                        PublishError::refused(format!(
                             "the thread was published only up to post {done}: {error}"
                         ))
                     })?

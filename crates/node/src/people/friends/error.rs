@@ -107,7 +107,7 @@ impl From<FriendError> for PublishError {
     fn from(error: FriendError) -> Self {
         match error {
             FriendError::Publish(error) => error,
-            error => Self::AccountOptions(error.to_string()),
+            error => Self::refused(error.to_string()),
         }
     }
 }

@@ -83,7 +83,7 @@ pub(super) fn add_in(
             return Err(FriendError::Blocked(account));
         }
         if let Some(moved) = successors::suspension(session.private, account)? {
-            return Err(PublishError::AccountOptions(moved.refusal("no request was sent")).into());
+            return Err(PublishError::refused(moved.refusal("no request was sent")).into());
         }
         let is_new = roster.membership(account, AudienceId::FRIENDS).is_none();
         if admit(session, &roster, account, AudienceId::FRIENDS, history)?.is_some() {

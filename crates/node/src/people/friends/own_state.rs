@@ -198,7 +198,7 @@ pub(crate) fn set_vault(session: &mut Session<'_>, on: bool) -> Result<(), Frien
     if is_done {
         return Ok(());
     }
-    let refuse = |why: &str| FriendError::from(PublishError::AccountOptions(why.to_owned()));
+    let refuse = |why: &str| FriendError::from(PublishError::refused(why));
     if on && CatchUp::of(private).has_stale_friends()? {
         return Err(refuse(
             "confirm your friends first (`ourspace friend confirm`)",

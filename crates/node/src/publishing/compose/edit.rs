@@ -12,8 +12,7 @@ use ourspace_protocol::{
 
 use super::{
     draft::{Edit, Posted},
-    fit::{self, options},
-    inline,
+    fit, inline,
 };
 use crate::{
     home::Home,
@@ -77,7 +76,9 @@ pub(crate) fn edited(
     let mut new = apply(old.clone(), edit, named)?;
     if let Some(policy) = replies {
         if !matches!(new.kind, Kind::Post | Kind::Quote) {
-            return Err(options("only the first post of a thread can limit replies"));
+            return Err(PublishError::refused(
+                "only the first post of a thread can limit replies",
+            ));
         }
         match policy {
             ReplyPolicy::Everyone => new.more.remove(reply_policy::FIELD),
@@ -100,7 +101,7 @@ pub(super) fn newest(feed: &dyn FeedState, id: ItemId) -> Result<Item, PublishEr
     if let Some(item) = feed.versions(id)?.into_iter().next() {
         return Ok(item);
     }
-    Err(options(match feed.tombstone(id)? {
+    Err(PublishError::refused(match feed.tombstone(id)? {
         Some(tombstone) => format!("{id} was deleted on {}", rfc3339(tombstone.date)),
         None => format!("{id} was not found in your feed"),
     }))
@@ -166,8 +167,8 @@ fn describe(item: &mut Item, position: usize, alt: &str) -> Result<(), PublishEr
         .checked_sub(1)
         .and_then(|at| item.attachments.get_mut(at))
         .ok_or_else(|| match count {
-            0 => options("the post has no attachment to add alt text to"),
-            _ => options(format!(
+            0 => PublishError::refused("the post has no attachment to add alt text to"),
+            _ => PublishError::refused(format!(
                 "there is no attachment {position}; choose a number from 1 to {count}"
             )),
         })?;

@@ -11,10 +11,6 @@ use ourspace_protocol::{
 
 use crate::publishing::{autolink, markdown_source, publish::PublishError};
 
-pub(crate) fn options(text: impl Into<String>) -> PublishError {
-    PublishError::AccountOptions(text.into())
-}
-
 /// Normalizes text and trims leading and trailing blank lines.
 pub(super) fn text(text: &str) -> Result<String, PublishError> {
     let text = clean::text(text);
@@ -28,7 +24,7 @@ pub(super) fn text(text: &str) -> Result<String, PublishError> {
         text = markdown_source::keep_literals(&text);
     }
     if text.len() > limits::TEXT_BYTES {
-        return Err(options(format!(
+        return Err(PublishError::refused(format!(
             "the text is too long ({} bytes, limit {}); split it into several posts",
             text.len(),
             limits::TEXT_BYTES
@@ -41,7 +37,7 @@ pub(super) fn text(text: &str) -> Result<String, PublishError> {
 pub(super) fn line(what: &str, value: &str) -> Result<Option<String>, PublishError> {
     let line = clean::line(value, usize::MAX);
     match line {
-        Some(line) if line.len() > limits::LINE_BYTES => Err(options(format!(
+        Some(line) if line.len() > limits::LINE_BYTES => Err(PublishError::refused(format!(
             "the {what} is too long ({} bytes, limit {}); shorten it",
             line.len(),
             limits::LINE_BYTES
@@ -55,7 +51,7 @@ pub(super) fn tags(tags: impl IntoIterator<Item = String>) -> Result<Vec<String>
     let mut out: Vec<String> = Vec::new();
     for tag in tags {
         let clean = clean::tag(&tag).ok_or_else(|| {
-            options(format!(
+            PublishError::refused(format!(
                 "\"{}\" is not a valid tag; use one word of at most {} bytes",
                 tag.escape_debug(),
                 limits::TAG_BYTES
@@ -67,7 +63,7 @@ pub(super) fn tags(tags: impl IntoIterator<Item = String>) -> Result<Vec<String>
         }
     }
     if out.len() > limits::TAGS {
-        return Err(options(format!(
+        return Err(PublishError::refused(format!(
             "the post has {} tags, but the limit is {}",
             out.len(),
             limits::TAGS
@@ -79,7 +75,7 @@ pub(super) fn tags(tags: impl IntoIterator<Item = String>) -> Result<Vec<String>
 /// Rejects a user-supplied date in the future.
 pub(super) fn date(date: Millis, now: Millis) -> Result<Millis, PublishError> {
     if date > now {
-        return Err(options(format!(
+        return Err(PublishError::refused(format!(
             "the date {} is in the future; posts can only be backdated",
             rfc3339(date)
         )));
@@ -96,13 +92,13 @@ pub(crate) fn after(last: Millis, now: Millis) -> Millis {
 pub(super) fn content(item: &Item) -> Result<(), PublishError> {
     let empty = item.text.is_empty() && item.title.is_none() && item.attachments.is_empty();
     match item.kind {
-        Kind::Post | Kind::Reply if empty => {
-            Err(options("the post is empty; add text, a title or a file"))
-        }
-        Kind::Quote if empty => Err(options(
+        Kind::Post | Kind::Reply if empty => Err(PublishError::refused(
+            "the post is empty; add text, a title or a file",
+        )),
+        Kind::Quote if empty => Err(PublishError::refused(
             "a quote needs text; to share a post without comment, repost it",
         )),
-        _ if item.attachments.len() > limits::ATTACHMENTS => Err(options(format!(
+        _ if item.attachments.len() > limits::ATTACHMENTS => Err(PublishError::refused(format!(
             "the post has {} files, but the limit is {}",
             item.attachments.len(),
             limits::ATTACHMENTS

@@ -9,7 +9,7 @@ use ourspace_protocol::{
     time::Millis,
 };
 
-use super::fit::{self, options};
+use super::fit;
 use crate::{
     home::Home,
     identity::IdentityError,
@@ -29,7 +29,7 @@ pub fn follow(
 ) -> Result<Published, PublishError> {
     let own = home.account().map_err(IdentityError::from)?;
     if *who == Followee::Account(own) {
-        return Err(options("you cannot follow your own account"));
+        return Err(PublishError::refused("you cannot follow your own account"));
     }
     publish(home, now, |feed| {
         let follows = feed.follows()?;
@@ -59,7 +59,9 @@ pub fn unfollow(home: &Home, now: Millis, who: &Followee) -> Result<Published, P
         let follows = feed.follows()?;
         let old = follows.get(who).filter(|row| row.value.following);
         if old.is_none() {
-            return Err(options(format!("you do not follow {who} publicly")));
+            return Err(PublishError::refused(format!(
+                "you do not follow {who} publicly"
+            )));
         }
         let ended = Follow {
             following: false,

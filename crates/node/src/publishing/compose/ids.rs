@@ -13,7 +13,7 @@ pub fn fresh_id(feed: &dyn FeedState) -> Result<ItemId, PublishError> {
     loop {
         let mut id = ItemId([0; 10]);
         getrandom::fill(&mut id.0).map_err(|error| {
-            PublishError::AccountOptions(format!(
+            PublishError::refused(format!(
                 "could not get random numbers from the operating system ({error})"
             ))
         })?;

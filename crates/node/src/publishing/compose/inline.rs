@@ -9,7 +9,6 @@ use ourspace_protocol::{
 };
 use unicode_ident::is_xid_continue;
 
-use super::fit::options;
 use crate::publishing::publish::PublishError;
 
 /// The characters that start a tag.
@@ -61,7 +60,7 @@ pub(super) fn mentions(text: &str) -> Result<Vec<Account>, PublishError> {
         }
         let account: Account = word
             .parse()
-            .map_err(|error| options(format!("@{word} in the text: {error}")))?;
+            .map_err(|error| PublishError::refused(format!("@{word} in the text: {error}")))?;
         if !accounts.contains(&account) {
             accounts.push(account);
         }

@@ -21,7 +21,7 @@ pub use draft::{Draft, Edit, Key, Posted, Relation};
 pub use edit::as_typed;
 pub use edit::edit;
 pub(crate) use edit::{NamedMentions, edit_mentioning, edited};
-pub(crate) use fit::{after, options as refusal};
+pub(crate) use fit::after;
 pub use follow::{follow, unfollow};
 pub use ids::fresh_id;
 pub(crate) use inline::mentioned_names;

@@ -21,7 +21,7 @@ pub fn lies_at(home: &Home, now: Millis, places: &[String]) -> Result<Published,
             .iter()
             .any(|place| place.len() > limits::LOCATION_BYTES)
     {
-        return Err(PublishError::AccountOptions(format!(
+        return Err(PublishError::refused(format!(
             "a signed record can list at most {} locations of up to {} bytes each",
             limits::LOCATIONS,
             limits::LOCATION_BYTES
@@ -31,7 +31,7 @@ pub fn lies_at(home: &Home, now: Millis, places: &[String]) -> Result<Published,
     if let Some(place) = places.iter().find(|place| !is_onion(place))
         && home.is_tor_only()?
     {
-        return Err(PublishError::AccountOptions(format!(
+        return Err(PublishError::refused(format!(
             "a Tor-only account publishes only onion addresses as locations, not {place}"
         )));
     }

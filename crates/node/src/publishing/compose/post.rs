@@ -14,7 +14,7 @@ use ourspace_store::{Feed, Stage};
 
 use super::{
     draft::{Draft, Key, Posted, Relation},
-    fit::{self, options},
+    fit,
     ids::fresh_id,
     inline,
 };
@@ -117,10 +117,12 @@ pub(crate) fn hide_placeholders(home: &Home, draft: &mut Draft) -> Result<(), Pu
             .as_ref()
             .is_some_and(|item| restriction(account, item).is_some())
         {
-            return Err(options("this post is not public, so it cannot be quoted"));
+            return Err(PublishError::refused(
+                "this post is not public, so it cannot be quoted",
+            ));
         }
         let page = item.and_then(|item| item.origin);
-        *target = Target::Url(page.ok_or_else(|| options("this post has no web page to link to, and naming its feed would reveal that you follow it"))?);
+        *target = Target::Url(page.ok_or_else(|| PublishError::refused("this post has no web page to link to, and naming its feed would reveal that you follow it"))?);
     }
     Ok(())
 }
@@ -158,7 +160,7 @@ pub(crate) fn remember(
 fn under(all: &Published, key: Option<Key>) -> Result<Option<ItemId>, PublishError> {
     let found = key.and_then(|key| all.iter().find(|(known, _)| known.has_name_of(&key)));
     match found {
-        Some((known, _)) if Some(*known) != key => Err(options(
+        Some((known, _)) if Some(*known) != key => Err(PublishError::refused(
             "this key was already used to publish something else; use a new key for each item",
         )),
         found => Ok(found.map(|(_, id)| *id)),
@@ -257,7 +259,9 @@ fn thread(home: &Home, own: Account, relation: &Relation) -> Result<Option<Targe
     };
     let reader = home.store().read()?;
     if reader.private()?.is_private((*account, *id))? {
-        return Err(options("a public item cannot refer to a friends-only post"));
+        return Err(PublishError::refused(
+            "a public item cannot refer to a friends-only post",
+        ));
     }
     let here = ItemReader::new(&reader)
         .find(*account, *id)
@@ -269,10 +273,12 @@ fn thread(home: &Home, own: Account, relation: &Relation) -> Result<Option<Targe
         if *account != own {
             return Ok(None);
         }
-        return Err(options(match reader.feed(own)?.tombstone(*id)? {
-            Some(_) => format!("{id} was deleted"),
-            None => format!("{id} was not found in your feed"),
-        }));
+        return Err(PublishError::refused(
+            match reader.feed(own)?.tombstone(*id)? {
+                Some(_) => format!("{id} was deleted"),
+                None => format!("{id} was not found in your feed"),
+            },
+        ));
     };
     if !matches!(relation, Relation::Reply(_)) || parent.kind != Kind::Reply {
         return Ok(None);

@@ -112,10 +112,10 @@ fn apply(mut profile: Profile, edit: ProfileEdit, now: Millis) -> Result<Profile
 /// Refuses a handle of a known service that would send money nowhere, or to another person.
 fn check_handle(payment: &Payment) -> Result<(), PublishError> {
     match Service::of(&payment.kind).filter(|one| one.handle(&payment.address).is_none()) {
-        Some(service) if service.kind == "bitcoin" => Err(fit::options(
+        Some(service) if service.kind == "bitcoin" => Err(PublishError::refused(
             "that is not a Bitcoin address, or its checksum does not match; copy it again",
         )),
-        Some(service) => Err(fit::options(format!(
+        Some(service) => Err(PublishError::refused(format!(
             "that is not a {} user name; enter the name itself, not the link from a QR code",
             service.label
         ))),

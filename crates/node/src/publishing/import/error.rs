@@ -108,7 +108,7 @@ pub enum ImportError {
 impl ImportError {
     /// A refusal that the user can resolve.
     pub(super) fn refused(why: &str) -> Self {
-        PublishError::AccountOptions(format!("{why}; nothing was imported")).into()
+        PublishError::refused(format!("{why}; nothing was imported")).into()
     }
 }
 

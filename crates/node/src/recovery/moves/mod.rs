@@ -292,7 +292,7 @@ pub(crate) fn accept(
     if let Some(moved) = successors::get(reader.private()?, new)?
         .filter(|next| next.claims.iter().any(|claim| claim.successor == old) && next.is_active())
     {
-        return Err(PublishError::AccountOptions(moved.refusal("nothing was changed")).into());
+        return Err(PublishError::refused(moved.refusal("nothing was changed")).into());
     }
     let is_friend = reader.private()?.added_friends()?.contains(&old);
     drop(reader);
