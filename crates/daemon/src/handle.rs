@@ -44,6 +44,8 @@ pub struct Handle {
     pub(crate) app_port: u16,
     pub(crate) feed_url: String,
     pub(crate) mastodon_url: Option<String>,
+    /// False for a node that only catches up for a command.
+    pub(crate) uploads_backups: bool,
 }
 
 impl fmt::Debug for Handle {
@@ -166,8 +168,8 @@ impl Handle {
         );
     }
 
-    /// Gives a connected mirror up to 20 seconds to get the backup's last changes, and peers up to four to receive
-    /// recent posts. Then it stops all services, and
+    /// Gives a connected mirror up to 20 seconds to get the backup's last changes, and up to four for a new
+    /// version of the feed. Peers get four more to receive recent posts. Then it stops all services, and
     /// releases the data directory.
     pub fn stop(self) {}
 
@@ -188,10 +190,11 @@ impl Handle {
         } = &mut self.executor;
         stop.cancel();
         let node = Arc::clone(&self.node);
+        let uploads_backups = self.uploads_backups;
         runtime.block_on(async {
             let mut interrupt = pin!(interrupt.map(drop).fuse());
             tokio::select! {
-                () = shutdown::finish_backups(node) => {}
+                () = shutdown::finish_uploads(node, uploads_backups) => {}
                 () = &mut interrupt => {}
             }
             offline.cancel();

@@ -254,6 +254,7 @@ impl Launch {
             app_port: self.app.address.port(),
             feed_url: format!("http://{}/", feed.address),
             mastodon_url,
+            uploads_backups: !self.options.sync_only,
             executor: self.executor,
             node,
             control,

@@ -11,6 +11,7 @@ use ourspace_node::{
     sync::{network::Input, notices},
 };
 use ourspace_p2p::Node;
+use ourspace_platform::task::offload;
 use ourspace_protocol::time::Millis;
 use tokio::{sync::mpsc, task::spawn_blocking};
 
@@ -25,8 +26,23 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Older items have had time to propagate.
 const PROPAGATION_TIME: Millis = 60 * 1000;
 
-/// Waits until the connected mirrors have the last changes of the backup.
-pub(crate) async fn finish_backups(node: Arc<api::Node>) {
+/// Waits until the connected mirrors have a feed that has just changed, and the last changes of the backup.
+pub(crate) async fn finish_uploads(node: Arc<api::Node>, uploads_backups: bool) {
+    if uploads_backups {
+        finish_backups(Arc::clone(&node)).await;
+    }
+    let handed_over = offload(async move {
+        match is_new(node.home(), now().saturating_sub(PROPAGATION_TIME))? {
+            true => node.own_feed().hand_over(MAX_DELAY).await,
+            false => Ok(()),
+        }
+    });
+    if let Ok(Err(error)) = handed_over.await {
+        tracing::debug!(%error, "could not ask your mirror whether it has your feed");
+    }
+}
+
+async fn finish_backups(node: Arc<api::Node>) {
     let ask = |job: fn(&api::Node) -> Result<bool, HostError>| {
         let node = Arc::clone(&node);
         async move { matches!(spawn_blocking(move || job(&node)).await, Ok(Ok(true))) }

@@ -1,10 +1,17 @@
 //! Each way in which a data directory comes back: what it may do, and that the command line, the API and the
 //! app say the same (decision 0057).
 
+use std::{
+    thread::sleep,
+    time::{Duration, Instant},
+};
+
+use ourspace_node::{Home, sync::mirror::take};
 use serde_json::{Value, json};
 
 use crate::{
     chain::{list, text},
+    chats,
     copies::copy,
     hosting::{close_laptop, code, mirror},
     messages::without_tox,
@@ -86,6 +93,26 @@ impl Returned {
         }
     }
 
+    fn root(&self) -> Value {
+        let root = self.node.shell.json(&["status"])["root"].clone();
+        assert!(root.is_string());
+        root
+    }
+
+    /// Sends a group message, and returns whether the node then signs anything by itself.
+    fn signs_group_message(&self) -> bool {
+        let before = self.root();
+        let group = chats::group(&self.node);
+        let words = ["message", "send", text(&group["id"]), "To the group"];
+        self.node.shell.run(&words).ok();
+        // A node without peers signs nothing in its first ten seconds.
+        let deadline = Instant::now() + Duration::from_secs(13);
+        while self.root() == before && Instant::now() < deadline {
+            sleep(Duration::from_millis(250));
+        }
+        self.root() != before
+    }
+
     /// Whether a public post and a friends-only one are accepted.
     fn may_post(&self) -> [bool; 2] {
         ["public", "friends"].map(|audience| {
@@ -104,11 +131,13 @@ fn come_back(way: Way) -> (Returned, Node, Node) {
     let mut other = mirror();
     bea.follow(&lost.account, &lost);
     befriend(&lost, &bea);
+    chats::create(&[&lost, &bea]);
     if way == Way::RestoreWithoutKey {
         let second = crate::messages::second_device(&lost);
         second.dial(&bea);
-        until("the friend", || {
+        until("the friend and the group", || {
             crate::observed::friend(&second, &bea)["unconfirmed"] == false
+                && chats::group(&second)["state"] == chats::group(&lost)["state"]
         });
         lost = second;
     }
@@ -154,6 +183,7 @@ fn check_row(way: Way, pause: Option<&str>, may_post: [bool; 2]) {
     // Before a peer, and after the user has resumed in the app.
     let (alone, _bea, _other) = come_back(way);
     alone.shows(pause);
+    assert_eq!(alone.signs_group_message(), pause.is_none());
     assert_eq!(alone.may_post(), may_post);
     if !may_post[1] {
         let words = ["device", "revoke", "--yes", &device(&alone.node.shell)];
@@ -180,6 +210,10 @@ fn check_row(way: Way, pause: Option<&str>, may_post: [bool; 2]) {
     until("the friend list", || {
         joined.has("stale_friends") == (way != Way::RestoreFromMirror)
     });
+    if way == Way::RestoreFromMirror {
+        let hosts = joined.node.shell.json(&["host", "wait"]);
+        assert_eq!(hosts["hosts"][0]["backup"]["current"], true);
+    }
     if way == Way::SecondCopy {
         until("the other copy", || {
             other.post(&["Still here"]);
@@ -258,9 +292,93 @@ fn the_app_holds_a_post_for_friends_until_another_device_answers_and_a_command_w
         reads(&bea, &first.account, "Sent anyway")
     });
     assert!(!reads(&second, &first.account, "Sent later"));
+
+    // An edit cannot be held. The app asks, and the API warns.
+    let timeline = second
+        .shell
+        .json(&["timeline", "--account", &first.account]);
+    let id = text(&timeline[0]["id"]);
+    let edit = || app.send(&format!("/edit/{id}"), &[("text", "Edited")]);
+    assert!(edit().text().contains("press the button again"));
+    assert!(!reads(&second, &first.account, "Edited"));
+    assert_eq!(edit().status, 303);
+    assert!(reads(&second, &first.account, "Edited"));
+    let program = Program::new(&app, &[("name", "test"), ("writes", "1"), ("friends", "1")]);
+    let line = format!("PATCH /api/v1/items/{}/{id}", first.account);
+    let answer = program.json(
+        &line,
+        "Content-Type: application/json\r\n",
+        r#"{"text": "Edited again"}"#,
+    );
+    assert!(text(&answer["warnings"][0]).contains("could not check"));
+
     first.start();
     first.dial(&second);
     until("the second post", || {
         reads(&bea, &first.account, "Sent later")
     });
+}
+
+#[test]
+fn a_device_that_is_not_approved_cannot_vouch_for_the_friend_list() {
+    let (phrases, shell) = Phrases::create();
+    let mut ada = without_tox(shell);
+    ada.shell.run(&["vault", "off"]).ok();
+    let bea = owner::node();
+    bea.follow(&ada.account, &ada);
+    befriend(&ada, &bea);
+    let mut approved = crate::messages::second_device(&ada);
+    let warns = |node: &Node| {
+        let done = node.shell.run(&["post", "--audience", "friends", "Typed"]);
+        done.err.contains("could not check")
+    };
+    until("the peer ID of the approved device", || !warns(&ada));
+    let thief = owner::beside(phrases.restore().1, &ada);
+    until("the alert", || owner::is_notified(&ada, "new_device"));
+    ada.shell
+        .run(&["device", "deny", &device(&thief.shell)])
+        .ok();
+    approved.kill();
+    ada.kill();
+    ada.start();
+    ada.dial(&thief);
+    crate::messages::catches_up(&thief, &ada, "Connected");
+    assert!(warns(&ada));
+}
+
+#[test]
+fn nothing_is_sent_while_a_mirror_answers_but_another_devices_changes_are_missing() {
+    let mirror = mirror();
+    let mut first = crate::hosting::user_of(&mirror);
+    let bea = owner::node();
+    bea.follow(&first.account, &first);
+    befriend(&first, &bea);
+    let mut second = crate::messages::second_device(&first);
+    crate::messages::catches_up(&first, &second, "Linked");
+    second.kill();
+    close_laptop(&mut first);
+
+    // Only the record of the second device's last change gets out.
+    second.post(&["Lost with the device"]);
+    let source = Home::open_reader(&second.shell.home()).unwrap();
+    let heads = source
+        .store()
+        .read()
+        .unwrap()
+        .heads(source.account().unwrap());
+    let records = Vec::from_iter(heads.unwrap().iter().cloned());
+    take(&Home::open(&first.shell.home()).unwrap(), &records).unwrap();
+    first.start();
+    let words = ["post", "--audience", "friends", "Typed"];
+    assert!(
+        first
+            .shell
+            .run(&words)
+            .refused(1)
+            .contains("Start that device")
+    );
+    assert!(!reads(&first, &first.account, "Typed"));
+    second.start();
+    second.dial(&first);
+    assert_eq!(first.shell.json(&words)["warnings"], Value::Null);
 }

@@ -113,6 +113,9 @@ fn create(call: &Call) -> Result {
         Some(id) => id,
         None => {
             let mut composer = composer(call, visibility)?;
+            if let Some(warning) = composer.catch_up()? {
+                tracing::warn!("{warning}");
+            }
             let uploads = media::attached(call)?;
             let mut attachments = Vec::new();
             for upload in &uploads {

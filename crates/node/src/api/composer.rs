@@ -84,7 +84,7 @@ impl Node {
         if let Relation::Reply(Target::Item(account, id)) = relation
             && !reply_policy::allows(&reader, (account, id), self.account())?
         {
-            return Err(compose::refusal("the author of this thread has limited who can reply; you can quote the post instead").into());
+            return Err(PublishError::refused("the author of this thread has limited who can reply; you can quote the post instead").into());
         }
         let readers = posts::readers(reader.private()?, self.account(), audience, &relation)?;
         let attacher = match readers {
@@ -170,12 +170,14 @@ impl<'n> Composer<'n> {
     }
 
     /// In a running node, catches up with the user's other devices before an encrypted post, as publishing would.
-    /// Returns a warning if that was not possible.
+    /// Returns a warning if none was within reach, and refuses the post if their changes are known but missing.
     #[doc(hidden)]
-    pub fn catch_up(&mut self) -> Option<&'static str> {
-        let is_needed = self.is_private() && !std::mem::replace(&mut self.has_asked, true);
-        let has_failed = is_needed && !self.node.own_feed().catch_up_blocking();
-        (has_failed && self.is_for_audience()).then_some(super::NOT_CAUGHT_UP)
+    pub fn catch_up(&mut self) -> Result<Option<&'static str>, PublishError> {
+        if !self.is_private() || std::mem::replace(&mut self.has_asked, true) {
+            return Ok(None);
+        }
+        let has_caught_up = self.node.own_feed().catch_up_blocking();
+        Ok((self.is_for_audience() && !has_caught_up?).then_some(super::NOT_CAUGHT_UP))
     }
 
     /// Says that the caller has just [caught up](super::OwnFeed::catch_up), or the user sends it anyway.
@@ -224,7 +226,7 @@ impl<'n> Composer<'n> {
         if (poll.is_some() || replies != ReplyPolicy::Everyone)
             && !matches!(self.relation, Relation::Post | Relation::Quote(_))
         {
-            return Err(compose::refusal(
+            return Err(PublishError::refused(
                 "only the first post of a thread can have a poll or limit replies",
             ));
         }
@@ -288,8 +290,8 @@ impl<'n> Composer<'n> {
     }
 
     fn publish_one(mut self, draft: Draft) -> Result<Posted, FriendError> {
-        if let Some(warning) = self.catch_up() {
-            tracing::warn!("{warning}");
+        if !matches!(self.catch_up(), Ok(None)) {
+            tracing::warn!("{}", super::NOT_CAUGHT_UP);
         }
         let node = self.node;
         let draft = self.complete(draft);

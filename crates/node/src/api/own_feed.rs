@@ -19,6 +19,7 @@ use crate::{
         device_trust::{self, OwnDevices},
     },
     people::friends::{FriendError, own_state, session},
+    publishing::publish::PublishError,
     sync::mirror,
 };
 
@@ -26,6 +27,8 @@ use crate::{
 const SHORT_WAIT: Duration = Duration::from_secs(3);
 const LONG_WAIT: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
+const MIRROR_POLL_INTERVAL: Duration = Duration::from_millis(200);
+const DEVICE_FETCH_TIME: Duration = Duration::from_secs(1);
 
 /// The warning for a friends-only post that is sent although this device has not caught up.
 pub const NOT_CAUGHT_UP: &str = "this device could not check with your mirror or your other devices, so anyone \
@@ -137,6 +140,9 @@ impl OwnFeed<'_> {
 
     /// Fetches and merges what the user's other devices have published. Returns false if the account has several
     /// devices, and this one cannot tell whether it lacks a removal.
+    ///
+    /// # Errors
+    /// With [`Otherwise::Send`], [`HostError::MissingChanges`] if a witness has answered, but the merge has failed.
     pub async fn catch_up(self, otherwise: Otherwise) -> Result<bool, HostError> {
         match self.matters()? {
             true => self.fetch(otherwise).await,
@@ -146,9 +152,16 @@ impl OwnFeed<'_> {
 
     /// The same for a caller that sends in any case. In a command, which holds the write lock by now, and in the
     /// browser, which cannot block, the frontend has caught up beforehand.
-    pub(crate) fn catch_up_blocking(self) -> bool {
-        let is_node = self.0.daemon().events().is_some() && !ourspace_platform::IN_BROWSER;
-        !is_node || matches!(try_block_on(self.catch_up(Otherwise::Send)), Some(Ok(true)))
+    pub(crate) fn catch_up_blocking(self) -> Result<bool, PublishError> {
+        if self.0.daemon().events().is_none() || ourspace_platform::IN_BROWSER {
+            return Ok(true);
+        }
+        match try_block_on(self.catch_up(Otherwise::Send)) {
+            Some(Err(error @ HostError::MissingChanges)) => {
+                Err(PublishError::refused(error.to_string()))
+            }
+            result => Ok(matches!(result, Some(Ok(true)))),
+        }
     }
 
     /// Like [`catch_up`](Self::catch_up), also for an account without friends.
@@ -176,12 +189,46 @@ impl OwnFeed<'_> {
             };
         while mirror::lacks_own_head(&home.store().read()?, self.0.account())? {
             if Instant::now() >= deadline {
-                return Ok(!self.plan(&home.store().read()?)?.needs_witness);
+                return match self.plan(&home.store().read()?)?.needs_witness {
+                    true if is_worth_waiting => Err(HostError::MissingChanges),
+                    needs_witness => Ok(!needs_witness),
+                };
             }
             sleep(POLL_INTERVAL).await;
         }
         // The merge may have revealed another device.
         Ok(has_witness || !self.plan(&home.store().read()?)?.needs_witness)
+    }
+
+    /// Waits until the connected mirrors and devices have had the chance to fetch the feed's newest tree. A record
+    /// whose tree is on no running node would hold up the posts of the user's other devices.
+    pub async fn hand_over(self, timeout: Duration) -> Result<(), HostError> {
+        let deadline = Instant::now() + timeout;
+        let store = self.0.home().store();
+        if !CatchUp::of(store.read()?.private()?).may_announce()? {
+            return Ok(());
+        }
+        let node: NodeAddresses = self.0.host_call(HostCall::Addresses)?;
+        let mut hosts = client::hosts(&store.read()?)?;
+        hosts.retain(|one| one.is_active() && node.connected.contains(&one.peer));
+        let devices = self.plan(&store.read()?)?.witnesses.devices;
+        if hosts.is_empty() && devices.iter().any(|one| node.connected.contains(one)) {
+            // A device does not say when it has the tree.
+            sleep(DEVICE_FETCH_TIME).await;
+        }
+        for host in hosts {
+            while Instant::now() < deadline && self.is_fetching(&host).await? {
+                sleep(MIRROR_POLL_INTERVAL).await;
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether a mirror lacks the newest tree, and has room for it.
+    async fn is_fetching(self, host: &client::Host) -> Result<bool, HostError> {
+        let (request, _) = host.request(&self.0.home().store().read()?, self.0.account())?;
+        let response = self.0.send_to_host(host, &request).await?;
+        Ok(!(response.has_root || response.full || response.over_quota))
     }
 
     /// Whether the account has another device.

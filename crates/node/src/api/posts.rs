@@ -85,7 +85,7 @@ impl Node {
     pub(super) fn feed_url(&self) -> Result<Option<String>, PublishError> {
         let reader = self.home().store().read()?;
         let website = super::website::own_url(self.home(), &reader)
-            .map_err(|error| compose::refusal(error.to_string()))?;
+            .map_err(|error| PublishError::refused(error.to_string()))?;
         Ok(KeptExport::get(&reader)?
             .and_then(|export| export.base_url)
             .or_else(|| Some(website? + FEED)))
@@ -116,10 +116,39 @@ impl Node {
         edit: Edit,
         replies: Option<ReplyPolicy>,
     ) -> Result<Posted, PublishError> {
+        if let Some(warning) = self.catch_up_for_edit(id)? {
+            tracing::warn!("{warning}");
+        }
+        self.publish_edit(id, edit, replies)
+    }
+
+    /// Whether an edit of one of the user's items is encrypted for the friend list as this device knows it.
+    #[doc(hidden)]
+    pub fn is_edit_for_audience(&self, id: ItemId) -> Result<bool, PublishError> {
+        let own = self.account();
+        let item = self.home().store().read()?.private()?.item((own, id))?;
+        Ok(item.is_some_and(|item| item.root.0 == own))
+    }
+
+    /// Like [`Composer::catch_up`](super::Composer::catch_up), before an edit.
+    #[doc(hidden)]
+    pub fn catch_up_for_edit(&self, id: ItemId) -> Result<Option<&'static str>, PublishError> {
+        let has_failed = self.is_edit_for_audience(id)? && !self.own_feed().catch_up_blocking()?;
+        Ok(has_failed.then_some(super::NOT_CAUGHT_UP))
+    }
+
+    /// Like [`edit_with`](Self::edit_with), for a caller that has just caught up, or whose user sends it anyway.
+    #[doc(hidden)]
+    pub fn publish_edit(
+        &self,
+        id: ItemId,
+        edit: Edit,
+        replies: Option<ReplyPolicy>,
+    ) -> Result<Posted, PublishError> {
         if let Some(network) =
             outbox::author(self.home().store().read()?.private()?, id)?.and_then(Network::of)
         {
-            return Err(PublishError::AccountOptions(format!(
+            return Err(PublishError::refused(format!(
                 "this post is only on {network}, and cannot be edited here; delete it and write it again"
             )));
         }
@@ -130,9 +159,6 @@ impl Node {
             .private()?
             .is_private((self.account(), id))?
         {
-            if !self.own_feed().catch_up_blocking() {
-                tracing::warn!("{}", super::NOT_CAUGHT_UP);
-            }
             return self.published(Ok(crate::people::friends::posts::edit(
                 self.home(),
                 self.now(),

@@ -132,22 +132,23 @@ impl Context {
     }
 
     /// Fetches the changes of the user's other devices before something is encrypted for friends. Returns a warning
-    /// if they may lack a removal. The command must not hold the write lock.
+    /// if none was within reach. The command must not hold the write lock.
     pub(crate) fn catch_up(&self) -> Result<Option<&'static str>, Failure> {
         let node = self.read_only_node()?;
         let feed = node.own_feed();
         let has_caught_up = if running::address(&self.home).is_none() && feed.has_source()? {
             drop(node);
-            catch_up::with_temporary_node(&self.home)
-                .inspect_err(|error| tracing::debug!(%error, "could not catch up"))
-                .unwrap_or(false)
+            catch_up::with_temporary_node(&self.home).unwrap_or_else(|error| {
+                tracing::debug!(%error, "could not start a node to catch up");
+                Ok(false)
+            })?
         } else {
             block_on(feed.catch_up(Otherwise::Send))?
         };
         Ok((!has_caught_up).then_some(NOT_CAUGHT_UP))
     }
 
-    /// The same, but prints the warning.
+    /// Like [`catch_up`](Self::catch_up), but prints the warning.
     pub(crate) fn catch_up_or_warn(&self) -> Result<(), Failure> {
         if let Some(warning) = self.catch_up()? {
             self.output.say(format_args!("warning: {warning}"));

@@ -11,7 +11,7 @@ mod checks;
 mod steps;
 mod world;
 
-use std::{ops::Range, path::Path};
+use std::{ops::Range, path::Path, time::Instant};
 
 use ourspace_testkit::random::Random;
 
@@ -46,12 +46,19 @@ pub(crate) const COPY_AMONG_STALE_PEERS: &[Step] = &[
 /// A device is lost as soon as it says that its mirror has everything.
 pub(crate) const LOST_WHEN_SAFE: &[Step] = &[Off(1), Work(0, 0), RestoreFromMirror(0)];
 
+/// A command catches up without a running node, and so announces a removal that was made offline.
+const REMOVAL_BY_COMMANDS: &[Step] = &[Off(1), Remove(1, 1), Remove(0, 2), Post(1), Post(0)];
+
 /// Plays a history with a program.
+#[expect(clippy::print_stderr, reason = "shows how far a history got")]
 pub(crate) fn play(program: &Path, steps: &[Step]) -> Outcome {
+    let begin = Instant::now();
     let mut world = World::new(program);
     for step in steps {
+        eprintln!("{:.1} s: {step:?}", begin.elapsed().as_secs_f64());
         world.take(*step);
     }
+    eprintln!("{:.1} s: the end", begin.elapsed().as_secs_f64());
     world.finish()
 }
 
@@ -74,6 +81,11 @@ fn a_scheduled_post_does_not_reach_a_friend_whom_another_device_has_removed() {
 #[test]
 fn a_copy_among_stale_peers_keeps_a_removal_and_merges_the_lost_history_later() {
     assert_eq!(check(COPY_AMONG_STALE_PEERS).withheld, 2);
+}
+
+#[test]
+fn a_command_leaves_what_it_announces_on_the_mirror() {
+    assert_eq!(check(REMOVAL_BY_COMMANDS).withheld, 4);
 }
 
 #[test]

@@ -16,6 +16,7 @@ use serde_json::Value;
 use super::checks::{Checks, Outcome, Texts};
 use crate::{
     chain::{list, text},
+    club::options,
     hosting::code,
     nodes::{Node, until},
     observed::befriend,
@@ -60,7 +61,7 @@ pub(super) struct Host {
 
 impl Host {
     fn new(mut shell: Shell, port: u16) -> Self {
-        shell.run_options = vec!["--no-tox".to_owned(), format!("--node-port={port}")];
+        shell.run_options = options(&format!("--no-tox --no-ipfs --no-relay --node-port={port}"));
         Self {
             node: Node::of(shell),
             is_on: true,
@@ -99,7 +100,7 @@ impl Host {
         let home = self.shell().home();
         let script = r#"find "$2" -type f ! -name store.db ! -name device.json -delete
             cat "$1/store.db" > "$2/store.db"
-            tar -C "$1" -c --exclude store.db --exclude device.json . | tar -C "$2" -x"#;
+            tar -C "$1" -c --exclude store.db --exclude device.json --exclude node.sock . | tar -C "$2" -x"#;
         let mut shell = Command::new("sh");
         let status = shell
             .args(["-ec", script, "sh"])

@@ -109,8 +109,8 @@ impl<T: Read + Seek> ReadSeek for T {}
 pub(super) struct Published {
     #[serde(flatten)]
     item: PostDetails,
-    /// Only in the answer to a new post: why readers may not see one of its files as its author
-    /// does.
+    /// Only in the answer to a new post or an edit: why readers may not see one of its files as its author
+    /// does, or that a removed friend may read it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<String>,
 }
@@ -400,7 +400,7 @@ pub(super) fn publish(call: &ApiCall) -> Result<Answer, Problem> {
         uploads,
         mut warnings,
     } = prepare(call, call.sent()?)?;
-    warnings.extend(composer.catch_up().map(str::to_owned));
+    warnings.extend(composer.catch_up()?.map(str::to_owned));
     let posted = composer.publish(draft)?;
     uploads.iter().for_each(Upload::forget);
     let item = call.view(call.snapshot()?.author_of(posted.id)?, posted.id)?;
@@ -421,8 +421,11 @@ pub(super) fn edit(call: &ApiCall) -> Result<Answer, Problem> {
         tags: change.tags,
         ..Edit::default()
     };
-    call.app.node.edit_with(id, edit, change.replies)?;
-    call.shown(id)
+    let node = &call.app.node;
+    let warnings = Vec::from_iter(node.catch_up_for_edit(id)?.map(str::to_owned));
+    node.publish_edit(id, edit, change.replies)?;
+    let item = call.view(node.account(), id)?;
+    Answer::of(&Published { item, warnings })
 }
 
 pub(super) fn delete(call: &ApiCall) -> Result<Answer, Problem> {

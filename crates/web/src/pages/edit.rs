@@ -23,6 +23,7 @@ use ourspace_protocol::{
 
 use super::{
     error::PageError,
+    held::refuse_once,
     request::{PageRequest, Shell, go, html, item},
 };
 use crate::{i18n::Locale, view::Body};
@@ -90,10 +91,15 @@ pub(super) async fn save(
     Path(id): Path<String>,
     Form(sent): Form<Fields>,
 ) -> Response {
+    let id = id.parse::<ItemId>().ok();
+    let has_caught_up = match id {
+        Some(id) => request.catch_up_for_edit(id).await,
+        None => true,
+    };
     request
         .answer(move |request| {
-            let id: ItemId = id.parse().map_err(|_| PageError::absent())?;
-            match change(request, id, &sent) {
+            let id = id.ok_or_else(PageError::absent)?;
+            match change(request, id, &sent, has_caught_up) {
                 // With JavaScript, the form keeps its input.
                 Err(error) if !request.swaps => again(request, id, &sent, error),
                 done => done,
@@ -149,7 +155,12 @@ fn again(
     Ok((status, page).into_response())
 }
 
-fn change(request: &PageRequest, id: ItemId, sent: &Fields) -> Result<Response, PageError> {
+fn change(
+    request: &PageRequest,
+    id: ItemId,
+    sent: &Fields,
+    has_caught_up: bool,
+) -> Result<Response, PageError> {
     let edit = wanted(sent);
     let bare = |text: &Option<String>| text.as_ref().is_none_or(|text| text.trim().is_empty());
     let item = request.snapshot()?.item(request.own(), id)?;
@@ -167,7 +178,10 @@ fn change(request: &PageRequest, id: ItemId, sent: &Fields) -> Result<Response, 
     if bare(&edit.text) && bare(&edit.title) && !files {
         return Err(PageError::known("write-nothing"));
     }
-    request.node().edit_with(
+    if !has_caught_up {
+        refuse_once(&id.to_string())?;
+    }
+    request.node().publish_edit(
         id,
         edit,
         sent.get("replies")

@@ -1,6 +1,9 @@
 //! What waits to be sent: after a restore, or until this device has caught up with the user's others.
 
-use std::sync::{Mutex, PoisonError};
+use std::{
+    sync::{Mutex, PoisonError},
+    time::{Duration, Instant},
+};
 
 use askama::Template;
 use axum::{Form, response::Response};
@@ -8,12 +11,16 @@ use ourspace_node::{
     api::{Composer, HeldError, HeldItem, HeldView, Otherwise},
     publishing::compose::Relation,
 };
+use ourspace_protocol::feed::model::ItemId;
 use serde::Deserialize;
 
 use super::{
     error::PageError,
     request::{PageRequest, Shell, go, html},
 };
+
+/// How long after a warning a second attempt counts as the user's answer to it.
+const CONFIRMATION_TIME: Duration = Duration::from_mins(10);
 
 #[derive(Template)]
 #[template(path = "held.html")]
@@ -62,21 +69,39 @@ impl PageRequest {
         step.await.unwrap_or(false)
     }
 
-    /// Whether the post in a form can be held. One that is too large is refused once, and sent the second time.
+    /// The same before an edit of one of the user's items.
+    pub(super) async fn catch_up_for_edit(&self, id: ItemId) -> bool {
+        let step = self.offload(|node| async move {
+            match node.is_edit_for_audience(id) {
+                Ok(true) => node.own_feed().catch_up(Otherwise::Hold).await,
+                _ => Ok(true),
+            }
+        });
+        step.await.unwrap_or(false)
+    }
+
+    /// Whether the post in a form can be held. One that is too large is [refused once](refuse_once).
     pub(super) fn can_wait(&self, form: &super::upload::Form) -> Result<bool, PageError> {
-        static REFUSED: Mutex<Option<String>> = Mutex::new(None);
         let sizes = form
             .files
             .iter()
             .map(|(file, _)| Some(file.metadata().ok()?.len()));
-        if Composer::can_hold(sizes.flatten().sum()) {
-            return Ok(true);
+        match Composer::can_hold(sizes.flatten().sum()) {
+            true => Ok(true),
+            false => refuse_once(form.text("once")).map(|()| false),
         }
-        let this = Some(form.text("once").to_owned());
-        let mut refused = REFUSED.lock().unwrap_or_else(PoisonError::into_inner);
-        match std::mem::replace(&mut *refused, this.clone()) == this {
-            true => Ok(false),
-            false => Err(PageError::known("held-too-large")),
+    }
+}
+
+/// Warns of what cannot be held, and lets it pass if the user submits it again right away. `key` identifies it.
+pub(super) fn refuse_once(key: &str) -> Result<(), PageError> {
+    static REFUSED: Mutex<Option<(String, Instant)>> = Mutex::new(None);
+    let mut refused = REFUSED.lock().unwrap_or_else(PoisonError::into_inner);
+    match refused.take() {
+        Some((last, at)) if last == key && at.elapsed() < CONFIRMATION_TIME => Ok(()),
+        _ => {
+            *refused = Some((key.to_owned(), Instant::now()));
+            Err(PageError::known("held-refused"))
         }
     }
 }
@@ -85,7 +110,6 @@ impl From<HeldError> for PageError {
     fn from(error: HeldError) -> Self {
         match error {
             HeldError::NotFound => Self::absent(),
-
             HeldError::Read(error) => error.into(),
             error => Self::refused(error),
         }

@@ -102,16 +102,16 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
             alts: arguments.alts,
         };
         let node = context.read_only_node()?;
-        let is_encrypted = node.snapshot()?.audience(node.account(), id)?.is_some();
+        let is_for_audience = node.is_edit_for_audience(id)?;
         drop(node);
-        if is_encrypted {
+        if is_for_audience {
             context.catch_up_or_warn()?;
         }
-        let posted = Posted::new(
-            context
-                .signing_node()?
-                .edit_with(id, edit, arguments.replies)?,
-        );
+        let posted = Posted::new(context.signing_node()?.publish_edit(
+            id,
+            edit,
+            arguments.replies,
+        )?);
         let text = match posted.changed {
             true => format!("edited {id}"),
             false => format!("no changes to {id}"),

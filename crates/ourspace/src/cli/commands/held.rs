@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
-use ourspace_node::api::HeldItem;
+use ourspace_node::api::{HeldItem, NOT_CAUGHT_UP};
 
 use super::{Outcome, message::format::lines};
 use crate::cli::{context::Context, format::harmless};
@@ -48,8 +48,9 @@ struct Selection {
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
     if matches!(arguments.action, Some(Action::Send(_))) {
         let items = context.read_only_node()?.held().list()?.items;
-        if items.iter().any(|one| one.kind == "post") {
-            context.catch_up_or_warn()?;
+        // The user sends it in any case.
+        if items.iter().any(|one| one.kind == "post") && !matches!(context.catch_up(), Ok(None)) {
+            context.output.say(format_args!("warning: {NOT_CAUGHT_UP}"));
         }
     }
     let node = context.node()?;

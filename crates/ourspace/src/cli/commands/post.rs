@@ -266,8 +266,11 @@ fn publish(arguments: Arguments, text: String, media: Vec<Ready>, context: &Cont
     let encrypts = reader.encrypts_for_audience(arguments.audience.as_deref(), &related);
     drop(reader);
     let not_caught_up = match encrypts {
-        Ok(Some(is_for_audience)) if arguments.at.is_none() => {
-            context.catch_up()?.filter(|_| is_for_audience)
+        Ok(Some(true)) if arguments.at.is_none() => context.catch_up()?,
+        // A reply goes only to the friend whose thread it is, but that friend may have been removed.
+        Ok(Some(false)) if arguments.at.is_none() => {
+            drop(context.catch_up());
+            None
         }
         _ => None,
     };
