@@ -19,7 +19,7 @@ pub(crate) use self::{checks::Outcome, steps::Step};
 use self::{steps::Step::*, world::World};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_ourspace");
-const STEPS: usize = 16;
+const STEPS: usize = 14;
 
 /// A post is scheduled on one device, and a friend is removed on the other.
 pub(crate) const SCHEDULED_POST: &[Step] = &[Schedule(0), Remove(1, 1), Off(1), On(0)];

@@ -30,6 +30,8 @@ pub(crate) enum Step {
     Schedule(usize),
     /// The user exchanges messages, saves a draft, and looks whether that is safe.
     Work(usize, usize),
+    /// The device and the mirror are turned on and paired, and the user looks whether everything is safe.
+    Sync(usize),
     /// The user stops waiting for newer posts, and confirms the friends that they have not removed.
     Resume(usize),
     /// The user confirms the list as it is.
@@ -51,15 +53,19 @@ pub(crate) enum Step {
     MirrorReplaced,
 }
 
-/// A history in which a friend is removed early, and both devices post late.
+/// A history in which a friend is removed and work is done early. At its end, both devices post, and the one that
+/// has worked is lost.
 pub(super) fn random(random: &mut Random, count: usize) -> Vec<Step> {
     let mut steps = vec![Step::Save(random.below(2))];
+    let worker = random.below(2);
+    let work_at = 1 + random.below(3);
     while steps.len() < count {
         let device = random.below(2);
         let friend = random.below(3);
         let removable = 1 + random.below(2);
         let step = match random.below(36) {
             _ if steps.len() == 4 => Step::Remove(device, removable),
+            _ if steps.len() == work_at => Step::Work(worker, friend),
             0..3 => Step::On(device),
             3..5 => Step::Off(device),
             5..8 => Step::Sleep(friend),
@@ -85,7 +91,8 @@ pub(super) fn random(random: &mut Random, count: usize) -> Vec<Step> {
         };
         steps.push(step);
     }
-    steps.extend([Step::Post(0), Step::Post(1)]);
+    steps.extend([Step::Post(0), Step::Post(1), Step::Sync(worker)]);
+    steps.extend([Step::RestoreFromMirror(worker), Step::Post(worker)]);
     steps
 }
 
@@ -103,6 +110,7 @@ impl World {
             Step::Post(at) => self.post(at),
             Step::Schedule(at) => self.schedule(at),
             Step::Work(at, friend) => self.work(at, friend),
+            Step::Sync(at) => self.sync(at),
             Step::Resume(at) => self.resume(at),
             Step::ConfirmAll(at) => self.confirm_all(at),
             Step::Save(at) => self.save(at),
@@ -169,9 +177,25 @@ impl World {
         )
         .unwrap();
         shell.run(&["article", "draft.md", "--draft"]).ok();
+        self.look(at, if self.mirror.is_on { 8 } else { 1 });
+    }
+
+    fn sync(&mut self, at: usize) {
+        self.start_mirror();
+        self.start_device(at);
+        if !self.knows_mirror(at) {
+            let words = ["host", "add", &code(self.mirror.shell())];
+            self.devices[at].host.shell().run(&words);
+        }
+        self.look(at, 20);
+    }
+
+    /// Waits some seconds for a device to say "safe", and notes what it has then.
+    fn look(&mut self, at: usize, seconds: u64) {
+        let shell = self.devices[at].host.shell();
         let contents = self.contents(at);
         let is_safe = || shell.json(&["host"])["safe_to_close"] == true;
-        if wait_for(if self.mirror.is_on { 8 } else { 1 }, is_safe) {
+        if wait_for(seconds, is_safe) {
             self.checks.called_safe(device(shell), contents);
         }
     }

@@ -26,12 +26,13 @@ use crate::{
 
 /// Polls for some seconds, and returns whether a condition has come true.
 pub(super) fn wait_for(seconds: u64, mut holds: impl FnMut() -> bool) -> bool {
-    let deadline = Instant::now() + Duration::from_secs(seconds);
+    let begin = Instant::now();
     while !holds() {
-        if Instant::now() > deadline {
+        if begin.elapsed().as_secs() >= seconds {
             return false;
         }
-        sleep(Duration::from_millis(300));
+        // Most checks start a process, so a long wait would take the CPU from the nodes.
+        sleep((begin.elapsed() / 4).clamp(Duration::from_millis(300), Duration::from_secs(2)));
     }
     true
 }
@@ -266,16 +267,21 @@ impl World {
         }
     }
 
+    /// Whether a device is paired with the current mirror, as far as it knows.
+    pub(super) fn knows_mirror(&self, at: usize) -> bool {
+        let hosts = self.devices[at].host.shell().json(&["host"]);
+        let mirror = self.mirror.node.listen.rsplit('/').next().unwrap();
+        list(&hosts["hosts"])
+            .iter()
+            .any(|one| text(&one["id"]) == mirror && one["state"] != "removed")
+    }
+
     /// The friends who must not read what a device encrypts next. Before it is connected, only its mirror is
     /// certain to be within reach.
     pub(super) fn barred(&self, at: usize, is_connected: bool) -> BTreeSet<usize> {
         let this = &self.devices[at];
         let address = device(this.host.shell());
-        let hosts = this.host.shell().json(&["host"]);
-        let mirror = self.mirror.node.listen.rsplit('/').next().unwrap();
-        let knows_mirror = list(&hosts["hosts"])
-            .iter()
-            .any(|one| text(&one["id"]) == mirror && one["state"] != "removed");
+        let knows_mirror = self.knows_mirror(at);
         let in_reach = self.hosts().filter(|one| {
             let is_mirror = std::ptr::eq(*one, &self.mirror);
             std::ptr::eq(*one, &this.host)
