@@ -252,7 +252,8 @@ fn listen(
     Ok(at(0)?)
 }
 
-/// Timeout for opening all sockets.
+/// Timeouts for opening the first socket, which can take long on a busy computer, and then the others.
+const FIRST_BIND_TIMEOUT: Duration = Duration::from_secs(20);
 const BIND_TIMEOUT: Duration = Duration::from_secs(3);
 
 impl Parts {
@@ -260,6 +261,18 @@ impl Parts {
     pub(crate) async fn listening(&self) -> Vec<String> {
         let mut listen = Vec::new();
         let tor = &self.uplink.tor;
+        let first = async {
+            while !tor.egress.tor_only
+                && self
+                    .node
+                    .status()
+                    .await
+                    .is_ok_and(|status| status.listen.is_empty())
+            {
+                tokio::time::sleep(Duration::from_millis(5)).await;
+            }
+        };
+        tokio::time::timeout(FIRST_BIND_TIMEOUT, first).await.ok();
         let open = async {
             // Addresses are reported one at a time, so poll until the list stops changing.
             while let Ok(status) = self.node.status().await {

@@ -312,6 +312,19 @@ fn the_app_holds_a_post_for_friends_until_another_device_answers_and_a_command_w
     );
     assert!(text(&answer["warnings"][0]).contains("could not check"));
 
+    let later = [
+        "post",
+        "--audience=friends",
+        "--at=2099-01-01T09:00",
+        "Early",
+    ];
+    let draft = second.shell.json(&later);
+    let form = [("text", &b"Early"[..]), ("do", b"publish")];
+    let publish = || app.upload(&format!("/articles/{}", text(&draft["id"])), &form);
+    assert!(publish().text().contains("press the button again"));
+    assert!(!reads(&second, &first.account, "Early"));
+    assert_eq!(publish().status, 303);
+
     first.start();
     first.dial(&second);
     until("the second post", || {
@@ -381,4 +394,47 @@ fn nothing_is_sent_while_a_mirror_answers_but_another_devices_changes_are_missin
     second.start();
     second.dial(&first);
     assert_eq!(first.shell.json(&words)["warnings"], Value::Null);
+}
+
+#[test]
+fn a_post_that_a_copy_has_held_waits_for_the_removals_of_its_lost_history() {
+    let mut mirror = mirror();
+    let mut lost = crate::hosting::user_of(&mirror);
+    let [mut bea, mut eve] = [(); 2].map(|()| owner::node());
+    for friend in [&bea, &eve] {
+        friend.follow(&lost.account, &lost);
+        befriend(&lost, friend);
+    }
+    let second = crate::messages::second_device(&lost);
+    crate::messages::catches_up(&lost, &second, "Linked");
+    drop(second);
+    close_laptop(&mut lost);
+    let saved = copy(&lost.shell);
+    bea.kill();
+    eve.kill();
+    lost.start();
+    lost.shell.run(&["friend", "remove", &eve.account]).ok();
+    close_laptop(&mut lost);
+    mirror.kill();
+
+    let copy = without_tox(saved);
+    for friend in [&bea, &eve] {
+        copy.shell.run(&["friend", "confirm", &friend.account]).ok();
+    }
+    let form = [("text", &b"Held"[..]), ("audience", b"friends")];
+    Guest::enter(&copy.app).upload("/write", &form);
+    assert!(!reads(&copy, &copy.account, "Held"));
+    mirror.start();
+    copy.dial(&mirror);
+    until("the post", || reads(&copy, &copy.account, "Held"));
+    copy.shell.run(&["held", "resume"]).ok();
+    for friend in [&mut bea, &mut eve] {
+        friend.start();
+        friend.dial(&copy);
+    }
+    assert!(!owner::reaches_reader(&copy, &eve, "Later"));
+    assert!(!reads(&eve, &copy.account, "Held"));
+    // The merge has made the list stale again.
+    copy.shell.run(&["friend", "confirm", &bea.account]).ok();
+    until("the friend", || reads(&bea, &copy.account, "Held"));
 }

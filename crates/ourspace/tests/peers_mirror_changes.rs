@@ -43,6 +43,8 @@ fn removing_a_user_asks_first_and_keeps_the_backup_for_30_days() {
     }
     ada.post(&["Hello?"]);
     reaches(&ada, "removed");
+    let checklist = Guest::enter(&ada.app).page("/settings/recovery");
+    assert!(checklist.contains("Not up to date") && checklist.contains("no longer hosts"));
     let backup = status(&ada)["hosts"][0]["backup"].clone();
     assert!(
         backup["created"].is_null() && backup["expires"].is_string(),

@@ -72,6 +72,21 @@ impl Node {
         self.publish_draft_at(id, None)
     }
 
+    /// Whether a draft is a scheduled post that will be encrypted.
+    #[doc(hidden)]
+    pub fn is_draft_for_friends(&self, id: ItemId) -> Result<bool> {
+        let draft = drafts::get(self.home().store().read()?.private()?, id)?;
+        let post = draft.and_then(|draft| draft.post);
+        Ok(post.is_some_and(|post| post.is_for_friends()))
+    }
+
+    /// Like [`Composer::catch_up`](super::Composer::catch_up), before a draft is published.
+    #[doc(hidden)]
+    pub fn catch_up_for_draft(&self, id: ItemId) -> Result<Option<&'static str>> {
+        let has_failed = self.is_draft_for_friends(id)? && !self.own_feed().catch_up_blocking()?;
+        Ok(has_failed.then_some(super::NOT_CAUGHT_UP))
+    }
+
     fn prepare_draft(&self, id: ItemId, date: Millis) -> Result<(ArticleDraft, Prepared<'_>)> {
         let store = self.home().store();
         let draft = drafts::get(store.read()?.private()?, id)?.ok_or(ArticleError::NotFound)?;

@@ -187,7 +187,7 @@ impl OwnFeed<'_> {
             } else {
                 SHORT_WAIT
             };
-        while mirror::lacks_own_head(&home.store().read()?, self.0.account())? {
+        while self.is_merging()? {
             if Instant::now() >= deadline {
                 return match self.plan(&home.store().read()?)?.needs_witness {
                     true if is_worth_waiting => Err(HostError::MissingChanges),
@@ -198,6 +198,15 @@ impl OwnFeed<'_> {
         }
         // The merge may have revealed another device.
         Ok(has_witness || !self.plan(&home.store().read()?)?.needs_witness)
+    }
+
+    /// Whether a known version of the feed has yet to be merged: another device's, or one that a copy has lost.
+    fn is_merging(self) -> Result<bool, HostError> {
+        let reader = self.0.home().store().read()?;
+        let private = reader.private()?;
+        // A fork that no peer serves stays unmerged, so it counts only until the copy stops waiting.
+        let has_fork = !CatchUp::of(private).may_announce()? && private.unmerged_fork()?.is_some();
+        Ok(has_fork || mirror::lacks_own_head(&reader, self.0.account())?)
     }
 
     /// Waits until the connected mirrors and devices have had the chance to fetch the feed's newest tree. A record

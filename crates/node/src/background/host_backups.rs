@@ -1,6 +1,14 @@
 //! Keeps this device's backup on a mirror up to date: by increments, and now and then by a full backup.
 
-use std::{convert::Infallible, io::Read, sync::Arc, time::Duration};
+use std::{
+    convert::Infallible,
+    io::Read,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
 
 use ourspace_platform::IN_BROWSER;
 use ourspace_protocol::{
@@ -55,12 +63,14 @@ struct Uploaded {
 impl Node {
     pub(super) async fn watch_host_backup(self: &Arc<Self>, peer: &str) -> Infallible {
         let mut watcher = self.home().changes().watch_store(INTERVAL);
+        let has_uploaded = Arc::new(AtomicBool::new(false));
         loop {
             let peer = peer.to_owned();
             let node = Arc::clone(self);
-            let step = run_offloaded(Box::pin(
-                async move { node.update_host_backup(&peer).await },
-            ));
+            let has_uploaded = Arc::clone(&has_uploaded);
+            let step = run_offloaded(Box::pin(async move {
+                node.update_host_backup(&peer, &has_uploaded).await
+            }));
             let step = step.await;
             watcher.set_dormant(matches!(step, Some(Step::Sleep)));
             if let Some(Step::Wait(delay)) = step {
@@ -70,8 +80,9 @@ impl Node {
         }
     }
 
-    /// Sends or deletes the backup if that is due. Returns the step that it has taken.
-    async fn update_host_backup(&self, peer: &str) -> Result<Step> {
+    /// Sends or deletes the backup if that is due. Returns the step that it has taken. `has_uploaded` says
+    /// whether the mirror has accepted this process's last upload.
+    async fn update_host_backup(&self, peer: &str, has_uploaded: &AtomicBool) -> Result<Step> {
         let mut hosts = client::hosts(&self.home().store().read()?)?.into_iter();
         let Some(host) = hosts.find(|host| host.peer == peer) else {
             return Ok(Step::Sleep);
@@ -79,9 +90,14 @@ impl Node {
         self.review_chain(&host)?;
         let step = self.next_step(&host)?;
         let mut size = host.backup.size;
+        let is_in_step = has_uploaded.load(Ordering::Relaxed);
         let result = match &step {
             Step::Sleep | Step::Wait(_) => return Ok(step),
-            Step::Increment(chain) => match self.upload_increment(&host, chain).await.transpose() {
+            Step::Increment(chain) => match self
+                .upload_increment(&host, chain, is_in_step)
+                .await
+                .transpose()
+            {
                 Some(result) => result.map(Some),
                 None => {
                     // The next step is a full backup.
@@ -98,6 +114,7 @@ impl Node {
             Step::Full => self.upload_backup(&host, &mut size).await.map(Some),
             Step::Delete => self.delete_backups(&host).await.map(|()| None),
         };
+        has_uploaded.store(result.is_ok(), Ordering::Relaxed);
         let now = self.now();
         let is_increment = matches!(step, Step::Increment(_));
         self.home().store().write(|writer| {
@@ -199,12 +216,17 @@ impl Node {
         Ok(self.home().store().read()?.setting(&key)?)
     }
 
+    /// Whether the mirror's backup is later than any on record. This data directory is then an old copy.
+    async fn has_newer_backup(&self, host: &Host) -> Result<bool> {
+        let (request, _) = host.request(&self.home().store().read()?, self.account())?;
+        let latest = self.latest_date(host)?;
+        Ok(self.send_to_host(host, &request).await?.backup > latest)
+    }
+
     async fn upload_backup(&self, host: &Host, size: &mut u64) -> Result<Uploaded> {
         let store = self.home().store();
-        let (request, _) = host.request(&store.read()?, self.account())?;
-        let latest = self.latest_date(host)?;
-        // If the mirror's is later than any on record, this is an old copy, and replaces it only if the user says so.
-        if !host.backup.is_chosen && self.send_to_host(host, &request).await?.backup > latest {
+        // An old copy replaces a newer backup only if the user says so.
+        if !host.backup.is_chosen && self.has_newer_backup(host).await? {
             return Err(HostError::NewerBackup);
         }
         let created = self.safe_time();
@@ -235,11 +257,21 @@ impl Node {
     }
 
     /// `None` if the changes need a full backup: they are too large, or the mirror has another chain.
-    async fn upload_increment(&self, host: &Host, chain: &BackupChain) -> Result<Option<Uploaded>> {
+    async fn upload_increment(
+        &self,
+        host: &Host,
+        chain: &BackupChain,
+        is_in_step: bool,
+    ) -> Result<Option<Uploaded>> {
+        // An attempt puts its date on record, after which a newer backup would no longer look newer.
+        if !is_in_step && self.has_newer_backup(host).await? {
+            return Ok(None);
+        }
+        let latest = self.latest_date(host)?;
         let created = self.safe_time();
         // The mirror may have an increment whose acknowledgement was lost. The next one repeats its rows.
         let stored = host.response.backup;
-        let is_ahead = host.backup.kept < stored && stored <= self.latest_date(host)?;
+        let is_ahead = host.backup.kept < stored && stored <= latest;
         let count = host.response.increments.filter(|_| is_ahead);
         let number = count.unwrap_or(chain.increments).saturating_add(1);
         let (round, increment) = self.home().store().write(|writer| {
@@ -266,7 +298,13 @@ impl Node {
         let (sealed, descriptor) =
             increments::seal(self.home(), identity.grant.get(), header, &increment.json)?;
         let response = match self.upload(host, &identity, &descriptor, &sealed[..]).await {
-            Err(HostError::Refused(Refusal::Other | Refusal::Quota)) => return Ok(None),
+            Err(HostError::Refused(Refusal::Other | Refusal::Quota)) => {
+                // Another running copy may have extended the chain, so this date must not stay on record either.
+                let key = format!("{LATEST}{}", host.peer);
+                let store = self.home().store();
+                store.write(|writer| writer.put_setting(&key, &latest.unwrap_or(0)))?;
+                return Ok(None);
+            }
             response => response?,
         };
         let bytes = u32::try_from(descriptor.size).unwrap_or(u32::MAX);

@@ -30,7 +30,7 @@ pub(super) struct Checks {
     confirmed: BTreeSet<usize>,
     /// The friends-only posts, and who must not read them.
     secrets: BTreeMap<String, BTreeSet<usize>>,
-    /// What each device had when it last said "safe".
+    /// What each device had whenever it said "safe". An old copy of it must not take that back.
     safe: BTreeMap<String, Texts>,
     pub(super) outcome: Outcome,
 }
@@ -79,7 +79,7 @@ impl Checks {
     }
 
     pub(super) fn called_safe(&mut self, device: String, contents: Texts) {
-        self.safe.insert(device, contents);
+        self.safe.entry(device).or_default().extend(contents);
     }
 
     /// The operator has destroyed what the mirror had.

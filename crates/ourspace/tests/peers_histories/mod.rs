@@ -49,6 +49,19 @@ pub(crate) const LOST_WHEN_SAFE: &[Step] = &[Off(1), Work(0, 0), RestoreFromMirr
 /// A command catches up without a running node, and so announces a removal that was made offline.
 const REMOVAL_BY_COMMANDS: &[Step] = &[Off(1), Remove(1, 1), Remove(0, 2), Post(1), Post(0)];
 
+/// An old copy returns, while the mirror has a newer backup of its device.
+const COPY_UNDER_A_NEWER_BACKUP: &[Step] = &[
+    Sync(0),
+    Save(0),
+    Work(0, 0),
+    Sync(0),
+    PutBackCopy(0),
+    Resume(0),
+    Work(0, 0),
+    Sync(0),
+    RestoreFromMirror(0),
+];
+
 /// Plays a history with a program.
 #[expect(clippy::print_stderr, reason = "shows how far a history got")]
 pub(crate) fn play(program: &Path, steps: &[Step]) -> Outcome {
@@ -84,6 +97,11 @@ fn a_copy_among_stale_peers_keeps_a_removal_and_merges_the_lost_history_later() 
 }
 
 #[test]
+fn a_copy_does_not_replace_a_newer_backup() {
+    assert!(check(COPY_UNDER_A_NEWER_BACKUP).restored >= 3);
+}
+
+#[test]
 fn a_command_leaves_what_it_announces_on_the_mirror() {
     assert_eq!(check(REMOVAL_BY_COMMANDS).withheld, 4);
 }
@@ -112,10 +130,10 @@ fn a_random_history() {
     run(0..1);
 }
 
-/// Four seeds for each test, so that several run at once and none times out.
-macro_rules! more_seeds {
-    ($($name:ident)*) => {
-        mod more_seeds {$(
+/// A module of tests with four seeds each, so that several run at once and none times out.
+macro_rules! seeds {
+    ($module:ident: $($name:ident)*) => {
+        mod $module {$(
             #[test]
             fn $name() {
                 let first = stringify!($name)[5..].parse().unwrap();
@@ -125,10 +143,13 @@ macro_rules! more_seeds {
     };
 }
 
-more_seeds! {
-    from_1 from_5 from_9 from_13 from_17 from_21 from_25 from_29 from_33 from_37
-    from_41 from_45 from_49 from_53 from_57 from_61 from_65 from_69 from_73 from_77
-    from_81 from_85 from_89 from_93 from_97 from_101 from_105 from_109 from_113 from_117
-    from_121 from_125 from_129 from_133 from_137 from_141 from_145 from_149 from_153 from_157
-    from_161 from_165 from_169 from_173 from_177 from_181 from_185 from_189 from_193 from_197
+seeds! { more_seeds: from_1 from_5 from_9 from_13 from_17 from_21 }
+
+// These take over an hour, and have a profile of their own in `.config/nextest.toml`.
+seeds! {
+    many_seeds:
+    from_25 from_29 from_33 from_37 from_41 from_45 from_49 from_53 from_57 from_61 from_65
+    from_69 from_73 from_77 from_81 from_85 from_89 from_93 from_97 from_101 from_105 from_109
+    from_113 from_117 from_121 from_125 from_129 from_133 from_137 from_141 from_145 from_149 from_153
+    from_157 from_161 from_165 from_169 from_173 from_177 from_181 from_185 from_189 from_193 from_197
 }

@@ -171,12 +171,10 @@ impl World {
             other.shell().run(&words);
             wait_for(3, || self.contents(at).contains(&received));
         }
-        fs::write(
-            shell.folder().join("draft.md"),
-            format!("# {draft}\n\nText"),
-        )
-        .unwrap();
-        shell.run(&["article", "draft.md", "--draft"]).ok();
+        // The same file name would replace the earlier draft.
+        let file = format!("{draft}.md");
+        fs::write(shell.folder().join(&file), format!("# {draft}\n\nText")).unwrap();
+        shell.run(&["article", &file, "--draft"]).ok();
         self.look(at, if self.mirror.is_on { 8 } else { 1 });
     }
 
@@ -284,7 +282,7 @@ impl World {
             friend.kill();
         }
         self.start_device(at);
-        wait_for(20, || {
+        wait_for(60, || {
             self.checks.lost(&lost, &self.contents(at)).is_empty()
         });
         let contents = self.contents(at);

@@ -172,6 +172,9 @@ fn schedule(call: &ApiCall) -> Result<Answer, Problem> {
 }
 
 fn publish(call: &ApiCall) -> Result<Answer, Problem> {
-    let posted = node(call)?.publish_draft(call.id()?)?;
-    Ok(Answer::of(&call.view(posted.account, posted.id)?)?.made())
+    let node = node(call)?;
+    let warnings = Vec::from_iter(node.catch_up_for_draft(call.id()?)?.map(str::to_owned));
+    let posted = node.publish_draft(call.id()?)?;
+    let item = call.view(posted.account, posted.id)?;
+    Ok(Answer::of(&super::write::Published { item, warnings })?.made())
 }

@@ -108,11 +108,11 @@ impl<T: Read + Seek> ReadSeek for T {}
 #[derive(Serialize, JsonSchema)]
 pub(super) struct Published {
     #[serde(flatten)]
-    item: PostDetails,
+    pub(super) item: PostDetails,
     /// Only in the answer to a new post or an edit: why readers may not see one of its files as its author
     /// does, or that a removed friend may read it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    warnings: Vec<String>,
+    pub(super) warnings: Vec<String>,
 }
 
 #[derive(Serialize, JsonSchema)]

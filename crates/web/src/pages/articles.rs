@@ -134,13 +134,18 @@ async fn edit(request: PageRequest, Path(id): Path<ItemId>) -> Response {
 /// Saves the text and the time of a scheduled post, or publishes it now.
 async fn change_post(request: PageRequest, Path(id): Path<ItemId>, body: Multipart) -> Response {
     let form = Form::read(body, request.home().path()).await;
+    let publishes = form.as_ref().is_ok_and(|form| form.text("do") == "publish");
+    let has_caught_up = !publishes || request.catch_up_for_draft(id).await;
     request
         .answer(move |request| {
             let form = form?;
             let mut draft = request.snapshot()?.draft(id)?;
             draft.content.text = content(&form).text;
             request.node().save_draft(Some(id), None, draft.content)?;
-            if form.text("do") == "publish" {
+            if !has_caught_up {
+                super::held::refuse_once(&id.to_string())?;
+            }
+            if publishes {
                 return Ok(go(&format!(
                     "/at/{}/{}",
                     request.own(),

@@ -20,7 +20,7 @@ use super::{
 };
 
 /// How long after a warning a second attempt counts as the user's answer to it.
-const CONFIRMATION_TIME: Duration = Duration::from_mins(10);
+const CONFIRMATION_TIME: Duration = Duration::from_mins(1);
 
 #[derive(Template)]
 #[template(path = "held.html")]
@@ -29,6 +29,7 @@ struct Page {
     held: HeldView,
     /// The text that explains the pause.
     pause: Option<String>,
+    has_mirror: bool,
 }
 
 impl Page {
@@ -73,6 +74,17 @@ impl PageRequest {
     pub(super) async fn catch_up_for_edit(&self, id: ItemId) -> bool {
         let step = self.offload(|node| async move {
             match node.is_edit_for_audience(id) {
+                Ok(true) => node.own_feed().catch_up(Otherwise::Hold).await,
+                _ => Ok(true),
+            }
+        });
+        step.await.unwrap_or(false)
+    }
+
+    /// The same before a scheduled post is published early.
+    pub(super) async fn catch_up_for_draft(&self, id: ItemId) -> bool {
+        let step = self.offload(|node| async move {
+            match node.is_draft_for_friends(id) {
                 Ok(true) => node.own_feed().catch_up(Otherwise::Hold).await,
                 _ => Ok(true),
             }
@@ -127,6 +139,7 @@ pub(super) async fn page(request: PageRequest) -> Response {
             html(&Page {
                 shell: request.shell(&view, "settings", request.words.t("held"))?,
                 pause: pause.map(|(text, _)| text),
+                has_mirror: !request.node().hosting()?.hosts.is_empty(),
                 held,
             })
         })

@@ -11,6 +11,7 @@ use axum::{
 use ourspace_node::{
     account::{access::Channel, retire},
     api::VaultState,
+    hosting::HostState,
     people::friends::FriendState,
     recovery::{
         backup::{BackupSchedule, ScheduleError, ScheduleOptions},
@@ -30,6 +31,7 @@ use super::{
     settings,
     timeline::Tab,
 };
+use crate::explain::Explain;
 use crate::{state::AppState, view::Person};
 
 const PATH: &str = "/settings/recovery";
@@ -89,6 +91,8 @@ struct Page {
     clock_needs_password: bool,
     backups: BackupSchedule,
     has_mirror_backup: bool,
+    /// Why the backup on the mirror is not up to date.
+    mirror_notice: Option<String>,
     vault: VaultState,
     guardians: Guardians,
     friends: Vec<Person>,
@@ -111,6 +115,10 @@ impl Page {
             .friends()?
             .into_iter()
             .filter(|one| one.state == FriendState::Friends && !one.unconfirmed && !one.moved);
+        let hosts = request.node().hosting()?.hosts;
+        let has_mirror_backup = hosts
+            .iter()
+            .any(|host| host.backup.as_ref().is_some_and(|one| one.current));
         Ok(Self {
             shell: request.shell(&view, "settings", request.words.t("settings"))?,
             tabs: settings::tabs(request.words, "recovery"),
@@ -118,19 +126,27 @@ impl Page {
             has_key: request.node().has_password(),
             clock_needs_password: request.node().clock_repair_needs_password()?,
             backups: snapshot.backups()?,
-            has_mirror_backup: request
-                .node()
-                .hosting()?
-                .hosts
-                .iter()
-                .filter_map(|host| host.backup.as_ref())
-                .any(|one| one.current),
+            has_mirror_backup,
+            mirror_notice: (hosts.first().filter(|_| !has_mirror_backup))
+                .filter(|host| {
+                    host.state == HostState::Removed
+                        || host.backup.as_ref().is_some_and(|one| one.enabled)
+                })
+                .map(|host| Explain(request.words).safety(host).text),
             vault: snapshot.vault()?,
             guardians: snapshot.guardians()?,
             friends: view.people(friends.map(|one| one.account))?,
             folder: retire::destination(request.home()).unwrap_or_default(),
             outcome: None,
         })
+    }
+
+    /// Whether a backup is up to date. The date of the last one may be that of a mirror's.
+    fn has_backup(&self) -> bool {
+        let backups = &self.backups;
+        let has_file =
+            backups.last.is_some() && (backups.automatic.is_some() || self.mirror_notice.is_none());
+        backups.problem.is_none() && (self.has_mirror_backup || crate::ON_DESKTOP && has_file)
     }
 
     /// An RFC 3339 time to the minute.

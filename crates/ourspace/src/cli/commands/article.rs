@@ -192,8 +192,7 @@ fn act(action: &Action, context: &Context) -> Result<(), Failure> {
             );
         }
         Action::Publish(_) => {
-            let post = context.read_only_node()?.snapshot()?.draft(id)?.post;
-            if post.is_some_and(|post| post.is_for_friends()) {
+            if context.read_only_node()?.is_draft_for_friends(id)? {
                 context.catch_up_or_warn()?;
             }
             return output.done(
