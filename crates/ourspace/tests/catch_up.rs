@@ -421,6 +421,8 @@ fn a_post_that_a_copy_has_held_waits_for_the_removals_of_its_lost_history() {
     for friend in [&bea, &eve] {
         copy.shell.run(&["friend", "confirm", &friend.account]).ok();
     }
+    // This record supersedes the lost one, which is then a fork and no head.
+    copy.post(&["Public"]);
     let form = [("text", &b"Held"[..]), ("audience", b"friends")];
     Guest::enter(&copy.app).upload("/write", &form);
     assert!(!reads(&copy, &copy.account, "Held"));

@@ -87,45 +87,33 @@ fn write_history(from: &Instance, node: &Running, to: &str, count: usize) -> Res
     Ok(())
 }
 
-/// Reports the time from `send` until the user's device has the message and says "safe", and the traffic.
-fn measure_message(
-    case: &str,
-    user: &Instance,
-    friend: &str,
-    limit: Option<Goal>,
+/// Sends messages one at a time. Returns the seconds until each `is_done`, and the median kilobytes.
+fn measure_messages(
     send: impl Fn(&str) -> Result<Value>,
-) -> Result<()> {
+    is_done: impl Fn(&str) -> Result<bool>,
+) -> Result<(Vec<f64>, f64)> {
     let mut seconds = Vec::new();
     let mut kilobytes = Vec::new();
     sleep(AFTERMATH);
     for round in 0..ROUNDS {
-        let message = format!("{case}, {round}");
+        let message = format!("See you at the lake at {round}");
         let before = loopback_bytes()?;
         let begin = Instant::now();
         send(&message)?;
-        until("the backup", || {
-            Ok(last_message(user, friend)?["text"] == message && is_safe(user)?)
-        })?;
+        until("the message", || is_done(&message))?;
         seconds.push(begin.elapsed().as_secs_f64());
         sleep(AFTERMATH);
         kilobytes.push((loopback_bytes()? - before) / 1e3);
     }
+    Ok((seconds, median(kilobytes)))
+}
+
+fn report(case: &str, seconds: &[f64], kilobytes: f64) {
     let slowest = seconds.iter().copied().fold(0.0, f64::max);
-    let what = format!("{case} is safe");
-    line(&what, median(seconds), "s", None);
-    line(
-        &format!("{what}, at worst"),
-        slowest,
-        "s",
-        Some(Goal::AtMost(10.0)),
-    );
-    line(
-        &format!("{case}: traffic of all nodes"),
-        median(kilobytes),
-        "kB",
-        limit,
-    );
-    Ok(())
+    let what = format!("{case} is safe, at worst");
+    line(&what, slowest, "s", Some(Goal::AtMost(10.0)));
+    let what = format!("{case}: the mirror's traffic");
+    line(&what, kilobytes, "kB", Some(Goal::AtMost(20.0)));
 }
 
 /// The other device posts for friends while this one is off. The time is from its start to a published post.
@@ -190,16 +178,24 @@ pub(super) fn run(count: usize) -> Result<()> {
         Ok(ada.run(&["friend", "list"])?[0]["state"] == "friends")
     })?;
     write_history(&bea, &bea_node, &ada_account, count)?;
+    let receive = |message: &str| bea.run(&["message", "send", &ada_account, message]);
+    let send = |message: &str| ada.run(&["message", "send", &bea_account, message]);
+    let has = |message: &str| Ok(last_message(&ada, &bea_account)?["text"] == message);
+    let is_backed_up = |message: &str| Ok(has(message)? && is_safe(&ada)?);
+    // What the friends exchange without a mirror is subtracted.
+    let (_, received_directly) = measure_messages(receive, has)?;
+    let (_, sent_directly) = measure_messages(send, has)?;
     pair(&ada, &mirror)?;
     println!("{TABLE}");
-    measure_message("a received message", &ada, &bea_account, None, |message| {
-        bea.run(&["message", "send", &ada_account, message])
-    })?;
+    let (seconds, kilobytes) = measure_messages(receive, is_backed_up)?;
+    report(
+        "a received message",
+        &seconds,
+        kilobytes - received_directly,
+    );
+    let (seconds, kilobytes) = measure_messages(send, is_backed_up)?;
+    report("a sent message", &seconds, kilobytes - sent_directly);
     bea_node.stop()?;
-    let limit = Some(Goal::AtMost(20.0));
-    measure_message("a sent message", &ada, &bea_account, limit, |message| {
-        ada.run(&["message", "send", &bea_account, message])
-    })?;
     link(&ada, &laptop)?;
     let laptop_node = laptop.start(Some(&ada_node))?;
     pair(&laptop, &mirror)?;
