@@ -1,4 +1,5 @@
-//! What the author of an entry had seen. It decides access and order in place of dates.
+//! The context of an entry: what its author had seen. It decides access and order in place of dates, which an
+//! author can choose freely (spec 16.4).
 
 use ourspace_protocol::{account::Account, time::Millis};
 use serde::{Deserialize, Serialize};
@@ -22,12 +23,14 @@ pub struct Context {
     /// On an edit that can stand in for its target: the target's date.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub original: Option<Millis>,
-    /// On a removal: the latest entries of the removed account.
+    /// On a removal: the latest entries of the removed account, which members still accept afterwards.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub seen: Vec<MessageId>,
 }
 
 /// A set of members, each as the first seven bytes of the account and the low byte of the round.
+///
+/// The round keeps a member who is added back from being sent the messages of an earlier membership.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Audience(#[serde(with = "encoding::base64")] pub Vec<u8>);
 

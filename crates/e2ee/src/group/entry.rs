@@ -34,7 +34,7 @@ const MAX_CONTENT: usize = 17_000;
 const TYPE: u8 = 11;
 const LABEL: &[u8] = b"ourspace/group-entry/1";
 
-/// The hash of a group's owner and a salt.
+/// A group's ID: the hash of its creator's account and a salt, so nobody else can sign its `create`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct GroupId(#[serde(with = "encoding::base64")] pub [u8; 32]);
 
@@ -94,7 +94,8 @@ pub enum Operation {
         account: Account,
         keep: Vec<MessageId>,
     },
-    /// The same by the heir, once the owner has left or is retired.
+    /// Ends the `term` of an owner who has left or is retired, and makes the author the owner. The heir signs
+    /// it. `keep` is as in a transfer.
     Claim {
         term: u32,
         keep: Vec<MessageId>,
@@ -106,7 +107,7 @@ pub enum Operation {
         #[serde(with = "encoding::base64")]
         proof: Vec<u8>,
     },
-    /// One of a later version.
+    /// An operation of a later release. It is stored and relayed, but has no effect.
     #[serde(other)]
     Unknown,
 }
@@ -240,7 +241,7 @@ fn proves_move(claim: &[u8], account: Account) -> bool {
 }
 
 impl Operation {
-    /// The account that it removes.
+    /// The account that the operation removes, if it is a removal.
     pub fn removed(&self) -> Option<Account> {
         match self {
             Self::Remove { account, .. } | Self::Retire { account, .. } => Some(*account),

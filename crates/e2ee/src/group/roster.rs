@@ -1,4 +1,7 @@
-//! The members and settings of a group, as a function of the set of its operations.
+//! The members and settings of a group, as a function of the set of its operations (spec 16.5).
+//!
+//! An author chooses an operation's date, so dates only order competing operations. Terms, rounds and `keep`
+//! lists decide which ones count.
 
 use std::{
     cmp::Reverse,
@@ -21,8 +24,10 @@ pub const MAX_TERMS: u32 = 100;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Member {
     pub operation: MessageId,
+    /// The operation's author. For a former member who has left, that is the account itself.
     pub by: Account,
     pub date: Millis,
+    /// Goes up each time the account is added back, so that an earlier removal does not undo the new addition.
     pub round: u32,
     /// Whether the account has accepted this round's invitation.
     pub joined: bool,
@@ -34,8 +39,10 @@ pub struct Member {
 pub struct Roster {
     pub owner: Option<Account>,
     pub members: BTreeMap<Account, Member>,
+    /// The accounts that have left or were removed, each with the removal that decides this.
     pub former: BTreeMap<Account, Member>,
-    /// Everyone whom an admin has ever added.
+    /// The creator, and everyone whom an admin has ever added, even an admin who was dismissed since. Entries
+    /// of any other author are refused (spec 16.6).
     pub known: BTreeSet<Account>,
     /// The appointments that are not dismissed.
     pub appointments: BTreeMap<MessageId, Account>,
@@ -45,9 +52,9 @@ pub struct Roster {
     pub timer: Option<(MessageId, u32)>,
     /// The earlier owners, oldest first.
     pub former_owners: Vec<Account>,
-    /// The operations that have ended their terms. Each counts as an appointment of that owner.
+    /// The transfers and claims that have ended a term. Each counts as an appointment of the outgoing owner.
     pub handovers: BTreeSet<MessageId>,
-    /// An account that the previous owner has also handed the group to, at the same time.
+    /// The recipient of a competing transfer by the previous owner, which lost to an earlier one.
     pub rival: Option<Account>,
     /// Whether the owner has claimed the group, and was not handed it.
     pub is_claimed: bool,
@@ -55,10 +62,10 @@ pub struct Roster {
     pub retired: BTreeSet<Account>,
 }
 
-/// The term of a former owner.
+/// The period in which a former owner owned the group.
 struct Term<'o> {
     owner: Account,
-    /// The transfers or claims that have ended it. The first names the next owner.
+    /// The transfers or claims that have ended the term. The first names the next owner.
     ends: Vec<&'o SignedOperation>,
 }
 
@@ -70,6 +77,8 @@ impl Term<'_> {
         })
     }
 
+    /// Whether an operation is by this term's owner and listed in a handover's `keep`. Only those
+    /// appointments and dismissals outlast the term, whatever their dates.
     fn keeps(&self, one: &SignedOperation) -> bool {
         one.author == self.owner
             && self.ends.iter().any(|end| match &end.operation {
@@ -81,16 +90,19 @@ impl Term<'_> {
     }
 }
 
-/// All appointments, and the operations that are kept of those that are dismissed.
+/// All appointments, including the dismissed ones.
 #[derive(Default)]
 struct Appointments {
+    /// The account that each appointment makes an admin.
     admins: BTreeMap<MessageId, Account>,
+    /// For each dismissed appointment, the operations under it that still count.
     kept: BTreeMap<MessageId, BTreeSet<MessageId>>,
 }
 
 impl Appointments {
     fn of(sorted: &[&SignedOperation], terms: &[Term<'_>], owner: Account) -> Self {
         let mut all = Self::default();
+        // An outgoing owner stays an admin: the handover is their appointment.
         for term in terms {
             all.admins
                 .extend(term.ends.iter().map(|end| (end.id, term.owner)));
@@ -113,7 +125,7 @@ impl Appointments {
 }
 
 impl Roster {
-    /// The order of the operations and duplicates among them make no difference.
+    /// Computes the roster. The order of the operations and duplicates among them make no difference.
     pub fn of(operations: &[SignedOperation]) -> Self {
         let mut sorted: Vec<_> = operations.iter().collect();
         sorted.sort_by_key(|one| (one.date, one.id));
@@ -126,11 +138,13 @@ impl Roster {
         let mut owner = create.author;
         let mut terms = Vec::new();
         for number in 0..MAX_TERMS - 1 {
+            // A transfer names its term, so it does not apply again if its author gets the group back.
             let mut ends = sorted.clone();
             ends.retain(|one| {
                 one.author == owner
                     && matches!(one.operation, Operation::Transfer { term, .. } if term == number)
             });
+            // The owner's own transfer beats any claim.
             if ends.is_empty() {
                 ends = Self::winning_claims(&sorted, create, &terms, owner);
             }
@@ -144,13 +158,14 @@ impl Roster {
         Self::under(&sorted, create, &terms, owner)
     }
 
-    /// The claims of the most senior claimant to the term of an owner who is gone.
+    /// The claims that end `owner`'s term: those of the most senior claimant, or none unless the owner is gone.
     fn winning_claims<'o>(
         sorted: &[&'o SignedOperation],
         create: &SignedOperation,
         terms: &[Term<'_>],
         owner: Account,
     ) -> Vec<&'o SignedOperation> {
+        // Only leaving or a proven move opens a term to claims. An admin cannot depose the owner by a removal.
         let is_gone = sorted.iter().any(|one| {
             one.operation.removed() == Some(owner)
                 && (one.author == owner || matches!(one.operation, Operation::Retire { .. }))
@@ -158,7 +173,7 @@ impl Roster {
         let mut claims = sorted.to_vec();
         claims.retain(|one| is_gone && matches!(one.operation, Operation::Claim { term, .. } if term as usize == terms.len()));
         if claims.len() > 1 {
-            // The winner stays the winner after leaving.
+            // Claimants are ranked without removals, so that the winner stays the winner after leaving.
             let mut additions = sorted.to_vec();
             additions.retain(|one| one.operation.removed().is_none());
             let roster = Self::under(&additions, create, terms, owner);
@@ -171,7 +186,7 @@ impl Roster {
         claims
     }
 
-    /// The roster with these owners.
+    /// Computes the roster for a known line of owners: those of `terms`, and then `owner`.
     fn under(
         sorted: &[&SignedOperation],
         create: &SignedOperation,
@@ -201,12 +216,15 @@ impl Roster {
         roster.appointments.retain(|id, _| !kept.contains_key(id));
         roster.decide(create, create.author, 0, false);
         for one in sorted {
+            // The author's appointments that the operation is under. A handover covers all operations of the
+            // outgoing owner, who needed no appointment when signing them.
             let mut under = one
                 .under
                 .iter()
                 .chain(&handovers)
                 .filter(|id| admins.get(id) == Some(&one.author))
                 .peekable();
+            // An addition makes its accounts known even if a dismissal has voided it.
             if let Operation::Add { members } = &one.operation
                 && (one.author == owner || under.peek().is_some())
             {
@@ -218,6 +236,7 @@ impl Roster {
             roster.apply(one, !is_void && (one.author == owner || under.any(is_kept)));
         }
         for one in sorted {
+            // A `join` accepts only its own round, so a member who is added back has to accept again.
             if let Some(member) = roster.members.get_mut(&one.author) {
                 member.joined |= member.operation == create.id
                     || one.operation
@@ -230,8 +249,11 @@ impl Roster {
         roster
     }
 
+    /// Applies one operation. `by_admin` says whether it is authorized (spec 16.5, step 3).
     fn apply(&mut self, one: &SignedOperation, by_admin: bool) {
         match &one.operation {
+            // Anyone may leave, and the owner may remove anyone. Other admins may remove only ordinary
+            // members, so they cannot oust each other or the owner.
             Operation::Remove { account, round }
                 if *account == one.author
                     || by_admin && self.owner == Some(one.author)
@@ -239,6 +261,7 @@ impl Roster {
             {
                 self.decide(one, *account, *round, true);
             }
+            // A `retire` needs no authority, because `Content::parse` has checked its proof of the move.
             Operation::Retire { account, round, .. } => {
                 self.retired.insert(*account);
                 self.decide(one, *account, *round, true);
@@ -254,7 +277,10 @@ impl Roster {
         }
     }
 
-    /// The greatest round wins, then a removal, then the earliest operation.
+    /// Records an addition or a removal of an account, unless an operation that was applied before beats it.
+    ///
+    /// The greatest round wins, then a removal, then the earliest operation. A removal thus beats a
+    /// concurrent addition, whatever their dates.
     fn decide(&mut self, one: &SignedOperation, account: Account, round: u32, removes: bool) {
         let added = self.members.get(&account).map(|old| (old.round, false));
         if added.or(self.former.get(&account).map(|old| (old.round, true)))
@@ -280,7 +306,8 @@ impl Roster {
         );
     }
 
-    /// Concurrent additions can exceed the limit. The latest wait until someone leaves.
+    /// Cuts the members to `MAX_MEMBERS` by rank, because concurrent additions can exceed that. The others
+    /// are neither members nor former members, and get in when someone leaves.
     fn truncate(&mut self) {
         let mut ranked = Vec::from_iter(self.members.keys().copied());
         ranked.sort_by_cached_key(|account| self.rank(*account));
@@ -289,7 +316,7 @@ impl Roster {
         }
     }
 
-    /// Admins come first, and then the longest-standing members.
+    /// The sort key for seniority: admins come first, and then the longest-standing members.
     fn rank(&self, account: Account) -> (Reverse<bool>, Millis, Account) {
         let date = self
             .members
@@ -298,7 +325,8 @@ impl Roster {
         (Reverse(self.is_admin(account)), date, account)
     }
 
-    /// The member who takes over when the owner is gone.
+    /// The member who takes over when the owner is gone: the most senior one who has joined, or else the most
+    /// senior one who is invited.
     pub fn heir(&self) -> Option<Account> {
         let others = self
             .members
@@ -309,6 +337,7 @@ impl Roster {
             .map(|(account, _)| *account)
     }
 
+    /// Whether the owner has left or is retired, and nobody has taken over yet. `owner` still names them.
     pub fn is_ownerless(&self) -> bool {
         self.owner
             .is_some_and(|owner| self.former.contains_key(&owner))
@@ -324,7 +353,7 @@ impl Roster {
         self.owner == Some(account) || self.former_owners.contains(&account)
     }
 
-    /// The operation that decides the setting which another would replace.
+    /// The ID of the operation that gives the current name, picture or timer, if `operation` would replace that.
     pub fn setting(&self, operation: &Operation) -> Option<MessageId> {
         match operation {
             Operation::Name { .. } => self.name.as_ref().map(|one| one.0),
@@ -334,6 +363,7 @@ impl Roster {
         }
     }
 
+    /// The current members, joined or invited, as the audience of a new message.
     pub fn audience(&self) -> Audience {
         self.members
             .iter()
@@ -341,20 +371,23 @@ impl Roster {
             .collect()
     }
 
+    /// Whether an account is the owner or has an appointment. It need not be a member.
     pub fn is_admin(&self, account: Account) -> bool {
         self.owner == Some(account) || self.appointment(account).is_some()
     }
 
+    /// The appointment that an admin's operations name as `under`.
     pub fn appointment(&self, account: Account) -> Option<MessageId> {
         self.appointments
             .iter()
             .filter(|(_, admin)| **admin == account)
-            // Release 0.3.0 knows no handovers.
+            // An `appoint` is preferred, because release 0.3.0 knows no handovers.
             .min_by_key(|(id, _)| self.handovers.contains(id))
             .map(|(id, _)| *id)
     }
 
-    /// The operations that end an admin's appointments, and keep the members and settings as they are.
+    /// The operations that end an admin's appointments. They keep what decides the current members and
+    /// settings, and void the admin's other operations, including any that have not arrived here.
     pub fn dismissals(&self, admin: Account) -> Vec<Operation> {
         let decided = self
             .members
