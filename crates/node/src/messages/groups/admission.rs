@@ -14,12 +14,13 @@ use crate::identity::successors;
 pub(super) struct Relay {
     pub(super) own: Account,
     pub(super) sender: Account,
-    /// Whether the user, and the sender, were members before it.
+    /// Whether the user, and the sender, were members before the update.
     pub(super) had_own: bool,
     pub(super) had_sender: bool,
 }
 
 impl Relay {
+    /// Whether to store an entry: its author must be allowed to write it, and it must be vouched for or current.
     pub(super) fn admits(
         &self,
         private: Private<'_>,
@@ -27,11 +28,15 @@ impl Relay {
         entry: &Entry,
     ) -> Result<bool, StoreError> {
         let is_allowed = match &entry.content.body {
+            // The first `create` needs no roster: the group's ID proves its author.
             Body::Operation(Operation::Create { .. }) if group.roster.owner.is_none() => {
                 return Ok(true);
             }
+            // Anyone who knows the group's ID can sign entries for it, so the author must have been added.
             _ if !group.roster.known.contains(&entry.author) => false,
             Body::Operation(_) => !group.is_exhausted(private, entry.author)?,
+            // Messages pass only between members, or between the user's own devices. Membership before the
+            // update counts too, because its operations are applied first and may remove either side.
             Body::Message { .. } => {
                 self.sender == self.own
                     || (self.had_own || group.has(self.own))
@@ -42,7 +47,12 @@ impl Relay {
             && (self.vouches_for(group, entry) || self.is_current(private, group, entry)?))
     }
 
-    /// An admin vouches for anything but what only an owner may do.
+    /// Whether the sender is trusted to relay an entry that is not current.
+    ///
+    /// The user's own account and the owner, or the heir of an ownerless group, vouch for everything. So does
+    /// any sender while the user is not a member, because a newcomer needs the whole history. Another admin
+    /// does not vouch for claims, or for operations of anyone who has owned the group, since those could
+    /// change the owner or the admins.
     fn vouches_for(&self, group: &Group, entry: &Entry) -> bool {
         let roster = &group.roster;
         let needs_owner = match &entry.content.body {
@@ -61,7 +71,8 @@ impl Relay {
             || !needs_owner && roster.is_admin(self.sender)
     }
 
-    /// Whether its author could sign it now, or is known to have signed it in time.
+    /// Whether an entry needs nobody to vouch for it: its author could still sign it, or is known to have
+    /// signed it before being removed.
     fn is_current(
         &self,
         private: Private<'_>,
@@ -71,8 +82,11 @@ impl Relay {
         let roster = &group.roster;
         let author = entry.author;
         let has_standing = match (&entry.content.body, roster.former.get(&author)) {
+            // A `join` only accepts an invitation, and cannot make its author a member.
             (Body::Operation(Operation::Join { .. }), _) => return Ok(true),
             (_, Some(removal)) => return precedes(private, entry, removal),
+            // A former owner's transfer may be concurrent with the one that won. Dismissing them stops
+            // further, backdated ones (decision 0058).
             (Body::Operation(Operation::Transfer { .. }), _) => {
                 roster.has_owned(author) && roster.is_admin(author)
             }
@@ -82,17 +96,20 @@ impl Relay {
             {
                 roster.members.get(&author).is_some_and(|one| one.joined)
             }
+            // Any other claim must be the heir's, to the current term of an owner who is gone.
             (Body::Operation(Operation::Claim { term, .. }), _) => {
                 *term == roster.term() && roster.is_ownerless() && roster.heir() == Some(author)
             }
             _ => true,
         };
+        // A revoked device's entry still counts if its own account sends it.
         Ok(has_standing && (author == self.sender || !is_revoked(private, entry)?))
     }
 }
 
-/// Whether a former member's entry is one that their removal lists. One of release 0.3.0 lists none,
-/// and lets all messages pass.
+/// Whether a former member's entry predates their removal, which shows that by listing it in `seen`.
+///
+/// A removal by release 0.3.0 has no such list. It lets no operation pass, but every message that is not revoked.
 fn precedes(private: Private<'_>, entry: &Entry, removal: &Member) -> Result<bool, StoreError> {
     let removal = private
         .entry_payload(removal.operation)?
@@ -103,6 +120,7 @@ fn precedes(private: Private<'_>, entry: &Entry, removal: &Member) -> Result<boo
     })
 }
 
+/// Whether an entry's author is suspended, or its device has a grant of an earlier epoch and no current key.
 fn is_revoked(private: Private<'_>, entry: &Entry) -> Result<bool, StoreError> {
     Ok(successors::suspension(private, entry.author)?.is_some()
         || entry.epoch < private.heads(entry.author)?.epoch()

@@ -1,4 +1,4 @@
-//! The devices that may read each entry of a group.
+//! The devices that may read each entry of a group (spec 16.6, "Recipients").
 
 use std::cmp::Reverse;
 
@@ -14,7 +14,8 @@ use crate::{
 /// The most devices of one member, so that all fit an envelope of 256 slots.
 const MAX_DEVICES: usize = 5;
 
-/// The devices of an account that can be in a group.
+/// The devices of an account that entries can be encrypted to. A suspended account has none, and of the
+/// user's own only the other approved ones count.
 pub(in crate::messages) fn devices(
     private: Private<'_>,
     here: Here,
@@ -23,6 +24,7 @@ pub(in crate::messages) fn devices(
     here.readers(private, account).map(eligible)
 }
 
+/// The `MAX_DEVICES` newest devices among those with a prekey.
 fn eligible(mut all: Vec<Reader>) -> Vec<Reader> {
     all.retain(|one| one.prekey.is_some());
     all.sort_by_key(|one| Reverse(one.created));
@@ -30,7 +32,7 @@ fn eligible(mut all: Vec<Reader>) -> Vec<Reader> {
     all
 }
 
-/// The devices of the members, the former members and the user.
+/// The devices of the members, the former members and the user, among which `may_read` chooses for each entry.
 pub(in crate::messages) fn candidates(
     private: Private<'_>,
     here: Here,
@@ -39,6 +41,7 @@ pub(in crate::messages) fn candidates(
     let mut accounts = group.peers();
     let mut all = Vec::new();
     accounts.extend(group.roster.former.keys().chain([&here.own]));
+    // Without any known move, no account is suspended, so that check is skipped for each member.
     let has_moves = !successors::all(private)?.is_empty();
     for account in accounts {
         all.extend(match has_moves || account == here.own {
@@ -49,7 +52,11 @@ pub(in crate::messages) fn candidates(
     Ok(all)
 }
 
-/// Whether an account is a member that a message was written for.
+/// Whether an account is in a message's audience: a current member whom the message was written for.
+///
+/// The audience must name the member's current round, so being added back opens no earlier messages. Unless
+/// the author has signed the audience (release 0.3.0 does not), the message must also not predate the
+/// member's addition.
 pub(super) fn includes(group: &Group, account: Account, entry: &EntryRow) -> bool {
     group.roster.members.get(&account).is_some_and(|member| {
         entry
@@ -60,8 +67,7 @@ pub(super) fn includes(group: &Group, account: Account, entry: &EntryRow) -> boo
     })
 }
 
-/// Members read all operations, and the messages that were written for them since their device was
-/// added. A former member reads only their removal, and the earlier operations that prove it.
+/// Whether an entry may be sent to a device.
 pub(in crate::messages) fn may_read(
     group: &Group,
     own: Account,
@@ -70,14 +76,19 @@ pub(in crate::messages) fn may_read(
 ) -> bool {
     let account = reader.account;
     match group.roster.former.get(&account) {
+        // The user's own devices get everything, even after the user has left.
         _ if account == own => true,
+        // A former member gets their removal, and no messages. If someone else removed them, they also get
+        // the operations that were stored before it, which prove that its author had the right to.
         Some(one) => {
             entry.is_operation
                 && Some(&entry.number) <= group.removals.get(&account)
                 && one.by != account
                 || one.operation == entry.id
         }
+        // Members, even invited ones, need every operation to compute the roster.
         None if entry.is_operation => group.has(account),
+        // A device that a member adds later does not get the messages that predate it.
         None => {
             includes(group, account, entry)
                 && reader.prekey.is_some_and(|key| entry.number > key.after)

@@ -27,22 +27,22 @@ use crate::{
 pub(in crate::messages) const MAX_QUEUED: usize = 1_000;
 /// The most entries of one response.
 const MAX_SUPPLIED: usize = 500;
-/// Members respond through their feeds one after another, so that usually only one has to.
+/// The interval between members' responses. They take turns, so that usually only one has to respond.
 const TURN: Millis = 1_500;
-/// In a large group, the request that cancels the other responses comes later.
+/// The interval in a large group, where the request that cancels the other responses comes later.
 const LONG_TURN: Millis = 4_000;
-/// The same for messages, of which a response can have hundreds.
+/// The interval between members' responses with messages, of which one can have hundreds.
 const MESSAGE_TURN: Millis = 15_000;
 
 /// The result of an update.
 #[derive(Default)]
 pub(in crate::messages) struct Received {
     pub(in crate::messages) has_new: bool,
-    /// Whether it should be tried again when more operations are known.
+    /// Whether the update should be read again when more operations are known.
     pub(in crate::messages) is_early: bool,
 }
 
-/// The group of an update, if its sender is listened to.
+/// The group of an update; `None` if no entries are taken from its sender (spec 16.6, "Receiving").
 fn admit(
     writer: &Writer<'_>,
     here: Here,
@@ -59,17 +59,19 @@ fn admit(
     Ok(match Group::load(private, peer)? {
         _ if is_banned => None,
         Some(group) if from == own || group.peers().contains(&from) => Some(group),
+        // Outside the group, only a contact may send entries, and only to invite the user.
         _ if !here.talks_to(private, from)? => None,
-        // A contact who joined after the user left can invite them back.
+        // A contact who joined after the user left can invite them back. A former member cannot.
         Some(group) => {
             Some(group).filter(|group| !group.has(own) && !group.roster.former.contains_key(&from))
         }
-        // The ID must not take over the conversation with a Tox client.
+        // The ID must not take over the conversation with a Tox client, and unanswered invitations are limited.
         None if private.contact(peer)?.is_some()
             || from != own && !Group::may_invite(private, own, from)? =>
         {
             None
         }
+        // An unknown group stays hidden, without a name, until its roster has the user.
         None => Some(Group {
             id: update.group,
             invitation: Some(Invitation {
@@ -110,6 +112,7 @@ pub(in crate::messages) fn receive(
         .filter_map(|one| Some((Entry::verify(&one.0).ok()?, &one.0)))
         .collect();
     entries.retain(|(entry, _)| entry.content.group == group.id);
+    // Operations go first, so that messages are judged by the roster that results from them.
     entries.sort_by_key(|(entry, _)| {
         (
             !matches!(entry.content.body, Body::Operation(_)),
@@ -151,7 +154,7 @@ pub(in crate::messages) fn receive(
             payload,
             source,
         )?;
-        // An operation may admit those with earlier dates.
+        // An operation changes the roster, so the entries that were refused are tried again.
         let next = if entry.operation().is_some() { 0 } else { at };
         new.push(unknown.remove(at).0);
         at = next;
@@ -228,7 +231,7 @@ fn note_receipts(
     Ok(())
 }
 
-/// Queues what a device lacks, in place of what it asked for before.
+/// Queues the entries that a device lacks, in place of the response to its previous request.
 fn supply(
     private: Private<'_>,
     here: Here,
@@ -261,7 +264,7 @@ fn supply(
         && group.inviter(to.0) == Some(here.own)
         && all.iter().any(|one| one.is_operation)
     {
-        // Those since the invitation that are in the outbox reach the member anyway.
+        // Operations since the invitation that are in the outbox reach the member anyway.
         let added = group
             .roster
             .members
@@ -306,6 +309,8 @@ pub(in crate::messages) fn missing(
     let reader = audience::devices(private, here, account)?
         .into_iter()
         .find(|one| one.device == device);
+    // Other accounts get entries only if the user has accepted and is still in the group, and not while a
+    // restored roster may lack removals (spec 16.7).
     let is_sending =
         group.state(here.own) == ChatState::Joined && CatchUp::of(private).may_send_to_groups()?;
     let Some(reader) = reader.filter(|_| account == here.own || is_sending) else {

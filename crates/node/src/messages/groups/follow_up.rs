@@ -84,7 +84,7 @@ pub(super) fn follow_up(
                 may_be_response &= !group.pacing.has_narrow_request;
                 if group.inviter(entry.author) == Some(here.own) {
                     private.queue_entry(entry.id, None, here.now.next_multiple_of(JOIN_BATCH))?;
-                    // Otherwise they would pile up, and make a later version too large to be pushed.
+                    // Otherwise the joins would pile up, and make a later version of the feed too large to be pushed.
                     group.vault.is_due = true;
                 }
             }
@@ -111,7 +111,7 @@ fn names_unknown_entry(private: Private<'_>, removal: &Entry) -> Result<bool, St
     let Some(context) = &removal.content.context else {
         return Ok(true);
     };
-    // A member lacks those from before it was added, so only the latest counts.
+    // A member lacks the entries from before it was added, so only the latest one is checked.
     Ok(match context.seen.first() {
         Some(id) => private.entry(*id)?.is_none(),
         None => false,

@@ -6,9 +6,11 @@ use ourspace_protocol::account::Account;
 use super::state::{Group, Invitation};
 
 impl Group {
-    /// Follows a change of the roster, in which the user was `before`.
+    /// Updates the invitation and the user's answer after a change of the roster. `before` is the user's
+    /// membership in the previous roster.
     pub(super) fn review_invitation(&mut self, own: Account, before: Option<&Member>) {
         let roster = &self.roster;
+        // The roster confirms an invitation once it has reached that round, or the user has joined.
         if let Some(member) = roster.members.get(&own) {
             self.invitation
                 .take_if(|one| one.round <= member.round || member.joined);
@@ -17,7 +19,9 @@ impl Group {
         let Some(before) = before.filter(|_| self.invitation.is_none()) else {
             return;
         };
-        // The removal that made room may be still to come.
+        // A full roster may have cut the user off only because the removal that made room has not arrived.
+        // The invitation and its answer then stay. Otherwise the answer must not carry over to a later
+        // invitation.
         let is_crowded_out =
             roster.members.len() == MAX_MEMBERS && !roster.former.contains_key(&own);
         if is_crowded_out && !before.joined {

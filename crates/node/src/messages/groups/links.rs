@@ -11,14 +11,15 @@ use crate::{
     messages::ChatError,
 };
 
-/// The ticket that the user presents for each group.
+/// The prefix of the settings with the ticket that the user presents for each group.
 const TICKET: &str = "chat.ticket/";
-/// Those who have presented a valid one to the user, each with its group.
+/// The setting with the accounts that have presented a valid ticket to the user, each with its group.
 const APPLICANTS: &str = "chat.applicants";
 const MAX_APPLICANTS: usize = 1_000;
 
 type Applicants = std::collections::BTreeSet<(Peer, Account)>;
 
+/// Accepts a group's link as an invitation by `from`, and stores its ticket for the request to join.
 pub(crate) fn join(
     home: &Home,
     writer: &Writer<'_>,
@@ -30,6 +31,7 @@ pub(crate) fn join(
 ) -> Result<(), ChatError> {
     let own = home.account()?;
     let known = Group::load(writer.private(), id.peer())?;
+    // A group's ID has the form of a Tox key. A forged link must not take over the conversation with a contact.
     if known.is_none() && writer.private().contact(id.peer())?.is_some() {
         return Err(ChatError::Unknown);
     }
@@ -38,6 +40,7 @@ pub(crate) fn join(
         ..Group::default()
     });
     if !group.has(own) {
+        // The round that the admin's `add` will have. After a removal, only a greater one counts (spec 16.5).
         let round = group
             .roster
             .former
@@ -57,6 +60,8 @@ pub(crate) fn join(
     })
 }
 
+/// Whether someone else has removed an account from the group. Unlike a member who has left, that account may
+/// not return through a link.
 pub(crate) fn was_removed(group: &Group, account: Account) -> bool {
     !group.has(account)
         && group
@@ -86,12 +91,13 @@ pub(crate) fn unanswered(
     };
     let stored: Option<(Account, u32, Ticket)> =
         private.setting(&format!("{TICKET}{}", group.id.peer()))?;
+    // A ticket for another admin or round belongs to an invitation that has been replaced since.
     Ok(stored
         .filter(|(admin, round, _)| *admin == invitation.from && *round == invitation.round)
         .map(|(admin, _, ticket)| (admin, ticket)))
 }
 
-/// Queues the sender of a valid ticket.
+/// Queues an account's request to join, for `admit`. The caller has checked its ticket.
 pub(crate) fn apply(writer: &Writer<'_>, id: GroupId, account: Account) -> Result<(), StoreError> {
     let mut all: Applicants = writer.setting(APPLICANTS)?.unwrap_or_default();
     if all.len() < MAX_APPLICANTS {
@@ -117,6 +123,8 @@ pub(crate) fn admit(home: &Home, writer: &Writer<'_>, now: Millis) -> Result<(),
             continue;
         };
         manage::edit(home, writer, group, now, |editor| {
+            // `Add` applies the usual rules, so a link admits nobody while its issuer is not an admin. A
+            // refusal drops the request; an error in reading or publishing keeps it for a retry.
             match editor.change(ChatChange::Add(vec![account])) {
                 Err(error @ ChatError::Message(Read(_) | Publish(_))) => return Err(error),
                 Err(error) => tracing::debug!(%error, "refused a request to join a group"),

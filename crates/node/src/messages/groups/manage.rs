@@ -91,7 +91,8 @@ impl Editor<'_> {
         self.identity.account
     }
 
-    /// The other history of a restored data directory may have used the next sequence numbers.
+    /// This device's next sequence number. After a restore it skips ahead, because the lost history of the
+    /// data directory may have used the next ones.
     fn next_seq(&mut self) -> Result<u32, ChatError> {
         let next = self.group.held.next(self.identity.device.address());
         let rollbacks = copies::rollbacks(self.writer.private())?;
@@ -101,8 +102,9 @@ impl Editor<'_> {
         Ok(next.saturating_add(SEQ_GAP + u32::from_le_bytes(attach::rng()?.bytes()) % SEQ_GAP))
     }
 
-    /// The clock, but after whatever the entry replaces. A date that is far ahead is otherwise
-    /// followed only for release 0.3.0.
+    /// The date for a new entry: the clock's time, but later than whatever the entry replaces or follows
+    /// (spec 16.4, "Dates"). A date that is far ahead is followed only if the entry replaces it, or release
+    /// 0.3.0 wrote it.
     fn date(&self, body: &Body) -> Result<Millis, ChatError> {
         let private = self.writer.private();
         let group = &self.group;
@@ -133,12 +135,15 @@ impl Editor<'_> {
         Ok(self.now.max(earlier.min(history::MAX_DATE) + 1))
     }
 
+    /// The context of a new entry, which fixes a message's readers and what survives a removal (spec 16.4).
     fn context(&self, body: &Body) -> Result<Context, ChatError> {
         let private = self.writer.private();
         let group = &self.group;
         let mut context = Context::default();
         match body {
             Body::Message { details, .. } if let Some(target) = details.target() => {
+                // An edit or a reaction has its target's audience, so it reveals nothing to members who were
+                // added since.
                 let original = private.edit_context(target)?.unwrap_or_default();
                 match details.event {
                     Some(Event::Edit { .. }) => context = original,
@@ -150,11 +155,13 @@ impl Editor<'_> {
                     .messages(group.id.peer(), None, 1)?
                     .pop()
                     .map(|one| one.id);
+                // A roster without the user is incomplete. Without an audience, the date decides who reads.
                 if group.has(self.own()) {
                     context.members = group.roster.audience();
                 }
             }
             Body::Operation(operation) if let Some(account) = operation.removed() => {
+                // A former member can still sign with any date, so the removal lists the entries that came before it.
                 let theirs = private
                     .operations(group.id)?
                     .into_iter()
@@ -227,6 +234,7 @@ impl Editor<'_> {
         }
     }
 
+    /// Fails unless the user is an admin. An heir first claims an ownerless group, and so becomes one.
     fn check_admin(&mut self) -> Result<(), ChatError> {
         self.check_joined()?;
         self.settle_owner()?;
@@ -296,7 +304,7 @@ impl Editor<'_> {
         self.operate(Operation::Timer { seconds })
     }
 
-    /// A picture must come from [`shrink`].
+    /// Applies a change that the user has asked for. A picture must come from [`shrink`].
     pub(crate) fn change(&mut self, change: ChatChange) -> Result<(), ChatError> {
         let own = self.own();
         let state = self.group.state(self.own());
@@ -319,6 +327,7 @@ impl Editor<'_> {
                 self.group.accepted = Some(false);
                 self.maintain()
             }
+            // All remaining changes are for admins only.
             _ if let Err(error) = self.check_admin() => Err(error),
             ChatChange::Add(accounts) => self.add(&accounts),
             ChatChange::Remove(account)
@@ -358,6 +367,7 @@ impl Editor<'_> {
             if let Some(moved) = successors::suspension(self.writer.private(), account)? {
                 return Err(MessageError::Target(moved.refusal("nobody was invited")).into());
             }
+            // A former member needs the next round, because a removal beats an addition of the same one.
             members.insert(
                 account,
                 roster
@@ -371,13 +381,14 @@ impl Editor<'_> {
         }
         if !members.is_empty() {
             let own = self.own();
+            // Earlier messages get their audience first, so that no wrong date lets the new members read them.
             self.group.close_history(self.writer.private(), own)?;
             self.operate(Operation::Add { members })?;
         }
         self.queue_operations()
     }
 
-    /// A new member needs all operations to verify the invitation.
+    /// Queues all operations again, because a new member needs them to verify the invitation.
     pub(super) fn queue_operations(&self) -> Result<(), ChatError> {
         let private = self.writer.private();
         Ok(private
@@ -404,6 +415,9 @@ impl Editor<'_> {
         Ok(())
     }
 
+    /// Appoints or dismisses an admin. Only the owner may, and not for themselves.
+    ///
+    /// Removing a member calls this first, so only the owner can remove an admin, and nobody the owner.
     pub(super) fn set_admin(&mut self, account: Account, is_admin: bool) -> Result<(), ChatError> {
         let roster = &self.group.roster;
         match is_admin {
@@ -420,7 +434,7 @@ impl Editor<'_> {
     }
 }
 
-/// An image as a group's picture.
+/// Scales an image down to a group's picture, in WebP.
 pub(crate) fn shrink(image: Vec<u8>) -> Result<Vec<u8>, ChatError> {
     let image = attach::decodable(image).map_err(ChatError::Picture)?;
     match ourspace_media::icon(&image, 128).map_err(ChatError::Picture)? {

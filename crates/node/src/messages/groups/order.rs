@@ -38,7 +38,7 @@ impl Arrival<'_> {
         self.entry.content.group.peer()
     }
 
-    /// Stores its message or event.
+    /// Stores the entry's message or event.
     pub(super) fn store(&self, source: Source) -> Result<(), StoreError> {
         let private = self.writer.private();
         let entry = self.entry;
@@ -89,7 +89,8 @@ impl Arrival<'_> {
         private.supersede_entry(details.target().unwrap_or(entry.id))
     }
 
-    /// An edit cannot prove whose message its target was, so the real one takes its place.
+    /// Erases a message that another author's edit has created under this entry's ID. An edit cannot prove
+    /// who wrote its target, so the real entry takes its place.
     fn evict_impostor(&self) -> Result<(), StoreError> {
         let private = self.writer.private();
         if let Some(old) = private.message(self.peer(), self.entry.id)?
@@ -101,7 +102,8 @@ impl Arrival<'_> {
         Ok(())
     }
 
-    /// Members erase the original of an edited message, so an edit may be all that arrives of it.
+    /// Creates an edit's target from the edit, if the target was never stored. Members erase the original of
+    /// an edited message, so the edit may be all that arrives.
     fn restore_target(&self, edit: &StoredMessage, details: &Details) -> Result<(), StoreError> {
         if let Some(Event::Edit { target, text }) = &details.event
             && let Some(Context {

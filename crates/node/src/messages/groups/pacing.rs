@@ -14,17 +14,17 @@ use serde::{Deserialize, Serialize};
 
 /// The most members of a small group.
 pub(super) const SMALL: usize = 5;
-/// A request waits for entries that are on their way: at least, after the last operation, and at most.
+/// How long a request waits for entries that are on their way: at least, after the last operation, and at most.
 const MIN_REQUEST_DELAY: Millis = 2_000;
 const QUIET_PERIOD: Millis = 10_000;
 const MAX_REQUEST_DELAY: Millis = 120_000;
-/// For so long a message may be on its way in its author's feed, and is neither asked for nor supplied.
-/// Otherwise the members who lag behind a burst would all ask, and the answers would make more of them lag.
+/// How long a message may be on its way in its author's feed, and is neither requested nor supplied.
+/// Otherwise the members who lag behind a burst would all ask, and the responses would make more of them lag.
 pub(super) const IN_TRANSIT: Millis = 90_000;
 /// How long a new member waits for the inviter to relay its join, and how long the inviter collects joins.
 const INTRODUCTION_TIMEOUT: Millis = 45_000;
 pub(crate) const JOIN_BATCH: Millis = 2_000;
-/// While many are still invited, joins count as having ceased only after so long.
+/// While many members are still invited, the pause after which their joins count as having ended.
 const CROWD_PAUSE: Millis = 15_000;
 /// The longest that a removal waits to be relayed with something else.
 const MAX_RELAY_DELAY: Millis = 24 * 3_600_000;
@@ -41,7 +41,7 @@ const FILE_TIME: Millis = 30 * 24 * 3_600_000;
 pub(crate) struct Pacing {
     /// The entry number of each operation that has added a member.
     pub(crate) additions: BTreeMap<MessageId, i64>,
-    /// The members at the time of the last request. It is not encrypted again for later ones.
+    /// The members at the time of the last request, which is not encrypted again for those added later.
     pub(crate) asked: Audience,
     /// When the user accepted the invitation, while the other members' feeds are not read yet.
     pub(super) accepted: Option<Millis>,
@@ -58,7 +58,7 @@ pub(crate) struct Pacing {
     pub(super) owes_request: Option<Millis>,
     /// The removals and dismissals that go out with this device's next entry, with their arrival times.
     pub(super) relays: Vec<(MessageId, Millis)>,
-    /// Those whom someone else has just invited. Their feeds are read once they have joined, or have had the time to.
+    /// The accounts that someone else has just invited. Their feeds are read once they join, or after a timeout.
     pub(super) awaited: BTreeSet<Account>,
     pub(super) awaited_since: Option<Millis>,
     /// When each member's latest large file arrived.

@@ -19,7 +19,7 @@ use crate::messages::{contacts, conversation::GROUP, history::MAX_AHEAD};
 
 /// The most unanswered invitations, in all and from one account.
 const MAX_INVITATIONS: (usize, usize) = (20, 5);
-/// The most operations of an account that has been an admin, and of any other.
+/// The most operations of an account that has been an admin, and of any other. Every member stores them all.
 const MAX_OPERATIONS: (usize, usize) = (1_000, 100);
 /// New entries are not dated after one that is further ahead, so nobody can exhaust the dates.
 const HORIZON: Millis = 100 * 365 * 24 * 3_600_000;
@@ -55,7 +55,7 @@ pub(crate) struct VaultProgress {
     pub(super) epoch: Option<u64>,
     /// The number of operations.
     pub(super) count: usize,
-    /// Whether one has been stored since that a restored device must not miss.
+    /// Whether an operation that a restored device must not miss has been stored since.
     pub(super) is_due: bool,
 }
 
@@ -134,7 +134,7 @@ impl Group {
             .or(self.invitation.as_ref().map(|one| one.from))
     }
 
-    /// Empty while the group is not to be shown.
+    /// The group's name; empty while the group is hidden.
     pub(crate) fn name(&self) -> &str {
         let signed = self.roster.name.as_ref().map(|(_, name)| name.as_str());
         self.invitation
@@ -148,6 +148,7 @@ impl Group {
         self.roster.timer.map_or(0, |(_, seconds)| seconds)
     }
 
+    /// The user's place in the group. An answer that is not signed yet overrides the roster.
     pub(crate) fn state(&self, own: Account) -> ChatState {
         match self.accepted {
             Some(false) => ChatState::Left,
@@ -166,7 +167,8 @@ impl Group {
         }
     }
 
-    /// The accounts that entries are exchanged with.
+    /// The accounts that entries are exchanged with: the members, and the sender of an invitation that the
+    /// roster does not confirm yet, unless that is a former member.
     pub(crate) fn peers(&self) -> BTreeSet<Account> {
         let inviter = self
             .invitation
@@ -209,12 +211,13 @@ impl Group {
             return self.request_missing(now);
         }
         self.pacing.owes_request.get_or_insert(now);
-        // This one was for the inviter. Every member would answer it.
+        // The first, empty request was meant for the inviter. Every member would answer it.
         self.request
             .take_if(|(have, _)| have.held == Held::default());
     }
 
-    /// Whether a new member of a large group deals with this account from the start.
+    /// Whether an account is the user, their inviter or the owner. A new member of a large group at first
+    /// exchanges entries only with those (spec 16.9).
     pub(crate) fn is_host(&self, own: Account, account: Account) -> bool {
         [Some(own), self.inviter(own), self.roster.owner].contains(&Some(account))
     }
@@ -334,7 +337,8 @@ impl Group {
             })
     }
 
-    /// Fixes the audience of the messages that have none, before members are added.
+    /// Gives the messages without an audience that of the current members, before others are added. Their
+    /// dates alone would let a new member read those that are dated after the addition (spec 16.6).
     pub(super) fn close_history(
         &mut self,
         private: Private<'_>,
@@ -407,7 +411,9 @@ impl Group {
             self.pacing.file_senders.insert(entry.author, now);
         }
         if is_ahead {
-            // Its author is only sure to have known those who were added no later.
+            // A date in the future would open a message without an audience to members who are added until
+            // then. So it is limited to those who were added no later than its author, who is sure to have
+            // known them.
             let since = self.roster.members.get(&entry.author).map(|one| one.date);
             let earlier = self
                 .roster

@@ -16,7 +16,7 @@ use crate::{home::Home, messages::ChatError};
 const RECEIPT_INTERVAL: Millis = 10_000;
 /// How often a device asks for missing entries without a cause, and an admin repeats invitations.
 const REQUEST_INTERVAL: Millis = 7 * 24 * 3_600_000;
-/// For how long removals are repeated with that.
+/// For how long a removal is sent again with each of those periodic requests.
 const REMOVAL_NOTICE: Millis = 13 * REQUEST_INTERVAL;
 
 impl Editor<'_> {
@@ -38,7 +38,7 @@ impl Editor<'_> {
         self.group.update_roster(private, self.own())
     }
 
-    /// Does what [`is_due`] finds.
+    /// Does the upkeep that [`is_due`] checks for.
     pub(super) fn maintain(&mut self) -> Result<(), ChatError> {
         if !self.group.is_upgraded {
             self.upgrade()?;
@@ -62,6 +62,7 @@ impl Editor<'_> {
                 _ => {}
             }
         }
+        // A restored roster may be outdated, so no change of owner or admins is signed from it (spec 16.7).
         if CatchUp::of(self.writer.private()).may_send_to_groups()? {
             self.settle_owner()?;
         }
@@ -200,7 +201,9 @@ pub(crate) fn maintain(home: &Home, own: Account, now: Millis) -> Result<bool, C
     result.map(|()| !due.is_empty())
 }
 
-/// Whether rosters that wait for the user after a copy or a restore need not: only an admin can have removed a
+/// Whether the rosters can be trusted again after a copy or a restore, without asking the user.
+///
+/// That holds once the user's feed has synced, if they are an admin nowhere: only an admin can have removed a
 /// member in a history that is lost.
 fn may_trust_rosters(private: Private<'_>, own: Account) -> Result<bool, StoreError> {
     let state = CatchUp::of(private);

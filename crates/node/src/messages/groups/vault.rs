@@ -29,6 +29,8 @@ fn epoch(private: Private<'_>, own: Account) -> Result<Option<u64>, StoreError> 
     Ok(devices.has_vault.then_some(devices.epoch))
 }
 
+/// The groups with operations to write. One that the user is not in counts only if some were written before,
+/// so that a restored device learns of the user's removal.
 fn due(private: Private<'_>, own: Account) -> Result<Vec<Group>, StoreError> {
     let mut all = Group::all(private)?;
     if all.is_empty() || CatchUp::of(private).is_unsynced()? {
@@ -61,7 +63,7 @@ pub(crate) fn publish(home: &Home, own: Account, now: Millis) -> Result<bool, Fr
     Ok(true)
 }
 
-/// Adds the operations that are due to a version.
+/// Adds the operations that are due to the version of the feed that a session publishes.
 pub(crate) fn write(session: &mut Session<'_>) -> Result<(), FriendError> {
     due(session.private, session.own)?
         .into_iter()

@@ -107,6 +107,7 @@ impl ChatView {
         group: &Group,
     ) -> Result<Self, ReadError> {
         let roster = &group.roster;
+        // The heir of an ownerless group is shown as its owner, even before their device has signed the claim.
         let owner = roster
             .heir()
             .filter(|_| roster.is_ownerless())

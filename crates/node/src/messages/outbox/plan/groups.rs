@@ -1,4 +1,4 @@
-//! The items of a group: its queued entries, and the request for missing ones (spec 16.6).
+//! Plans a group's part of the outbox: its queued entries, and the request for missing ones (spec 16.6).
 
 use std::collections::BTreeSet;
 
@@ -23,7 +23,7 @@ struct Recipients<'g> {
     group: &'g Group,
     here: Here,
     all: Vec<Reader>,
-    /// Whether more devices are about to be known, so that nothing is encrypted again for those so far.
+    /// Whether more devices are about to be known. Until then, nothing is encrypted again for the new ones.
     is_gathering: bool,
     /// The entry number after which every device was known.
     known_after: i64,
@@ -36,6 +36,8 @@ impl Recipients<'_> {
         self.all.iter().copied().filter(reads).collect()
     }
 
+    /// The devices that a queued entry is encrypted to. A response goes only to the device that asked, and
+    /// only if that may still read it.
     fn of(&self, one: &QueuedEntry) -> Vec<Reader> {
         self.those(|reader| {
             one.recipient.is_none_or(|device| device == reader.device)
@@ -43,7 +45,8 @@ impl Recipients<'_> {
         })
     }
 
-    /// Whether two messages are sure to have the same readers.
+    /// Whether two messages are sure to have the same readers: they have the same signed audience, and
+    /// neither predates a device.
     fn are_alike(&self, a: &QueuedEntry, b: &QueuedEntry) -> bool {
         let is_usual =
             |one: &EntryRow| !one.is_operation && one.is_signed && one.number > self.known_after;
@@ -53,7 +56,8 @@ impl Recipients<'_> {
             && a.entry.members == b.entry.members
     }
 
-    /// The members for whom a large group does not encrypt something again.
+    /// The members for whom a large group does not encrypt an item again: those that `is_later` selects, or
+    /// all while devices are still turning up (spec 16.9).
     fn optional(&self, is_later: impl Fn(Account, &Member) -> bool) -> Vec<Account> {
         let members = self.group.roster.members.iter().filter(|(account, one)| {
             self.group.is_large()
@@ -93,6 +97,8 @@ impl Plan {
         let mut joining = Vec::new();
         let mut queue = self.due_entries(private, group, &mut joining)?;
         let state = group.state(here.own);
+        // A visible invitation that the user has not accepted sends no request. A hidden group does, because
+        // it needs the operations that show whether the user was added.
         let request = group.request.as_ref().filter(|_| {
             state == ChatState::Joined || state == ChatState::Invited && group.name().is_empty()
         });
@@ -147,7 +153,8 @@ impl Plan {
         Ok(())
     }
 
-    /// Lets the latest entry wait for a device of those whom it invites, so that their envelopes go in the same version.
+    /// Holds back the latest entry if it invites accounts with no known device, so that their envelopes go in
+    /// the same version of the feed.
     fn postpone_invitation(&mut self, to: &Recipients<'_>, queue: &mut Vec<QueuedEntry>) {
         let Some((at, last)) = queue
             .iter()
@@ -173,7 +180,7 @@ impl Plan {
         }
     }
 
-    /// Operations in the order in which they were stored, and then the newest messages.
+    /// The queued entries that are due: operations in the order in which they were stored, then the newest messages.
     fn due_entries(
         &mut self,
         private: Private<'_>,
@@ -197,7 +204,8 @@ impl Plan {
             joining.extend(later.recipient.is_none().then_some(later.origin.0));
         }
         if !CatchUp::of(private).may_send_to_groups()? {
-            // No message is encrypted, but the envelopes of those that are about to disappear stay.
+            // A restored roster may lack removals, so no message is encrypted (spec 16.7). The existing
+            // envelopes of disappearing messages stay, which the size 0 stands for.
             queue.retain(|one| one.entry.is_operation || one.disappears);
             queue
                 .iter_mut()
@@ -238,13 +246,14 @@ impl Plan {
         })
     }
 
-    /// In a large group, a new member gets the earlier operations from the inviter alone, in envelopes
-    /// that the other members need not open.
+    /// Plans an operation of a large group. A new member gets the earlier operations from the inviter alone,
+    /// in envelopes that the other members need not open (spec 16.9).
     fn add_operation(&mut self, to: &Recipients<'_>, readers: &[Reader], one: &QueuedEntry) {
         let Recipients { group, here, .. } = *to;
         let number = Some(&one.entry.number);
         let is_later = |member: &Member| group.pacing.additions.get(&member.operation) >= number;
         let mut readers = readers.to_vec();
+        // The user's own `join` goes only to the inviter, the owner and the user's devices. The inviter relays it.
         if one.is_join && one.origin.0 == here.device && group.pacing.has_narrow_join {
             readers.retain(|reader| group.is_host(here.own, reader.account));
         }
