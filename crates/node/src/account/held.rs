@@ -9,7 +9,7 @@ use crate::{
     payments::{Payment, ledger},
 };
 
-/// Something that is not sent until the user says so.
+/// A queued item that is not sent until the user approves it.
 pub(crate) enum Held {
     Message(Box<StoredMessage>),
     CrossPost(Box<Outgoing>),

@@ -169,7 +169,7 @@ fn of_devices(
     ]))
 }
 
-/// What a copy, a restore, a revocation or damage asks of the user.
+/// The problems that result from a copy, a restore, a revocation or damage.
 fn of_saved_data(
     private: Private<'_>,
     own: Account,
@@ -270,7 +270,7 @@ fn has_backup_failed(private: Private<'_>) -> Result<bool, StoreError> {
 
 fn is_unproven(reader: &Reader<'_>) -> Result<bool, IdentityError> {
     Ok(match recover::kept_in(reader)? {
-        // Unfollowing the old account ends the search.
+        // Unfollowing the old account ends the search for a proof of the move.
         Some(statement) => {
             let old = statement.succession.account;
             reader.follow(old)?.is_some()

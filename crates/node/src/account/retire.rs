@@ -23,16 +23,16 @@ const REQUEST: &str = "retire";
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum RetireError {
-    /// It does not open.
+    /// The data directory cannot be opened.
     #[error(transparent)]
     Home(#[from] HomeError),
-    /// Its node is running.
+    /// The data directory's node is running.
     #[error(transparent)]
     Running(#[from] RunningError),
-    /// The successor phrase is not that of its account.
+    /// The successor phrase does not belong to the account.
     #[error(transparent)]
     Successor(#[from] RecoverError),
-    /// The file system refused.
+    /// A file operation failed.
     #[error("could not rename the data directory: {0}; use another one (--home DIR)")]
     File(#[from] io::Error),
 }

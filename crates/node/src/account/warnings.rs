@@ -1,4 +1,4 @@
-//! Words the account's [problems](super::problems) for a terminal.
+//! Formats the account's [problems](super::problems) as warnings for a terminal.
 
 use ourspace_protocol::{
     account::Account,
@@ -109,7 +109,7 @@ fn fixed_text(problem: AccountProblem) -> Option<&'static str> {
     })
 }
 
-/// The texts of any other problem: one for each device, account or folder that it concerns.
+/// The texts of a problem with details: one for each device, account or folder that it concerns.
 fn with_details(
     problem: AccountProblem,
     home: &Home,

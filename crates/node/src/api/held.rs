@@ -86,7 +86,7 @@ impl Node {
 
 /// Methods fail with a [`HeldError`].
 impl HeldItems<'_> {
-    /// Lists them.
+    /// Lists the held items.
     pub fn list(self) -> Result<HeldView, HeldError> {
         let reader = self.0.home().store().read()?;
         let all = held::all(reader.private()?)?;
@@ -234,7 +234,7 @@ fn send(writer: &Writer<'_>, one: Held, now: Millis) -> Result<(), HeldError> {
     match one {
         Held::Message(message) => {
             writer.private().release_message(&message)?;
-            // A group's queue may have dropped it by now.
+            // A group's queue may have dropped the message meanwhile.
             writer.private().queue_entry(message.id, None, now)?;
         }
         Held::CrossPost(mut copy) => {
@@ -252,7 +252,7 @@ fn discard(writer: &Writer<'_>, one: Held, now: Millis) -> Result<(), HeldError>
     let private = writer.private();
     match one {
         Held::Message(message) => changes::erase(writer, &[message.number])?,
-        // It remembers the parts that have been sent, so that deleting the post deletes them.
+        // The copy records the parts that have been sent, so that deleting the post deletes them.
         Held::CrossPost(mut copy) => {
             copy.due = None;
             private.save_copy(&copy)?;

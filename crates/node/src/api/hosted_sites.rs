@@ -18,19 +18,19 @@ use crate::{
     hosting::{handles, user::is_user},
 };
 
-/// The memory for loaded websites, and that for rendered pages.
+/// The memory budgets for loaded websites and for rendered pages.
 const SITE_BYTES: usize = 48 << 20;
 const PAGE_BYTES: usize = 16 << 20;
 /// Rendered pages last until the next commit, and at most this long, because the packages are not in the store.
 const PAGE_LIFETIME: Duration = Duration::from_secs(1);
 const MAX_DOWNLOADS: usize = 20;
 
-/// What is at a path.
+/// The result of looking up a path.
 #[derive(Debug)]
 pub enum HostedPage {
     /// A file, or nothing.
     Here(Found),
-    /// It is at this URL.
+    /// The page has moved to this URL.
     Moved(String),
 }
 
@@ -63,7 +63,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl HostedSites {
-    /// Those of the mirror at `origin`, which has no final slash.
+    /// Creates the websites of the mirror at `origin`, which has no trailing slash.
     #[must_use]
     pub fn new(node: Arc<Node>, origin: String, downloads: Option<PathBuf>) -> Self {
         Self {
@@ -93,7 +93,7 @@ impl HostedSites {
         names
     }
 
-    /// Opens one of them.
+    /// Opens a package by its name.
     #[must_use]
     pub fn download(&self, name: &str) -> Option<File> {
         let path = self

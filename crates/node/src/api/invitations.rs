@@ -28,13 +28,13 @@ use crate::{
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum InvitationError {
-    /// Its checksum is wrong.
+    /// The invitation's checksum is wrong.
     #[error("this invitation is incomplete or damaged; copy the whole link, or ask for it again")]
     Damaged,
-    /// It is too old.
+    /// The invitation has expired.
     #[error("this invitation has expired, or this computer's clock is wrong; ask for a new one")]
     Expired,
-    /// The user made it.
+    /// The invitation is the user's own.
     #[error("this is your own invitation; send it to someone else")]
     Own,
     /// The node's own link is invalid.
@@ -110,7 +110,7 @@ impl Node {
 }
 
 impl Invitations<'_> {
-    /// Whether a text has an invitation, whole or not.
+    /// Whether a text contains an invitation, even a truncated one.
     #[must_use]
     pub fn is_meant(text: &str) -> bool {
         Invitation::is_meant(text)
@@ -172,7 +172,9 @@ impl Invitations<'_> {
         })
     }
 
-    /// Creates an invitation that opens the browser app, and admits one guest to the user's mirror. It blocks too.
+    /// Creates an invitation that opens the browser app, and admits one guest to the user's mirror.
+    ///
+    /// It blocks its thread, although it is `async`.
     pub async fn create_for_phone(
         self,
         group: Option<Peer>,
@@ -193,7 +195,9 @@ impl Invitations<'_> {
         Ok(new)
     }
 
-    /// Pairs with the mirror of such an invitation, unless the device has one. It blocks too.
+    /// Pairs with the mirror that an invitation to the browser app names, unless the device has a mirror.
+    ///
+    /// It blocks its thread, although it is `async`.
     pub async fn join_mirror(self, text: &str) -> Result<(), InvitationError> {
         self.show(text)?;
         match guest_code(text) {
@@ -207,7 +211,7 @@ impl Invitations<'_> {
         }
     }
 
-    /// Ends the unused invitations to be friends, or the links of a group, that this device has made.
+    /// Revokes the unused invitations to be friends, or the links of a group, that this device has made.
     pub fn revoke(self, group: Option<Peer>) -> Result<(), InvitationError> {
         group.map(|id| self.0.snapshot()?.chat(id)).transpose()?;
         self.0
@@ -322,7 +326,7 @@ impl Invitations<'_> {
         Ok(())
     }
 
-    /// Answers those who have accepted the user's invitations.
+    /// Processes the friend requests and the requests to join a group that came with the user's tickets.
     pub(super) fn answer(self) -> Result<(), ChatError> {
         let node = self.0;
         if let Some(friends) = invitations::answer(node.home(), || node.safe_time())? {

@@ -61,7 +61,7 @@ pub type NodeRunner = dyn Fn(&Path) -> Result<(Box<dyn Send>, Arc<Node>)> + Send
 pub struct MirrorRestore<'a> {
     /// The key of the recovery phrase.
     pub key: &'a SecretKey,
-    /// Its new password.
+    /// The new password of the account key.
     pub password: &'a str,
     /// The mirror's domain name, a URL there or any of its pairing codes; `None` to search.
     pub mirror: Option<&'a str>,
@@ -87,12 +87,12 @@ struct Found {
     mirror: Mirror,
     descriptor: Descriptor,
     grant: Grant,
-    /// The descriptor of its last increment.
+    /// The descriptor of the backup's last increment.
     last: Option<Descriptor>,
 }
 
 impl Found {
-    /// Its descriptor, with the date and the messages of its last increment.
+    /// The backup's descriptor, with the date and the message count of its last increment.
     fn summary(&self) -> Descriptor {
         self.descriptor.clone().extended_by(self.last.as_ref())
     }
@@ -243,7 +243,7 @@ impl MirrorRestore<'_> {
                 if deadline <= Instant::now() {
                     break;
                 }
-                // Most are followers, which do not respond.
+                // Most of these peers are followers, which do not respond.
                 found.extend(self.list(node, &mirror).await.unwrap_or_default());
             }
             if !found.is_empty() {
@@ -253,7 +253,9 @@ impl MirrorRestore<'_> {
         Ok(found)
     }
 
-    /// Takes the newest, unless it may be that of a device without the user's history.
+    /// Chooses the requested device's backup, or else the newest, and lists the others.
+    ///
+    /// Fails if the newest does not cover all others, because its device may lack the user's history.
     fn choose(&self, mut all: Vec<Found>) -> Result<(Found, Vec<KeptBackup>)> {
         let mut seen = BTreeSet::new();
         all.sort_by_key(|one| Reverse((one.grant.epoch, one.summary().created)));
@@ -282,7 +284,7 @@ impl MirrorRestore<'_> {
         Ok((all.swap_remove(position), list))
     }
 
-    /// Starts again if the device replaces its backup meanwhile, which also deletes the increments.
+    /// Downloads a backup. Starts again if the device replaces it meanwhile, which also deletes the increments.
     async fn download_current(
         &self,
         node: &Node,

@@ -1,4 +1,4 @@
-//! What the operator of a mirror does about guests, reports and files.
+//! A mirror operator's administration of guests, reports and files.
 
 use ourspace_protocol::{account::Account, feed::clean};
 
@@ -32,7 +32,7 @@ impl Operator<'_> {
             .0)
     }
 
-    /// Sets how many guests each user may invite. Guests beyond it stay.
+    /// Sets how many guests each user may invite. Existing guests beyond that number stay.
     pub fn set_allowance(self, guests: u8) -> Result<()> {
         self.0
             .home()

@@ -77,7 +77,7 @@ impl Pending {
     }
 }
 
-/// The handle from [`Node::phone_link`]. Its `async` methods block too.
+/// The handle from [`Node::phone_link`]. Its `async` methods also block their thread.
 #[derive(Clone, Copy, Debug)]
 pub struct PhoneLink<'n>(&'n Node);
 
@@ -183,14 +183,14 @@ impl PhoneLink<'_> {
         Ok(pending.view(grant.is_some()))
     }
 
-    /// Whether this is the phone that has used the link.
+    /// Whether `device` is the phone that has used the link.
     pub fn is_for(self, device: Account) -> Result<bool> {
         Ok(self
             .pending()?
             .is_some_and(|one| one.device == Some(device)))
     }
 
-    /// Authorizes that phone.
+    /// Authorizes the phone that has used the link.
     pub async fn confirm(self, device: Account, key: &SecretKey) -> Result<PhoneLinkView> {
         if !self.is_for(device)? {
             return Err(DevicesError::Unknown(device).into());
@@ -206,7 +206,9 @@ impl PhoneLink<'_> {
     }
 }
 
-/// On the new device, after [`devices::ask_to_join`]: waits for its grant, and joins the account and the mirror. It blocks too.
+/// On the new device, after [`devices::ask_to_join`]: waits for its grant, and joins the account and the mirror.
+///
+/// It blocks its thread, although it is `async`.
 pub async fn join_by_link(path: &Path, code: &LinkCode, runner: &NodeRunner) -> Result<()> {
     let device = device_key_of(&account::begin(path)?)?;
     let folder = tempfile::tempdir()?;

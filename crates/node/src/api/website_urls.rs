@@ -1,4 +1,4 @@
-//! The URLs of websites on mirrors as they are in an address bar, without the fragment that Copy link adds.
+//! Resolves the plain URLs of websites on mirrors, which lack the fragment that "Copy link" adds.
 
 use ourspace_protocol::{
     account::Account,

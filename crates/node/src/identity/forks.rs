@@ -19,7 +19,7 @@ use crate::home::{
 /// The payload of this device's prekey in the last merged fork.
 pub(crate) const PREKEY: &str = "chat.forked_prekey";
 
-/// Checks a record of this device's key that came from a peer.
+/// Checks whether a record of this device's key that came from a peer is a fork, and stores it if so.
 pub(crate) fn check(
     writer: &Writer<'_>,
     record: &Verified<SignedRecord>,
@@ -32,7 +32,8 @@ pub(crate) fn check(
         return Ok(());
     }
     if !private.is_fork(record, is_newest)? {
-        // It is probably an ancestor of a known fork, so nothing pauses. But it may be a third history.
+        // The record is probably an ancestor of a known fork, so nothing pauses. It is kept as a late fork,
+        // because it may belong to a third history.
         let is_late = private.is_late_fork(record)? && CatchUp::of(private).may_publish()?;
         return match is_late {
             true => private.put_late_fork(record),

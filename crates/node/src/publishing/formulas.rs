@@ -8,7 +8,7 @@ use super::{
 
 /// How far the end of a formula is looked for.
 const MAX_BYTES: usize = 8 * 1024;
-/// Some sites need their backslashes doubled.
+/// The opening and closing delimiters of formulas. Some sites double the backslashes.
 const DELIMITERS: [(&str, &str); 6] = [
     ("$$", "$$"),
     (r"\\[", r"\\]"),
@@ -91,7 +91,7 @@ pub(crate) fn mark_up(page: &str) -> String {
 
 struct Formula<'t> {
     tex: &'t str,
-    /// Its length with the delimiters.
+    /// The formula's length, with its delimiters.
     length: usize,
     /// The indentation of a formula on lines of its own.
     prefix: Option<&'t str>,
@@ -149,7 +149,7 @@ impl<'t> Formula<'t> {
     }
 }
 
-/// Whether a text is a number that words follow.
+/// Whether a text starts with a number that words follow, and so is a price and not a formula.
 fn is_price(text: &str) -> bool {
     text.starts_with(|c: char| c.is_ascii_digit())
         && text

@@ -178,7 +178,7 @@ fn is_shown(url: &str, label: &str) -> bool {
             .is_some_and(|(_, rest)| rest.trim_start_matches('/') == label)
 }
 
-/// Replaces what lies from each `open` to the next `close`, unless `change` returns `None`.
+/// Replaces the text from each `open` to the next `close`, unless `change` returns `None`.
 pub(crate) fn replace<'h>(
     mut html: &'h str,
     open: &str,
@@ -223,7 +223,7 @@ fn entity(out: &mut String, text: &str) -> Option<usize> {
         };
         out.push(char::from_u32(value)?);
     } else if ourspace_platform::IN_BROWSER {
-        // It reads only the renderer's output.
+        // The browser app reads only the renderer's output, for which XML's entities are enough.
         out.push_str(resolve_xml_entity(name)?);
     } else {
         out.push_str(resolve_html5_entity(name)?);

@@ -48,7 +48,7 @@ pub(crate) fn put_chosen(writer: &Writer<'_>, follow: &Follow) -> Result<(), Sto
     writer.put_follow(follow)
 }
 
-/// Ends a follow and deletes the feed. That of an added contact becomes internal instead.
+/// Ends a follow and deletes the feed. The follow of an added contact becomes internal instead.
 pub(crate) fn end(writer: &Writer<'_>, account: Account) -> Result<(), StoreError> {
     let contact = writer.private().contact(Peer::Account(account))?;
     if let Some((contact, follow)) = contact.zip(writer.follow(account)?) {

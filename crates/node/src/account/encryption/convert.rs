@@ -35,7 +35,7 @@ pub(super) fn failed(home: &Path) -> impl Fn(io::Error) -> StoreError {
     }
 }
 
-/// The header. An older, unencrypted copy may have been restored over the files since it was written.
+/// Reads the header. Its phase goes back to `Encrypting` if an older, unencrypted copy was restored over the files.
 pub(super) fn header(home: &Path) -> Result<Option<Header>, StoreError> {
     let mut header = Header::read(home).map_err(failed(home))?;
     if let Some(header) = &mut header
@@ -56,7 +56,7 @@ pub fn finish(home: &Home) -> Result<(), StoreError> {
     let Some(mut header) = header.filter(|one| one.phase != Phase::Encrypted) else {
         return Ok(());
     };
-    // New files would make it look like a copy.
+    // Converting replaces the files, which would make the data directory look like a copy.
     home.store()
         .write(|writer| writer.remove_setting(copies::FINGERPRINT))?;
     let result = convert(home, &header);
@@ -86,7 +86,7 @@ fn convert_files(home: &Path, header: &Header) -> io::Result<()> {
     for entry in folders.into_iter().flatten().flatten().flatten() {
         match entry.file_name().to_string_lossy() {
             name if name.ends_with(".pem") => files.push(entry.path()),
-            // An interrupted write has left it.
+            // A leftover of an interrupted write.
             name if name.starts_with(".tmp") || name.ends_with(".new") => wipe(&entry.path())?,
             _ => {}
         }

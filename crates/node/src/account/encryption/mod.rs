@@ -140,7 +140,7 @@ fn keep(key: &StorageKey) {
     }
 }
 
-/// Wraps a key. `password` is for a device without the account key.
+/// Wraps the storage key and saves it in the header. `password` is for a device without the account key.
 fn wrap(
     home: &Home,
     key: &StorageKey,
@@ -225,7 +225,7 @@ pub(crate) fn rewrap(home: &Home, password: &str) -> Result<(), StoreError> {
     wrap(home, &key, &grant, password, header.phase)
 }
 
-/// A signature of the account key, which shows its public key.
+/// Any grant of the account. Its signature reveals the account's public key.
 pub(crate) fn any_grant(home: &Home) -> Result<SignedGrant, IdentityError> {
     let grants = home.store().read()?.grants(home.account()?)?;
     Ok(grants.first().ok_or(IdentityError::NoGrant)?.get().clone())

@@ -57,7 +57,7 @@ impl Composer<'_> {
         self.store(draft, files, now, Some(held::WAITING))
     }
 
-    /// Whether files of this many bytes can wait.
+    /// Whether files of this total size may be stored with a post that waits.
     #[doc(hidden)]
     #[must_use]
     pub fn can_hold(bytes: u64) -> bool {

@@ -40,7 +40,7 @@ impl<'n> Composer<'n> {
         Ok(())
     }
 
-    /// Finds what would keep a draft from being published later.
+    /// Checks in advance that a draft is valid, and not too long to be encrypted.
     pub(super) fn check(&self, draft: Draft) -> Result<(), FriendError> {
         let size = canonical(&compose::new_item(self.node.now(), draft, None)?).len() + OVERHEAD;
         match self.is_private() && size > MAX_PLAINTEXT {
@@ -60,7 +60,7 @@ impl<'n> Composer<'n> {
         rest(first.id).map(|()| first)
     }
 
-    /// The job that publishes the further posts below a first one, except those that are there already.
+    /// The job that publishes the replies below a thread's first post, except those that are published already.
     #[doc(hidden)]
     pub fn rest_of_thread(
         &mut self,

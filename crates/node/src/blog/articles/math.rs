@@ -17,7 +17,7 @@ const FORMS: [(&str, &str, MathDisplay); 2] = [
     ("$<code>", "</code>$", MathDisplay::Inline),
 ];
 const MAX_FORMULA_BYTES: usize = 2_000;
-/// The parser recurses without a limit, at most once per byte.
+/// The stack size for the parser, which recurses without a limit, at most once per byte.
 const STACK_BYTES: usize = MAX_FORMULA_BYTES * 64 * 1024;
 
 /// Replaces the formulas in the renderer's output. One that is too long or not understood stays code.

@@ -37,14 +37,14 @@ pub struct PlannedPost {
 ourspace_store::redacted_debug!(PlannedPost);
 
 impl PlannedPost {
-    /// Whether it will be encrypted.
+    /// Whether the post will be encrypted.
     #[doc(hidden)]
     #[must_use]
     pub fn is_for_friends(&self) -> bool {
         self.reply.is_some() || !self.audience.trim().eq_ignore_ascii_case("public")
     }
 
-    /// Its audience and its relation, as for a composer.
+    /// The post's audience and relation, as a composer takes them.
     pub(crate) fn destination(&self) -> (Option<&str>, Relation) {
         match (self.reply.clone(), self.quote.clone()) {
             (Some(parent), _) => (None, Relation::Reply(parent)),

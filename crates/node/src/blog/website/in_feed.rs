@@ -15,7 +15,7 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use crate::publishing::compose::after;
 
-/// Enough for the longest CSS, with every character escaped, and the most replies.
+/// The most carriers of a document: enough for the longest CSS, with every character escaped, and the most replies.
 const MAX_PARTS: usize = 6;
 
 /// An extension field of a profile, unless it is missing or malformed.
@@ -62,8 +62,8 @@ pub(super) fn document<T: DeserializeOwned>(feed: &Feed<'_>) -> Result<Option<T>
     Ok(serde_json::from_slice(&bytes).ok())
 }
 
-/// Writes all parts with one time, so that of two concurrent versions one wins whole. The last is not full,
-/// and any later ones are emptied.
+/// Writes a document to the carriers. All parts get the same time, so that of two concurrent versions one
+/// wins whole. The last part is not full, and any later carriers are emptied.
 pub(super) fn set_document(
     feed: &Feed<'_>,
     value: &impl Serialize,

@@ -35,7 +35,7 @@ const MAX_CSS_BYTES: usize = 64 * 1024;
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum WebsiteError {
-    /// Something that the user can correct.
+    /// Invalid input, which the user can correct.
     #[error("{0}")]
     Invalid(String),
     /// See [`ExportError`].
@@ -158,7 +158,7 @@ struct Summary {
     no_tips: bool,
 }
 
-/// Those in carriers.
+/// The settings in carriers, which are too large for the profile.
 #[derive(Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 struct Document {
@@ -189,7 +189,8 @@ impl WebsiteSettings {
         Self::of_feed(&reader.feed(own)?, reader.setting(SETTING)?)
     }
 
-    /// The settings in a feed, with the folder of the `local` ones. Those count alone while the feed has none, as under release 0.3.0.
+    /// The settings in a feed, with the folder from `local`. If the feed has none, as under release 0.3.0,
+    /// this returns `local`.
     pub(super) fn of_feed(feed: &Feed<'_>, local: Option<Self>) -> Result<Option<Self>, ReadError> {
         let Some(summary) = in_feed::field::<Summary>(&feed.profile()?, SETTING) else {
             return Ok(local);

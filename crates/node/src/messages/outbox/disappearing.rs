@@ -15,7 +15,7 @@ use super::{
 };
 use crate::{messages::readers::Reader, people::friends::FriendError};
 
-/// The other carriers are left for direct messages and operations.
+/// The most carriers for disappearing messages. The rest are left for direct messages and operations.
 const MAX_CARRIERS: usize = MAX_SLOTS / 4 * 3;
 /// While fewer carriers are in use, each stays small enough for a pushed delta.
 const FEW_CARRIERS: usize = 32;
@@ -28,7 +28,7 @@ pub(super) struct Due<'p> {
 }
 
 impl Due<'_> {
-    /// Whether all its readers can open a carrier, or it cannot be encrypted again anyway.
+    /// Whether the item can stay in a carrier: all its readers can open that, or it cannot be encrypted again anyway.
     pub(super) fn stays_in(&self, slot: &Slot) -> bool {
         self.item.size == 0
             || self.readers.iter().all(|(tag, reader)| {
@@ -36,7 +36,7 @@ impl Due<'_> {
             })
     }
 
-    /// Whether everyone who awaits it still has a slot, or it cannot be encrypted again anyway.
+    /// Whether every reader who lacks the item still has a slot, or it cannot be encrypted again anyway.
     fn has_slots(&self, positions: &BTreeMap<u64, usize>) -> bool {
         self.item.size == 0
             || self
@@ -101,7 +101,7 @@ impl Outbox<'_, '_> {
         Ok(())
     }
 
-    /// False if the outbox is full.
+    /// Adds the envelope of a disappearing message. Returns false if the outbox is full.
     pub(super) fn add_disappearing(
         &mut self,
         readers: &[Reader],

@@ -8,7 +8,7 @@ use ourspace_store::{Private, QueuedEntry, StoreError};
 
 use crate::messages::groups::{exchange::MAX_QUEUED, manage::TRIM_INTERVAL};
 
-/// It is valid while `Changes::edits` stays the same.
+/// The cached queue of each group. It is valid while `Changes::edits` stays the same.
 #[derive(Default)]
 pub(in crate::messages) struct QueueCache(BTreeMap<GroupId, Vec<QueuedEntry>>);
 

@@ -36,7 +36,7 @@ pub(super) fn write(session: &mut Session<'_>, plan: &Plan) -> Result<BTreeSet<u
             .iter()
             .filter(|one| one.size > 0 && !placed.contains(&one.key));
         for (items, size) in outbox.split(new.clone().filter(|one| one.receipts.is_none()))? {
-            // It may need carriers for pair keys too.
+            // The envelope may need carriers for pair keys too.
             if outbox.slots.len() + readers.len().div_ceil(pair::MAX_ENTRIES) < MAX_SLOTS {
                 outbox.add(readers, &items, size < ENVELOPE_BYTES / 2)?;
                 published.extend(items.iter().map(|one| one.key));

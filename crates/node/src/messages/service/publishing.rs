@@ -73,7 +73,7 @@ impl Service<'_> {
         }
         let outcome = result?;
         self.due.planned = Some(Planned {
-            // Its own commit does not change the plan.
+            // The commit that published the plan does not outdate it.
             commits: commits.map(|count| count + u64::from(outcome.has_published)),
             connected,
             deadline: outcome.deadline,

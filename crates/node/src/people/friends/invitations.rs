@@ -1,4 +1,4 @@
-//! Accepting an invitation to be friends, and answering that (spec 16.10).
+//! Accepts invitations to be friends, and answers those who accept the user's (spec 16.10).
 
 use ourspace_e2ee::{extension::Extension, invitation::Ticket, message::Message};
 use ourspace_protocol::{account::Account, carrier::REQUEST, time::Millis};

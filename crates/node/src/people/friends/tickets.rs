@@ -23,7 +23,7 @@ pub(super) struct Claim {
     pub(super) account: Account,
     pub(super) ticket: Ticket,
     pub(super) is_valid: bool,
-    /// The version of the friendship when it arrived. A later decision by the user prevails.
+    /// The version of the friendship when the ticket arrived. A later decision by the user prevails.
     pub(super) version: Option<Millis>,
 }
 

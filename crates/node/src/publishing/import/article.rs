@@ -8,7 +8,7 @@ use ourspace_protocol::{
 use serde_json::{Value, json};
 
 pub(crate) const FIELD: &str = "article";
-/// The field with its earlier slugs, separated by spaces.
+/// The field with an article's earlier slugs, separated by spaces.
 pub(crate) const ALIASES: &str = "article-aliases";
 pub(crate) const SUMMARY_BYTES: usize = 1_000;
 const ALIAS_BYTES: usize = 200;
@@ -35,7 +35,7 @@ pub(crate) fn add_alias(item: &mut Item, slug: &str) {
         .join(" ");
 }
 
-/// Keeps the pages of an earlier version reachable. Without a slug, it was named after its title.
+/// Keeps the pages of an earlier version reachable. A version without a slug was named after its title.
 pub(super) fn inherit(item: &mut Item, old: &Item) {
     let slug =
         |item: &Item| optional(&serde_json::from_str::<Value>(item.more.get(FIELD)?).ok()?["slug"]);

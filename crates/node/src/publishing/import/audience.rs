@@ -1,5 +1,5 @@
-//! What the fields of a post say about who could read it. Fields that only might limit that hold
-//! the post back: those whose name or value speaks of an audience, and unknown switches.
+//! Infers from a post's fields whether it was public. A field that only might limit the audience also holds
+//! the post back: one whose name or value suggests an audience, or an unknown switch.
 
 use serde_json::{Map, Value};
 
@@ -7,10 +7,10 @@ use super::metadata::{Metadata, is_in, normalized};
 
 const TRUE: &str = "true yes on y 1";
 const FALSE: &str = "false no off n 0";
-/// Fields that are private unless they are false.
+/// Fields that make a post private unless they are false.
 const HIDING: &str =
     "draft isdraft private isprivate hidden unlisted password headless localonly directmessage";
-/// Fields that are private if they are false.
+/// Fields that make a post private if they are false.
 const SHOWING: &str = "published ispublished publish dgpublish public ispublic visible render";
 const PUBLIC_VALUES: &str = "public published publish everyone everybody anyone all always live";
 const PRIVATE_VALUES: &str = "draft drafts private secret hidden unlisted unpublished confidential internal protected restricted nopublish donotpublish membersonly friendsonly privat privado privé entwurf borrador brouillon 草稿 私密 非公開 下書き";
@@ -47,7 +47,7 @@ impl Restriction {
         }
     }
 
-    /// It names no value, which may be a password.
+    /// A restriction by a field. Its text leaves out the value, which may be a password.
     fn by_field(name: &str, is_certain: bool) -> Self {
         match is_certain {
             true => Self::certain(format!("the field `{name:.60}` marks it as not public")),
@@ -70,7 +70,7 @@ pub(super) fn is_private_word(text: &str) -> bool {
         .any(|part| is_in(PRIVATE_VALUES, &normalized(part)))
 }
 
-/// Whether the name of a field or a template tag speaks of an audience.
+/// Whether the name of a field or a template tag suggests a limited audience.
 pub(super) fn is_suspect(name: &str) -> bool {
     let name = normalized(name);
     is_in(SUSPECT_WORDS, &name)
@@ -146,7 +146,7 @@ pub(super) fn of_front_matter(fields: &Metadata) -> Option<Restriction> {
                         })
                         .any(is_private_word),
                 ),
-                // Beside a layout, it turns off a theme's buttons.
+                // Together with a layout, `share` only controls a theme's buttons.
                 "share" if fields.first("layout").is_some() => None,
                 "published" | "publish" if values.is_empty() => doubt(true),
                 "for" | "to" | "who" => doubt(

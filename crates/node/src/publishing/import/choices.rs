@@ -9,7 +9,7 @@ use ourspace_protocol::{
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The posts in a summary.
+/// The number of posts that a summary quotes.
 const EXCERPTS: usize = 5;
 
 /// The user's decisions about an import.
@@ -113,7 +113,7 @@ pub struct Entry {
 }
 
 impl Entry {
-    /// Whether everyone can read it after the import.
+    /// Whether everyone can read the post after the import.
     #[must_use]
     pub fn is_published(&self) -> bool {
         matches!(self.action, Action::Publish | Action::Update)
@@ -151,7 +151,7 @@ impl Choices {
         .insert(key.clone());
     }
 
-    /// Whether a post of the preview is published, with the changes since.
+    /// Whether a post of the preview will be published, given the user's choices since the preview.
     #[must_use]
     pub fn publishes(&self, entry: &Entry) -> bool {
         entry.key.as_ref().map_or(entry.is_published(), |key| {

@@ -136,7 +136,8 @@ pub(super) fn assign<'p>(
     Ok(())
 }
 
-/// A deleted post cannot be compared, so a file that may have been it stays deleted unless it is chosen.
+/// The ID for a file that matches no existing post. A deleted post cannot be compared, so a file that may
+/// have been its source gets its ID, and stays deleted unless the user chooses it.
 fn new_id(
     feed: &dyn FeedState,
     file: &SourceFile,

@@ -28,7 +28,7 @@ pub(super) fn normalized(text: &str) -> String {
         .collect()
 }
 
-/// Whether a word is in a list that spaces separate.
+/// Whether a word is in a space-separated list.
 pub(super) fn is_in(list: &str, word: &str) -> bool {
     !word.is_empty()
         && list.match_indices(word).any(|(at, _)| {
@@ -115,7 +115,7 @@ impl Metadata {
         }
     }
 
-    /// The values of normalized keys that spaces separate, in the order of those keys.
+    /// The values of a space-separated list of normalized keys, in the order of those keys.
     pub(super) fn get<'m>(&'m self, keys: &'static str) -> impl Iterator<Item = &'m Self> {
         let names: Vec<_> = self
             .entries()
@@ -135,7 +135,7 @@ impl Metadata {
         found.into_iter()
     }
 
-    /// The scalars at or below it that are not empty.
+    /// The non-empty scalars in this value, at any depth.
     pub(super) fn scalars(&self) -> Vec<&str> {
         match self {
             Self::Text(text) if ["", "~", "null"].contains(&text.trim()) => Vec::new(),
@@ -153,7 +153,7 @@ impl Metadata {
         self.get(keys).flat_map(Self::scalars)
     }
 
-    /// The first of those.
+    /// The first scalar under any of these keys.
     pub(crate) fn first(&self, keys: &'static str) -> Option<&str> {
         self.all(keys).next()
     }

@@ -44,8 +44,8 @@ fn list(folder: &Path) -> Vec<PathBuf> {
     paths
 }
 
-/// What may be the other parts: the archives of a folder that has nothing else, or else those
-/// beside the source that are named like it.
+/// The candidates for an export's other parts: the archives of a folder that has nothing else, or else the
+/// archives beside the source that are named like it.
 pub(super) fn near(source: &Path) -> Vec<PathBuf> {
     let source = source.canonicalize().unwrap_or_default();
     let mut inside = list(&source);

@@ -32,7 +32,7 @@ use crate::home::Home;
 
 pub(super) const LINEAGE: &str = "backup.lineage";
 
-/// What the descriptor of a new increment says, besides what its content determines.
+/// The fields of a new increment's descriptor that do not follow from its content.
 pub(crate) struct Header {
     pub(crate) position: Position,
     pub(crate) created: Millis,
@@ -65,7 +65,7 @@ pub(crate) fn seal(
 /// Downloaded increments whose descriptors are verified.
 pub(crate) struct Increments {
     log: File,
-    /// Each with the offset of its ciphertext.
+    /// Each increment's descriptor, with the offset of its ciphertext.
     all: Vec<(Descriptor, u64)>,
 }
 
@@ -121,12 +121,12 @@ impl Increments {
         }
     }
 
-    /// When the last one was made.
+    /// When the last increment was made.
     pub(super) fn created(&self) -> Option<Millis> {
         self.all.last().map(|(one, _)| one.created)
     }
 
-    /// Applies them to the backup that is unpacked in `home`.
+    /// Applies the increments to the backup that is unpacked in `home`.
     pub(super) fn apply(&self, home: &Path, key: &SecretKey) -> Result<(), BackupError> {
         if self.all.is_empty() {
             return Ok(());

@@ -22,7 +22,7 @@ use crate::{
 
 /// Name prefix of a backup's scratch directory.
 const SCRATCH: &str = ".backup-";
-/// The file in it that is locked while it is in use.
+/// The file in a scratch directory that is locked while the directory is in use.
 const LOCK: &str = "lock";
 
 /// The files to back up, with their archive names.
@@ -45,7 +45,7 @@ fn scratch(home: &Path, beside: &Path) -> Result<tempfile::TempDir, BackupError>
 }
 
 impl Sources {
-    /// `without` names further settings and key files to leave out.
+    /// Collects the files to back up. `without` names further settings and key files to leave out.
     pub(super) fn collect(
         home: &Home,
         beside: &Path,
@@ -54,7 +54,7 @@ impl Sources {
     ) -> Result<Self, BackupError> {
         clear_scratch(home.path());
         let scratch = scratch(home.path(), beside)?;
-        // Another backup may begin meanwhile. File systems without locks still get theirs.
+        // The lock guards against a backup that begins meanwhile. A file system without locks can still be backed up.
         let _lock = File::create(scratch.path().join(LOCK)).inspect(|file| drop(file.lock()));
         let copy = scratch.path().join("store.db");
         let kept =

@@ -26,7 +26,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// How often the record of an account that is not on GitTorrent is checked again.
 const RECHECK: Duration = Duration::from_mins(10);
 
-/// For how long after a change or a request an account has only its own backoff.
+/// For how long after a change or a request an account skips the shared pause, and has only its own backoff.
 const URGENT: Duration = Duration::from_mins(2);
 
 /// What a watcher depends on. Any change ends a pause.
@@ -57,7 +57,7 @@ pub(super) async fn watch(
     let mut notifier = None;
     let mut changes = 0;
     let mut urgent_until = Instant::now();
-    // The address spreads the attempts over time.
+    // The jitter comes from the address, and spreads the accounts' attempts over time.
     let jitter = 0.5 + f64::from(account.0[0]) / 256.0;
     while conditions.has_changed().is_ok() {
         let current = *conditions.borrow_and_update();
@@ -80,7 +80,7 @@ pub(super) async fn watch(
         // Boxed, because there is a watcher for each follow and most only sleep.
         let progressed = Box::pin(follower.sync(account, from)).await;
         let started = Instant::now();
-        // A seeder that has reported a commit in vain is not asked again before a pause.
+        // A seeder whose reported commit brought nothing is not asked again before a pause.
         if progressed || from.is_none() {
             notifier = tokio::select! {
                 seeder = Box::pin(follower.wait(account)) => seeder,

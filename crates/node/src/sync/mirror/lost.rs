@@ -18,7 +18,7 @@ use ourspace_store::{LostVersion, MissingEntry, StoreError, Writer};
 
 use super::signed::keep;
 
-/// A lost version is released once later ones have had this many of its missing entries.
+/// The most missing entries that are tracked. A lost version is released once later ones have had them all.
 const MAX_MISSING: usize = 256;
 
 /// The stored version, while a fetch compares it with the one that replaces it.
@@ -49,7 +49,7 @@ impl Replaced {
     }
 }
 
-/// Drops the entries that `changes` have too, in a newer version, or delete.
+/// Removes from `missing` the entries that `changes` delete, or have in the same or a newer version.
 pub(super) fn strike(missing: &mut Vec<MissingEntry>, changes: &Changes) {
     let mut newest: HashMap<ItemId, Millis> = HashMap::new();
     let items = changes.items.iter().map(|item| (item.id, item.written()));

@@ -1,4 +1,4 @@
-//! On an always-on mirror, stops the text of a feed at the quota of the users for whom it is kept.
+//! On an always-on mirror, limits the text of a feed to the quota of the users for whom it is kept.
 
 use std::collections::HashMap;
 
@@ -10,7 +10,7 @@ use crate::home::Home;
 
 const REFUSED: &str = "host.refused/";
 
-/// The setting with an account, and the bytes by which its last refused tree would have grown its feed.
+/// The name of the setting that records by how many bytes an account's last refused tree would have grown its feed.
 pub(crate) fn setting(account: Account) -> String {
     format!("{REFUSED}{account}")
 }
@@ -22,7 +22,7 @@ fn room(reader: &Reader<'_>, account: Account) -> Result<u64, StoreError> {
         .map_or(u64::MAX, |(text, _)| text))
 }
 
-/// A delta is small, so it may take the last bytes. Deleting always works.
+/// Whether the quota admits a delta. A delta is small, so any free space is enough. Deletions always pass.
 pub(super) fn admits(home: &Home, account: Account, changes: &Changes) -> Result<bool, StoreError> {
     Ok(changes.items.is_empty() || room(&home.store().read()?, account)? > 0)
 }
@@ -37,7 +37,7 @@ pub(super) fn replaced_bytes(old: &HashMap<String, Link>, new: &HashMap<String, 
         .fold(0, u64::saturating_add)
 }
 
-/// Fails like a pause, to be tried again, if a tree has this many more bytes of sources and they do not fit.
+/// Checks that `growth` more bytes fit the quota. If not, fails with `MirrorError::Paused`, so the fetch is retried.
 pub(super) fn check(home: &Home, account: Account, growth: u64) -> Result<(), MirrorError> {
     if growth <= room(&home.store().read()?, account)? {
         return Ok(());
@@ -47,7 +47,7 @@ pub(super) fn check(home: &Home, account: Account, growth: u64) -> Result<(), Mi
     Err(MirrorError::Paused)
 }
 
-/// The feeds that are behind because of that.
+/// The feeds that are out of date because their new version exceeds the quota.
 pub(crate) fn held_up(reader: &Reader<'_>) -> Result<Vec<Account>, StoreError> {
     let mut all = Vec::new();
     for (account, growth) in reader.settings_under::<(Account, u64)>(REFUSED)? {

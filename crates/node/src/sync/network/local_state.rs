@@ -43,7 +43,7 @@ pub(super) struct LocalState {
     pub(super) named: BTreeMap<Account, Named>,
     /// Pending announcements, with their outbox numbers.
     pub(super) outgoing: Vec<(i64, Arc<Announcement>)>,
-    /// Whether they have to wait, because this is a copy that may lack some of its own history.
+    /// Whether the announcements have to wait, because this is a copy that may lack some of its own history.
     pub(super) is_copy: bool,
     /// Whether the user's feed may still have envelopes with held messages.
     pub(super) has_held: bool,

@@ -22,7 +22,7 @@ const MIN_INTERVAL: Duration = Duration::from_millis(100);
 /// The names of the resolvers that ask the feed's mirrors, and the DHT.
 const RESOLVERS: [&str; 2] = ["swarm", "dht"];
 
-/// Waits for a peer, and asks.
+/// Waits for the first peer, and then asks for the user's records.
 pub(super) async fn ask_at_startup(parts: Adapters, own: Account) {
     if timeout(ALONE_TIMEOUT, first_peer(&parts)).await.is_err() {
         parts.home.changes().set_starting(Startup::Forks, false);

@@ -10,7 +10,7 @@ use serde_json::Value;
 use crate::publishing::markdown_source::without_comments;
 
 pub(super) const PAYWALL: &str = "<!--members-only-->";
-/// Mobiledoc refers to its cards and links by index, so a small document can make a huge one.
+/// The size limit of the HTML. Mobiledoc refers to cards and links by index, so a small document can expand hugely.
 const MAX_BYTES: usize = 4 << 20;
 
 /// A document as HTML, which is as untrusted as any other. Adds a note for each card that is left out.
@@ -32,7 +32,7 @@ fn link(url: &Value, content: &str) -> String {
     format!("<a href=\"{}\">{content}</a>", escape(string(url)))
 }
 
-/// The JSON parser's nesting limit bounds the recursion.
+/// Converts a Lexical node to HTML. The JSON parser's nesting limit bounds the recursion.
 fn lexical(node: &Value, notes: &mut Vec<String>) -> String {
     const FORMATS: [&str; 7] = ["b", "i", "s", "u", "code", "sub", "sup"];
     let inner: String = array(&node["children"])

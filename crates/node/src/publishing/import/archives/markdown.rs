@@ -121,7 +121,7 @@ fn name_of(path: &str) -> &str {
 /// What applies to all files of the source.
 struct Folder<'n> {
     rules: SiteRules,
-    /// Whether it keeps its posts in `content` or `_posts`.
+    /// Whether the source keeps its posts in `content` or `_posts`.
     has_content: bool,
     is_vault: bool,
     /// Whether some files are chosen for publishing.

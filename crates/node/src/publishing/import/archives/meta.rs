@@ -46,7 +46,7 @@ pub(super) fn is_facebook(path: &str) -> bool {
         && matches!(folder.rsplit('/').nth(1), None | Some("posts"))
 }
 
-/// Meta writes each byte of UTF-8 as a character of its own.
+/// Decodes a string of the export, in which Meta writes each byte of UTF-8 as a character of its own.
 fn text(value: &Value) -> String {
     let bytes: Option<Vec<u8>> = string(value).chars().map(|c| c.try_into().ok()).collect();
     bytes
@@ -73,7 +73,7 @@ fn without_ids(text: &str) -> String {
 struct Files<'n>(HashMap<&'n str, Vec<&'n str>>);
 
 impl<'n> Files<'n> {
-    /// Also reports a gap in the numbered lists of posts.
+    /// Indexes the files, and reports any gap in the numbered lists of posts.
     fn new(names: &'n [String], collector: &mut Collector<'_>) -> Self {
         let mut files = HashMap::<_, Vec<_>>::new();
         for name in names.iter().filter(|name| !name.contains("messages/")) {
@@ -148,7 +148,7 @@ fn restriction(post: &Value) -> Option<Restriction> {
         .max()
 }
 
-/// Posts have no IDs. Those of one second are told apart by their content.
+/// Builds the draft of a post. Posts have no IDs, so two of the same second are told apart by their content.
 fn draft(service: &str, seconds: &Value, text: String, media: Vec<Media>) -> Draft {
     Draft {
         identity: Some(format!("urn:{service}:{seconds}")),

@@ -5,7 +5,7 @@ use crate::publishing::import::{
     metadata::{Metadata, is_in, normalized},
 };
 
-/// Lines at the top of a text in which a misplaced header is looked for.
+/// How many lines at the top of a text are searched for a misplaced header.
 const TOP_LINES: usize = 12;
 /// Keys by which a header without fences is told from text.
 const KEYS: &str = "title date tags slug layout category categories status draft private password publish published public";

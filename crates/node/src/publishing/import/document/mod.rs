@@ -26,7 +26,7 @@ pub(crate) const DATE: &str = "date publishdate publishat pubdate pubdatetime";
 /// A Markdown file.
 pub(crate) struct Document {
     pub(crate) fields: Metadata,
-    /// Whether its header was understood.
+    /// Whether the file's header was understood.
     pub(crate) is_understood: bool,
     /// The title of the front matter, or else the leading heading. It may be empty.
     pub(crate) title: String,
@@ -34,7 +34,7 @@ pub(crate) struct Document {
     pub(crate) text: String,
     /// What was left out, or will look different.
     pub(crate) notes: Vec<String>,
-    /// Why it may not be public, apart from its dates.
+    /// Why the post may not be public, apart from its dates.
     pub(crate) restriction: Option<Restriction>,
 }
 
@@ -44,7 +44,7 @@ pub(super) fn fields(source: &str) -> Option<Metadata> {
     parts.is_understood.then_some(parts.fields)
 }
 
-/// The time after which a post is no longer shown. An unreadable one has passed.
+/// The time after which a post is no longer shown. An unreadable date counts as past.
 pub(crate) fn expiry(fields: &Metadata, zone: &TimeZone) -> Option<Millis> {
     fields
         .all("expirydate expires expiresat expiry expiredate expirationdate unpublishdate")
@@ -70,7 +70,7 @@ pub(super) fn schedule(fields: &Metadata, zone: &TimeZone, now: Millis) -> Optio
 }
 
 impl Document {
-    /// Links from the root of its site lead to `origin`, if that is known.
+    /// Parses a Markdown file. Links that start with `/` are resolved against `origin`, if that is known.
     pub(crate) fn parse(source: &str, dialect: Dialect, origin: Option<&str>) -> Self {
         let parts = front_matter::split(source);
         let rendered = template::render(&parts.body, dialect);
@@ -127,7 +127,7 @@ impl Document {
         self.fields.first("lang language")
     }
 
-    /// The path and the alt text of its cover.
+    /// The path and the alt text of the cover image.
     pub(crate) fn cover(&self) -> Option<(&str, &str)> {
         self.fields.get(COVER).find_map(|cover| {
             let path = match cover {
@@ -142,7 +142,7 @@ impl Document {
         })
     }
 
-    /// Its tags and categories. In a single string, commas separate them, or else spaces.
+    /// The tags and categories. In a single string, commas separate them, or else spaces.
     pub(crate) fn tags(&self) -> Vec<String> {
         const COMMAS: [char; 4] = [',', ';', '，', '、'];
         let mut tags: Vec<&str> = self.fields.all("tag category").collect();

@@ -10,11 +10,11 @@ use crate::publishing::{
     markdown_source::{escape, line_prefix, replace_outside_code},
 };
 
-/// How far a tag may reach.
+/// The maximum length of a tag.
 const TAG_BYTES: usize = 1000;
 /// Tags that are known to show what they enclose.
 const WRAPPERS: &str = "note notice admonition alert callout hint tip warning info blockquote quote pullquote details collapse expand tabs tab center columns gallery figure mermaid lead sidenote";
-/// Those that can be left out.
+/// Tags that can be left out.
 const TRANSPARENT: &str = "raw rawhtml unsafe katex math toc";
 
 /// The Markdown dialect of a file.
@@ -83,8 +83,8 @@ impl<'t> Tag<'t> {
             .trim_matches(['"', '\''])
     }
 
-    /// What it encloses in the text that starts with it, and the length of the whole section.
-    /// Without an end tag, that is everything.
+    /// The content that this tag encloses, and the length of the whole section. `text` starts with the tag.
+    /// Without an end tag, the section runs to the end of the text.
     fn section(&self, text: &'t str) -> (&'t str, usize) {
         let mut depth = 0;
         for (at, tag) in tags(text).filter(|(_, tag)| tag.name == self.name) {

@@ -90,7 +90,7 @@ impl WordPress {
     }
 }
 
-/// An unknown shortcode that encloses text, or a block whose name or settings speak of an audience.
+/// An unknown shortcode that encloses text, or a block whose name or settings suggest a limited audience.
 fn hiding_section(html: &str) -> Option<&str> {
     let is_name = |name: &&str| {
         !name.is_empty()
@@ -140,7 +140,7 @@ fn without_shortcode(html: &str, name: &str) -> String {
         .collect()
 }
 
-/// The classic editor stores line breaks, which become markup when the post is shown.
+/// Turns the classic editor's line breaks into markup, as happens when the post is shown.
 fn with_paragraphs(html: &str) -> String {
     let mut out = String::new();
     let mut in_code = false;

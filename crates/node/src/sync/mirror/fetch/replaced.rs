@@ -60,7 +60,7 @@ impl Fetcher<'_> {
         Ok(Some(Replaced::new(stored, blocks, &entries)))
     }
 
-    /// Accounts for the entries of the current batch.
+    /// Removes the entries of the current batch from those that the incoming tree is missing.
     pub(super) fn compare_with_replaced(&mut self) {
         if let Some(replaced) = &mut self.replaced {
             lost::strike(&mut replaced.missing, &self.batch.changes);

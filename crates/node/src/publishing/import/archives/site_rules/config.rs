@@ -9,7 +9,7 @@ use crate::publishing::import::{
 };
 
 impl SiteRules {
-    /// Adds configuration that is a program, which may hide files with one of these words.
+    /// Adds the rules of a configuration file that is a script. If it contains one of `words`, it may hide any file.
     pub(super) fn script(&mut self, root: &str, file: &str, script: &str, words: &str) {
         let lowercase = script.to_lowercase();
         if words.split(' ').any(|word| lowercase.contains(word)) {

@@ -18,11 +18,11 @@ use crate::publishing::import::{
     metadata::{Metadata, is_in, normalized},
 };
 
-/// Further patterns match everything.
+/// The most patterns that are evaluated. Any further one matches everything.
 const MAX_PATTERNS: usize = 1_000;
 const PATTERN_BYTES: usize = 128 * 1024;
 const DATA_FORMATS: &str = "toml yaml yml json";
-/// Configuration that is a program, and the words with which it may hide files.
+/// Configuration files that are scripts, each with the words that suggest that it hides files.
 const SCRIPTS: [(&str, &str); 9] = [
     ("eleventy.", "ignores addpreprocessor permalink"),
     (".11tydata.", "permalink exclude draft"),
@@ -42,9 +42,9 @@ const SCRIPTS: [(&str, &str); 9] = [
 enum Scope {
     All,
     Matching(Regex),
-    /// Those that are in none of these subfolders.
+    /// The files outside these subfolders.
     Outside(Vec<String>),
-    /// Those whose front matter has this key.
+    /// The files whose front matter has this key.
     Having(String),
 }
 
@@ -52,7 +52,7 @@ enum Scope {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Generator {
     Hugo,
-    /// Also Hexo.
+    /// Jekyll or Hexo.
     Jekyll,
     Other,
 }
