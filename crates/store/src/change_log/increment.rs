@@ -65,7 +65,7 @@ impl Cell {
         })
     }
 
-    /// About its size in JSON.
+    /// The value's approximate size in JSON.
     fn size(&self) -> usize {
         match self {
             Self::Text(text) | Self::Blob([text]) => text.len() + 4,
@@ -80,7 +80,7 @@ fn invalid() -> StoreError {
 
 /// The rows that have changed since a round.
 pub struct Increment {
-    /// What [`Store::apply_increments`] takes.
+    /// The changes, in the form that [`Store::apply_increments`] takes.
     pub json: Vec<u8>,
     /// How many text messages are new.
     pub new_messages: u32,
@@ -211,7 +211,8 @@ fn run(conn: &Connection, sql: &str, rows: &[Vec<Cell>]) -> Result<(), StoreErro
     Ok(())
 }
 
-/// It takes the tables and their keys from the database, which may have an older layout than this program.
+/// Applies one table's changes. The columns and keys come from the database, which may have an older layout
+/// than this program.
 fn apply(conn: &Connection, table: &Table) -> Result<(), StoreError> {
     let name = &table.name;
     let mut find = conn.prepare_cached("SELECT name, pk FROM pragma_table_info(?) ORDER BY pk")?;
@@ -251,7 +252,7 @@ impl Store {
             let tables: Vec<Table> = serde_json::from_slice(&json?).map_err(|_| invalid())?;
             tables.iter().try_for_each(|table| apply(&tx, table))?;
         }
-        // Their authors may have become contacts or group members since the backup.
+        // Ignored carriers are read again: their authors may have become contacts or group members since the backup.
         let states = params![CarrierState::Due as u8, CarrierState::Ignored as u8];
         tx.execute("UPDATE carrier SET state = ? WHERE state = ?", states)
             .map_err(failed)?;

@@ -23,9 +23,9 @@ pub struct BackupChain {
     pub full_round: i64,
     /// The number of increments.
     pub increments: u32,
-    /// Their total size.
+    /// The total size of the increments.
     pub bytes: u32,
-    /// The last round that it includes.
+    /// The last round that the chain includes.
     pub round: i64,
     /// Whether a received message is acknowledged only once a chain has it.
     pub holds_acks: bool,
@@ -34,7 +34,7 @@ pub struct BackupChain {
 /// What a backup lacks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Unsaved {
-    /// It is up to date.
+    /// The backup is up to date.
     Nothing,
     /// Rows that an increment can carry.
     Rows,

@@ -21,8 +21,10 @@ const MAGIC: &[u8; 16] = b"SQLite format 3\0";
 /// How long a conversion waits for other connections to close.
 const EXCLUSIVE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Closing a file ends all the POSIX locks that the process has on it, after which another program may delete the
-/// write-ahead log. So only SQLite, which defers the close, opens a database that may be in use.
+/// Whether a database file is unencrypted.
+///
+/// Closing a file ends all the POSIX locks that the process has on it, after which another program may delete
+/// the write-ahead log. So only SQLite, which defers the close, opens a database that may be in use.
 fn is_plaintext(path: &Path) -> io::Result<bool> {
     let flags = OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_URI;
     if path
@@ -45,15 +47,15 @@ fn is_plaintext(path: &Path) -> io::Result<bool> {
 pub(crate) struct Cipher(Option<StorageKey>);
 
 impl Cipher {
-    /// That of a data directory's new files.
+    /// The cipher for a data directory's new files.
     pub(crate) fn wanted(home: &Path) -> Result<Self, StoreError> {
         at_rest::write_key(home)
             .map(Self)
             .map_err(StoreError::file("open", home))
     }
 
-    /// That of a file in a data directory. It rejects what is no database, before SQLite creates
-    /// files beside it.
+    /// The cipher of an existing file in a data directory. Rejects a file that is not a database, before
+    /// SQLite creates files beside it.
     pub(crate) fn of(path: &Path) -> Result<Self, StoreError> {
         let home = path.parent().unwrap_or(path);
         match fs::metadata(path).map(|file| file.len()) {
@@ -96,7 +98,7 @@ impl Cipher {
         Ok(conn)
     }
 
-    /// The prefix skips the key derivation.
+    /// The key as SQLite takes it. The prefix `raw:` skips the key derivation.
     fn passphrase(&self) -> String {
         let raw = |key: &StorageKey| format!("raw:{}", *key.for_database());
         self.0.as_ref().map(raw).unwrap_or_default()
@@ -151,7 +153,7 @@ fn lock_exclusively(conn: &Connection, path: &Path) -> Result<(), StoreError> {
     }
 }
 
-/// SQLite's messages can quote the key.
+/// Strips the message from an error, because SQLite's messages can quote the key.
 fn without_text(error: rusqlite::Error) -> rusqlite::Error {
     match error {
         rusqlite::Error::SqliteFailure(error, _) | rusqlite::Error::SqlInputError { error, .. } => {

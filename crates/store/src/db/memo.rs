@@ -15,7 +15,8 @@ impl<K: PartialEq> Memo<K> {
         Self(Mutex::new(None))
     }
 
-    /// Without a key, as in a layout that has no revisions, the query always runs.
+    /// Returns the cached result for `key`, or runs the query. Without a key, as in a layout that has no
+    /// revisions, the query always runs.
     pub(crate) fn get<T: Any + Send + Sync>(
         &self,
         key: Option<K>,

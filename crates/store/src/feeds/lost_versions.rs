@@ -17,14 +17,14 @@ use crate::{
 pub struct MissingEntry {
     /// The item's ID.
     pub id: ItemId,
-    /// When its version was written; `None` for a tombstone.
+    /// When the item's version was written; `None` for a tombstone.
     pub written: Option<Millis>,
 }
 
 /// A version that a newer record of its device has replaced, without including all of it.
 #[derive(Clone, Debug)]
 pub struct LostVersion {
-    /// Its record.
+    /// The version's signed record.
     pub record: Verified<SignedRecord>,
     /// Some of its entries that no later version has had so far.
     pub missing: Vec<MissingEntry>,

@@ -65,7 +65,7 @@ impl Private<'_> {
         })
     }
 
-    /// Gives an audience to one message that has none, or to all those of a group.
+    /// Sets the audience of a group's messages that have none, or of `only` one of them.
     pub fn restrict_entries(
         &self,
         group: GroupId,
@@ -86,7 +86,7 @@ impl Private<'_> {
             .map(drop)
     }
 
-    /// Moves the messages that follow a new one, but arrived before it, behind it.
+    /// Reorders the messages that name a new one as their predecessor but arrived first, so that they follow it.
     pub fn order_successors(&self, first: &StoredMessage) -> Result<(), StoreError> {
         let sql = "UPDATE message SET date = ?3 + 1 WHERE +peer = ?1 AND date <= ?3 AND id IN
                      (SELECT id FROM chat_context CROSS JOIN chat_entry ON number = entry

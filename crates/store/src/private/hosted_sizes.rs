@@ -56,7 +56,7 @@ impl Private<'_> {
         .map(drop)
     }
 
-    /// The bytes of text and of media of a user's own feed, and of those kept for them that are no other user's.
+    /// The text and media bytes of each feed that is kept for a user, except the feeds of other users.
     pub fn hosted_sizes(&self, user: Account) -> Result<Vec<(Account, u64, u64)>> {
         let sql = "SELECT feed, text, media FROM hosted_feed JOIN hosted_size USING (feed)
                    WHERE user = ?1 AND (feed = ?1 OR feed NOT IN (SELECT user FROM hosted_limit))";

@@ -8,7 +8,7 @@ use crate::{error::StoreError, tables::columns::instant};
 
 type Result<T> = std::result::Result<T, StoreError>;
 
-/// The handles that stay reserved for one user.
+/// How many handles stay reserved for one user.
 const KEPT_HANDLES: u32 = 5;
 const MAX_REPORTS: u32 = 500;
 const KEPT_ENVELOPES: u32 = 100_000;
@@ -61,7 +61,7 @@ impl Private<'_> {
         )
     }
 
-    /// Returns false if another account has a handle with this skeleton.
+    /// Gives a user a handle. Returns false if another account has a handle with the same skeleton.
     pub fn claim_handle(&self, user: Account, handle: &str, skeleton: &str) -> Result<bool> {
         if self.exists(
             "SELECT 1 FROM hosted_handle WHERE skeleton = ? AND user <> ?",
@@ -83,7 +83,7 @@ impl Private<'_> {
 
     pub fn set_redirect(&self, user: Account, url: Option<&str>) -> Result<()> {
         if url.is_some() {
-            // The website is also at the address.
+            // The website is also served under the account's address, which needs the redirect too.
             self.execute(
                 "INSERT OR IGNORE INTO hosted_handle (handle, skeleton, user) VALUES (?, '', ?)",
                 params![user.to_string(), user.0],
@@ -175,7 +175,7 @@ impl Private<'_> {
         .map(drop)
     }
 
-    /// Returns false if this envelope has caused alerts before.
+    /// Records that an envelope has caused alerts. Returns false if it had done so before.
     pub fn note_alerted(&self, salt: &[u8; 16]) -> Result<bool> {
         self.execute("DELETE FROM alerted_envelope WHERE number < (SELECT max(number) FROM alerted_envelope) - ?", [KEPT_ENVELOPES])?;
         Ok(self.execute(
@@ -184,7 +184,7 @@ impl Private<'_> {
         )? > 0)
     }
 
-    /// Returns false if too many reports are open.
+    /// Stores a report of a page. Returns false if too many reports are open.
     pub fn add_report(&self, page: &str, reason: &str, now: Millis) -> Result<bool> {
         let sql = "INSERT INTO page_report (page, reason, date) SELECT ?, ?, ? WHERE (SELECT count(*) FROM page_report) < ?";
         Ok(self.execute(sql, params![page, reason, instant(now)?, MAX_REPORTS])? > 0)

@@ -29,13 +29,15 @@ impl Private<'_> {
         self.execute(sql, [MAX_RECORDS]).map(drop)
     }
 
-    /// False in a data directory that has signed nothing since release 0.3.0.
+    /// Whether any record is remembered. False in a data directory that has signed nothing since release 0.3.0.
     pub fn remembers_own_records(&self) -> Result<bool, StoreError> {
         self.exists("SELECT 1 FROM own_record", [])
     }
 
-    /// Whether a record of this device's key is new to it. One that `is_newest` cannot predate the
-    /// history; any other must also be later than every known fork.
+    /// Whether a record of this device's key is a fork: one that this data directory does not know.
+    ///
+    /// Unless it `is_newest`, it must also be later than every known fork, or without one than the start of
+    /// the remembered history.
     pub fn is_fork(
         &self,
         record: &Verified<SignedRecord>,

@@ -5,7 +5,7 @@ use rusqlite::params;
 
 use crate::{db::reader::Reader, error::StoreError, social::notices::most};
 
-/// What an account is called.
+/// The names of an account.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KnownName {
@@ -49,7 +49,7 @@ impl Reader<'_> {
         self.known_names_where(own, strangers, |_| true)
     }
 
-    /// Those of [`known_names`](Self::known_names) that pass a test.
+    /// The entries of [`known_names`](Self::known_names) that match a predicate.
     #[doc(hidden)]
     pub fn known_names_where(
         &self,

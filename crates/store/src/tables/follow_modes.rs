@@ -16,9 +16,9 @@ use crate::error::StoreError;
 pub struct FollowModes {
     pub public: BTreeSet<Account>,
     pub quiet: BTreeSet<Account>,
-    /// The quiet ones that are served to peers.
+    /// The quiet follows that are served to peers.
     pub shared: BTreeSet<Account>,
-    /// By row ID. The log has no addresses, so that it does not reveal an ended follow.
+    /// The accounts by row ID. The log has no addresses, so that it does not reveal an ended follow.
     accounts: BTreeMap<i64, Account>,
     revision: i64,
 }

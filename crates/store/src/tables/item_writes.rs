@@ -157,7 +157,7 @@ fn is_numbering(conn: &Connection) -> Result<bool, StoreError> {
         .exists([NUMBERED])?)
 }
 
-/// A trigger would give each statement a journal, and flush the search index.
+/// Adjusts an account's post count. A trigger would give each statement a journal, and flush the search index.
 fn count_posts(conn: &Connection, account: i64, change: i64) -> Result<(), StoreError> {
     let sql = "INSERT OR FAIL INTO item_count (account, post) VALUES (?1, ?2) ON CONFLICT DO UPDATE SET post = post + ?2";
     conn.prepare_cached(sql)?.execute([account, change])?;

@@ -1,4 +1,4 @@
-//! Large JSON values in parsed form. Parsing checks the checksum of every address in them.
+//! A cache of large JSON values in parsed form. Parsing is slow, because it checks the checksum of every address.
 //!
 //! A hit depends on the text alone, so a rollback or another process cannot make one stale.
 
@@ -12,7 +12,7 @@ use serde::de::DeserializeOwned;
 
 /// Shorter texts are parsed each time.
 const MIN_BYTES: usize = 2 * 1024;
-/// The most text, apart from the value that was used last.
+/// The most bytes of cached text, apart from the value that was used last.
 const MAX_BYTES: usize = 1024 * 1024;
 
 struct Entry {

@@ -39,7 +39,7 @@ fn spaced(tokens: &str) -> String {
 pub(crate) struct Phrase(String);
 
 impl Phrase {
-    /// With `is_prefix`, the last word may be unfinished.
+    /// Creates a phrase. With `is_prefix`, the last word may be unfinished.
     pub(crate) fn new(tokens: &str, is_prefix: bool) -> Self {
         let mut words = spaced(tokens);
         words.truncate(words.len() - usize::from(is_prefix));
@@ -73,8 +73,8 @@ impl<'i> Searchable<'i> {
         self.words.get_or_init(words).contains(&phrase.0)
     }
 
-    /// Whether it has a word, a phrase or a `#tag`. The index has no symbols, but those of a term
-    /// must occur too, so that `🎃` matches and `C++` is not `C`.
+    /// Whether the post has a word, a phrase or a `#tag`. The index has no symbols, but those of a term must
+    /// occur too, so that `🎃` matches and `C++` is not `C`.
     #[must_use]
     pub fn has(&self, term: &str) -> bool {
         if let Some(tag) = term.strip_prefix(['#', '＃']) {
@@ -90,7 +90,7 @@ impl<'i> Searchable<'i> {
             && symbols.all(|symbol| fields(self.item).any(|text| text.contains(symbol)))
     }
 
-    /// Whether it has a tag. Posts of other networks have theirs only in the text.
+    /// Whether the post has a tag. Posts of other networks have theirs only in the text.
     #[must_use]
     pub fn has_tag(&self, tag: &str) -> bool {
         let text = &self.item.text;
