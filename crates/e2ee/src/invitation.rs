@@ -50,7 +50,7 @@ impl Ticket {
         Millis::from(u32::from_be_bytes([a, b, c, d])) * MINUTE
     }
 
-    /// Names it without revealing its tag.
+    /// An identifier of the ticket that does not reveal its tag.
     pub fn id(self) -> String {
         BASE64URL_NOPAD.encode(&self.0[..10])
     }
@@ -73,7 +73,7 @@ pub struct Invitation {
 }
 
 impl Invitation {
-    /// Whether a text has the start of one.
+    /// Whether a text contains the start of an invitation, which may be damaged.
     pub fn is_meant(text: &str) -> bool {
         Self::start(text).is_some()
     }
@@ -149,7 +149,7 @@ impl Invitation {
     }
 }
 
-/// Covers the peers too, so that a link without its end is recognized.
+/// The checksum of an invitation. It covers the link's peers too, so that a truncated link is detected.
 fn checksum(link: &str, payload: &[u8]) -> [u8; 4] {
     let [a, b, c, d, ..] = sha256(&[link.as_bytes(), payload].concat());
     [a, b, c, d]

@@ -40,7 +40,7 @@ fn hkdf<const N: usize>(salt: &[u8], secret: &[u8], info: &[&[u8]]) -> Option<[u
     Some(output)
 }
 
-/// The body with a short text; `None` if the subscription's keys are invalid.
+/// Encrypts a short text as the body of a push message; `None` if the subscription's keys are invalid.
 pub fn encrypt(to: &Subscription, text: &str, rng: &mut Rng) -> Option<Vec<u8>> {
     let secret = rng.key();
     let public = public_key(&secret.0)?;

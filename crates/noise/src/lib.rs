@@ -18,7 +18,7 @@ use libp2p::{
     noise::{Config, Error},
 };
 
-/// Noise would make a system call for every 8 KiB.
+/// The size of the read buffer. Without it, Noise would make a system call for every 8 KiB.
 const READ_BYTES: usize = 32 * 1024;
 
 /// A byte stream.

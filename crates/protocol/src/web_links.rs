@@ -12,7 +12,7 @@ const PUNCTUATION: &str = "。，、；：！？（）「」『』【】《》�
 const DOMAINS: &str = "com org net edu gov io co dev app blog info biz xyz social online site shop club wiki news tech art \
     cloud museum onion eu tv fm gg ly me ae ar at au bd be bg br by ca ch cl cn cz de dk ec ee eg es fi fr gr hk hr hu ie il \
     ir is it jp ke kr kz lk lt lu lv ma mx my ng nl no nz pe ph pk pt ro ru sa se sg si sk th tn tr tw ua uk us uy ve vn za рф";
-/// Those that are also file extensions or words in code. They need a path, or a label such as `co`.
+/// Top-level domains that are also file extensions or words in code. They need a path, or a label such as `co`.
 const AMBIGUOUS_DOMAINS: &str =
     "ac ai am cc id im in md ml ms pl pm ps py rs sh so st to page pub link name store space world";
 /// The most characters of a shortened link, unless its host is longer.

@@ -18,7 +18,7 @@ pub fn wrap_for_account(key: &StorageKey, signed: &SignedGrant) -> Option<String
     Some(HEXLOWER.encode(&[&public[..], &sealed].concat()))
 }
 
-/// `None` if it is damaged, or for another account.
+/// Decrypts a wrapped key with the account key; `None` if it is damaged, or for another account.
 #[must_use]
 pub fn unwrap_for_account(wrapped: &str, account: &SecretKey) -> Option<StorageKey> {
     let bytes = HEXLOWER.decode(wrapped.as_bytes()).ok()?;

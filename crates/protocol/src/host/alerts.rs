@@ -20,11 +20,11 @@ pub struct Rules {
     /// The keys of the hints in direct messages, by sender, and in group messages.
     pub senders: BTreeMap<Account, Vec<Blob>>,
     pub groups: Vec<Blob>,
-    /// Each with the time at which it ends.
+    /// The mutes, each with the time at which it ends.
     pub mutes: Vec<(Mute, Option<Millis>)>,
 }
 
-/// What causes no alert. Only `Block` applies to messages.
+/// A rule that suppresses alerts. Only `Block` applies to messages.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mute {

@@ -9,7 +9,7 @@ pub const PAGE: usize = 4_000;
 /// The most attachments that a mirror keeps for a user.
 pub const MAX_ATTACHMENTS: usize = 100_000;
 
-/// An opaque name, and the size of the ciphertext.
+/// An attachment's ID: an opaque name, and the size of the ciphertext.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "Blob", into = "Blob")]
 pub struct AttachmentId {
@@ -42,7 +42,7 @@ impl From<AttachmentId> for Blob {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Operation {
-    /// Returns a page of the complete ones.
+    /// Returns a page of the IDs of completely uploaded attachments.
     List {
         after: Option<AttachmentId>,
     },

@@ -29,29 +29,30 @@ pub struct Descriptor {
     /// The size and the SHA-256 of the ciphertext.
     pub size: u64,
     pub hash: Blob,
-    /// Its key, encrypted to the account key.
+    /// The backup's key, encrypted to the account key.
     pub key: String,
     /// The device that first backed up this data directory. A restored one keeps it, and so supersedes its source.
     pub lineage: Account,
-    /// The number of messages in it. The size does not show them: any device soon has all the feeds.
+    /// The number of messages in the backup. Its size is no measure of that, because any device soon has all the feeds.
     #[serde(default)]
     pub messages: u64,
-    /// Present if it is an increment.
+    /// For an increment, the backup that it extends.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub extends: Option<Position>,
 }
 
-/// The place of an increment.
+/// The position of an increment in its backup's chain.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Position {
-    /// The hash of its full backup.
+    /// The hash of the full backup.
     pub backup: Blob,
-    /// It counts from 1.
+    /// The increment's number, from 1.
     pub number: u32,
 }
 
 impl Descriptor {
-    /// Whether it is likely to have what an older backup has: about as many messages, and its lineage or about its size.
+    /// Whether this backup is likely to contain what an older one does: it has at least 90% as many messages,
+    /// and the same lineage or at least 90% of the size.
     #[must_use]
     pub fn covers(&self, older: &Self) -> bool {
         let most = |all: u64| all - all / 10;
@@ -73,7 +74,7 @@ impl Descriptor {
         Blob(encode(CONTEXT, &grant.to_bytes(), self, sign))
     }
 
-    /// The caller checks the grant's account.
+    /// Verifies a signed descriptor, and returns it with its grant. The caller checks the grant's account.
     #[must_use]
     pub fn verify(bytes: &[u8]) -> Option<(Self, Grant)> {
         decode_from_device::<Self>(CONTEXT, bytes)
@@ -107,7 +108,7 @@ impl Query {
         encode(&context(peers), &[], self, sign)
     }
 
-    /// Returns it with its signer.
+    /// Verifies a signed query, and returns it with its signer.
     #[must_use]
     pub fn verify(bytes: &[u8], peers: Peers<'_>) -> Option<(Self, Account)> {
         let (query, signer, grant) = decode(&context(peers), bytes)?;

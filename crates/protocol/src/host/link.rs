@@ -12,7 +12,7 @@ pub const PREFIX: &str = "ourspace-link:";
 pub const LIFETIME: Millis = 10 * 60 * 1000;
 pub const ANSWER_BYTES: usize = 2_048;
 
-/// What the QR code holds. The mirror never learns the secret of its `mirror`.
+/// The content of the QR code. The secret in `mirror` is never sent to the mirror.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LinkCode {
     pub account: Account,
@@ -26,7 +26,7 @@ impl LinkCode {
         sha256(&[purpose.as_bytes(), &self.mirror.secret, &address.0].concat())
     }
 
-    /// Names the code on the mirror.
+    /// The ID under which the mirror knows the code.
     #[must_use]
     pub fn id(&self) -> [u8; 32] {
         self.derive("ourspace/link/id\n", self.account)
@@ -59,7 +59,7 @@ impl fmt::Display for LinkCode {
 impl FromStr for LinkCode {
     type Err = InvalidCode;
 
-    /// Ignores any text before the code, such as the app's URL.
+    /// Parses a code, ignoring any text before it, such as the app's URL.
     fn from_str(text: &str) -> Result<Self, InvalidCode> {
         let (_, code) = text.split_once(PREFIX).ok_or(InvalidCode)?;
         let (account, rest) = code.split_once(':').ok_or(InvalidCode)?;
@@ -85,7 +85,7 @@ pub struct Claim {
     pub account: Account,
     pub id: [u8; 32],
     pub device: Account,
-    /// Keeps the mirror from naming a device of its own.
+    /// Proves knowledge of the code's secret, so that the mirror cannot substitute a device of its own.
     pub proof: [u8; 32],
 }
 

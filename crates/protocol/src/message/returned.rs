@@ -8,7 +8,7 @@ pub const KIND: u64 = 15;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Returned {
     pub topic: Topic,
-    /// Whether it comes from a peer of the author. It then goes no further.
+    /// Whether a peer of the author has forwarded the hint. It is then not forwarded again.
     pub is_forwarded: bool,
 }
 

@@ -24,7 +24,7 @@ pub(super) struct Recalled {
 
 /// Capacity of the grant cache, at about 100 bytes per entry.
 const KNOWN_GRANTS: usize = 4096;
-/// With records, it has room for the most follows.
+/// Capacity of a cache that also holds records, which is enough for the maximum number of follows.
 const KNOWN_RECORDS: usize = 2 * limits::FOLLOWS;
 
 impl KnownGrants {

@@ -3,7 +3,7 @@
 use super::Task;
 use crate::{account::Account, machine::deadlines::Deadlines, time::Millis};
 
-/// Enough for a node with 2,000 follows to search for and look up all of them when it starts.
+/// The burst size: enough for a node with 2,000 follows to search for and look up all of them when it starts.
 const BURST: u64 = 4_096;
 /// The sustained interval, in which 20,000 absent accounts still get two lookups a day.
 const GAP: Millis = 2_000;
