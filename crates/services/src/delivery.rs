@@ -152,7 +152,7 @@ async fn route_events(
     Ok(())
 }
 
-/// A slow notice service never blocks this, since mailboxes are resynced later.
+/// Passes one event on. A slow notice service never blocks this, since mailboxes are resynced later.
 async fn route(delivery: &Delivery, event: Event) {
     let input = match event {
         Event::News {
@@ -163,7 +163,7 @@ async fn route(delivery: &Delivery, event: Event) {
                 NEWS,
                 announcement.size(),
             );
-            // It fails only during shutdown.
+            // Sending fails only during shutdown.
             drop(
                 delivery
                     .inputs

@@ -16,7 +16,7 @@ use tokio::{sync::Semaphore, time::sleep};
 
 /// The seconds before each request, while the mirror fetches the feed.
 const PAUSES: [u64; 7] = [0, 1, 1, 2, 3, 5, 8];
-/// A connection carries four requests to a mirror at a time, and others need room too.
+/// The most concurrent requests. A connection to a mirror carries four at a time, and other callers need some.
 const REQUESTS: usize = 2;
 
 pub struct MirrorResolver {

@@ -23,13 +23,13 @@ use tokio::{
 
 use crate::{clock::now, error::Result};
 
-/// How long a witness has to answer, including the dial of a mirror.
+/// How long a witness (one of the user's mirrors or devices) has to answer, including the dial of a mirror.
 const WITNESS_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long a follower has, and a second mirror after the first.
+/// How long a follower has to answer, and a second mirror after the first.
 const OTHERS_TIMEOUT: Duration = Duration::from_secs(1);
 /// A node that started within this time is still dialing the peers that it knows.
 const DIALING: Duration = Duration::from_secs(4);
-/// How long those get to connect once a mirror has answered.
+/// How long the peers that are being dialed get to connect once a mirror has answered.
 const SETTLE: Duration = Duration::from_millis(300);
 /// What counts as a node's start for [`Witnesses::only_at_startup`].
 const STARTUP: Duration = Duration::from_secs(30);

@@ -51,7 +51,7 @@ struct Observed {
     connected: Vec<String>,
     /// The number of connected peers that keep each feed.
     mirrors: BTreeMap<Account, u32>,
-    /// Their succession claims.
+    /// The succession claims of the connected peers.
     claims: Vec<Vec<u8>>,
 }
 
@@ -100,7 +100,7 @@ pub(crate) struct BrowserDaemon {
 }
 
 impl BrowserDaemon {
-    /// Keeps the copy current, and reconnects after a sleep.
+    /// Keeps the copy of the network's state current, and reconnects after a sleep.
     pub(crate) async fn monitor(self: Arc<Self>, stop: CancellationToken) -> Result<()> {
         tokio::select! {
             result = self.observe() => result,
@@ -224,7 +224,7 @@ impl Daemon for BrowserDaemon {
         Some(&self.previews)
     }
 
-    /// It starts the fetch, and fails until that has ended.
+    /// Starts fetching a preview, and fails until the fetch has ended.
     fn preview(&self, account: Account, depth: Depth) -> Result<Arc<Preview>, PreviewError> {
         self.previews
             .get(account, depth)

@@ -60,7 +60,7 @@ async fn run() -> Result<()> {
     let path = Path::new(HOME);
     let key = Key::new(random()?);
     let app = AppRouter::new(Hosts::any(), key.clone());
-    // It first runs when there are pages to serve.
+    // The server task first runs when there are pages to serve.
     let server = tokio::spawn(http::serve(app.router(), key));
     disk::make_room(path, Need::Open);
     let home = match Home::open_resident(path) {

@@ -1,4 +1,4 @@
-//! The browser's way out: WebSockets to mirrors.
+//! The browser app's only transport: WebSockets to mirrors.
 
 use std::{
     io,
@@ -48,7 +48,8 @@ impl Web for BrowserNet {
     }
 }
 
-/// Writes never wait: the browser queues them, and Yamux's windows bound that queue. Reads report failures.
+/// A WebSocket as a byte stream. Writes never wait: the browser queues them, and Yamux's windows bound that
+/// queue. Reads report failures.
 struct Socket {
     handle: Handle,
     incoming: Pin<Box<dyn AsyncRead + Send>>,

@@ -30,12 +30,13 @@ use crate::{clock::now, error::Result, options::HttpsOptions};
 
 const HOUR: Duration = Duration::from_hours(1);
 const UNREACHABLE: Backoff = Backoff::new(Duration::from_secs(5), HOUR);
-/// Let's Encrypt allows five failed validations an hour.
+/// The backoff after a refusal. Let's Encrypt allows five failed validations an hour.
 const REFUSED: Backoff = Backoff::new(Duration::from_mins(2), HOUR);
 const RATE_LIMITED: Backoff = Backoff::new(HOUR, Duration::from_hours(24));
 /// How often the authority is asked when to renew, unless it names another interval.
 const INQUIRY_INTERVAL: Duration = Duration::from_hours(6);
-/// Let's Encrypt's message to a paused name has over 400, with a link at its end.
+/// The length limit of an authority's error text. Let's Encrypt's for a paused name has over 400 characters,
+/// with a link at its end.
 const MAX_DETAIL_CHARS: usize = 2_000;
 const POLLING: RetryPolicy = RetryPolicy::new().timeout(Duration::from_secs(90));
 
@@ -64,7 +65,7 @@ impl HttpClient for Http {
 pub(super) struct Acme<'a> {
     domain: &'a str,
     url: &'a str,
-    /// Each authority has its own, so a staging certificate does not outlast its option.
+    /// The folder for this authority's files. Each has its own, so a staging certificate is not used with another.
     folder: PathBuf,
     certificates: &'a Certificates,
 }
@@ -120,7 +121,7 @@ impl<'a> Acme<'a> {
                 .map_or(0, Certificate::renewal_time);
             if let Some(wait) = due.checked_sub(now()) {
                 failures = 0;
-                // The clock may be set meanwhile.
+                // Sleeps an hour at most, because the clock may be set meanwhile.
                 sleep(Duration::from_millis(wait).min(HOUR)).await;
                 continue;
             }
@@ -307,7 +308,7 @@ impl<'a> Acme<'a> {
     }
 }
 
-/// A full disk must not let the certificate expire.
+/// Saves a file, and only logs a failure: a full disk must not let the certificate expire.
 fn save(path: &Path, bytes: &[u8]) {
     let folder = path
         .parent()

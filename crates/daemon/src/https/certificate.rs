@@ -23,7 +23,7 @@ pub(super) struct Certificate {
     key: Arc<CertifiedKey>,
     starts: Millis,
     pub(super) expires: Millis,
-    /// When its authority wants it renewed (RFC 9773).
+    /// When the authority wants the certificate renewed (RFC 9773).
     pub(super) suggested_renewal: Option<Millis>,
 }
 
@@ -60,13 +60,13 @@ impl Certificate {
         })
     }
 
-    /// When a third of its lifetime is left, unless its authority suggests an earlier time.
+    /// When to renew: once a third of the lifetime is left, unless the authority suggests an earlier time.
     pub(super) fn renewal_time(&self) -> Millis {
         let by_date = self.expires - self.expires.saturating_sub(self.starts) / 3;
         by_date.min(self.suggested_renewal.unwrap_or(by_date))
     }
 
-    /// How its authority knows it.
+    /// The identifier by which the authority knows the certificate.
     pub(super) fn identifier(&self) -> Option<CertificateIdentifier<'static>> {
         let leaf = self.key.end_entity_cert().ok()?;
         Some(CertificateIdentifier::try_from(leaf).ok()?.into_owned())
@@ -100,7 +100,7 @@ impl Certificates {
         self.current.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// After a failure, the previous certificate stays in use.
+    /// Records the result of getting a certificate. After a failure, the previous one stays in use.
     pub(super) fn update(&self, result: Result<Certificate>) {
         let mut current = self.lock();
         current.challenge = None;
@@ -119,7 +119,7 @@ impl Certificates {
     }
 }
 
-/// Each name has its own certificate, so that a failure for one leaves the other working.
+/// The certificates of the server's names. Each has its own, so that a failure for one leaves the other working.
 #[derive(Debug)]
 pub(super) struct Names {
     pub(super) site: Certificates,

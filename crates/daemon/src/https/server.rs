@@ -38,7 +38,8 @@ use super::{
 };
 use crate::error::Result;
 
-/// Beyond these, the client with the most connections loses its oldest. WebSockets count in libp2p's limits instead.
+/// The most open connections. Beyond that, the client with the most loses its oldest. WebSockets count in
+/// libp2p's limits instead.
 const CONNECTIONS: usize = 512;
 /// The timeout of a TLS handshake, of a request's headers, and of an idle connection.
 const HEADER_TIMEOUT: Duration = Duration::from_secs(10);
@@ -58,7 +59,7 @@ fn subscriber(ip: IpAddr) -> IpAddr {
 #[derive(Default)]
 struct Connections {
     tasks: JoinSet<Result<()>>,
-    /// Oldest first. It may list some that have ended.
+    /// Each client's connections, oldest first. Some may have ended.
     by_client: BTreeMap<IpAddr, VecDeque<AbortHandle>>,
     listed: usize,
 }
@@ -217,7 +218,8 @@ impl Server {
     }
 }
 
-/// The last entry is the proxy's own. A client can invent the others.
+/// The client's address as a reverse proxy forwards it. Only the last entry is the proxy's own; a client can
+/// invent the others.
 fn forwarded_for(request: &Request<Incoming>) -> Option<IpAddr> {
     let header = request
         .headers()

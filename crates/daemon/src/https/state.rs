@@ -54,7 +54,7 @@ fn read_files(chain: &Path, key: &Path, domain: &str) -> Result<Certificate> {
         .context("--tls-cert and --tls-key cannot be used")
 }
 
-/// Listens on at least one of the addresses. Where IPv6 covers IPv4 too, the latter fails.
+/// Listens on at least one of the addresses. Binding IPv4 fails where the IPv6 socket covers it too.
 async fn listen(hosts: &[IpAddr], port: &mut u16) -> Result<Vec<Listener>> {
     let mut listeners = Vec::new();
     for host in hosts {

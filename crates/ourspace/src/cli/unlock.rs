@@ -18,7 +18,7 @@ use crate::{
     failure::Failure,
 };
 
-/// How often a typed password may be wrong.
+/// The most attempts at typing the password.
 const ATTEMPTS: usize = 3;
 /// How long a command that can go on without the key waits for the keyring's prompt to be answered.
 const SHORT_WAIT: Duration = Duration::from_secs(3);

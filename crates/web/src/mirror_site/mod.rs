@@ -23,7 +23,7 @@ use crate::{
     site::{MirrorPage, Site, reply},
 };
 
-/// Requests that read the store at a time. The others wait in order, and cached pages pass them.
+/// The most requests that read the store at a time. The others wait in order; cached pages do not wait.
 const RENDERERS: usize = 4;
 
 /// The pages of a mirror with a domain name.
@@ -42,7 +42,7 @@ impl std::fmt::Debug for MirrorSite {
 }
 
 impl MirrorSite {
-    /// Those at `origin`, with the packages in a folder.
+    /// Creates the site at `origin`. `downloads` is the folder with the packages that it offers.
     #[must_use]
     pub fn new(
         node: Arc<Node>,
@@ -102,7 +102,7 @@ impl MirrorSite {
                     page.render().unwrap_or_default(),
                 ));
             }
-            // Error pages link to it.
+            // Error pages link to this style sheet.
             "feed.css" => return Ok(reply::redirect("/.well-known/ourspace/reader/reader.css")),
             path if let Some(file) = path
                 .strip_prefix("downloads/")

@@ -21,7 +21,7 @@ use url::{Url, form_urlencoded};
 
 use crate::{i18n::Locale, site::reply};
 
-/// Reports in an hour, from one client and from all.
+/// The most reports in an hour, from one client and from all.
 const PER_CLIENT: usize = 5;
 const TOTAL: usize = 200;
 const WINDOW: Duration = Duration::from_hours(1);
@@ -35,7 +35,7 @@ struct Page {
     words: Locale,
     page: String,
     reason: String,
-    /// The key of a message.
+    /// The translation key of the text that says how the report went.
     outcome: Option<&'static str>,
 }
 
@@ -61,7 +61,7 @@ pub(super) struct Reports {
     node: Arc<Node>,
     /// What the URL of each of the mirror's pages starts with.
     prefix: String,
-    /// Addresses are never stored.
+    /// The time and the client of recent reports, for the rate limits. Addresses are kept only in memory.
     recent: Mutex<VecDeque<(Instant, IpAddr)>>,
 }
 

@@ -17,12 +17,12 @@ const COLORS: u8 = 6;
 pub(super) struct Bubble {
     /// The last message, which replies and reactions refer to.
     pub(super) message: MessageView,
-    /// The album's files before that.
+    /// The album's earlier files.
     pub(super) earlier: Vec<MessageView>,
-    /// In a group, on the first of an author's consecutive bubbles: they and their color.
+    /// In a group, on the first of an author's consecutive bubbles: the author and their color.
     pub(super) author: Option<(Person, u8)>,
     pub(super) quoted: String,
-    /// Each with its emoji, its count, its authors' names, and whether it is the user's.
+    /// Each reaction's emoji, its count, its authors' names, and whether it is the user's.
     pub(super) reactions: Vec<(&'static str, usize, String, bool)>,
 }
 
@@ -50,7 +50,7 @@ impl Bubble {
 pub(super) enum Piece {
     Text,
     Link(String),
-    /// A name may be that of several members, so it is no link.
+    /// A mention. It is not a link, because several members may have the same name.
     Mention,
 }
 

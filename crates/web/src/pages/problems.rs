@@ -8,7 +8,7 @@ use super::request::PageRequest;
 type Banner = (String, &'static str);
 
 impl PageRequest {
-    /// Reading works without a device key too, so an error shows no banner.
+    /// The banners to show. An error gives none, because reading must also work without a device key.
     pub(super) fn problems(&self) -> Vec<Banner> {
         let problems = self.node().account_problems().unwrap_or_default();
         let banner = |problem| {

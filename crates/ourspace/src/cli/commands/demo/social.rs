@@ -17,7 +17,7 @@ use ourspace_protocol::tox::Peer;
 use super::samples::PICTURES;
 use crate::failure::Failure;
 
-/// Waits a minute at most.
+/// Polls until `has_arrived` holds, for a minute at most.
 fn wait(
     is_stopped: &dyn Fn() -> bool,
     has_arrived: impl Fn() -> Result<bool, Failure>,
