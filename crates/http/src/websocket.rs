@@ -23,7 +23,7 @@ use tokio_util::compat::TokioAsyncReadCompatExt as _;
 /// The largest message. A Nostr list of 5,000 follows fits.
 const MESSAGE_BYTES: usize = 512 * 1024;
 const BUFFER_BYTES: usize = 16 * 1024;
-/// Proxies close connections that are silent for a minute.
+/// The interval between pings. Proxies close connections that are silent for a minute.
 const PING_INTERVAL: Duration = Duration::from_secs(25);
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -69,7 +69,7 @@ async fn copy(stream: Upgraded, role: Role, pipe: DuplexStream) -> Option<()> {
     };
     let send = async {
         let mut buffer = vec![0; BUFFER_BYTES];
-        // Also while sending, because a browser sends no pings of its own.
+        // Pings go out even while data is being sent, because a browser sends none of its own.
         let mut pings = tokio::time::interval(PING_INTERVAL);
         pings.reset();
         loop {

@@ -64,7 +64,7 @@ impl WebSockets {
         self.shared.dialer.get_or_init(|| dialer);
     }
 
-    /// Whether TCP and QUIC have ever left a dial to the WebSocket.
+    /// Whether a dial has ever fallen back from TCP and QUIC to a WebSocket.
     #[must_use]
     pub fn has_dialed(&self) -> bool {
         self.shared.has_dialed.load(Ordering::Relaxed)

@@ -7,9 +7,9 @@ use zeroize::Zeroizing;
 use crate::keyring_backend as backend;
 pub use crate::types::KeyringError;
 
-/// With the value `off`, there is no keyring.
+/// The environment variable that disables the keyring if it is `off`.
 pub const VARIABLE: &str = "OURSPACE_KEYRING";
-/// The Keychain may ask the user, as it does after an update of the program.
+/// The timeout of a request. The Keychain may prompt the user, as it does after an update of the program.
 const TIMEOUT: Duration = Duration::from_secs(if cfg!(target_os = "macos") { 60 } else { 5 });
 /// How long the user has to answer the keyring's prompt.
 const PROMPT_TIMEOUT: Duration = Duration::from_secs(60);
@@ -45,7 +45,7 @@ pub(crate) fn delete(name: &str) -> Result<(), KeyringError> {
     call(name, TIMEOUT, backend::delete)
 }
 
-/// Runs a request on its own thread, which a keyring that hangs can keep.
+/// Runs a request on its own thread, which is abandoned if the keyring hangs.
 fn call<T: Send + 'static>(
     name: &str,
     timeout: Duration,

@@ -15,7 +15,8 @@ impl From<Error> for KeyringError {
     }
 }
 
-/// A program that can watch the session bus can also ask for the secret, so a key exchange would add only time.
+/// Connects without encryption. A program that can watch the session bus can also ask for the secret, so a
+/// key exchange would add only time.
 fn connect() -> Result<SecretService<'static>, Error> {
     let bus = zbus::block_on(async {
         let bus = zbus::Connection::session().await?;
@@ -46,8 +47,10 @@ pub(crate) fn get(name: &str) -> Result<Vec<u8>, KeyringError> {
     read(name, false)
 }
 
-/// KeePassXC locks each item until a client asks for it, and KWallet may report a wallet as locked until then.
-/// The permission holds for one connection.
+/// Reads a secret, and lets the keyring prompt to unlock it.
+///
+/// KeePassXC locks each item until a client asks for it, and KWallet may report a wallet as locked until
+/// then. The permission holds for one connection.
 pub(crate) fn unlock(name: &str) -> Result<Vec<u8>, KeyringError> {
     read(name, true)
 }

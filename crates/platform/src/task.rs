@@ -143,7 +143,7 @@ pub fn block_on<T>(work: impl Future<Output = T>) -> T {
 
 struct Signal {
     thread: Thread,
-    /// A nested wait can consume the thread's own token.
+    /// Whether the waker was called. The thread's park token is not enough, because a nested wait can consume it.
     is_woken: AtomicBool,
 }
 

@@ -34,7 +34,7 @@ impl Unreachable {
         }
     }
 
-    /// Without any connection, the fault may be this node's.
+    /// Counts a failed dial, unless this node has no connection at all, in which case the fault may be its own.
     pub(super) fn failed(&mut self, peer: PeerId, now: Instant) {
         if self.connections == 0 {
             return;

@@ -37,14 +37,14 @@ impl fmt::Debug for StorageKey {
 }
 
 impl StorageKey {
-    /// A random one.
+    /// Generates a random key.
     pub fn generate() -> io::Result<Self> {
         let mut key = Zeroizing::new([0; 32]);
         getrandom::fill(&mut *key).map_err(io::Error::other)?;
         Ok(Self(key))
     }
 
-    /// `None` unless there are 32 bytes.
+    /// The key with these bytes; `None` unless there are 32.
     #[must_use]
     pub fn from_slice(bytes: &[u8]) -> Option<Self> {
         bytes.try_into().ok().map(Zeroizing::new).map(Self)
@@ -74,24 +74,24 @@ impl StorageKey {
             .ok_or(KeyringError::NoEntry)
     }
 
-    /// Lets [`find`](Self::find) return it until the process ends.
+    /// Caches the key, so that [`find`](Self::find) returns it until the process ends.
     pub fn remember(&self) {
         let mut cache = cache();
         cache.retain(|key| key.id() != self.id());
         cache.push(self.clone());
     }
 
-    /// Stores it in the keyring.
+    /// Stores the key in the keyring.
     pub fn add_to_keyring(&self) -> Result<(), KeyringError> {
         keyring::set(&self.id(), Zeroizing::new(HEXLOWER.encode(&*self.0)))
     }
 
-    /// Deletes it from the keyring.
+    /// Deletes the key from the keyring.
     pub fn remove_from_keyring(&self) -> Result<(), KeyringError> {
         keyring::delete(&self.id())
     }
 
-    /// Its public name, which also tells a wrong key from the right one.
+    /// The key's public ID, which also tells a wrong key from the right one.
     #[must_use]
     pub fn id(&self) -> String {
         HEXLOWER.encode(&self.derive("id")[..16])

@@ -35,14 +35,14 @@ pub struct Header {
 pub enum Phase {
     /// Some files have yet to be encrypted.
     Encrypting,
-    /// All are encrypted.
+    /// All files are encrypted.
     Encrypted,
-    /// Some have yet to be decrypted.
+    /// Some files have yet to be decrypted.
     Decrypting,
 }
 
 impl Header {
-    /// `None` if the data directory is not encrypted.
+    /// Reads the header; `None` if the data directory is not encrypted.
     pub fn read(home: &Path) -> io::Result<Option<Self>> {
         if !is_encrypted(home) {
             let device = fs::read(home.join("keys/device.json")).unwrap_or_default();
@@ -92,7 +92,7 @@ impl Header {
         present.try_for_each(fs::remove_file)
     }
 
-    /// The key, unless it takes a password.
+    /// The key, from memory or the keyring. Fails if only a password can unlock it.
     pub fn key(&self) -> io::Result<StorageKey> {
         StorageKey::find(&self.id).map_err(|error| {
             io::Error::other(format!(
@@ -120,19 +120,19 @@ pub fn write_key(home: &Path) -> io::Result<Option<StorageKey>> {
     header.as_ref().map(Header::key).transpose()
 }
 
-/// Key files are in the folders of a data directory.
+/// The data directory of a key file, which is in one of its subfolders.
 fn home_of(file: &Path) -> &Path {
     file.ancestors().nth(2).unwrap_or(file)
 }
 
-/// What to write to a key file for it to have this content.
+/// The bytes to write to a key file for this content: sealed, if the data directory is encrypted.
 pub fn encode(file: &Path, content: &[u8]) -> io::Result<Zeroizing<Vec<u8>>> {
     let key = write_key(home_of(file))?;
     key.map_or_else(|| Ok(content.to_vec()), |key| key.seal(content))
         .map(Zeroizing::new)
 }
 
-/// The content of a key file with these bytes. That of a damaged one is empty, which no reader accepts.
+/// Decodes the bytes of a key file. A damaged file gives empty content, which no reader accepts.
 pub fn decode(file: &Path, bytes: Zeroizing<Vec<u8>>) -> io::Result<Zeroizing<Vec<u8>>> {
     if !bytes.starts_with(key::MAGIC) {
         return Ok(bytes);

@@ -116,7 +116,7 @@ pub fn read_at(file: &File, start: u64, length: usize) -> io::Result<Option<Vec<
     }
 }
 
-/// There is no page cache to bypass.
+/// Always `None`, because there is no page cache to bypass.
 #[must_use]
 pub fn open_direct(_path: &Path) -> Option<File> {
     None
@@ -127,7 +127,7 @@ pub fn touch(file: &File) -> io::Result<()> {
     file.set_modified(SystemTime::now())
 }
 
-/// There are no symbolic links.
+/// Always false, because there are no symbolic links.
 #[must_use]
 pub fn is_link_loop(_error: &io::Error) -> bool {
     false

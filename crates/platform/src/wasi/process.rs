@@ -1,4 +1,4 @@
-//! The one process.
+//! Process information in the browser, where there is only one process.
 
 use std::{
     io,
@@ -6,7 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Its ID.
+/// The process ID.
 #[must_use]
 pub fn id() -> u32 {
     1

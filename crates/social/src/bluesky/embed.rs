@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::xrpc::{query, resolve_handle, send, url};
 use crate::client::{Client, Result, refused, with_body, without_nulls};
 
-/// As in Bluesky's app, a link to a post quotes it.
+/// Builds a post's embed. As in Bluesky's app, a link to another post quotes it.
 pub(super) async fn build(
     client: &mut Client<'_>,
     post: &NewPost,

@@ -31,7 +31,7 @@ enum Auth {
 /// A request, and what has come of it so far.
 pub(super) struct Exchange {
     pub(super) relay: String,
-    /// Whether the relay may learn who asks. Any other gets a key that is used once.
+    /// Whether the relay may learn the user's identity. Otherwise the sign-in uses a one-time key.
     may_identify: bool,
     /// Whether an empty answer after a challenge is checked by signing in.
     is_thorough: bool,
@@ -58,7 +58,7 @@ impl Exchange {
         }
     }
 
-    /// Returns whether it succeeded. It may be canceled at any time.
+    /// Sends the request and reads the response. Returns whether that succeeded. It may be canceled at any time.
     pub(super) async fn run(&mut self, client: &Client<'_>, message: &Value) -> bool {
         self.result = match client.dead_relays.get(&self.relay) {
             Some(error) => Err(error.clone()),

@@ -117,9 +117,9 @@ fn legacy_relays(client: &Client<'_>) -> Result<BTreeSet<String>> {
     ))
 }
 
-/// What the relays have of a kind.
+/// The relays' versions of one kind of event.
 struct Survey {
-    /// The IDs of their versions.
+    /// The IDs of the versions that the relays have served.
     served: BTreeSet<String>,
     /// All kept versions, newest first.
     versions: Vec<Version>,
@@ -176,7 +176,7 @@ async fn survey(client: &mut Client<'_>, kind: u32, wait: Wait) -> Result<Survey
     })
 }
 
-/// Says so if entries were lost since the user last confirmed a version.
+/// A warning, if entries were lost since the user last confirmed a version.
 fn loss(client: &Client<'_>, versions: &[Version]) -> Result<Option<String>> {
     let Some(newest) = versions.first() else {
         return Ok(None);
@@ -211,7 +211,7 @@ pub(super) async fn newest(client: &mut Client<'_>, kind: u32) -> Result<Option<
     versions.first().map(event_of).transpose()
 }
 
-/// The version to edit. Without one, a new one might erase what unknown relays have.
+/// The version to edit. Fails if there is none, because a new list might erase what unknown relays have.
 pub(super) async fn to_edit(client: &mut Client<'_>, kind: u32) -> Result<Event> {
     let Survey { served, versions } = survey(client, kind, Wait::ForAll).await?;
     if kind == FOLLOWS {

@@ -32,9 +32,9 @@ const TOO_MANY: usize = 4_096;
 pub(super) struct Unannounced {
     accounts: BTreeSet<Account>,
     last: Millis,
-    /// The topics that only their subscribers know of, and which of those.
+    /// The topics that are announced only to their subscribers, each with the peers that have been told.
     partial: BTreeMap<Topic, BTreeSet<PeerId>>,
-    /// The topics that each peer learns were left when it next sends something.
+    /// For each peer, the topics that were left. It is told when it next sends something.
     left: BTreeMap<PeerId, BTreeSet<Topic>>,
     /// On a mirror, the topics that each user's device has asked for.
     requested: BTreeMap<PeerId, BTreeSet<Topic>>,
@@ -172,7 +172,7 @@ impl Gossip {
         subscribe(peer, &topics).collect()
     }
 
-    /// Tells all peers of the topics that have lost their last subscriber with this one.
+    /// Forgets a disconnected peer, and queues the topics that only it was told of for announcing to all peers.
     pub(super) fn announce_orphans(&mut self, gone: PeerId) {
         self.unannounced.left.remove(&gone);
         self.unannounced.requested.remove(&gone);
@@ -203,7 +203,7 @@ impl Gossip {
 
     pub(in crate::task) fn leave(&mut self, account: Account, now: Millis) -> Vec<Action> {
         let topic = Topic::of(account);
-        // It is still crowded while the rest of a group is left.
+        // While other leaves are pending, as when a whole group is left, this one waits too.
         let may_wait = self.is_crowded(account)
             || self.unlisted.contains(&account) && !self.unannounced.left.is_empty();
         self.heads.remove(&account);

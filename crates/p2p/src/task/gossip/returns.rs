@@ -14,7 +14,7 @@ use super::{Action, Gossip};
 
 /// How long after its first connection a node counts as returning.
 const WINDOW: Millis = 120_000;
-/// The hints that a node forwards for all its peers together.
+/// The rate at which a node forwards hints, for all its peers together.
 const FORWARDED: Rate = Rate {
     burst: 100,
     second: 1,
@@ -67,8 +67,8 @@ impl Gossip {
         Some(self.returns.own?.0)
     }
 
-    /// Tells a new subscriber of the user's topic where its newest version is sure to be, and asks it for
-    /// versions that this device lacks.
+    /// Tells a new subscriber of the user's topic that this node is the author's, and asks it for versions
+    /// that this device lacks.
     pub(super) fn greet_follower(&mut self, peer: PeerId, joined: &[Topic]) -> Vec<Action> {
         let Some((own, topic)) = self.returns.own.filter(|(_, own)| joined.contains(own)) else {
             return Vec::new();
