@@ -203,8 +203,8 @@ fn note_receipts(
             && one.recipient.is_none()
             && !one.receipts.contains(&device)
             && have.held.contains(one.origin.0, one.origin.1)
-// An older request may list the same number from a fork.
-&& one.entry.date <= have.until
+            // An older request may list the same number from a fork.
+            && one.entry.date <= have.until
     });
     if queue.is_empty() {
         return Ok(());
