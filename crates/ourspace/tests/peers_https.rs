@@ -378,44 +378,17 @@ fn a_rate_limiting_authority_is_reported_and_users_are_still_served() {
     close_laptop(&mut crate::hosting::user_of(&mirror));
 }
 
-/// An authority that validates nothing, and wants its first certificate renewed at once (RFC 9773). Pebble 2.4
-/// has no renewal information.
-const IMPATIENT_AUTHORITY: &str = r"
-    const [key, cert] = ['key.pem', 'cert.pem'].map((name) => fs.readFileSync(name))
-    const openssl = (line, input) => child_process.execFileSync('openssl', line.split(' '), { input, stdio: 'pipe' })
-    openssl('req -x509 -key key.pem -subj /CN=Issuer -out issuer.pem')
-    const issued = []
-    const sign = (csr) => openssl(
-      `x509 -req -inform der -CA issuer.pem -CAkey key.pem -copy_extensions copy -days ${90 + issued.length}`,
-      Buffer.from(csr, 'base64url'))
-    let order
-    https.createServer({ key, cert }, async (request, response) => {
-      const at = (path) => `https://${request.headers.host}/${path}`
-      const { payload } = JSON.parse(`${Buffer.concat(await request.toArray())}` || '{}')
-      const { csr, replaces } = payload ? JSON.parse(Buffer.from(payload, 'base64url')) : {}
-      if (replaces) fs.writeFileSync('replaced', replaces)
-      if (csr) issued.push(sign(csr))
-      if (request.url === '/new') order = { status: 'ready', identifiers: [], authorizations: [], finalize: at('order'), replaces }
-      if (csr) order = { ...order, status: 'valid', certificate: at('certificate') }
-      const year = issued.length === 1 ? 2020 : 2099
-      const body = {
-        dir: { newNonce: at('nonce'), newAccount: at('account'), newOrder: at('new'), renewalInfo: at('info') },
-        account: { status: 'valid' },
-        new: order,
-        order,
-        info: { suggestedWindow: { start: `${year}-01-01T00:00:00Z`, end: `${year}-01-02T00:00:00Z` } },
-      }[request.url.split('/')[1]]
-      response.writeHead(200, { 'Replay-Nonce': 'AAAA', Location: at('order'), 'Retry-After': 3600 })
-      response.end(request.url === '/certificate' ? issued.at(-1) : JSON.stringify(body))
-    }).listen(process.argv[1], '127.0.0.1')";
-
 #[test]
 fn a_certificate_is_renewed_early_when_its_authority_says_so() {
+    let script = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/tests/peers/impatient-authority.mjs"
+    );
     let port = free_port();
     let mut mirror = acme_mirror(port);
     let _authority = Server(
         Command::new("node")
-            .args(["-e", IMPATIENT_AUTHORITY, &port.to_string()])
+            .args([script, &port.to_string()])
             .current_dir(mirror.shell.folder())
             .spawn()
             .unwrap(),
