@@ -282,13 +282,26 @@ fn a_mirror_refuses_a_push_endpoint_on_its_own_loopback() {
             .ok();
     }
     follow_each_other(&ada, &bea);
+    for user in [&bea, &ada] {
+        user.shell.run(&["host", "wait"]).ok();
+    }
     let host = club.mirror.shell.host.as_ref().unwrap();
     let service = Service::start(host.command(peers().join("node22/bin/node")), &ada, "201");
     ada.shell.run(&["host", "wait"]).ok();
     ada.stop();
     send(&bea, &ada.account, "Are you there?");
     bea.shell.run(&["host", "wait"]).ok();
-    service.stays_silent();
+    // The mirror drops the alert of a user who is connected, so Ada stays away until it has tried.
+    until("the attempt", || {
+        let home = ourspace_node::Home::open_reader(&club.mirror.shell.home()).unwrap();
+        let key = format!("host.user/{}", ada.account);
+        let user = home
+            .store()
+            .read()
+            .unwrap()
+            .setting::<serde_json::Value>(&key);
+        user.unwrap().unwrap().to_string().contains("private")
+    });
     ada.start();
     let problem = || ada.shell.json(&["phone", "alerts"])["mirror_problem"].clone();
     until("the refusal", || problem().is_string());
