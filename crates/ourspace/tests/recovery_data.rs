@@ -22,7 +22,7 @@ fn unconfirmed(node: &Node) -> usize {
 }
 
 #[test]
-fn restored_friends_get_no_keys_until_a_mirror_has_told_the_later_removals() {
+fn restored_friends_get_no_keys_until_the_user_confirms_them() {
     let mut lost = owner::node();
     let mut kept = owner::node();
     let removed = owner::node();
@@ -52,9 +52,10 @@ fn restored_friends_get_no_keys_until_a_mirror_has_told_the_later_removals() {
     );
     kept.start();
     let restored = beside(shell, &kept);
-    assert_eq!(unconfirmed(&restored), 2);
-    until("the confirmation", || unconfirmed(&restored) == 0);
-    assert!(owner::is_notified(&restored, "friends_restored"));
+    // A follower supplies the removal, but cannot vouch for the rest of the list.
+    until("the removal", || unconfirmed(&restored) == 1);
+    assert!(!reads(&kept, &lost.account, "Before the sync"));
+    restored.shell.run(&["friend", "confirm"]).ok();
     until("the post", || {
         reads(&kept, &lost.account, "Before the sync")
     });
@@ -166,8 +167,10 @@ fn a_damaged_database_is_salvaged_and_filled_from_a_mirror() {
         until(damage, || {
             reads(&ada, &ada.account, "Encrypted")
                 && reads(&ada, &bea.account, "Theirs")
-                && unconfirmed(&ada) == 0
+                && ada.shell.json(&["held"])["paused"] == false
         });
+        assert_eq!(unconfirmed(&ada) > 0, outcome == "rebuilt", "{damage}");
+        ada.shell.run(&["friend", "confirm"]).ok();
         until("the sound", || ada.shell.run(&["verify"]).code == 0);
         assert_eq!(
             conversation(&ada, &bea.account, "text").len(),
