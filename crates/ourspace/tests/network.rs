@@ -158,12 +158,13 @@ fn partitioned_devices_merge_without_data_loss() {
     until("the laptop's post on the phone", || {
         phone.texts(&account).len() == 1
     });
-    let follower = Node::new();
+    let mut follower = Node::new();
     follower.follow(&account, &laptop);
     until("the post at a follower", || {
         follower.texts(&account).len() == 1
     });
-    // Each publishes while the other is offline.
+    // Each publishes while the other is offline. The follower would carry the changes between them.
+    follower.kill();
     laptop.kill();
     phone.post(&["from the phone"]);
     phone.shell.run(&["delete", "--yes", &first]).ok();
@@ -177,6 +178,7 @@ fn partitioned_devices_merge_without_data_loss() {
     // They reconnect, and a follower connects to both.
     phone.start();
     phone.dial(&laptop);
+    follower.start();
     follower.dial(&laptop);
     follower.dial(&phone);
     let all = ["from the laptop", "from the phone"];
