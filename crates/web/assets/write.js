@@ -391,7 +391,9 @@ export function attach(composer, parent, signal) {
       const body = fields();
       // What is typed now would be in no draft.
       composer.inert = true;
-      const answer = await fetch(composer.action, { method: "POST", headers, body });
+      // A friends-only post can wait some seconds for the user's other devices.
+      const slow = setTimeout(() => say(composer.dataset.posting), 1000);
+      const answer = await fetch(composer.action, { method: "POST", headers, body }).finally(() => clearTimeout(slow));
       if (!answer.ok) throw new Error(await answer.text());
       say("");
       const moved = move(PUBLISHED).then(() => move(draft, PUBLISHED));
