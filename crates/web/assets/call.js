@@ -1,6 +1,5 @@
 // The call panel: it shows the node's state of the call, and sends the user's actions.
 import { Media, ring } from "./call-media.js";
-import { socket } from "./ring.js";
 
 /**
  * @typedef {object} Call
@@ -29,6 +28,16 @@ let problem = "";
 let answered = 0;
 /** @type {(() => void) | undefined} */
 let stopRinging;
+/** @type {WebSocket} */
+let socket;
+
+/**
+ * Sets the socket that actions and media are sent to.
+ * @param {WebSocket} current
+ */
+export function useSocket(current) {
+  socket = current;
+}
 
 /** @param {object} action */
 function send(action) {

@@ -3,10 +3,15 @@ const RETRY_MS = 3000;
 const CLOSED_FOR_GOOD = 1000;
 
 /** @type {WebSocket} */
-export let socket;
+let socket;
 /** @type {Promise<typeof import("./call.js")> | undefined} */
 let panel;
-const load = () => (panel ??= import("./call.js"));
+
+async function load() {
+  const call = await (panel ??= import("./call.js"));
+  call.useSocket(socket);
+  return call;
+}
 
 function connect() {
   socket = new WebSocket(`${location.origin.replace("http", "ws")}/api/v1/call/socket`);
