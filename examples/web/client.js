@@ -21,21 +21,32 @@ async function call(url, body) {
 signIn.addEventListener("submit", async (event) => {
   event.preventDefault();
   const [server, scope, state] = [signIn.server.value, "read write", crypto.randomUUID()];
-  const { client_id, client_secret } = await call(`${server}/api/v1/apps`, { client_name: document.title, redirect_uris: redirect_uri, scopes: scope });
+  const { client_id, client_secret } = await call(`${server}/api/v1/apps`, {
+    client_name: document.title,
+    redirect_uris: redirect_uri,
+    scopes: scope,
+  });
   sessionStorage.setItem(state, JSON.stringify({ server, client_id, client_secret }));
   location.assign(`${server}/oauth/authorize?${new URLSearchParams({ response_type: "code", client_id, redirect_uri, scope, state })}`);
 });
 
 const app = JSON.parse(sessionStorage.getItem(query.get("state") ?? "") ?? "null");
 if (app && query.has("code")) {
-  const grant = await call(`${app.server}/oauth/token`, { ...app, grant_type: "authorization_code", code: query.get("code"), redirect_uri });
+  const grant = await call(`${app.server}/oauth/token`, {
+    ...app,
+    grant_type: "authorization_code",
+    code: query.get("code"),
+    redirect_uri,
+  });
   [token, signIn.hidden, composer.hidden] = [grant.access_token, true, false];
   history.replaceState(null, "", redirect_uri);
 
   const refresh = async () => {
     /** @type {{items: {author: {display_name: string}, content_html: string}[]}} */
     const { items } = await call(`${grant.ourspace_api}/timeline`);
-    const rows = items.map((item) => Object.assign(document.createElement("li"), { textContent: `${item.author.display_name}: ${text(item.content_html)}` }));
+    const rows = items.map((item) =>
+      Object.assign(document.createElement("li"), { textContent: `${item.author.display_name}: ${text(item.content_html)}` }),
+    );
     document.querySelector("ul")?.replaceChildren(...rows);
   };
   composer.addEventListener("submit", async (event) => {

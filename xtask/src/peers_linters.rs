@@ -4,7 +4,7 @@ use std::fs;
 
 use crate::scripts::Linters;
 
-const SAMPLES: [(&str, &str); 8] = [
+const SAMPLES: [(&str, &str); 9] = [
     ("good.py", "def double(x: int) -> int:\n    return 2 * x\n"),
     ("unused.py", "import os\n"),
     ("untyped.py", "def double(x):\n    return 2 * x\n"),
@@ -12,7 +12,8 @@ const SAMPLES: [(&str, &str); 8] = [
     ("unused.js", "const unused = 1;\n"),
     ("untyped.js", "export const double = (x) => 2 * x;\n"),
     ("tests/untyped.js", "export const double = (x) => 2 * x;\n"),
-    ("imports.js", "export { double } from './untyped.js';\n"),
+    ("imports.js", "export { double } from \"./untyped.js\";\n"),
+    ("crooked.js", "export const  two = 2\n"),
 ];
 
 #[test]
@@ -37,4 +38,5 @@ fn each_tool_rejects_its_sample_and_tests_need_no_types() {
     assert_eq!(linters.check(&fine).unwrap(), [""; 0]);
     assert_eq!(objecting(&["unused.py", "unused.js"]), ["ruff", "eslint"]);
     assert_eq!(objecting(&["untyped.py", "untyped.js"]), ["mypy", "tsc"]);
+    assert_eq!(objecting(&["crooked.js"]), ["prettier"]);
 }

@@ -1,6 +1,6 @@
-//! `cargo xtask scripts`: linters and type checkers for Python and JavaScript.
+//! `cargo xtask scripts`: linters and type checkers for Python and JavaScript, and a format check of JavaScript.
 //!
-//! ruff and ESLint check every file that `xtask/lint/exempt.txt` does not list. mypy and
+//! ruff, ESLint and Prettier check every file that `xtask/lint/exempt.txt` does not list. mypy and
 //! `tsc --checkJs` check those of them that are not tests.
 
 use std::{
@@ -72,10 +72,13 @@ impl Linters {
         let mut eslint = self.tool("node/node_modules/.bin/eslint");
         eslint.args(["--max-warnings=0", "--config"]);
         eslint.arg(self.tools.join("node/eslint.config.mjs"));
+        let mut prettier = self.tool("node/node_modules/.bin/prettier");
+        prettier.arg("--check");
         let findings = [
             report("ruff", ruff, &python)?,
             report("mypy", mypy, &without_tests(&python))?,
             report("eslint", eslint, &javascript)?,
+            report("prettier", prettier, &javascript)?,
             self.tsc(&without_tests(&javascript))?,
         ];
         Ok(findings.into_iter().flatten().collect())

@@ -60,8 +60,7 @@ const stop = (stream) => stream?.getTracks().forEach((track) => track.stop());
 export function ring() {
   const context = new AudioContext();
   const [tone, volume] = [new OscillatorNode(context, { frequency: 440 }), new GainNode(context, { gain: 0 })];
-  for (let second = 0; second < 70; second += 3)
-    volume.gain.setTargetAtTime(0.1, second, 0.02).setTargetAtTime(0, second + 1, 0.02);
+  for (let second = 0; second < 70; second += 3) volume.gain.setTargetAtTime(0.1, second, 0.02).setTargetAtTime(0, second + 1, 0.02);
   tone.connect(volume).connect(context.destination);
   tone.start();
   return () => void context.close();

@@ -81,7 +81,11 @@ function closeMedia() {
  * @param {boolean} video
  */
 async function openMedia(video) {
-  const opening = (media = new Media(panel, (frame) => socket.send(frame), () => socket.bufferedAmount));
+  const opening = (media = new Media(
+    panel,
+    (frame) => socket.send(frame),
+    () => socket.bufferedAmount,
+  ));
   problem = "";
   render();
   try {

@@ -43,33 +43,41 @@ function openThread(within) {
 }
 
 // In the capture phase, so that a click which only closes a menu is recognized.
-document.addEventListener("click", (event) => {
-  const target = /** @type {HTMLElement} */ (event.target);
-  const post = /** @type {HTMLElement | null} */ (target.closest("[data-post]"));
-  const link = target.closest("a");
-  if (event.ctrlKey || event.metaKey || event.shiftKey) return;
-  if (link && "back" in link.dataset && document.referrer && history.length > 1) {
-    event.preventDefault();
-    history.back();
-  } else if (post && link && "reply" in link.dataset) {
-    event.preventDefault();
-    toggleReply(post, link.href).catch(() => location.assign(link.href));
-  } else if (post && !target.closest(INTERACTIVE) && !String(getSelection()) && !document.querySelector(".menu[open]")) {
-    openThread(target.closest(".quoted") ?? post);
-  }
-}, true);
+document.addEventListener(
+  "click",
+  (event) => {
+    const target = /** @type {HTMLElement} */ (event.target);
+    const post = /** @type {HTMLElement | null} */ (target.closest("[data-post]"));
+    const link = target.closest("a");
+    if (event.ctrlKey || event.metaKey || event.shiftKey) return;
+    if (link && "back" in link.dataset && document.referrer && history.length > 1) {
+      event.preventDefault();
+      history.back();
+    } else if (post && link && "reply" in link.dataset) {
+      event.preventDefault();
+      toggleReply(post, link.href).catch(() => location.assign(link.href));
+    } else if (post && !target.closest(INTERACTIVE) && !String(getSelection()) && !document.querySelector(".menu[open]")) {
+      openThread(target.closest(".quoted") ?? post);
+    }
+  },
+  true,
+);
 
 document.addEventListener("keydown", ({ key, target }) => {
   if (key === "Enter" && target instanceof Element && target.matches("[data-post]")) openThread(target);
 });
 
 // Buttons that ask first.
-document.addEventListener("submit", (event) => {
-  const question = event.submitter?.dataset.sure;
-  if (!question || confirm(question)) return;
-  event.preventDefault();
-  event.stopPropagation();
-}, true);
+document.addEventListener(
+  "submit",
+  (event) => {
+    const question = event.submitter?.dataset.sure;
+    if (!question || confirm(question)) return;
+    event.preventDefault();
+    event.stopPropagation();
+  },
+  true,
+);
 
 // Exact times, in the reader's time zone.
 /** @param {HTMLTimeElement} time */

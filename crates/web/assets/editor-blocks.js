@@ -1,7 +1,8 @@
 // Shows an article's images in place: its Markdown becomes text fields with figures between them.
 
 // Code blocks are matched too, so that what is in them stays text.
-const IMAGE = /^(`{3,}|~{3,})[^]*?(?:^\1|$(?![^]))|(?<=(?<![^])|\n\n)!\[((?:\\.|[^\\[\]\n])*)\]\((image-\w+|media\/[\w/.-]+)\)(?=\n\n|\n?(?![^]))/gm;
+const IMAGE =
+  /^(`{3,}|~{3,})[^]*?(?:^\1|$(?![^]))|(?<=(?<![^])|\n\n)!\[((?:\\.|[^\\[\]\n])*)\]\((image-\w+|media\/[\w/.-]+)\)(?=\n\n|\n?(?![^]))/gm;
 
 export const blocks = /** @type {HTMLElement} */ (document.querySelector("#blocks"));
 const first = /** @type {HTMLTextAreaElement} */ (blocks.firstElementChild);
@@ -13,7 +14,9 @@ const describe = (/** @type {Element} */ figure) => /** @type {HTMLInputElement}
 /** The whole text. */
 export function markdown() {
   const source = (/** @type {Element} */ block) =>
-    block instanceof HTMLTextAreaElement ? block.value : `![${describe(block).value.replace(/[\\[\]]/g, "\\$&")}](${block.getAttribute("data-name")})`;
+    block instanceof HTMLTextAreaElement
+      ? block.value
+      : `![${describe(block).value.replace(/[\\[\]]/g, "\\$&")}](${block.getAttribute("data-name")})`;
   return [...blocks.children].map(source).filter(Boolean).join("\n\n");
 }
 
@@ -30,7 +33,9 @@ export function showImages(field, draft) {
     field.after(figure, Object.assign(document.createElement("textarea"), { dir: "auto", ariaLabel: first.ariaLabel, value }));
     field.value = field.value.slice(0, index).replace(/\n+$/, "");
     figure.dataset.name = name;
-    figure.querySelector("img")?.setAttribute("src", name.startsWith("media/") ? name.replace("media/", form.dataset.media ?? "") : `/articles/${draft}/${name}`);
+    figure
+      .querySelector("img")
+      ?.setAttribute("src", name.startsWith("media/") ? name.replace("media/", form.dataset.media ?? "") : `/articles/${draft}/${name}`);
     alt = Object.assign(describe(figure), { value: text.replace(/\\(\W|_)/g, "$1") });
   }
   fit();

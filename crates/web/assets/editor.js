@@ -7,7 +7,15 @@ import { decodable } from "./photo.js";
 const AUTOSAVE_MS = 800;
 const RETRY_MS = 5000;
 /** @type {Record<string, string[]>} */
-const MARKS = { heading: ["## ", ""], quote: ["> ", ""], list: ["- ", ""], bold: ["**", "**"], italic: ["*", "*"], link: ["[", "](https://)"], code: ["\n```\n", "\n```\n"] };
+const MARKS = {
+  heading: ["## ", ""],
+  quote: ["> ", ""],
+  list: ["- ", ""],
+  bold: ["**", "**"],
+  italic: ["*", "*"],
+  link: ["[", "](https://)"],
+  code: ["\n```\n", "\n```\n"],
+};
 
 const form = /** @type {HTMLFormElement} */ (document.querySelector("#editor"));
 /** @param {string} selector */
@@ -94,12 +102,14 @@ function placeImages(images, isIdle) {
  */
 function submit(action, files = []) {
   clearTimeout(timer);
-  queue = queue.then(() => send(action, files)).catch((error) => {
-    form.inert = problem.hidden = false;
-    problem.textContent = why(error);
-    if (action !== "autosave") problem.scrollIntoView({ block: "center" });
-    if (error instanceof TypeError) timer = setTimeout(() => submit("autosave"), RETRY_MS);
-  });
+  queue = queue
+    .then(() => send(action, files))
+    .catch((error) => {
+      form.inert = problem.hidden = false;
+      problem.textContent = why(error);
+      if (action !== "autosave") problem.scrollIntoView({ block: "center" });
+      if (error instanceof TypeError) timer = setTimeout(() => submit("autosave"), RETRY_MS);
+    });
 }
 
 /** @param {string} kind */
@@ -132,7 +142,10 @@ function format(kind) {
 function addImages(event, files, name = "file") {
   if (!files?.length) return;
   event.preventDefault();
-  submit("save", [...files].map((file) => [name, file]));
+  submit(
+    "save",
+    [...files].map((file) => [name, file]),
+  );
 }
 
 find(".toolbar").hidden = false;
@@ -148,7 +161,10 @@ form.addEventListener("input", (event) => {
   input.value = "";
 });
 // Word processors put a picture of the text on the clipboard too.
-blocks.addEventListener("paste", (event) => event.clipboardData?.types.includes("text/rtf") || addImages(event, event.clipboardData?.files));
+blocks.addEventListener(
+  "paste",
+  (event) => event.clipboardData?.types.includes("text/rtf") || addImages(event, event.clipboardData?.files),
+);
 // The plain text goes in first, so Undo brings it back. Its Markdown replaces it unless the user has typed on.
 blocks.addEventListener("paste", async (event) => {
   const html = event.clipboardData?.getData("text/html");

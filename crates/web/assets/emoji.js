@@ -4,7 +4,10 @@ const MAX_RECENT = 16;
 const COLUMNS = 8;
 
 /** Each emoji with its name and its shortcode. */
-const all = (await (await fetch("/emoji")).text()).trim().split("\n").map((line) => line.split("\t"));
+const all = (await (await fetch("/emoji")).text())
+  .trim()
+  .split("\n")
+  .map((line) => line.split("\t"));
 
 /**
  * @param {HTMLElement} opener
@@ -37,7 +40,11 @@ export function choose(opener, onChosen) {
   };
   const show = () => {
     const found = sorted.filter((terms) => terms.join().toLowerCase().includes(search.value.trim().toLowerCase()));
-    grid.replaceChildren(...found.map(([emoji, name]) => Object.assign(document.createElement("button"), { textContent: emoji, title: name, onclick: () => select(emoji) })));
+    grid.replaceChildren(
+      ...found.map(([emoji, name]) =>
+        Object.assign(document.createElement("button"), { textContent: emoji, title: name, onclick: () => select(emoji) }),
+      ),
+    );
   };
   search.addEventListener("input", show);
   dialog.addEventListener("keydown", (event) => {

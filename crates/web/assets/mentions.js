@@ -9,14 +9,19 @@ const typed = () => input.value.slice(0, input.selectionStart).match(/(?:^|\s)@(
 function suggest() {
   const start = typed()?.toLowerCase();
   const names = [...document.querySelectorAll("#members option")].map((option) => option.getAttribute("value") ?? "");
-  const found = [...new Set(names)].filter((name) => start !== undefined && ` ${name.toLowerCase()}`.includes(` ${start}`)).slice(0, MAX_SUGGESTIONS);
-  list.replaceChildren(...found.map((textContent) => Object.assign(document.createElement("button"), { type: "button", className: "copy", textContent })));
+  const found = [...new Set(names)]
+    .filter((name) => start !== undefined && ` ${name.toLowerCase()}`.includes(` ${start}`))
+    .slice(0, MAX_SUGGESTIONS);
+  list.replaceChildren(
+    ...found.map((textContent) => Object.assign(document.createElement("button"), { type: "button", className: "copy", textContent })),
+  );
 }
 
 /** @param {Element | null} option */
 function complete(option) {
   const start = typed();
-  if (option && start !== undefined) input.setRangeText(`${option.textContent} `, input.selectionStart - start.length, input.selectionStart, "end");
+  if (option && start !== undefined)
+    input.setRangeText(`${option.textContent} `, input.selectionStart - start.length, input.selectionStart, "end");
   input.focus();
   input.dispatchEvent(new Event("input"));
 }

@@ -15,7 +15,12 @@ export async function post(path, fields, subject = "") {
   const body = fields instanceof FormData ? fields : new URLSearchParams(fields);
   try {
     const keepalive = body instanceof URLSearchParams && String(body).length < 30_000;
-    const response = await fetch(find("#send").getAttribute("action") + path, { method: "POST", headers: { "X-Part": "1" }, body, keepalive });
+    const response = await fetch(find("#send").getAttribute("action") + path, {
+      method: "POST",
+      headers: { "X-Part": "1" },
+      body,
+      keepalive,
+    });
     if (!response.ok) throw new Error(await response.text());
     return true;
   } catch (error) {
@@ -25,7 +30,10 @@ export async function post(path, fields, subject = "") {
 }
 
 const language = navigator.languages.find((tag) => tag.startsWith(document.documentElement.lang)) ?? document.documentElement.lang;
-const [clock, calendar] = [new Intl.DateTimeFormat(language, { timeStyle: "short" }), new Intl.DateTimeFormat(language, { dateStyle: "full" })];
+const [clock, calendar] = [
+  new Intl.DateTimeFormat(language, { timeStyle: "short" }),
+  new Intl.DateTimeFormat(language, { dateStyle: "full" }),
+];
 
 // Shadow roots leave the markup as the node sent it, so that live updates see no difference.
 function showTimes() {
@@ -71,7 +79,9 @@ async function act(bubble, button) {
   else if (action === "forward") location.assign(`${location.pathname}/forward?ids=${album.join("+")}`);
   else if (action === "save")
     for (const file of bubble.querySelectorAll("[data-file]")) {
-      const link = document.body.appendChild(Object.assign(document.createElement("a"), { href: file.getAttribute("data-file"), download: "" }));
+      const link = document.body.appendChild(
+        Object.assign(document.createElement("a"), { href: file.getAttribute("data-file"), download: "" }),
+      );
       link.click();
       link.remove();
     }

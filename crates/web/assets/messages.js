@@ -69,7 +69,11 @@ function stage(file, waveform) {
     item.append(player);
   } else if (file.type.startsWith("image/")) item.append(Object.assign(new Image(), { alt: file.name, src: URL.createObjectURL(file) }));
   else item.append(file.name);
-  const button = Object.assign(document.createElement("button"), { type: "button", textContent: "×", ariaLabel: `${form.dataset.remove}: ${file.name}` });
+  const button = Object.assign(document.createElement("button"), {
+    type: "button",
+    textContent: "×",
+    ariaLabel: `${form.dataset.remove}: ${file.name}`,
+  });
   button.addEventListener("click", () => unstage(button));
   item.append(button);
   find("#staged").hidden = false;
@@ -84,7 +88,13 @@ function stage(file, waveform) {
 function sendFiles(replyTo, album) {
   for (const [button, { file, waveform }] of [...staged].filter(([button]) => !button.disabled)) {
     const body = new FormData();
-    const options = [waveform !== undefined && "voice", waveform && `waveform-${waveform}`, album && `album-${album}`, original.checked && "original", replyTo && `reply-${replyTo}`];
+    const options = [
+      waveform !== undefined && "voice",
+      waveform && `waveform-${waveform}`,
+      album && `album-${album}`,
+      original.checked && "original",
+      replyTo && `reply-${replyTo}`,
+    ];
     for (const name of options) if (name) body.set(name, "1");
     button.disabled = true;
     sending = sending.then(async () => {
@@ -181,14 +191,19 @@ function stageAll(event, files) {
 }
 picker.addEventListener("change", (event) => stageAll(event, picker.files));
 // Office programs copy text together with an image of it.
-document.addEventListener("paste", (event) => event.clipboardData?.types.includes("text/rtf") || stageAll(event, event.clipboardData?.files));
+document.addEventListener(
+  "paste",
+  (event) => event.clipboardData?.types.includes("text/rtf") || stageAll(event, event.clipboardData?.files),
+);
 document.addEventListener("drop", (event) => stageAll(event, event.dataTransfer?.files));
 document.addEventListener("dragover", (event) => event.dataTransfer?.types.includes("Files") && event.preventDefault());
 
 find("#record").addEventListener("click", async ({ target }) => {
   const button = Object.assign(/** @type {HTMLButtonElement} */ (target), { disabled: true });
   try {
-    stopRecording = await (await import("./voice.js")).record((seconds, isAtLimit) => {
+    stopRecording = await (
+      await import("./voice.js")
+    ).record((seconds, isAtLimit) => {
       find("#recording span").textContent = clock(seconds);
       if (isAtLimit) say(find("#recording").dataset.limit);
     });

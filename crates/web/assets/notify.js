@@ -17,13 +17,19 @@ const switches = () => ({ ...DEFAULTS, ...JSON.parse(localStorage.getItem("notif
 async function announce(silently) {
   if (!isSupported || Notification.permission !== "granted") return;
   /** @type {{id: string, kind: string, title: string, body: string, url: string}[]} */
-  const unread = await fetch("/alerts/unread").then((response) => response.json()).catch(() => []);
+  const unread = await fetch("/alerts/unread")
+    .then((response) => response.json())
+    .catch(() => []);
   const [known, on] = [JSON.parse(localStorage.getItem("notified") ?? "[]"), switches()];
   const fresh = unread.filter(({ id }) => !known.includes(id));
   localStorage.setItem("notified", JSON.stringify([...new Set([...unread.map(({ id }) => id), ...known])].slice(0, MAX_REMEMBERED)));
   const wanted = fresh.filter(({ kind, url }) => !silently && on[kind] && !(document.hasFocus() && root + url === location.pathname));
   for (const { id, title, body, url } of wanted.slice(0, MAX_AT_ONCE)) {
-    const notification = new Notification(title, { body: on.text ? body : "", tag: id, icon: new URL("icon-192.png", import.meta.url).href });
+    const notification = new Notification(title, {
+      body: on.text ? body : "",
+      tag: id,
+      icon: new URL("icon-192.png", import.meta.url).href,
+    });
     notification.onclick = () => {
       notification.close();
       focus();
@@ -63,7 +69,8 @@ function watch() {
 
 function showPermission() {
   const state = isSupported ? Notification.permission : "unsupported";
-  for (const part of document.querySelectorAll("[data-permission]")) part.toggleAttribute("hidden", part.getAttribute("data-permission") !== state);
+  for (const part of document.querySelectorAll("[data-permission]"))
+    part.toggleAttribute("hidden", part.getAttribute("data-permission") !== state);
 }
 
 addEventListener("unread", () => announce());
@@ -77,7 +84,9 @@ addEventListener("pagehide", () => {
 });
 if (document.querySelector(".rail .badge")) announce(true);
 showPermission();
-document.querySelector("[data-permission=default] button")?.addEventListener("click", () => Notification.requestPermission().then(showPermission));
+document
+  .querySelector("[data-permission=default] button")
+  ?.addEventListener("click", () => Notification.requestPermission().then(showPermission));
 for (const box of /** @type {NodeListOf<HTMLInputElement>} */ (document.querySelectorAll("[data-permission] input"))) {
   box.checked = switches()[box.value];
   box.addEventListener("change", () => localStorage.setItem("notify", JSON.stringify({ ...switches(), [box.value]: box.checked })));

@@ -33,13 +33,11 @@ async function pay(provider) {
   const { transaction, network, account, statement } = JSON.parse(card.dataset.wallet ?? "");
   const from = await connect(provider, network);
   await post("wallet", { awaiting: "true" });
-  const hash = await provider
-    .request({ method: "eth_sendTransaction", params: [{ ...transaction, from }] })
-    .catch(async (error) => {
-      if (isDeclined(error)) await post("wallet", { awaiting: "false" });
-      else reloadWith(explain(error, card.dataset));
-      throw error;
-    });
+  const hash = await provider.request({ method: "eth_sendTransaction", params: [{ ...transaction, from }] }).catch(async (error) => {
+    if (isDeclined(error)) await post("wallet", { awaiting: "false" });
+    else reloadWith(explain(error, card.dataset));
+    throw error;
+  });
   await report(hash);
   if (statement && from.toLowerCase() !== account.toLowerCase()) {
     // Without this proof the money still arrives, but the author is not told.

@@ -21,7 +21,10 @@ export function canReadCanvas() {
  * @returns {Promise<File>} A JPEG or PNG without metadata, or the file itself for the node to convert.
  */
 export async function decodable(file) {
-  const brand = await file.slice(4, 12).text().catch(() => "");
+  const brand = await file
+    .slice(4, 12)
+    .text()
+    .catch(() => "");
   const isLarge = root && file.type === "image/jpeg" && file.size > LARGE_BYTES;
   if (!(isLarge || /^ftyp(avi[fs]|hei[cxms]|m[is]f1)/.test(brand)) || !canReadCanvas()) return file;
   const image = await createImageBitmap(file).catch(() => undefined);

@@ -6,7 +6,10 @@ const options = () => [...list.querySelectorAll("button")];
 async function suggest() {
   const query = input.value.trim();
   // Email addresses, phone numbers and links stay out of URLs.
-  const response = /^@?[^@:+(]{1,60}$/.test(query) && !/^[\d\s-]+$/.test(query) && (await fetch(`/names?q=${encodeURIComponent(query.replace("@", ""))}`).catch(() => null));
+  const response =
+    /^@?[^@:+(]{1,60}$/.test(query) &&
+    !/^[\d\s-]+$/.test(query) &&
+    (await fetch(`/names?q=${encodeURIComponent(query.replace("@", ""))}`).catch(() => null));
   const html = response && response.ok ? await response.text() : "";
   if (query !== input.value.trim()) return;
   list.innerHTML = html;
@@ -35,15 +38,19 @@ if (input) {
     input.focus();
   });
   // A form with a bare name asks for a choice first.
-  addEventListener("submit", (event) => {
-    const [first, second] = options();
-    if (event.target !== input.form || !first || /^0x|\.\S/.test(input.value.trim())) return;
-    event.preventDefault();
-    event.stopPropagation();
-    if (second) first.focus();
-    // A form cannot be submitted from within its own submit event.
-    else setTimeout(() => first.click());
-  }, true);
+  addEventListener(
+    "submit",
+    (event) => {
+      const [first, second] = options();
+      if (event.target !== input.form || !first || /^0x|\.\S/.test(input.value.trim())) return;
+      event.preventDefault();
+      event.stopPropagation();
+      if (second) first.focus();
+      // A form cannot be submitted from within its own submit event.
+      else setTimeout(() => first.click());
+    },
+    true,
+  );
 }
 
 export {};

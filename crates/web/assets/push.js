@@ -10,7 +10,8 @@ async function subscribe() {
   const script = `${root}/../push-worker.js?text=${encodeURIComponent(form.dataset.text ?? "")}`;
   const registration = await navigator.serviceWorker.register(script, { scope: root ? `${root}/../push/` : "/" });
   const { pushManager, installing } = registration;
-  while (installing && !registration.active && installing.state !== "redundant") await new Promise((resolve) => (installing.onstatechange = resolve));
+  while (installing && !registration.active && installing.state !== "redundant")
+    await new Promise((resolve) => (installing.onstatechange = resolve));
   const options = { userVisibleOnly: true, applicationServerKey: form.dataset.key };
   const subscription = await pushManager.subscribe(options).catch(async (error) => {
     // An earlier one has the key of another data directory.
@@ -23,4 +24,6 @@ async function subscribe() {
 }
 
 form.hidden = !("PushManager" in globalThis);
-form.querySelector("button")?.addEventListener("click", () => subscribe().catch(() => form.querySelector("[role=alert]")?.removeAttribute("hidden")));
+form
+  .querySelector("button")
+  ?.addEventListener("click", () => subscribe().catch(() => form.querySelector("[role=alert]")?.removeAttribute("hidden")));

@@ -39,11 +39,18 @@ export async function record(onTick) {
  * @param {File} file
  */
 export async function measure(file) {
-  const sound = await file.arrayBuffer().then((bytes) => new OfflineAudioContext(1, 1, 8000).decodeAudioData(bytes)).catch(() => undefined);
+  const sound = await file
+    .arrayBuffer()
+    .then((bytes) => new OfflineAudioContext(1, 1, 8000).decodeAudioData(bytes))
+    .catch(() => undefined);
   if (!sound) return "";
   const energy = new Float64Array(BARS);
   sound.getChannelData(0).forEach((sample, at) => (energy[Math.floor((at * BARS) / sound.length)] += sample ** 2));
   const loudest = Math.max(...energy) || 1;
-  const levels = [...energy].map((one) => Math.round(255 * Math.sqrt(one / loudest)).toString(16).padStart(2, "0"));
+  const levels = [...energy].map((one) =>
+    Math.round(255 * Math.sqrt(one / loudest))
+      .toString(16)
+      .padStart(2, "0"),
+  );
   return `${Math.round(sound.duration)}-${levels.join("")}`;
 }

@@ -109,7 +109,7 @@ export class Blocks {
  */
 function* extents(blocks, bytes, offset) {
   const end = offset + bytes.length;
-  for (let at = offset; at < end; ) {
+  for (let at = offset; at < end;) {
     const first = Math.floor(at / BLOCK);
     let next = first + 1;
     while (next * BLOCK < end && blocks[next] === blocks[next - 1] + 1) next++;

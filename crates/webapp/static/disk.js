@@ -135,8 +135,10 @@ export class Disk {
   #snapshot() {
     /** @type {Change[]} */
     const changes = [];
-    for (const { id, entries, size, modified, blocks } of this.#inodes.values()) changes.push(["create", id, Boolean(entries)], ["resize", id, size, modified, blocks]);
-    for (const { id, entries } of this.#inodes.values()) for (const [name, inode] of entries ?? []) changes.push(["link", id, name, inode.id]);
+    for (const { id, entries, size, modified, blocks } of this.#inodes.values())
+      changes.push(["create", id, Boolean(entries)], ["resize", id, size, modified, blocks]);
+    for (const { id, entries } of this.#inodes.values())
+      for (const [name, inode] of entries ?? []) changes.push(["link", id, name, inode.id]);
     return changes;
   }
 

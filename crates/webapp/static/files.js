@@ -174,7 +174,10 @@ export class Files {
 
   /** @param {number} base @param {number} path @param {number} length */
   #find(base, path, length) {
-    const names = decoder.decode(this.#memory.bytes(path, length)).split("/").filter((name) => name && name !== ".");
+    const names = decoder
+      .decode(this.#memory.bytes(path, length))
+      .split("/")
+      .filter((name) => name && name !== ".");
     const name = names.pop() ?? "";
     let directory = this.#get(base).inode;
     for (const parent of names) directory = entries(directory).get(parent) ?? fail(ERRNO.NOENT);

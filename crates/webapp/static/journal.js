@@ -38,7 +38,9 @@ function decode(bytes, previous) {
   const length = bytes.length > HEADER ? view.getUint32(0) : 0;
   if (length <= HEADER || length > bytes.length) return undefined;
   const checksum = crc32(bytes.subarray(8, length), previous);
-  return checksum === view.getUint32(4) ? { length, checksum, value: JSON.parse(decoder.decode(bytes.subarray(HEADER, length))) } : undefined;
+  return checksum === view.getUint32(4)
+    ? { length, checksum, value: JSON.parse(decoder.decode(bytes.subarray(HEADER, length))) }
+    : undefined;
 }
 
 /** @template Change */
@@ -70,7 +72,7 @@ export class Journal {
     if (format !== FORMAT) throw new Error("the stored data needs a newer version of OurSpace");
     const log = this.#read(active);
     this.#checksum = epoch;
-    for (let record; (record = decode(log.subarray(this.#end), this.#checksum)); ) {
+    for (let record; (record = decode(log.subarray(this.#end), this.#checksum));) {
       this.#end += record.length;
       this.#checksum = record.checksum;
       yield* record.value;

@@ -28,7 +28,8 @@ function systemCalls(memory, sleep) {
       memory.bytes(buffer, variable.length).set(variable);
     },
     random_get(buffer, length) {
-      for (let at = 0; at < length; at += RANDOM_BYTES) crypto.getRandomValues(memory.bytes(buffer, length).subarray(at, at + RANDOM_BYTES));
+      for (let at = 0; at < length; at += RANDOM_BYTES)
+        crypto.getRandomValues(memory.bytes(buffer, length).subarray(at, at + RANDOM_BYTES));
     },
     clock_time_get(isMonotonic, _precision, out) {
       memory.set64(out, BigInt(Math.round((isMonotonic ? performance.timeOrigin + performance.now() : Date.now()) * 1000)) * 1000n);
@@ -43,18 +44,20 @@ function systemCalls(memory, sleep) {
 }
 
 /** Passes 64-bit arguments as numbers, and returns an error number. @param {import("./files.js").Calls[string]} [call] */
-const wrap = (call) => (/** @type {unknown[]} */ ...values) => {
-  if (!call) return ERRNO.NOSYS;
-  try {
-    call(...values.map(Number));
-    return 0;
-  } catch (error) {
-    if (typeof error === "number") return error;
-    if (error instanceof DOMException && error.name === "QuotaExceededError") return ERRNO.NOSPC;
-    // The browser has taken the storage away, as Safari does in the background. Only a restart helps.
-    throw error;
-  }
-};
+const wrap =
+  (call) =>
+  (/** @type {unknown[]} */ ...values) => {
+    if (!call) return ERRNO.NOSYS;
+    try {
+      call(...values.map(Number));
+      return 0;
+    } catch (error) {
+      if (typeof error === "number") return error;
+      if (error instanceof DOMException && error.name === "QuotaExceededError") return ERRNO.NOSPC;
+      // The browser has taken the storage away, as Safari does in the background. Only a restart helps.
+      throw error;
+    }
+  };
 
 /** @param {WebAssembly.Module} module @param {Host} host */
 export async function runNode(module, { disk, quota, operations, onCrash }) {

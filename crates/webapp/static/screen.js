@@ -11,7 +11,8 @@ const DOWNLOAD_LIFETIME_MS = 60_000;
 export const find = (selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
 
 Object.assign(document.documentElement, { lang: language, dir: language === "ar" ? "rtl" : "ltr" });
-for (const element of document.querySelectorAll("[data-text]")) element.textContent = text(element.getAttribute("data-text") ?? "", location.host);
+for (const element of document.querySelectorAll("[data-text]"))
+  element.textContent = text(element.getAttribute("data-text") ?? "", location.host);
 
 /**
  * Shows a message, and returns the key of the button that is pressed.
@@ -24,14 +25,19 @@ export function show(message, choices = [], cause = "") {
   find("#status").textContent = message;
   find("#cause").textContent = cause;
   return new Promise((resolve) => {
-    const buttons = choices.map((key) => Object.assign(document.createElement("button"), { className: "button quiet", textContent: text(key), onclick: () => resolve(key) }));
+    const buttons = choices.map((key) =>
+      Object.assign(document.createElement("button"), { className: "button quiet", textContent: text(key), onclick: () => resolve(key) }),
+    );
     find("#choices").replaceChildren(...buttons);
   });
 }
 
 /** Shows a page of the app; by default, the last one of this tab. @param {string} [path] */
 export function showPage(path) {
-  const frame = Object.assign(document.createElement("iframe"), { title: "OurSpace", src: path ? PAGES + path : (sessionStorage.getItem(LAST_PAGE) ?? `${PAGES}/`) });
+  const frame = Object.assign(document.createElement("iframe"), {
+    title: "OurSpace",
+    src: path ? PAGES + path : (sessionStorage.getItem(LAST_PAGE) ?? `${PAGES}/`),
+  });
   // A page that crashes the node is not opened again.
   sessionStorage.removeItem(LAST_PAGE);
   frame.onload = () => {

@@ -40,8 +40,18 @@ async function bundled(name) {
   const digest = FILES[name].replace(/../g, (hex) => String.fromCharCode(parseInt(hex, 16)));
   const download = await fetch(name, { cache: "no-cache", integrity: `sha256-${btoa(digest)}` });
   // Not every host compresses WebAssembly, so the build does.
-  const body = name === "node.bin" ? await decompress(download) : name === "brotli.bin" ? download.body?.pipeThrough(new DecompressionStream("gzip")) : download.body;
-  await cache.put(name, new Response(body, { headers: { "Content-Type": name.endsWith(".bin") ? "application/wasm" : (download.headers.get("Content-Type") ?? "") } }));
+  const body =
+    name === "node.bin"
+      ? await decompress(download)
+      : name === "brotli.bin"
+        ? download.body?.pipeThrough(new DecompressionStream("gzip"))
+        : download.body;
+  await cache.put(
+    name,
+    new Response(body, {
+      headers: { "Content-Type": name.endsWith(".bin") ? "application/wasm" : (download.headers.get("Content-Type") ?? "") },
+    }),
+  );
   return /** @type {Promise<Response>} */ (cache.match(name));
 }
 
@@ -51,7 +61,9 @@ async function decompress(download) {
   const module = await WebAssembly.compileStreaming(bundled("brotli.bin"));
   // It makes system calls only to report a panic.
   const calls = Object.fromEntries(WebAssembly.Module.imports(module).map(({ name }) => [name, () => 0]));
-  const { memory, malloc, BrotliDecoderDecompress } = /** @type {any} */ ((await WebAssembly.instantiate(module, { wasi_snapshot_preview1: calls })).exports);
+  const { memory, malloc, BrotliDecoderDecompress } = /** @type {any} */ (
+    (await WebAssembly.instantiate(module, { wasi_snapshot_preview1: calls })).exports
+  );
   const size = new DataView(packed.buffer).getUint32(0, true);
   const input = malloc(packed.length);
   const output = malloc(size);
@@ -84,18 +96,27 @@ async function respond(request, path) {
   const { status, headers, body } = await forward(request, path);
   const target = headers.get("Location");
   if (target) headers.set("Location", mounted(target));
-  headers.set("Content-Security-Policy", headers.get("Content-Security-Policy")?.replace("frame-ancestors 'none'", "frame-ancestors 'self'") ?? "sandbox");
+  headers.set(
+    "Content-Security-Policy",
+    headers.get("Content-Security-Policy")?.replace("frame-ancestors 'none'", "frame-ancestors 'self'") ?? "sandbox",
+  );
   if (status === 204 || (status >= 300 && status < 400)) {
     body.cancel();
-    return target && status !== 204 ? Response.redirect(new URL(mounted(target), request.url), status) : new Response(null, { status, headers });
+    return target && status !== 204
+      ? Response.redirect(new URL(mounted(target), request.url), status)
+      : new Response(null, { status, headers });
   }
   if (status === 200 && path.startsWith("/assets/")) {
     assets.set(path, { body: await new Response(body).arrayBuffer(), headers });
     return respond(request, path);
   }
-  if (!headers.get("Content-Type")?.startsWith("text/html") || headers.has("Content-Disposition")) return new Response(body, { status, headers });
+  if (!headers.get("Content-Type")?.startsWith("text/html") || headers.has("Content-Disposition"))
+    return new Response(body, { status, headers });
   // Users' text cannot match, because its quotation marks are escaped.
-  const html = (await new Response(body).text()).replace(/( (?:href|src|action|formaction)=")([^"]*)/g, (_, start, value) => start + mounted(value));
+  const html = (await new Response(body).text()).replace(
+    /( (?:href|src|action|formaction)=")([^"]*)/g,
+    (_, start, value) => start + mounted(value),
+  );
   headers.delete("Content-Length");
   return new Response(html, { status, headers });
 }
@@ -103,16 +124,22 @@ async function respond(request, path) {
 /** Offers a request to every tab. All decline it but the one that runs the node. @param {Request} request @param {string} path */
 async function forward(request, path) {
   const headers = [...request.headers].filter(([name]) => !["origin", "referer", "accept-encoding", "accept-language"].includes(name));
-  headers.push(["sec-fetch-mode", request.mode], ["accept-language", navigator.languages.join()], ["referer", request.referrer.replace(`${PAGES}/`, "/")]);
+  headers.push(
+    ["sec-fetch-mode", request.mode],
+    ["accept-language", navigator.languages.join()],
+    ["referer", request.referrer.replace(`${PAGES}/`, "/")],
+  );
   // As a blob, a video stays on disk.
   const message = { method: request.method, path, headers, body: request.method === "GET" ? undefined : await request.blob() };
   /** @type {(ServiceWorker & {frameType: string})[]} */
   const clients = await serviceWorker.clients.matchAll({ type: "window" });
-  const offers = clients.filter((client) => client.frameType !== "nested").map((client) => {
-    const { port1, port2 } = new MessageChannel();
-    client.postMessage(message, [port2]);
-    return receive(port1);
-  });
+  const offers = clients
+    .filter((client) => client.frameType !== "nested")
+    .map((client) => {
+      const { port1, port2 } = new MessageChannel();
+      client.postMessage(message, [port2]);
+      return receive(port1);
+    });
   return Promise.any(offers);
 }
 

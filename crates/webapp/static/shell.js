@@ -121,7 +121,8 @@ async function start() {
   onhashchange = () => location.reload();
   const problem = await obstacle();
   if (problem) throw { problem };
-  navigator.serviceWorker.onmessage = ({ data, ports }) => (worker ? worker.postMessage(data, [...ports]) : ports[0].postMessage({ closed: true }));
+  navigator.serviceWorker.onmessage = ({ data, ports }) =>
+    worker ? worker.postMessage(data, [...ports]) : ports[0].postMessage({ closed: true });
   if (!(await lock({ ifAvailable: true }))) {
     await show(text("otherTab"), ["useHere"]);
     await lock({ steal: true });

@@ -75,13 +75,13 @@ const TEXTS = {
     ar: "المتابعة هنا على أي حال",
   },
   inApp: {
-    en: "This page is open inside another app, which may delete your account when it closes. Choose \"Open in browser\" from its menu.",
+    en: 'This page is open inside another app, which may delete your account when it closes. Choose "Open in browser" from its menu.',
     de: "Diese Seite ist in einer anderen App geöffnet, die dein Konto beim Schließen löschen kann. Wähle in ihrem Menü „Im Browser öffnen“.",
     es: "Esta página está abierta dentro de otra app, que puede borrar tu cuenta al cerrarse. Elige «Abrir en el navegador» en su menú.",
     ar: "هذه الصفحة مفتوحة داخل تطبيق آخر قد يحذف حسابك عند إغلاقه. اختر «فتح في المتصفح» من قائمته.",
   },
   homeScreen: {
-    en: "First tap Share, then \"Add to Home Screen\", and open OurSpace from there. In Safari itself, your data is deleted after a week without a visit.",
+    en: 'First tap Share, then "Add to Home Screen", and open OurSpace from there. In Safari itself, your data is deleted after a week without a visit.',
     de: "Tippe zuerst auf „Teilen“, dann auf „Zum Home-Bildschirm“, und öffne OurSpace von dort. In Safari selbst werden deine Daten nach einer Woche ohne Besuch gelöscht.",
     es: "Primero toca Compartir, luego «Añadir a pantalla de inicio», y abre OurSpace desde allí. En Safari, tus datos se borran tras una semana sin visitas.",
     ar: "اضغط أولًا على «مشاركة» ثم «إضافة إلى الشاشة الرئيسية»، وافتح OurSpace من هناك. في Safari نفسه تُحذف بياناتك بعد أسبوع دون زيارة.",
@@ -147,7 +147,7 @@ const TEXTS = {
     ar: "انتهت صلاحية هذه الدعوة. اطلب دعوة جديدة.",
   },
   noAccount: {
-    en: "There is no account in this browser. If you're new, ask for a link made with \"Invite to the phone app\". If your OurSpace is on the Home Screen or at another address, paste the link under People there.",
+    en: 'There is no account in this browser. If you\'re new, ask for a link made with "Invite to the phone app". If your OurSpace is on the Home Screen or at another address, paste the link under People there.',
     de: "In diesem Browser gibt es kein Konto. Wenn du neu bist, bitte um eine Einladung zur Smartphone-App. Liegt dein OurSpace auf dem Home-Bildschirm oder unter einer anderen Adresse, füge den Link dort unter Personen ein.",
     es: "No hay ninguna cuenta en este navegador. Si aún no tienes una, pide una invitación a la app del móvil. Si tu OurSpace está en la pantalla de inicio o en otra dirección, pega allí el enlace en Personas.",
     ar: "لا يوجد حساب في هذا المتصفح. إن كنت جديدًا فاطلب دعوة إلى تطبيق الهاتف. وإن كان OurSpace على شاشتك الرئيسية أو على عنوان آخر، فالصق الرابط هناك في صفحة الأشخاص.",

@@ -24,7 +24,10 @@ export async function checkBrowser() {
 /** Compares the clock with the host's, because an account that is created with a wrong date cannot publish. */
 export async function checkClock() {
   for (;;) {
-    const response = await fetch(`SHA256SUMS?${crypto.randomUUID()}`, { method: "HEAD", signal: AbortSignal.timeout(CLOCK_TIMEOUT_MS) }).catch(() => undefined);
+    const response = await fetch(`SHA256SUMS?${crypto.randomUUID()}`, {
+      method: "HEAD",
+      signal: AbortSignal.timeout(CLOCK_TIMEOUT_MS),
+    }).catch(() => undefined);
     const time = Date.parse(response?.headers.get("Date") ?? "");
     if (Number.isNaN(time) || Math.abs(time - Date.now()) < CLOCK_SKEW_MS) return;
     if ((await show(text("clock", new Date(time).toLocaleString()), ["retry", "stay"])) === "stay") return;
@@ -84,7 +87,11 @@ export async function join(link, name) {
     if (!created.ok) throw new Error((await parse(created)).querySelector("[role=alert]")?.textContent ?? "");
   }
   for (;;) {
-    const accepted = await fetch(`${PAGES}/invitation`, { method: "POST", headers: { "X-Part": "1" }, body: new URLSearchParams({ link }) });
+    const accepted = await fetch(`${PAGES}/invitation`, {
+      method: "POST",
+      headers: { "X-Part": "1" },
+      body: new URLSearchParams({ link }),
+    });
     if (accepted.ok) return accepted.url.match(/\/messages\/\w+$/)?.[0] ?? "/";
     if ((await show(await accepted.text(), ["retry", "skip"])) === "skip") return "/";
     show(text("joining"));

@@ -1,72 +1,89 @@
 // Measures times, traffic and memory. It runs like the tests, with `node --test`.
-import { execSync, spawn } from 'node:child_process'
-import { test } from 'node:test'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { club, staticHost } from './native.mjs'
-import { Phone } from './phone.mjs'
+import { execSync, spawn } from "node:child_process";
+import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { club, staticHost } from "./native.mjs";
+import { Phone } from "./phone.mjs";
 
 // Chromium's own throttling leaves workers out, so this stops the whole renderer for 6 ms of every 8.
 const THROTTLE = `
   const pause = (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
   const signal = (name) => process.argv.slice(1).forEach((id) => { try { process.kill(id, name) } catch {} })
-  for (;;) { signal('SIGSTOP'); pause(6); signal('SIGCONT'); pause(2) }`
+  for (;;) { signal('SIGSTOP'); pause(6); signal('SIGCONT'); pause(2) }`;
 
 async function timed(step) {
-  const start = performance.now()
-  await step()
-  return Math.round(performance.now() - start)
+  const start = performance.now();
+  await step();
+  return Math.round(performance.now() - start);
 }
 
 async function median(runs, measure) {
-  const times = []
-  while (times.length < runs) times.push(await sleep(1000).then(measure))
-  return Math.round(times.sort((a, b) => a - b)[runs >> 1])
+  const times = [];
+  while (times.length < runs) times.push(await sleep(1000).then(measure));
+  return Math.round(times.sort((a, b) => a - b)[runs >> 1]);
 }
 
 // From the start of the shell's or the frame's navigation to the frame's first content, by the browser's own clock.
-const painted = (phone, since) => phone.page.evaluate(`new Promise((resolve) => {
+const painted = (phone, since) =>
+  phone.page.evaluate(`new Promise((resolve) => {
   const observe = () => new frames[0].PerformanceObserver(() => {
     const [paint] = frames[0].performance.getEntriesByName('first-contentful-paint')
     if (paint) resolve(frames[0].performance.timeOrigin + paint.startTime - ${since}.performance.timeOrigin)
   }).observe({ type: 'paint', buffered: true })
   document.querySelector('main').hidden ? observe() : addEventListener('page', observe, { once: true })
-})`)
+})`);
 
-for (const [slowdown, posts] of [[1, 1000], [4, 1000], [4, 10_000]])
+for (const [slowdown, posts] of [
+  [1, 1000],
+  [4, 1000],
+  [4, 10_000],
+])
   test(`CPU slowed ${slowdown} times, ${posts} posts`, async (t) => {
-    const host = Object.assign(await staticHost(t), { bytesPerMs: 1250 })
-    const { mirror, ada, invite } = await club(t, host.url)
-    const items = Array.from({ length: posts }, (_, number) => ({ id: `${number}`, content_text: `Post ${number}.`, date_published: new Date(Date.now() - (number + 1) * 3_600_000) }))
-    await ada.pipe(JSON.stringify({ version: 'https://jsonfeed.org/version/1.1', title: 'Ada', items }), 'import', '-')
-    await ada.run('host', 'wait')
-    const link = await invite()
-    const phone = new Phone(t)
-    await phone.open(new URL('/blank', host.url).href)
-    const throttle = slowdown > 1 ? spawn(process.execPath, ['-e', THROTTLE, ...phone.renderers()]) : undefined
-    t.after(() => throttle?.kill())
-    const figures = {}
-    figures.invitationMs = await timed(() => phone.open(link).then(() => phone.page.locator('[name=name]').waitFor()))
-    figures.firstPostMs = figures.invitationMs + await timed(async () => {
-      await phone.page.fill('[name=name]', 'Bea')
-      await phone.page.click('[data-text=join]')
-      await phone.post('Hello')
-      await phone.go('/')
-      await phone.sees(/^Sent/)
-    })
-    figures.downloadBytes = host.sentBytes
-    await phone.go('/')
-    await phone.sees('Post 0.')
-    await sleep(20_000)
-    figures.pageResponseMs = await median(11, () => timed(() => phone.page.evaluate(async () => (await (await fetch('_/')).text()).length)))
-    figures.pagePaintMs = await median(11, () => phone.go('/').then(() => painted(phone, 'frames[0]')))
+    const host = Object.assign(await staticHost(t), { bytesPerMs: 1250 });
+    const { mirror, ada, invite } = await club(t, host.url);
+    const items = Array.from({ length: posts }, (_, number) => ({
+      id: `${number}`,
+      content_text: `Post ${number}.`,
+      date_published: new Date(Date.now() - (number + 1) * 3_600_000),
+    }));
+    await ada.pipe(JSON.stringify({ version: "https://jsonfeed.org/version/1.1", title: "Ada", items }), "import", "-");
+    await ada.run("host", "wait");
+    const link = await invite();
+    const phone = new Phone(t);
+    await phone.open(new URL("/blank", host.url).href);
+    const throttle = slowdown > 1 ? spawn(process.execPath, ["-e", THROTTLE, ...phone.renderers()]) : undefined;
+    t.after(() => throttle?.kill());
+    const figures = {};
+    figures.invitationMs = await timed(() => phone.open(link).then(() => phone.page.locator("[name=name]").waitFor()));
+    figures.firstPostMs =
+      figures.invitationMs +
+      (await timed(async () => {
+        await phone.page.fill("[name=name]", "Bea");
+        await phone.page.click("[data-text=join]");
+        await phone.post("Hello");
+        await phone.go("/");
+        await phone.sees(/^Sent/);
+      }));
+    figures.downloadBytes = host.sentBytes;
+    await phone.go("/");
+    await phone.sees("Post 0.");
+    await sleep(20_000);
+    figures.pageResponseMs = await median(11, () =>
+      timed(() => phone.page.evaluate(async () => (await (await fetch("_/")).text()).length)),
+    );
+    figures.pagePaintMs = await median(11, () => phone.go("/").then(() => painted(phone, "frames[0]")));
     if (slowdown === 1) {
-      const transferred = () => [...`${execSync(`ss -tin dport = :${mirror.url.port}`)}`.matchAll(/bytes_(?:sent|received):(\d+)/g)].reduce((sum, match) => sum + Number(match[1]), 0)
-      await sleep(30_000)
-      const before = transferred()
-      await sleep(300_000)
-      figures.idleBytesPerMinute = (transferred() - before) / 5
-      figures.megabytes = phone.megabytes()
+      const transferred = () =>
+        [...`${execSync(`ss -tin dport = :${mirror.url.port}`)}`.matchAll(/bytes_(?:sent|received):(\d+)/g)].reduce(
+          (sum, match) => sum + Number(match[1]),
+          0,
+        );
+      await sleep(30_000);
+      const before = transferred();
+      await sleep(300_000);
+      figures.idleBytesPerMinute = (transferred() - before) / 5;
+      figures.megabytes = phone.megabytes();
     }
-    figures.startMs = await median(5, () => phone.page.reload().then(() => painted(phone, 'self')))
-    t.diagnostic(JSON.stringify(figures))
-  })
+    figures.startMs = await median(5, () => phone.page.reload().then(() => painted(phone, "self")));
+    t.diagnostic(JSON.stringify(figures));
+  });

@@ -1,78 +1,89 @@
 // The limits that the manual states.
-import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
-import { randomBytes } from 'node:crypto'
-import { rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { test } from 'node:test'
-import { club, folder, staticHost, until } from './native.mjs'
-import { Phone, sample } from './phone.mjs'
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { club, folder, staticHost, until } from "./native.mjs";
+import { Phone, sample } from "./phone.mjs";
 
 function recording(megabytes) {
-  const path = join(folder(), 'a.wav')
-  execFileSync('ffmpeg', ['-v', 'error', '-f', 's16le', '-i', '-', '-c', 'copy', path], { input: randomBytes(megabytes * 1e6) })
-  return path
+  const path = join(folder(), "a.wav");
+  execFileSync("ffmpeg", ["-v", "error", "-f", "s16le", "-i", "-", "-c", "copy", path], { input: randomBytes(megabytes * 1e6) });
+  return path;
 }
 
-test('beyond 1 GB, the oldest media of others is evicted, and no text or own media', async (t) => {
-  const { mirror, ada, invite } = await club(t)
-  const bea = await new Phone(t).join(await invite(), 'Bea')
-  await bea.post('Mine', { file: sample('a.jpg', '640x480') })
-  const usage = () => bea.page.evaluate(async () => (await navigator.storage.estimate()).usage)
-  const player = (number) => bea.app.locator('.post', { hasText: `Episode ${number}.` }).locator('.player')
+test("beyond 1 GB, the oldest media of others is evicted, and no text or own media", async (t) => {
+  const { mirror, ada, invite } = await club(t);
+  const bea = await new Phone(t).join(await invite(), "Bea");
+  await bea.post("Mine", { file: sample("a.jpg", "640x480") });
+  const usage = () => bea.page.evaluate(async () => (await navigator.storage.estimate()).usage);
+  const player = (number) => bea.app.locator(".post", { hasText: `Episode ${number}.` }).locator(".player");
   for (let number = 1; number <= 24; number++) {
-    const path = recording(50)
-    await ada.run('post', `Episode ${number}.`, '--media', path, '--alt', 'Noise')
-    rmSync(path)
-    await player(number).waitFor()
+    const path = recording(50);
+    await ada.run("post", `Episode ${number}.`, "--media", path, "--alt", "Noise");
+    rmSync(path);
+    await player(number).waitFor();
     await until(`episode ${number}`, async () => {
-      await bea.go('/')
-      return !(await player(number).locator('p.small').count())
-    })
+      await bea.go("/");
+      return !(await player(number).locator("p.small").count());
+    });
   }
-  await Promise.all([mirror.stop(), ada.stop()])
-  t.diagnostic(`${await usage()} bytes, ${bea.megabytes()} MB of memory`)
-  assert.ok((await usage()) < 1.2e9)
-  await bea.page.reload()
-  for (const [number, missing] of [[1, 1], [5, 1], [7, 0], [24, 0]]) {
-    await bea.go(`/search?q="Episode ${number}"`)
-    await player(number).waitFor()
-    assert.equal(await player(number).locator('p.small').count(), missing, `episode ${number}`)
+  await Promise.all([mirror.stop(), ada.stop()]);
+  t.diagnostic(`${await usage()} bytes, ${bea.megabytes()} MB of memory`);
+  assert.ok((await usage()) < 1.2e9);
+  await bea.page.reload();
+  for (const [number, missing] of [
+    [1, 1],
+    [5, 1],
+    [7, 0],
+    [24, 0],
+  ]) {
+    await bea.go(`/search?q="Episode ${number}"`);
+    await player(number).waitFor();
+    assert.equal(await player(number).locator("p.small").count(), missing, `episode ${number}`);
   }
-  await bea.go('/search?q=Mine')
-  await bea.app.locator('.post img[alt=Noise]').evaluate((image) => image.decode())
-})
+  await bea.go("/search?q=Mine");
+  await bea.app.locator(".post img[alt=Noise]").evaluate((image) => image.decode());
+});
 
-test('a 300 MB upload is not held in memory', async (t) => {
-  const phone = await new Phone(t).create((await staticHost(t)).url)
-  const before = phone.megabytes()
-  let peak = before
-  const timer = setInterval(() => (peak = Math.max(peak, phone.megabytes())), 250)
-  await phone.post('Long', { file: recording(300) }).finally(() => clearInterval(timer))
-  t.diagnostic(`${before} MB, then ${peak} MB`)
-  assert.ok(peak - before < 150)
-})
+test("a 300 MB upload is not held in memory", async (t) => {
+  const phone = await new Phone(t).create((await staticHost(t)).url);
+  const before = phone.megabytes();
+  let peak = before;
+  const timer = setInterval(() => (peak = Math.max(peak, phone.megabytes())), 250);
+  await phone.post("Long", { file: recording(300) }).finally(() => clearInterval(timer));
+  t.diagnostic(`${before} MB, then ${peak} MB`);
+  assert.ok(peak - before < 150);
+});
 
-test('a file in a message can have 16 MiB, and survives a restore', async (t) => {
-  const { ada, invite } = await club(t)
-  const bea = await new Phone(t).join(await invite(), 'Bea')
-  await ada.sees('"state":"friends"', 'friend', 'list')
-  const path = join(folder(), 'a.bin')
+test("a file in a message can have 16 MiB, and survives a restore", async (t) => {
+  const { ada, invite } = await club(t);
+  const bea = await new Phone(t).join(await invite(), "Bea");
+  await ada.sees('"state":"friends"', "friend", "list");
+  const path = join(folder(), "a.bin");
   async function send(size) {
-    writeFileSync(path, Buffer.alloc(size, 1))
-    await bea.go(`/messages/${ada.account}`)
-    await bea.app.locator('#send [type=file]').setInputFiles(path)
-    await bea.app.locator('#send .submit').click()
+    writeFileSync(path, Buffer.alloc(size, 1));
+    await bea.go(`/messages/${ada.account}`);
+    await bea.app.locator("#send [type=file]").setInputFiles(path);
+    await bea.app.locator("#send .submit").click();
   }
-  await send(16 << 20)
-  await ada.sees('"state":"complete"', 'message', 'list', bea.account)
-  await send((16 << 20) + 1)
-  await bea.sees('at most 16 MiB')
-  await ada.run('message', 'send-file', bea.account, path)
-  await bea.sees('only on a computer')
-  const phrase = await bea.writePhrases()
-  await bea.sent()
-  await bea.wipeAndRestore(phrase)
-  await bea.go(`/messages/${ada.account}`)
-  assert.equal(await bea.app.locator('.bubble a[download]').first().evaluate(async ({ href }) => (await (await fetch(href)).blob()).size), 16 << 20)
-})
+  await send(16 << 20);
+  await ada.sees('"state":"complete"', "message", "list", bea.account);
+  await send((16 << 20) + 1);
+  await bea.sees("at most 16 MiB");
+  await ada.run("message", "send-file", bea.account, path);
+  await bea.sees("only on a computer");
+  const phrase = await bea.writePhrases();
+  await bea.sent();
+  await bea.wipeAndRestore(phrase);
+  await bea.go(`/messages/${ada.account}`);
+  assert.equal(
+    await bea.app
+      .locator(".bubble a[download]")
+      .first()
+      .evaluate(async ({ href }) => (await (await fetch(href)).blob()).size),
+    16 << 20,
+  );
+});

@@ -1,110 +1,133 @@
 // Native nodes and a static web host, all on loopback. Each ends with its test.
-import { execFile, execFileSync, spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { createServer } from 'node:https'
-import { tmpdir } from 'node:os'
-import { extname, join } from 'node:path'
-import { createInterface } from 'node:readline'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { promisify } from 'node:util'
+import { execFile, execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { createServer } from "node:https";
+import { tmpdir } from "node:os";
+import { extname, join } from "node:path";
+import { createInterface } from "node:readline";
+import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
 
-export const { OURSPACE_PROGRAM: PROGRAM, OURSPACE_WEBAPP: BUNDLE } = process.env
-export const PASSWORD = 'insecure test password'
-const TYPES = { '.html': 'text/html', '.js': 'text/javascript', '.css': 'text/css', '.svg': 'image/svg+xml' }
+export const { OURSPACE_PROGRAM: PROGRAM, OURSPACE_WEBAPP: BUNDLE } = process.env;
+export const PASSWORD = "insecure test password";
+const TYPES = { ".html": "text/html", ".js": "text/javascript", ".css": "text/css", ".svg": "image/svg+xml" };
 
-const scratch = mkdtempSync(join(tmpdir(), 'ourspace-webapp-'))
-process.on('exit', () => rmSync(scratch, { recursive: true, force: true }))
-export const folder = () => mkdtempSync(join(scratch, 'x'))
+const scratch = mkdtempSync(join(tmpdir(), "ourspace-webapp-"));
+process.on("exit", () => rmSync(scratch, { recursive: true, force: true }));
+export const folder = () => mkdtempSync(join(scratch, "x"));
 
-const openssl = (line) => execFileSync('openssl', `req -x509 -days 800 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 ${line}`.split(' '), { cwd: scratch, stdio: 'pipe' })
-openssl('-subj /CN=Authority -keyout authority.key -out authority.pem')
-openssl('-subj /CN=localhost -CA authority.pem -CAkey authority.key -keyout key.pem -out cert.pem -addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:localhost,DNS:app.localhost')
+const openssl = (line) =>
+  execFileSync("openssl", `req -x509 -days 800 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 ${line}`.split(" "), {
+    cwd: scratch,
+    stdio: "pipe",
+  });
+openssl("-subj /CN=Authority -keyout authority.key -out authority.pem");
+openssl(
+  "-subj /CN=localhost -CA authority.pem -CAkey authority.key -keyout key.pem -out cert.pem -addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:localhost,DNS:app.localhost",
+);
 
 export async function until(what, check) {
   for (const deadline = Date.now() + 90_000; Date.now() < deadline; await sleep(250)) {
-    const result = await check()
-    if (result) return result
+    const result = await check();
+    if (result) return result;
   }
-  throw new Error(`timed out waiting for ${what}`)
+  throw new Error(`timed out waiting for ${what}`);
 }
 
 export class Computer {
-  home = join(folder(), 'home')
-  flags = []
+  home = join(folder(), "home");
+  flags = [];
   options = {
     cwd: scratch,
-    env: { PATH: process.env.PATH, OURSPACE_HOME: this.home, OURSPACE_PASSWORD: PASSWORD, OURSPACE_LOCAL: '1', OURSPACE_KEYRING: 'off', SSL_CERT_FILE: 'authority.pem' },
+    env: {
+      PATH: process.env.PATH,
+      OURSPACE_HOME: this.home,
+      OURSPACE_PASSWORD: PASSWORD,
+      OURSPACE_LOCAL: "1",
+      OURSPACE_KEYRING: "off",
+      SSL_CERT_FILE: "authority.pem",
+    },
+  };
+
+  constructor(t) {
+    t.after(() => this.stop());
+  }
+  run(...words) {
+    return this.pipe("", ...words);
+  }
+  sees(text, ...words) {
+    return until(text, async () => JSON.stringify(await this.run(...words)).includes(text));
   }
 
-  constructor(t) { t.after(() => this.stop()) }
-  run(...words) { return this.pipe('', ...words) }
-  sees(text, ...words) { return until(text, async () => JSON.stringify(await this.run(...words)).includes(text)) }
-
   async pipe(input, ...words) {
-    const done = promisify(execFile)(PROGRAM, [...words, '--json'], { ...this.options, timeout: 120_000, maxBuffer: 1 << 28 })
-    done.child.stdin.end(input || undefined)
-    return JSON.parse((await done).stdout)
+    const done = promisify(execFile)(PROGRAM, [...words, "--json"], { ...this.options, timeout: 120_000, maxBuffer: 1 << 28 });
+    done.child.stdin.end(input || undefined);
+    return JSON.parse((await done).stdout);
   }
 
   // For the commands and nodes that start from now on.
   shiftClock(days) {
-    Object.assign(this.options.env, { LD_PRELOAD: '/usr/$LIB/faketime/libfaketimeMT.so.1', FAKETIME: `${days < 0 ? '' : '+'}${days}d`, FAKETIME_DONT_FAKE_MONOTONIC: '1' })
+    Object.assign(this.options.env, {
+      LD_PRELOAD: "/usr/$LIB/faketime/libfaketimeMT.so.1",
+      FAKETIME: `${days < 0 ? "" : "+"}${days}d`,
+      FAKETIME_DONT_FAKE_MONOTONIC: "1",
+    });
   }
 
   async start() {
-    const line = 'run --json --local --no-browser --no-tox --port 0 --feed-port 0'.split(' ')
-    this.process = spawn(PROGRAM, [...line, ...this.flags], { ...this.options, stdio: ['ignore', 'pipe', 'inherit'] })
-    this.exited = once(this.process, 'exit')
-    const [first] = await once(createInterface(this.process.stdout), 'line', { signal: AbortSignal.timeout(60_000) })
-    this.app = JSON.parse(first).app
+    const line = "run --json --local --no-browser --no-tox --port 0 --feed-port 0".split(" ");
+    this.process = spawn(PROGRAM, [...line, ...this.flags], { ...this.options, stdio: ["ignore", "pipe", "inherit"] });
+    this.exited = once(this.process, "exit");
+    const [first] = await once(createInterface(this.process.stdout), "line", { signal: AbortSignal.timeout(60_000) });
+    this.app = JSON.parse(first).app;
   }
 
   async stop() {
-    this.process?.kill()
-    await this.exited
+    this.process?.kill();
+    await this.exited;
   }
 
   async leave() {
-    await this.run('host', 'wait')
-    await this.stop()
+    await this.run("host", "wait");
+    await this.stop();
   }
 }
 
 // A mirror with its first user, Ada. Without a URL, it serves the app itself.
 export async function club(t, url) {
-  const mirror = new Computer(t)
-  const app = url ? ['--app-url', url] : ['--app-domain', 'app.localhost', '--app-dir', BUNDLE]
-  mirror.flags = [...app, ...'--domain localhost --tls-cert cert.pem --tls-key key.pem --https-port 0'.split(' ')]
-  await mirror.run('init', '--mirror-only')
-  await mirror.start()
-  mirror.url = new URL((await mirror.run('host')).mirror.https.origin)
-  mirror.flags.splice(-1, 1, mirror.url.port)
-  const ada = new Computer(t)
-  ada.account = (await ada.run('init', '--yes')).account
-  await ada.run('profile', '--name', 'Ada <b>')
-  await ada.start()
-  await ada.run('host', 'add', (await mirror.run('host', 'pair')).code)
-  return { mirror, ada, invite: async (...flags) => (await ada.run('invite', 'create', '--phone', ...flags)).link }
+  const mirror = new Computer(t);
+  const app = url ? ["--app-url", url] : ["--app-domain", "app.localhost", "--app-dir", BUNDLE];
+  mirror.flags = [...app, ..."--domain localhost --tls-cert cert.pem --tls-key key.pem --https-port 0".split(" ")];
+  await mirror.run("init", "--mirror-only");
+  await mirror.start();
+  mirror.url = new URL((await mirror.run("host")).mirror.https.origin);
+  mirror.flags.splice(-1, 1, mirror.url.port);
+  const ada = new Computer(t);
+  ada.account = (await ada.run("init", "--yes")).account;
+  await ada.run("profile", "--name", "Ada <b>");
+  await ada.start();
+  await ada.run("host", "add", (await mirror.run("host", "pair")).code);
+  return { mirror, ada, invite: async (...flags) => (await ada.run("invite", "create", "--phone", ...flags)).link };
 }
 
 // Serves `host.bundle` in a subfolder, and lists the other paths that are asked for.
 export async function staticHost(t) {
-  const host = { bundle: BUNDLE, strays: [], isDown: false, bytesPerMs: Infinity, sentBytes: 0 }
-  const [key, cert] = ['key.pem', 'cert.pem'].map((name) => readFileSync(join(scratch, name)))
+  const host = { bundle: BUNDLE, strays: [], isDown: false, bytesPerMs: Infinity, sentBytes: 0 };
+  const [key, cert] = ["key.pem", "cert.pem"].map((name) => readFileSync(join(scratch, name)));
   const server = createServer({ key, cert }, async (request, response) => {
-    if (host.isDown) return request.socket.destroy()
-    const path = join(host.bundle, request.url.split('?')[0].replace('/a/folder/', '') || 'index.html')
-    if (request.url.startsWith('/a/folder/') && existsSync(path)) {
-      const bytes = readFileSync(path)
-      host.sentBytes += bytes.length
-      await sleep(bytes.length / host.bytesPerMs)
-      return response.setHeader('Content-Type', TYPES[extname(path)] ?? 'text/plain').end(bytes)
+    if (host.isDown) return request.socket.destroy();
+    const path = join(host.bundle, request.url.split("?")[0].replace("/a/folder/", "") || "index.html");
+    if (request.url.startsWith("/a/folder/") && existsSync(path)) {
+      const bytes = readFileSync(path);
+      host.sentBytes += bytes.length;
+      await sleep(bytes.length / host.bytesPerMs);
+      return response.setHeader("Content-Type", TYPES[extname(path)] ?? "text/plain").end(bytes);
     }
-    host.strays.push(request.url)
-    response.writeHead(404).end('Not found')
-  })
-  await once(server.listen(0, '127.0.0.1'), 'listening')
-  t.after(() => server.close().closeAllConnections())
-  return Object.assign(host, { url: `https://localhost:${server.address().port}/a/folder/` })
+    host.strays.push(request.url);
+    response.writeHead(404).end("Not found");
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  t.after(() => server.close().closeAllConnections());
+  return Object.assign(host, { url: `https://localhost:${server.address().port}/a/folder/` });
 }

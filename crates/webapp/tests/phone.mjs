@@ -1,198 +1,234 @@
 // Chromium with a phone's screen, and a profile that outlives its process.
-import assert from 'node:assert/strict'
-import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
-import { join } from 'node:path'
-import { Disk } from '../static/disk.js'
-import { Computer, folder } from './native.mjs'
+import assert from "node:assert/strict";
+import { execFileSync, spawnSync } from "node:child_process";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { join } from "node:path";
+import { Disk } from "../static/disk.js";
+import { Computer, folder } from "./native.mjs";
 
-export const require = createRequire(join(process.env.OURSPACE_PEERS, 'node/x.js'))
+export const require = createRequire(join(process.env.OURSPACE_PEERS, "node/x.js"));
 
 // A photo or video. All but huge ones have noise, which does not compress.
 export function sample(name, size, frames = 1) {
-  const path = join(folder(), name)
-  execFileSync('ffmpeg', ['-v', 'error', '-f', 'lavfi', '-i', `testsrc2=s=${size},noise=alls=${parseInt(size) > 5000 ? 0 : 20}:allf=t`, '-frames:v', `${frames}`, '-q:v', '4', '-preset', 'ultrafast', path])
-  return path
+  const path = join(folder(), name);
+  execFileSync("ffmpeg", [
+    "-v",
+    "error",
+    "-f",
+    "lavfi",
+    "-i",
+    `testsrc2=s=${size},noise=alls=${parseInt(size) > 5000 ? 0 : 20}:allf=t`,
+    "-frames:v",
+    `${frames}`,
+    "-q:v",
+    "4",
+    "-preset",
+    "ultrafast",
+    path,
+  ]);
+  return path;
 }
 
 export class Phone {
-  profile = folder()
-  errors = []
+  profile = folder();
+  errors = [];
 
   constructor(t, options = {}) {
-    this.t = t
-    this.options = options
+    this.t = t;
+    this.options = options;
     t.after(async () => {
-      if (this.context && t.error) t.diagnostic(JSON.stringify([this.errors, await this.screen().catch(String)]))
-      await this.close()
-    })
+      if (this.context && t.error) t.diagnostic(JSON.stringify([this.errors, await this.screen().catch(String)]));
+      await this.close();
+    });
   }
 
-  get app() { return this.page.frameLocator('iframe') }
-  screen() { return Promise.all(this.page.frames().map((frame) => frame.innerText('body', { timeout: 1000 }))) }
-  sees(text) { return this.app.getByText(text).filter({ visible: true }).first().waitFor() }
-  press(name) { return this.app.getByRole('button', { name, exact: true }).first().click() }
+  get app() {
+    return this.page.frameLocator("iframe");
+  }
+  screen() {
+    return Promise.all(this.page.frames().map((frame) => frame.innerText("body", { timeout: 1000 })));
+  }
+  sees(text) {
+    return this.app.getByText(text).filter({ visible: true }).first().waitFor();
+  }
+  press(name) {
+    return this.app.getByRole("button", { name, exact: true }).first().click();
+  }
 
   async launch() {
-    this.context ??= await require('playwright-core').chromium.launchPersistentContext(this.profile, {
-      executablePath: '/usr/bin/chromium-headless-shell',
-      args: ['--disable-gpu', '--ignore-certificate-errors', '--use-fake-device-for-media-stream', '--use-fake-ui-for-media-stream', '--host-resolver-rules=MAP *localhost 127.0.0.1, MAP * ~NOTFOUND'],
+    this.context ??= await require("playwright-core").chromium.launchPersistentContext(this.profile, {
+      executablePath: "/usr/bin/chromium-headless-shell",
+      args: [
+        "--disable-gpu",
+        "--ignore-certificate-errors",
+        "--use-fake-device-for-media-stream",
+        "--use-fake-ui-for-media-stream",
+        "--host-resolver-rules=MAP *localhost 127.0.0.1, MAP * ~NOTFOUND",
+      ],
       viewport: { width: 390, height: 844 },
       isMobile: true,
       hasTouch: true,
       ...this.options,
-    })
-    this.context.setDefaultTimeout(90_000)
-    this.page = await this.context.newPage()
-    this.page.on('pageerror', (error) => this.errors.push(error.message))
-    this.page.on('console', (message) => /panicked|RuntimeError|WARN|ERROR/.test(message.text()) && this.errors.push(message.text()))
-    this.devtools = await this.context.newCDPSession(this.page)
+    });
+    this.context.setDefaultTimeout(90_000);
+    this.page = await this.context.newPage();
+    this.page.on("pageerror", (error) => this.errors.push(error.message));
+    this.page.on("console", (message) => /panicked|RuntimeError|WARN|ERROR/.test(message.text()) && this.errors.push(message.text()));
+    this.devtools = await this.context.newCDPSession(this.page);
   }
 
   async open(url = this.url) {
-    if (!this.context) await this.launch()
-    this.url = url.split('#')[0]
-    await this.page.goto(url)
+    if (!this.context) await this.launch();
+    this.url = url.split("#")[0];
+    await this.page.goto(url);
   }
 
   async close() {
-    await this.context?.close()
-    this.context = undefined
+    await this.context?.close();
+    this.context = undefined;
   }
 
   renderers() {
-    const pgrep = (...words) => `${execFileSync('pgrep', words)}`.trim().split('\n')
-    return pgrep('-g', ...pgrep('-of', this.profile), '-f', 'type=renderer')
+    const pgrep = (...words) => `${execFileSync("pgrep", words)}`.trim().split("\n");
+    return pgrep("-g", ...pgrep("-of", this.profile), "-f", "type=renderer");
   }
 
   // The anonymous memory of the process that runs the pages and both workers.
   megabytes() {
-    return Math.round(Math.max(...this.renderers().map((id) => readFileSync(`/proc/${id}/status`, 'utf8').match(/RssAnon:\s*(\d+)/)[1])) * 0.001024)
+    return Math.round(
+      Math.max(...this.renderers().map((id) => readFileSync(`/proc/${id}/status`, "utf8").match(/RssAnon:\s*(\d+)/)[1])) * 0.001024,
+    );
   }
 
   // SIGKILL for all of the browser's processes.
   async kill() {
-    const first = Number(spawnSync('pgrep', ['-of', this.profile]).stdout)
-    assert.ok(first > 1)
-    process.kill(-first, 'SIGKILL')
-    await this.close()
+    const first = Number(spawnSync("pgrep", ["-of", this.profile]).stdout);
+    assert.ok(first > 1);
+    process.kill(-first, "SIGKILL");
+    await this.close();
   }
 
   async go(path) {
-    await this.app.locator('main').waitFor()
-    await this.page.evaluate((url) => new Promise((resolve) => {
-      addEventListener('page', () => resolve(), { once: true })
-      document.querySelector('iframe').src = url
-    }), `_${path}`)
+    await this.app.locator("main").waitFor();
+    await this.page.evaluate(
+      (url) =>
+        new Promise((resolve) => {
+          addEventListener("page", () => resolve(), { once: true });
+          document.querySelector("iframe").src = url;
+        }),
+      `_${path}`,
+    );
   }
 
   // Shifts the clock of the shell, and of the node while it runs.
   async shiftClock(offset) {
-    const script = `globalThis.trueNow ??= Date.now; Date.now = () => trueNow() + ${offset}; 0`
-    await Promise.all([this.page, ...this.page.workers()].map((scope) => scope.evaluate(script)))
+    const script = `globalThis.trueNow ??= Date.now; Date.now = () => trueNow() + ${offset}; 0`;
+    await Promise.all([this.page, ...this.page.workers()].map((scope) => scope.evaluate(script)));
   }
 
   async isAccessible(frame = this.page.frames().at(-1)) {
-    await frame.evaluate(readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8'))
-    assert.deepEqual(await frame.evaluate('axe.run().then(({ violations }) => violations.map((one) => one.id))'), [])
+    await frame.evaluate(readFileSync(require.resolve("axe-core/axe.min.js"), "utf8"));
+    assert.deepEqual(await frame.evaluate("axe.run().then(({ violations }) => violations.map((one) => one.id))"), []);
   }
 
   async arrive() {
-    this.account = (await this.app.locator('.rail .me').getAttribute('href')).split('/').pop()
-    return this
+    this.account = (await this.app.locator(".rail .me").getAttribute("href")).split("/").pop();
+    return this;
   }
 
   async create(url) {
-    await this.open(url)
-    await this.app.locator('[name=name]').fill('Bea')
-    await this.app.locator('button.button').click()
-    return this.arrive()
+    await this.open(url);
+    await this.app.locator("[name=name]").fill("Bea");
+    await this.app.locator("button.button").click();
+    return this.arrive();
   }
 
   async answer(link, name) {
-    await this.open(link)
-    await this.page.fill('[name=name]', name)
-    await this.page.click('[data-text=join]')
+    await this.open(link);
+    await this.page.fill("[name=name]", name);
+    await this.page.click("[data-text=join]");
   }
 
   async join(link, name) {
-    await this.answer(link, name)
-    return this.arrive()
+    await this.answer(link, name);
+    return this.arrive();
   }
 
-  async post(text, { file, audience = 'public' } = {}) {
-    await this.go('/')
-    await this.app.locator('#text').fill(text)
-    await this.app.locator('[name=audience]').selectOption(audience)
+  async post(text, { file, audience = "public" } = {}) {
+    await this.go("/");
+    await this.app.locator("#text").fill(text);
+    await this.app.locator("[name=audience]").selectOption(audience);
     if (file) {
-      await this.app.locator('[data-choose]').setInputFiles(file)
-      await this.app.locator('[data-files] [name=alt]').fill('Noise')
+      await this.app.locator("[data-choose]").setInputFiles(file);
+      await this.app.locator("[data-files] [name=alt]").fill("Noise");
     }
-    await this.app.locator('#composer .send > .button').click()
-    await this.app.locator('.post', { hasText: text }).waitFor()
+    await this.app.locator("#composer .send > .button").click();
+    await this.app.locator(".post", { hasText: text }).waitFor();
   }
 
   async send(conversation, text) {
-    await this.go(`/messages/${conversation}`)
-    await this.app.locator('#message').fill(text)
-    await this.app.locator('#send .submit').click()
-    await this.app.locator('.bubble[id^=m-]', { hasText: text }).waitFor()
+    await this.go(`/messages/${conversation}`);
+    await this.app.locator("#message").fill(text);
+    await this.app.locator("#send .submit").click();
+    await this.app.locator(".bubble[id^=m-]", { hasText: text }).waitFor();
   }
 
   async sent() {
-    await this.go('/')
-    await this.sees('Sent. Your mirror has everything.')
+    await this.go("/");
+    await this.sees("Sent. Your mirror has everything.");
   }
 
   async leave() {
-    await this.sent()
-    await this.close()
-    assert.deepEqual(this.errors, [])
+    await this.sent();
+    await this.close();
+    assert.deepEqual(this.errors, []);
   }
 
   // Writes the phrases down, and returns the recovery phrase.
   async writePhrases() {
-    await this.go('/phrases')
-    await this.press('Show my recovery phrase')
-    await this.app.locator('[action$="/phrases/check"]').waitFor()
-    const [recovery, successor] = await Promise.all([0, 1].map((at) => this.app.locator('.words').nth(at).locator('li').allTextContents()))
-    this.mirrorName = (await this.app.locator('.mirror-name').allTextContents())[0]
-    await this.go('/phrases/check')
-    for (const input of await this.app.locator('.pair input').all()) {
-      const [phrase, number] = (await input.getAttribute('name')).split('-')
-      await input.fill({ recovery, successor }[phrase][number - 1])
+    await this.go("/phrases");
+    await this.press("Show my recovery phrase");
+    await this.app.locator('[action$="/phrases/check"]').waitFor();
+    const [recovery, successor] = await Promise.all([0, 1].map((at) => this.app.locator(".words").nth(at).locator("li").allTextContents()));
+    this.mirrorName = (await this.app.locator(".mirror-name").allTextContents())[0];
+    await this.go("/phrases/check");
+    for (const input of await this.app.locator(".pair input").all()) {
+      const [phrase, number] = (await input.getAttribute("name")).split("-");
+      await input.fill({ recovery, successor }[phrase][number - 1]);
     }
-    await this.app.locator('button.button').click()
-    await this.arrive()
-    return recovery.join(' ')
+    await this.app.locator("button.button").click();
+    await this.arrive();
+    return recovery.join(" ");
   }
 
   async wipeAndRestore(phrase) {
-    await this.page.goto('about:blank')
-    await this.devtools.send('Storage.clearDataForOrigin', { origin: new URL(this.url).origin, storageTypes: 'all' })
-    await this.open()
-    await this.go('/return/mirror')
-    await this.app.locator('[name=list]').fill(phrase)
-    await this.app.locator('[name=mirror]').fill(this.mirrorName)
-    await this.press('Continue')
-    await this.arrive()
+    await this.page.goto("about:blank");
+    await this.devtools.send("Storage.clearDataForOrigin", { origin: new URL(this.url).origin, storageTypes: "all" });
+    await this.open();
+    await this.go("/return/mirror");
+    await this.app.locator("[name=list]").fill(phrase);
+    await this.app.locator("[name=mirror]").fill(this.mirrorName);
+    await this.press("Continue");
+    await this.arrive();
   }
 
   // Closes the browser, and copies its data directory for the native program.
   async extract() {
-    await this.close()
-    const image = readFileSync(`${execFileSync('find', [join(this.profile, 'Default/File System'), '-type', 'f', '-size', '+500k'])}`.trim())
-    const disk = new Disk({ read: (buffer, { at }) => image.copy(buffer, 0, at), getSize: () => image.length, truncate() {}, flush() {} })
+    await this.close();
+    const image = readFileSync(
+      `${execFileSync("find", [join(this.profile, "Default/File System"), "-type", "f", "-size", "+500k"])}`.trim(),
+    );
+    const disk = new Disk({ read: (buffer, { at }) => image.copy(buffer, 0, at), getSize: () => image.length, truncate() {}, flush() {} });
     function copy(inode, path) {
-      const bytes = Buffer.alloc(inode.size)
-      disk.read(inode, bytes, 0)
-      if (inode.entries) mkdirSync(path, { mode: 0o700 })
-      else writeFileSync(path, bytes, { mode: 0o600 })
-      for (const [name, child] of inode.entries ?? []) copy(child, join(path, name))
+      const bytes = Buffer.alloc(inode.size);
+      disk.read(inode, bytes, 0);
+      if (inode.entries) mkdirSync(path, { mode: 0o700 });
+      else writeFileSync(path, bytes, { mode: 0o600 });
+      for (const [name, child] of inode.entries ?? []) copy(child, join(path, name));
     }
-    const computer = new Computer(this.t)
-    copy(disk.root.entries.get('ourspace'), computer.home)
-    return { computer, image }
+    const computer = new Computer(this.t);
+    copy(disk.root.entries.get("ourspace"), computer.home);
+    return { computer, image };
   }
 }

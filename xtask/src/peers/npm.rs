@@ -80,7 +80,7 @@ pub(super) fn lighthouse() -> Result<Part> {
 pub(super) fn linters() -> Result<Part> {
     Part::new(
         "js-linters",
-        "ESLint and TypeScript",
+        "ESLint, Prettier and TypeScript",
         "10 MB download",
         &LINTERS,
         |folder| modules_of(&folder.join("node"), &LINTERS),

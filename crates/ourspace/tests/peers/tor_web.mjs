@@ -42,7 +42,7 @@ const onion = net.createServer((socket) => {
   socket.on("error", () => {});
   socket.once("readable", () => {
     let line = "";
-    for (let byte; !line.endsWith("\n") && (byte = socket.read(1)); ) line += byte;
+    for (let byte; !line.endsWith("\n") && (byte = socket.read(1));) line += byte;
     socket.circuit = line.trim();
     plain.emit("connection", socket);
   });
@@ -53,7 +53,10 @@ secure.on("upgrade", (request, socket) => {
   const relay = net.connect(8001, "127.0.0.1").on("error", () => socket.destroy());
   const headers = Object.entries(request.headers).map(([name, value]) => `${name}: ${value}\r\n`);
   relay.write(`GET / HTTP/1.1\r\n${headers.join("")}\r\n`);
-  socket.on("error", () => relay.destroy()).pipe(relay).pipe(socket);
+  socket
+    .on("error", () => relay.destroy())
+    .pipe(relay)
+    .pipe(socket);
 });
 await once(onion.listen(8080, "127.0.0.1"), "listening");
 await once(secure.listen(443, "0.0.0.0"), "listening");

@@ -23,14 +23,18 @@ function hash(id) {
   const first = wrap(rotate(rotate(block.getBigUint64(0, true) * C1, 31n) * C2, 27n) * 5n + 0x52dce729n);
   const second = wrap((rotate(rotate(block.getBigUint64(8, true) * C2, 33n) * C1, 31n) + first) * 5n + 0x38495ab5n);
   const sum = wrap((first ^ 16n) + (second ^ 16n));
-  return wrap(finalize(sum) + finalize(wrap(sum + (second ^ 16n)))).toString(16).toUpperCase().padStart(16, "0");
+  return wrap(finalize(sum) + finalize(wrap(sum + (second ^ 16n))))
+    .toString(16)
+    .toUpperCase()
+    .padStart(16, "0");
 }
 
 /**
  * @param {Site} site
  * @param {Uint8Array} [directory]
  */
-const entries = async (site, directory) => new Map(/** @type {[string, Uint8Array][]} */ (directory ? links(await site.block(directory)) : []));
+const entries = async (site, directory) =>
+  new Map(/** @type {[string, Uint8Array][]} */ (directory ? links(await site.block(directory)) : []));
 
 /**
  * The CID of a post's page, if the tree has it.
