@@ -184,6 +184,8 @@ impl<T: Transport + Unpin> Transport for DialFilter<T> {
     type ListenerUpgrade = T::ListenerUpgrade;
     type Dial = T::Dial;
 
+    forward!(inner: remove_listener);
+
     fn listen_on(
         &mut self,
         id: ListenerId,
@@ -198,10 +200,6 @@ impl<T: Transport + Unpin> Transport for DialFilter<T> {
             which.store(true, Ordering::Relaxed);
         }
         self.inner.listen_on(id, address)
-    }
-
-    fn remove_listener(&mut self, id: ListenerId) -> bool {
-        self.inner.remove_listener(id)
     }
 
     fn dial(

@@ -26,6 +26,14 @@ impl NetworkBehaviour for Identify {
     type ConnectionHandler = THandler<identify::Behaviour>;
     type ToSwarm = identify::Event;
 
+    forward!(
+        inner: handle_pending_outbound_connection,
+        handle_established_inbound_connection,
+        handle_established_outbound_connection,
+        on_connection_handler_event,
+        poll
+    );
+
     fn on_swarm_event(&mut self, event: FromSwarm<'_>) {
         let own = match &event {
             FromSwarm::NewListenAddr(new) => Some(new.addr),
@@ -35,56 +43,5 @@ impl NetworkBehaviour for Identify {
         if !self.onion_only || own.is_none_or(|address| onion(address).is_some()) {
             self.inner.on_swarm_event(event);
         }
-    }
-
-    fn handle_pending_outbound_connection(
-        &mut self,
-        connection: ConnectionId,
-        peer: Option<PeerId>,
-        addresses: &[Multiaddr],
-        role: Endpoint,
-    ) -> Result<Vec<Multiaddr>, ConnectionDenied> {
-        self.inner
-            .handle_pending_outbound_connection(connection, peer, addresses, role)
-    }
-
-    fn handle_established_inbound_connection(
-        &mut self,
-        connection: ConnectionId,
-        peer: PeerId,
-        local: &Multiaddr,
-        remote: &Multiaddr,
-    ) -> Result<THandler<Self>, ConnectionDenied> {
-        self.inner
-            .handle_established_inbound_connection(connection, peer, local, remote)
-    }
-
-    fn handle_established_outbound_connection(
-        &mut self,
-        connection: ConnectionId,
-        peer: PeerId,
-        address: &Multiaddr,
-        role: Endpoint,
-        port: PortUse,
-    ) -> Result<THandler<Self>, ConnectionDenied> {
-        self.inner
-            .handle_established_outbound_connection(connection, peer, address, role, port)
-    }
-
-    fn on_connection_handler_event(
-        &mut self,
-        peer: PeerId,
-        connection: ConnectionId,
-        event: THandlerOutEvent<Self>,
-    ) {
-        self.inner
-            .on_connection_handler_event(peer, connection, event);
-    }
-
-    fn poll(
-        &mut self,
-        cx: &mut Context<'_>,
-    ) -> Poll<ToSwarm<identify::Event, THandlerInEvent<Self>>> {
-        self.inner.poll(cx)
     }
 }

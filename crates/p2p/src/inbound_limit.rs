@@ -147,25 +147,7 @@ where
     type ListenerUpgrade = T::ListenerUpgrade;
     type Dial = T::Dial;
 
-    fn listen_on(
-        &mut self,
-        id: ListenerId,
-        address: Multiaddr,
-    ) -> Result<(), TransportError<Self::Error>> {
-        self.inner.listen_on(id, address)
-    }
-
-    fn remove_listener(&mut self, id: ListenerId) -> bool {
-        self.inner.remove_listener(id)
-    }
-
-    fn dial(
-        &mut self,
-        address: Multiaddr,
-        options: DialOpts,
-    ) -> Result<Self::Dial, TransportError<Self::Error>> {
-        self.inner.dial(address, options)
-    }
+    forward!(inner: listen_on, remove_listener, dial);
 
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Event<T>> {
         let this = self.get_mut();

@@ -49,17 +49,7 @@ where
     type ListenerUpgrade = BoxFuture<'static, Result<Self::Output, T::Error>>;
     type Dial = BoxFuture<'static, Result<Self::Output, T::Error>>;
 
-    fn listen_on(
-        &mut self,
-        id: ListenerId,
-        address: Multiaddr,
-    ) -> Result<(), TransportError<T::Error>> {
-        self.inner.listen_on(id, address)
-    }
-
-    fn remove_listener(&mut self, id: ListenerId) -> bool {
-        self.inner.remove_listener(id)
-    }
+    forward!(inner: listen_on, remove_listener);
 
     fn dial(
         &mut self,

@@ -15,6 +15,9 @@
 //! | NAT traversal | `autonat`, `relay_client`, `relay_server`, `circuits` |
 //! | rate limiting | `inbound_limit`, `ip_rate_limit`, `request_rate_limit`, `token_bucket` |
 
+#[macro_use]
+mod forward;
+
 mod address;
 mod address_book;
 mod autonat;

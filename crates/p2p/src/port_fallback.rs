@@ -30,17 +30,7 @@ where
     type ListenerUpgrade = T::ListenerUpgrade;
     type Dial = BoxFuture<'static, io::Result<T::Output>>;
 
-    fn listen_on(
-        &mut self,
-        id: ListenerId,
-        address: Multiaddr,
-    ) -> Result<(), TransportError<io::Error>> {
-        self.0.listen_on(id, address)
-    }
-
-    fn remove_listener(&mut self, id: ListenerId) -> bool {
-        self.0.remove_listener(id)
-    }
+    forward!(0: listen_on, remove_listener);
 
     fn dial(
         &mut self,

@@ -33,43 +33,13 @@ impl NetworkBehaviour for RelayClient {
     type ConnectionHandler = <relay::client::Behaviour as NetworkBehaviour>::ConnectionHandler;
     type ToSwarm = relay::client::Event;
 
-    fn handle_pending_outbound_connection(
-        &mut self,
-        connection: ConnectionId,
-        peer: Option<PeerId>,
-        addresses: &[Multiaddr],
-        role: Endpoint,
-    ) -> Result<Vec<Multiaddr>, ConnectionDenied> {
-        self.0
-            .handle_pending_outbound_connection(connection, peer, addresses, role)
-    }
-
-    fn handle_established_inbound_connection(
-        &mut self,
-        connection: ConnectionId,
-        peer: PeerId,
-        local: &Multiaddr,
-        remote: &Multiaddr,
-    ) -> Result<THandler<Self>, ConnectionDenied> {
-        self.0
-            .handle_established_inbound_connection(connection, peer, local, remote)
-    }
-
-    fn handle_established_outbound_connection(
-        &mut self,
-        connection: ConnectionId,
-        peer: PeerId,
-        address: &Multiaddr,
-        role: Endpoint,
-        port: PortUse,
-    ) -> Result<THandler<Self>, ConnectionDenied> {
-        self.0
-            .handle_established_outbound_connection(connection, peer, address, role, port)
-    }
-
-    fn on_swarm_event(&mut self, event: FromSwarm<'_>) {
-        self.0.on_swarm_event(event);
-    }
+    forward!(
+        0: handle_pending_outbound_connection,
+        handle_established_inbound_connection,
+        handle_established_outbound_connection,
+        on_swarm_event,
+        poll
+    );
 
     fn on_connection_handler_event(
         &mut self,
@@ -82,12 +52,5 @@ impl NetworkBehaviour for RelayClient {
         if catch_unwind(AssertUnwindSafe(take)).is_err() {
             tracing::debug!(%peer, "a relay responded too late");
         }
-    }
-
-    fn poll(
-        &mut self,
-        cx: &mut Context<'_>,
-    ) -> Poll<ToSwarm<Self::ToSwarm, THandlerInEvent<Self>>> {
-        self.0.poll(cx)
     }
 }

@@ -72,15 +72,7 @@ impl<S: Budgeted> NetworkBehaviour for Guarded<S> {
     type ConnectionHandler = Paced<<kad::Behaviour<S> as NetworkBehaviour>::ConnectionHandler>;
     type ToSwarm = kad::Event;
 
-    fn handle_pending_inbound_connection(
-        &mut self,
-        connection: ConnectionId,
-        local: &Multiaddr,
-        remote: &Multiaddr,
-    ) -> Result<(), ConnectionDenied> {
-        self.inner
-            .handle_pending_inbound_connection(connection, local, remote)
-    }
+    forward!(inner: handle_pending_inbound_connection, handle_pending_outbound_connection);
 
     fn handle_established_inbound_connection(
         &mut self,
@@ -94,17 +86,6 @@ impl<S: Budgeted> NetworkBehaviour for Guarded<S> {
             .inner
             .handle_established_inbound_connection(connection, peer, local, remote)?;
         Ok(Paced::new(inner, self.meters.pace(remote)))
-    }
-
-    fn handle_pending_outbound_connection(
-        &mut self,
-        connection: ConnectionId,
-        peer: Option<PeerId>,
-        addresses: &[Multiaddr],
-        role: Endpoint,
-    ) -> Result<Vec<Multiaddr>, ConnectionDenied> {
-        self.inner
-            .handle_pending_outbound_connection(connection, peer, addresses, role)
     }
 
     fn handle_established_outbound_connection(
