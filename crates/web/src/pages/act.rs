@@ -1,11 +1,7 @@
 //! Handlers for the action buttons on posts and profiles.
 
 use askama::Template;
-use axum::{
-    Form,
-    extract::Path,
-    response::{IntoResponse as _, Response},
-};
+use axum::{Form, extract::Path, response::IntoResponse as _};
 use ourspace_node::{
     api::{FollowOptions, FollowTarget, Muted, Node, Reaction},
     sync::mirror::Purge,
@@ -18,6 +14,7 @@ use ourspace_protocol::{
 use serde::Deserialize;
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     request::{GIGABYTE, PageRequest, Shell, go, html, item},
 };
@@ -69,64 +66,62 @@ struct ConfirmPage {
     back: String,
 }
 
-pub(super) async fn act(
-    request: PageRequest,
+pub(super) fn act(
+    request: &PageRequest,
     Path(what): Path<String>,
     Form(sent): Form<Sent>,
-) -> Response {
-    request
-        .answer(move |request| match what.as_str() {
-            "follow" | "unfollow" => {
-                let account = sent.account.parse().map_err(|_| PageError::absent())?;
-                let target = FollowTarget::Account(account);
-                match what.as_str() {
-                    "follow" => {
-                        let options = FollowOptions {
-                            quiet: sent.public.map(|_| false),
-                            ..FollowOptions::default()
-                        };
-                        request.node().follow(&target, &options)?;
-                    }
-                    _ => drop(request.node().unfollow(&target)?),
+) -> PageResult {
+    match what.as_str() {
+        "follow" | "unfollow" => {
+            let account = sent.account.parse().map_err(|_| PageError::absent())?;
+            let target = FollowTarget::Account(account);
+            match what.as_str() {
+                "follow" => {
+                    let options = FollowOptions {
+                        quiet: sent.public.map(|_| false),
+                        ..FollowOptions::default()
+                    };
+                    request.node().follow(&target, &options)?;
                 }
-                Ok(go(&sent.back))
+                _ => drop(request.node().unfollow(&target)?),
             }
-            "mute" | "unmute" | "block" | "unblock" | "subscribe" | "unsubscribe"
-            | "show-anyway" | "show-by-advice" | "hide-reposts" | "show-reposts" => {
-                let account = sent.account.parse().map_err(|_| PageError::absent())?;
-                on_account(request.node(), &what, sent.days, account)?;
-                Ok(go(&sent.back))
+            Ok(go(&sent.back))
+        }
+        "mute" | "unmute" | "block" | "unblock" | "subscribe" | "unsubscribe" | "show-anyway"
+        | "show-by-advice" | "hide-reposts" | "show-reposts" => {
+            let account = sent.account.parse().map_err(|_| PageError::absent())?;
+            on_account(request.node(), &what, sent.days, account)?;
+            Ok(go(&sent.back))
+        }
+        "delete" if !request.swaps && sent.sure.is_none() => {
+            let (account, id) = item(&sent.item)?;
+            let snapshot = request.snapshot()?;
+            let view = request.view(&snapshot)?;
+            let post = snapshot.item(account, id)?.ok_or_else(PageError::absent)?;
+            html(&ConfirmPage {
+                shell: request.shell(&view, "", request.words.t("delete"))?,
+                said: view.line(account, &post).excerpt,
+                item: sent.item,
+                back: sent.back,
+            })
+        }
+        _ => {
+            let (account, id) = item(&sent.item)?;
+            let stays = on_post(request, &what, &sent, account, id)?;
+            match (request.swaps, stays) {
+                (true, true) => again(request, account, id, sent.by),
+                (true, false) if what == "hide" => html(&Gone {
+                    words: request.words,
+                    account,
+                    id,
+                }),
+                // The page takes it out.
+                (true, false) => Ok("".into_response()),
+                (false, true) => Ok(request.back(&sent.back)),
+                (false, false) => Ok(go(&sent.back)),
             }
-            "delete" if !request.swaps && sent.sure.is_none() => {
-                let (account, id) = item(&sent.item)?;
-                let snapshot = request.snapshot()?;
-                let view = request.view(&snapshot)?;
-                let post = snapshot.item(account, id)?.ok_or_else(PageError::absent)?;
-                html(&ConfirmPage {
-                    shell: request.shell(&view, "", request.words.t("delete"))?,
-                    said: view.line(account, &post).excerpt,
-                    item: sent.item,
-                    back: sent.back,
-                })
-            }
-            _ => {
-                let (account, id) = item(&sent.item)?;
-                let stays = on_post(request, &what, &sent, account, id)?;
-                match (request.swaps, stays) {
-                    (true, true) => again(request, account, id, sent.by),
-                    (true, false) if what == "hide" => html(&Gone {
-                        words: request.words,
-                        account,
-                        id,
-                    }),
-                    // The page takes it out.
-                    (true, false) => Ok("".into_response()),
-                    (false, true) => Ok(request.back(&sent.back)),
-                    (false, false) => Ok(go(&sent.back)),
-                }
-            }
-        })
-        .await
+        }
+    }
 }
 
 #[derive(Template)]
@@ -136,17 +131,13 @@ struct ConfirmBlock {
     person: Person,
 }
 
-pub(super) async fn confirm_block(request: PageRequest, Path(account): Path<Account>) -> Response {
-    request
-        .answer(move |request| {
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            html(&ConfirmBlock {
-                shell: request.shell(&view, "", request.words.t("block"))?,
-                person: view.person(account)?,
-            })
-        })
-        .await
+pub(super) fn confirm_block(request: &PageRequest, Path(account): Path<Account>) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    html(&ConfirmBlock {
+        shell: request.shell(&view, "", request.words.t("block"))?,
+        person: view.person(account)?,
+    })
 }
 
 /// Mutes or blocks an account, subscribes to its block list, exempts it, or undoes one of these.
@@ -215,12 +206,7 @@ pub(super) fn until(now: Millis, days: Option<u64>) -> Option<Millis> {
 }
 
 /// Renders the post's current state.
-fn again(
-    request: &PageRequest,
-    account: Account,
-    id: ItemId,
-    by: Option<Account>,
-) -> Result<Response, PageError> {
+fn again(request: &PageRequest, account: Account, id: ItemId, by: Option<Account>) -> PageResult {
     let snapshot = request.snapshot()?;
     let item = snapshot.item(account, id)?.ok_or_else(PageError::absent)?;
     let view = request.view(&snapshot)?;
@@ -239,17 +225,13 @@ pub(super) struct Row {
 }
 
 /// Adds an account to the user's public block list, which hides it locally and for subscribers.
-pub(super) async fn advise(request: PageRequest, Form(row): Form<Row>) -> Response {
+pub(super) fn advise(request: &PageRequest, Form(row): Form<Row>) -> PageResult {
+    let whom = request.view(&request.snapshot()?)?.person(row.account)?;
+    let title = request.words.x("advised-title", &whom.name);
     request
-        .answer(move |request| {
-            let whom = request.view(&request.snapshot()?)?.person(row.account)?;
-            let title = request.words.x("advised-title", &whom.name);
-            request
-                .node()
-                .add_to_block_list(row.account, title, row.reason)?;
-            Ok(go(&format!("/at/{}", row.account)))
-        })
-        .await
+        .node()
+        .add_to_block_list(row.account, title, row.reason)?;
+    Ok(go(&format!("/at/{}", row.account)))
 }
 
 /// The follow options form.
@@ -264,26 +246,22 @@ pub(super) struct Manner {
     quota: u64,
 }
 
-pub(super) async fn how(request: PageRequest, Form(wanted): Form<Manner>) -> Response {
-    request
-        .answer(move |request| {
-            // The form shows whole gigabytes: a finer limit stays unless the number was changed.
-            let follow = request.snapshot()?.follow(wanted.account)?;
-            let before = follow.and_then(|follow| follow.quota).unwrap_or_default();
-            let changed = before.div_ceil(GIGABYTE) != wanted.quota;
-            let quota = Some(wanted.quota.saturating_mul(GIGABYTE)).filter(|quota| *quota > 0);
-            let options = FollowOptions {
-                quiet: Some(wanted.quiet.is_some()),
-                text_only: Some(wanted.text_only.is_some()),
-                pinned: Some(wanted.pinned.is_some()),
-                quota: changed.then_some(quota),
-                ..FollowOptions::default()
-            };
-            let account = request
-                .node()
-                .follow(&FollowTarget::Account(wanted.account), &options)?
-                .account;
-            Ok(go(&format!("/at/{account}")))
-        })
-        .await
+pub(super) fn how(request: &PageRequest, Form(wanted): Form<Manner>) -> PageResult {
+    // The form shows whole gigabytes: a finer limit stays unless the number was changed.
+    let follow = request.snapshot()?.follow(wanted.account)?;
+    let before = follow.and_then(|follow| follow.quota).unwrap_or_default();
+    let changed = before.div_ceil(GIGABYTE) != wanted.quota;
+    let quota = Some(wanted.quota.saturating_mul(GIGABYTE)).filter(|quota| *quota > 0);
+    let options = FollowOptions {
+        quiet: Some(wanted.quiet.is_some()),
+        text_only: Some(wanted.text_only.is_some()),
+        pinned: Some(wanted.pinned.is_some()),
+        quota: changed.then_some(quota),
+        ..FollowOptions::default()
+    };
+    let account = request
+        .node()
+        .follow(&FollowTarget::Account(wanted.account), &options)?
+        .account;
+    Ok(go(&format!("/at/{account}")))
 }

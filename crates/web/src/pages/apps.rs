@@ -5,7 +5,6 @@ use std::sync::Arc;
 use askama::Template;
 use axum::{
     Form, Router,
-    response::Response,
     routing::{get, post},
 };
 use ourspace_node::{
@@ -16,6 +15,7 @@ use ourspace_protocol::time::Millis;
 use serde::Deserialize;
 
 use super::{
+    blocking::{Blocking, PageResult},
     error::PageError,
     request::{PageRequest, Shell, go, html},
 };
@@ -25,8 +25,8 @@ const PATH: &str = "/settings/apps";
 
 pub(super) fn router() -> Router<Arc<AppState>> {
     Router::new()
-        .route(PATH, get(page).post(switch))
-        .route("/tokens", post(token))
+        .route(PATH, get(Blocking(page)).post(Blocking(switch)))
+        .route("/tokens", post(Blocking(token)))
 }
 
 impl From<AppError> for PageError {
@@ -53,35 +53,27 @@ struct Switch {
     external_url: Option<String>,
 }
 
-async fn page(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            let snapshot = request.snapshot()?;
-            html(&Page {
-                shell: request.shell(
-                    &request.view(&snapshot)?,
-                    "settings",
-                    request.words.t("apps"),
-                )?,
-                server: request.node().mastodon_api()?,
-                tokens: request.node().tokens()?,
-            })
-        })
-        .await
+fn page(request: &PageRequest) -> PageResult {
+    let snapshot = request.snapshot()?;
+    html(&Page {
+        shell: request.shell(
+            &request.view(&snapshot)?,
+            "settings",
+            request.words.t("apps"),
+        )?,
+        server: request.node().mastodon_api()?,
+        tokens: request.node().tokens()?,
+    })
 }
 
-async fn switch(request: PageRequest, Form(form): Form<Switch>) -> Response {
+fn switch(request: &PageRequest, Form(form): Form<Switch>) -> PageResult {
     request
-        .answer(move |request| {
-            request
-                .node()
-                .set_mastodon_api(form.enabled, form.external_url.as_deref())?;
-            if form.enabled.is_some() {
-                request.node().settled_mastodon_api()?;
-            }
-            Ok(go(PATH))
-        })
-        .await
+        .node()
+        .set_mastodon_api(form.enabled, form.external_url.as_deref())?;
+    if form.enabled.is_some() {
+        request.node().settled_mastodon_api()?;
+    }
+    Ok(go(PATH))
 }
 
 /// Creates, revokes or enables an API token.
@@ -110,43 +102,39 @@ struct TokenPage {
     token: String,
 }
 
-async fn token(request: PageRequest, Form(sent): Form<TokenForm>) -> Response {
-    request
-        .answer(move |request| {
-            if let Some(made) = sent.enable {
-                request.node().enable_token(made)?;
-                return Ok(request.back(PATH));
-            }
-            if let Some(made) = sent.revoke {
-                request.node().revoke_token(made)?;
-                return Ok(request.back(PATH));
-            }
-            let scope = match sent.writes {
-                Some(_) => Scope::Write,
-                None => Scope::Read,
-            };
-            let token = request
-                .node()
-                .create_token(
-                    sent.name.trim(),
-                    (
-                        scope,
-                        Scopes {
-                            friends: sent.friends.is_some(),
-                            messages: sent.messages.is_some(),
-                            address_book: sent.address_book.is_some(),
-                            admin: sent.admin.is_some(),
-                        },
-                    ),
-                )?
-                .token
-                .unwrap_or_default();
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            html(&TokenPage {
-                shell: request.shell(&view, "settings", request.words.t("token-made"))?,
-                token,
-            })
-        })
-        .await
+fn token(request: &PageRequest, Form(sent): Form<TokenForm>) -> PageResult {
+    if let Some(made) = sent.enable {
+        request.node().enable_token(made)?;
+        return Ok(request.back(PATH));
+    }
+    if let Some(made) = sent.revoke {
+        request.node().revoke_token(made)?;
+        return Ok(request.back(PATH));
+    }
+    let scope = match sent.writes {
+        Some(_) => Scope::Write,
+        None => Scope::Read,
+    };
+    let token = request
+        .node()
+        .create_token(
+            sent.name.trim(),
+            (
+                scope,
+                Scopes {
+                    friends: sent.friends.is_some(),
+                    messages: sent.messages.is_some(),
+                    address_book: sent.address_book.is_some(),
+                    admin: sent.admin.is_some(),
+                },
+            ),
+        )?
+        .token
+        .unwrap_or_default();
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    html(&TokenPage {
+        shell: request.shell(&view, "settings", request.words.t("token-made"))?,
+        token,
+    })
 }

@@ -15,6 +15,7 @@ use ourspace_protocol::feed::model::ItemId;
 use serde_json::json;
 
 use super::{
+    blocking::{Blocking, PageResult},
     error::PageError,
     request::{PageRequest, Shell, go, html},
     upload::Form,
@@ -25,13 +26,15 @@ pub(super) fn router() -> Router<Arc<AppState>> {
     Router::new()
         .route(
             "/articles",
-            get(list).post(submit).layer(DefaultBodyLimit::disable()),
+            get(Blocking(list))
+                .post(submit)
+                .layer(DefaultBodyLimit::disable()),
         )
-        .route("/articles/new", get(new))
-        .route("/articles/{id}", get(edit).post(change_post))
-        .route("/articles/{id}/delete", post(delete))
-        .route("/articles/{id}/preview", get(preview))
-        .route("/articles/{id}/{image}", get(image))
+        .route("/articles/new", get(Blocking(new)))
+        .route("/articles/{id}", get(Blocking(edit)).post(change_post))
+        .route("/articles/{id}/delete", post(Blocking(delete)))
+        .route("/articles/{id}/preview", get(Blocking(preview)))
+        .route("/articles/{id}/{image}", get(Blocking(image)))
 }
 
 #[derive(Template)]
@@ -75,16 +78,12 @@ fn shell(request: &PageRequest, title: &str) -> Result<Shell, PageError> {
     )
 }
 
-async fn list(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            html(&List {
-                shell: shell(request, "articles")?,
-                drafts: request.snapshot()?.drafts()?,
-                now: request.node().now(),
-            })
-        })
-        .await
+fn list(request: &PageRequest) -> PageResult {
+    html(&List {
+        shell: shell(request, "articles")?,
+        drafts: request.snapshot()?.drafts()?,
+        now: request.node().now(),
+    })
 }
 
 /// The URL of a draft's cover; empty if it has none.
@@ -97,11 +96,7 @@ fn cover_url(request: &PageRequest, draft: &ArticleDraft) -> String {
     }
 }
 
-fn editor(
-    request: &PageRequest,
-    draft: Option<ArticleDraft>,
-    error: Option<String>,
-) -> Result<Response, PageError> {
+fn editor(request: &PageRequest, draft: Option<ArticleDraft>, error: Option<String>) -> PageResult {
     let (content, cover) = draft
         .as_ref()
         .map(|draft| (draft.content.clone(), cover_url(request, draft)))
@@ -115,20 +110,16 @@ fn editor(
     })
 }
 
-async fn new(request: PageRequest) -> Response {
-    request.answer(|request| editor(request, None, None)).await
+fn new(request: &PageRequest) -> PageResult {
+    editor(request, None, None)
 }
 
-async fn edit(request: PageRequest, Path(id): Path<ItemId>) -> Response {
-    request
-        .answer(move |request| {
-            let draft = request.snapshot()?.draft(id)?;
-            match draft.post {
-                Some(_) => Ok(go("/articles")),
-                None => editor(request, Some(draft), None),
-            }
-        })
-        .await
+fn edit(request: &PageRequest, Path(id): Path<ItemId>) -> PageResult {
+    let draft = request.snapshot()?.draft(id)?;
+    match draft.post {
+        Some(_) => Ok(go("/articles")),
+        None => editor(request, Some(draft), None),
+    }
 }
 
 /// Saves the text and the time of a scheduled post, or publishes it now.
@@ -160,46 +151,36 @@ async fn change_post(request: PageRequest, Path(id): Path<ItemId>, body: Multipa
         .await
 }
 
-async fn delete(request: PageRequest, Path(id): Path<ItemId>) -> Response {
-    request
-        .answer(move |request| Ok(request.node().delete_draft(id).map(|()| go("/articles"))?))
-        .await
+fn delete(request: &PageRequest, Path(id): Path<ItemId>) -> PageResult {
+    Ok(request.node().delete_draft(id).map(|()| go("/articles"))?)
 }
 
-async fn image(request: PageRequest, Path((id, name)): Path<(ItemId, String)>) -> Response {
-    request
-        .answer(move |request| {
-            let bytes = request.snapshot()?.draft_image(id, &name)?;
-            let mime = ourspace_media::sniff(&bytes)
-                .map_err(PageError::failed)?
-                .mime;
-            Ok(([(CONTENT_TYPE, mime)], bytes).into_response())
-        })
-        .await
+fn image(request: &PageRequest, Path((id, name)): Path<(ItemId, String)>) -> PageResult {
+    let bytes = request.snapshot()?.draft_image(id, &name)?;
+    let mime = ourspace_media::sniff(&bytes)
+        .map_err(PageError::failed)?
+        .mime;
+    Ok(([(CONTENT_TYPE, mime)], bytes).into_response())
 }
 
 /// The names of new images are relative URLs here.
-async fn preview(request: PageRequest, Path(id): Path<ItemId>) -> Response {
-    request
-        .answer(move |request| {
-            let shell = shell(request, "write-preview")?;
-            let snapshot = request.snapshot()?;
-            let mut draft = snapshot.draft(id)?;
-            if draft.content.title.trim().is_empty() {
-                draft.content.title = request.words.t("article-untitled");
-            }
-            let item = snapshot.preview_draft(&draft.content)?;
-            let mut article = request
-                .view(&snapshot)?
-                .reading(request.own(), &item)?
-                .ok_or_else(PageError::absent)?;
-            article.part.media.clear();
-            if let Some(cover) = &mut article.cover {
-                cover.url = cover_url(request, &draft);
-            }
-            html(&Preview { shell, id, article })
-        })
-        .await
+fn preview(request: &PageRequest, Path(id): Path<ItemId>) -> PageResult {
+    let shell = shell(request, "write-preview")?;
+    let snapshot = request.snapshot()?;
+    let mut draft = snapshot.draft(id)?;
+    if draft.content.title.trim().is_empty() {
+        draft.content.title = request.words.t("article-untitled");
+    }
+    let item = snapshot.preview_draft(&draft.content)?;
+    let mut article = request
+        .view(&snapshot)?
+        .reading(request.own(), &item)?
+        .ok_or_else(PageError::absent)?;
+    article.part.media.clear();
+    if let Some(cover) = &mut article.cover {
+        cover.url = cover_url(request, &draft);
+    }
+    html(&Preview { shell, id, article })
 }
 
 fn content(form: &Form) -> Content {

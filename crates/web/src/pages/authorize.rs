@@ -18,12 +18,13 @@ use serde::Deserialize;
 
 use super::{
     beginning::{Notice, page},
+    blocking::{Blocking, PageResult},
     request::PageRequest,
 };
 use crate::{assets, auth::allow_form_redirect, i18n::Locale, state::AppState};
 
 pub(super) fn router() -> Router<Arc<AppState>> {
-    Router::new().route("/authorize", get(ask).post(answer))
+    Router::new().route("/authorize", get(Blocking(ask)).post(Blocking(answer)))
 }
 
 #[derive(Template)]
@@ -63,49 +64,39 @@ fn show(words: Locale, app: Authorization, step: Step) -> Response {
     })
 }
 
-async fn ask(request: PageRequest, Query(fields): Query<Fields>) -> Response {
-    request
-        .answer(move |request| {
-            Ok(allow_form_redirect(show(
-                request.words,
-                request.node().authorization(&fields.request)?,
-                Step::Ask(fields.request),
-            )))
-        })
-        .await
+fn ask(request: &PageRequest, Query(fields): Query<Fields>) -> PageResult {
+    Ok(allow_form_redirect(show(
+        request.words,
+        request.node().authorization(&fields.request)?,
+        Step::Ask(fields.request),
+    )))
 }
 
-async fn answer(request: PageRequest, Form(fields): Form<Fields>) -> Response {
-    request
-        .answer(move |request| {
-            let mut consent = Consent::default();
-            let words = request.words;
-            (consent.approve, consent.friends, consent.messages) = (
-                fields.approve.is_some(),
-                fields.friends.is_some(),
-                fields.messages.is_some(),
-            );
-            request.node().authorize(&fields.request, consent)?;
-            // With a user code there is no outcome here: the other device has the ticket.
-            Ok(
-                match request.node().authorization_outcome(&fields.request) {
-                    Ok((Some(Outcome::Redirect(url)), _)) => Redirect::to(&url).into_response(),
-                    Ok((Some(Outcome::Code(Some(code))), app)) => {
-                        show(words, app, Step::Code(code))
-                    }
-                    _ => page(&Notice::new(
-                        words,
-                        "apps",
-                        if consent.approve {
-                            "authorize-approved"
-                        } else {
-                            "authorize-denied"
-                        },
-                    )),
+fn answer(request: &PageRequest, Form(fields): Form<Fields>) -> PageResult {
+    let mut consent = Consent::default();
+    let words = request.words;
+    (consent.approve, consent.friends, consent.messages) = (
+        fields.approve.is_some(),
+        fields.friends.is_some(),
+        fields.messages.is_some(),
+    );
+    request.node().authorize(&fields.request, consent)?;
+    // With a user code there is no outcome here: the other device has the ticket.
+    Ok(
+        match request.node().authorization_outcome(&fields.request) {
+            Ok((Some(Outcome::Redirect(url)), _)) => Redirect::to(&url).into_response(),
+            Ok((Some(Outcome::Code(Some(code))), app)) => show(words, app, Step::Code(code)),
+            _ => page(&Notice::new(
+                words,
+                "apps",
+                if consent.approve {
+                    "authorize-approved"
+                } else {
+                    "authorize-denied"
                 },
-            )
-        })
-        .await
+            )),
+        },
+    )
 }
 
 /// The page of a browser that may not reach the web app at `origin`. It reloads until the user has answered.

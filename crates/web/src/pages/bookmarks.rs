@@ -1,11 +1,12 @@
 //! The bookmarks page. Bookmarks are private.
 
 use askama::Template;
-use axum::{extract::Query, response::Response};
+use axum::extract::Query;
 use ourspace_protocol::time::Millis;
 use serde::Deserialize;
 
 use super::{
+    blocking::PageResult,
     request::{PageRequest, Shell, html},
     timeline::Posts,
 };
@@ -25,34 +26,30 @@ struct Page {
     posts: Posts,
 }
 
-pub(super) async fn bookmarks(request: PageRequest, Query(params): Query<Params>) -> Response {
-    request
-        .answer(move |request| {
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            let marks = snapshot.bookmarks(params.before, POSTS)?;
-            let last = marks.last().filter(|_| marks.len() == POSTS);
-            let older = last.map(|last| format!("/bookmarks?before={}", last.since));
-            let mut posts = Vec::new();
-            for mark in marks {
-                // Skip deleted posts.
-                if let Some(item) = snapshot.item(mark.account, mark.id)? {
-                    posts.push(view.post(mark.account, &item)?);
-                }
-            }
-            let posts = Posts {
-                words: request.words,
-                posts,
-                read: None,
-                older,
-            };
-            if request.swaps && params.before.is_some() {
-                return html(&posts);
-            }
-            html(&Page {
-                shell: request.shell(&view, "own", request.words.t("bookmarks"))?,
-                posts,
-            })
-        })
-        .await
+pub(super) fn bookmarks(request: &PageRequest, Query(params): Query<Params>) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let marks = snapshot.bookmarks(params.before, POSTS)?;
+    let last = marks.last().filter(|_| marks.len() == POSTS);
+    let older = last.map(|last| format!("/bookmarks?before={}", last.since));
+    let mut posts = Vec::new();
+    for mark in marks {
+        // Skip deleted posts.
+        if let Some(item) = snapshot.item(mark.account, mark.id)? {
+            posts.push(view.post(mark.account, &item)?);
+        }
+    }
+    let posts = Posts {
+        words: request.words,
+        posts,
+        read: None,
+        older,
+    };
+    if request.swaps && params.before.is_some() {
+        return html(&posts);
+    }
+    html(&Page {
+        shell: request.shell(&view, "own", request.words.t("bookmarks"))?,
+        posts,
+    })
 }

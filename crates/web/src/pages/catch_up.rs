@@ -4,11 +4,12 @@
 use std::collections::HashMap;
 
 use askama::Template;
-use axum::response::Response;
+
 use ourspace_node::api::{Hit, Visit};
 use ourspace_protocol::time::Millis;
 
 use super::{
+    blocking::PageResult,
     request::{PageRequest, Shell, html},
     timeline::Tab,
 };
@@ -37,45 +38,40 @@ struct New {
     first: Vec<Named>,
 }
 
-pub(super) async fn catch_up(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            let Visit { newest, seen, .. } = snapshot.visit()?;
-            let since = newest.unwrap_or(view.now.saturating_sub(DAY));
-            let is_new =
-                |hit: &&Hit| hit.item.date > seen.get(&hit.account).copied().unwrap_or(since);
-            let found = snapshot.home_timeline(None, POSTS)?;
-            let mut people: Vec<New> = Vec::new();
-            let mut places = HashMap::new();
-            for hit in found.hits.iter().filter(is_new) {
-                if hit.account == request.own() {
-                    continue;
-                }
-                let at = *places.entry(hit.account).or_insert(people.len());
-                if at == people.len() {
-                    people.push(New {
-                        person: view.person(hit.account)?,
-                        posts: 0,
-                        newest: hit.item.date,
-                        first: Vec::new(),
-                    });
-                }
-                let Some(new) = people.get_mut(at) else {
-                    continue;
-                };
-                new.posts += 1;
-                if new.first.len() < SHOWN {
-                    new.first.push(view.line(hit.account, &hit.item));
-                }
-            }
-            people.sort_by_key(|new| new.posts);
-            html(&Page {
-                shell: request.shell(&view, "timeline", request.words.t("catch-up"))?,
-                tabs: Tab::all(request.words, &snapshot, "/catch-up")?,
-                people,
-            })
-        })
-        .await
+pub(super) fn catch_up(request: &PageRequest) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let Visit { newest, seen, .. } = snapshot.visit()?;
+    let since = newest.unwrap_or(view.now.saturating_sub(DAY));
+    let is_new = |hit: &&Hit| hit.item.date > seen.get(&hit.account).copied().unwrap_or(since);
+    let found = snapshot.home_timeline(None, POSTS)?;
+    let mut people: Vec<New> = Vec::new();
+    let mut places = HashMap::new();
+    for hit in found.hits.iter().filter(is_new) {
+        if hit.account == request.own() {
+            continue;
+        }
+        let at = *places.entry(hit.account).or_insert(people.len());
+        if at == people.len() {
+            people.push(New {
+                person: view.person(hit.account)?,
+                posts: 0,
+                newest: hit.item.date,
+                first: Vec::new(),
+            });
+        }
+        let Some(new) = people.get_mut(at) else {
+            continue;
+        };
+        new.posts += 1;
+        if new.first.len() < SHOWN {
+            new.first.push(view.line(hit.account, &hit.item));
+        }
+    }
+    people.sort_by_key(|new| new.posts);
+    html(&Page {
+        shell: request.shell(&view, "timeline", request.words.t("catch-up"))?,
+        tabs: Tab::all(request.words, &snapshot, "/catch-up")?,
+        people,
+    })
 }

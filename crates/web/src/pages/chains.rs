@@ -1,11 +1,14 @@
 //! Settings for networks, RPC endpoints and tokens.
 
 use askama::Template;
-use axum::{Form, response::Response};
+use axum::Form;
 use ourspace_node::payments::chains::{Chain, ChainEdit, ChainsError};
 use serde::Deserialize;
 
-use super::request::{PageRequest, Shell, go, html};
+use super::{
+    blocking::PageResult,
+    request::{PageRequest, Shell, go, html},
+};
 
 #[derive(Template)]
 #[template(path = "chains.html")]
@@ -14,17 +17,13 @@ struct Page {
     chains: Vec<Chain>,
 }
 
-pub(super) async fn page(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            html(&Page {
-                shell: request.shell(&view, "settings", request.words.t("chains"))?,
-                chains: snapshot.chains()?,
-            })
-        })
-        .await
+pub(super) fn page(request: &PageRequest) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    html(&Page {
+        shell: request.shell(&view, "settings", request.words.t("chains"))?,
+        chains: snapshot.chains()?,
+    })
 }
 
 /// The fields of all forms on the page. Empty ones change nothing, except the ENS registry.
@@ -56,16 +55,12 @@ impl Change {
     }
 }
 
-pub(super) async fn save(request: PageRequest, Form(sent): Form<Change>) -> Response {
-    request
-        .answer(move |request| {
-            let node = request.node();
-            match sent.change.as_str() {
-                "remove" => node.remove_chain(&sent.name)?,
-                "reset" => node.reset_chains()?,
-                _ => node.edit_chain(&sent.name, &sent.edit()?)?,
-            }
-            Ok(go("/settings/chains"))
-        })
-        .await
+pub(super) fn save(request: &PageRequest, Form(sent): Form<Change>) -> PageResult {
+    let node = request.node();
+    match sent.change.as_str() {
+        "remove" => node.remove_chain(&sent.name)?,
+        "reset" => node.reset_chains()?,
+        _ => node.edit_chain(&sent.name, &sent.edit()?)?,
+    }
+    Ok(go("/settings/chains"))
 }

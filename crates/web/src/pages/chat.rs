@@ -7,7 +7,7 @@ use axum::{
     Form, Router,
     extract::{Path, Query},
     http::StatusCode,
-    response::{IntoResponse as _, Response},
+    response::IntoResponse as _,
     routing::{get, post},
 };
 use ourspace_node::{
@@ -21,6 +21,7 @@ use ourspace_protocol::{account::Account, tox::Peer};
 use serde::Deserialize;
 
 use super::{
+    blocking::{Blocking, PageResult},
     bubbles::{Bubble, Piece, bubbles, is_media, names, pieces},
     error::PageError,
     message_files::MAX_FILES,
@@ -34,8 +35,11 @@ const MAX_FOLLOWERS: usize = 200;
 
 pub(super) fn router() -> Router<Arc<AppState>> {
     Router::new()
-        .route("/messages/{peer}", get(conversation).post(send))
-        .route("/messages/{peer}/change", post(change))
+        .route(
+            "/messages/{peer}",
+            get(Blocking(conversation)).post(Blocking(send)),
+        )
+        .route("/messages/{peer}/change", post(Blocking(change)))
 }
 
 /// A timer in words.
@@ -186,100 +190,80 @@ struct Fields {
     album: String,
 }
 
-async fn conversation(
-    request: PageRequest,
+fn conversation(
+    request: &PageRequest,
     Path(id): Path<String>,
     Query(fields): Query<Fields>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let node = request.node();
-            let peer = peer(&id)?;
-            let before = match parse_id(&fields.at) {
-                Some(id) => request.snapshot()?.message_after(peer, id, PAGE / 2)?,
-                None => parse_id(&fields.before),
-            };
-            let status = node.daemon().chat_status();
-            let contact = request.snapshot()?.contact(peer, &status)?;
-            if contact.unread > 0 && before.is_none() && node.daemon().messenger().is_some() {
-                node.mark_messages_read(peer)?;
-            }
-            let snapshot = request.snapshot()?;
-            let is_group = contact.details.chat.is_some();
-            let view = request.view(&snapshot)?;
-            let row = Row::new(&view, contact)?;
-            let messages = snapshot.messages(peer, before, PAGE, &status)?;
-            let has_older = messages.len() == PAGE;
-            let bubbles = bubbles(&view, &messages, is_group)?;
-            html(&Conversation {
-                lines: lines(&view, &row, &bubbles, has_older)?,
-                has_older,
-                inbox: match request.visits {
-                    true => Inbox::new(&view, &status, Some(peer), false)?,
-                    false => Inbox::default(),
-                },
-                shell: request.shell(&view, "messages", row.name.clone())?,
-                bubbles,
-                tox: Tox {
-                    status: status.tox,
-                    explained: snapshot.setting(&TOX_EXPLAINED)?,
-                    tor_only: snapshot.is_tor_only()?,
-                },
-                introduction: introduction(&view, &row)?,
-                has_newer: before.is_some(),
-                row,
-            })
-        })
-        .await
+) -> PageResult {
+    let node = request.node();
+    let peer = peer(&id)?;
+    let before = match parse_id(&fields.at) {
+        Some(id) => request.snapshot()?.message_after(peer, id, PAGE / 2)?,
+        None => parse_id(&fields.before),
+    };
+    let status = node.daemon().chat_status();
+    let contact = request.snapshot()?.contact(peer, &status)?;
+    if contact.unread > 0 && before.is_none() && node.daemon().messenger().is_some() {
+        node.mark_messages_read(peer)?;
+    }
+    let snapshot = request.snapshot()?;
+    let is_group = contact.details.chat.is_some();
+    let view = request.view(&snapshot)?;
+    let row = Row::new(&view, contact)?;
+    let messages = snapshot.messages(peer, before, PAGE, &status)?;
+    let has_older = messages.len() == PAGE;
+    let bubbles = bubbles(&view, &messages, is_group)?;
+    html(&Conversation {
+        lines: lines(&view, &row, &bubbles, has_older)?,
+        has_older,
+        inbox: match request.visits {
+            true => Inbox::new(&view, &status, Some(peer), false)?,
+            false => Inbox::default(),
+        },
+        shell: request.shell(&view, "messages", row.name.clone())?,
+        bubbles,
+        tox: Tox {
+            status: status.tox,
+            explained: snapshot.setting(&TOX_EXPLAINED)?,
+            tor_only: snapshot.is_tor_only()?,
+        },
+        introduction: introduction(&view, &row)?,
+        has_newer: before.is_some(),
+        row,
+    })
 }
 
-async fn send(
-    request: PageRequest,
-    Path(id): Path<String>,
-    Form(fields): Form<Fields>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let to = request.node().addressee(&peer(&id)?.to_string())?;
-            if to.peer.account().is_some()
-                && request
-                    .snapshot()?
-                    .contact(to.peer, &Default::default())?
-                    .changes
-                    .moved
-            {
-                return Err(PageError::known("move-suspended"));
-            }
-            request.node().send_text(
-                to,
-                &fields.text,
-                parse_id(&fields.reply_to),
-                fields.album.parse().ok(),
-            )?;
-            Ok(request.lead(&format!("/messages/{}", to.peer)))
-        })
-        .await
+fn send(request: &PageRequest, Path(id): Path<String>, Form(fields): Form<Fields>) -> PageResult {
+    let to = request.node().addressee(&peer(&id)?.to_string())?;
+    if to.peer.account().is_some()
+        && request
+            .snapshot()?
+            .contact(to.peer, &Default::default())?
+            .changes
+            .moved
+    {
+        return Err(PageError::known("move-suspended"));
+    }
+    request.node().send_text(
+        to,
+        &fields.text,
+        parse_id(&fields.reply_to),
+        fields.album.parse().ok(),
+    )?;
+    Ok(request.lead(&format!("/messages/{}", to.peer)))
 }
 
-async fn change(
-    request: PageRequest,
-    Path(id): Path<String>,
-    Form(fields): Form<Fields>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let change = match fields.change.as_str() {
-                "react" => MessageChange::React(fields.text),
-                "edit" => MessageChange::Edit(fields.text),
-                "delete" => MessageChange::Delete,
-                _ => return Err(PageError::absent()),
-            };
-            request.node().change_message(
-                peer(&id)?,
-                parse_id(&fields.id).ok_or_else(PageError::absent)?,
-                change,
-            )?;
-            Ok(StatusCode::NO_CONTENT.into_response())
-        })
-        .await
+fn change(request: &PageRequest, Path(id): Path<String>, Form(fields): Form<Fields>) -> PageResult {
+    let change = match fields.change.as_str() {
+        "react" => MessageChange::React(fields.text),
+        "edit" => MessageChange::Edit(fields.text),
+        "delete" => MessageChange::Delete,
+        _ => return Err(PageError::absent()),
+    };
+    request.node().change_message(
+        peer(&id)?,
+        parse_id(&fields.id).ok_or_else(PageError::absent)?,
+        change,
+    )?;
+    Ok(StatusCode::NO_CONTENT.into_response())
 }

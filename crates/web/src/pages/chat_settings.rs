@@ -18,6 +18,7 @@ use ourspace_protocol::account::Account;
 use serde::Deserialize;
 
 use super::{
+    blocking::{Blocking, PageResult},
     chat::timer_text,
     error::PageError,
     messages::{Row, peer},
@@ -39,12 +40,15 @@ const MAX_PICTURE: usize = 100 << 20;
 
 pub(super) fn router() -> Router<Arc<AppState>> {
     Router::new()
-        .route("/messages/{peer}/settings", get(settings).post(configure))
-        .route("/chats", get(new_group).post(create))
-        .route("/chats/{id}", post(change))
+        .route(
+            "/messages/{peer}/settings",
+            get(Blocking(settings)).post(Blocking(configure)),
+        )
+        .route("/chats", get(Blocking(new_group)).post(Blocking(create)))
+        .route("/chats/{id}", post(Blocking(change)))
         .route(
             "/chats/{id}/picture",
-            get(picture)
+            get(Blocking(picture))
                 .post(set_picture)
                 .layer(DefaultBodyLimit::max(MAX_PICTURE)),
         )
@@ -84,52 +88,43 @@ impl Settings {
     }
 }
 
-async fn settings(request: PageRequest, Path(id): Path<String>) -> Response {
-    request
-        .answer(move |request| {
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            let mut members = Vec::new();
-            let row = Row::new(&view, snapshot.contact(peer(&id)?, &Default::default())?)?;
-            for one in row
-                .contact
-                .details
-                .chat
-                .iter()
-                .flat_map(|chat| &chat.members)
-            {
-                members.push((view.person(one.account)?, one.clone()));
-            }
-            members.sort_by_cached_key(|(person, one)| {
-                (!one.admin, !one.joined, person.name.to_lowercase())
-            });
-            html(&Settings {
-                shell: request.shell(&view, "messages", row.name.clone())?,
-                row,
-                members,
-            })
-        })
-        .await
+fn settings(request: &PageRequest, Path(id): Path<String>) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let mut members = Vec::new();
+    let row = Row::new(&view, snapshot.contact(peer(&id)?, &Default::default())?)?;
+    for one in row
+        .contact
+        .details
+        .chat
+        .iter()
+        .flat_map(|chat| &chat.members)
+    {
+        members.push((view.person(one.account)?, one.clone()));
+    }
+    members
+        .sort_by_cached_key(|(person, one)| (!one.admin, !one.joined, person.name.to_lowercase()));
+    html(&Settings {
+        shell: request.shell(&view, "messages", row.name.clone())?,
+        row,
+        members,
+    })
 }
 
-async fn configure(
-    request: PageRequest,
+fn configure(
+    request: &PageRequest,
     Path(id): Path<String>,
     Form(change): Form<ConversationChange>,
-) -> Response {
-    request
-        .answer(move |request| {
-            request.node().change_conversation(peer(&id)?, &change)?;
-            let page = format!("/messages/{}", peer(&id)?);
-            Ok(if change.draft.is_some() {
-                request.lead(&page)
-            } else if change.archived == Some(true) {
-                go("/messages")
-            } else {
-                go(&page)
-            })
-        })
-        .await
+) -> PageResult {
+    request.node().change_conversation(peer(&id)?, &change)?;
+    let page = format!("/messages/{}", peer(&id)?);
+    Ok(if change.draft.is_some() {
+        request.lead(&page)
+    } else if change.archived == Some(true) {
+        go("/messages")
+    } else {
+        go(&page)
+    })
 }
 
 #[derive(Template)]
@@ -139,25 +134,21 @@ struct NewGroup {
     contacts: Vec<Person>,
 }
 
-async fn new_group(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            let all = snapshot.contacts(&Default::default())?;
-            let accounts = all
-                .iter()
-                .filter(|one| one.state.is_active())
-                .filter_map(|one| one.account);
-            let contacts = accounts
-                .map(|account| view.person(account))
-                .collect::<Result<_, _>>()?;
-            html(&NewGroup {
-                shell: request.shell(&view, "messages", request.words.t("chat-new"))?,
-                contacts,
-            })
-        })
-        .await
+fn new_group(request: &PageRequest) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let all = snapshot.contacts(&Default::default())?;
+    let accounts = all
+        .iter()
+        .filter(|one| one.state.is_active())
+        .filter_map(|one| one.account);
+    let contacts = accounts
+        .map(|account| view.person(account))
+        .collect::<Result<_, _>>()?;
+    html(&NewGroup {
+        shell: request.shell(&view, "messages", request.words.t("chat-new"))?,
+        contacts,
+    })
 }
 
 fn account(request: &PageRequest, whom: &str) -> Result<Account, PageError> {
@@ -169,24 +160,20 @@ fn account(request: &PageRequest, whom: &str) -> Result<Account, PageError> {
         .ok_or_else(|| PageError::known("message-unsupported"))
 }
 
-async fn create(request: PageRequest, Form(fields): Form<Vec<(String, String)>>) -> Response {
-    request
-        .answer(move |request| {
-            let values = |name| {
-                fields
-                    .iter()
-                    .filter(move |(key, value)| key == name && !value.trim().is_empty())
-                    .map(|(_, value)| value.as_str())
-            };
-            let members: Vec<_> = values("whom")
-                .map(|whom| account(request, whom))
-                .collect::<Result<_, _>>()?;
-            let chat = request
-                .node()
-                .create_chat(values("name").next().unwrap_or_default(), &members)?;
-            Ok(go(&format!("/messages/{}", chat.id)))
-        })
-        .await
+fn create(request: &PageRequest, Form(fields): Form<Vec<(String, String)>>) -> PageResult {
+    let values = |name| {
+        fields
+            .iter()
+            .filter(move |(key, value)| key == name && !value.trim().is_empty())
+            .map(|(_, value)| value.as_str())
+    };
+    let members: Vec<_> = values("whom")
+        .map(|whom| account(request, whom))
+        .collect::<Result<_, _>>()?;
+    let chat = request
+        .node()
+        .create_chat(values("name").next().unwrap_or_default(), &members)?;
+    Ok(go(&format!("/messages/{}", chat.id)))
 }
 
 #[derive(Default, Deserialize)]
@@ -197,35 +184,27 @@ struct Fields {
     name: String,
 }
 
-async fn change(
-    request: PageRequest,
-    Path(id): Path<String>,
-    Form(fields): Form<Fields>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let id = peer(&id)?;
-            let whom = || account(request, &fields.whom);
-            let change = match fields.change.as_str() {
-                "join" => ChatChange::Join,
-                "leave" => ChatChange::Leave,
-                "add" => ChatChange::Add(vec![whom()?]),
-                "remove" => ChatChange::Remove(whom()?),
-                name @ ("appoint" | "dismiss") => ChatChange::Admin(whom()?, name == "appoint"),
-                "owner" => ChatChange::Owner(whom()?),
-                "rename" => ChatChange::Rename(fields.name),
-                "no-picture" => ChatChange::Picture(Vec::new()),
-                _ => return Err(PageError::absent()),
-            };
-            let next = match change {
-                ChatChange::Join => format!("/messages/{id}"),
-                ChatChange::Leave => "/messages".to_owned(),
-                _ => format!("/messages/{id}/settings"),
-            };
-            request.node().change_chat(id, vec![change])?;
-            Ok(go(&next))
-        })
-        .await
+fn change(request: &PageRequest, Path(id): Path<String>, Form(fields): Form<Fields>) -> PageResult {
+    let id = peer(&id)?;
+    let whom = || account(request, &fields.whom);
+    let change = match fields.change.as_str() {
+        "join" => ChatChange::Join,
+        "leave" => ChatChange::Leave,
+        "add" => ChatChange::Add(vec![whom()?]),
+        "remove" => ChatChange::Remove(whom()?),
+        name @ ("appoint" | "dismiss") => ChatChange::Admin(whom()?, name == "appoint"),
+        "owner" => ChatChange::Owner(whom()?),
+        "rename" => ChatChange::Rename(fields.name),
+        "no-picture" => ChatChange::Picture(Vec::new()),
+        _ => return Err(PageError::absent()),
+    };
+    let next = match change {
+        ChatChange::Join => format!("/messages/{id}"),
+        ChatChange::Leave => "/messages".to_owned(),
+        _ => format!("/messages/{id}/settings"),
+    };
+    request.node().change_chat(id, vec![change])?;
+    Ok(go(&next))
 }
 
 async fn set_picture(
@@ -254,11 +233,7 @@ async fn set_picture(
         .await
 }
 
-async fn picture(request: PageRequest, Path(id): Path<String>) -> Response {
-    request
-        .answer(move |request| {
-            let headers = [(CONTENT_TYPE, "image/webp"), (CACHE_CONTROL, "no-store")];
-            Ok((headers, request.snapshot()?.chat_picture(peer(&id)?)?).into_response())
-        })
-        .await
+fn picture(request: &PageRequest, Path(id): Path<String>) -> PageResult {
+    let headers = [(CONTENT_TYPE, "image/webp"), (CACHE_CONTROL, "no-store")];
+    Ok((headers, request.snapshot()?.chat_picture(peer(&id)?)?).into_response())
 }

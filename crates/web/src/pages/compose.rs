@@ -27,6 +27,7 @@ use ourspace_protocol::{
 use serde::Deserialize;
 
 use super::{
+    blocking::PageResult,
     composer_state::Typed,
     error::PageError,
     request::{PageRequest, Shell, html, item},
@@ -76,22 +77,18 @@ pub(super) async fn preview(request: PageRequest, text: String) -> Response {
 }
 
 /// Renders the composer.
-pub(super) async fn page(request: PageRequest, Query(about): Query<About>) -> Response {
-    request
-        .answer(move |request| {
-            let relation = match (about.reply, about.quote) {
-                (Some(name), _) => Some(("reply", name)),
-                (None, Some(name)) => Some(("quote", name)),
-                (None, None) => None,
-            };
-            match sheet(request, relation)? {
-                Page {
-                    shell, relation, ..
-                } if request.swaps => html(&Inline { shell, relation }),
-                page => html(&page),
-            }
-        })
-        .await
+pub(super) fn page(request: &PageRequest, Query(about): Query<About>) -> PageResult {
+    let relation = match (about.reply, about.quote) {
+        (Some(name), _) => Some(("reply", name)),
+        (None, Some(name)) => Some(("quote", name)),
+        (None, None) => None,
+    };
+    match sheet(request, relation)? {
+        Page {
+            shell, relation, ..
+        } if request.swaps => html(&Inline { shell, relation }),
+        page => html(&page),
+    }
 }
 
 fn sheet(
@@ -125,7 +122,7 @@ fn sheet(
 }
 
 /// Renders the composer again with the rejected text and the error.
-fn again(request: &PageRequest, form: &Form, error: PageError) -> Result<Response, PageError> {
+fn again(request: &PageRequest, form: &Form, error: PageError) -> PageResult {
     let about = ["reply", "quote"]
         .into_iter()
         .find_map(|kind| Some((kind, form.given(kind)?.to_owned())));
@@ -248,7 +245,7 @@ pub(super) async fn publish(request: PageRequest, body: Multipart) -> Response {
         .await
 }
 
-fn post(request: &PageRequest, form: &Form, has_caught_up: bool) -> Result<Response, PageError> {
+fn post(request: &PageRequest, form: &Form, has_caught_up: bool) -> PageResult {
     let typed = typed(form);
     let text = &typed.text;
     if text.trim().is_empty() && form.files.is_empty() {
@@ -298,7 +295,7 @@ fn store(
     form: &Form,
     composer: Composer<'_>,
     must_wait: bool,
-) -> Result<Response, PageError> {
+) -> PageResult {
     let card = form.given(CARD).and_then(Card::read).map(|mut card| {
         card.picture = None;
         (CARD.to_owned(), card.written())

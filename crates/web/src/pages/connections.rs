@@ -22,6 +22,7 @@ use zeroize::Zeroizing;
 
 use super::{
     beginning,
+    blocking::{Blocking, PageResult},
     error::PageError,
     request::{PageRequest, Shell, go, html},
 };
@@ -37,9 +38,9 @@ const PATH: &str = "/settings/connections";
 
 pub(super) fn router() -> Router<Arc<AppState>> {
     Router::new()
-        .route(PATH, get(page).post(connect))
-        .route("/settings/connections/change", post(change))
-        .route("/settings/connections/finish", get(finish))
+        .route(PATH, get(Blocking(page)).post(connect))
+        .route("/settings/connections/change", post(Blocking(change)))
+        .route("/settings/connections/finish", get(Blocking(finish)))
         .route(OAUTH_RETURN, get(oauth_return))
 }
 
@@ -102,7 +103,7 @@ impl From<ForeignError> for PageError {
     }
 }
 
-fn render(request: &PageRequest, keys: Vec<NostrKey>) -> Result<Response, PageError> {
+fn render(request: &PageRequest, keys: Vec<NostrKey>) -> PageResult {
     let snapshot = request.snapshot()?;
     let words = request.words;
     let mut state = request.node().connections()?;
@@ -120,8 +121,8 @@ fn render(request: &PageRequest, keys: Vec<NostrKey>) -> Result<Response, PageEr
     })
 }
 
-async fn page(request: PageRequest) -> Response {
-    request.answer(|request| render(request, Vec::new())).await
+fn page(request: &PageRequest) -> PageResult {
+    render(request, Vec::new())
 }
 
 #[derive(Deserialize)]
@@ -188,17 +189,13 @@ struct Authorized {
     state: String,
 }
 
-async fn finish(request: PageRequest, Query(answer): Query<Authorized>) -> Response {
-    request
-        .answer(move |request| {
-            let mut wanted = ConnectRequest::default();
-            (wanted.secret, wanted.state) = (answer.code, Some(answer.state));
-            if !wanted.secret.is_empty() {
-                request.node().connect(Network::Mastodon, &wanted)?;
-            }
-            Ok(go(PATH))
-        })
-        .await
+fn finish(request: &PageRequest, Query(answer): Query<Authorized>) -> PageResult {
+    let mut wanted = ConnectRequest::default();
+    (wanted.secret, wanted.state) = (answer.code, Some(answer.state));
+    if !wanted.secret.is_empty() {
+        request.node().connect(Network::Mastodon, &wanted)?;
+    }
+    Ok(go(PATH))
 }
 
 /// The button that was pressed. With none of these, the outbox is retried.
@@ -214,26 +211,22 @@ struct Change {
     password: Option<Zeroizing<String>>,
 }
 
-async fn change(request: PageRequest, Form(form): Form<Change>) -> Response {
-    request
-        .answer(move |request| {
-            let node = request.node();
-            if let Some(password) = form.password {
-                if node.has_password() {
-                    request.unlock(&password)?;
-                }
-                return render(request, node.nostr_keys()?);
-            }
-            match (form.link.or(form.unlink), form.disconnect) {
-                (Some(network), _) => node.link_connection(network, form.link.is_some())?,
-                (_, Some(network)) => node.disconnect(network)?,
-                _ => match (&form.restore, form.skip.as_ref().or(form.unskip.as_ref())) {
-                    (Some(version), _) => node.nostr().restore(version)?,
-                    (_, Some(relay)) => node.nostr().skip_relay(relay, form.skip.is_some())?,
-                    _ => node.retry_outbox()?,
-                },
-            }
-            Ok(go(PATH))
-        })
-        .await
+fn change(request: &PageRequest, Form(form): Form<Change>) -> PageResult {
+    let node = request.node();
+    if let Some(password) = form.password {
+        if node.has_password() {
+            request.unlock(&password)?;
+        }
+        return render(request, node.nostr_keys()?);
+    }
+    match (form.link.or(form.unlink), form.disconnect) {
+        (Some(network), _) => node.link_connection(network, form.link.is_some())?,
+        (_, Some(network)) => node.disconnect(network)?,
+        _ => match (&form.restore, form.skip.as_ref().or(form.unskip.as_ref())) {
+            (Some(version), _) => node.nostr().restore(version)?,
+            (_, Some(relay)) => node.nostr().skip_relay(relay, form.skip.is_some())?,
+            _ => node.retry_outbox()?,
+        },
+    }
+    Ok(go(PATH))
 }

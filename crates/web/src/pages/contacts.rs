@@ -16,6 +16,7 @@ use ourspace_node::people::contacts::{
 use serde::Deserialize;
 
 use super::{
+    blocking::{Blocking, PageResult},
     error::PageError,
     preview,
     request::{PageRequest, Shell, go, html},
@@ -34,12 +35,17 @@ pub(super) fn router() -> Router<std::sync::Arc<AppState>> {
     Router::new()
         .route(
             "/contacts",
-            get(page).post(import).layer(DefaultBodyLimit::disable()),
+            get(Blocking(page))
+                .post(import)
+                .layer(DefaultBodyLimit::disable()),
         )
-        .route("/contacts/find", post(find))
-        .route("/contacts/delete", post(delete))
-        .route("/contacts/result", get(result))
-        .route("/settings/contacts", get(settings).post(change))
+        .route("/contacts/find", post(Blocking(find)))
+        .route("/contacts/delete", post(Blocking(delete)))
+        .route("/contacts/result", get(Blocking(result)))
+        .route(
+            "/settings/contacts",
+            get(Blocking(settings)).post(Blocking(change)),
+        )
 }
 
 #[derive(Template)]
@@ -99,11 +105,11 @@ impl Matches {
     }
 }
 
-async fn page(request: PageRequest) -> Response {
-    request.answer(|request| render(request, Vec::new())).await
+fn page(request: &PageRequest) -> PageResult {
+    render(request, Vec::new())
 }
 
-fn render(request: &PageRequest, imported: Vec<String>) -> Result<Response, PageError> {
+fn render(request: &PageRequest, imported: Vec<String>) -> PageResult {
     let status = request.node().contact_status()?;
     let snapshot = request.snapshot()?;
     let view = request.view(&snapshot)?;
@@ -180,13 +186,9 @@ fn summary(request: &PageRequest, report: &ImportReport) -> Vec<String> {
     lines
 }
 
-async fn find(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            request.node().find_contacts()?;
-            Ok(go("/contacts"))
-        })
-        .await
+fn find(request: &PageRequest) -> PageResult {
+    request.node().find_contacts()?;
+    Ok(go("/contacts"))
 }
 
 #[derive(Deserialize)]
@@ -195,27 +197,23 @@ struct Deletion {
     identifier: Option<String>,
 }
 
-async fn delete(request: PageRequest, Form(sent): Form<Deletion>) -> Response {
+fn delete(request: &PageRequest, Form(sent): Form<Deletion>) -> PageResult {
+    let identifier = sent
+        .identifier
+        .map(|text| request.node().identifier(&text, None));
     request
-        .answer(move |request| {
-            let identifier = sent
-                .identifier
-                .map(|text| request.node().identifier(&text, None));
-            request
-                .node()
-                .delete_contacts(identifier.transpose()?.as_ref())?;
-            *request
-                .app
-                .contact_search
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner) = None;
-            Ok(go("/contacts"))
-        })
-        .await
+        .node()
+        .delete_contacts(identifier.transpose()?.as_ref())?;
+    *request
+        .app
+        .contact_search
+        .lock()
+        .unwrap_or_else(PoisonError::into_inner) = None;
+    Ok(go("/contacts"))
 }
 
 /// Searches for one identifier, and leads to the result.
-pub(super) fn search(request: &PageRequest, text: &str) -> Result<Response, PageError> {
+pub(super) fn search(request: &PageRequest, text: &str) -> PageResult {
     let identifier = request.node().identifier(text, None)?;
     let found = request.node().find_contact(&identifier)?;
     *request
@@ -226,46 +224,38 @@ pub(super) fn search(request: &PageRequest, text: &str) -> Result<Response, Page
     Ok(go("/contacts/result"))
 }
 
-async fn result(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            let last = request
-                .app
-                .contact_search
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner)
-                .clone();
-            let Some((identifier, found)) = last else {
-                return Ok(go("/people"));
-            };
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            html(&ResultPage {
-                shell: request.shell(&view, "people", request.words.t("people-find"))?,
-                identifier: identifier.to_string(),
-                is_email: identifier.is_email(),
-                matches: Matches::new(request, &view, found)?,
-            })
-        })
-        .await
+fn result(request: &PageRequest) -> PageResult {
+    let last = request
+        .app
+        .contact_search
+        .lock()
+        .unwrap_or_else(PoisonError::into_inner)
+        .clone();
+    let Some((identifier, found)) = last else {
+        return Ok(go("/people"));
+    };
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    html(&ResultPage {
+        shell: request.shell(&view, "people", request.words.t("people-find"))?,
+        identifier: identifier.to_string(),
+        is_email: identifier.is_email(),
+        matches: Matches::new(request, &view, found)?,
+    })
 }
 
-async fn settings(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            let status = request.node().contact_status()?;
-            let snapshot = request.snapshot()?;
-            html(&SettingsPage {
-                shell: request.shell(
-                    &request.view(&snapshot)?,
-                    "settings",
-                    request.words.t("findable"),
-                )?,
-                progress: Explain(request.words).contact_progress(&status),
-                status,
-            })
-        })
-        .await
+fn settings(request: &PageRequest) -> PageResult {
+    let status = request.node().contact_status()?;
+    let snapshot = request.snapshot()?;
+    html(&SettingsPage {
+        shell: request.shell(
+            &request.view(&snapshot)?,
+            "settings",
+            request.words.t("findable"),
+        )?,
+        progress: Explain(request.words).contact_progress(&status),
+        status,
+    })
 }
 
 #[derive(Deserialize)]
@@ -275,19 +265,15 @@ struct Change {
     withdraw: Option<String>,
 }
 
-async fn change(request: PageRequest, Form(sent): Form<Change>) -> Response {
-    request
-        .answer(move |request| {
-            let identifier = request.node().identifier(&sent.identifier, None)?;
-            match sent.withdraw {
-                Some(_) => request.node().withdraw_identifier(&identifier)?,
-                None => request
-                    .node()
-                    .be_findable(&identifier, sent.anyone.is_some())?,
-            }
-            Ok(go("/settings/contacts"))
-        })
-        .await
+fn change(request: &PageRequest, Form(sent): Form<Change>) -> PageResult {
+    let identifier = request.node().identifier(&sent.identifier, None)?;
+    match sent.withdraw {
+        Some(_) => request.node().withdraw_identifier(&identifier)?,
+        None => request
+            .node()
+            .be_findable(&identifier, sent.anyone.is_some())?,
+    }
+    Ok(go("/settings/contacts"))
 }
 
 fn identifier_key(error: IdentifierError) -> &'static str {

@@ -9,6 +9,7 @@ use serde::Deserialize;
 use tokio::sync::Mutex;
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     request::{PageRequest, broken, go},
 };
@@ -54,24 +55,17 @@ async fn start(request: PageRequest) -> Response {
         .await
 }
 
-fn remove(request: &PageRequest) -> Result<Response, PageError> {
+fn remove(request: &PageRequest) -> PageResult {
     request.node().remove_demo()?;
     Ok(go("/"))
 }
 
 /// Opens a demo account's own app. Its friends and messages thereby stay out of the user's feed.
-pub(super) async fn enter(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            let link = request
-                .node()
-                .daemon()
-                .demo_link()
-                .filter(|_| request.channel == Channel::Loopback);
-            Ok(
-                Redirect::to(&link.ok_or_else(|| PageError::known("look-elsewhere"))?)
-                    .into_response(),
-            )
-        })
-        .await
+pub(super) fn enter(request: &PageRequest) -> PageResult {
+    let link = request
+        .node()
+        .daemon()
+        .demo_link()
+        .filter(|_| request.channel == Channel::Loopback);
+    Ok(Redirect::to(&link.ok_or_else(|| PageError::known("look-elsewhere"))?).into_response())
 }

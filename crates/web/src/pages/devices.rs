@@ -2,7 +2,7 @@
 //! account key, from the password-protected keystore or a browser wallet.
 
 use askama::Template;
-use axum::{Form, extract::Query, response::Response};
+use axum::{Form, extract::Query};
 use ourspace_media::Qr;
 use ourspace_node::{
     Home,
@@ -22,6 +22,7 @@ use serde_json::Value;
 use zeroize::Zeroizing;
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     request::{PageRequest, Shell, go, html},
 };
@@ -96,19 +97,15 @@ impl Page {
     }
 }
 
-pub(super) async fn devices(request: PageRequest, Query(read): Query<Read>) -> Response {
-    request
-        .answer(|request| {
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            html(&Page {
-                shell: request.shell(&view, "settings", request.words.t("devices"))?,
-                devices: devices::list(request.home(), view.now)?,
-                code: read.code,
-                can_link: request.node().phone_link().is_available(),
-            })
-        })
-        .await
+pub(super) fn devices(request: &PageRequest, Query(read): Query<Read>) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    html(&Page {
+        shell: request.shell(&view, "settings", request.words.t("devices"))?,
+        devices: devices::list(request.home(), view.now)?,
+        code: read.code,
+        can_link: request.node().phone_link().is_available(),
+    })
 }
 
 /// The user's decision about a new device.
@@ -118,13 +115,9 @@ pub(super) struct Approval {
     approved: bool,
 }
 
-pub(super) async fn approve(request: PageRequest, Form(sent): Form<Approval>) -> Response {
-    request
-        .answer(move |request| {
-            request.node().approve_device(sent.device, sent.approved)?;
-            Ok(go("/devices"))
-        })
-        .await
+pub(super) fn approve(request: &PageRequest, Form(sent): Form<Approval>) -> PageResult {
+    request.node().approve_device(sent.device, sent.approved)?;
+    Ok(go("/devices"))
 }
 
 /// An action and its device, given as an address or link code.
@@ -166,59 +159,51 @@ pub(super) struct Confirmation {
     answer: String,
 }
 
-pub(super) async fn confirm(request: PageRequest, Form(sent): Form<Confirmation>) -> Response {
-    request
-        .answer(move |request| {
-            match request
-                .node()
-                .publish_with(|home, now| devices::join(home, sent.answer.trim(), None, now))
-            {
-                Ok(_) => Ok(go("/devices")),
-                Err(DevicesError::Join(_)) => Err(PageError::known("join-answer-wrong")),
-                Err(error) => Err(error.into()),
-            }
-        })
-        .await
+pub(super) fn confirm(request: &PageRequest, Form(sent): Form<Confirmation>) -> PageResult {
+    match request
+        .node()
+        .publish_with(|home, now| devices::join(home, sent.answer.trim(), None, now))
+    {
+        Ok(_) => Ok(go("/devices")),
+        Err(DevicesError::Join(_)) => Err(PageError::known("join-answer-wrong")),
+        Err(error) => Err(error.into()),
+    }
 }
 
 /// Shows what is going to be signed.
-pub(super) async fn ask(request: PageRequest, Form(form): Form<Fields>) -> Response {
-    request
-        .answer(move |request| {
-            let home = request.home();
-            let now = request.node().now();
-            let device = form.device()?;
-            let requests = match form.what {
-                What::Revoke => {
-                    devices::may_revoke(home, (device, Keep::Newest), now)?;
-                    let draft = || devices::draft_revocation(home, (device, Keep::Newest), now);
-                    let typed = |draft: devices::Revocation| {
-                        let grants = draft.grants.iter().map(both_forms);
-                        std::iter::once(both_forms(&draft.record))
-                            .chain(grants)
-                            .collect()
-                    };
-                    elsewhere(request, draft, typed)?
-                }
-                What::Add | What::Renew => {
-                    let known = form.what == What::Renew;
-                    devices::propose(home, device, known, now)?;
-                    let draft = || devices::draft(home, device, known, now);
-                    elsewhere(request, draft, |draft| vec![both_forms(&draft)])?
-                }
+pub(super) fn ask(request: &PageRequest, Form(form): Form<Fields>) -> PageResult {
+    let home = request.home();
+    let now = request.node().now();
+    let device = form.device()?;
+    let requests = match form.what {
+        What::Revoke => {
+            devices::may_revoke(home, (device, Keep::Newest), now)?;
+            let draft = || devices::draft_revocation(home, (device, Keep::Newest), now);
+            let typed = |draft: devices::Revocation| {
+                let grants = draft.grants.iter().map(both_forms);
+                std::iter::once(both_forms(&draft.record))
+                    .chain(grants)
+                    .collect()
             };
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            html(&ConsentPage {
-                shell: request.shell(&view, "settings", request.words.t("devices"))?,
-                what: form.what,
-                device,
-                fingerprint: fingerprint(&device),
-                requests,
-                has_key: request.node().has_password(),
-            })
-        })
-        .await
+            elsewhere(request, draft, typed)?
+        }
+        What::Add | What::Renew => {
+            let known = form.what == What::Renew;
+            devices::propose(home, device, known, now)?;
+            let draft = || devices::draft(home, device, known, now);
+            elsewhere(request, draft, |draft| vec![both_forms(&draft)])?
+        }
+    };
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    html(&ConsentPage {
+        shell: request.shell(&view, "settings", request.words.t("devices"))?,
+        what: form.what,
+        device,
+        fingerprint: fingerprint(&device),
+        requests,
+        has_key: request.node().has_password(),
+    })
 }
 
 /// Builds the signing requests for a browser wallet, unless the account key is local.
@@ -271,51 +256,45 @@ struct Answer {
 }
 
 /// Handles the consent form.
-pub(super) async fn consent(request: PageRequest, Form(given): Form<Given>) -> Response {
-    request
-        .answer(move |request| {
-            let signatures: Vec<String> = given
-                .signature
-                .split_whitespace()
-                .map(str::to_owned)
-                .collect();
-            let key = match signatures.is_empty() {
-                true => Some(request.unlock(&given.password)?),
-                false => None,
-            };
-            let consent = match &key {
-                Some(key) => Consent::Key(key),
-                None => Consent::Signatures(&signatures),
-            };
-            let granted = request
-                .node()
-                .publish_with(|home, now| done(home, now, &given.form, consent))?;
-            if given.form.what == What::Add
-                && request.node().phone_link().is_for(given.form.device()?)?
-            {
-                return Ok(go(super::phone_link::PATH));
-            }
-            let this = devices::list(request.home(), request.node().now())?;
-            let this = this
-                .iter()
-                .find(|device| device.this)
-                .map(|device| device.device);
-            let others = granted.iter().map(Verified::get);
-            let others = others.filter(|grant| Some(grant.grant.device) != this);
-            let answers: Vec<Answer> = others
-                .map(|grant| answer(request.home(), grant))
-                .collect::<Result<_, _>>()?;
-            if answers.is_empty() {
-                return Ok(go("/devices"));
-            }
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            html(&Answers {
-                shell: request.shell(&view, "settings", request.words.t("devices"))?,
-                answers,
-            })
-        })
-        .await
+pub(super) fn consent(request: &PageRequest, Form(given): Form<Given>) -> PageResult {
+    let signatures: Vec<String> = given
+        .signature
+        .split_whitespace()
+        .map(str::to_owned)
+        .collect();
+    let key = match signatures.is_empty() {
+        true => Some(request.unlock(&given.password)?),
+        false => None,
+    };
+    let consent = match &key {
+        Some(key) => Consent::Key(key),
+        None => Consent::Signatures(&signatures),
+    };
+    let granted = request
+        .node()
+        .publish_with(|home, now| done(home, now, &given.form, consent))?;
+    if given.form.what == What::Add && request.node().phone_link().is_for(given.form.device()?)? {
+        return Ok(go(super::phone_link::PATH));
+    }
+    let this = devices::list(request.home(), request.node().now())?;
+    let this = this
+        .iter()
+        .find(|device| device.this)
+        .map(|device| device.device);
+    let others = granted.iter().map(Verified::get);
+    let others = others.filter(|grant| Some(grant.grant.device) != this);
+    let answers: Vec<Answer> = others
+        .map(|grant| answer(request.home(), grant))
+        .collect::<Result<_, _>>()?;
+    if answers.is_empty() {
+        return Ok(go("/devices"));
+    }
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    html(&Answers {
+        shell: request.shell(&view, "settings", request.words.t("devices"))?,
+        answers,
+    })
 }
 
 /// Performs the action and returns the new grants.

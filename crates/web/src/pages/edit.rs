@@ -22,6 +22,7 @@ use ourspace_protocol::{
 };
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     held::refuse_once,
     request::{PageRequest, Shell, go, html, item},
@@ -59,27 +60,23 @@ struct Version {
 }
 
 /// Renders the edit form.
-pub(super) async fn edit(request: PageRequest, Path(id): Path<String>) -> Response {
-    request
-        .answer(move |request| {
-            let id: ItemId = id.parse().map_err(|_| PageError::absent())?;
-            let snapshot = request.snapshot()?;
-            let mut item = snapshot
-                .item(request.own(), id)?
-                .ok_or_else(PageError::absent)?;
-            if Article::of(&item).is_some() {
-                return Ok(go(&format!("/articles/{id}")));
-            }
-            item.text = as_typed(polls::question(&item));
-            let view = request.view(&snapshot)?;
-            html(&Page {
-                shell: request.shell(&view, "", request.words.t("edit"))?,
-                item,
-                audience: view.audience(request.own(), id)?,
-                error: None,
-            })
-        })
-        .await
+pub(super) fn edit(request: &PageRequest, Path(id): Path<String>) -> PageResult {
+    let id: ItemId = id.parse().map_err(|_| PageError::absent())?;
+    let snapshot = request.snapshot()?;
+    let mut item = snapshot
+        .item(request.own(), id)?
+        .ok_or_else(PageError::absent)?;
+    if Article::of(&item).is_some() {
+        return Ok(go(&format!("/articles/{id}")));
+    }
+    item.text = as_typed(polls::question(&item));
+    let view = request.view(&snapshot)?;
+    html(&Page {
+        shell: request.shell(&view, "", request.words.t("edit"))?,
+        item,
+        audience: view.audience(request.own(), id)?,
+        error: None,
+    })
 }
 
 /// Form fields by name.
@@ -125,12 +122,7 @@ fn wanted(sent: &Fields) -> Edit {
 
 /// Renders the form again with the user's input and the error. It now targets the post's newest
 /// version, since a user who resubmits has seen the conflict.
-fn again(
-    request: &PageRequest,
-    id: ItemId,
-    sent: &Fields,
-    error: PageError,
-) -> Result<Response, PageError> {
+fn again(request: &PageRequest, id: ItemId, sent: &Fields, error: PageError) -> PageResult {
     let snapshot = request.snapshot()?;
     let mut item = snapshot
         .item(request.own(), id)?
@@ -155,12 +147,7 @@ fn again(
     Ok((status, page).into_response())
 }
 
-fn change(
-    request: &PageRequest,
-    id: ItemId,
-    sent: &Fields,
-    has_caught_up: bool,
-) -> Result<Response, PageError> {
+fn change(request: &PageRequest, id: ItemId, sent: &Fields, has_caught_up: bool) -> PageResult {
     let edit = wanted(sent);
     let bare = |text: &Option<String>| text.as_ref().is_none_or(|text| text.trim().is_empty());
     let item = request.snapshot()?.item(request.own(), id)?;
@@ -191,33 +178,29 @@ fn change(
 }
 
 /// Lists a post's versions, newest first.
-pub(super) async fn history(
-    request: PageRequest,
+pub(super) fn history(
+    request: &PageRequest,
     Path((account, id)): Path<(String, String)>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let (account, id) = item(&format!("{account}/{id}"))?;
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            let mut versions = Vec::new();
-            for version in snapshot.versions(account, id)? {
-                versions.push(Version {
-                    words: request.words,
-                    written: rfc3339(version.written()),
-                    ago: request.words.ago(version.written(), view.now),
-                    body: view.body(account, &version)?,
-                });
-            }
-            if versions.is_empty() {
-                return Err(PageError::absent());
-            }
-            html(&History {
-                shell: request.shell(&view, "", request.words.t("history"))?,
-                post: format!("/at/{account}/{id}"),
-                versions,
-                is_private: snapshot.audience(account, id)?.is_some(),
-            })
-        })
-        .await
+) -> PageResult {
+    let (account, id) = item(&format!("{account}/{id}"))?;
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let mut versions = Vec::new();
+    for version in snapshot.versions(account, id)? {
+        versions.push(Version {
+            words: request.words,
+            written: rfc3339(version.written()),
+            ago: request.words.ago(version.written(), view.now),
+            body: view.body(account, &version)?,
+        });
+    }
+    if versions.is_empty() {
+        return Err(PageError::absent());
+    }
+    html(&History {
+        shell: request.shell(&view, "", request.words.t("history"))?,
+        post: format!("/at/{account}/{id}"),
+        versions,
+        is_private: snapshot.audience(account, id)?.is_some(),
+    })
 }

@@ -1,12 +1,13 @@
 //! Turning encryption at rest on and off.
 
 use askama::Template;
-use axum::{Extension, Form, response::Response};
+use axum::{Extension, Form};
 use ourspace_node::{account::encryption::EncryptionError, api::settings::ENCRYPTION_DECLINED};
 use serde::Deserialize;
 use zeroize::Zeroizing;
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     request::{PageRequest, go, html},
 };
@@ -41,38 +42,30 @@ pub(super) struct Switch {
     again: Option<Zeroizing<String>>,
 }
 
-pub(super) async fn switch(
-    request: PageRequest,
+pub(super) fn switch(
+    request: &PageRequest,
     Extension(session): Extension<Session>,
     Form(sent): Form<Switch>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let words = request.words;
-            if sent.again.is_some_and(|again| again != sent.password) {
-                return Err(PageError::known("password-differs"));
-            }
-            match request
-                .node()
-                .set_encryption(sent.on, &sent.password, session.browser.channel)
-            {
-                Ok(state) if state.pending => html(&Restarting::before(SECTION.to_owned(), words)),
-                Ok(_) => Ok(go(SECTION)),
-                Err(EncryptionError::Access(error)) => Err(PageError::of_access(error, words)),
-                Err(EncryptionError::Space(needed)) => {
-                    Err(PageError::refused(words.n("encryption-space", needed)))
-                }
-                Err(error) => Err(PageError::refused(error)),
-            }
-        })
-        .await
+) -> PageResult {
+    let words = request.words;
+    if sent.again.is_some_and(|again| again != sent.password) {
+        return Err(PageError::known("password-differs"));
+    }
+    match request
+        .node()
+        .set_encryption(sent.on, &sent.password, session.browser.channel)
+    {
+        Ok(state) if state.pending => html(&Restarting::before(SECTION.to_owned(), words)),
+        Ok(_) => Ok(go(SECTION)),
+        Err(EncryptionError::Access(error)) => Err(PageError::of_access(error, words)),
+        Err(EncryptionError::Space(needed)) => {
+            Err(PageError::refused(words.n("encryption-space", needed)))
+        }
+        Err(error) => Err(PageError::refused(error)),
+    }
 }
 
-pub(super) async fn decline(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            ENCRYPTION_DECLINED.set(request.home(), &true)?;
-            Ok(request.back("/"))
-        })
-        .await
+pub(super) fn decline(request: &PageRequest) -> PageResult {
+    ENCRYPTION_DECLINED.set(request.home(), &true)?;
+    Ok(request.back("/"))
 }

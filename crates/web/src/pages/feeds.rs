@@ -6,13 +6,13 @@ use askama::Template;
 use axum::{
     Form, Router,
     extract::Query,
-    response::Response,
     routing::{get, post},
 };
 use ourspace_node::people::feeds::{FeedChange, FeedError, Rule};
 use serde::Deserialize;
 
 use super::{
+    blocking::{Blocking, PageResult},
     error::PageError,
     request::{PageRequest, Shell, go, html, item},
     timeline::Tab,
@@ -21,9 +21,9 @@ use crate::{state::AppState, view::FeedCard};
 
 pub(super) fn router() -> Router<Arc<AppState>> {
     Router::new()
-        .route("/feeds", get(list).post(change))
-        .route("/feeds/edit", get(editor).post(save))
-        .route("/feeds/add", post(add))
+        .route("/feeds", get(Blocking(list)).post(Blocking(change)))
+        .route("/feeds/edit", get(Blocking(editor)).post(Blocking(save)))
+        .route("/feeds/add", post(Blocking(add)))
 }
 
 impl From<FeedError> for PageError {
@@ -64,146 +64,124 @@ struct Fields {
     post: String,
 }
 
-async fn list(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            html(&List {
-                shell: request.shell(&view, "timeline", request.words.t("feeds"))?,
-                tabs: Tab::all(request.words, &snapshot, "/feeds")?,
-                cards: snapshot
-                    .feeds()?
-                    .into_iter()
-                    .map(|feed| view.feed_card(feed))
-                    .collect::<Result<_, _>>()?,
-            })
-        })
-        .await
+fn list(request: &PageRequest) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    html(&List {
+        shell: request.shell(&view, "timeline", request.words.t("feeds"))?,
+        tabs: Tab::all(request.words, &snapshot, "/feeds")?,
+        cards: snapshot
+            .feeds()?
+            .into_iter()
+            .map(|feed| view.feed_card(feed))
+            .collect::<Result<_, _>>()?,
+    })
 }
 
-async fn change(request: PageRequest, Form(form): Form<Fields>) -> Response {
-    request
-        .answer(move |request| {
-            match form.action.as_str() {
-                "share" => {
-                    let posted = request.node().share_feed(&form.feed, &form.text)?;
-                    return Ok(go(&format!("/at/{}/{}", posted.account, posted.id)));
-                }
-                "delete" => request.node().delete_feed(&form.feed)?,
-                action => {
-                    let mut change = FeedChange::default();
-                    change.pinned = Some(action == "pin");
-                    request.node().put_feed(&form.feed, change)?;
-                }
-            }
-            Ok(go("/feeds"))
-        })
-        .await
-}
-
-async fn editor(request: PageRequest, Query(Fields { feed: name, .. }): Query<Fields>) -> Response {
-    request
-        .answer(move |request| {
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            let mut sources = Vec::new();
-            let rule = if name.is_empty() {
-                Rule::default()
-            } else {
-                snapshot.feed(&name)?.rule.unwrap_or_default()
-            };
-            let lists = snapshot
-                .lists()?
-                .into_keys()
-                .map(|list| format!("list:{list}"));
-            for source in ["friends".to_owned()]
-                .into_iter()
-                .chain(lists)
-                .chain(rule.sources.clone())
-            {
-                let choice = (
-                    source.clone(),
-                    view.feed_source(&source)?,
-                    rule.sources.contains(&source),
-                );
-                sources.extend(Some(choice).filter(|choice| !sources.contains(choice)));
-            }
-            let title = if name.is_empty() {
-                request.words.t("feeds-new")
-            } else {
-                FeedCard::title_of(request.words, &name)
-            };
-            html(&Editor {
-                shell: request.shell(&view, "timeline", title)?,
-                name,
-                rule,
-                sources,
-            })
-        })
-        .await
-}
-
-async fn save(request: PageRequest, Form(fields): Form<Vec<(String, String)>>) -> Response {
-    request
-        .answer(move |request| {
-            let mut name = String::new();
-            let mut rule = Rule::default();
+fn change(request: &PageRequest, Form(form): Form<Fields>) -> PageResult {
+    match form.action.as_str() {
+        "share" => {
+            let posted = request.node().share_feed(&form.feed, &form.text)?;
+            return Ok(go(&format!("/at/{}/{}", posted.account, posted.id)));
+        }
+        "delete" => request.node().delete_feed(&form.feed)?,
+        action => {
             let mut change = FeedChange::default();
-            for (key, value) in fields
-                .into_iter()
-                .filter(|(_, value)| !value.trim().is_empty())
-            {
-                let terms = |space| {
-                    value
-                        .split([',', '،', '，', '、', space])
-                        .filter(|term| !term.is_empty())
-                        .map(str::to_owned)
-                        .collect()
-                };
-                match key.as_str() {
-                    "name" if request.snapshot()?.feed(&value).is_ok() => {
-                        return Err(PageError::known("feeds-name-taken"));
-                    }
-                    "name" => (name, change.pinned) = (value, Some(true)),
-                    "feed" => name = value,
-                    "source" => rule.sources.push(value),
-                    "whom" => rule
-                        .sources
-                        .push(request.node().friend_target(&value.parse()?)?.to_string()),
-                    "words" => rule.words = terms(','),
-                    "without" => rule.without = terms(','),
-                    "tags" => rule.tags = terms(' '),
-                    "languages" => rule.languages = terms(' '),
-                    "media" => {
-                        rule.media =
-                            serde_json::from_value(value.into()).map_err(PageError::refused)?
-                    }
-                    "order" => {
-                        rule.order =
-                            serde_json::from_value(value.into()).map_err(PageError::refused)?
-                    }
-                    "per_author" => rule.per_author = value.parse().map_err(PageError::refused)?,
-                    "replies" => rule.replies = true,
-                    _ => {}
-                }
-            }
-            change.rule = Some(rule);
-            Ok(go(&format!(
-                "/{}",
-                FeedCard::query(&request.node().put_feed(&name, change)?.name)
-            )))
-        })
-        .await
+            change.pinned = Some(action == "pin");
+            request.node().put_feed(&form.feed, change)?;
+        }
+    }
+    Ok(go("/feeds"))
 }
 
-async fn add(request: PageRequest, Form(form): Form<Fields>) -> Response {
-    request
-        .answer(move |request| {
-            Ok(go(&format!(
-                "/{}",
-                FeedCard::query(&request.node().add_shared_feed(item(&form.post)?)?.name)
-            )))
-        })
-        .await
+fn editor(request: &PageRequest, Query(Fields { feed: name, .. }): Query<Fields>) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let mut sources = Vec::new();
+    let rule = if name.is_empty() {
+        Rule::default()
+    } else {
+        snapshot.feed(&name)?.rule.unwrap_or_default()
+    };
+    let lists = snapshot
+        .lists()?
+        .into_keys()
+        .map(|list| format!("list:{list}"));
+    for source in ["friends".to_owned()]
+        .into_iter()
+        .chain(lists)
+        .chain(rule.sources.clone())
+    {
+        let choice = (
+            source.clone(),
+            view.feed_source(&source)?,
+            rule.sources.contains(&source),
+        );
+        sources.extend(Some(choice).filter(|choice| !sources.contains(choice)));
+    }
+    let title = if name.is_empty() {
+        request.words.t("feeds-new")
+    } else {
+        FeedCard::title_of(request.words, &name)
+    };
+    html(&Editor {
+        shell: request.shell(&view, "timeline", title)?,
+        name,
+        rule,
+        sources,
+    })
+}
+
+fn save(request: &PageRequest, Form(fields): Form<Vec<(String, String)>>) -> PageResult {
+    let mut name = String::new();
+    let mut rule = Rule::default();
+    let mut change = FeedChange::default();
+    for (key, value) in fields
+        .into_iter()
+        .filter(|(_, value)| !value.trim().is_empty())
+    {
+        let terms = |space| {
+            value
+                .split([',', '،', '，', '、', space])
+                .filter(|term| !term.is_empty())
+                .map(str::to_owned)
+                .collect()
+        };
+        match key.as_str() {
+            "name" if request.snapshot()?.feed(&value).is_ok() => {
+                return Err(PageError::known("feeds-name-taken"));
+            }
+            "name" => (name, change.pinned) = (value, Some(true)),
+            "feed" => name = value,
+            "source" => rule.sources.push(value),
+            "whom" => rule
+                .sources
+                .push(request.node().friend_target(&value.parse()?)?.to_string()),
+            "words" => rule.words = terms(','),
+            "without" => rule.without = terms(','),
+            "tags" => rule.tags = terms(' '),
+            "languages" => rule.languages = terms(' '),
+            "media" => {
+                rule.media = serde_json::from_value(value.into()).map_err(PageError::refused)?
+            }
+            "order" => {
+                rule.order = serde_json::from_value(value.into()).map_err(PageError::refused)?
+            }
+            "per_author" => rule.per_author = value.parse().map_err(PageError::refused)?,
+            "replies" => rule.replies = true,
+            _ => {}
+        }
+    }
+    change.rule = Some(rule);
+    Ok(go(&format!(
+        "/{}",
+        FeedCard::query(&request.node().put_feed(&name, change)?.name)
+    )))
+}
+
+fn add(request: &PageRequest, Form(form): Form<Fields>) -> PageResult {
+    Ok(go(&format!(
+        "/{}",
+        FeedCard::query(&request.node().add_shared_feed(item(&form.post)?)?.name)
+    )))
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use askama::Template;
-use axum::{Form, response::Response};
+use axum::Form;
 use ourspace_node::people::friends::{
     AudienceView, FriendState, FriendStats, FriendView, GroupEdit, UnreadablePost,
 };
@@ -11,6 +11,7 @@ use ourspace_protocol::account::Account;
 use serde::Deserialize;
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     request::{PageRequest, Shell, go, html},
 };
@@ -50,26 +51,22 @@ impl Page {
     }
 }
 
-pub(super) async fn page(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            let mut all = Vec::new();
-            for one in snapshot.friends()? {
-                all.push((view.person(one.account)?, one));
-            }
-            html(&Page {
-                shell: request.shell(&view, "people", request.words.t("people"))?,
-                all,
-                groups: snapshot.audiences()?.into_iter().skip(1).collect(),
-                stats: snapshot.friend_stats()?,
-                lacks_keys: snapshot.lacks_friend_keys()?,
-                is_stale: snapshot.has_stale_friends()?,
-                unreadable: snapshot.unreadable_posts()?,
-            })
-        })
-        .await
+pub(super) fn page(request: &PageRequest) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let mut all = Vec::new();
+    for one in snapshot.friends()? {
+        all.push((view.person(one.account)?, one));
+    }
+    html(&Page {
+        shell: request.shell(&view, "people", request.words.t("people"))?,
+        all,
+        groups: snapshot.audiences()?.into_iter().skip(1).collect(),
+        stats: snapshot.friend_stats()?,
+        lacks_keys: snapshot.lacks_friend_keys()?,
+        is_stale: snapshot.has_stale_friends()?,
+        unreadable: snapshot.unreadable_posts()?,
+    })
 }
 
 /// An address, a name or an invite link.
@@ -80,19 +77,15 @@ pub(super) struct Add {
 }
 
 /// Sends a request or accepts one.
-pub(super) async fn add(request: PageRequest, Form(sent): Form<Add>) -> Response {
+pub(super) fn add(request: &PageRequest, Form(sent): Form<Add>) -> PageResult {
+    if let Some(path) = super::invitation::path(&sent.whom)? {
+        return Ok(go(&path));
+    }
+    let account = request.node().friend_target(&sent.whom.parse()?)?;
     request
-        .answer(move |request| {
-            if let Some(path) = super::invitation::path(&sent.whom)? {
-                return Ok(go(&path));
-            }
-            let account = request.node().friend_target(&sent.whom.parse()?)?;
-            request
-                .node()
-                .add_friends(&[account], sent.history.is_some())?;
-            Ok(request.back("/friends"))
-        })
-        .await
+        .node()
+        .add_friends(&[account], sent.history.is_some())?;
+    Ok(request.back("/friends"))
 }
 
 /// One friend.
@@ -101,25 +94,17 @@ pub(super) struct One {
     account: Option<Account>,
 }
 
-pub(super) async fn remove(request: PageRequest, Form(sent): Form<One>) -> Response {
-    request
-        .answer(move |request| {
-            request.node().remove_friends(sent.account.as_slice())?;
-            Ok(request.back("/friends"))
-        })
-        .await
+pub(super) fn remove(request: &PageRequest, Form(sent): Form<One>) -> PageResult {
+    request.node().remove_friends(sent.account.as_slice())?;
+    Ok(request.back("/friends"))
 }
 
 /// Confirms one friend, or all.
-pub(super) async fn confirm(request: PageRequest, Form(sent): Form<One>) -> Response {
+pub(super) fn confirm(request: &PageRequest, Form(sent): Form<One>) -> PageResult {
     request
-        .answer(move |request| {
-            request
-                .node()
-                .confirm_friends(sent.account.as_ref().map(std::slice::from_ref))?;
-            Ok(go("/friends"))
-        })
-        .await
+        .node()
+        .confirm_friends(sent.account.as_ref().map(std::slice::from_ref))?;
+    Ok(go("/friends"))
 }
 
 /// The form of a group.
@@ -137,37 +122,33 @@ pub(super) struct Group {
 }
 
 /// Creates, changes or deletes a group.
-pub(super) async fn group(request: PageRequest, Form(sent): Form<Group>) -> Response {
-    request
-        .answer(move |request| {
-            if sent.delete.is_some() {
-                request.node().delete_group(&sent.name)?;
-                return Ok(go("/friends"));
-            }
-            let before = accounts(sent.before.split_whitespace())?;
-            let after = accounts(
-                sent.checked
-                    .keys()
-                    .filter_map(|name| name.strip_prefix(MEMBER)),
-            )?;
-            let edit = GroupEdit {
-                add: after
-                    .iter()
-                    .filter(|one| !before.contains(one))
-                    .copied()
-                    .collect(),
-                remove: before
-                    .iter()
-                    .filter(|one| !after.contains(one))
-                    .copied()
-                    .collect(),
-                history: sent.history.is_some(),
-                create: sent.create.is_some(),
-            };
-            request.node().edit_group(&sent.name, &edit)?;
-            Ok(go("/friends"))
-        })
-        .await
+pub(super) fn group(request: &PageRequest, Form(sent): Form<Group>) -> PageResult {
+    if sent.delete.is_some() {
+        request.node().delete_group(&sent.name)?;
+        return Ok(go("/friends"));
+    }
+    let before = accounts(sent.before.split_whitespace())?;
+    let after = accounts(
+        sent.checked
+            .keys()
+            .filter_map(|name| name.strip_prefix(MEMBER)),
+    )?;
+    let edit = GroupEdit {
+        add: after
+            .iter()
+            .filter(|one| !before.contains(one))
+            .copied()
+            .collect(),
+        remove: before
+            .iter()
+            .filter(|one| !after.contains(one))
+            .copied()
+            .collect(),
+        history: sent.history.is_some(),
+        create: sent.create.is_some(),
+    };
+    request.node().edit_group(&sent.name, &edit)?;
+    Ok(go("/friends"))
 }
 
 fn accounts<'a>(texts: impl Iterator<Item = &'a str>) -> Result<Vec<Account>, PageError> {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use axum::{Form, response::Response};
+use axum::Form;
 use ourspace_node::{payments::warning::Warning, publishing::compose::ProfileEdit};
 use ourspace_protocol::{
     feed::model::{Payment, Profile},
@@ -10,6 +10,7 @@ use ourspace_protocol::{
 };
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     request::{PageRequest, go},
 };
@@ -56,38 +57,33 @@ pub(super) fn fields(profile: &Profile) -> Vec<(&'static Service, &str)> {
 }
 
 /// Saves the fields that have changed. Other entries stay.
-pub(super) async fn save(
-    request: PageRequest,
+pub(super) fn save(
+    request: &PageRequest,
     Form(sent): Form<BTreeMap<String, String>>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let profile = request.snapshot()?.profile(request.own())?;
-            let mut payments = profile.payments.value.clone();
-            for (service, old) in fields(&profile) {
-                let Some(text) = sent
-                    .get(service.kind)
-                    .map(|text| text.trim())
-                    .filter(|text| *text != old)
-                else {
-                    continue;
-                };
-                payments.retain(|payment| Service::of(&payment.kind) != Some(service));
-                if !text.is_empty() {
-                    let wrong =
-                        || PageError::refused(request.words.x("handle-wrong", service.label));
-                    payments.push(Payment {
-                        kind: service.kind.to_owned(),
-                        address: service.handle(text).ok_or_else(wrong)?.to_owned(),
-                    });
-                }
-            }
-            let edit = ProfileEdit {
-                payments: Some(payments),
-                ..ProfileEdit::default()
-            };
-            request.node().edit_profile(edit, None)?;
-            Ok(go("/settings"))
-        })
-        .await
+) -> PageResult {
+    let profile = request.snapshot()?.profile(request.own())?;
+    let mut payments = profile.payments.value.clone();
+    for (service, old) in fields(&profile) {
+        let Some(text) = sent
+            .get(service.kind)
+            .map(|text| text.trim())
+            .filter(|text| *text != old)
+        else {
+            continue;
+        };
+        payments.retain(|payment| Service::of(&payment.kind) != Some(service));
+        if !text.is_empty() {
+            let wrong = || PageError::refused(request.words.x("handle-wrong", service.label));
+            payments.push(Payment {
+                kind: service.kind.to_owned(),
+                address: service.handle(text).ok_or_else(wrong)?.to_owned(),
+            });
+        }
+    }
+    let edit = ProfileEdit {
+        payments: Some(payments),
+        ..ProfileEdit::default()
+    };
+    request.node().edit_profile(edit, None)?;
+    Ok(go("/settings"))
 }

@@ -15,6 +15,7 @@ use ourspace_protocol::feed::model::ItemId;
 use serde::Deserialize;
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     request::{PageRequest, Shell, go, html},
 };
@@ -128,22 +129,18 @@ impl From<HeldError> for PageError {
     }
 }
 
-pub(super) async fn page(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            let held = request.node().held().list()?;
-            let mut banners = request.problems().into_iter();
-            let pause = banners.find(|(_, page)| held.paused && *page == "/held");
-            html(&Page {
-                shell: request.shell(&view, "settings", request.words.t("held"))?,
-                pause: pause.map(|(text, _)| text),
-                has_mirror: !request.node().hosting()?.hosts.is_empty(),
-                held,
-            })
-        })
-        .await
+pub(super) fn page(request: &PageRequest) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let held = request.node().held().list()?;
+    let mut banners = request.problems().into_iter();
+    let pause = banners.find(|(_, page)| held.paused && *page == "/held");
+    html(&Page {
+        shell: request.shell(&view, "settings", request.words.t("held"))?,
+        pause: pause.map(|(text, _)| text),
+        has_mirror: !request.node().hosting()?.hosts.is_empty(),
+        held,
+    })
 }
 
 #[derive(Deserialize)]

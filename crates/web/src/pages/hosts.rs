@@ -6,7 +6,7 @@ use ourspace_node::hosting::{HostPairing, HostView, NewHost};
 use serde::Deserialize;
 
 use super::{
-    error::PageError,
+    blocking::PageResult,
     request::{PageRequest, Shell, go, html},
 };
 use crate::explain::{Explain, Finding};
@@ -64,8 +64,8 @@ pub(super) struct Chosen {
     handle: String,
 }
 
-pub(super) async fn page(request: PageRequest) -> Response {
-    request.answer(|request| render(request, None)).await
+pub(super) fn page(request: &PageRequest) -> PageResult {
+    render(request, None)
 }
 
 pub(super) async fn invite(request: PageRequest, Form(form): Form<Chosen>) -> Response {
@@ -82,7 +82,7 @@ pub(super) async fn set_handle(request: PageRequest, Form(form): Form<Chosen>) -
     request.answer(|_| result.map(|()| go(PATH))).await
 }
 
-fn render(request: &PageRequest, code: Option<HostPairing>) -> Result<Response, PageError> {
+fn render(request: &PageRequest, code: Option<HostPairing>) -> PageResult {
     let snapshot = request.snapshot()?;
     let words = request.words;
     let explain = |host: HostView| {
@@ -123,17 +123,13 @@ pub(super) async fn add(request: PageRequest, Form(form): Form<Add>) -> Response
     request.answer(|_| result.map(|()| go(PATH))).await
 }
 
-pub(super) async fn change(request: PageRequest, Form(form): Form<Change>) -> Response {
-    request
-        .answer(move |request| {
-            match form.contacts {
-                Some(on) => request.node().set_host_contacts(&form.id, on)?,
-                None if let Some(on) = form.backup => {
-                    request.node().hosts().set_backup(Some(&form.id), on)?
-                }
-                None => request.node().remove_host(&form.id)?,
-            }
-            Ok(go(PATH))
-        })
-        .await
+pub(super) fn change(request: &PageRequest, Form(form): Form<Change>) -> PageResult {
+    match form.contacts {
+        Some(on) => request.node().set_host_contacts(&form.id, on)?,
+        None if let Some(on) = form.backup => {
+            request.node().hosts().set_backup(Some(&form.id), on)?
+        }
+        None => request.node().remove_host(&form.id)?,
+    }
+    Ok(go(PATH))
 }

@@ -20,6 +20,7 @@ use serde::Deserialize;
 
 use super::{
     backup::saved,
+    blocking::PageResult,
     error::PageError,
     import_preview::{self, Position},
     request::{PageRequest, Shell, go, html},
@@ -40,28 +41,24 @@ struct Page {
 }
 
 /// Shows the import and export options, or the running job's progress.
-pub(super) async fn page(request: PageRequest, Query(position): Query<Position>) -> Response {
-    request
-        .answer(move |request| {
-            let state = request.app.import_export.state().clone();
-            if let State::Review(preview, choices) = &state {
-                return import_preview::page(request, preview, choices, position);
-            }
-            let going = matches!(state, State::Going { .. });
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            let page = html(&Page {
-                shell: request.shell(&view, "settings", request.words.t("moving"))?,
-                state,
-                kept: request.node().kept_export()?,
-                categories: Category::all().collect(),
-            })?;
-            Ok(match going {
-                true => ([(REFRESH, "1")], page).into_response(),
-                false => page,
-            })
-        })
-        .await
+pub(super) fn page(request: &PageRequest, Query(position): Query<Position>) -> PageResult {
+    let state = request.app.import_export.state().clone();
+    if let State::Review(preview, choices) = &state {
+        return import_preview::page(request, preview, choices, position);
+    }
+    let going = matches!(state, State::Going { .. });
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let page = html(&Page {
+        shell: request.shell(&view, "settings", request.words.t("moving"))?,
+        state,
+        kept: request.node().kept_export()?,
+        categories: Category::all().collect(),
+    })?;
+    Ok(match going {
+        true => ([(REFRESH, "1")], page).into_response(),
+        false => page,
+    })
 }
 
 /// Runs a job on a detached thread. The process can safely exit while it runs.
@@ -99,58 +96,46 @@ pub(super) struct Keep {
 }
 
 /// Starts or stops keeping a folder up to date.
-pub(super) async fn keep(request: PageRequest, Fields(form): Fields<Keep>) -> Response {
-    request
-        .answer(move |request| {
-            if form.folder.trim().is_empty() {
-                request.node().stop_exporting()?;
-                *request.app.import_export.state() = State::Nothing;
-                return Ok(go("/moving"));
-            }
-            let kept = KeptExport {
-                folder: form.folder.trim().into(),
-                base_url: Some(form.base_url.trim().to_owned()).filter(|url| !url.is_empty()),
-                show: Show {
-                    category: form.category,
-                    explicit: form.explicit.is_some(),
-                },
-                problem: None,
-            };
-            Ok(begin(request, |app| {
-                match app.node.keep_exported(kept, &mut |step| watch(app, step)) {
-                    Ok(report) => State::Exported(report.warnings),
-                    Err(error) => State::Failed(error.to_string()),
-                }
-            }))
-        })
-        .await
+pub(super) fn keep(request: &PageRequest, Fields(form): Fields<Keep>) -> PageResult {
+    if form.folder.trim().is_empty() {
+        request.node().stop_exporting()?;
+        *request.app.import_export.state() = State::Nothing;
+        return Ok(go("/moving"));
+    }
+    let kept = KeptExport {
+        folder: form.folder.trim().into(),
+        base_url: Some(form.base_url.trim().to_owned()).filter(|url| !url.is_empty()),
+        show: Show {
+            category: form.category,
+            explicit: form.explicit.is_some(),
+        },
+        problem: None,
+    };
+    Ok(begin(request, |app| {
+        match app.node.keep_exported(kept, &mut |step| watch(app, step)) {
+            Ok(report) => State::Exported(report.warnings),
+            Err(error) => State::Failed(error.to_string()),
+        }
+    }))
 }
 
 /// Starts exporting the user's site as an archive.
-pub(super) async fn pack(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            Ok(begin(request, |app| {
-                let above = app.node.home().path().parent().unwrap_or(Path::new("."));
-                match site::archive(app.node.home(), above, &mut |step| watch(app, step)) {
-                    Ok(file) => State::Packed(Arc::new(file)),
-                    Err(error) => State::Failed(error.to_string()),
-                }
-            }))
-        })
-        .await
+pub(super) fn pack(request: &PageRequest) -> PageResult {
+    Ok(begin(request, |app| {
+        let above = app.node.home().path().parent().unwrap_or(Path::new("."));
+        match site::archive(app.node.home(), above, &mut |step| watch(app, step)) {
+            Ok(file) => State::Packed(Arc::new(file)),
+            Err(error) => State::Failed(error.to_string()),
+        }
+    }))
 }
 
 /// Serves the site archive.
-pub(super) async fn packed(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            let State::Packed(file) = &*request.app.import_export.state() else {
-                return Err(PageError::absent());
-            };
-            Ok(saved(file, "ourspace.zip")?)
-        })
-        .await
+pub(super) fn packed(request: &PageRequest) -> PageResult {
+    let State::Packed(file) = &*request.app.import_export.state() else {
+        return Err(PageError::absent());
+    };
+    Ok(saved(file, "ourspace.zip")?)
 }
 
 /// Starts importing an uploaded file.
@@ -185,35 +170,31 @@ pub(super) async fn take(request: PageRequest, body: Multipart) -> Response {
 }
 
 /// Saves the choices on a page of the preview, and shows another page, imports or cancels.
-pub(super) async fn confirm(
-    request: PageRequest,
+pub(super) fn confirm(
+    request: &PageRequest,
     Fields(fields): Fields<BTreeMap<String, String>>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let mut state = request.app.import_export.state();
-            let State::Review(preview, choices) = &mut *state else {
-                return Ok(go("/moving"));
-            };
-            if fields.get("preview").is_some_and(|id| *id != preview.id) {
-                return Ok(go("/moving"));
-            }
-            if let Some(path) = import_preview::apply(preview, choices, &fields) {
-                return Ok(go(&path));
-            }
-            let ended = std::mem::take(&mut *state);
-            drop(state);
-            match ended {
-                State::Review(preview, choices) if choices.confirmed => import(
-                    request,
-                    Arc::clone(&preview.file),
-                    preview.options,
-                    *choices,
-                ),
-                _ => Ok(go("/moving")),
-            }
-        })
-        .await
+) -> PageResult {
+    let mut state = request.app.import_export.state();
+    let State::Review(preview, choices) = &mut *state else {
+        return Ok(go("/moving"));
+    };
+    if fields.get("preview").is_some_and(|id| *id != preview.id) {
+        return Ok(go("/moving"));
+    }
+    if let Some(path) = import_preview::apply(preview, choices, &fields) {
+        return Ok(go(&path));
+    }
+    let ended = std::mem::take(&mut *state);
+    drop(state);
+    match ended {
+        State::Review(preview, choices) if choices.confirmed => import(
+            request,
+            Arc::clone(&preview.file),
+            preview.options,
+            *choices,
+        ),
+        _ => Ok(go("/moving")),
+    }
 }
 
 fn import(
@@ -221,7 +202,7 @@ fn import(
     file: Arc<File>,
     options: Options,
     choices: Choices,
-) -> Result<Response, PageError> {
+) -> PageResult {
     let size = file.metadata()?.len();
     let words = request.words;
     Ok(begin(request, move |app| {

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use askama::Template;
-use axum::response::Response;
+
 use ourspace_node::publishing::import::{Action, Choices, Entry};
 use serde::Deserialize;
 
 use super::{
-    error::PageError,
+    blocking::PageResult,
     request::{PageRequest, Shell, html},
 };
 use crate::import_export::Preview;
@@ -55,7 +55,7 @@ pub(super) fn page(
     preview: &Preview,
     choices: &Choices,
     position: Position,
-) -> Result<Response, PageError> {
+) -> PageResult {
     let posts = &preview.review.posts;
     let tabs = TABS.map(|(title, has)| (title, posts.iter().filter(|post| has(post)).count()));
     let tab = position

@@ -10,6 +10,7 @@ use ourspace_protocol::host::Refusal;
 use serde::Deserialize;
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     request::{PageRequest, Shell, go, html},
 };
@@ -57,27 +58,20 @@ pub(super) fn path(text: &str) -> Result<Option<String>, PageError> {
     }))
 }
 
-pub(super) async fn page(
-    request: PageRequest,
-    Query(Received { link }): Query<Received>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let invitation = request.node().invitations().show(&link)?;
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            let person = view.person(invitation.account)?;
-            html(&Page {
-                shell: request.shell(&view, "people", request.words.t("invitation-title"))?,
-                name: Some(invitation.display_name.clone())
-                    .filter(|name| !name.is_empty())
-                    .unwrap_or(person.name),
-                face: person.face,
-                invitation,
-                link,
-            })
-        })
-        .await
+pub(super) fn page(request: &PageRequest, Query(Received { link }): Query<Received>) -> PageResult {
+    let invitation = request.node().invitations().show(&link)?;
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let person = view.person(invitation.account)?;
+    html(&Page {
+        shell: request.shell(&view, "people", request.words.t("invitation-title"))?,
+        name: Some(invitation.display_name.clone())
+            .filter(|name| !name.is_empty())
+            .unwrap_or(person.name),
+        face: person.face,
+        invitation,
+        link,
+    })
 }
 
 pub(super) async fn accept(

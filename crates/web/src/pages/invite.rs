@@ -7,6 +7,7 @@ use ourspace_node::{api::InvitationError, sync::connectivity::Invite};
 use ourspace_protocol::{feed::model::Target, link::unwrap_url, tox::Peer};
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     navigation::Navigation,
     request::{PageRequest, Shell, go, html},
@@ -49,16 +50,9 @@ pub(super) struct Purpose {
     group: Option<Peer>,
 }
 
-pub(super) async fn revoke(
-    request: PageRequest,
-    Form(Purpose { group }): Form<Purpose>,
-) -> Response {
-    request
-        .answer(move |request| {
-            request.node().invitations().revoke(group)?;
-            Ok(request.back("/invite"))
-        })
-        .await
+pub(super) fn revoke(request: &PageRequest, Form(Purpose { group }): Form<Purpose>) -> PageResult {
+    request.node().invitations().revoke(group)?;
+    Ok(request.back("/invite"))
 }
 
 pub(super) async fn invite(
@@ -116,13 +110,11 @@ pub(super) struct Opened {
 }
 
 /// Opens an `ourspace:` link. It follows nobody, and sends no request.
-pub(super) async fn open(request: PageRequest, Query(Opened { link }): Query<Opened>) -> Response {
-    request
-        .answer(move |request| show_link(request, &link))
-        .await
+pub(super) fn open(request: &PageRequest, Query(Opened { link }): Query<Opened>) -> PageResult {
+    show_link(request, &link)
 }
 
-pub(super) fn show_link(request: &PageRequest, link: &str) -> Result<Response, PageError> {
+pub(super) fn show_link(request: &PageRequest, link: &str) -> PageResult {
     if link.starts_with(ourspace_protocol::host::link::PREFIX) {
         return Err(PageError::known("link-has-account"));
     }

@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use axum::{Form, response::Response};
+use axum::Form;
 use ourspace_node::api::{LIST_MEMBERS, LIST_NAME_CHARS, Lists};
 use ourspace_protocol::account::Account;
 use serde::Deserialize;
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     request::{PageRequest, go},
 };
@@ -25,37 +26,33 @@ pub(super) struct Fields {
 /// Prefix of a list's form field name.
 const ON: &str = "on-";
 
-pub(super) async fn put(request: PageRequest, Form(form): Form<Fields>) -> Response {
-    request
-        .answer(move |request| {
-            let new = form.new.trim();
-            if new.chars().count() > LIST_NAME_CHARS {
-                return Err(PageError::refused(
-                    request.words.n("list-long", LIST_NAME_CHARS),
-                ));
-            }
-            let ticked = form.ticked.keys().filter_map(|name| name.strip_prefix(ON));
-            let mut wanted: BTreeSet<&str> = ticked.collect();
-            wanted.extend(Some(new).filter(|new| !new.is_empty()));
-            let put = |lists: &mut Lists| {
-                for name in &wanted {
-                    lists.entry((*name).to_owned()).or_default();
-                }
-                for (name, people) in lists {
-                    match wanted.contains(name.as_str()) {
-                        true => people.insert(form.account),
-                        false => people.remove(&form.account),
-                    };
-                }
+pub(super) fn put(request: &PageRequest, Form(form): Form<Fields>) -> PageResult {
+    let new = form.new.trim();
+    if new.chars().count() > LIST_NAME_CHARS {
+        return Err(PageError::refused(
+            request.words.n("list-long", LIST_NAME_CHARS),
+        ));
+    }
+    let ticked = form.ticked.keys().filter_map(|name| name.strip_prefix(ON));
+    let mut wanted: BTreeSet<&str> = ticked.collect();
+    wanted.extend(Some(new).filter(|new| !new.is_empty()));
+    let put = |lists: &mut Lists| {
+        for name in &wanted {
+            lists.entry((*name).to_owned()).or_default();
+        }
+        for (name, people) in lists {
+            match wanted.contains(name.as_str()) {
+                true => people.insert(form.account),
+                false => people.remove(&form.account),
             };
-            match request.node().change_lists(put)? {
-                true => Ok(go(&format!("/at/{}", form.account))),
-                false => Err(PageError::refused(
-                    request.words.n("list-full", LIST_MEMBERS),
-                )),
-            }
-        })
-        .await
+        }
+    };
+    match request.node().change_lists(put)? {
+        true => Ok(go(&format!("/at/{}", form.account))),
+        false => Err(PageError::refused(
+            request.words.n("list-full", LIST_MEMBERS),
+        )),
+    }
 }
 
 /// The path of a list's timeline.

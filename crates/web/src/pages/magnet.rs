@@ -1,12 +1,13 @@
 //! Magnet links for a feed, or for a post's attachments.
 
 use askama::Template;
-use axum::{Form, response::Response};
+use axum::Form;
 use ourspace_node::sync::gittorrent::{GitTorrentError, Magnet};
 use ourspace_protocol::{account::Account, feed::model::ItemId};
 use serde::Deserialize;
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     request::{PageRequest, Shell, html},
 };
@@ -27,30 +28,26 @@ pub(super) struct Wanted {
 }
 
 /// A form, because the node announces the torrents from then on.
-pub(super) async fn create(request: PageRequest, Form(wanted): Form<Wanted>) -> Response {
-    request
-        .answer(move |request| {
-            let magnets = match request.node().magnets(wanted.account, wanted.post) {
-                Ok(magnets) => Some(magnets),
-                Err(GitTorrentError::Off) => None,
-                Err(GitTorrentError::TorOnly) => {
-                    return Err(PageError::known("gittorrent-tor-only"));
-                }
-                Err(GitTorrentError::Unavailable(_)) => {
-                    return Err(PageError::known("magnet-unavailable"));
-                }
-                Err(error) => return Err(PageError::failed(error)),
-            };
-            let snapshot = request.snapshot()?;
-            html(&Page {
-                shell: request.shell(
-                    &request.view(&snapshot)?,
-                    "settings",
-                    request.words.t("magnet"),
-                )?,
-                magnets,
-                is_feed: wanted.post.is_none(),
-            })
-        })
-        .await
+pub(super) fn create(request: &PageRequest, Form(wanted): Form<Wanted>) -> PageResult {
+    let magnets = match request.node().magnets(wanted.account, wanted.post) {
+        Ok(magnets) => Some(magnets),
+        Err(GitTorrentError::Off) => None,
+        Err(GitTorrentError::TorOnly) => {
+            return Err(PageError::known("gittorrent-tor-only"));
+        }
+        Err(GitTorrentError::Unavailable(_)) => {
+            return Err(PageError::known("magnet-unavailable"));
+        }
+        Err(error) => return Err(PageError::failed(error)),
+    };
+    let snapshot = request.snapshot()?;
+    html(&Page {
+        shell: request.shell(
+            &request.view(&snapshot)?,
+            "settings",
+            request.words.t("magnet"),
+        )?,
+        magnets,
+        is_feed: wanted.post.is_none(),
+    })
 }

@@ -18,6 +18,7 @@ use ourspace_protocol::tox::Peer;
 use serde::Deserialize;
 
 use super::{
+    blocking::{Blocking, PageResult},
     bubbles::is_media,
     error::PageError,
     messages::peer,
@@ -30,9 +31,12 @@ pub(super) const MAX_FILES: usize = 100;
 
 pub(super) fn router() -> Router<Arc<AppState>> {
     Router::new()
-        .route("/messages/{peer}/gallery", get(gallery))
+        .route("/messages/{peer}/gallery", get(Blocking(gallery)))
         .route("/messages/{peer}/files", post(send).layer(super::files()))
-        .route("/messages/{peer}/files/{id}", get(read).post(download))
+        .route(
+            "/messages/{peer}/files/{id}",
+            get(read).post(Blocking(download)),
+        )
 }
 
 #[derive(Default)]
@@ -103,18 +107,14 @@ struct Choice {
     wanted: bool,
 }
 
-async fn download(
-    request: PageRequest,
+fn download(
+    request: &PageRequest,
     Path(path): Path<(String, String)>,
     Form(choice): Form<Choice>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let (peer, id) = message(&path)?;
-            request.node().download_file(peer, id, choice.wanted)?;
-            Ok(request.lead(&format!("/messages/{peer}")))
-        })
-        .await
+) -> PageResult {
+    let (peer, id) = message(&path)?;
+    request.node().download_file(peer, id, choice.wanted)?;
+    Ok(request.lead(&format!("/messages/{peer}")))
 }
 
 /// The files of one page of the gallery.
@@ -135,36 +135,32 @@ struct Position {
     before: Option<String>,
 }
 
-async fn gallery(
-    request: PageRequest,
+fn gallery(
+    request: &PageRequest,
     Path(id): Path<String>,
     Query(Position { before }): Query<Position>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let id = peer(&id)?;
-            let snapshot = request.snapshot()?;
-            let all = snapshot.shared_files(id, before.as_deref().and_then(parse_id), GALLERY)?;
-            let older = all
-                .first()
-                .filter(|_| all.len() == GALLERY)
-                .map(|one| one.id.clone());
-            let (media, others) = all
-                .into_iter()
-                .rev()
-                .partition(|one| is_media(one, "image") || is_media(one, "video"));
-            let shell = request.shell(
-                &request.view(&snapshot)?,
-                "messages",
-                request.words.t("chat-gallery"),
-            )?;
-            html(&Gallery {
-                shell,
-                id,
-                media,
-                others,
-                older,
-            })
-        })
-        .await
+) -> PageResult {
+    let id = peer(&id)?;
+    let snapshot = request.snapshot()?;
+    let all = snapshot.shared_files(id, before.as_deref().and_then(parse_id), GALLERY)?;
+    let older = all
+        .first()
+        .filter(|_| all.len() == GALLERY)
+        .map(|one| one.id.clone());
+    let (media, others) = all
+        .into_iter()
+        .rev()
+        .partition(|one| is_media(one, "image") || is_media(one, "video"));
+    let shell = request.shell(
+        &request.view(&snapshot)?,
+        "messages",
+        request.words.t("chat-gallery"),
+    )?;
+    html(&Gallery {
+        shell,
+        id,
+        media,
+        others,
+        older,
+    })
 }

@@ -7,7 +7,7 @@ use axum::{
     Form, Router,
     extract::{Path, Query},
     http::StatusCode,
-    response::{IntoResponse as _, Response},
+    response::IntoResponse as _,
     routing::{get, post},
 };
 use ourspace_node::{
@@ -21,6 +21,7 @@ use ourspace_protocol::{account::Account, tox::Peer};
 use serde::Deserialize;
 
 use super::{
+    blocking::{Blocking, PageResult},
     bubbles::is_media,
     error::PageError,
     request::{PageRequest, Shell, go, html},
@@ -32,12 +33,12 @@ pub(super) const PAGE: usize = 100;
 
 pub(super) fn router() -> Router<Arc<AppState>> {
     Router::new()
-        .route("/messages", get(list).post(add))
-        .route("/messages/explained", post(explained))
-        .route("/messages/call", get(call_panel))
-        .route("/messages/{peer}/typing", post(typing))
-        .route("/messages/{peer}/delete", post(delete))
-        .route("/messages/{peer}/remove", post(remove))
+        .route("/messages", get(Blocking(list)).post(Blocking(add)))
+        .route("/messages/explained", post(Blocking(explained)))
+        .route("/messages/call", get(Blocking(call_panel)))
+        .route("/messages/{peer}/typing", post(Blocking(typing)))
+        .route("/messages/{peer}/delete", post(Blocking(delete)))
+        .route("/messages/{peer}/remove", post(Blocking(remove)))
 }
 
 impl From<MessageError> for PageError {
@@ -298,97 +299,72 @@ pub(super) fn peer(text: &str) -> Result<Peer, PageError> {
     text.parse().map_err(|_| PageError::absent())
 }
 
-async fn list(
-    request: PageRequest,
+fn list(
+    request: &PageRequest,
     Query(Fields {
         q, open, archived, ..
     }): Query<Fields>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let snapshot = request.snapshot()?;
-            let status = request.node().daemon().chat_status();
-            let view = request.view(&snapshot)?;
-            let words = request.words;
-            let inbox = match q.trim() {
-                "" => Inbox::new(&view, &status, open, archived)?,
-                query => Inbox::search(&view, &status, query)?,
-            };
-            html(&List {
-                shell: request.shell(
-                    &view,
-                    "messages",
-                    words.t(if archived {
-                        "messages-archived"
-                    } else {
-                        "messages"
-                    }),
-                )?,
-                tox: Tox {
-                    status: status.tox,
-                    explained: snapshot.setting(&TOX_EXPLAINED)?,
-                    tor_only: snapshot.is_tor_only()?,
-                },
-                inbox,
-            })
-        })
-        .await
+) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let status = request.node().daemon().chat_status();
+    let view = request.view(&snapshot)?;
+    let words = request.words;
+    let inbox = match q.trim() {
+        "" => Inbox::new(&view, &status, open, archived)?,
+        query => Inbox::search(&view, &status, query)?,
+    };
+    html(&List {
+        shell: request.shell(
+            &view,
+            "messages",
+            words.t(if archived {
+                "messages-archived"
+            } else {
+                "messages"
+            }),
+        )?,
+        tox: Tox {
+            status: status.tox,
+            explained: snapshot.setting(&TOX_EXPLAINED)?,
+            tor_only: snapshot.is_tor_only()?,
+        },
+        inbox,
+    })
 }
 
-async fn add(request: PageRequest, Form(Fields { whom, .. }): Form<Fields>) -> Response {
-    request
-        .answer(move |request| {
-            if let Some(path) = super::invitation::path(&whom)? {
-                return Ok(go(&path));
-            }
-            let to = request.node().addressee(whom.trim())?;
-            // An account gets its request with the first message.
-            let is_request = request
-                .snapshot()?
-                .contact(to.peer, &Default::default())?
-                .state
-                == ContactState::Incoming;
-            if is_request || to.peer.account().is_none() {
-                request.node().add_contact(to)?;
-            }
-            Ok(go(&format!("/messages/{}", to.peer)))
-        })
-        .await
+fn add(request: &PageRequest, Form(Fields { whom, .. }): Form<Fields>) -> PageResult {
+    if let Some(path) = super::invitation::path(&whom)? {
+        return Ok(go(&path));
+    }
+    let to = request.node().addressee(whom.trim())?;
+    // An account gets its request with the first message.
+    let is_request = request
+        .snapshot()?
+        .contact(to.peer, &Default::default())?
+        .state
+        == ContactState::Incoming;
+    if is_request || to.peer.account().is_none() {
+        request.node().add_contact(to)?;
+    }
+    Ok(go(&format!("/messages/{}", to.peer)))
 }
 
-async fn typing(request: PageRequest, Path(id): Path<String>) -> Response {
-    request
-        .answer(move |request| {
-            request.node().report_typing(peer(&id)?);
-            Ok(StatusCode::NO_CONTENT.into_response())
-        })
-        .await
+fn typing(request: &PageRequest, Path(id): Path<String>) -> PageResult {
+    request.node().report_typing(peer(&id)?);
+    Ok(StatusCode::NO_CONTENT.into_response())
 }
 
-async fn delete(
-    request: PageRequest,
-    Path(id): Path<String>,
-    Form(fields): Form<Fields>,
-) -> Response {
+fn delete(request: &PageRequest, Path(id): Path<String>, Form(fields): Form<Fields>) -> PageResult {
+    let only = (fields.id != "all").then(|| parse_id(&fields.id).ok_or_else(PageError::absent));
     request
-        .answer(move |request| {
-            let only =
-                (fields.id != "all").then(|| parse_id(&fields.id).ok_or_else(PageError::absent));
-            request
-                .node()
-                .delete_messages(peer(&id)?, only.transpose()?)?;
-            Ok(request.lead(&format!("/messages/{}", peer(&id)?)))
-        })
-        .await
+        .node()
+        .delete_messages(peer(&id)?, only.transpose()?)?;
+    Ok(request.lead(&format!("/messages/{}", peer(&id)?)))
 }
 
-async fn remove(request: PageRequest, Path(id): Path<String>) -> Response {
-    request
-        .answer(move |request| {
-            request.node().remove_contact(peer(&id)?)?;
-            Ok(go("/messages"))
-        })
-        .await
+fn remove(request: &PageRequest, Path(id): Path<String>) -> PageResult {
+    request.node().remove_contact(peer(&id)?)?;
+    Ok(go("/messages"))
 }
 
 #[derive(Template)]
@@ -398,21 +374,13 @@ struct CallPanel {
 }
 
 /// The panel that a page loads for its first call.
-async fn call_panel(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            html(&CallPanel {
-                words: request.words,
-            })
-        })
-        .await
+fn call_panel(request: &PageRequest) -> PageResult {
+    html(&CallPanel {
+        words: request.words,
+    })
 }
 
-async fn explained(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            TOX_EXPLAINED.set(request.home(), &true)?;
-            Ok(request.back("/messages"))
-        })
-        .await
+fn explained(request: &PageRequest) -> PageResult {
+    TOX_EXPLAINED.set(request.home(), &true)?;
+    Ok(request.back("/messages"))
 }

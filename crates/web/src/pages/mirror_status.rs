@@ -1,7 +1,7 @@
 //! The status page of a mirror-only node, for its operator.
 
 use askama::Template;
-use axum::{Form, response::Response};
+use axum::Form;
 use ourspace_node::api::{Scope, Scopes, Token};
 use ourspace_node::hosting::{DEFAULT_QUOTA, HostError, HostedUser, MirrorStatus};
 use ourspace_protocol::{
@@ -12,6 +12,7 @@ use serde::Deserialize;
 use tokio::runtime::Handle;
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     request::{GIGABYTE, PageRequest, go, html},
 };
@@ -67,32 +68,28 @@ pub(super) struct Change {
     quota: Option<u32>,
 }
 
-pub(super) async fn page(request: PageRequest) -> Response {
-    request.answer(|request| render(request, None)).await
+pub(super) fn page(request: &PageRequest) -> PageResult {
+    render(request, None)
 }
 
-pub(super) async fn change(request: PageRequest, Form(form): Form<Change>) -> Response {
-    request
-        .answer(move |request| {
-            let node = request.node();
-            let changed = match (
-                form.user,
-                form.quota.map(|quota| u64::from(quota) * GIGABYTE),
-            ) {
-                (None, quota) => {
-                    let pairing = node.create_host_pairing(quota)?;
-                    let text = Explain(request.words).host_pairing(&pairing);
-                    return render(request, Some(("host-code", text, pairing.code)));
-                }
-                (Some(user), Some(quota)) => node.set_user_quota(user, quota),
-                (Some(user), None) => node.remove_user(user),
-            };
-            match changed {
-                Ok(()) | Err(HostError::Unknown) => Ok(go("/")),
-                Err(error) => Err(error.into()),
-            }
-        })
-        .await
+pub(super) fn change(request: &PageRequest, Form(form): Form<Change>) -> PageResult {
+    let node = request.node();
+    let changed = match (
+        form.user,
+        form.quota.map(|quota| u64::from(quota) * GIGABYTE),
+    ) {
+        (None, quota) => {
+            let pairing = node.create_host_pairing(quota)?;
+            let text = Explain(request.words).host_pairing(&pairing);
+            return render(request, Some(("host-code", text, pairing.code)));
+        }
+        (Some(user), Some(quota)) => node.set_user_quota(user, quota),
+        (Some(user), None) => node.remove_user(user),
+    };
+    match changed {
+        Ok(()) | Err(HostError::Unknown) => Ok(go("/")),
+        Err(error) => Err(error.into()),
+    }
 }
 
 #[derive(Deserialize)]
@@ -105,20 +102,16 @@ pub(super) struct Moderation {
     all: Option<String>,
 }
 
-pub(super) async fn moderate(request: PageRequest, Form(form): Form<Moderation>) -> Response {
-    request
-        .answer(move |request| {
-            let operator = request.node().operator()?;
-            form.allowance
-                .map(|guests| operator.set_allowance(guests))
-                .transpose()?;
-            form.url.map(|url| operator.remove_file(&url)).transpose()?;
-            if form.all.is_some() || form.dismiss.is_some() {
-                operator.dismiss(form.dismiss)?;
-            }
-            Ok(go("/"))
-        })
-        .await
+pub(super) fn moderate(request: &PageRequest, Form(form): Form<Moderation>) -> PageResult {
+    let operator = request.node().operator()?;
+    form.allowance
+        .map(|guests| operator.set_allowance(guests))
+        .transpose()?;
+    form.url.map(|url| operator.remove_file(&url)).transpose()?;
+    if form.all.is_some() || form.dismiss.is_some() {
+        operator.dismiss(form.dismiss)?;
+    }
+    Ok(go("/"))
 }
 
 #[derive(Deserialize)]
@@ -129,33 +122,29 @@ pub(super) struct TokenForm {
 }
 
 /// Creates or revokes an API token with the admin scope.
-pub(super) async fn token(request: PageRequest, Form(form): Form<TokenForm>) -> Response {
-    request
-        .answer(move |request| {
-            if let Some(created) = form.revoke {
-                request.node().revoke_token(created)?;
-                return Ok(go("/"));
-            }
-            let scopes = Scopes {
-                admin: true,
-                friends: false,
-                messages: false,
-                address_book: false,
-            };
-            let token = request
-                .node()
-                .create_token(&form.name, (Scope::Write, scopes))?
-                .token
-                .unwrap_or_default();
-            render(
-                request,
-                Some(("token-made", request.words.t("token-text"), token)),
-            )
-        })
-        .await
+pub(super) fn token(request: &PageRequest, Form(form): Form<TokenForm>) -> PageResult {
+    if let Some(created) = form.revoke {
+        request.node().revoke_token(created)?;
+        return Ok(go("/"));
+    }
+    let scopes = Scopes {
+        admin: true,
+        friends: false,
+        messages: false,
+        address_book: false,
+    };
+    let token = request
+        .node()
+        .create_token(&form.name, (Scope::Write, scopes))?
+        .token
+        .unwrap_or_default();
+    render(
+        request,
+        Some(("token-made", request.words.t("token-text"), token)),
+    )
 }
 
-fn render(request: &PageRequest, created: Option<Created>) -> Result<Response, PageError> {
+fn render(request: &PageRequest, created: Option<Created>) -> PageResult {
     let daemon = request.node().daemon();
     let explain = Explain(request.words);
     let mirror = request

@@ -12,6 +12,7 @@ mod articles;
 pub(crate) mod authorize;
 mod backup;
 pub(crate) mod beginning;
+mod blocking;
 mod bookmarks;
 mod bubbles;
 mod catch_up;
@@ -96,6 +97,7 @@ use axum::{
     routing::{get, post},
 };
 
+use blocking::Blocking;
 use request::PageRequest;
 
 use crate::{ON_DESKTOP, assets, auth::Session, live, state::AppState};
@@ -105,38 +107,47 @@ const BODY: usize = 8 << 20;
 
 pub(crate) fn router(app: Arc<AppState>) -> Router {
     Router::new()
-        .route("/", get(timeline::timeline))
-        .route("/newest", get(timeline::newest))
+        .route("/", get(Blocking(timeline::timeline)))
+        .route("/newest", get(Blocking(timeline::newest)))
         .route(
             "/catch-up",
-            get(catch_up::catch_up).post(read_position::caught_up),
+            get(Blocking(catch_up::catch_up)).post(Blocking(read_position::caught_up)),
         )
-        .route("/lists", post(lists::put))
+        .route("/lists", post(Blocking(lists::put)))
         .route("/scan", post(scan::scan).layer(files()))
         .merge(if ON_DESKTOP {
             desktop_only()
         } else {
             browser_only()
         })
-        .route("/follows/how", post(act::how))
-        .route("/advise", post(act::advise))
-        .route("/settings/alerts", post(settings::alerts))
-        .route("/read", post(read_position::note))
-        .route("/at/{account}", get(profile::profile))
-        .route("/at/{account}/{id}", get(thread::thread))
-        .route("/at/{account}/{id}/history", get(edit::history))
-        .route("/at/{account}/{id}/reactions", get(reactions::page))
-        .route("/edit/{id}", get(edit::edit).post(edit::save))
-        .route("/bookmarks", get(bookmarks::bookmarks))
-        .route("/people", get(people::people).post(people::follow))
+        .route("/follows/how", post(Blocking(act::how)))
+        .route("/advise", post(Blocking(act::advise)))
+        .route("/settings/alerts", post(Blocking(settings::alerts)))
+        .route("/read", post(Blocking(read_position::note)))
+        .route("/at/{account}", get(Blocking(profile::profile)))
+        .route("/at/{account}/{id}", get(Blocking(thread::thread)))
+        .route("/at/{account}/{id}/history", get(Blocking(edit::history)))
+        .route(
+            "/at/{account}/{id}/reactions",
+            get(Blocking(reactions::page)),
+        )
+        .route("/edit/{id}", get(Blocking(edit::edit)).post(edit::save))
+        .route("/bookmarks", get(Blocking(bookmarks::bookmarks)))
+        .route(
+            "/people",
+            get(Blocking(people::people)).post(Blocking(people::follow)),
+        )
         .route(
             "/alerts",
-            get(notifications::alerts).post(notifications::read),
+            get(Blocking(notifications::alerts)).post(Blocking(notifications::read)),
         )
-        .route("/alerts/count", get(notifications::count))
-        .route("/alerts/unread", get(system_notifications::unread))
-        .route("/search", get(search::search))
-        .route("/names", get(search::names))
+        .route("/alerts/count", get(Blocking(notifications::count)))
+        .route(
+            "/alerts/unread",
+            get(Blocking(system_notifications::unread)),
+        )
+        .route("/search", get(Blocking(search::search)))
+        .route("/names", get(Blocking(search::names)))
         .merge(connecting())
         .merge(friends_and_groups())
         .merge(
@@ -151,7 +162,10 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .route("/media/{account}/{*path}", get(media))
         .route("/face/{account}", get(crate::identicon::face))
         .route("/preview/{hash}", get(crate::identicon::preview))
-        .route("/devices", get(devices::devices).post(devices::consent))
+        .route(
+            "/devices",
+            get(Blocking(devices::devices)).post(Blocking(devices::consent)),
+        )
         .merge(begun())
         .merge(open())
         .fallback(absent)
@@ -167,9 +181,12 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
 /// The pages of a mirror-only node.
 pub(crate) fn mirror_router(app: Arc<AppState>) -> Router {
     Router::new()
-        .route("/", get(mirror_status::page).post(mirror_status::change))
-        .route("/tokens", post(mirror_status::token))
-        .route("/moderate", post(mirror_status::moderate))
+        .route(
+            "/",
+            get(Blocking(mirror_status::page)).post(Blocking(mirror_status::change)),
+        )
+        .route("/tokens", post(Blocking(mirror_status::token)))
+        .route("/moderate", post(Blocking(mirror_status::moderate)))
         .route("/network/public", post(network::share))
         .merge(open())
         .fallback(|| async { request::go("/") })
@@ -190,21 +207,24 @@ fn desktop_only() -> Router<Arc<AppState>> {
         .merge(apps::router())
         .merge(authorize::router())
         .route("/articles/paste", post(articles::paste))
-        .route("/look", get(demo::enter).post(demo::look))
+        .route("/look", get(Blocking(demo::enter)).post(demo::look))
         .route("/help/images/{name}", get(help::image))
         .route("/backup", post(backup::backup))
-        .route("/settings/password", post(password::change))
+        .route("/settings/password", post(Blocking(password::change)))
         .route("/password-strength", post(password::rate))
-        .route("/settings/phone/revoke", post(phone::revoke))
-        .route("/settings/startup", post(startup::set))
-        .route("/settings/quit", post(startup::quit))
+        .route("/settings/phone/revoke", post(Blocking(phone::revoke)))
+        .route("/settings/startup", post(Blocking(startup::set)))
+        .route("/settings/quit", post(Blocking(startup::quit)))
         .route("/network", get(network::network))
-        .route("/network/tor", post(network::tor))
-        .route("/network/gittorrent", post(network::gittorrent))
-        .route("/magnet", post(magnet::create))
+        .route("/network/tor", post(Blocking(network::tor)))
+        .route("/network/gittorrent", post(Blocking(network::gittorrent)))
+        .route("/magnet", post(Blocking(magnet::create)))
         .route("/network/public", post(network::share))
-        .route("/settings/encryption", post(encryption::switch))
-        .route("/settings/encryption/decline", post(encryption::decline))
+        .route("/settings/encryption", post(Blocking(encryption::switch)))
+        .route(
+            "/settings/encryption/decline",
+            post(Blocking(encryption::decline)),
+        )
 }
 
 fn browser_only() -> Router<Arc<AppState>> {
@@ -219,108 +239,142 @@ fn writing() -> Router<Arc<AppState>> {
         .merge(feeds::router())
         .route(
             "/write",
-            get(compose::page).post(compose::publish).layer(files()),
+            get(Blocking(compose::page))
+                .post(compose::publish)
+                .layer(files()),
         )
-        .route("/do/{what}", post(act::act))
+        .route("/do/{what}", post(Blocking(act::act)))
         .route("/write/preview", post(compose::preview))
-        .route("/block/{account}", get(act::confirm_block))
+        .route("/block/{account}", get(Blocking(act::confirm_block)))
         .route("/write/copies", post(compose::copies))
         .route("/write/link", post(compose::first_link))
         .route("/card", post(compose::card))
         .route("/emoji", get(compose::emoji))
-        .route("/hashtags", post(search::follow_hashtag))
+        .route("/hashtags", post(Blocking(search::follow_hashtag)))
 }
 
 fn settings_and_access() -> Router<Arc<AppState>> {
     Router::new()
         .route(
             "/settings",
-            get(settings::settings).post(settings::save).layer(files()),
+            get(Blocking(settings::settings))
+                .post(settings::save)
+                .layer(files()),
         )
         .route("/help", get(help::page))
         .route("/help/{name}", get(help::page))
-        .route("/settings/storage", post(settings::storage))
-        .route("/settings/muted", post(settings::mute))
-        .route("/settings/phone", get(phone::page).post(phone::switch))
-        .route("/settings/phone/alerts", post(phone::alerts))
-        .route("/settings/mirror", get(hosts::page).post(hosts::add))
+        .route("/settings/storage", post(Blocking(settings::storage)))
+        .route("/settings/muted", post(Blocking(settings::mute)))
+        .route(
+            "/settings/phone",
+            get(Blocking(phone::page)).post(Blocking(phone::switch)),
+        )
+        .route("/settings/phone/alerts", post(Blocking(phone::alerts)))
+        .route(
+            "/settings/mirror",
+            get(Blocking(hosts::page)).post(hosts::add),
+        )
         .route("/settings/mirror/handle", post(hosts::set_handle))
         .route(
             "/settings/mirror/invite",
-            get(hosts::page).post(hosts::invite),
+            get(Blocking(hosts::page)).post(hosts::invite),
         )
-        .route("/settings/mirror/change", post(hosts::change))
+        .route("/settings/mirror/change", post(Blocking(hosts::change)))
         .merge(phrases::router())
-        .route("/devices/ask", post(devices::ask))
+        .route("/devices/ask", post(Blocking(devices::ask)))
         .route(
             phone_link::PATH,
             get(phone_link::offer).post(phone_link::create),
         )
-        .route("/devices/confirmation", post(devices::confirm))
-        .route("/devices/approval", post(devices::approve))
+        .route("/devices/confirmation", post(Blocking(devices::confirm)))
+        .route("/devices/approval", post(Blocking(devices::approve)))
 }
 
 fn import_and_export() -> Router<Arc<AppState>> {
     Router::new()
         .route(
             "/moving",
-            get(import_export::page)
+            get(Blocking(import_export::page))
                 .post(import_export::take)
                 .layer(files()),
         )
-        .route("/moving/confirm", post(import_export::confirm))
-        .route("/moving/folder", post(import_export::keep))
-        .route("/moving/pack", post(import_export::pack))
-        .route("/moving/ourspace.zip", get(import_export::packed))
+        .route("/moving/confirm", post(Blocking(import_export::confirm)))
+        .route("/moving/folder", post(Blocking(import_export::keep)))
+        .route("/moving/pack", post(Blocking(import_export::pack)))
+        .route("/moving/ourspace.zip", get(Blocking(import_export::packed)))
 }
 
 /// The pages about finding people and being found.
 fn connecting() -> Router<Arc<AppState>> {
     Router::new()
-        .route("/invite", get(invite::invite).post(invite::revoke))
+        .route(
+            "/invite",
+            get(invite::invite).post(Blocking(invite::revoke)),
+        )
         .route(
             "/invitation",
-            get(invitation::page).post(invitation::accept),
+            get(Blocking(invitation::page)).post(invitation::accept),
         )
         .route("/invite/phone", post(invite::for_phone))
-        .route("/open", get(invite::open))
-        .route("/previews", post(preview::fetch))
-        .route("/previews/{account}/{*path}", get(preview::image))
+        .route("/open", get(Blocking(invite::open)))
+        .route("/previews", post(Blocking(preview::fetch)))
+        .route("/previews/{account}/{*path}", get(Blocking(preview::image)))
         .route(
             "/starter-packs",
-            get(starter_packs::page).post(starter_packs::share),
+            get(Blocking(starter_packs::page)).post(Blocking(starter_packs::share)),
         )
-        .route("/starter-packs/follow", post(starter_packs::follow))
+        .route(
+            "/starter-packs/follow",
+            post(Blocking(starter_packs::follow)),
+        )
         .route("/link.svg", get(people::qr))
-        .route("/follows/retry", post(people::retry))
+        .route("/follows/retry", post(Blocking(people::retry)))
 }
 
 fn payments_and_names() -> Router<Arc<AppState>> {
     Router::new()
-        .route("/pay", get(pay::page).post(pay::prepare))
-        .route("/payments", get(payments::page))
-        .route("/payments/{id}", get(payment::page))
-        .route("/payments/{id}/sign", post(payment::sign))
-        .route("/payments/{id}/wallet", post(payment::wallet))
-        .route("/payments/{id}/transaction", post(payment::transaction))
-        .route("/payments/{id}/discard", post(payment::discard))
+        .route(
+            "/pay",
+            get(Blocking(pay::page)).post(Blocking(pay::prepare)),
+        )
+        .route("/payments", get(Blocking(payments::page)))
+        .route("/payments/{id}", get(Blocking(payment::page)))
+        .route("/payments/{id}/sign", post(Blocking(payment::sign)))
+        .route("/payments/{id}/wallet", post(Blocking(payment::wallet)))
+        .route(
+            "/payments/{id}/transaction",
+            post(Blocking(payment::transaction)),
+        )
+        .route("/payments/{id}/discard", post(Blocking(payment::discard)))
         .route(
             "/payments/{id}/replace/{kind}",
-            get(payment::ask_replace).post(payment::replace),
+            get(Blocking(payment::ask_replace)).post(Blocking(payment::replace)),
         )
-        .route("/settings/chains", get(chains::page).post(chains::save))
-        .route("/settings/handles", post(handles::save))
-        .route("/settings/name", get(name::page).post(name::claim))
+        .route(
+            "/settings/chains",
+            get(Blocking(chains::page)).post(Blocking(chains::save)),
+        )
+        .route("/settings/handles", post(Blocking(handles::save)))
+        .route(
+            "/settings/name",
+            get(Blocking(name::page)).post(Blocking(name::claim)),
+        )
 }
 
 fn friends_and_groups() -> Router<Arc<AppState>> {
     Router::new()
-        .route("/friends", get(friends::page).post(friends::add))
-        .route("/friends/remove", post(friends::remove))
-        .route("/friends/confirm", post(friends::confirm))
-        .route("/friends/group", post(friends::group))
-        .route("/moves", get(moves::page).post(moves::decide))
-        .route("/held", get(held::page).post(held::decide))
+        .route(
+            "/friends",
+            get(Blocking(friends::page)).post(Blocking(friends::add)),
+        )
+        .route("/friends/remove", post(Blocking(friends::remove)))
+        .route("/friends/confirm", post(Blocking(friends::confirm)))
+        .route("/friends/group", post(Blocking(friends::group)))
+        .route(
+            "/moves",
+            get(Blocking(moves::page)).post(Blocking(moves::decide)),
+        )
+        .route("/held", get(Blocking(held::page)).post(held::decide))
 }
 
 /// Redirects the setup pages to the app, since the account already exists.

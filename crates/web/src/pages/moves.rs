@@ -1,12 +1,13 @@
 //! The page of accounts that have moved to a successor.
 
 use askama::Template;
-use axum::{Form, response::Response};
+use axum::Form;
 use ourspace_node::recovery::moves::{MoveError, MoveState, MoveView};
 use ourspace_protocol::account::Account;
 use serde::Deserialize;
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     request::{PageRequest, Shell, go, html},
 };
@@ -32,21 +33,17 @@ impl From<MoveError> for PageError {
     }
 }
 
-pub(super) async fn page(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            let mut moves = Vec::new();
-            for one in snapshot.moves()? {
-                moves.push((view.person(one.account)?, one));
-            }
-            html(&Page {
-                shell: request.shell(&view, "alerts", request.words.t("moves"))?,
-                moves,
-            })
-        })
-        .await
+pub(super) fn page(request: &PageRequest) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let mut moves = Vec::new();
+    for one in snapshot.moves()? {
+        moves.push((view.person(one.account)?, one));
+    }
+    html(&Page {
+        shell: request.shell(&view, "alerts", request.words.t("moves"))?,
+        moves,
+    })
 }
 
 #[derive(Debug, Deserialize)]
@@ -58,28 +55,24 @@ pub(super) struct Decision {
     until: Option<String>,
 }
 
-pub(super) async fn decide(request: PageRequest, Form(sent): Form<Decision>) -> Response {
-    request
-        .answer(move |request| {
-            let node = request.node();
-            match sent.action.as_str() {
-                "accept" => {
-                    let to = sent.to.map(|text| text.trim().parse()).transpose();
-                    node.accept_move(
-                        sent.account,
-                        to.map_err(|_| MoveError::Choose(sent.account))?,
-                    )?;
-                }
-                "undo" | "trust" => node.undo_move(sent.account, sent.action == "trust")?,
-                "import" => {
-                    let until = sent.until.and_then(|day| {
-                        ourspace_node::publishing::import::parse_date(&format!("{day}T23:59:59Z"))
-                    });
-                    node.import_old_account(until)?;
-                }
-                _ => return Err(PageError::absent()),
-            }
-            Ok(go("/moves"))
-        })
-        .await
+pub(super) fn decide(request: &PageRequest, Form(sent): Form<Decision>) -> PageResult {
+    let node = request.node();
+    match sent.action.as_str() {
+        "accept" => {
+            let to = sent.to.map(|text| text.trim().parse()).transpose();
+            node.accept_move(
+                sent.account,
+                to.map_err(|_| MoveError::Choose(sent.account))?,
+            )?;
+        }
+        "undo" | "trust" => node.undo_move(sent.account, sent.action == "trust")?,
+        "import" => {
+            let until = sent.until.and_then(|day| {
+                ourspace_node::publishing::import::parse_date(&format!("{day}T23:59:59Z"))
+            });
+            node.import_old_account(until)?;
+        }
+        _ => return Err(PageError::absent()),
+    }
+    Ok(go("/moves"))
 }

@@ -1,12 +1,15 @@
 //! Guides the user through claiming a domain or ENS name, and tests it.
 
 use askama::Template;
-use axum::{Form, extract::Query, response::Response};
+use axum::{Form, extract::Query};
 use ourspace_node::payments::names::{NameCheck, Outcome, Source, Step};
 use ourspace_protocol::name::{self, Name};
 use serde::Deserialize;
 
-use super::request::{PageRequest, Shell, go, html};
+use super::{
+    blocking::PageResult,
+    request::{PageRequest, Shell, go, html},
+};
 
 #[derive(Debug, Deserialize)]
 pub(super) struct Chosen {
@@ -72,37 +75,28 @@ impl Page {
     }
 }
 
-pub(super) async fn page(request: PageRequest, Query(chosen): Query<Chosen>) -> Response {
-    request
-        .answer(move |request| {
-            let name: Option<Name> = chosen.name.map(|name| name.parse()).transpose()?;
-            let check = name
-                .map(|name| request.node().check_name(&name, None))
-                .transpose()?;
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            let claims = snapshot.profile(request.own())?.names.value;
-            html(&Page {
-                shell: request.shell(&view, "settings", request.words.t("name-title"))?,
-                claims: claims.iter().filter_map(|name| name.parse().ok()).collect(),
-                check,
-            })
-        })
-        .await
+pub(super) fn page(request: &PageRequest, Query(chosen): Query<Chosen>) -> PageResult {
+    let name: Option<Name> = chosen.name.map(|name| name.parse()).transpose()?;
+    let check = name
+        .map(|name| request.node().check_name(&name, None))
+        .transpose()?;
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let claims = snapshot.profile(request.own())?.names.value;
+    html(&Page {
+        shell: request.shell(&view, "settings", request.words.t("name-title"))?,
+        claims: claims.iter().filter_map(|name| name.parse().ok()).collect(),
+        check,
+    })
 }
 
-pub(super) async fn claim(request: PageRequest, Form(chosen): Form<Chosen>) -> Response {
-    request
-        .answer(move |request| {
-            if let Some(name) = chosen.remove {
-                request.node().claim_name(&name.parse()?, false)?;
-                return Ok(go("/settings/name"));
-            }
-            let name = Name::pasted(&chosen.name.unwrap_or_default())?;
-            request.node().claim_name(&name, true)?;
-            let name: String =
-                url::form_urlencoded::byte_serialize(name.as_str().as_bytes()).collect();
-            Ok(go(&format!("/settings/name?name={name}")))
-        })
-        .await
+pub(super) fn claim(request: &PageRequest, Form(chosen): Form<Chosen>) -> PageResult {
+    if let Some(name) = chosen.remove {
+        request.node().claim_name(&name.parse()?, false)?;
+        return Ok(go("/settings/name"));
+    }
+    let name = Name::pasted(&chosen.name.unwrap_or_default())?;
+    request.node().claim_name(&name, true)?;
+    let name: String = url::form_urlencoded::byte_serialize(name.as_str().as_bytes()).collect();
+    Ok(go(&format!("/settings/name?name={name}")))
 }

@@ -23,6 +23,7 @@ use ourspace_protocol::account::Account;
 use serde::Deserialize;
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     people::Paging,
     request::{PageRequest, Shell, go, html},
@@ -123,25 +124,17 @@ pub(super) async fn share(request: PageRequest, Form(form): Form<Sharing>) -> Re
 }
 
 /// Turns Tor on or off.
-pub(super) async fn tor(request: PageRequest, Form(switch): Form<Sharing>) -> Response {
-    request
-        .answer(move |request| {
-            let switched = request.node().set_tor(switch.on.is_some());
-            switched.map_err(PageError::refused)?;
-            Ok(go("/network#tor"))
-        })
-        .await
+pub(super) fn tor(request: &PageRequest, Form(switch): Form<Sharing>) -> PageResult {
+    let switched = request.node().set_tor(switch.on.is_some());
+    switched.map_err(PageError::refused)?;
+    Ok(go("/network#tor"))
 }
 
 /// Turns GitTorrent on or off.
-pub(super) async fn gittorrent(request: PageRequest, Form(switch): Form<Sharing>) -> Response {
-    request
-        .answer(move |request| {
-            let switched = request.node().set_gittorrent(switch.on.is_some());
-            switched.map_err(PageError::refused)?;
-            Ok(go("/network#gittorrent"))
-        })
-        .await
+pub(super) fn gittorrent(request: &PageRequest, Form(switch): Form<Sharing>) -> PageResult {
+    let switched = request.node().set_gittorrent(switch.on.is_some());
+    switched.map_err(PageError::refused)?;
+    Ok(go("/network#gittorrent"))
 }
 
 /// Starts the public web server if it was on at the last shutdown.

@@ -1,11 +1,12 @@
 //! The notifications page: other users' activity that involves this account.
 
 use askama::Template;
-use axum::response::{IntoResponse as _, Response};
+use axum::response::IntoResponse as _;
 use ourspace_node::{api::Notification, payments::Status, people::friends::FriendState};
 use ourspace_protocol::{account::Account, feed::model::Target, time::parse_rfc3339};
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     request::{PageRequest, Shell, UNREAD, go, html},
 };
@@ -96,45 +97,41 @@ impl Alert {
     }
 }
 
-pub(super) async fn alerts(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            let mut all = Vec::new();
-            let mut alerts = Vec::new();
-            let mut strangers = Vec::new();
-            for one in &snapshot.notifications(None, SHOWN)? {
-                let shown = alert(&view, one)?;
-                shown.clone().add_to(&mut all);
-                // Money that has arrived is not folded away.
-                match one.view.near || shown.tip.as_ref().is_some_and(PaymentRow::is_confirmed) {
-                    true => shown.add_to(&mut alerts),
-                    false => shown.add_to(&mut strangers),
-                }
-            }
-            if alerts.is_empty() || strangers.len() <= Page::FEW {
-                (alerts, strangers) = (all, Vec::new());
-            }
-            let mut shell = request.shell(&view, "alerts", request.words.t("alerts"))?;
-            // Also mark those not shown, or they would count as unread forever.
-            if request.visits {
-                request.node().refresh_connections_soon();
-                request.node().mark_notifications_read(None)?;
-                if shell.unread.0 > 0 {
-                    // Keep showing what was new until the user leaves the page.
-                    request.node().refresh_other_clients(&mut shell.heard);
-                }
-                shell.unread.0 = 0;
-            }
-            html(&Page {
-                shell,
-                alerts,
-                strangers,
-                missed_calls: super::messages::missed_calls(&view)?,
-            })
-        })
-        .await
+pub(super) fn alerts(request: &PageRequest) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let mut all = Vec::new();
+    let mut alerts = Vec::new();
+    let mut strangers = Vec::new();
+    for one in &snapshot.notifications(None, SHOWN)? {
+        let shown = alert(&view, one)?;
+        shown.clone().add_to(&mut all);
+        // Money that has arrived is not folded away.
+        match one.view.near || shown.tip.as_ref().is_some_and(PaymentRow::is_confirmed) {
+            true => shown.add_to(&mut alerts),
+            false => shown.add_to(&mut strangers),
+        }
+    }
+    if alerts.is_empty() || strangers.len() <= Page::FEW {
+        (alerts, strangers) = (all, Vec::new());
+    }
+    let mut shell = request.shell(&view, "alerts", request.words.t("alerts"))?;
+    // Also mark those not shown, or they would count as unread forever.
+    if request.visits {
+        request.node().refresh_connections_soon();
+        request.node().mark_notifications_read(None)?;
+        if shell.unread.0 > 0 {
+            // Keep showing what was new until the user leaves the page.
+            request.node().refresh_other_clients(&mut shell.heard);
+        }
+        shell.unread.0 = 0;
+    }
+    html(&Page {
+        shell,
+        alerts,
+        strangers,
+        missed_calls: super::messages::missed_calls(&view)?,
+    })
 }
 
 fn alert(view: &View<'_>, notification: &Notification) -> Result<Alert, PageError> {
@@ -219,23 +216,15 @@ fn page_of(reason: &str, account: Account) -> Option<String> {
 }
 
 /// The unread count as plain text, for updating an open page.
-pub(super) async fn count(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            let snapshot = request.snapshot()?;
-            let messages = [("x-messages", snapshot.unread_conversations()?.to_string())];
-            Ok((messages, snapshot.unread_count(UNREAD)?.to_string()).into_response())
-        })
-        .await
+pub(super) fn count(request: &PageRequest) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let messages = [("x-messages", snapshot.unread_conversations()?.to_string())];
+    Ok((messages, snapshot.unread_count(UNREAD)?.to_string()).into_response())
 }
 
 /// Marks all notifications as read.
-pub(super) async fn read(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            request.node().mark_notifications_read(None)?;
-            request.node().refresh_clients();
-            Ok(go("/alerts"))
-        })
-        .await
+pub(super) fn read(request: &PageRequest) -> PageResult {
+    request.node().mark_notifications_read(None)?;
+    request.node().refresh_clients();
+    Ok(go("/alerts"))
 }

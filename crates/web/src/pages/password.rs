@@ -11,6 +11,7 @@ use serde::Deserialize;
 use zeroize::Zeroizing;
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     request::{PageRequest, broken, go},
     upload::Form,
@@ -44,28 +45,24 @@ pub(super) async fn rate(password: String) -> Response {
     )
 }
 
-pub(super) async fn change(
-    request: PageRequest,
+pub(super) fn change(
+    request: &PageRequest,
     Extension(session): Extension<Session>,
     Fields(sent): Fields<Change>,
-) -> Response {
-    request
-        .answer(move |request| {
-            if sent.password != sent.again {
-                return Err(PageError::known("password-differs"));
-            }
-            let node = request.node();
-            let browser = &session.browser;
-            let explain = |error| PageError::of_access(error, request.words);
-            node.change_password(&sent.current, &sent.password, browser.channel)
-                .map_err(explain)?;
-            // This browser stays signed in, even if it used the old password.
-            let secret = (!session.is_valid()).then(|| node.sign_in(&sent.password, browser));
-            let cookie = secret
-                .transpose()
-                .map_err(explain)?
-                .map(|secret| [(SET_COOKIE, session.cookie(&secret))]);
-            Ok((cookie, go("/settings?tab=account")).into_response())
-        })
-        .await
+) -> PageResult {
+    if sent.password != sent.again {
+        return Err(PageError::known("password-differs"));
+    }
+    let node = request.node();
+    let browser = &session.browser;
+    let explain = |error| PageError::of_access(error, request.words);
+    node.change_password(&sent.current, &sent.password, browser.channel)
+        .map_err(explain)?;
+    // This browser stays signed in, even if it used the old password.
+    let secret = (!session.is_valid()).then(|| node.sign_in(&sent.password, browser));
+    let cookie = secret
+        .transpose()
+        .map_err(explain)?
+        .map(|secret| [(SET_COOKIE, session.cookie(&secret))]);
+    Ok((cookie, go("/settings?tab=account")).into_response())
 }

@@ -1,12 +1,15 @@
 //! The first step of a payment: recipient, amount, asset and network.
 
 use askama::Template;
-use axum::{Form, extract::Query, response::Response};
+use axum::{Form, extract::Query};
 use ourspace_node::payments::{PayError, PayRequest, Status, chains::Chain};
 use ourspace_protocol::{feed::model::ItemId, payment::Units};
 use serde::Deserialize;
 
-use super::request::{PageRequest, Shell, go, html};
+use super::{
+    blocking::PageResult,
+    request::{PageRequest, Shell, go, html},
+};
 use crate::view::Person;
 
 #[derive(Debug, Deserialize)]
@@ -42,36 +45,32 @@ impl Page {
     }
 }
 
-pub(super) async fn page(
-    request: PageRequest,
+pub(super) fn page(
+    request: &PageRequest,
     Query(Prefilled { to, post }): Query<Prefilled>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            let person = to
-                .parse()
-                .ok()
-                .map(|account| view.person(account))
-                .transpose()?;
-            let post = post.filter(|_| person.is_some());
-            let title = request.words.t(if post.is_some() { "tip" } else { "pay" });
-            let tipped = person.as_ref().zip(post).map(|(person, id)| {
-                snapshot
-                    .item(person.account, id)
-                    .map(|item| Some(view.line(person.account, &item?).excerpt))
-            });
-            html(&Page {
-                excerpt: tipped.transpose()?.flatten(),
-                shell: request.shell(&view, "own", title)?,
-                to,
-                person,
-                post,
-                chains: snapshot.chains()?,
-            })
-        })
-        .await
+) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let person = to
+        .parse()
+        .ok()
+        .map(|account| view.person(account))
+        .transpose()?;
+    let post = post.filter(|_| person.is_some());
+    let title = request.words.t(if post.is_some() { "tip" } else { "pay" });
+    let tipped = person.as_ref().zip(post).map(|(person, id)| {
+        snapshot
+            .item(person.account, id)
+            .map(|item| Some(view.line(person.account, &item?).excerpt))
+    });
+    html(&Page {
+        excerpt: tipped.transpose()?.flatten(),
+        shell: request.shell(&view, "own", title)?,
+        to,
+        person,
+        post,
+        chains: snapshot.chains()?,
+    })
 }
 
 #[derive(Debug, Deserialize)]
@@ -87,29 +86,25 @@ pub(super) struct Sent {
     notify: Option<String>,
 }
 
-pub(super) async fn prepare(request: PageRequest, Form(sent): Form<Sent>) -> Response {
-    request
-        .answer(move |request| {
-            if request.words.has_decimal_comma() {
-                Units::check_with_decimal_comma(&sent.amount).map_err(PayError::from)?;
-            }
-            let typed = PayRequest {
-                to: sent.to,
-                amount: sent.amount,
-                token: sent.token,
-                chain: sent.chain,
-                rpc: None,
-                post: sent.post,
-            };
-            let payment = request.node().prepare_payment(&typed.preferring_link())?;
-            if sent.notify.is_some() {
-                request.node().notify_recipient(&payment, &sent.note)?;
-            }
-            let query = match payment.progress.status {
-                Status::Prepared => "",
-                _ => "?resumed=1",
-            };
-            Ok(go(&format!("/payments/{}{query}", payment.id)))
-        })
-        .await
+pub(super) fn prepare(request: &PageRequest, Form(sent): Form<Sent>) -> PageResult {
+    if request.words.has_decimal_comma() {
+        Units::check_with_decimal_comma(&sent.amount).map_err(PayError::from)?;
+    }
+    let typed = PayRequest {
+        to: sent.to,
+        amount: sent.amount,
+        token: sent.token,
+        chain: sent.chain,
+        rpc: None,
+        post: sent.post,
+    };
+    let payment = request.node().prepare_payment(&typed.preferring_link())?;
+    if sent.notify.is_some() {
+        request.node().notify_recipient(&payment, &sent.note)?;
+    }
+    let query = match payment.progress.status {
+        Status::Prepared => "",
+        _ => "?resumed=1",
+    };
+    Ok(go(&format!("/payments/{}{query}", payment.id)))
 }

@@ -21,6 +21,7 @@ use serde_json::json;
 use zeroize::Zeroizing;
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     request::{PageRequest, Shell, go, html},
 };
@@ -87,41 +88,37 @@ impl Page {
     }
 }
 
-pub(super) async fn page(
-    request: PageRequest,
+pub(super) fn page(
+    request: &PageRequest,
     Path(id): Path<String>,
     Query(flags): Query<Flags>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let payment = request.node().payment(&id)?;
-            let is_prepared = payment.progress.status == Status::Prepared;
-            let accepted = flags.accepted.is_some() || payment.serious_warning().is_none();
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            let title = request.words.t(if is_prepared {
-                "pay-confirm"
-            } else {
-                "payment"
-            });
-            let warnings = payment.quote.warnings.iter().filter(|_| is_prepared);
-            let page = html(&Page {
-                shell: request.shell(&view, "own", title)?,
-                person: view.person(payment.recipient.account)?,
-                view: PaymentView::sent(request.own(), &payment),
-                warnings: warnings
-                    .map(|one| warning_text(request.words, one))
-                    .collect(),
-                resumed: flags.resumed.is_some(),
-                methods: (is_prepared && accepted)
-                    .then(|| methods(request, &payment))
-                    .transpose()?,
-                payment: payment.clone(),
-            })?;
-            request.node().acknowledge_payment(&payment)?;
-            Ok(page)
-        })
-        .await
+) -> PageResult {
+    let payment = request.node().payment(&id)?;
+    let is_prepared = payment.progress.status == Status::Prepared;
+    let accepted = flags.accepted.is_some() || payment.serious_warning().is_none();
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let title = request.words.t(if is_prepared {
+        "pay-confirm"
+    } else {
+        "payment"
+    });
+    let warnings = payment.quote.warnings.iter().filter(|_| is_prepared);
+    let page = html(&Page {
+        shell: request.shell(&view, "own", title)?,
+        person: view.person(payment.recipient.account)?,
+        view: PaymentView::sent(request.own(), &payment),
+        warnings: warnings
+            .map(|one| warning_text(request.words, one))
+            .collect(),
+        resumed: flags.resumed.is_some(),
+        methods: (is_prepared && accepted)
+            .then(|| methods(request, &payment))
+            .transpose()?,
+        payment: payment.clone(),
+    })?;
+    request.node().acknowledge_payment(&payment)?;
+    Ok(page)
 }
 
 fn methods(request: &PageRequest, payment: &Payment) -> Result<Methods, PageError> {
@@ -156,25 +153,21 @@ pub(super) struct Confirmation {
 }
 
 /// Pays with the account key. The key is decrypted for this request only.
-pub(super) async fn sign(
-    request: PageRequest,
+pub(super) fn sign(
+    request: &PageRequest,
     Path(id): Path<String>,
     Form(sent): Form<Confirmation>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let node = request.node();
-            let key = request.unlock(&sent.password)?;
-            let approval = Approval {
-                key: &key,
-                quoted_at: sent.quoted_at,
-                accepts_warnings: sent.accepted.is_some(),
-            };
-            let payment = node.send_payment(&node.stored_payment(&id)?, approval)?;
-            drop(key);
-            Ok(show(&node.await_payment(payment, BRIEF_WAIT)))
-        })
-        .await
+) -> PageResult {
+    let node = request.node();
+    let key = request.unlock(&sent.password)?;
+    let approval = Approval {
+        key: &key,
+        quoted_at: sent.quoted_at,
+        accepts_warnings: sent.accepted.is_some(),
+    };
+    let payment = node.send_payment(&node.stored_payment(&id)?, approval)?;
+    drop(key);
+    Ok(show(&node.await_payment(payment, BRIEF_WAIT)))
 }
 
 #[derive(Debug, Deserialize)]
@@ -183,17 +176,13 @@ pub(super) struct WalletStep {
     awaiting: bool,
 }
 
-pub(super) async fn wallet(
-    request: PageRequest,
+pub(super) fn wallet(
+    request: &PageRequest,
     Path(id): Path<String>,
     Form(step): Form<WalletStep>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let payment = request.node().set_awaiting_wallet(&id, step.awaiting)?;
-            Ok(request.lead(&format!("/payments/{}", payment.id)))
-        })
-        .await
+) -> PageResult {
+    let payment = request.node().set_awaiting_wallet(&id, step.awaiting)?;
+    Ok(request.lead(&format!("/payments/{}", payment.id)))
 }
 
 #[derive(Debug, Deserialize)]
@@ -205,26 +194,22 @@ pub(super) struct Reported {
     proof: Option<String>,
 }
 
-pub(super) async fn transaction(
-    request: PageRequest,
+pub(super) fn transaction(
+    request: &PageRequest,
     Path(id): Path<String>,
     Form(sent): Form<Reported>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let hash = (
-                TxHash::pasted(&sent.hash).map_err(PayError::from)?,
-                sent.from_wallet,
-            );
-            let payment = request
-                .node()
-                .attach_transaction(&id, hash, sent.proof.as_deref())?;
-            Ok(match sent.from_wallet {
-                true => request.lead(&format!("/payments/{}", payment.id)),
-                false => show(&payment),
-            })
-        })
-        .await
+) -> PageResult {
+    let hash = (
+        TxHash::pasted(&sent.hash).map_err(PayError::from)?,
+        sent.from_wallet,
+    );
+    let payment = request
+        .node()
+        .attach_transaction(&id, hash, sent.proof.as_deref())?;
+    Ok(match sent.from_wallet {
+        true => request.lead(&format!("/payments/{}", payment.id)),
+        false => show(&payment),
+    })
 }
 
 #[derive(Template)]
@@ -237,28 +222,24 @@ struct ReplacePage {
 }
 
 /// Shows the fee for canceling or speeding up a payment.
-pub(super) async fn ask_replace(
-    request: PageRequest,
+pub(super) fn ask_replace(
+    request: &PageRequest,
     Path((id, kind)): Path<(String, Replacement)>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let limit = request.node().quote_replacement(&id, kind)?;
-            let cancels = kind == Replacement::Cancel;
-            let snapshot = request.snapshot()?;
-            let title = request.words.t(if cancels {
-                "pay-cancel-pending"
-            } else {
-                "pay-speed-up"
-            });
-            html(&ReplacePage {
-                shell: request.shell(&request.view(&snapshot)?, "own", title)?,
-                payment: request.node().stored_payment(&id)?,
-                cancels,
-                limit,
-            })
-        })
-        .await
+) -> PageResult {
+    let limit = request.node().quote_replacement(&id, kind)?;
+    let cancels = kind == Replacement::Cancel;
+    let snapshot = request.snapshot()?;
+    let title = request.words.t(if cancels {
+        "pay-cancel-pending"
+    } else {
+        "pay-speed-up"
+    });
+    html(&ReplacePage {
+        shell: request.shell(&request.view(&snapshot)?, "own", title)?,
+        payment: request.node().stored_payment(&id)?,
+        cancels,
+        limit,
+    })
 }
 
 #[derive(Deserialize)]
@@ -267,28 +248,20 @@ pub(super) struct Replacing {
     limit: Units,
 }
 
-pub(super) async fn replace(
-    request: PageRequest,
+pub(super) fn replace(
+    request: &PageRequest,
     Path((id, kind)): Path<(String, Replacement)>,
     Form(sent): Form<Replacing>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let node = request.node();
-            let key = request.unlock(&sent.password)?;
-            let payment = node.replace_payment(&id, (kind, sent.limit), &key)?;
-            Ok(show(&node.await_payment(payment, BRIEF_WAIT)))
-        })
-        .await
+) -> PageResult {
+    let node = request.node();
+    let key = request.unlock(&sent.password)?;
+    let payment = node.replace_payment(&id, (kind, sent.limit), &key)?;
+    Ok(show(&node.await_payment(payment, BRIEF_WAIT)))
 }
 
-pub(super) async fn discard(request: PageRequest, Path(id): Path<String>) -> Response {
-    request
-        .answer(move |request| {
-            request.node().discard_payment(&id)?;
-            Ok(go("/payments"))
-        })
-        .await
+pub(super) fn discard(request: &PageRequest, Path(id): Path<String>) -> PageResult {
+    request.node().discard_payment(&id)?;
+    Ok(go("/payments"))
 }
 
 fn show(payment: &Payment) -> Response {

@@ -1,12 +1,13 @@
 //! The wallet page: balances, the receive code and the history.
 
 use askama::Template;
-use axum::{extract::Query, response::Response};
+use axum::extract::Query;
 use ourspace_media::Qr;
 use ourspace_node::payments::ChainBalances;
 use serde::Deserialize;
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     request::{PageRequest, Shell, html},
 };
@@ -38,40 +39,36 @@ struct Balances {
     chains: Vec<ChainBalances>,
 }
 
-pub(super) async fn page(request: PageRequest, Query(wanted): Query<Wanted>) -> Response {
-    request
-        .answer(move |request| {
-            let node = request.node();
-            let mut balances = None;
-            if wanted.balances.is_some() {
-                let words = request.words;
-                let chains = node.wallet(None, None)?.chains;
-                node.sync_payments(None)?;
-                let part = Balances { words, chains };
-                if request.swaps {
-                    return html(&part);
-                }
-                balances = Some(part);
-            }
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            let history = snapshot
-                .payments(SHOWN)?
-                .into_iter()
-                .map(|one| view.payment(one));
-            html(&Page {
-                shell: request.shell(&view, "own", request.words.t("payments"))?,
-                balances,
-                qr: match node.has_pending_phrases()? {
-                    true => None,
-                    false => Some(
-                        Qr::of(&node.receive_uri())
-                            .map_err(PageError::failed)?
-                            .svg(),
-                    ),
-                },
-                history: history.collect::<Result<_, _>>()?,
-            })
-        })
-        .await
+pub(super) fn page(request: &PageRequest, Query(wanted): Query<Wanted>) -> PageResult {
+    let node = request.node();
+    let mut balances = None;
+    if wanted.balances.is_some() {
+        let words = request.words;
+        let chains = node.wallet(None, None)?.chains;
+        node.sync_payments(None)?;
+        let part = Balances { words, chains };
+        if request.swaps {
+            return html(&part);
+        }
+        balances = Some(part);
+    }
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let history = snapshot
+        .payments(SHOWN)?
+        .into_iter()
+        .map(|one| view.payment(one));
+    html(&Page {
+        shell: request.shell(&view, "own", request.words.t("payments"))?,
+        balances,
+        qr: match node.has_pending_phrases()? {
+            true => None,
+            false => Some(
+                Qr::of(&node.receive_uri())
+                    .map_err(PageError::failed)?
+                    .svg(),
+            ),
+        },
+        history: history.collect::<Result<_, _>>()?,
+    })
 }

@@ -15,6 +15,7 @@ use ourspace_protocol::{account::Account, feed::model::Target, link::unwrap_url}
 use serde::Deserialize;
 
 use super::{
+    blocking::PageResult,
     contacts, devices,
     error::PageError,
     preview,
@@ -97,64 +98,60 @@ pub(super) struct Paging {
     pub(super) page: usize,
 }
 
-pub(super) async fn people(request: PageRequest, Form(paging): Form<Paging>) -> Response {
-    request
-        .answer(move |request| {
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            let mut people = Vec::new();
-            let (follows, next) = snapshot.follows_page(paging.page)?;
-            for follow in follows {
-                if follow.quiet && snapshot.is_internal_follow(follow.account)? {
-                    continue;
-                }
-                let person = view.person(follow.account)?;
-                people.push(Followed {
-                    here: snapshot.has_feed(follow.account)? || person.web.is_some(),
-                    person,
-                    quiet: follow.quiet && snapshot.friend_state(follow.account)?.is_none(),
-                });
-            }
-            for one in snapshot
-                .foreign_follows()?
-                .into_iter()
-                .take(if next.is_none() {
-                    FOLLOWED_ELSEWHERE
-                } else {
-                    0
-                })
-            {
-                people.push(Followed {
-                    person: view.person(one.account)?,
-                    here: true,
-                    quiet: one.quiet,
-                });
-            }
-            people.sort_by_key(|one| one.person.name.to_lowercase());
-            let mut pending = Vec::new();
-            for (account, tried) in request
-                .pending(|_| true)
-                .filter(|(account, _)| !snapshot.is_internal_follow(*account).unwrap_or(false))
-                .take(PENDING)
-            {
-                pending.push((view.person(account)?, tried));
-            }
-            let mut packs = Vec::new();
-            for pack in snapshot.starter_packs(SUGGESTED)? {
-                let author = view.person(pack.account)?;
-                packs.push((pack, author));
-            }
-            html(&Page {
-                shell: request.shell(&view, "people", request.words.t("people"))?,
-                people,
-                next,
-                suggestions: Suggestions::new(request, &view)?,
-                packs,
-                lists: snapshot.lists()?.into_keys().collect(),
-                pending,
-            })
+pub(super) fn people(request: &PageRequest, Form(paging): Form<Paging>) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let mut people = Vec::new();
+    let (follows, next) = snapshot.follows_page(paging.page)?;
+    for follow in follows {
+        if follow.quiet && snapshot.is_internal_follow(follow.account)? {
+            continue;
+        }
+        let person = view.person(follow.account)?;
+        people.push(Followed {
+            here: snapshot.has_feed(follow.account)? || person.web.is_some(),
+            person,
+            quiet: follow.quiet && snapshot.friend_state(follow.account)?.is_none(),
+        });
+    }
+    for one in snapshot
+        .foreign_follows()?
+        .into_iter()
+        .take(if next.is_none() {
+            FOLLOWED_ELSEWHERE
+        } else {
+            0
         })
-        .await
+    {
+        people.push(Followed {
+            person: view.person(one.account)?,
+            here: true,
+            quiet: one.quiet,
+        });
+    }
+    people.sort_by_key(|one| one.person.name.to_lowercase());
+    let mut pending = Vec::new();
+    for (account, tried) in request
+        .pending(|_| true)
+        .filter(|(account, _)| !snapshot.is_internal_follow(*account).unwrap_or(false))
+        .take(PENDING)
+    {
+        pending.push((view.person(account)?, tried));
+    }
+    let mut packs = Vec::new();
+    for pack in snapshot.starter_packs(SUGGESTED)? {
+        let author = view.person(pack.account)?;
+        packs.push((pack, author));
+    }
+    html(&Page {
+        shell: request.shell(&view, "people", request.words.t("people"))?,
+        people,
+        next,
+        suggestions: Suggestions::new(request, &view)?,
+        packs,
+        lists: snapshot.lists()?.into_keys().collect(),
+        pending,
+    })
 }
 
 impl Suggestions {
@@ -219,13 +216,9 @@ pub(super) struct Retry {
 }
 
 /// Searches for a followed account again.
-pub(super) async fn retry(request: PageRequest, Form(sent): Form<Retry>) -> Response {
-    request
-        .answer(move |request| {
-            request.node().retry_follow(sent.account)?;
-            Ok(request.back(&format!("/at/{}", sent.account)))
-        })
-        .await
+pub(super) fn retry(request: &PageRequest, Form(sent): Form<Retry>) -> PageResult {
+    request.node().retry_follow(sent.account)?;
+    Ok(request.back(&format!("/at/{}", sent.account)))
 }
 
 /// The browser app can read no website, and so resolves no name.
@@ -238,53 +231,49 @@ pub(super) fn check_reachable(target: &FollowTarget) -> Result<(), PageError> {
 }
 
 /// Follows or opens the target, or searches for an email address or phone number.
-pub(super) async fn follow(request: PageRequest, Form(sent): Form<Whom>) -> Response {
-    request
-        .answer(move |request| {
-            if let Ok(Target::Item(account, id)) = unwrap_url(sent.whom.trim()).parse() {
-                return Ok(go(&format!("/at/{account}/{id}")));
-            }
-            if let Some(path) = super::invitation::path(&sent.whom)? {
-                return Ok(go(&path));
-            }
-            let bare = Some(sent.whom.trim())
-                .filter(|text| sent.look.is_some() && unwrap_url(text).starts_with("ourspace:0x"));
-            if let Some(link) = FollowTarget::link_in(&sent.whom).or(bare) {
-                return super::invite::show_link(request, link);
-            }
-            if let Some(address) = devices::address(sent.whom.trim()) {
-                return Ok(go(&address));
-            }
-            let target = match sent.whom.parse() {
-                // Trying it as a Nostr name would tell its domain about the search.
-                Err(TargetError::Contact) if crate::ON_DESKTOP && !sent.whom.contains("nostr:") => {
-                    return contacts::search(request, &sent.whom);
-                }
-                _ if let Some(account) = request
-                    .node()
-                    .find_foreign(&sent.whom, &FollowOptions::default())? =>
-                {
-                    FollowTarget::Account(account)
-                }
-                target => target?,
-            };
-            check_reachable(&target)?;
-            let account = match sent.look {
-                Some(_) => request
-                    .node()
-                    .locate(&target)
-                    .map_err(|error| match error {
-                        LookError::Name(error) => error.into(),
-                        _ => PageError::known("preview-web-feed"),
-                    })?,
-                None => {
-                    request
-                        .node()
-                        .follow(&target, &FollowOptions::default())?
-                        .account
-                }
-            };
-            Ok(go(&format!("/at/{account}")))
-        })
-        .await
+pub(super) fn follow(request: &PageRequest, Form(sent): Form<Whom>) -> PageResult {
+    if let Ok(Target::Item(account, id)) = unwrap_url(sent.whom.trim()).parse() {
+        return Ok(go(&format!("/at/{account}/{id}")));
+    }
+    if let Some(path) = super::invitation::path(&sent.whom)? {
+        return Ok(go(&path));
+    }
+    let bare = Some(sent.whom.trim())
+        .filter(|text| sent.look.is_some() && unwrap_url(text).starts_with("ourspace:0x"));
+    if let Some(link) = FollowTarget::link_in(&sent.whom).or(bare) {
+        return super::invite::show_link(request, link);
+    }
+    if let Some(address) = devices::address(sent.whom.trim()) {
+        return Ok(go(&address));
+    }
+    let target = match sent.whom.parse() {
+        // Trying it as a Nostr name would tell its domain about the search.
+        Err(TargetError::Contact) if crate::ON_DESKTOP && !sent.whom.contains("nostr:") => {
+            return contacts::search(request, &sent.whom);
+        }
+        _ if let Some(account) = request
+            .node()
+            .find_foreign(&sent.whom, &FollowOptions::default())? =>
+        {
+            FollowTarget::Account(account)
+        }
+        target => target?,
+    };
+    check_reachable(&target)?;
+    let account = match sent.look {
+        Some(_) => request
+            .node()
+            .locate(&target)
+            .map_err(|error| match error {
+                LookError::Name(error) => error.into(),
+                _ => PageError::known("preview-web-feed"),
+            })?,
+        None => {
+            request
+                .node()
+                .follow(&target, &FollowOptions::default())?
+                .account
+        }
+    };
+    Ok(go(&format!("/at/{account}")))
 }

@@ -1,7 +1,7 @@
 //! Settings for phone access: the switches, pairing codes and the signed-in browsers.
 
 use askama::Template;
-use axum::{Extension, Form, response::Response};
+use axum::{Extension, Form};
 use ourspace_media::Qr;
 use ourspace_node::{
     account::access::{AccessError, Channel, Endpoint, PhoneView},
@@ -11,6 +11,7 @@ use ourspace_protocol::time::{Millis, parse_rfc3339};
 use serde::Deserialize;
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     request::{PageRequest, Shell, go, html},
 };
@@ -71,76 +72,60 @@ pub(super) struct Alerts {
 }
 
 /// Turns alerts off, or adds or removes a destination. Unless it removes one, it sends a test alert.
-pub(super) async fn alerts(request: PageRequest, Form(form): Form<Alerts>) -> Response {
-    request
-        .answer(move |request| {
-            if let Some(id) = &form.remove {
-                request.node().remove_push_subscription(id)?;
-                return Ok(go("/settings/phone#ntfy"));
-            }
-            if let Some(json) = &form.subscription {
-                request.node().add_push_subscription(json)?;
-            }
-            if form.off.is_some() || form.topic.is_some() {
-                request.node().set_phone_alerts(form.topic.as_deref())?;
-            }
-            // A page may not post to a push service; only the mirror does.
-            if !crate::ON_DESKTOP {
-                return Ok(go("/settings/phone"));
-            }
-            match request.node().send_phone_alert() {
-                // The page shows the cause.
-                Ok(()) | Err(HostError::Alert(_)) => Ok(go("/settings/phone#ntfy")),
-                Err(error) => Err(error.into()),
-            }
-        })
-        .await
+pub(super) fn alerts(request: &PageRequest, Form(form): Form<Alerts>) -> PageResult {
+    if let Some(id) = &form.remove {
+        request.node().remove_push_subscription(id)?;
+        return Ok(go("/settings/phone#ntfy"));
+    }
+    if let Some(json) = &form.subscription {
+        request.node().add_push_subscription(json)?;
+    }
+    if form.off.is_some() || form.topic.is_some() {
+        request.node().set_phone_alerts(form.topic.as_deref())?;
+    }
+    // A page may not post to a push service; only the mirror does.
+    if !crate::ON_DESKTOP {
+        return Ok(go("/settings/phone"));
+    }
+    match request.node().send_phone_alert() {
+        // The page shows the cause.
+        Ok(()) | Err(HostError::Alert(_)) => Ok(go("/settings/phone#ntfy")),
+        Err(error) => Err(error.into()),
+    }
 }
 
-pub(super) async fn page(request: PageRequest, Extension(session): Extension<Session>) -> Response {
-    request
-        .answer(move |request| render(request, &session, Vec::new()))
-        .await
+pub(super) fn page(request: &PageRequest, Extension(session): Extension<Session>) -> PageResult {
+    render(request, &session, Vec::new())
 }
 
 /// Flips a switch or shows a pairing code. Turning a switch on shows one too.
-pub(super) async fn switch(
-    request: PageRequest,
+pub(super) fn switch(
+    request: &PageRequest,
     Extension(session): Extension<Session>,
     Form(sent): Form<Switch>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let explain = |error| PageError::of_access(error, request.words);
-            let phone = request
-                .node()
-                .set_phone_access(sent.lan, sent.tor)
-                .map_err(explain)?;
-            let wants_code = sent.pair.is_some() || [sent.lan, sent.tor].contains(&Some(true));
-            if !wants_code || phone.listeners.endpoints.is_empty() {
-                return Ok(go("/settings/phone"));
-            }
-            let mut links = request.node().create_pairing().map_err(explain)?.links;
-            links.rotate_right(usize::from(sent.tor.is_some()));
-            render(request, &session, links)
-        })
-        .await
+) -> PageResult {
+    let explain = |error| PageError::of_access(error, request.words);
+    let phone = request
+        .node()
+        .set_phone_access(sent.lan, sent.tor)
+        .map_err(explain)?;
+    let wants_code = sent.pair.is_some() || [sent.lan, sent.tor].contains(&Some(true));
+    if !wants_code || phone.listeners.endpoints.is_empty() {
+        return Ok(go("/settings/phone"));
+    }
+    let mut links = request.node().create_pairing().map_err(explain)?.links;
+    links.rotate_right(usize::from(sent.tor.is_some()));
+    render(request, &session, links)
 }
 
-pub(super) async fn revoke(request: PageRequest, Form(sent): Form<Revoke>) -> Response {
-    request
-        .answer(move |request| match request.node().revoke_login(&sent.id) {
-            Ok(()) | Err(AccessError::UnknownLogin) => Ok(go("/settings/phone")),
-            Err(error) => Err(PageError::refused(error)),
-        })
-        .await
+pub(super) fn revoke(request: &PageRequest, Form(sent): Form<Revoke>) -> PageResult {
+    match request.node().revoke_login(&sent.id) {
+        Ok(()) | Err(AccessError::UnknownLogin) => Ok(go("/settings/phone")),
+        Err(error) => Err(PageError::refused(error)),
+    }
 }
 
-fn render(
-    request: &PageRequest,
-    session: &Session,
-    links: Vec<Endpoint>,
-) -> Result<Response, PageError> {
+fn render(request: &PageRequest, session: &Session, links: Vec<Endpoint>) -> PageResult {
     let phone = request.node().phone_access().map_err(PageError::refused)?;
     let snapshot = request.snapshot()?;
     let words = request.words;

@@ -16,7 +16,7 @@ use ourspace_wallet::Mnemonic;
 
 use super::{
     beginning::refused,
-    error::PageError,
+    blocking::{Blocking, PageResult},
     phrase_check::Check,
     request::{PageRequest, Shell, go, html},
 };
@@ -28,10 +28,12 @@ const SHOWN_FOR: std::time::Duration = std::time::Duration::from_mins(30);
 type Fields = BTreeMap<String, String>;
 
 pub(super) fn router() -> Router<Arc<AppState>> {
-    Router::new().route("/phrases", get(ask).post(show)).route(
-        "/phrases/check",
-        get(|request| check(request, Form(Fields::new()))).post(check),
-    )
+    Router::new()
+        .route("/phrases", get(Blocking(ask)).post(Blocking(show)))
+        .route(
+            "/phrases/check",
+            get(|request| check(request, Form(Fields::new()))).post(check),
+        )
 }
 
 #[derive(Template)]
@@ -43,11 +45,7 @@ struct Page {
     error: Option<String>,
 }
 
-fn page(
-    request: &PageRequest,
-    phrases: Option<&Phrases>,
-    error: Option<String>,
-) -> Result<Response, PageError> {
+fn page(request: &PageRequest, phrases: Option<&Phrases>, error: Option<String>) -> PageResult {
     if !request.node().has_pending_phrases()? {
         return Ok(go("/settings/recovery"));
     }
@@ -72,32 +70,28 @@ fn shown(request: &PageRequest) -> MutexGuard<'_, Option<Phrases>> {
         .unwrap_or_else(PoisonError::into_inner)
 }
 
-async fn ask(request: PageRequest) -> Response {
-    request.answer(|request| page(request, None, None)).await
+fn ask(request: &PageRequest) -> PageResult {
+    page(request, None, None)
 }
 
-async fn show(request: PageRequest, Form(sent): Form<Fields>) -> Response {
-    request
-        .answer(move |request| {
-            match request.unlock(sent.get("password").map_or("", String::as_str)) {
-                Ok(key) => {
-                    let mut shown = shown(request);
-                    *shown = request.node().pending_phrases(&key)?;
-                    let app = Arc::downgrade(&request.app);
-                    tokio::spawn(async move {
-                        tokio::time::sleep(SHOWN_FOR).await;
-                        app.upgrade()
-                            .and_then(|app| app.shown_phrases.lock().ok()?.take());
-                    });
-                    page(request, shown.as_ref(), None)
-                }
-                Err(error) => {
-                    let (status, text) = error.said(request.words);
-                    Ok((status, page(request, None, Some(text))?).into_response())
-                }
-            }
-        })
-        .await
+fn show(request: &PageRequest, Form(sent): Form<Fields>) -> PageResult {
+    match request.unlock(sent.get("password").map_or("", String::as_str)) {
+        Ok(key) => {
+            let mut shown = shown(request);
+            *shown = request.node().pending_phrases(&key)?;
+            let app = Arc::downgrade(&request.app);
+            tokio::spawn(async move {
+                tokio::time::sleep(SHOWN_FOR).await;
+                app.upgrade()
+                    .and_then(|app| app.shown_phrases.lock().ok()?.take());
+            });
+            page(request, shown.as_ref(), None)
+        }
+        Err(error) => {
+            let (status, text) = error.said(request.words);
+            Ok((status, page(request, None, Some(text))?).into_response())
+        }
+    }
 }
 
 async fn check(request: PageRequest, Form(answers): Form<Fields>) -> Response {

@@ -7,7 +7,7 @@ use axum::{
     Form,
     extract::Path,
     http::header::{CACHE_CONTROL, CONTENT_TYPE},
-    response::{IntoResponse as _, Response},
+    response::IntoResponse as _,
 };
 use ourspace_node::people::preview::{Depth, PreviewError};
 use ourspace_platform::task::try_block_on;
@@ -18,7 +18,7 @@ use ourspace_protocol::{
 use serde::Deserialize;
 use tokio::time::timeout;
 
-use super::{error::PageError, request::PageRequest};
+use super::{blocking::PageResult, error::PageError, request::PageRequest};
 use crate::{
     i18n::Locale,
     view::{PreviewPost, View},
@@ -141,40 +141,29 @@ pub(super) struct Wanted {
 }
 
 /// Starts a preview from its button.
-pub(super) async fn fetch(
-    request: PageRequest,
-    Form(Wanted { account }): Form<Wanted>,
-) -> Response {
-    request
-        .answer(move |request| {
-            start(request, account, None);
-            Ok(request.back(&format!("/at/{account}")))
-        })
-        .await
+pub(super) fn fetch(request: &PageRequest, Form(Wanted { account }): Form<Wanted>) -> PageResult {
+    start(request, account, None);
+    Ok(request.back(&format!("/at/{account}")))
 }
 
 /// Serves an image from the cache. It fetches nothing.
-pub(super) async fn image(
-    request: PageRequest,
+pub(super) fn image(
+    request: &PageRequest,
     Path((account, path)): Path<(Account, String)>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let status = request
-                .node()
-                .daemon()
-                .previews()
-                .and_then(|previews| previews.status(account));
-            let image = status.and_then(|status| status.preview?.images.get(&path).cloned());
-            let image = image.ok_or_else(PageError::absent)?;
-            Ok((
-                [
-                    (CONTENT_TYPE, image.mime),
-                    (CACHE_CONTROL, "private, max-age=600"),
-                ],
-                image.bytes,
-            )
-                .into_response())
-        })
-        .await
+) -> PageResult {
+    let status = request
+        .node()
+        .daemon()
+        .previews()
+        .and_then(|previews| previews.status(account));
+    let image = status.and_then(|status| status.preview?.images.get(&path).cloned());
+    let image = image.ok_or_else(PageError::absent)?;
+    Ok((
+        [
+            (CONTENT_TYPE, image.mime),
+            (CACHE_CONTROL, "private, max-age=600"),
+        ],
+        image.bytes,
+    )
+        .into_response())
 }

@@ -1,10 +1,7 @@
 //! The profile page.
 
 use askama::Template;
-use axum::{
-    extract::{Path, Query},
-    response::Response,
-};
+use axum::extract::{Path, Query};
 use ourspace_node::{
     api::{AccountQuery, Follow, Subject, Who},
     sync::addresses::{FeedAddress, Network},
@@ -19,6 +16,7 @@ use ourspace_protocol::{
 use serde::Deserialize;
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     handles::{self, Handle},
     preview,
@@ -232,64 +230,60 @@ impl Tab {
     }
 }
 
-pub(super) async fn profile(
-    request: PageRequest,
+pub(super) fn profile(
+    request: &PageRequest,
     Path(account): Path<String>,
     Query(params): Query<Params>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let account = match account.parse().map_err(|_| PageError::absent())? {
-                Who::Account(account) => account,
-                name => return Ok(go(&format!("/at/{}", request.node().account_of(&name)?))),
-            };
-            let tab = Tab::of(params.tab.as_deref());
-            let is_preview = !matches!(tab, Tab::Follows | Tab::Followers)
-                && preview::applies(request, account)?;
-            // An invite's first lookup may end before its peers are connected.
-            if is_preview && (request.visits || params.invite.is_some()) {
-                preview::start(request, account, params.post);
+) -> PageResult {
+    let account = match account.parse().map_err(|_| PageError::absent())? {
+        Who::Account(account) => account,
+        name => return Ok(go(&format!("/at/{}", request.node().account_of(&name)?))),
+    };
+    let tab = Tab::of(params.tab.as_deref());
+    let is_preview =
+        !matches!(tab, Tab::Follows | Tab::Followers) && preview::applies(request, account)?;
+    // An invite's first lookup may end before its peers are connected.
+    if is_preview && (request.visits || params.invite.is_some()) {
+        preview::start(request, account, params.post);
+    }
+    request.fetch_foreign(account, None);
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let posts = posts(&view, account, tab, &params)?;
+    if request.swaps && params.before.is_some() {
+        return html(&posts);
+    }
+    let profile = view.profile(account)?;
+    let person = view.with_profile(account, &profile)?;
+    let tried = request.pending(|one| one == account).next();
+    let warnings = snapshot.warnings(account)?;
+    let explain = |one| warning_text(request.words, one);
+    let part = if account == request.own() { "own" } else { "" };
+    html(&Page {
+        tried: tried.map(|(_, tried)| tried),
+        invite: params.invite_of(account),
+        warnings: warnings.iter().map(explain).collect(),
+        handles: handles::of(&profile, &warnings),
+        shell: request.shell(&view, part, person.name.clone())?,
+        about: about(&view, &person, &profile, tab)?,
+        tab,
+        posts,
+        source: match &params.before {
+            _ if is_preview => {
+                Source::Preview(preview::section(&view, account, params.post, |item| {
+                    tab.has(item)
+                })?)
             }
-            request.fetch_foreign(account, None);
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            let posts = posts(&view, account, tab, &params)?;
-            if request.swaps && params.before.is_some() {
-                return html(&posts);
-            }
-            let profile = view.profile(account)?;
-            let person = view.with_profile(account, &profile)?;
-            let tried = request.pending(|one| one == account).next();
-            let warnings = snapshot.warnings(account)?;
-            let explain = |one| warning_text(request.words, one);
-            let part = if account == request.own() { "own" } else { "" };
-            html(&Page {
-                tried: tried.map(|(_, tried)| tried),
-                invite: params.invite_of(account),
-                warnings: warnings.iter().map(explain).collect(),
-                handles: handles::of(&profile, &warnings),
-                shell: request.shell(&view, part, person.name.clone())?,
-                about: about(&view, &person, &profile, tab)?,
-                tab,
-                posts,
-                source: match &params.before {
-                    _ if is_preview => {
-                        Source::Preview(preview::section(&view, account, params.post, |item| {
-                            tab.has(item)
-                        })?)
-                    }
-                    None => Source::Newest,
-                    Some(_) => Source::Older,
-                },
-                people: match tab {
-                    Tab::Follows => view.people(followed(&view, account)?)?,
-                    Tab::Followers => followers(&view, account)?,
-                    _ => Vec::new(),
-                },
-                person,
-            })
-        })
-        .await
+            None => Source::Newest,
+            Some(_) => Source::Older,
+        },
+        people: match tab {
+            Tab::Follows => view.people(followed(&view, account)?)?,
+            Tab::Followers => followers(&view, account)?,
+            _ => Vec::new(),
+        },
+        person,
+    })
 }
 
 /// The profile's header, and how the user relates to the account.

@@ -1,10 +1,13 @@
 //! Who liked, reposted and quoted a post.
 
 use askama::Template;
-use axum::{extract::Path, response::Response};
+use axum::extract::Path;
 use ourspace_node::api::Reactor;
 
-use super::request::{PageRequest, Shell, html, item};
+use super::{
+    blocking::PageResult,
+    request::{PageRequest, Shell, html, item},
+};
 use crate::view::{Person, Post};
 
 #[derive(Template)]
@@ -17,32 +20,28 @@ struct Page {
     quotes: Vec<Post>,
 }
 
-pub(super) async fn page(
-    request: PageRequest,
+pub(super) fn page(
+    request: &PageRequest,
     Path((account, id)): Path<(String, String)>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let post = format!("{account}/{id}");
-            let snapshot = request.snapshot()?;
-            let all = snapshot.reactors(item(&post)?)?;
-            let view = request.view(&snapshot)?;
-            let mut quotes = Vec::new();
-            for quote in &all.quotes {
-                if let Some(item) = snapshot.reply(quote.account, quote.id)? {
-                    quotes.push(view.post(quote.account, &item)?);
-                }
-            }
-            let people = |some: &[Reactor]| view.people(some.iter().map(|one| one.account));
-            html(&Page {
-                shell: request.shell(&view, "", request.words.t("reactions"))?,
-                post,
-                groups: [
-                    ("reactions-likes", people(&all.likes)?),
-                    ("reactions-reposts", people(&all.reposts)?),
-                ],
-                quotes,
-            })
-        })
-        .await
+) -> PageResult {
+    let post = format!("{account}/{id}");
+    let snapshot = request.snapshot()?;
+    let all = snapshot.reactors(item(&post)?)?;
+    let view = request.view(&snapshot)?;
+    let mut quotes = Vec::new();
+    for quote in &all.quotes {
+        if let Some(item) = snapshot.reply(quote.account, quote.id)? {
+            quotes.push(view.post(quote.account, &item)?);
+        }
+    }
+    let people = |some: &[Reactor]| view.people(some.iter().map(|one| one.account));
+    html(&Page {
+        shell: request.shell(&view, "", request.words.t("reactions"))?,
+        post,
+        groups: [
+            ("reactions-likes", people(&all.likes)?),
+            ("reactions-reposts", people(&all.reposts)?),
+        ],
+        quotes,
+    })
 }

@@ -2,15 +2,14 @@
 
 use std::collections::HashMap;
 
-use axum::{
-    Form,
-    http::StatusCode,
-    response::{IntoResponse as _, Response},
-};
+use axum::{Form, http::StatusCode, response::IntoResponse as _};
 use ourspace_protocol::{account::Account, time::Millis};
 use serde::Deserialize;
 
-use super::request::{PageRequest, go, item};
+use super::{
+    blocking::PageResult,
+    request::{PageRequest, go, item},
+};
 
 /// The first post of a page and the one on screen, each as `ACCOUNT/ID`.
 #[derive(Debug, Deserialize)]
@@ -21,26 +20,18 @@ pub(super) struct Seen {
 }
 
 /// Called when the user leaves the timeline.
-pub(super) async fn note(request: PageRequest, Form(seen): Form<Seen>) -> Response {
-    request
-        .answer(move |request| {
-            let first = item(&seen.newest)?;
-            let at = item(&seen.at).ok();
-            request.node().save_read_position(first, at)?;
-            Ok(StatusCode::NO_CONTENT.into_response())
-        })
-        .await
+pub(super) fn note(request: &PageRequest, Form(seen): Form<Seen>) -> PageResult {
+    let first = item(&seen.newest)?;
+    let at = item(&seen.at).ok();
+    request.node().save_read_position(first, at)?;
+    Ok(StatusCode::NO_CONTENT.into_response())
 }
 
 /// Marks each account as read up to the newest post that the digest showed.
-pub(super) async fn caught_up(
-    request: PageRequest,
+pub(super) fn caught_up(
+    request: &PageRequest,
     Form(seen): Form<HashMap<Account, Millis>>,
-) -> Response {
-    request
-        .answer(move |request| {
-            request.node().mark_caught_up(&seen)?;
-            Ok(go("/catch-up"))
-        })
-        .await
+) -> PageResult {
+    request.node().mark_caught_up(&seen)?;
+    Ok(go("/catch-up"))
 }

@@ -6,7 +6,6 @@ use askama::Template;
 use axum::{
     Form, Router,
     extract::{Path, Query},
-    response::Response,
     routing::get,
 };
 use ourspace_node::messages::{ChatState, parse_id};
@@ -14,6 +13,7 @@ use ourspace_protocol::tox::{Peer, ToxId};
 use serde::Deserialize;
 
 use super::{
+    blocking::{Blocking, PageResult},
     error::PageError,
     messages::{PAGE, Row, peer},
     request::{PageRequest, Shell, go, html},
@@ -22,8 +22,11 @@ use crate::state::AppState;
 
 pub(super) fn router() -> Router<Arc<AppState>> {
     Router::new()
-        .route("/messages/new", get(new))
-        .route("/messages/{peer}/forward", get(choose).post(forward))
+        .route("/messages/new", get(Blocking(new)))
+        .route(
+            "/messages/{peer}/forward",
+            get(Blocking(choose)).post(Blocking(forward)),
+        )
 }
 
 #[derive(Template)]
@@ -74,54 +77,42 @@ fn recipients(request: &PageRequest, title: &str) -> Result<(Shell, Vec<Row>), P
     ))
 }
 
-async fn new(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            let (shell, mut rows) = recipients(request, "contact-add")?;
-            rows.sort_by_cached_key(|one| one.name.to_lowercase());
-            html(&New {
-                shell,
-                rows,
-                tox_id: request.node().daemon().chat_status().tox.tox_id,
-            })
-        })
-        .await
+fn new(request: &PageRequest) -> PageResult {
+    let (shell, mut rows) = recipients(request, "contact-add")?;
+    rows.sort_by_cached_key(|one| one.name.to_lowercase());
+    html(&New {
+        shell,
+        rows,
+        tox_id: request.node().daemon().chat_status().tox.tox_id,
+    })
 }
 
-async fn choose(
-    request: PageRequest,
+fn choose(
+    request: &PageRequest,
     Path(from): Path<String>,
     Query(Fields { ids, .. }): Query<Fields>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let (shell, rows) = recipients(request, "message-forward")?;
-            html(&Forward {
-                shell,
-                rows,
-                from: peer(&from)?,
-                ids,
-            })
-        })
-        .await
+) -> PageResult {
+    let (shell, rows) = recipients(request, "message-forward")?;
+    html(&Forward {
+        shell,
+        rows,
+        from: peer(&from)?,
+        ids,
+    })
 }
 
-async fn forward(
-    request: PageRequest,
+fn forward(
+    request: &PageRequest,
     Path(from): Path<String>,
     Form(fields): Form<Fields>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let to = request.node().addressee(&fields.to)?;
-            for id in fields.ids.split_whitespace().take(PAGE) {
-                request.node().forward_message(
-                    peer(&from)?,
-                    parse_id(id).ok_or_else(PageError::absent)?,
-                    to,
-                )?;
-            }
-            Ok(go(&format!("/messages/{}", to.peer)))
-        })
-        .await
+) -> PageResult {
+    let to = request.node().addressee(&fields.to)?;
+    for id in fields.ids.split_whitespace().take(PAGE) {
+        request.node().forward_message(
+            peer(&from)?,
+            parse_id(id).ok_or_else(PageError::absent)?,
+            to,
+        )?;
+    }
+    Ok(go(&format!("/messages/{}", to.peer)))
 }

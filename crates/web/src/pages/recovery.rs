@@ -5,7 +5,6 @@ use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 use askama::Template;
 use axum::{
     Form, Router,
-    response::Response,
     routing::{get, post},
 };
 use ourspace_node::{
@@ -25,6 +24,7 @@ use serde::Deserialize;
 use zeroize::Zeroizing;
 
 use super::{
+    blocking::{Blocking, PageResult},
     encryption::Restarting,
     error::PageError,
     request::{PageRequest, Shell, go, html},
@@ -40,13 +40,13 @@ const GUARDIAN: &str = "guardian-";
 
 pub(super) fn router() -> Router<Arc<AppState>> {
     Router::new()
-        .route(PATH, get(page))
-        .route("/settings/backups", post(backups))
-        .route("/settings/vault", post(vault))
-        .route("/settings/guardians", post(guardians))
-        .route("/settings/release", post(release))
-        .route("/settings/repair", post(repair))
-        .route("/settings/recover", post(recover))
+        .route(PATH, get(Blocking(page)))
+        .route("/settings/backups", post(Blocking(backups)))
+        .route("/settings/vault", post(Blocking(vault)))
+        .route("/settings/guardians", post(Blocking(guardians)))
+        .route("/settings/release", post(Blocking(release)))
+        .route("/settings/repair", post(Blocking(repair)))
+        .route("/settings/recover", post(Blocking(recover)))
 }
 
 impl From<GuardianError> for PageError {
@@ -171,125 +171,100 @@ struct Fields {
     checked: BTreeMap<String, String>,
 }
 
-async fn page(request: PageRequest) -> Response {
-    request.answer(|request| html(&Page::new(request)?)).await
+fn page(request: &PageRequest) -> PageResult {
+    html(&Page::new(request)?)
 }
 
-async fn backups(request: PageRequest, Form(sent): Form<Fields>) -> Response {
-    request
-        .answer(move |request| {
-            let node = request.node();
-            if sent.on.is_none() {
-                node.stop_backups()?;
-                return Ok(go(PATH));
-            }
-            if request.channel != Channel::Loopback {
-                return Err(PageError::known("backups-local"));
-            }
-            if node.has_password() {
-                request.unlock(&sent.password)?;
-            } else if sent.password != sent.again {
-                return Err(PageError::known("password-differs"));
-            }
-            let mut options = ScheduleOptions::new(sent.folder.trim().into());
-            (options.keep, options.media) = (
-                sent.number.parse().unwrap_or(0),
-                sent.checked.contains_key("media"),
-            );
-            node.schedule_backups(options, &sent.password)?;
-            Ok(go(PATH))
-        })
-        .await
+fn backups(request: &PageRequest, Form(sent): Form<Fields>) -> PageResult {
+    let node = request.node();
+    if sent.on.is_none() {
+        node.stop_backups()?;
+        return Ok(go(PATH));
+    }
+    if request.channel != Channel::Loopback {
+        return Err(PageError::known("backups-local"));
+    }
+    if node.has_password() {
+        request.unlock(&sent.password)?;
+    } else if sent.password != sent.again {
+        return Err(PageError::known("password-differs"));
+    }
+    let mut options = ScheduleOptions::new(sent.folder.trim().into());
+    (options.keep, options.media) = (
+        sent.number.parse().unwrap_or(0),
+        sent.checked.contains_key("media"),
+    );
+    node.schedule_backups(options, &sent.password)?;
+    Ok(go(PATH))
 }
 
-async fn recover(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            if !crate::ON_DESKTOP || request.channel != Channel::Loopback {
-                return Err(PageError::known("recover-local"));
-            }
-            let next = format!(
-                "/return?account={}&tor_only={}",
-                request.own(),
-                request.snapshot()?.is_tor_only()?
-            );
-            request.node().retire().map_err(PageError::refused)?;
-            html(&Restarting::before(next, request.words))
-        })
-        .await
+fn recover(request: &PageRequest) -> PageResult {
+    if !crate::ON_DESKTOP || request.channel != Channel::Loopback {
+        return Err(PageError::known("recover-local"));
+    }
+    let next = format!(
+        "/return?account={}&tor_only={}",
+        request.own(),
+        request.snapshot()?.is_tor_only()?
+    );
+    request.node().retire().map_err(PageError::refused)?;
+    html(&Restarting::before(next, request.words))
 }
 
-async fn vault(request: PageRequest, Form(sent): Form<Fields>) -> Response {
-    request
-        .answer(move |request| {
-            let node = request.node();
-            let on = sent.on.is_some();
-            // Declining a vault that was never set up takes nothing away.
-            let needs_password = on || request.snapshot()?.vault()? == VaultState::On;
-            let key =
-                (needs_password && node.has_password()).then(|| request.unlock(&sent.password));
-            node.set_vault(on, key.transpose()?.as_ref())?;
-            Ok(go(PATH))
-        })
-        .await
+fn vault(request: &PageRequest, Form(sent): Form<Fields>) -> PageResult {
+    let node = request.node();
+    let on = sent.on.is_some();
+    // Declining a vault that was never set up takes nothing away.
+    let needs_password = on || request.snapshot()?.vault()? == VaultState::On;
+    let key = (needs_password && node.has_password()).then(|| request.unlock(&sent.password));
+    node.set_vault(on, key.transpose()?.as_ref())?;
+    Ok(go(PATH))
 }
 
-async fn guardians(request: PageRequest, Form(sent): Form<Fields>) -> Response {
+fn guardians(request: &PageRequest, Form(sent): Form<Fields>) -> PageResult {
+    let chosen: Vec<Account> = sent
+        .checked
+        .keys()
+        .filter_map(|name| name.strip_prefix(GUARDIAN)?.parse().ok())
+        .collect();
+    let phrase = Mnemonic::parse(&sent.phrase).map_err(GuardianError::from)?;
     request
-        .answer(move |request| {
-            let chosen: Vec<Account> = sent
-                .checked
-                .keys()
-                .filter_map(|name| name.strip_prefix(GUARDIAN)?.parse().ok())
-                .collect();
-            let phrase = Mnemonic::parse(&sent.phrase).map_err(GuardianError::from)?;
-            request
-                .node()
-                .set_guardians(&chosen, sent.number.parse().unwrap_or(0), &phrase)?;
-            Ok(go(PATH))
-        })
-        .await
+        .node()
+        .set_guardians(&chosen, sent.number.parse().unwrap_or(0), &phrase)?;
+    Ok(go(PATH))
 }
 
-async fn release(request: PageRequest, Form(sent): Form<Fields>) -> Response {
-    request
-        .answer(move |request| {
-            let node = request.node();
-            let friend = sent.account.ok_or_else(PageError::absent)?;
-            if sent.on.is_none() {
-                node.cancel_release(friend)?;
-                return Ok(go(PATH));
-            }
-            if node.has_password() {
-                request.unlock(&sent.password)?;
-            }
-            let release = node.release_share(friend, sent.checked.contains_key("in_person"))?;
-            html(&Page {
-                outcome: Some(Outcome::Released(release)),
-                ..Page::new(request)?
-            })
-        })
-        .await
+fn release(request: &PageRequest, Form(sent): Form<Fields>) -> PageResult {
+    let node = request.node();
+    let friend = sent.account.ok_or_else(PageError::absent)?;
+    if sent.on.is_none() {
+        node.cancel_release(friend)?;
+        return Ok(go(PATH));
+    }
+    if node.has_password() {
+        request.unlock(&sent.password)?;
+    }
+    let release = node.release_share(friend, sent.checked.contains_key("in_person"))?;
+    html(&Page {
+        outcome: Some(Outcome::Released(release)),
+        ..Page::new(request)?
+    })
 }
 
-async fn repair(request: PageRequest, Form(sent): Form<Fields>) -> Response {
-    request
-        .answer(move |request| {
-            let mut report = request
-                .node()
-                .repair_files(Repaired::default())
-                .map_err(PageError::failed)?;
-            if sent.checked.contains_key("clock") {
-                let needs_key = request.node().clock_repair_needs_password()?;
-                let key = needs_key
-                    .then(|| request.unlock(&sent.password))
-                    .transpose()?;
-                report.redated = request.node().repair_clock(key.as_ref())?;
-            }
-            html(&Page {
-                outcome: Some(Outcome::Repaired(report)),
-                ..Page::new(request)?
-            })
-        })
-        .await
+fn repair(request: &PageRequest, Form(sent): Form<Fields>) -> PageResult {
+    let mut report = request
+        .node()
+        .repair_files(Repaired::default())
+        .map_err(PageError::failed)?;
+    if sent.checked.contains_key("clock") {
+        let needs_key = request.node().clock_repair_needs_password()?;
+        let key = needs_key
+            .then(|| request.unlock(&sent.password))
+            .transpose()?;
+        report.redated = request.node().repair_clock(key.as_ref())?;
+    }
+    html(&Page {
+        outcome: Some(Outcome::Repaired(report)),
+        ..Page::new(request)?
+    })
 }

@@ -33,7 +33,9 @@ use ourspace_protocol::{account::Account, feed::model::ItemId, time::Millis};
 use ourspace_wallet::{Mnemonic, SecretKey};
 
 pub(super) use super::redirect::{go, lead};
-use super::{composer_state::Typed, error::PageError, navigation::Navigation};
+use super::{
+    blocking::PageResult, composer_state::Typed, error::PageError, navigation::Navigation,
+};
 use crate::{
     ON_DESKTOP, assets,
     explain::{Explain, Finding},
@@ -167,13 +169,13 @@ struct ErrorPage {
     back: Option<String>,
 }
 
-type Handler = Box<dyn FnOnce(&PageRequest) -> Result<Response, PageError> + Send>;
+type Handler = Box<dyn FnOnce(&PageRequest) -> PageResult + Send>;
 
 impl PageRequest {
     /// Responds with the result of `make`, which may block on disk I/O.
     pub(super) fn answer(
         self,
-        make: impl FnOnce(&Self) -> Result<Response, PageError> + Send + 'static,
+        make: impl FnOnce(&Self) -> PageResult + Send + 'static,
     ) -> impl Future<Output = Response> {
         self.answer_boxed(Box::new(make))
     }
@@ -449,7 +451,7 @@ pub(super) fn broken(error: &tokio::task::JoinError) -> Response {
 }
 
 /// Renders a page or fragment.
-pub(super) fn html(page: &impl Template) -> Result<Response, PageError> {
+pub(super) fn html(page: &impl Template) -> PageResult {
     let text = page.render().map_err(PageError::failed)?;
     let kind = [(CONTENT_TYPE, "text/html; charset=utf-8")];
     Ok((kind, text).into_response())

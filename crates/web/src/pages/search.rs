@@ -1,7 +1,7 @@
 //! Local search: accounts by name and posts by text.
 
 use askama::Template;
-use axum::{Form, extract::Query, response::Response};
+use axum::{Form, extract::Query};
 use ourspace_node::{
     api::{DisplayNameError, SearchCursor},
     publishing::compose::leading_tag,
@@ -10,6 +10,7 @@ use ourspace_protocol::{account::Account, feed::model::Target};
 use serde::Deserialize;
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     request::{PageRequest, Shell, go, html},
     timeline::{Posts, Tab},
@@ -44,54 +45,50 @@ struct Page {
     problem: Option<&'static str>,
 }
 
-pub(super) async fn search(request: PageRequest, Query(params): Query<Params>) -> Response {
-    request
-        .answer(move |request| {
-            // Redirect a post's link to that post.
-            if let Ok(Target::Item(account, id)) = params.q.trim().parse() {
-                return Ok(go(&format!("/at/{account}/{id}")));
+pub(super) fn search(request: &PageRequest, Query(params): Query<Params>) -> PageResult {
+    // Redirect a post's link to that post.
+    if let Ok(Target::Item(account, id)) = params.q.trim().parse() {
+        return Ok(go(&format!("/at/{account}/{id}")));
+    }
+    let named = match params.from {
+        None => request.node().searched_account(&params.q, true),
+        Some(_) => None,
+    };
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let posts = posts(&view, &params)?;
+    if request.swaps && params.from.is_some() {
+        return html(&posts);
+    }
+    let hashtag = params
+        .q
+        .trim()
+        .strip_prefix('#')
+        .filter(|tag| leading_tag(tag) == Some(tag))
+        .map(str::to_lowercase);
+    html(&Page {
+        tabs: match &hashtag {
+            Some(tag) if snapshot.timeline_options()?.hashtags.contains(tag) => {
+                Tab::all(request.words, &snapshot, &Tab::hashtag_url(tag))?
             }
-            let named = match params.from {
-                None => request.node().searched_account(&params.q, true),
-                Some(_) => None,
-            };
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            let posts = posts(&view, &params)?;
-            if request.swaps && params.from.is_some() {
-                return html(&posts);
-            }
-            let hashtag = params
-                .q
-                .trim()
-                .strip_prefix('#')
-                .filter(|tag| leading_tag(tag) == Some(tag))
-                .map(str::to_lowercase);
-            html(&Page {
-                tabs: match &hashtag {
-                    Some(tag) if snapshot.timeline_options()?.hashtags.contains(tag) => {
-                        Tab::all(request.words, &snapshot, &Tab::hashtag_url(tag))?
-                    }
-                    _ => Vec::new(),
-                },
-                hashtag,
-                problem: snapshot
-                    .parse_query(&params.q)
-                    .err()
-                    .map(|error| match error {
-                        DisplayNameError::Ambiguous(_) => "search-from-many",
-                        _ => "search-from-nobody",
-                    }),
-                shell: request.shell(&view, "search", request.words.t("search"))?,
-                people: match named {
-                    Some(account) => vec![view.person(account)?],
-                    None => people(&view, &params.q)?,
-                },
-                query: params.q,
-                posts,
-            })
-        })
-        .await
+            _ => Vec::new(),
+        },
+        hashtag,
+        problem: snapshot
+            .parse_query(&params.q)
+            .err()
+            .map(|error| match error {
+                DisplayNameError::Ambiguous(_) => "search-from-many",
+                _ => "search-from-nobody",
+            }),
+        shell: request.shell(&view, "search", request.words.t("search"))?,
+        people: match named {
+            Some(account) => vec![view.person(account)?],
+            None => people(&view, &params.q)?,
+        },
+        query: params.q,
+        posts,
+    })
 }
 
 #[derive(Debug, Deserialize)]
@@ -100,13 +97,9 @@ pub(super) struct Hashtag {
     follow: bool,
 }
 
-pub(super) async fn follow_hashtag(request: PageRequest, Form(sent): Form<Hashtag>) -> Response {
-    request
-        .answer(move |request| {
-            request.node().follow_hashtag(&sent.tag, sent.follow)?;
-            Ok(go(&Tab::hashtag_url(&sent.tag)))
-        })
-        .await
+pub(super) fn follow_hashtag(request: &PageRequest, Form(sent): Form<Hashtag>) -> PageResult {
+    request.node().follow_hashtag(&sent.tag, sent.follow)?;
+    Ok(go(&Tab::hashtag_url(&sent.tag)))
 }
 
 fn posts(view: &View<'_>, params: &Params) -> Result<Posts, PageError> {
@@ -130,15 +123,11 @@ struct Names {
     people: Vec<Person>,
 }
 
-pub(super) async fn names(request: PageRequest, Query(params): Query<Params>) -> Response {
-    request
-        .answer(move |request| {
-            let snapshot = request.snapshot()?;
-            let mut people = people(&request.view(&snapshot)?, &params.q)?;
-            people.truncate(NAMES);
-            html(&Names { people })
-        })
-        .await
+pub(super) fn names(request: &PageRequest, Query(params): Query<Params>) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let mut people = people(&request.view(&snapshot)?, &params.q)?;
+    people.truncate(NAMES);
+    html(&Names { people })
 }
 
 /// Finds any account by address, or by name substring among follows, the user and notice senders.

@@ -24,6 +24,7 @@ use serde::Deserialize;
 
 use super::{
     act::until,
+    blocking::PageResult,
     error::PageError,
     handles,
     request::{GIGABYTE, PageRequest, Shell, html, item},
@@ -124,27 +125,23 @@ impl Page {
     }
 }
 
-pub(super) async fn settings(request: PageRequest, Query(open): Query<Open>) -> Response {
-    request
-        .answer(move |request| {
-            let snapshot = request.snapshot()?;
-            // Links of earlier releases name other tabs.
-            let tab = match open.tab.as_deref() {
-                None => "profile",
-                Some("moderation") => "preferences",
-                Some("system") => "advanced",
-                Some(tab) => tab,
-            };
-            let view = request.view(&snapshot)?;
-            let mut shell = request.shell(&view, "settings", request.words.t("settings"))?;
-            shell.banners.problems = request.problems();
-            html(&Page {
-                shell,
-                tabs: tabs(request.words, tab),
-                section: section(request, &view, tab)?,
-            })
-        })
-        .await
+pub(super) fn settings(request: &PageRequest, Query(open): Query<Open>) -> PageResult {
+    let snapshot = request.snapshot()?;
+    // Links of earlier releases name other tabs.
+    let tab = match open.tab.as_deref() {
+        None => "profile",
+        Some("moderation") => "preferences",
+        Some("system") => "advanced",
+        Some(tab) => tab,
+    };
+    let view = request.view(&snapshot)?;
+    let mut shell = request.shell(&view, "settings", request.words.t("settings"))?;
+    shell.banners.problems = request.problems();
+    html(&Page {
+        shell,
+        tabs: tabs(request.words, tab),
+        section: section(request, &view, tab)?,
+    })
 }
 
 fn section(request: &PageRequest, view: &View<'_>, tab: &str) -> Result<Section, PageError> {
@@ -247,20 +244,16 @@ fn named(what: &str) -> Option<Muted> {
     }
 }
 
-pub(super) async fn mute(request: PageRequest, Fields(sent): Fields<Mute>) -> Response {
-    request
-        .answer(move |request| {
-            let what = sent.what.trim();
-            let muted = named(what).unwrap_or_else(|| Muted::Word(what.to_owned()));
-            let until = until(request.node().now(), sent.days.parse().ok());
-            match sent.again {
-                Some(_) => request.node().unmute(&muted)?,
-                None if what.is_empty() => {}
-                None => request.node().mute(&muted, until)?,
-            }
-            Ok(request.back("/settings"))
-        })
-        .await
+pub(super) fn mute(request: &PageRequest, Fields(sent): Fields<Mute>) -> PageResult {
+    let what = sent.what.trim();
+    let muted = named(what).unwrap_or_else(|| Muted::Word(what.to_owned()));
+    let until = until(request.node().now(), sent.days.parse().ok());
+    match sent.again {
+        Some(_) => request.node().unmute(&muted)?,
+        None if what.is_empty() => {}
+        None => request.node().mute(&muted, until)?,
+    }
+    Ok(request.back("/settings"))
 }
 
 /// Saves the profile, language and theme.
@@ -323,18 +316,14 @@ pub(super) async fn save(request: PageRequest, body: Multipart) -> Response {
 }
 
 /// Enables the checked notification types and hides the rest.
-pub(super) async fn alerts(
-    request: PageRequest,
+pub(super) fn alerts(
+    request: &PageRequest,
     Fields(ticked): Fields<BTreeMap<String, String>>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let mut hidden = NOTIFICATION_REASONS.map(str::to_owned).to_vec();
-            hidden.retain(|reason| !ticked.contains_key(reason));
-            HIDDEN_NOTIFICATIONS.set(request.home(), &hidden)?;
-            Ok(request.back("/settings"))
-        })
-        .await
+) -> PageResult {
+    let mut hidden = NOTIFICATION_REASONS.map(str::to_owned).to_vec();
+    hidden.retain(|reason| !ticked.contains_key(reason));
+    HIDDEN_NOTIFICATIONS.set(request.home(), &hidden)?;
+    Ok(request.back("/settings"))
 }
 
 /// The form's maximum storage limit in gigabytes.
@@ -349,18 +338,14 @@ pub(super) struct Storage {
     paused: Option<String>,
 }
 
-pub(super) async fn storage(request: PageRequest, Fields(sent): Fields<Storage>) -> Response {
-    request
-        .answer(move |request| {
-            let quota = sent.quota.clamp(1, MAX_GIGABYTES).saturating_mul(GIGABYTE);
-            let before = mirror::mirrors_of(request.home(), &[])?;
-            if before.quota.div_ceil(GIGABYTE) != sent.quota {
-                request.node().set_storage_limit(quota)?;
-            }
-            if before.paused != sent.paused.is_some() {
-                request.node().pause_media(sent.paused.is_some())?;
-            }
-            Ok(request.back("/settings"))
-        })
-        .await
+pub(super) fn storage(request: &PageRequest, Fields(sent): Fields<Storage>) -> PageResult {
+    let quota = sent.quota.clamp(1, MAX_GIGABYTES).saturating_mul(GIGABYTE);
+    let before = mirror::mirrors_of(request.home(), &[])?;
+    if before.quota.div_ceil(GIGABYTE) != sent.quota {
+        request.node().set_storage_limit(quota)?;
+    }
+    if before.paused != sent.paused.is_some() {
+        request.node().pause_media(sent.paused.is_some())?;
+    }
+    Ok(request.back("/settings"))
 }

@@ -1,12 +1,13 @@
 //! Sharing a list as a starter pack, and following a pack.
 
 use askama::Template;
-use axum::{Form, extract::Query, response::Response};
+use axum::{Form, extract::Query};
 use ourspace_node::api::PackError;
 use ourspace_protocol::account::Account;
 use serde::Deserialize;
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     request::{PageRequest, Shell, go, html},
 };
@@ -35,53 +36,41 @@ pub(super) struct Accounts {
 }
 
 /// Shows what sharing a list would publish.
-pub(super) async fn page(request: PageRequest, Query(sent): Query<List>) -> Response {
-    request
-        .answer(move |request| {
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            let (members, left_out) = snapshot
-                .shareable_members(&sent.list)?
-                .ok_or_else(PageError::absent)?;
-            html(&Page {
-                shell: request.shell(&view, "people", request.words.t("pack-share"))?,
-                list: sent.list,
-                members: view.people(members)?,
-                left_out,
-            })
-        })
-        .await
+pub(super) fn page(request: &PageRequest, Query(sent): Query<List>) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let (members, left_out) = snapshot
+        .shareable_members(&sent.list)?
+        .ok_or_else(PageError::absent)?;
+    html(&Page {
+        shell: request.shell(&view, "people", request.words.t("pack-share"))?,
+        list: sent.list,
+        members: view.people(members)?,
+        left_out,
+    })
 }
 
-pub(super) async fn share(request: PageRequest, Form(sent): Form<List>) -> Response {
-    request
-        .answer(move |request| {
-            let shared = request
-                .node()
-                .share_starter_pack(&sent.list, &sent.description, None);
-            let pack = shared
-                .map_err(|error| match error {
-                    PackError::Publish(error) => error.into(),
-                    error => PageError::refused(error),
-                })?
-                .pack;
-            Ok(go(&format!("/at/{}/{}", pack.account, pack.id)))
-        })
-        .await
+pub(super) fn share(request: &PageRequest, Form(sent): Form<List>) -> PageResult {
+    let shared = request
+        .node()
+        .share_starter_pack(&sent.list, &sent.description, None);
+    let pack = shared
+        .map_err(|error| match error {
+            PackError::Publish(error) => error.into(),
+            error => PageError::refused(error),
+        })?
+        .pack;
+    Ok(go(&format!("/at/{}/{}", pack.account, pack.id)))
 }
 
-pub(super) async fn follow(request: PageRequest, Form(sent): Form<Accounts>) -> Response {
+pub(super) fn follow(request: &PageRequest, Form(sent): Form<Accounts>) -> PageResult {
+    let accounts = sent
+        .accounts
+        .split(',')
+        .map(str::parse)
+        .collect::<Result<Vec<Account>, _>>();
     request
-        .answer(move |request| {
-            let accounts = sent
-                .accounts
-                .split(',')
-                .map(str::parse)
-                .collect::<Result<Vec<Account>, _>>();
-            request
-                .node()
-                .follow_all(&accounts.map_err(PageError::refused)?)?;
-            Ok(request.back("/people"))
-        })
-        .await
+        .node()
+        .follow_all(&accounts.map_err(PageError::refused)?)?;
+    Ok(request.back("/people"))
 }

@@ -2,12 +2,13 @@
 
 use std::sync::atomic::Ordering;
 
-use axum::{Form, response::Response};
+use axum::Form;
 use ourspace_node::home::autostart::AutostartError;
 use serde::Deserialize;
 
 use super::{
     beginning::Notice,
+    blocking::PageResult,
     error::PageError,
     request::{PageRequest, html},
 };
@@ -18,36 +19,28 @@ pub(super) struct Choice {
     on: Option<bool>,
 }
 
-pub(super) async fn set(request: PageRequest, Form(choice): Form<Choice>) -> Response {
-    request
-        .answer(move |request| {
-            let service = request
-                .node()
-                .daemon()
-                .autostart()
-                .ok_or_else(PageError::absent)?;
-            let changed = choice.on.map(|on| {
-                if on {
-                    service.install()
-                } else {
-                    service.uninstall()
-                }
-            });
-            changed.transpose().map_err(|error| match error {
-                AutostartError::NoManager => PageError::known("startup-no-manager"),
-                error => PageError::refused(error),
-            })?;
-            request.app.offers_autostart.store(false, Ordering::Relaxed);
-            Ok(request.back("/"))
-        })
-        .await
+pub(super) fn set(request: &PageRequest, Form(choice): Form<Choice>) -> PageResult {
+    let service = request
+        .node()
+        .daemon()
+        .autostart()
+        .ok_or_else(PageError::absent)?;
+    let changed = choice.on.map(|on| {
+        if on {
+            service.install()
+        } else {
+            service.uninstall()
+        }
+    });
+    changed.transpose().map_err(|error| match error {
+        AutostartError::NoManager => PageError::known("startup-no-manager"),
+        error => PageError::refused(error),
+    })?;
+    request.app.offers_autostart.store(false, Ordering::Relaxed);
+    Ok(request.back("/"))
 }
 
-pub(super) async fn quit(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            request.node().daemon().stop();
-            html(&Notice::new(request.words, "quit-done", "quit-done-text"))
-        })
-        .await
+pub(super) fn quit(request: &PageRequest) -> PageResult {
+    request.node().daemon().stop();
+    html(&Notice::new(request.words, "quit-done", "quit-done-text"))
 }

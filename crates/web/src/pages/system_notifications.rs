@@ -1,9 +1,6 @@
 //! What an open page shows as system notifications.
 
-use axum::{
-    http::header::CONTENT_TYPE,
-    response::{IntoResponse as _, Response},
-};
+use axum::{http::header::CONTENT_TYPE, response::IntoResponse as _};
 use ourspace_node::{
     api::Notification,
     messages::{ChatStatus, ContactState, ContactView},
@@ -12,7 +9,7 @@ use ourspace_node::{
 use ourspace_protocol::feed::{markdown::excerpt, model::canonical};
 use serde::Serialize;
 
-use super::{error::PageError, notifications::reason, request::PageRequest};
+use super::{blocking::PageResult, error::PageError, notifications::reason, request::PageRequest};
 use crate::view::View;
 
 const NEWEST: usize = 20;
@@ -27,34 +24,30 @@ struct Unread {
     url: String,
 }
 
-pub(super) async fn unread(request: PageRequest) -> Response {
-    request
-        .answer(|request| {
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            let mut all = Vec::new();
-            if snapshot.unread_conversations()? > 0 {
-                all.extend(
-                    snapshot
-                        .conversations(&ChatStatus::default())?
-                        .into_iter()
-                        .filter_map(|contact| message(&view, contact))
-                        .take(NEWEST),
-                );
-            }
-            for one in snapshot.notifications(None, NEWEST)? {
-                if one.view.unread
-                    && one
-                        .tip
-                        .as_ref()
-                        .is_none_or(|tip| tip.status == Status::Confirmed)
-                {
-                    all.push(activity(&view, &one)?);
-                }
-            }
-            Ok(([(CONTENT_TYPE, "application/json")], canonical(&all)).into_response())
-        })
-        .await
+pub(super) fn unread(request: &PageRequest) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let mut all = Vec::new();
+    if snapshot.unread_conversations()? > 0 {
+        all.extend(
+            snapshot
+                .conversations(&ChatStatus::default())?
+                .into_iter()
+                .filter_map(|contact| message(&view, contact))
+                .take(NEWEST),
+        );
+    }
+    for one in snapshot.notifications(None, NEWEST)? {
+        if one.view.unread
+            && one
+                .tip
+                .as_ref()
+                .is_none_or(|tip| tip.status == Status::Confirmed)
+        {
+            all.push(activity(&view, &one)?);
+        }
+    }
+    Ok(([(CONTENT_TYPE, "application/json")], canonical(&all)).into_response())
 }
 
 fn message(view: &View<'_>, contact: ContactView) -> Option<Unread> {

@@ -3,10 +3,7 @@
 use std::collections::VecDeque;
 
 use askama::Template;
-use axum::{
-    extract::{Path, Query},
-    response::Response,
-};
+use axum::extract::{Path, Query};
 use ourspace_node::{
     api::{Circle, Listing, Subject},
     reading::read::ReadError,
@@ -19,6 +16,7 @@ use ourspace_protocol::{
 use serde::Deserialize;
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     preview,
     request::{PageRequest, Shell, go, html, item},
@@ -115,56 +113,52 @@ fn needs_preview(request: &PageRequest, (account, id): Named) -> Result<bool, Pa
         && preview::applies(request, account)?)
 }
 
-pub(super) async fn thread(
-    request: PageRequest,
+pub(super) fn thread(
+    request: &PageRequest,
     Path((account, id)): Path<(String, String)>,
     Query(part): Query<Part>,
-) -> Response {
-    request
-        .answer(move |request| {
-            let requested = item(&format!("{account}/{id}"))?;
-            if (request.visits || request.swaps) && needs_preview(request, requested)? {
-                return Ok(go(&format!("/at/{}?post={}", requested.0, requested.1)));
-            }
-            request.fetch_foreign(requested.0, Some(requested.1));
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            let outline = snapshot.thread_outline(requested.0, requested.1)?;
-            // A repost of a missing post is shown on its own.
-            let root = match post(&view, outline.root)? {
-                None if outline.replies.is_empty() => post(&view, requested)?,
-                root => root,
-            };
-            let (whose, first) = outline.root;
-            let deleted = snapshot.is_deleted(whose, first)?;
-            if root.is_none() && outline.replies.is_empty() && !deleted {
-                return Err(ThreadError::Unknown(whose, first).into());
-            }
-            let asks_first = requested == outline.root;
-            let first = format!("/at/{whose}/{first}");
-            let mut ranked = Ranked::new(view.own, requested, outline);
-            let from = part.from.as_deref().map(item).transpose()?;
-            let start = ranked.start(&view, from)?;
-            let count = part.shown.unwrap_or(0).clamp(DEFAULT_REPLIES, MAX_REPLIES);
-            let answers = ranked.part(&view, start, count, from.is_none())?;
-            if request.swaps && from.is_some() {
-                return html(&answers);
-            }
-            let mut shell = request.shell(&view, "", title(request.words, root.as_ref()))?;
-            shell.typed.thread = view.audience(requested.0, requested.1)?;
-            html(&Page {
-                shell,
-                root,
-                article: article(&view, requested)?,
-                may_reply: snapshot.may_reply(requested, request.own())?,
-                deleted,
-                asks_first,
-                answers,
-                whole: (start > 0).then_some(first),
-                relation: Some(("reply", format!("{}/{}", requested.0, requested.1))),
-            })
-        })
-        .await
+) -> PageResult {
+    let requested = item(&format!("{account}/{id}"))?;
+    if (request.visits || request.swaps) && needs_preview(request, requested)? {
+        return Ok(go(&format!("/at/{}?post={}", requested.0, requested.1)));
+    }
+    request.fetch_foreign(requested.0, Some(requested.1));
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let outline = snapshot.thread_outline(requested.0, requested.1)?;
+    // A repost of a missing post is shown on its own.
+    let root = match post(&view, outline.root)? {
+        None if outline.replies.is_empty() => post(&view, requested)?,
+        root => root,
+    };
+    let (whose, first) = outline.root;
+    let deleted = snapshot.is_deleted(whose, first)?;
+    if root.is_none() && outline.replies.is_empty() && !deleted {
+        return Err(ThreadError::Unknown(whose, first).into());
+    }
+    let asks_first = requested == outline.root;
+    let first = format!("/at/{whose}/{first}");
+    let mut ranked = Ranked::new(view.own, requested, outline);
+    let from = part.from.as_deref().map(item).transpose()?;
+    let start = ranked.start(&view, from)?;
+    let count = part.shown.unwrap_or(0).clamp(DEFAULT_REPLIES, MAX_REPLIES);
+    let answers = ranked.part(&view, start, count, from.is_none())?;
+    if request.swaps && from.is_some() {
+        return html(&answers);
+    }
+    let mut shell = request.shell(&view, "", title(request.words, root.as_ref()))?;
+    shell.typed.thread = view.audience(requested.0, requested.1)?;
+    html(&Page {
+        shell,
+        root,
+        article: article(&view, requested)?,
+        may_reply: snapshot.may_reply(requested, request.own())?,
+        deleted,
+        asks_first,
+        answers,
+        whole: (start > 0).then_some(first),
+        relation: Some(("reply", format!("{}/{}", requested.0, requested.1))),
+    })
 }
 
 /// A thread's replies in display order: the user's own with their subtrees, then those by the

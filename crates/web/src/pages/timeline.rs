@@ -1,7 +1,7 @@
 //! The home timeline: posts by the user and followed accounts.
 
 use askama::Template;
-use axum::{extract::Query, response::Response};
+use axum::extract::Query;
 use ourspace_node::{
     api::{
         Cursor, Hit, Snapshot,
@@ -16,6 +16,7 @@ use ourspace_protocol::{
 use serde::Deserialize;
 
 use super::{
+    blocking::PageResult,
     error::PageError,
     lists,
     request::{PageRequest, Posted, Shell, html, item},
@@ -173,61 +174,53 @@ struct Fresh {
 }
 
 /// Renders the timeline, or its next fragment for infinite scrolling.
-pub(super) async fn timeline(request: PageRequest, Query(params): Query<Params>) -> Response {
-    request
-        .answer(move |request| {
-            let snapshot = request.snapshot()?;
-            let view = request.view(&snapshot)?;
-            if let (true, Some(posted)) = (request.swaps, request.posted(&view)?) {
-                let item = snapshot.item(posted.account, posted.id)?;
-                let item = item.ok_or_else(PageError::absent)?;
-                let post = view.post(posted.account, &item)?;
-                return html(&Fresh { posted, post });
-            }
-            let mut posts = posts(request, &view, &params)?;
-            if request.swaps && params.before.is_some() {
-                return html(&posts);
-            }
-            let at = params.address();
-            let newest = params.before.is_none() && params.from.is_none() && at == "/";
-            let read = snapshot.read_position()?.filter(|_| newest);
-            if let Some(read) = read {
-                posts.note_read(read.newest);
-            }
-            let left = match read.and_then(|read| read.at) {
-                Some((account, id)) if snapshot.cursor(account, id)?.is_some() => {
-                    Some((account, id))
-                }
-                _ => None,
-            };
-            let neighbours = !snapshot.setting(&DEMO_ACCOUNTS)?.is_empty();
-            let returned = snapshot.setting(&RESTORED)?;
-            html(&Page {
-                shell: shell(request, &view)?,
-                requests: view.friend_requests()?,
-                tabs: Tab::all(request.words, &snapshot, &at)?,
-                posts,
-                newest,
-                notes: params.before.is_none() && at == "/",
-                left: left.map(|(account, id)| format!("/?from={account}/{id}")),
-                start: match snapshot.follows_page(0)?.0.is_empty()
-                    && !snapshot.uses_other_networks()?
-                {
-                    false => Start::None,
-                    true if snapshot.is_tor_only()? => Start::TorOnly,
-                    true => Start::Demo,
-                },
-                neighbours,
-                empty: match (neighbours, returned) {
-                    _ if params.feed.is_some() => ("timeline-empty", "feeds-empty"),
-                    (true, _) => ("look-coming", "look-coming-text"),
-                    (false, true) => ("timeline-returned", "timeline-returned-text"),
-                    (false, false) => ("timeline-empty", "timeline-empty-text"),
-                },
-                relation: None,
-            })
-        })
-        .await
+pub(super) fn timeline(request: &PageRequest, Query(params): Query<Params>) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    if let (true, Some(posted)) = (request.swaps, request.posted(&view)?) {
+        let item = snapshot.item(posted.account, posted.id)?;
+        let item = item.ok_or_else(PageError::absent)?;
+        let post = view.post(posted.account, &item)?;
+        return html(&Fresh { posted, post });
+    }
+    let mut posts = posts(request, &view, &params)?;
+    if request.swaps && params.before.is_some() {
+        return html(&posts);
+    }
+    let at = params.address();
+    let newest = params.before.is_none() && params.from.is_none() && at == "/";
+    let read = snapshot.read_position()?.filter(|_| newest);
+    if let Some(read) = read {
+        posts.note_read(read.newest);
+    }
+    let left = match read.and_then(|read| read.at) {
+        Some((account, id)) if snapshot.cursor(account, id)?.is_some() => Some((account, id)),
+        _ => None,
+    };
+    let neighbours = !snapshot.setting(&DEMO_ACCOUNTS)?.is_empty();
+    let returned = snapshot.setting(&RESTORED)?;
+    html(&Page {
+        shell: shell(request, &view)?,
+        requests: view.friend_requests()?,
+        tabs: Tab::all(request.words, &snapshot, &at)?,
+        posts,
+        newest,
+        notes: params.before.is_none() && at == "/",
+        left: left.map(|(account, id)| format!("/?from={account}/{id}")),
+        start: match snapshot.follows_page(0)?.0.is_empty() && !snapshot.uses_other_networks()? {
+            false => Start::None,
+            true if snapshot.is_tor_only()? => Start::TorOnly,
+            true => Start::Demo,
+        },
+        neighbours,
+        empty: match (neighbours, returned) {
+            _ if params.feed.is_some() => ("timeline-empty", "feeds-empty"),
+            (true, _) => ("look-coming", "look-coming-text"),
+            (false, true) => ("timeline-returned", "timeline-returned-text"),
+            (false, false) => ("timeline-empty", "timeline-empty-text"),
+        },
+        relation: None,
+    })
 }
 
 fn shell(request: &PageRequest, view: &View<'_>) -> Result<Shell, PageError> {
@@ -349,15 +342,11 @@ impl Posts {
 }
 
 /// Renders the newest posts as a fragment for an open page.
-pub(super) async fn newest(request: PageRequest, Query(params): Query<Params>) -> Response {
-    request
-        .answer(move |request| {
-            let snapshot = request.snapshot()?;
-            html(&Newest {
-                requests: request.view(&snapshot)?.friend_requests()?,
-                posts: posts(request, &request.view(&snapshot)?, &params)?,
-                mirror: request.mirror_state()?,
-            })
-        })
-        .await
+pub(super) fn newest(request: &PageRequest, Query(params): Query<Params>) -> PageResult {
+    let snapshot = request.snapshot()?;
+    html(&Newest {
+        requests: request.view(&snapshot)?.friend_requests()?,
+        posts: posts(request, &request.view(&snapshot)?, &params)?,
+        mirror: request.mirror_state()?,
+    })
 }

@@ -17,6 +17,7 @@ use serde::Deserialize;
 
 use super::{
     backup::saved,
+    blocking::{Blocking, PageResult},
     error::PageError,
     network::addresses,
     request::{PageRequest, Shell, go, html},
@@ -30,9 +31,9 @@ const PREVIEW: &str = "/website/preview/";
 
 pub(super) fn router() -> Router<Arc<AppState>> {
     Router::new()
-        .route("/website", get(page).post(save))
-        .route("/website/folder", post(folder))
-        .route("/website/zip", post(zip))
+        .route("/website", get(page).post(Blocking(save)))
+        .route("/website/folder", post(Blocking(folder)))
+        .route("/website/zip", post(Blocking(zip)))
         .route(PREVIEW, get(preview))
         .route("/website/preview/{*path}", get(preview))
 }
@@ -78,14 +79,10 @@ struct Saved {
     change: WebsiteChange,
 }
 
-async fn save(request: PageRequest, Form(mut sent): Form<Saved>) -> Response {
-    request
-        .answer(move |request| {
-            sent.change.no_tips = Some(sent.tips.is_none());
-            request.node().change_website(sent.change)?;
-            Ok(go(sent.preview.map_or("/website", |_| PREVIEW)))
-        })
-        .await
+fn save(request: &PageRequest, Form(mut sent): Form<Saved>) -> PageResult {
+    sent.change.no_tips = Some(sent.tips.is_none());
+    request.node().change_website(sent.change)?;
+    Ok(go(sent.preview.map_or("/website", |_| PREVIEW)))
 }
 
 #[derive(Deserialize)]
@@ -93,29 +90,23 @@ struct Folder {
     folder: Option<String>,
 }
 
-async fn folder(request: PageRequest, Form(sent): Form<Folder>) -> Response {
-    request
-        .answer(move |request| {
-            match sent.folder {
-                Some(_) if request.channel != Channel::Loopback => {
-                    return Err(PageError::known("website-local"));
-                }
-                Some(folder) => drop(
-                    request
-                        .node()
-                        .publish_website(Path::new(folder.trim()), true)?,
-                ),
-                None => request.node().stop_website()?,
-            }
-            Ok(go("/website"))
-        })
-        .await
+fn folder(request: &PageRequest, Form(sent): Form<Folder>) -> PageResult {
+    match sent.folder {
+        Some(_) if request.channel != Channel::Loopback => {
+            return Err(PageError::known("website-local"));
+        }
+        Some(folder) => drop(
+            request
+                .node()
+                .publish_website(Path::new(folder.trim()), true)?,
+        ),
+        None => request.node().stop_website()?,
+    }
+    Ok(go("/website"))
 }
 
-async fn zip(request: PageRequest) -> Response {
-    request
-        .answer(|request| Ok(saved(&request.node().website_archive()?, "website.zip")?))
-        .await
+fn zip(request: &PageRequest) -> PageResult {
+    Ok(saved(&request.node().website_archive()?, "website.zip")?)
 }
 
 /// Serves the pages and the media. The signed feed's own pages never load on the app's origin.

@@ -1,0 +1,47 @@
+//! Mounts plain functions as pages.
+
+use std::{pin::Pin, sync::Arc};
+
+use axum::{
+    extract::{FromRequest, FromRequestParts, Request},
+    handler::Handler,
+    response::Response,
+};
+
+use super::{error::PageError, request::PageRequest};
+use crate::state::AppState;
+
+pub(super) type PageResult = Result<Response, PageError>;
+
+/// A handler that runs a function where it may block on disk I/O, and renders its error as a page.
+/// The function takes a `&PageRequest` and up to two extractors.
+#[derive(Clone, Copy)]
+pub(super) struct Blocking<F>(pub(super) F);
+
+type App = Arc<AppState>;
+
+macro_rules! handler {
+    ($($marker:ident; $($part:ident: $Part:ident,)* => $last:ident: $Last:ident)?) => {
+        impl<F $(, $marker, $($Part,)* $Last)?> Handler<(PageRequest, $($marker, $($Part,)* $Last)?), App> for Blocking<F>
+        where
+            F: Fn(&PageRequest $(, $($Part,)* $Last)?) -> PageResult + Copy + Send + Sync + 'static,
+            $(
+                $($Part: FromRequestParts<App> + Send + 'static,)*
+                $Last: FromRequest<App, $marker> + Send + 'static,
+            )?
+        {
+            type Future = Pin<Box<dyn Future<Output = Response> + Send>>;
+
+            fn call(self, request: Request, app: App) -> Self::Future {
+                let handler = move |request: PageRequest $(, $($part: $Part,)* $last: $Last)?| {
+                    request.answer(move |request| (self.0)(request $(, $($part,)* $last)?))
+                };
+                Handler::call(handler, request, app)
+            }
+        }
+    };
+}
+
+handler!();
+handler!(Marker; => first: First);
+handler!(Marker; first: First, => second: Second);
