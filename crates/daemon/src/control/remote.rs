@@ -28,6 +28,7 @@ use ourspace_protocol::{
 };
 use ourspace_store::NetworkStore;
 use serde::de::DeserializeOwned;
+use serde_json::Value;
 use tokio_util::sync::CancellationToken;
 
 use super::{PeopleQuery, Request, client::Client};
@@ -78,9 +79,7 @@ impl Remote {
     fn start_services(&self) -> Result<(Services, CommandEgress)> {
         let local = is_local_mode()
             || super::network(&self.home).is_ok_and(|view| view.connectivity.reach == Reach::Local);
-        let daemon = Client::connect(&self.home).ok().flatten();
-        let tor = daemon.and_then(|mut daemon| daemon.one(&Request::Tor).ok());
-        let tor = tor.and_then(|json| serde_json::from_value(json).ok());
+        let tor = self.try_ask(&Request::Tor);
         let ways = CommandEgress::new(&self.home, &self.program, local, tor)?;
         let runtime = ways.runtime.handle().clone();
         Ok((
@@ -90,22 +89,16 @@ impl Remote {
     }
 
     /// The daemon's answer; `None` if none runs.
-    fn ask<T: DeserializeOwned>(&self, query: PeopleQuery) -> Result<Option<T>> {
+    fn ask<T: DeserializeOwned>(&self, request: &Request) -> Result<Option<T>> {
         let Some(mut daemon) = Client::connect(&self.home)? else {
             return Ok(None);
         };
-        Ok(Some(serde_json::from_value(
-            daemon.one(&Request::People { query })?,
-        )?))
+        Ok(Some(serde_json::from_value(daemon.one(request)?)?))
     }
 
-    fn public_server(&self, on: Option<bool>) -> Result<Option<u16>> {
-        let Some(mut daemon) = Client::connect(&self.home)? else {
-            return Ok(None);
-        };
-        Ok(serde_json::from_value(
-            daemon.one(&Request::PublicServer { on })?,
-        )?)
+    /// The daemon's answer; `None` if none runs or the request fails.
+    fn try_ask<T: DeserializeOwned>(&self, request: &Request) -> Option<T> {
+        self.ask(request).ok().flatten()
     }
 
     fn queue(&self) -> MutexGuard<'_, Queue> {
@@ -155,10 +148,8 @@ impl Daemon for Remote {
     }
 
     fn release_snapshots(&self) {
-        if let Ok(Some(mut daemon)) = Client::connect(&self.home) {
-            // The caller notices when the log cannot be emptied.
-            drop(daemon.one(&Request::Purged));
-        }
+        // The caller notices when the log cannot be emptied.
+        drop(self.try_ask::<Value>(&Request::Purged));
     }
 
     fn find(&self, account: Account, locations: Vec<String>) {
@@ -172,28 +163,23 @@ impl Daemon for Remote {
     }
 
     fn phone_listeners(&self) -> Option<Listeners> {
-        let answer = Client::connect(&self.home).ok()??.one(&Request::Phone);
-        serde_json::from_value(answer.ok()?).ok()
+        self.try_ask(&Request::Phone)
     }
 
     /// A node of an earlier release does not know the request.
     fn health(&self) -> Vec<ServiceHealth> {
-        let daemon = Client::connect(&self.home).ok().flatten();
-        let answer = daemon.and_then(|mut daemon| daemon.one(&Request::Health).ok());
-        answer
-            .and_then(|json| serde_json::from_value(json).ok())
-            .unwrap_or_default()
+        self.try_ask(&Request::Health).unwrap_or_default()
     }
 
     fn set_public_server(&self, on: bool) -> BoxFuture<'_, Result<Option<u16>, String>> {
         Box::pin(async move {
-            self.public_server(Some(on))
-                .map_err(|error| error.describe())
+            let port = self.ask(&Request::PublicServer { on: Some(on) });
+            port.map(Option::flatten).map_err(|error| error.describe())
         })
     }
 
     fn public_port(&self) -> Option<u16> {
-        self.public_server(None).ok()?
+        self.try_ask(&Request::PublicServer { on: None })
     }
 
     fn set_tor(&self, on: bool) {
@@ -209,66 +195,50 @@ impl Daemon for Remote {
         account: Account,
         post: Option<ItemId>,
     ) -> Result<Vec<Magnet>, GitTorrentError> {
-        let daemon = Client::connect(&self.home).ok().flatten();
-        let answer = daemon
-            .ok_or(GitTorrentError::Off)?
-            .one(&Request::Magnets { account, post });
-        let magnets = answer.and_then(|json| Ok(serde_json::from_value(json)?));
-        magnets.map_err(|failure| GitTorrentError::Unavailable(failure.describe()))
+        self.ask(&Request::Magnets { account, post })
+            .map_err(|failure| GitTorrentError::Unavailable(failure.describe()))?
+            .ok_or(GitTorrentError::Off)
     }
 
     fn contact_search_state(&self) -> SearchState {
-        self.ask(PeopleQuery::SearchState)
-            .ok()
-            .flatten()
-            .unwrap_or_default()
+        let query = PeopleQuery::SearchState;
+        self.try_ask(&Request::People { query }).unwrap_or_default()
     }
 
     fn search_contact(&self, identifier: &Identifier) -> Result<Vec<Sighting>, ContactError> {
-        let answer = self.ask(PeopleQuery::Contact(identifier.clone()));
-        answer
+        let query = PeopleQuery::Contact(identifier.clone());
+        self.ask(&Request::People { query })
             .map_err(|failure| ContactError::Other(failure.describe()))?
             .ok_or(ContactError::NotRunning)
     }
 
     fn preview(&self, account: Account, depth: Depth) -> Result<Arc<Preview>, PreviewError> {
-        let answer =
-            self.ask::<Result<Preview, PreviewError>>(PeopleQuery::Preview(account, depth));
+        let query = PeopleQuery::Preview(account, depth);
+        let answer = self.ask::<Result<Preview, PreviewError>>(&Request::People { query });
         let answer = answer.map_err(|failure| PreviewError::Invalid(failure.describe()))?;
         answer.ok_or(PreviewError::NotRunning)?.map(Arc::new)
     }
 
     fn display_names(&self, accounts: &[Account]) -> BTreeMap<Account, String> {
-        let accounts = accounts.iter().copied().take(NAMES).collect();
-        self.ask(PeopleQuery::Names(accounts))
-            .ok()
-            .flatten()
-            .unwrap_or_default()
+        let query = PeopleQuery::Names(accounts.iter().copied().take(NAMES).collect());
+        self.try_ask(&Request::People { query }).unwrap_or_default()
     }
 
     fn chat_status(&self) -> ChatStatus {
-        let daemon = Client::connect(&self.home).ok().flatten();
-        let answer = daemon.and_then(|mut daemon| daemon.one(&Request::Chat).ok());
-        answer
-            .and_then(|json| serde_json::from_value(json).ok())
-            .unwrap_or_default()
+        self.try_ask(&Request::Chat).unwrap_or_default()
     }
 
     fn hang_up(&self) -> Result<(), CallError> {
-        let daemon = Client::connect(&self.home).ok().flatten();
-        let answer = daemon.and_then(|mut daemon| daemon.one(&Request::HangUp).ok());
-        answer
-            .filter(|ended| *ended == true)
-            .map(drop)
-            .ok_or(CallError::NoCall)
+        match self.try_ask(&Request::HangUp) {
+            Some(true) => Ok(()),
+            _ => Err(CallError::NoCall),
+        }
     }
 
-    fn host_call(&self, call: HostCall) -> Result<serde_json::Value, HostError> {
-        let failed = |error: anyhow::Error| HostError::Other(error.describe());
-        let mut daemon = Client::connect(&self.home)
-            .map_err(failed)?
-            .ok_or(HostError::NotRunning)?;
-        daemon.one(&Request::Host { call }).map_err(failed)
+    fn host_call(&self, call: HostCall) -> Result<Value, HostError> {
+        self.ask(&Request::Host { call })
+            .map_err(|error| HostError::Other(error.describe()))?
+            .ok_or(HostError::NotRunning)
     }
 
     fn social(&self) -> Option<&dyn Social> {
