@@ -93,6 +93,9 @@ fn a_copy_sends_nothing_to_a_removed_member_and_reuses_no_sequence_number() {
     let ada = bring_back(&saved, false, Arc::new(Clock));
     ada.say(id, "secret");
     ada.catch_up(&bea);
+    // An admin's copy waits for the user, who checks the members.
+    assert!(ada.held().list().unwrap().paused);
+    ada.held().resume().unwrap();
     settle(&[&ada, &cy]);
     assert_eq!(cy.reads(id), [""; 0]);
     settle(&[&ada, &bea]);
@@ -134,6 +137,9 @@ fn two_copies_in_use_converge_and_say_so() {
                 one.write("friends", "post", &[]);
             }
             one.catch_up(&bea);
+            if round < 2 {
+                one.confirm_friends(None).unwrap();
+            }
             settle(&[one, &bea]);
         }
     }

@@ -242,8 +242,9 @@ impl World {
         self.confirm();
     }
 
-    /// Confirms the real friends. The others stay as the restore has left them.
+    /// Lets group messages go, and confirms the real friends. The others stay as the restore has left them.
     fn confirm(&self) {
+        self.owner.held().resume().unwrap();
         let real: Vec<Account> = self
             .friends
             .iter()

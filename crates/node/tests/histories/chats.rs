@@ -148,3 +148,12 @@ impl World {
         }
     }
 }
+
+#[test]
+fn a_disappearing_message_that_waited_in_a_copy_is_sent_when_the_user_resumes() {
+    let mut world = World::new(0);
+    world.toggle_timer();
+    world.copy();
+    world.bring_back(false);
+    world.check();
+}

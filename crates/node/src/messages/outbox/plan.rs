@@ -19,7 +19,7 @@ use ourspace_protocol::{
 use ourspace_store::{MessageBody, Private, StoreError, StoredMessage, Writer};
 
 use super::{RETENTION, queue_cache::QueueCache};
-use crate::home::copies;
+use crate::home::{catch_up::CatchUp, copies};
 use crate::messages::{
     conversation::Conversation,
     groups::Group,
@@ -255,6 +255,8 @@ impl Plan {
             );
         }
         if !state.is_empty() {
+            // A disappearing message has the same key while it waits for the roster, but no envelope yet.
+            state.push(CatchUp::of(private).may_send_to_groups()?.into());
             plan.fingerprint = Some(sha256(
                 &[
                     &state[..],
