@@ -14,8 +14,7 @@ use ourspace_protocol::{
 use serde::Deserialize;
 
 use super::{
-    blocking::PageResult,
-    error::PageError,
+    error::{PageError, PageResult},
     request::{GIGABYTE, PageRequest, Shell, go, html, item},
 };
 use crate::{i18n::Locale, view::Person};

@@ -15,8 +15,8 @@ use ourspace_protocol::time::Millis;
 use serde::Deserialize;
 
 use super::{
-    blocking::{Blocking, PageResult},
-    error::PageError,
+    blocking::Blocking,
+    error::{PageError, PageResult},
     request::{PageRequest, Shell, go, html},
 };
 use crate::state::AppState;

@@ -15,8 +15,8 @@ use ourspace_protocol::feed::model::ItemId;
 use serde_json::json;
 
 use super::{
-    blocking::{Blocking, PageResult},
-    error::PageError,
+    blocking::Blocking,
+    error::{PageError, PageResult},
     request::{PageRequest, Shell, go, html},
     upload::Form,
 };

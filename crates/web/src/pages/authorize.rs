@@ -18,7 +18,8 @@ use serde::Deserialize;
 
 use super::{
     beginning::{Notice, page},
-    blocking::{Blocking, PageResult},
+    blocking::Blocking,
+    error::PageResult,
     request::PageRequest,
 };
 use crate::{assets, auth::allow_form_redirect, i18n::Locale, state::AppState};

@@ -8,10 +8,8 @@ use axum::{
     response::Response,
 };
 
-use super::{error::PageError, request::PageRequest};
+use super::{error::PageResult, request::PageRequest};
 use crate::state::AppState;
-
-pub(super) type PageResult = Result<Response, PageError>;
 
 /// A handler that runs a function where it may block on disk I/O, and renders its error as a page.
 /// The function takes a `&PageRequest` and up to two extractors.

@@ -6,7 +6,7 @@ use ourspace_protocol::time::Millis;
 use serde::Deserialize;
 
 use super::{
-    blocking::PageResult,
+    error::PageResult,
     request::{PageRequest, Shell, html},
     timeline::Posts,
 };

@@ -9,7 +9,7 @@ use ourspace_node::api::{Hit, Visit};
 use ourspace_protocol::time::Millis;
 
 use super::{
-    blocking::PageResult,
+    error::PageResult,
     request::{PageRequest, Shell, html},
     timeline::Tab,
 };

@@ -6,7 +6,7 @@ use ourspace_node::payments::chains::{Chain, ChainEdit, ChainsError};
 use serde::Deserialize;
 
 use super::{
-    blocking::PageResult,
+    error::PageResult,
     request::{PageRequest, Shell, go, html},
 };
 

@@ -21,9 +21,9 @@ use ourspace_protocol::{account::Account, tox::Peer};
 use serde::Deserialize;
 
 use super::{
-    blocking::{Blocking, PageResult},
+    blocking::Blocking,
     bubbles::{Bubble, Piece, bubbles, is_media, names, pieces},
-    error::PageError,
+    error::{PageError, PageResult},
     message_files::MAX_FILES,
     messages::{Inbox, PAGE, Row, Tox, peer, text},
     request::{PageRequest, Shell, html},

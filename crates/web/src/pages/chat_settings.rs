@@ -18,9 +18,9 @@ use ourspace_protocol::account::Account;
 use serde::Deserialize;
 
 use super::{
-    blocking::{Blocking, PageResult},
+    blocking::Blocking,
     chat::timer_text,
-    error::PageError,
+    error::{PageError, PageResult},
     messages::{Row, peer},
     request::{PageRequest, Shell, go, html},
 };

@@ -27,9 +27,8 @@ use ourspace_protocol::{
 use serde::Deserialize;
 
 use super::{
-    blocking::PageResult,
     composer_state::Typed,
-    error::PageError,
+    error::{PageError, PageResult},
     request::{PageRequest, Shell, html, item},
     upload::Form,
 };

@@ -22,8 +22,8 @@ use zeroize::Zeroizing;
 
 use super::{
     beginning,
-    blocking::{Blocking, PageResult},
-    error::PageError,
+    blocking::Blocking,
+    error::{PageError, PageResult},
     request::{PageRequest, Shell, go, html},
 };
 use crate::{

@@ -16,8 +16,8 @@ use ourspace_node::people::contacts::{
 use serde::Deserialize;
 
 use super::{
-    blocking::{Blocking, PageResult},
-    error::PageError,
+    blocking::Blocking,
+    error::{PageError, PageResult},
     preview,
     request::{PageRequest, Shell, go, html},
     upload,

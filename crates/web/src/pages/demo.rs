@@ -9,8 +9,7 @@ use serde::Deserialize;
 use tokio::sync::Mutex;
 
 use super::{
-    blocking::PageResult,
-    error::PageError,
+    error::{PageError, PageResult},
     request::{PageRequest, broken, go},
 };
 

@@ -22,8 +22,7 @@ use serde_json::Value;
 use zeroize::Zeroizing;
 
 use super::{
-    blocking::PageResult,
-    error::PageError,
+    error::{PageError, PageResult},
     request::{PageRequest, Shell, go, html},
 };
 

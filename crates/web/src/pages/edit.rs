@@ -22,8 +22,7 @@ use ourspace_protocol::{
 };
 
 use super::{
-    blocking::PageResult,
-    error::PageError,
+    error::{PageError, PageResult},
     held::refuse_once,
     request::{PageRequest, Shell, go, html, item},
 };

@@ -7,8 +7,7 @@ use serde::Deserialize;
 use zeroize::Zeroizing;
 
 use super::{
-    blocking::PageResult,
-    error::PageError,
+    error::{PageError, PageResult},
     request::{PageRequest, go, html},
 };
 use crate::{assets, auth::Session, i18n::Locale};

@@ -3,7 +3,7 @@
 //! Errors that the user can fix are explained in the user's language. Internal errors get a generic
 //! message, and their details go to the log.
 
-use axum::http::StatusCode;
+use axum::{http::StatusCode, response::Response};
 use ourspace_media::MediaError;
 use ourspace_node::{
     HomeError,
@@ -26,6 +26,8 @@ use ourspace_wallet::{KeystoreError, backup::BackupError as SealError, join::Joi
 use crate::{i18n::Locale, site::FindError, uploads::UploadError};
 
 use ourspace_node::people::friends::FriendError;
+
+pub(super) type PageResult = Result<Response, PageError>;
 
 /// An error from rendering a page or handling a form, with its HTTP status and message.
 #[derive(Debug)]

@@ -12,8 +12,8 @@ use ourspace_node::people::feeds::{FeedChange, FeedError, Rule};
 use serde::Deserialize;
 
 use super::{
-    blocking::{Blocking, PageResult},
-    error::PageError,
+    blocking::Blocking,
+    error::{PageError, PageResult},
     request::{PageRequest, Shell, go, html, item},
     timeline::Tab,
 };

@@ -11,8 +11,7 @@ use ourspace_protocol::account::Account;
 use serde::Deserialize;
 
 use super::{
-    blocking::PageResult,
-    error::PageError,
+    error::{PageError, PageResult},
     request::{PageRequest, Shell, go, html},
 };
 use crate::view::Person;

@@ -10,8 +10,7 @@ use ourspace_protocol::{
 };
 
 use super::{
-    blocking::PageResult,
-    error::PageError,
+    error::{PageError, PageResult},
     request::{PageRequest, go},
 };
 

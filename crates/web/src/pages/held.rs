@@ -15,8 +15,7 @@ use ourspace_protocol::feed::model::ItemId;
 use serde::Deserialize;
 
 use super::{
-    blocking::PageResult,
-    error::PageError,
+    error::{PageError, PageResult},
     request::{PageRequest, Shell, go, html},
 };
 

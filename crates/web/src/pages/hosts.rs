@@ -6,7 +6,7 @@ use ourspace_node::hosting::{HostPairing, HostView, NewHost};
 use serde::Deserialize;
 
 use super::{
-    blocking::PageResult,
+    error::PageResult,
     request::{PageRequest, Shell, go, html},
 };
 use crate::explain::{Explain, Finding};

@@ -20,8 +20,7 @@ use serde::Deserialize;
 
 use super::{
     backup::saved,
-    blocking::PageResult,
-    error::PageError,
+    error::{PageError, PageResult},
     import_preview::{self, Position},
     request::{PageRequest, Shell, go, html},
     upload::Form,

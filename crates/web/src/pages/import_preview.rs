@@ -8,7 +8,7 @@ use ourspace_node::publishing::import::{Action, Choices, Entry};
 use serde::Deserialize;
 
 use super::{
-    blocking::PageResult,
+    error::PageResult,
     request::{PageRequest, Shell, html},
 };
 use crate::import_export::Preview;

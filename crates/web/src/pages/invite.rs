@@ -7,8 +7,7 @@ use ourspace_node::{api::InvitationError, sync::connectivity::Invite};
 use ourspace_protocol::{feed::model::Target, link::unwrap_url, tox::Peer};
 
 use super::{
-    blocking::PageResult,
-    error::PageError,
+    error::{PageError, PageResult},
     navigation::Navigation,
     request::{PageRequest, Shell, go, html},
 };

@@ -7,8 +7,7 @@ use ourspace_protocol::{account::Account, feed::model::ItemId};
 use serde::Deserialize;
 
 use super::{
-    blocking::PageResult,
-    error::PageError,
+    error::{PageError, PageResult},
     request::{PageRequest, Shell, html},
 };
 

@@ -18,9 +18,9 @@ use ourspace_protocol::tox::Peer;
 use serde::Deserialize;
 
 use super::{
-    blocking::{Blocking, PageResult},
+    blocking::Blocking,
     bubbles::is_media,
-    error::PageError,
+    error::{PageError, PageResult},
     messages::peer,
     request::{PageRequest, Shell, html},
 };

@@ -21,9 +21,9 @@ use ourspace_protocol::{account::Account, tox::Peer};
 use serde::Deserialize;
 
 use super::{
-    blocking::{Blocking, PageResult},
+    blocking::Blocking,
     bubbles::is_media,
-    error::PageError,
+    error::{PageError, PageResult},
     request::{PageRequest, Shell, go, html},
 };
 use crate::{i18n::Locale, state::AppState, view::View};

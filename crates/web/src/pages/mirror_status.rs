@@ -12,8 +12,7 @@ use serde::Deserialize;
 use tokio::runtime::Handle;
 
 use super::{
-    blocking::PageResult,
-    error::PageError,
+    error::{PageError, PageResult},
     request::{GIGABYTE, PageRequest, go, html},
 };
 use crate::{

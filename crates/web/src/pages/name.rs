@@ -7,7 +7,7 @@ use ourspace_protocol::name::{self, Name};
 use serde::Deserialize;
 
 use super::{
-    blocking::PageResult,
+    error::PageResult,
     request::{PageRequest, Shell, go, html},
 };
 

@@ -23,8 +23,7 @@ use ourspace_protocol::account::Account;
 use serde::Deserialize;
 
 use super::{
-    blocking::PageResult,
-    error::PageError,
+    error::{PageError, PageResult},
     people::Paging,
     request::{PageRequest, Shell, go, html},
 };

@@ -6,8 +6,7 @@ use ourspace_node::{api::Notification, payments::Status, people::friends::Friend
 use ourspace_protocol::{account::Account, feed::model::Target, time::parse_rfc3339};
 
 use super::{
-    blocking::PageResult,
-    error::PageError,
+    error::{PageError, PageResult},
     request::{PageRequest, Shell, UNREAD, go, html},
 };
 use crate::view::{PaymentRow, Person, Post, View};

@@ -7,7 +7,7 @@ use ourspace_protocol::{feed::model::ItemId, payment::Units};
 use serde::Deserialize;
 
 use super::{
-    blocking::PageResult,
+    error::PageResult,
     request::{PageRequest, Shell, go, html},
 };
 use crate::view::Person;

@@ -21,8 +21,7 @@ use serde_json::json;
 use zeroize::Zeroizing;
 
 use super::{
-    blocking::PageResult,
-    error::PageError,
+    error::{PageError, PageResult},
     request::{PageRequest, Shell, go, html},
 };
 use crate::view::{Person, status_text, warning_text};

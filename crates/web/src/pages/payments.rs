@@ -7,8 +7,7 @@ use ourspace_node::payments::ChainBalances;
 use serde::Deserialize;
 
 use super::{
-    blocking::PageResult,
-    error::PageError,
+    error::{PageError, PageResult},
     request::{PageRequest, Shell, html},
 };
 use crate::{i18n::Locale, view::PaymentRow};

@@ -15,9 +15,8 @@ use ourspace_protocol::{account::Account, feed::model::Target, link::unwrap_url}
 use serde::Deserialize;
 
 use super::{
-    blocking::PageResult,
     contacts, devices,
-    error::PageError,
+    error::{PageError, PageResult},
     preview,
     request::{PageRequest, Shell, go, html},
 };

@@ -11,8 +11,7 @@ use ourspace_protocol::time::{Millis, parse_rfc3339};
 use serde::Deserialize;
 
 use super::{
-    blocking::PageResult,
-    error::PageError,
+    error::{PageError, PageResult},
     request::{PageRequest, Shell, go, html},
 };
 use crate::{auth::Session, explain::Explain};

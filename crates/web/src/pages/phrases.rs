@@ -16,7 +16,8 @@ use ourspace_wallet::Mnemonic;
 
 use super::{
     beginning::refused,
-    blocking::{Blocking, PageResult},
+    blocking::Blocking,
+    error::PageResult,
     phrase_check::Check,
     request::{PageRequest, Shell, go, html},
 };

@@ -18,7 +18,10 @@ use ourspace_protocol::{
 use serde::Deserialize;
 use tokio::time::timeout;
 
-use super::{blocking::PageResult, error::PageError, request::PageRequest};
+use super::{
+    error::{PageError, PageResult},
+    request::PageRequest,
+};
 use crate::{
     i18n::Locale,
     view::{PreviewPost, View},

@@ -16,8 +16,7 @@ use ourspace_protocol::{
 use serde::Deserialize;
 
 use super::{
-    blocking::PageResult,
-    error::PageError,
+    error::{PageError, PageResult},
     handles::{self, Handle},
     preview,
     request::{GIGABYTE, PageRequest, Shell, go, html},

@@ -5,7 +5,7 @@ use axum::extract::Path;
 use ourspace_node::api::Reactor;
 
 use super::{
-    blocking::PageResult,
+    error::PageResult,
     request::{PageRequest, Shell, html, item},
 };
 use crate::view::{Person, Post};

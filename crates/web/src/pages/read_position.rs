@@ -7,7 +7,7 @@ use ourspace_protocol::{account::Account, time::Millis};
 use serde::Deserialize;
 
 use super::{
-    blocking::PageResult,
+    error::PageResult,
     request::{PageRequest, go, item},
 };
 

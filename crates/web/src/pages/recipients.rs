@@ -13,8 +13,8 @@ use ourspace_protocol::tox::{Peer, ToxId};
 use serde::Deserialize;
 
 use super::{
-    blocking::{Blocking, PageResult},
-    error::PageError,
+    blocking::Blocking,
+    error::{PageError, PageResult},
     messages::{PAGE, Row, peer},
     request::{PageRequest, Shell, go, html},
 };

@@ -24,9 +24,9 @@ use serde::Deserialize;
 use zeroize::Zeroizing;
 
 use super::{
-    blocking::{Blocking, PageResult},
+    blocking::Blocking,
     encryption::Restarting,
-    error::PageError,
+    error::{PageError, PageResult},
     request::{PageRequest, Shell, go, html},
     settings,
     timeline::Tab,

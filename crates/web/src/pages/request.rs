@@ -34,7 +34,9 @@ use ourspace_wallet::{Mnemonic, SecretKey};
 
 pub(super) use super::redirect::{go, lead};
 use super::{
-    blocking::PageResult, composer_state::Typed, error::PageError, navigation::Navigation,
+    composer_state::Typed,
+    error::{PageError, PageResult},
+    navigation::Navigation,
 };
 use crate::{
     ON_DESKTOP, assets,

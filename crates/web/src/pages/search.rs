@@ -10,8 +10,7 @@ use ourspace_protocol::{account::Account, feed::model::Target};
 use serde::Deserialize;
 
 use super::{
-    blocking::PageResult,
-    error::PageError,
+    error::{PageError, PageResult},
     request::{PageRequest, Shell, go, html},
     timeline::{Posts, Tab},
 };

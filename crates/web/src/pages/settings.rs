@@ -24,8 +24,7 @@ use serde::Deserialize;
 
 use super::{
     act::until,
-    blocking::PageResult,
-    error::PageError,
+    error::{PageError, PageResult},
     handles,
     request::{GIGABYTE, PageRequest, Shell, html, item},
     timeline::Tab,

@@ -8,8 +8,7 @@ use serde::Deserialize;
 
 use super::{
     beginning::Notice,
-    blocking::PageResult,
-    error::PageError,
+    error::{PageError, PageResult},
     request::{PageRequest, html},
 };
 

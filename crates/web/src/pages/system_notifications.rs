@@ -9,7 +9,11 @@ use ourspace_node::{
 use ourspace_protocol::feed::{markdown::excerpt, model::canonical};
 use serde::Serialize;
 
-use super::{blocking::PageResult, error::PageError, notifications::reason, request::PageRequest};
+use super::{
+    error::{PageError, PageResult},
+    notifications::reason,
+    request::PageRequest,
+};
 use crate::view::View;
 
 const NEWEST: usize = 20;

@@ -17,8 +17,8 @@ use serde::Deserialize;
 
 use super::{
     backup::saved,
-    blocking::{Blocking, PageResult},
-    error::PageError,
+    blocking::Blocking,
+    error::{PageError, PageResult},
     network::addresses,
     request::{PageRequest, Shell, go, html},
 };
