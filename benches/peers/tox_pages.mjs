@@ -8,7 +8,8 @@ await bea.go(`/messages/${job.accounts[0]}`);
 
 /** Runs in the receiving page. It notes the delay of each message, whose text is its time. */
 function watch() {
-  const delays = /** @type {any} */ ((window).delays = new Map());
+  const delays = new Map();
+  Object.assign(window, { delays });
   new MutationObserver(() => {
     const sent = Number(document.querySelector(".bubble:last-child p")?.textContent);
     if (!delays.has(sent)) delays.set(sent, Date.now() - sent);
