@@ -14,6 +14,7 @@ mod modules;
 mod packages;
 mod paths;
 mod reach;
+mod settings;
 mod shape;
 mod shared_build;
 mod source;
@@ -61,6 +62,7 @@ fn complaints() -> Result<Complaints> {
     all.extend(tests_linked::check(&tree.texts));
     all.extend(cycles::check(&tree));
     all.extend(flags::check(&tree.sources));
+    all.extend(settings::check(&tree.texts, &tree.sources));
     for source in &tree.sources {
         all.extend(length::check(source));
         all.extend(shape::check(source));
