@@ -1,11 +1,11 @@
-//! `cargo xtask ci`: the checks that a change must pass, fastest first. `--full` adds rustdoc and the
-//! long tests.
+//! `cargo xtask ci`: the checks that a change must pass, fastest first. `--full` adds rustdoc, the
+//! long tests and those of the browser app.
 
 use std::{process::ExitCode, thread, time::Instant};
 
 use anyhow::{Context as _, Result, bail};
 
-use crate::{peers, run, scripts, test, tidy};
+use crate::{peers, run, scripts, test, tidy, webapp};
 
 /// Runs the task, stopping at the first failed step.
 pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
@@ -17,6 +17,7 @@ pub(crate) fn run(arguments: &[String]) -> Result<ExitCode> {
     check_sources()?;
     if is_full {
         timed("docs", docs)?;
+        timed("webapp", webapp::test)?;
         return timed("test", || test::run(arguments));
     }
     timed("test", || test::run(&["--overflow-checks".to_owned()]))

@@ -23,6 +23,8 @@ mod peers;
 mod peers_dist;
 #[cfg(test)]
 mod peers_linters;
+#[cfg(test)]
+mod peers_webapp;
 mod platforms;
 mod run;
 mod rustc_wrapper;
