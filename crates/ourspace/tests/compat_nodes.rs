@@ -84,8 +84,8 @@ fn the_release_reads_polls_and_articles_and_verifies_a_websites_feed() {
     crate::articles::bench(&ada.shell);
     until("both posts", || old.texts(&ada.account).len() == 2);
     let page = crate::served::Guest::enter(&old.app).page("/");
-    // Release 0.3.0 shows a poll and an article's card. Earlier ones show the text that stands in for them.
-    let parts: &[&str] = match old.shell.run(&["--help"]).ok().contains("article") {
+    // Since 0.3.0, releases show a poll and an article's card. Earlier ones show the text that stands in for them.
+    let parts: &[&str] = match old.shell.run(&["article", "--help"]).code == 0 {
         true => &["Pizza", "A bench from"],
         false => &[
             "○ Pizza",

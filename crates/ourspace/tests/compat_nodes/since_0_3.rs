@@ -25,6 +25,11 @@ fn share_a_group(owner: &Node, member: &Node, removed: &Node) {
     });
 }
 
+/// Release 0.4.0 prints the same version, so a command that it added tells them apart.
+fn is_0_3(node: &Node) -> bool {
+    node.shell.run(&["host", "invite", "--help"]).code != 0
+}
+
 #[test]
 fn released_members_take_part_in_a_current_owners_group() {
     let [one, other] = [(); 2].map(|()| without_tox(released()));
@@ -62,7 +67,8 @@ fn a_released_member_stays_through_a_handover_and_gets_disappearing_and_edited_m
     chats::chat(&ada, &["owner", id, &bea.account]);
     chats::chat(&ada, &["leave", id]);
     chats::agree(&[&bea, &old]);
-    assert_eq!(chats::group(&bea)["outdated"][0], old.account);
+    let is_outdated = chats::group(&bea)["outdated"][0] == old.account;
+    assert_eq!(is_outdated, is_0_3(&old));
     chats::chat(&bea, &["rename", id, "Cousins"]);
     until("the name", || chats::group(&old)["name"] == "Cousins");
     old.stop();
@@ -129,7 +135,11 @@ fn a_released_mirror_keeps_website_settings_and_after_its_upgrade_every_users_fe
     fs::write(ada.shell.folder().join("a.css"), "p { color: red }").unwrap();
     ada.shell.run(&["website", "--css", "a.css"]).ok();
     ada.post(&["Styled"]);
-    chats::refuses(&ada.shell, &["host", "invite"], "older version");
+    if is_0_3(&old) {
+        chats::refuses(&ada.shell, &["host", "invite"], "older version");
+    } else {
+        ada.shell.run(&["host", "invite"]).ok();
+    }
     old.shell.run(&["host", "add", &code(&mirror.shell)]).ok();
     old.shell.run(&["follow", &ada.account]).ok();
     until("the post", || owner::reads(&old, &ada.account, "Styled"));
