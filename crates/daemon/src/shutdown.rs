@@ -51,7 +51,7 @@ async fn finish_backups(node: Arc<api::Node>) {
         return;
     }
     tracing::info!("updating the backup on your mirror before shutdown");
-    ask(|node| node.hosts().refresh_backups(false).map(|()| true)).await;
+    ask(|node| node.hosts().complete_backups().map(|()| true)).await;
     let done = async {
         while ask(|node| node.hosts().awaits_backup()).await {
             tokio::time::sleep(POLL_INTERVAL).await;

@@ -66,7 +66,6 @@ impl Node {
                 backup: self.hosts().suggests_backup()?,
                 handle: None,
                 replace: false,
-                all_devices: false,
             },
         ))
     }

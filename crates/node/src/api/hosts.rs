@@ -99,7 +99,13 @@ impl Hosts<'_> {
     }
 
     /// Pairs with a mirror.
-    pub async fn add(
+    pub async fn add(self, code: &str, choices: NewHost<'_>) -> Result<()> {
+        self.add_or_move(code, choices, false).await
+    }
+
+    /// The same. With `all_devices`, the account's other devices also leave the mirrors that it replaces, which
+    /// deletes their backups there.
+    pub async fn add_or_move(
         self,
         code: &str,
         NewHost {
@@ -107,8 +113,8 @@ impl Hosts<'_> {
             backup,
             handle,
             replace,
-            all_devices,
         }: NewHost<'_>,
+        all_devices: bool,
     ) -> Result<()> {
         let mut others = self.all()?;
         let code: PairingCode = code.parse()?;
@@ -219,9 +225,18 @@ impl Hosts<'_> {
         Ok(self.0.home().may_sign_unasked()? && self.0.hosting()?.hosts.iter().any(is_pending))
     }
 
-    /// Asks for a full backup now on each mirror that an increment cannot bring up to date. With `outdated`, also
-    /// where the next scheduled one would have more.
-    pub fn refresh_backups(self, outdated: bool) -> Result<()> {
+    /// Asks for a new backup on each mirror whose last one lacks something.
+    pub fn refresh_backups(self) -> Result<()> {
+        self.request_backups(true)
+    }
+
+    /// Asks for a full backup only on the mirrors that an increment cannot bring up to date.
+    pub fn complete_backups(self) -> Result<()> {
+        self.request_backups(false)
+    }
+
+    /// With `outdated`, a backup is also requested where the next scheduled one would have more.
+    fn request_backups(self, outdated: bool) -> Result<()> {
         for host in self.all()? {
             let reader = self.0.home().store().read()?;
             let is_needed = match host.need(&reader)? {
@@ -312,7 +327,6 @@ impl Hosts<'_> {
                 backup,
                 handle: None,
                 replace: false,
-                all_devices: false,
             },
         )
         .await

@@ -330,6 +330,4 @@ pub struct NewHost<'a> {
     pub handle: Option<&'a str>,
     /// Whether the others are removed once it has everything. The user then keeps their handle.
     pub replace: bool,
-    /// With `replace`: whether the account's other devices leave them too, which deletes their backups there.
-    pub all_devices: bool,
 }

@@ -265,15 +265,15 @@ fn add(call: &ApiCall) -> Result<Answer, Problem> {
         all_devices,
         backup,
     } = call.object()?;
-    block_on(node.hosts().add(
+    block_on(node.hosts().add_or_move(
         &code,
         hosting::NewHost {
             contacts,
             backup: backup.unwrap_or(node.hosts().suggests_backup()?),
             handle: handle.as_deref(),
             replace,
-            all_devices,
         },
+        all_devices,
     ))?;
     status(call).map(Answer::made)
 }

@@ -115,9 +115,11 @@ pub(super) async fn add(request: PageRequest, Form(form): Form<Add>) -> Response
                 backup: form.backup.is_some(),
                 handle: Some(form.handle.trim()).filter(|handle| !handle.is_empty()),
                 replace: form.replace.is_some(),
-                all_devices: form.all_devices.is_some(),
             };
-            node.hosts().add(&form.code, host).await
+            let all_devices = form.all_devices.is_some();
+            node.hosts()
+                .add_or_move(&form.code, host, all_devices)
+                .await
         })
         .await;
     request.answer(|_| result.map(|()| go(PATH))).await

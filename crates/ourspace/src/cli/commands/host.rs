@@ -294,15 +294,15 @@ fn add(
     }
     let backup = offers_backup
         && (pairing.yes || !context.can_ask() || prompt::yes("Let this mirror keep your backup?")?);
-    Ok(block_on(node.hosts().add(
+    Ok(block_on(node.hosts().add_or_move(
         &code,
         NewHost {
             contacts,
             backup,
             handle: pairing.handle.as_deref(),
             replace: moving.is_some(),
-            all_devices: moving == Some(true),
         },
+        moving == Some(true),
     ))?)
 }
 
@@ -359,7 +359,7 @@ fn wait_for_backups(node: &Node, context: &Context) -> Result<HostingView, Failu
 fn wait(node: &Node, context: &Context) -> Result<HostingView, Failure> {
     if launch::link(&context.home).is_some() {
         node.recheck_hosts()?;
-        node.hosts().refresh_backups(true)?;
+        node.hosts().refresh_backups()?;
         wait_for_backups(node, context)?;
     }
     let mut progress = 0;
