@@ -36,10 +36,14 @@ ServerDNSDetectHijacking 0
 ServerDNSTestAddresses
 ";
 
-/// They vote every ten seconds, until a consensus lists every relay.
+/// The authorities vote every ten seconds, until a consensus lists every relay.
+///
+/// Clients learn their timeouts from their first 100 circuits. Without `cbtmintimeout`, loopback
+/// teaches them a few milliseconds, which is too short to fetch a descriptor.
 const AUTHORITY: &str = "\
 AuthoritativeDirectory 1
 V3AuthoritativeDirectory 1
+ConsensusParams cbtmintimeout=2000
 TestingV3AuthInitialVotingInterval 5
 TestingV3AuthInitialVoteDelay 2
 TestingV3AuthInitialDistDelay 2
