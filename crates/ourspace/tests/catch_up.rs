@@ -440,3 +440,32 @@ fn a_post_that_a_copy_has_held_waits_for_the_removals_of_its_lost_history() {
     copy.shell.run(&["friend", "confirm", &bea.account]).ok();
     until("the friend", || reads(&bea, &copy.account, "Held"));
 }
+
+#[test]
+fn a_device_merges_the_older_version_of_a_lost_device_whose_last_tree_is_gone() {
+    let shell = Shell::new();
+    let mut second = Node::of(shell.link_device());
+    let mut first = Node::of(shell);
+    let mut follower = Node::new();
+    let account = first.account.clone();
+    second.dial(&first);
+    second.post(&["From the second device"]);
+    until("the merge", || first.texts(&account).len() == 1);
+    second.stop();
+    first.post(&["Only the follower has this"]);
+    follower.follow(&account, &first);
+    follower.wait_for_feed(&first);
+    follower.stop();
+    first.post(&["Only its record is left"]);
+    first.kill();
+    let lost = Home::open_reader(&first.shell.home()).unwrap();
+    let heads = lost.store().read().unwrap().heads(account.parse().unwrap());
+    let heads = Vec::from_iter(heads.unwrap().iter().cloned());
+    take(&Home::open(&second.shell.home()).unwrap(), &heads).unwrap();
+
+    second.start();
+    follower.start();
+    follower.dial(&second);
+    let has_older = || (second.texts(&account)).contains(&"Only the follower has this".to_owned());
+    until("the older version", has_older);
+}

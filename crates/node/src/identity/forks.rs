@@ -4,12 +4,13 @@
 //! a local record has superseded it.
 
 use ourspace_protocol::{
+    account::Account,
     carrier::Carrier,
     feed::{model::ItemId, set::Changes},
     record::SignedRecord,
     verify::Verified,
 };
-use ourspace_store::{StoreError, Writer};
+use ourspace_store::{Private, StoreError, Writer};
 
 use crate::home::{
     catch_up::{CatchUp, transitions},
@@ -34,11 +35,7 @@ pub(crate) fn check(
     if !private.is_fork(record, is_newest)? {
         // The record is probably an ancestor of a known fork, so nothing pauses. It is kept as a late fork,
         // because it may belong to a third history.
-        let is_late = private.is_late_fork(record)? && CatchUp::of(private).may_publish()?;
-        return match is_late {
-            true => private.put_late_fork(record),
-            false => Ok(()),
-        };
+        return keep_if_late(private, record);
     }
     let previous = private.last_fork()?;
     private.put_fork(record)?;
@@ -53,6 +50,39 @@ pub(crate) fn check(
     }
     transitions::fork_seen(writer, timestamp, previous)?;
     held::hold(writer, own, timestamp)
+}
+
+/// Keeps another device's superseded record as a late fork if this `device` may never get its changes otherwise.
+///
+/// That is so while the other device's newest tree is missing, or once this one may have replaced it. Any other such
+/// record is the head of a peer that was offline, or is merged by the device that signed it.
+pub(crate) fn check_other_device(
+    writer: &Writer<'_>,
+    record: &Verified<SignedRecord>,
+    device: Account,
+) -> Result<(), StoreError> {
+    let own = record.record().account;
+    let heads = writer.heads(own)?;
+    let head = heads.iter().find(|head| head.signer() == record.signer());
+    let Some(head) = head.filter(|head| head.record().epoch == record.record().epoch) else {
+        return Ok(());
+    };
+    let root = writer.root(own)?.map(|root| root.cid);
+    let is_missing = heads.frontier().contains(&head) && Some(head.record().root) != root;
+    let grants = writer.private().grants(own)?;
+    let is_replaced = (grants.iter().map(|one| &one.get().grant))
+        .any(|grant| grant.device == device && grant.issued_at > head.record().timestamp);
+    match is_missing || is_replaced {
+        true => keep_if_late(writer.private(), record),
+        false => Ok(()),
+    }
+}
+
+fn keep_if_late(private: Private<'_>, record: &Verified<SignedRecord>) -> Result<(), StoreError> {
+    match private.is_late_fork(record)? && CatchUp::of(private).may_publish()? {
+        true => private.put_late_fork(record),
+        false => Ok(()),
+    }
 }
 
 /// Records that the changes of a head are being merged, and returns whether it is a fork.

@@ -62,6 +62,24 @@ const COPY_UNDER_A_NEWER_BACKUP: &[Step] = &[
     RestoreFromMirror(0),
 ];
 
+/// A copy signs without its lost history, and is replaced before the only friend who has that comes back.
+const COPY_THAT_IS_REPLACED: &[Step] = &[
+    Off(1),
+    MirrorOff,
+    Save(0),
+    Sleep(1),
+    Sleep(2),
+    On(0),
+    Remove(0, 1),
+    Idle(3),
+    Sleep(0),
+    PutBackCopy(0),
+    Resume(0),
+    Work(0, 2),
+    Sync(0),
+    RestoreFromMirror(0),
+];
+
 /// Plays a history with a program.
 #[expect(clippy::print_stderr, reason = "shows how far a history got")]
 pub(crate) fn play(program: &Path, steps: &[Step]) -> Outcome {
@@ -94,6 +112,11 @@ fn a_scheduled_post_does_not_reach_a_friend_whom_another_device_has_removed() {
 #[test]
 fn a_copy_among_stale_peers_keeps_a_removal_and_merges_the_lost_history_later() {
     assert_eq!(check(COPY_AMONG_STALE_PEERS).withheld, 2);
+}
+
+#[test]
+fn a_copy_is_replaced_and_the_new_device_merges_its_lost_history() {
+    check(COPY_THAT_IS_REPLACED);
 }
 
 #[test]

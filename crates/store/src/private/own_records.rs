@@ -50,7 +50,7 @@ impl Private<'_> {
         )
     }
 
-    /// Whether an unknown record of this device's key is dated within its history, although before a known fork.
+    /// Whether a record is unknown, and dated within this device's history.
     pub fn is_late_fork(&self, record: &Verified<SignedRecord>) -> Result<bool, StoreError> {
         self.exists(
             "SELECT 1 WHERE NOT EXISTS (SELECT 1 FROM own_record WHERE digest = ?1)
@@ -103,7 +103,10 @@ impl Private<'_> {
     /// Ends a late fork. One that was not merged is forgotten, and so can turn up again. False if there was none.
     pub fn close_late_fork(&self, digest: [u8; 32], is_merged: bool) -> Result<bool, StoreError> {
         let start = match is_merged {
-            true => "UPDATE own_record SET unmerged = NULL",
+            // With its own date, it would move the start of the history back once earlier rows are dropped.
+            true => {
+                "UPDATE own_record SET unmerged = NULL, timestamp = (SELECT max(timestamp) FROM own_record)"
+            }
             false => "DELETE FROM own_record",
         };
         let sql = format!("{start} WHERE NOT is_fork AND unmerged IS NOT NULL AND digest = ?");

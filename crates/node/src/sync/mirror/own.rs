@@ -104,7 +104,7 @@ pub async fn merge(
         };
         writer.forget_fetched(identity.account)?;
         let published = publish_as(writer, &identity, when, None, |_| Ok(whole.changes))?;
-        if is_late && published.changed {
+        if is_late && published.changed && head.signer() == device {
             copies::note_rollback(writer)?;
         }
         Ok(Merged::Published(published.root))

@@ -75,9 +75,13 @@ pub(super) fn take_one(
     let insert = writer.put_record(record)?;
     if account == own
         && insert != Insert::Known
-        && device_key_of(home).is_ok_and(|key| key.address() == record.signer())
+        && let Ok(device) = device_key_of(home).map(|key| key.address())
     {
-        forks::check(writer, record, insert == Insert::New)?;
+        if record.signer() == device {
+            forks::check(writer, record, insert == Insert::New)?;
+        } else if insert == Insert::Older {
+            forks::check_other_device(writer, record, device)?;
+        }
     }
     if insert == Insert::New {
         // An unfinished download of the previous tree takes space too.
