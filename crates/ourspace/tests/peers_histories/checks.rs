@@ -95,10 +95,11 @@ impl Checks {
             .collect()
     }
 
+    /// A restore redeems the promise. The mirror may then drop that backup for those of the new device.
     pub(super) fn restored(&mut self, device: &str, contents: &Texts) {
         match self.lost(device, contents) {
             lost if lost.is_empty() => {
-                self.outcome.restored += self.safe.get(device).map_or(0, Texts::len);
+                self.outcome.restored += self.safe.remove(device).map_or(0, |safe| safe.len());
             }
             lost => self
                 .outcome
