@@ -180,7 +180,8 @@ impl OwnFeed<'_> {
         if has_witness {
             home.changes().note_witness();
         }
-        let is_worth_waiting = has_witness && otherwise == Otherwise::Send;
+        // Any peer may have the missing tree, such as a copy of another device under a new peer ID.
+        let is_worth_waiting = otherwise == Otherwise::Send && (has_witness || self.has_peers());
         let deadline = Instant::now()
             + if is_worth_waiting {
                 LONG_WAIT
@@ -190,7 +191,7 @@ impl OwnFeed<'_> {
         while self.is_merging()? {
             if Instant::now() >= deadline {
                 return match self.plan(&home.store().read()?)?.needs_witness {
-                    true if is_worth_waiting => Err(HostError::MissingChanges),
+                    true if is_worth_waiting && has_witness => Err(HostError::MissingChanges),
                     needs_witness => Ok(!needs_witness),
                 };
             }
@@ -198,6 +199,11 @@ impl OwnFeed<'_> {
         }
         // The merge may have revealed another device.
         Ok(has_witness || !self.plan(&home.store().read()?)?.needs_witness)
+    }
+
+    fn has_peers(self) -> bool {
+        let node = self.0.host_call::<NodeAddresses>(HostCall::Addresses);
+        node.is_ok_and(|node| !node.connected.is_empty())
     }
 
     /// Whether a known version of the feed has yet to be merged: another device's, or one that a copy has lost.

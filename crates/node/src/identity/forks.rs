@@ -85,17 +85,51 @@ fn keep_if_late(private: Private<'_>, record: &Verified<SignedRecord>) -> Result
     }
 }
 
-/// Records that the changes of a head are being merged, and returns whether it is a fork.
+/// Ends the wait for a fork that another device has merged, once this one has that device's head. Readers stop
+/// serving a merged tree, so the fork's own may be gone. Returns whether `record` was such a fork.
+pub(crate) fn close_if_included(
+    writer: &Writer<'_>,
+    record: &Verified<SignedRecord>,
+) -> Result<bool, StoreError> {
+    let own = record.record().account;
+    let heads = writer.heads(own)?;
+    let root = writer.root(own)?.map(|root| root.cid);
+    let here = Vec::from_iter(heads.iter().filter(|one| Some(one.record().root) == root));
+    let is_merged = |head: &Verified<SignedRecord>| {
+        let includes = |one: &&Verified<SignedRecord>| {
+            one.digest() == head.digest() || one.record().parents.contains(&head.digest())
+        };
+        here.iter().any(includes)
+    };
+    // A copy names its key's newest record as a parent even if it never had that tree.
+    let is_included = heads.iter().any(|head| {
+        head.signer() != record.signer()
+            && head.record().parents.contains(&record.digest())
+            && is_merged(head)
+    });
+    if !is_included || !writer.private().close_fork(Some(record.digest()))? {
+        return Ok(false);
+    }
+    copies::note_rollback(writer).map(|()| true)
+}
+
+/// Records that the changes of a head are being merged, and returns whether it is a fork, or another device's
+/// head that includes one.
 pub(crate) fn note_merged(
     writer: &Writer<'_>,
     head: &Verified<SignedRecord>,
     changes: &Changes,
 ) -> Result<bool, StoreError> {
-    if !writer.private().close_fork(Some(head.digest()))? {
+    let fork = writer.private().unmerged_fork()?.filter(|fork| {
+        fork.digest() == head.digest()
+            || fork.signer() != head.signer() && head.record().parents.contains(&fork.digest())
+    });
+    let Some(fork) = fork else {
         return Ok(false);
-    }
+    };
+    writer.private().close_fork(Some(fork.digest()))?;
     // The merge may keep this copy's prekey, while readers have the fork's.
-    let id = ItemId::of_import(&format!("prekey/{}", head.signer()));
+    let id = ItemId::of_import(&format!("prekey/{}", fork.signer()));
     if let Some(prekey) = changes
         .items
         .iter()

@@ -80,6 +80,30 @@ const COPY_THAT_IS_REPLACED: &[Step] = &[
     RestoreFromMirror(0),
 ];
 
+/// A friend is removed on a copy that has only one peer, too few to end its pause, and that peer posts.
+const REMOVAL_ON_A_COPY: &[Step] = &[
+    MirrorOff,
+    Sleep(0),
+    Sleep(1),
+    Sleep(2),
+    Save(0),
+    PutBackCopy(0),
+    Remove(0, 1),
+    Post(1),
+];
+
+/// The other device has merged a copy's lost history and posted since, so nobody serves the fork's tree.
+const COPY_WHOSE_FORK_IS_MERGED: &[Step] = &[
+    Save(0),
+    On(0),
+    Remove(0, 1),
+    Off(0),
+    Post(1),
+    Idle(3),
+    PutBackCopy(0),
+    Post(0),
+];
+
 /// Plays a history with a program.
 #[expect(clippy::print_stderr, reason = "shows how far a history got")]
 pub(crate) fn play(program: &Path, steps: &[Step]) -> Outcome {
@@ -117,6 +141,16 @@ fn a_copy_among_stale_peers_keeps_a_removal_and_merges_the_lost_history_later() 
 #[test]
 fn a_copy_is_replaced_and_the_new_device_merges_its_lost_history() {
     check(COPY_THAT_IS_REPLACED);
+}
+
+#[test]
+fn a_copy_passes_a_removal_on_to_the_other_device() {
+    assert_eq!(check(REMOVAL_ON_A_COPY).withheld, 1);
+}
+
+#[test]
+fn a_copy_gets_its_lost_history_from_the_other_device_and_may_post() {
+    assert_eq!(check(COPY_WHOSE_FORK_IS_MERGED).withheld, 2);
 }
 
 #[test]

@@ -96,6 +96,12 @@ impl Host {
         self.posts(account).contains(post)
     }
 
+    /// Whether it is a copy that keeps its new records to itself.
+    pub(super) fn is_paused(&self) -> bool {
+        let status = self.shell().json(&["status"]);
+        status["problems"].to_string().contains(r#""copied""#)
+    }
+
     /// Puts files back without changing the inodes by which a copy is recognized.
     pub(super) fn put_back_image(&self, saved: &Path) {
         let home = self.shell().home();

@@ -25,7 +25,9 @@ use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::{Private, StoreError};
 use serde::{Deserialize, Serialize};
 
-use self::flags::{BEHIND, COMPLETE, COPIED, GROUPS, RIVAL, RIVAL_WINDOW, STALE, UNSYNCED};
+use self::flags::{
+    BEHIND, COMPLETE, COPIED, GROUPS, REMOVAL, RIVAL, RIVAL_WINDOW, STALE, UNSYNCED,
+};
 
 /// The devices that may have signed missing posts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -102,6 +104,11 @@ impl<'p> CatchUp<'p> {
     /// Whether new records may leave this device.
     pub(crate) fn may_announce(self) -> Result<bool, StoreError> {
         Ok(!self.has(COPIED)?)
+    }
+
+    /// Whether the pause keeps a removal from the user's other devices, which still encrypt for that friend.
+    pub(crate) fn withholds_removal(self) -> Result<bool, StoreError> {
+        self.has(REMOVAL)
     }
 
     /// A copy does not know the last serial number, and two running copies would rotate forever.

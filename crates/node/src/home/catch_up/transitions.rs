@@ -6,7 +6,7 @@ use ourspace_store::{StoreError, Writer};
 
 use super::{
     Behind, CatchUp, Confirmed,
-    flags::{BEHIND, COMPLETE, COPIED, GROUPS, RIVAL, RIVAL_WINDOW, STALE, UNSYNCED},
+    flags::{BEHIND, COMPLETE, COPIED, GROUPS, REMOVAL, RIVAL, RIVAL_WINDOW, STALE, UNSYNCED},
 };
 
 type Result<T = ()> = std::result::Result<T, StoreError>;
@@ -88,8 +88,18 @@ pub(crate) fn search_ended(writer: &Writer<'_>) -> Result {
         leave_to_user(writer)?;
     }
     writer.private().abandon_fork()?;
+    writer.remove_setting(REMOVAL)?;
     writer.remove_setting(COPIED)?;
     writer.remove_setting(BEHIND)
+}
+
+/// The user has removed a friend, and has other devices that must learn of it.
+pub(crate) fn friend_removed(writer: &Writer<'_>) -> Result {
+    let state = CatchUp::of(writer.private());
+    match state.may_publish()? && state.may_announce()? {
+        true => Ok(()),
+        false => writer.put_setting(REMOVAL, &true),
+    }
 }
 
 /// A revocation has fixed the set of posts, so there are no newer ones to look for.

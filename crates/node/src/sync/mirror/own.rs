@@ -50,6 +50,10 @@ pub async fn merge(
     session: &mut dyn Session,
     watch: &mut (dyn FnMut(Progress) + Send),
 ) -> Result<Merged, MirrorError> {
+    let is_fork = home.store().read()?.private()?.unmerged_fork()?.as_ref() == Some(head);
+    if is_fork && (home.store()).write(|writer| forks::close_if_included(writer, head))? {
+        return Ok(Merged::Here);
+    }
     let whole = match Fetcher::begin(home, head)? {
         Some(mut fetcher) => fetch(home, &mut fetcher, session, watch).await?,
         None => None,
@@ -74,11 +78,11 @@ pub async fn merge(
         let is_late = writer.private().close_late_fork(head.digest(), true)?;
         let is_fork = forks::note_merged(writer, head, &whole.changes)?;
         if !CatchUp::of(writer.private()).may_publish()? {
-            if head.signer() != device {
+            if head.signer() != device && !is_fork {
                 return Err(PublishError::Behind.into());
             }
-            // A later record from this key supersedes the backup, though still newer ones may
-            // exist.
+            // A later record from this key, or one that includes it, supersedes the backup. Still
+            // newer ones may exist.
             if outdated.is_some() {
                 writer.renew_feed(own)?;
             }

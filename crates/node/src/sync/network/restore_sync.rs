@@ -77,6 +77,7 @@ impl RestoreSync {
         let heard = since(self.met, RECORD_TIMEOUT);
         let timed_out = since(self.connected, MIRROR_TIMEOUT);
         let enough = since(self.connected, TREE_TIMEOUT);
+        let enough_if_urgent = since(self.connected, RECORD_TIMEOUT);
         let look = move || -> Result<_, mirror::MirrorError> {
             let own = home.account()?;
             let is_copy = home.pause()? == Some(Reason::Copied);
@@ -85,7 +86,9 @@ impl RestoreSync {
             // A fork of this device's key may be with any follower, so a copy waits for them too.
             let has_witness = home.changes().has_witness();
             let heard = heard || has_witness && !is_copy && behind != Some(Behind::Own);
-            let waited = heard || timed_out && needed == 1;
+            let is_urgent = CatchUp::of(home.store().read()?.private()?).withholds_removal()?;
+            let waited = heard || timed_out && needed == 1 || is_urgent && has_witness;
+            let enough = enough || is_urgent && enough_if_urgent;
             let mut is_behind = is_copy || behind.is_some();
             if is_behind && (enough || waited && !lacks(&home, own)? && is_decrypted(&home, own)?) {
                 restore_guard::is_up_to_date(&home).map_err(PublishError::from)?;
