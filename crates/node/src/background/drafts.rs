@@ -21,6 +21,8 @@ use crate::{
 
 const MIN_INTERVAL: Duration = Duration::from_secs(2);
 const WAITING_INTERVAL: Duration = Duration::from_millis(500);
+/// A mirror that was too slow to answer causes no event, so a waiting post also asks again after this time.
+const ASK_AGAIN: Duration = Duration::from_secs(10);
 /// The pause after a failure that may pass, such as a full disk or an expired device.
 const RETRY: Duration = Duration::from_secs(30);
 /// How far ahead of the confirmed time the clock is believed.
@@ -58,6 +60,9 @@ impl Node {
             };
             watcher.set_dormant(next.due.is_none());
             watcher.wake_at(next.due, self.now());
+            if next.is_waiting {
+                watcher.wake_in(ASK_AGAIN);
+            }
             let mut network = self.home().changes().watch_all(WAITING_INTERVAL);
             tokio::select! {
                 () = watcher.wait() => {}
