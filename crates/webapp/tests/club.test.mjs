@@ -228,13 +228,13 @@ test("a phone replaces a mirror that is gone, and follows a stranger there", asy
   const bea = await new Phone(t).join(await old.invite(), "Bea");
   await bea.post("Before the move");
   await Promise.all([old.mirror.stop(), old.ada.stop()]);
-  const { ada } = await club(t);
+  const { ada, mirror } = await club(t);
   await ada.run("post", "Tea or coffee?", "--poll", "Tea", "--poll", "Coffee");
   await bea.go("/settings/mirror");
   await bea.app.locator("[name=code]").fill((await ada.run("host", "invite")).code);
   await bea.app.locator("[name=replace]").check();
   await bea.press("Add a mirror");
-  await bea.sees("Mirror 2");
+  await bea.sees(mirror.url.host);
   await bea.go(`/at/${ada.account}`);
   await bea.sees("Tea or coffee?");
   await bea.press("Follow");
