@@ -92,6 +92,19 @@ const REMOVAL_ON_A_COPY: &[Step] = &[
     Post(1),
 ];
 
+/// The same with a removal that was made offline, before the data directory was copied.
+const REMOVAL_BEFORE_A_COPY: &[Step] = &[
+    MirrorOff,
+    Sleep(0),
+    Sleep(1),
+    Sleep(2),
+    Off(0),
+    Remove(0, 1),
+    Save(0),
+    PutBackCopy(0),
+    Post(1),
+];
+
 /// The other device has merged a copy's lost history and posted since, so nobody serves the fork's tree.
 const COPY_WHOSE_FORK_IS_MERGED: &[Step] = &[
     Save(0),
@@ -146,6 +159,11 @@ fn a_copy_is_replaced_and_the_new_device_merges_its_lost_history() {
 #[test]
 fn a_copy_passes_a_removal_on_to_the_other_device() {
     assert_eq!(check(REMOVAL_ON_A_COPY).withheld, 1);
+}
+
+#[test]
+fn a_copy_passes_on_a_removal_that_was_never_announced() {
+    assert_eq!(check(REMOVAL_BEFORE_A_COPY).withheld, 1);
 }
 
 #[test]

@@ -136,14 +136,12 @@ impl World {
         }
         // A node that has this public post has the removal before it.
         host.shell().run(&["post", &marker]);
-        if host.is_on {
-            // A removal ends a pause within 15 seconds, if the device has a peer.
-            wait_for(25, || !host.is_paused());
-        }
+        self.checks
+            .removed(friend, device(host.shell()), marker.clone());
+        self.wait_for_removal(at);
         if host.is_on && self.mirror.is_on {
             wait_for(3, || self.mirror.has(&self.phrases.account, &marker));
         }
-        self.checks.removed(friend, device(host.shell()), marker);
     }
 
     fn post(&mut self, at: usize) {

@@ -13,7 +13,7 @@ use std::{
 use jiff::Timestamp;
 use serde_json::Value;
 
-use super::checks::{Checks, Outcome, Texts};
+use super::checks::{Checks, Outcome, Removal, Texts};
 use crate::{
     chain::{list, text},
     club::options,
@@ -97,7 +97,7 @@ impl Host {
     }
 
     /// Whether it is a copy that keeps its new records to itself.
-    pub(super) fn is_paused(&self) -> bool {
+    fn is_paused(&self) -> bool {
         let status = self.shell().json(&["status"]);
         status["problems"].to_string().contains(r#""copied""#)
     }
@@ -248,6 +248,19 @@ impl World {
         self.devices[at].host.start();
         self.connect(&self.devices[at].host);
         wait_for(4, || self.scheduled(at).is_empty());
+        self.wait_for_removal(at);
+    }
+
+    /// Gives a paused copy the 15 seconds within which it announces a removal that no other node has.
+    pub(super) fn wait_for_removal(&self, at: usize) {
+        let host = &self.devices[at].host;
+        let is_only_here = |removal: &Removal| {
+            let has = |one: &Host| one.has(&self.phrases.account, &removal.marker);
+            has(host) && self.hosts().filter(|one| has(one)).count() == 1
+        };
+        if host.is_on && host.is_paused() && self.checks.removals.iter().any(is_only_here) {
+            wait_for(25, || !host.is_paused());
+        }
     }
 
     fn scheduled(&self, at: usize) -> Texts {

@@ -6,7 +6,7 @@ use ourspace_protocol::time::Millis;
 pub(super) const BEHIND: &str = "node.behind";
 /// Present from the detection of a copy until it has caught up.
 pub(super) const COPIED: &str = "node.copied";
-/// Present while a pause keeps the removal of a friend from the user's other devices.
+/// Present from the removal of a friend until it is announced, if the user has other devices.
 pub(super) const REMOVAL: &str = "node.removal_waits";
 /// The timestamp of the last fork of a copy that is in use beside this one.
 pub(super) const RIVAL: &str = "node.rival";

@@ -108,6 +108,10 @@ impl<'p> CatchUp<'p> {
 
     /// Whether the pause keeps a removal from the user's other devices, which still encrypt for that friend.
     pub(crate) fn withholds_removal(self) -> Result<bool, StoreError> {
+        Ok(self.has_unannounced_removal()? && !(self.may_publish()? && self.may_announce()?))
+    }
+
+    pub(crate) fn has_unannounced_removal(self) -> Result<bool, StoreError> {
         self.has(REMOVAL)
     }
 

@@ -2,7 +2,7 @@
 
 use ourspace_e2ee::message::AudienceId;
 use ourspace_protocol::{account::Account, time::Millis};
-use ourspace_store::{StoreError, Writer};
+use ourspace_store::{Store, StoreError, Writer};
 
 use super::{
     Behind, CatchUp, Confirmed,
@@ -88,17 +88,20 @@ pub(crate) fn search_ended(writer: &Writer<'_>) -> Result {
         leave_to_user(writer)?;
     }
     writer.private().abandon_fork()?;
-    writer.remove_setting(REMOVAL)?;
     writer.remove_setting(COPIED)?;
     writer.remove_setting(BEHIND)
 }
 
 /// The user has removed a friend, and has other devices that must learn of it.
 pub(crate) fn friend_removed(writer: &Writer<'_>) -> Result {
-    let state = CatchUp::of(writer.private());
-    match state.may_publish()? && state.may_announce()? {
-        true => Ok(()),
-        false => writer.put_setting(REMOVAL, &true),
+    writer.put_setting(REMOVAL, &true)
+}
+
+/// The node has announced its records.
+pub(crate) fn announced(store: &Store) -> Result {
+    match CatchUp::of(store.read()?.private()?).has_unannounced_removal()? {
+        true => store.write(|writer| writer.remove_setting(REMOVAL)),
+        false => Ok(()),
     }
 }
 
