@@ -7,7 +7,7 @@
 use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::{Reader, StoreError, Writer};
 
-use crate::home::{Home, HomeError, held::REACHED};
+use crate::home::{Home, HomeError, catch_up::CatchUp, held::REACHED};
 
 /// Present once a mirror of the user's feed has been connected.
 const MIRRORED: &str = "node.mirrored";
@@ -81,6 +81,10 @@ pub(crate) fn look(
     }
     let known = reached.is_some_and(|reached| newest <= reached);
     if known || newest.saturating_add(CARRIED) > now || mirrors(own) == 0 {
+        return Ok(false);
+    }
+    // A paused copy has pushed nothing.
+    if !CatchUp::of(home.store().read()?.private()?).may_announce()? {
         return Ok(false);
     }
     note(home, newest)?;

@@ -6,8 +6,6 @@ use ourspace_protocol::time::Millis;
 pub(super) const BEHIND: &str = "node.behind";
 /// Present from the detection of a copy until it has caught up.
 pub(super) const COPIED: &str = "node.copied";
-/// Present from the removal of a friend until it is announced, if the user has other devices.
-pub(super) const REMOVAL: &str = "node.removal_waits";
 /// The timestamp of the last fork of a copy that is in use beside this one.
 pub(super) const RIVAL: &str = "node.rival";
 /// Present from a restore or a copy until the feed has synced, with the devices that were known then.

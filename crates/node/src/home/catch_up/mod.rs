@@ -25,9 +25,7 @@ use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::{Private, StoreError};
 use serde::{Deserialize, Serialize};
 
-use self::flags::{
-    BEHIND, COMPLETE, COPIED, GROUPS, REMOVAL, RIVAL, RIVAL_WINDOW, STALE, UNSYNCED,
-};
+use self::flags::{BEHIND, COMPLETE, COPIED, GROUPS, RIVAL, RIVAL_WINDOW, STALE, UNSYNCED};
 
 /// The devices that may have signed missing posts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -104,15 +102,6 @@ impl<'p> CatchUp<'p> {
     /// Whether new records may leave this device.
     pub(crate) fn may_announce(self) -> Result<bool, StoreError> {
         Ok(!self.has(COPIED)?)
-    }
-
-    /// Whether the pause keeps a removal from the user's other devices, which still encrypt for that friend.
-    pub(crate) fn withholds_removal(self) -> Result<bool, StoreError> {
-        Ok(self.has_unannounced_removal()? && !(self.may_publish()? && self.may_announce()?))
-    }
-
-    pub(crate) fn has_unannounced_removal(self) -> Result<bool, StoreError> {
-        self.has(REMOVAL)
     }
 
     /// A copy does not know the last serial number, and two running copies would rotate forever.

@@ -2,11 +2,11 @@
 
 use ourspace_e2ee::message::AudienceId;
 use ourspace_protocol::{account::Account, time::Millis};
-use ourspace_store::{Store, StoreError, Writer};
+use ourspace_store::{StoreError, Writer};
 
 use super::{
     Behind, CatchUp, Confirmed,
-    flags::{BEHIND, COMPLETE, COPIED, GROUPS, REMOVAL, RIVAL, RIVAL_WINDOW, STALE, UNSYNCED},
+    flags::{BEHIND, COMPLETE, COPIED, GROUPS, RIVAL, RIVAL_WINDOW, STALE, UNSYNCED},
 };
 
 type Result<T = ()> = std::result::Result<T, StoreError>;
@@ -90,19 +90,6 @@ pub(crate) fn search_ended(writer: &Writer<'_>) -> Result {
     writer.private().abandon_fork()?;
     writer.remove_setting(COPIED)?;
     writer.remove_setting(BEHIND)
-}
-
-/// The user has removed a friend, and has other devices that must learn of it.
-pub(crate) fn friend_removed(writer: &Writer<'_>) -> Result {
-    writer.put_setting(REMOVAL, &true)
-}
-
-/// The node has announced its records.
-pub(crate) fn announced(store: &Store) -> Result {
-    match CatchUp::of(store.read()?.private()?).has_unannounced_removal()? {
-        true => store.write(|writer| writer.remove_setting(REMOVAL)),
-        false => Ok(()),
-    }
 }
 
 /// A revocation has fixed the set of posts, so there are no newer ones to look for.

@@ -17,7 +17,7 @@ use super::{
 use crate::home::catch_up::transitions;
 use crate::{
     home::Home,
-    identity::{device_key_of, device_trust, successors},
+    identity::{device_key_of, successors},
     publishing::publish::PublishError,
 };
 
@@ -49,21 +49,10 @@ fn remove_locally(
     let device = device_key_of(home)?.address();
     home.write(|writer| {
         receive::all(writer, own, now)?;
-        note_removal(writer, own, device)?;
         job(writer, device)
     })?;
     if let Err(error) = change(home, now, |_| Ok(())) {
         tracing::debug!(%error, "a removal is queued");
-    }
-    Ok(())
-}
-
-/// Shortens a pause that would keep a removal from the user's other devices.
-fn note_removal(writer: &Writer<'_>, own: Account, device: Account) -> Result<(), FriendError> {
-    let epoch = device_trust::epoch(writer.private(), own)?;
-    let devices = device_trust::devices(writer.private(), own, epoch)?;
-    if devices.keys().any(|other| *other != device) {
-        transitions::friend_removed(writer)?;
     }
     Ok(())
 }
@@ -288,9 +277,6 @@ pub(crate) fn edit_group(
                 .membership(account, AudienceId::FRIENDS)
                 .ok_or(FriendError::NotAFriend(account))?;
             changed.extend(admit(session, &roster, account, id, edit.history)?);
-        }
-        if !edit.remove.is_empty() {
-            note_removal(session.writer, session.own, session.device())?;
         }
         remove_members(session.writer, id, &edit.remove, session.device(), now)?;
         tell_devices(session, created, &changed)

@@ -6,9 +6,9 @@ use std::{
 };
 
 use ourspace_protocol::{account::Account, announcement::Announcement, time::Millis};
-use ourspace_store::{Named, StoreError};
+use ourspace_store::Named;
 
-use crate::home::catch_up::{CatchUp, transitions};
+use crate::home::catch_up::CatchUp;
 use crate::{
     HomeError,
     home::{Home, held},
@@ -96,12 +96,6 @@ pub(super) fn read(home: &Home, before: &Seen, now: Millis) -> Result<LocalState
         has_held: reader.setting::<Millis>(held::WITHDRAW)?.is_some(),
         outgoing: outgoing.collect(),
     })
-}
-
-/// Takes announcements out of the outbox.
-pub(super) fn mark_announced(home: &Home, numbers: &[i64]) -> Result<(), StoreError> {
-    home.store().announced(numbers)?;
-    transitions::announced(home.store())
 }
 
 /// Applies the public follow list, and returns whether it could. Failures block nothing else.

@@ -15,9 +15,9 @@ use crate::home::catch_up::{CatchUp, Reason, transitions};
 use crate::{
     HomeError,
     home::Home,
-    identity::{device_key_of, restore_guard, restore_guard::Behind},
+    identity::{device_key_of, device_trust, restore_guard, restore_guard::Behind},
     publishing::publish::PublishError,
-    sync::mirror,
+    sync::{mirror, replication_status},
 };
 
 /// Interval between lookups.
@@ -86,7 +86,8 @@ impl RestoreSync {
             // A fork of this device's key may be with any follower, so a copy waits for them too.
             let has_witness = home.changes().has_witness();
             let heard = heard || has_witness && !is_copy && behind != Some(Behind::Own);
-            let is_urgent = CatchUp::of(home.store().read()?.private()?).withholds_removal()?;
+            let is_urgent =
+                (is_copy || behind == Some(Behind::Own)) && withholds_removal(&home, own)?;
             let waited = heard || timed_out && needed == 1 || is_urgent && has_witness;
             let enough = enough || is_urgent && enough_if_urgent;
             let mut is_behind = is_copy || behind.is_some();
@@ -125,6 +126,20 @@ impl RestoreSync {
 fn required_mirrors(home: &Home) -> Result<u32, StoreError> {
     let friends = home.store().read()?.private()?.added_friends()?;
     Ok(if friends.len() > 1 { 2 } else { 1 })
+}
+
+/// Whether this device has made a removal that no peer has, so that other devices still encrypt for that friend.
+fn withholds_removal(home: &Home, own: Account) -> Result<bool, mirror::MirrorError> {
+    let device = device_key_of(home).map_err(PublishError::from)?.address();
+    let reader = home.store().read()?;
+    let private = reader.private()?;
+    let reached = replication_status::reached(&reader)?;
+    let is_withheld = private
+        .memberships()?
+        .iter()
+        .any(|one| !one.active && one.devices.contains(&device) && Some(one.changed) > reached);
+    let devices = device_trust::devices(private, own, device_trust::epoch(private, own)?)?;
+    Ok(is_withheld && devices.keys().any(|other| *other != device))
 }
 
 /// Whether any known head is unfetched. With the old device key, only this device's head counts.

@@ -426,7 +426,7 @@ impl Runtime {
         self.events.tell(NodeEvent::Feed(self.own));
         // The node now owns delivery, and keeps checking that the DHT has the record.
         let home = Arc::clone(&self.parts.home);
-        let removed = spawn_blocking(move || local_state::mark_announced(&home, &numbers));
+        let removed = spawn_blocking(move || home.store().announced(&numbers));
         match removed.await {
             Ok(removed) => Ok(removed?),
             Err(_) => Ok(()),
