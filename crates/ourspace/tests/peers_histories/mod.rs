@@ -22,7 +22,7 @@ const PROGRAM: &str = env!("CARGO_BIN_EXE_ourspace");
 const STEPS: usize = 14;
 
 /// A post is scheduled on one device, and a friend is removed on the other.
-pub(crate) const SCHEDULED_POST: &[Step] = &[Schedule(0), Remove(1, 1), Off(1), On(0)];
+pub(crate) const SCHEDULED_POST: &[Step] = &[Schedule(0), Remove(1, 1), Off(1), OnWithLatency(0)];
 
 /// A copy returns while only the peers that missed a removal are online.
 pub(crate) const COPY_AMONG_STALE_PEERS: &[Step] = &[
@@ -44,7 +44,7 @@ pub(crate) const COPY_AMONG_STALE_PEERS: &[Step] = &[
 ];
 
 /// A device is lost as soon as it says that its mirror has everything.
-pub(crate) const LOST_WHEN_SAFE: &[Step] = &[Off(1), Work(0, 0), RestoreFromMirror(0)];
+pub(crate) const LOST_WHEN_SAFE: &[Step] = &[Off(1), WorkUntilSafe(0, 0), RestoreFromMirror(0)];
 
 /// A command catches up without a running node, and so announces a removal that was made offline.
 const REMOVAL_BY_COMMANDS: &[Step] = &[Off(1), Remove(1, 1), Remove(0, 2), Post(1), Post(0)];
@@ -53,8 +53,7 @@ const REMOVAL_BY_COMMANDS: &[Step] = &[Off(1), Remove(1, 1), Remove(0, 2), Post(
 const COPY_UNDER_A_NEWER_BACKUP: &[Step] = &[
     Sync(0),
     Save(0),
-    Work(0, 0),
-    Sync(0),
+    WorkUntilSafe(0, 0),
     PutBackCopy(0),
     Resume(0),
     Work(0, 0),
@@ -173,7 +172,8 @@ fn a_copy_gets_its_lost_history_from_the_other_device_and_may_post() {
 
 #[test]
 fn a_copy_does_not_replace_a_newer_backup() {
-    assert!(check(COPY_UNDER_A_NEWER_BACKUP).restored >= 3);
+    let outcome = check(COPY_UNDER_A_NEWER_BACKUP);
+    assert!(outcome.restored >= 3, "{outcome:?}");
 }
 
 #[test]
@@ -183,7 +183,8 @@ fn a_command_leaves_what_it_announces_on_the_mirror() {
 
 #[test]
 fn what_was_called_safe_comes_back() {
-    assert!(check(LOST_WHEN_SAFE).restored >= 3);
+    let outcome = check(LOST_WHEN_SAFE);
+    assert!(outcome.restored >= 3, "{outcome:?}");
 }
 
 /// `OURSPACE_SEED` replays one history, and `OURSPACE_RELEASED` plays them with another program.

@@ -16,6 +16,8 @@ use crate::{
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Step {
     On(usize),
+    /// The device starts while every other node takes two seconds to answer.
+    OnWithLatency(usize),
     Off(usize),
     Sleep(usize),
     Wake(usize),
@@ -30,6 +32,8 @@ pub(crate) enum Step {
     Schedule(usize),
     /// The user exchanges messages, saves a draft, and looks whether that is safe.
     Work(usize, usize),
+    /// The same for a script that counts what comes back: the user waits for the answer, and for "safe".
+    WorkUntilSafe(usize, usize),
     /// The device and the mirror are turned on and paired, and the user looks whether everything is safe.
     Sync(usize),
     /// The user stops waiting for newer posts, and confirms the friends that they have not removed.
@@ -101,6 +105,7 @@ impl World {
     pub(super) fn take(&mut self, step: Step) {
         match step {
             Step::On(at) => self.start_device(at),
+            Step::OnWithLatency(at) => self.start_with_latency(at),
             Step::Off(at) => self.devices[at].host.kill(),
             Step::Sleep(at) => self.friends[at].kill(),
             Step::Wake(at) => self.start_friend(at),
@@ -109,7 +114,8 @@ impl World {
             Step::Remove(at, friend) => self.remove(at, friend),
             Step::Post(at) => self.post(at),
             Step::Schedule(at) => self.schedule(at),
-            Step::Work(at, friend) => self.work(at, friend),
+            Step::Work(at, friend) => self.work(at, friend, None),
+            Step::WorkUntilSafe(at, friend) => self.work(at, friend, Some(60)),
             Step::Sync(at) => self.sync(at),
             Step::Resume(at) => self.resume(at),
             Step::ConfirmAll(at) => self.confirm_all(at),
@@ -162,7 +168,7 @@ impl World {
         sleep(Duration::from_secs(2));
     }
 
-    fn work(&mut self, at: usize, friend: usize) {
+    fn work(&mut self, at: usize, friend: usize, timeout: Option<u64>) {
         self.start_device(at);
         let [received, sent, draft] = ["received", "sent", "draft"].map(|one| self.new_text(one));
         let shell = self.devices[at].host.shell();
@@ -171,13 +177,15 @@ impl World {
         if other.is_on {
             let words = ["message", "send", &self.phrases.account, &received];
             other.shell().run(&words);
-            wait_for(3, || self.contents(at).contains(&received));
+            wait_for(timeout.unwrap_or(3), || {
+                self.contents(at).contains(&received)
+            });
         }
         // The same file name would replace the earlier draft.
         let file = format!("{draft}.md");
         fs::write(shell.folder().join(&file), format!("# {draft}\n\nText")).unwrap();
         shell.run(&["article", &file, "--draft"]).ok();
-        self.look(at, if self.mirror.is_on { 8 } else { 1 });
+        self.look(at, timeout.unwrap_or(if self.mirror.is_on { 8 } else { 1 }));
     }
 
     fn sync(&mut self, at: usize) {

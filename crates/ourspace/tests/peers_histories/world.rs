@@ -238,6 +238,13 @@ impl World {
         if self.devices[at].host.is_on {
             return;
         }
+        self.note_scheduled(at);
+        self.devices[at].host.start();
+        self.settle(at);
+    }
+
+    /// Notes who must not read the posts that a device may encrypt as it starts.
+    fn note_scheduled(&mut self, at: usize) {
         let scheduled = self.scheduled(at);
         if !scheduled.is_empty() {
             let barred = self.barred(at, false);
@@ -245,10 +252,28 @@ impl World {
                 self.checks.may_be_encrypted(post, &barred);
             }
         }
-        self.devices[at].host.start();
+    }
+
+    /// Connects a device that has started, and lets it send what is due.
+    fn settle(&self, at: usize) {
         self.connect(&self.devices[at].host);
         wait_for(4, || self.scheduled(at).is_empty());
         self.wait_for_removal(at);
+    }
+
+    pub(super) fn start_with_latency(&mut self, at: usize) {
+        let others = self.hosts().filter(|one| one.is_on);
+        let pids = Vec::from_iter(others.map(|one| one.node.pid()));
+        let signal = |name: &str| {
+            let status = Command::new("kill").arg(name).args(&pids).status();
+            assert!(status.unwrap().success());
+        };
+        self.note_scheduled(at);
+        signal("-STOP");
+        self.devices[at].host.start();
+        sleep(Duration::from_secs(2));
+        signal("-CONT");
+        self.settle(at);
     }
 
     /// Gives a paused copy the 15 seconds within which it announces a removal that no other node has.
