@@ -86,6 +86,20 @@ fn pairing_with_a_rebuilt_mirror_keeps_the_handle() {
 }
 
 #[test]
+fn a_mirror_on_another_port_of_the_same_domain_is_a_second_mirror() {
+    let [mut first, second, third] = [club(), club(), club()];
+    let (ada, _) = member(&first, "ada");
+    let mirrors = || status(&ada)["hosts"].as_array().unwrap().len();
+    ada.shell.run(&["host", "add", &code(&second.shell)]).ok();
+    assert_eq!(mirrors(), 2);
+    first.kill();
+    ada.post(&["Hello?"]);
+    reaches(&ada, "unreachable");
+    ada.shell.run(&["host", "add", &code(&third.shell)]).ok();
+    assert_eq!(mirrors(), 3);
+}
+
+#[test]
 fn a_restored_device_says_whose_messages_wait() {
     let mirror = mirror();
     let (phrases, shell) = Phrases::create();
