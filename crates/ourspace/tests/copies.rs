@@ -7,7 +7,7 @@ use serde_json::json;
 use crate::{
     chain::{list, text},
     chats,
-    messages::{catches_up, without_tox},
+    messages::{catches_up, second_device, without_tox},
     nodes::{Node, until},
     observed::befriend,
     owner::{self, Phrases, beside, has_banner, reaches_reader, reads},
@@ -119,6 +119,34 @@ fn a_copy_does_not_take_the_word_of_a_removed_friend_alone() {
     ada.dial(&kept);
     merge_and_confirm(&ada, &kept);
     assert!(!reaches_reader(&ada, &removed, "Late") && !reads(&removed, &ada.account, "Early"));
+}
+
+#[test]
+fn another_device_cannot_share_the_post_of_a_copy_before_its_friends_are_confirmed() {
+    let [mut lost, bea] = [(); 2].map(|()| owner::node());
+    bea.follow(&lost.account, &lost);
+    let laptop = second_device(&lost);
+    befriend(&lost, &bea);
+    assert!(reaches_reader(&lost, &laptop, "Before"));
+    laptop.dial(&bea);
+    lost.stop();
+
+    let ada = beside(copy(&lost.shell), &laptop);
+    ada.dial(&bea);
+    assert!(reaches_reader(&laptop, &ada, "Meanwhile"));
+    until("the end of the pause", || {
+        ada.shell.json(&["held"])["paused"] == false
+    });
+    let laptop_reads = reaches_reader(&ada, &laptop, "Early");
+    // This makes the laptop send every key that it has, as it does after a restore.
+    let share = ["friend", "add", &bea.account, "--history"];
+    laptop.shell.run(&share).ok();
+    assert!(reaches_reader(&laptop, &bea, "From the laptop"));
+    assert!(!reads(&bea, &ada.account, "Early") && !laptop_reads);
+    ada.shell.run(&["friend", "confirm"]).ok();
+    for reader in [&laptop, &bea] {
+        until("the post", || reads(reader, &ada.account, "Early"));
+    }
 }
 
 #[test]

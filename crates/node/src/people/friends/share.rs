@@ -18,7 +18,7 @@ use super::{
     session::{self, Session},
 };
 use crate::{
-    home::Home,
+    home::{Home, catch_up::CatchUp},
     identity::{
         device_trust::OwnDevices,
         vault::{self, VaultState},
@@ -213,6 +213,10 @@ fn readers(
     audience: AudienceId,
 ) -> Result<Vec<Recipient>, FriendError> {
     let own = OwnDevices::load(session.private, session.own)?;
+    // Another device would pass the key on to a friend whose removal was lost with this one's history. It gets
+    // the key with the whole state, once the user has confirmed the list.
+    let is_withheld = CatchUp::of(session.private).has_stale_friends()?
+        && !roster.members(audience).all(|one| roster.is_confirmed(one));
     let mut readers = Vec::new();
     for one in session.private.recipients()? {
         if one.expires < session.now {
@@ -222,7 +226,9 @@ fn readers(
                 ..one
             })?;
         } else if match one.account == session.own {
-            true => own.reads_friends(one.device),
+            true => {
+                own.reads_friends(one.device) && (!is_withheld || one.device == session.device())
+            }
             false => roster.reads(one.account, audience),
         } {
             readers.push(one);
