@@ -251,8 +251,9 @@ mod only_0_4 {
 
     fn shows(steps: &[Step], violation: &str) {
         let program = env::var_os("OURSPACE_RELEASED").unwrap();
-        let found = play(program.as_ref(), steps).violations;
-        assert!(found.iter().any(|one| one.contains(violation)), "{found:?}");
+        let outcome = play(program.as_ref(), steps);
+        let is_found = outcome.violations.iter().any(|one| one.contains(violation));
+        assert!(is_found, "{outcome:?}");
     }
 
     #[test]

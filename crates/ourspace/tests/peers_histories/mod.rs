@@ -21,8 +21,9 @@ use self::{steps::Step::*, world::World};
 const PROGRAM: &str = env!("CARGO_BIN_EXE_ourspace");
 const STEPS: usize = 14;
 
-/// A post is scheduled on one device, and a friend is removed on the other.
-pub(crate) const SCHEDULED_POST: &[Step] = &[Schedule(0), Remove(1, 1), Off(1), OnWithLatency(0)];
+/// A post is scheduled on one device, and a friend who has its key is removed on the other.
+pub(crate) const SCHEDULED_POST: &[Step] =
+    &[Post(0), Schedule(0), Remove(1, 1), Off(1), OnWithLatency(0)];
 
 /// A copy returns while only the peers that missed a removal are online.
 pub(crate) const COPY_AMONG_STALE_PEERS: &[Step] = &[

@@ -16,7 +16,7 @@ use crate::{
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Step {
     On(usize),
-    /// The device starts while every other node takes two seconds to answer.
+    /// The device starts while every other node takes up to 15 seconds to answer, or until its scheduled posts are sent.
     OnWithLatency(usize),
     Off(usize),
     Sleep(usize),

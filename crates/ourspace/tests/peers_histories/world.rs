@@ -271,7 +271,7 @@ impl World {
         self.note_scheduled(at);
         signal("-STOP");
         self.devices[at].host.start();
-        sleep(Duration::from_secs(2));
+        wait_for(15, || self.scheduled(at).is_empty());
         signal("-CONT");
         self.settle(at);
     }
