@@ -83,6 +83,8 @@ pub use social::{
 };
 pub use store::Store;
 #[doc(hidden)]
+pub use tables::fold::is_unspaced;
+#[doc(hidden)]
 pub use tables::follow_modes::FollowModes;
 #[doc(hidden)]
 pub use tables::phrase::Searchable;

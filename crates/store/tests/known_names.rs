@@ -73,7 +73,9 @@ fn every_label_makes_an_account_a_candidate() {
     fill(&store);
     let known = store.read().unwrap().known_names(account(OWN), 9).unwrap();
     let candidates = |text| {
-        let matching = known.iter().filter(|one| one.may_contain(text));
+        let matching = known
+            .iter()
+            .filter(|one| one.may_contain(&ourspace_store::fold(text)));
         Vec::from_iter(matching.map(|one| one.account.0[0]))
     };
     // A Punycode name is always a candidate.

@@ -297,7 +297,7 @@ fn outdated_index_is_rebuilt() {
             .unwrap()
             .setting::<i64>("store.search")
             .unwrap(),
-        Some(2)
+        Some(3)
     );
 }
 

@@ -51,10 +51,11 @@ const MIGRATIONS: &[&str] = &[
     ADDED[16],
     ADDED[17],
     ADDED[18],
+    ADDED[19],
 ];
 
 /// The migrations since release 0.1.0, which only add tables, up to any `WRITERS_ONLY`.
-const ADDED: [&str; 19] = [
+const ADDED: [&str; 20] = [
     include_str!("../../migrations/0014_friends.sql"),
     include_str!("../../migrations/0015_messages.sql"),
     include_str!("../../migrations/0016_address_book.sql"),
@@ -74,6 +75,7 @@ const ADDED: [&str; 19] = [
     include_str!("../../migrations/0030_hosting.sql"),
     include_str!("../../migrations/0031_quotas.sql"),
     include_str!("../../migrations/0032_catch_up.sql"),
+    include_str!("../../migrations/0033_conversation_events.sql"),
 ];
 const WRITERS_ONLY: &str = "-- Writers only";
 /// The layouts of releases 0.1.0 to 0.4.0. They can be read without the rest of [`ADDED`].

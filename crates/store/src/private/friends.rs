@@ -55,6 +55,13 @@ impl Private<'_> {
         self.all(sql, [AudienceId::FRIENDS.0], |row| Ok(Account(row.get(0)?)))
     }
 
+    /// Whether the user has added an account as a friend.
+    #[doc(hidden)]
+    pub fn is_added_friend(&self, account: Account) -> Result<bool, StoreError> {
+        let sql = "SELECT 1 FROM membership WHERE address = ? AND audience = ? AND active";
+        self.exists(sql, params![account.0, AudienceId::FRIENDS.0])
+    }
+
     /// Stores a membership. The member's carriers are processed from now on.
     pub fn put_membership(&self, one: &Membership) -> Result<(), StoreError> {
         let devices: Vec<u8> = one.devices.iter().flat_map(|device| device.0).collect();

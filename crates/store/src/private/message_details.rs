@@ -125,6 +125,21 @@ impl Private<'_> {
         self.all(sql, params![target.0, peer.as_bytes()], details_of)
     }
 
+    /// A conversation's changes of the timer and deletions for everyone, from a date on. A deletion has the
+    /// date of its message.
+    pub fn timers_and_deletions(
+        &self,
+        peer: Peer,
+        since: Millis,
+    ) -> Result<Vec<MessageDetails>, StoreError> {
+        let sql = "SELECT event.number, author, coalesce(deleted.date, event.date) AS shown, expires, details
+                   FROM message_detail CROSS JOIN message AS event USING (number)
+                   LEFT JOIN message AS deleted ON deleted.id = target AND +deleted.peer = ?1 AND deleted.text = ''
+                   WHERE details ->> '$.event.type' IN ('delete', 'timer') AND event.peer = ?1
+                     AND (target IS NULL OR deleted.id IS NOT NULL) AND shown >= ?2";
+        self.all(sql, params![peer.as_bytes(), instant(since)?], details_of)
+    }
+
     /// The queued events and disappearing messages, which only devices with a prekey get.
     pub fn messages_needing_prekey(&self, recipient: Peer) -> Result<BTreeSet<i64>, StoreError> {
         let sql = "SELECT number FROM message_outbox CROSS JOIN message_detail ON number = message

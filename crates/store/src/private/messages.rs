@@ -191,6 +191,16 @@ impl Private<'_> {
         Ok(found.unwrap_or((0, read)))
     }
 
+    /// The number of incoming messages after the one with the number `read`, with each album as one.
+    #[doc(hidden)]
+    pub fn unread_count(&self, peer: Peer, read: i64) -> Result<u64, StoreError> {
+        let sql = "SELECT count(DISTINCT coalesce(hex(author) || ':' || (details ->> 'album'), number))
+                   FROM message LEFT JOIN message_detail USING (number)
+                   WHERE peer = ? AND number > ? AND text <> '' AND NOT outgoing AND coalesce(call, 0) = 0";
+        let count = self.one(sql, params![peer.as_bytes(), read], |row| uint(row, 0))?;
+        Ok(count.unwrap_or(0))
+    }
+
     /// The contacts with an unread message, or with a request.
     pub fn unread_conversations(&self) -> Result<Vec<Peer>, StoreError> {
         let sql = "SELECT peer FROM contact WHERE state = 1 OR EXISTS (SELECT 1 FROM message

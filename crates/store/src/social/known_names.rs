@@ -3,7 +3,7 @@
 use ourspace_protocol::{account::Account, foreign::Network};
 use rusqlite::params;
 
-use crate::{db::reader::Reader, error::StoreError, social::notices::most};
+use crate::{db::reader::Reader, error::StoreError, social::notices::most, tables::fold::fold};
 
 /// The names of an account.
 #[doc(hidden)]
@@ -13,24 +13,24 @@ pub struct KnownName {
     pub account: Account,
     /// The display name in its profile, or else in its notices. May be empty.
     pub name: String,
-    lowercase_name: String,
-    /// The domain and ENS names that it claims, as a JSON array, and a web feed's URL, in lowercase.
+    folded_name: String,
+    /// The domain and ENS names that it claims, as a JSON array, and a web feed's URL, folded.
     aliases: String,
 }
 
 impl KnownName {
-    /// Whether a lowercase text may be part of a label of this account: its name, a claimed name,
+    /// Whether a [folded](fold) text may be part of a label of this account: its name, a claimed name,
     /// or the host, handle or short address that replaces a missing name. Has false positives.
     #[must_use]
     pub fn may_contain(&self, text: &str) -> bool {
         let aliases = &self.aliases;
-        self.lowercase_name.contains(text)
+        self.folded_name.contains(text)
             || aliases.contains(text.trim_start_matches('@'))
             // Punycode is shown decoded.
             || aliases.contains("xn--")
             || self.name.trim().is_empty()
                 && (Network::of(self.account).is_some()
-                    || text.chars().all(|c| c.is_ascii_hexdigit() || "x…".contains(c)))
+                    || text.chars().all(|c| c.is_ascii_hexdigit() || "x.".contains(c)))
     }
 }
 
@@ -111,8 +111,8 @@ impl Reader<'_> {
             let name = KnownName {
                 account: Account(row.get(0)?),
                 name: row.get(1)?,
-                lowercase_name: row.get::<_, String>(1)?.to_lowercase(),
-                aliases: row.get::<_, String>(2)?.to_lowercase(),
+                folded_name: fold(&row.get::<_, String>(1)?),
+                aliases: fold(&row.get::<_, String>(2)?),
             };
             Ok((row.get(3)?, name))
         })?;

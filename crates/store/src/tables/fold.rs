@@ -79,7 +79,8 @@ fn base_letter(c: char) -> char {
 
 /// Whether a character belongs to a script whose words are not set apart by spaces. Korean counts,
 /// because particles are attached to words.
-fn is_unspaced(c: char) -> bool {
+#[must_use]
+pub fn is_unspaced(c: char) -> bool {
     use Script::{Bopomofo, Han, Hangul, Hiragana, Katakana, Khmer, Lao, Myanmar, Thai, Yi};
     let script = c.script();
     c == 'ー'

@@ -20,13 +20,14 @@ use crate::{
 
 /// Index format version. Increment it whenever [`indexed`] changes, so that existing databases are
 /// reindexed.
-pub(crate) const VERSION: i64 = 2;
+pub(crate) const VERSION: i64 = 3;
 
-/// The tokenizer treats private-use characters as letters, so these turn tags and mentions into
-/// tokens that no text can contain.
+/// The tokenizer treats private-use characters as letters, so these turn tags, mentions and emoji
+/// into tokens that no text can contain.
 const TAG: char = '\u{e000}';
 const ESCAPE: char = '\u{e001}';
 const MENTION: char = '\u{e002}';
+const EMOJI: char = '\u{e003}';
 
 /// Minimum prefix length. Shorter terms would match too much, so they match only whole words.
 const PREFIX_CHARS: usize = 3;
@@ -42,6 +43,9 @@ pub(crate) fn indexed(item: &Item) -> String {
         let mut tokens = Tokens::of(field);
         text.push_str(&tokens.words);
         text.push('\n');
+        for word in emoji_words(field) {
+            text.extend([&word, " "]);
+        }
         bigrams.append(&mut tokens.bigrams);
     }
     for [first, second] in bigrams {
@@ -69,6 +73,24 @@ fn tag_word(tag: &str) -> String {
         }
     }
     word
+}
+
+/// A token for each emoji or other pictograph, whatever its skin tone. A flag is one token.
+fn emoji_words(text: &str) -> impl Iterator<Item = String> {
+    let is_flag_letter = |c: &char| matches!(c, '\u{1f1e6}'..='\u{1f1ff}');
+    let is_pictograph = |c: &char| match c {
+        '\u{1f3fb}'..='\u{1f3ff}' => false,
+        '\u{2300}'..='\u{23ff}' | '\u{2600}'..='\u{27bf}' | '\u{2b00}'..='\u{2b55}' => true,
+        c => matches!(c, '\u{1f000}'..='\u{1faff}'),
+    };
+    let searched = if text.is_ascii() { "" } else { text };
+    let mut symbols = searched.chars().filter(is_pictograph).peekable();
+    std::iter::from_fn(move || {
+        let first = symbols.next()?;
+        let second = symbols.next_if(|c| is_flag_letter(&first) && is_flag_letter(c));
+        let codes = [first, second.unwrap_or_default()].map(u32::from);
+        Some(format!("{EMOJI}{:x}x{:x}", codes[0], codes[1]))
+    })
 }
 
 fn mention_word(account: Account) -> String {
@@ -114,9 +136,12 @@ impl Term {
     }
 }
 
-/// Splits a query into words, quoted phrases, `#tags` and mentions. The last term may be a prefix.
+/// Splits a query into words, quoted phrases, `#tags`, mentions and emoji. The last term may be a prefix.
 fn terms(query: &str) -> Vec<Term> {
-    let mut terms = Vec::new();
+    let untagged = query
+        .split_whitespace()
+        .filter(|word| !word.starts_with(['#', '＃']));
+    let mut terms = Vec::from_iter(untagged.flat_map(emoji_words).map(Term::word));
     for (at, part) in query.split(['"', '“', '”']).enumerate() {
         if at % 2 == 1 {
             terms.push(Term::text(part));
