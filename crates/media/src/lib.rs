@@ -37,10 +37,11 @@ pub use crate::{
     heif::Heif,
     limits::{PICTURE_BYTES, PICTURE_PIXELS},
     picture::{
-        animated_gif, avatar, banner, dimensions, icon, is_animated, picture, podcast_cover,
-        preview, read_code, remote_picture, without_metadata,
+        animated_gif, avatar, banner, dimensions, icon, is_animated, link_preview, picture,
+        podcast_cover, preview, read_code, remote_picture, without_metadata,
     },
     qr::Qr,
     sniff::{may_have_location, sniff},
+    strip::png::is_hdr,
     types::{Clean, Encoded, Kind, Picture, Stream, Type},
 };

@@ -27,6 +27,8 @@ const WIDE: u32 = 1600;
 const SMALL: u32 = 480;
 /// The side of a podcast's cover, in pixels.
 const COVER: u32 = 1400;
+/// The longest side of a link preview's image, in pixels.
+const LINK_PREVIEW: u32 = 1200;
 /// Memory limit in bytes for decoding one image, including its file. With resizing and encoding,
 /// the total stays below 1 GB.
 const MEMORY: u64 = 830_000_000;
@@ -164,6 +166,21 @@ pub fn podcast_cover(bytes: &[u8]) -> Result<Vec<u8>, MediaError> {
     encode::jpeg(&square.finish(&stripped)?)
 }
 
+/// Makes the image of a link preview in a format that all apps show: a JPEG of at most 1200 px.
+///
+/// # Errors
+/// As [`picture`].
+#[doc(hidden)]
+pub fn link_preview(bytes: &[u8]) -> Result<Vec<u8>, MediaError> {
+    let _one_at_a_time = DECODER.lock().unwrap_or_else(PoisonError::into_inner);
+    let stripped = open_within(bytes, REMOTE_MEMORY)?;
+    encode::jpeg(
+        &decode::still(&stripped)?
+            .fit(LINK_PREVIEW)?
+            .finish(&stripped)?,
+    )
+}
+
 /// Makes an avatar: the centred square of a picture, at most 480 px, never enlarged.
 ///
 /// `wide` is the square; `small` and `original` are `None`.
@@ -232,7 +249,7 @@ pub fn preview(hash: &[u8]) -> Result<Vec<u8>, MediaError> {
     encode::preview(hash)
 }
 
-/// Parses and validates an image without decoding it.
+/// Parses and validates an image. Only a JPEG without its end marker is decoded for that.
 fn open(bytes: &[u8]) -> Result<Stripped, MediaError> {
     open_within(bytes, MEMORY)
 }
@@ -270,6 +287,9 @@ fn open_within(bytes: &[u8], memory: u64) -> Result<Stripped, MediaError> {
             limit: memory / 1_000_000,
             advice: advice(media),
         });
+    }
+    if stripped.lacks_end && !decode::is_complete_jpeg(&stripped) {
+        return Err(strip::jpeg::CUT);
     }
     Ok(stripped)
 }

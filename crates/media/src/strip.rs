@@ -9,9 +9,9 @@
 //! Decoders receive only the stripped bytes, so no decoder ever parses untrusted metadata.
 
 mod gif;
-mod jpeg;
+pub(crate) mod jpeg;
 mod parts;
-mod png;
+pub(crate) mod png;
 mod webp;
 
 pub(crate) use self::parts::{Stripped, only_orientation};

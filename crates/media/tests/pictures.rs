@@ -294,7 +294,17 @@ fn truncated_images_are_reported_as_truncated() {
         file(&image, ImageFormat::WebP),
     ];
     for bytes in files {
-        for cut in [bytes.len() - 1, bytes.len() - 2, bytes.len() / 2, 40] {
+        let marker = if bytes.starts_with(&[0xFF, 0xD8]) {
+            20
+        } else {
+            0
+        };
+        for cut in [
+            bytes.len() - marker - 1,
+            bytes.len() - marker - 2,
+            bytes.len() / 2,
+            40,
+        ] {
             let error = picture(&bytes[..cut], false).unwrap_err();
             assert!(
                 matches!(error, MediaError::CutOff { .. }),
@@ -303,6 +313,20 @@ fn truncated_images_are_reported_as_truncated() {
             );
             assert!(error.to_string().contains("truncated"));
         }
+    }
+}
+
+#[test]
+fn a_jpeg_without_its_end_marker_is_accepted() {
+    let bytes = jpeg(&quarters(200, 200));
+    let whole = picture(&bytes, true).unwrap();
+    for missing in [1, 2] {
+        let made = picture(&bytes[..bytes.len() - missing], true).unwrap();
+        assert_eq!(made.wide.bytes, whole.wide.bytes);
+        assert_eq!(
+            made.original.unwrap().bytes,
+            whole.original.as_ref().unwrap().bytes
+        );
     }
 }
 

@@ -1,6 +1,9 @@
 //! Decodes a stripped file to 8 bits per channel.
 
-use std::io::Cursor;
+use std::{
+    hash::{BuildHasher as _, RandomState},
+    io::Cursor,
+};
 
 use image::{
     ColorType, ImageDecoder, Limits,
@@ -26,6 +29,18 @@ pub(crate) fn still(file: &Stripped) -> Result<Pixels, MediaError> {
     } else {
         read(file, WebPDecoder::new(input).map_err(failed)?)
     }
+}
+
+/// Whether the last scan of a JPEG has all its data. Only then do the pixels not depend on what follows it.
+pub(crate) fn is_complete_jpeg(file: &Stripped) -> bool {
+    let hasher = RandomState::new();
+    let data = file.bytes.strip_suffix(&[0xFF, 0xD9]).unwrap_or_default();
+    let [first, second] = [0x00, 0xAA].map(|filler| {
+        let padded = [data, &[filler; 64], &[0xFF, 0xD9]].concat();
+        let pixels = read(file, JpegDecoder::new(Cursor::new(padded)).ok()?).ok()?;
+        Some(hasher.hash_one(pixels.data))
+    });
+    first.is_some() && first == second
 }
 
 /// Limits for third-party decoders.

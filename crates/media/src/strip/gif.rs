@@ -53,6 +53,7 @@ pub(crate) fn strip(bytes: &[u8]) -> Result<Stripped, MediaError> {
         });
     }
     Ok(Stripped {
+        lacks_end: false,
         bytes: out,
         media: Type::GIF,
         width: screen.0,

@@ -19,6 +19,7 @@ struct Walk<'a> {
     orientation: u8,
     icc: Vec<(u8, Vec<u8>)>,
     frame: Option<Frame>,
+    lacks_end: bool,
 }
 
 struct Frame {
@@ -36,6 +37,7 @@ pub(crate) fn strip(bytes: &[u8]) -> Result<Stripped, MediaError> {
         orientation: find_orientation(bytes),
         icc: Vec::new(),
         frame: None,
+        lacks_end: false,
     };
     walk.out.extend_from_slice(&[0xFF, 0xD8]);
     walk.head()?;
@@ -44,6 +46,7 @@ pub(crate) fn strip(bytes: &[u8]) -> Result<Stripped, MediaError> {
     walk.icc.sort_by_key(|(number, _)| *number);
     let icc: Vec<u8> = walk.icc.into_iter().flat_map(|(_, part)| part).collect();
     Ok(Stripped {
+        lacks_end: walk.lacks_end,
         bytes: walk.out,
         media: Type::JPEG,
         width: frame.width,
@@ -60,7 +63,7 @@ fn damaged(detail: &'static str) -> MediaError {
     MediaError::Damaged { what: WHAT, detail }
 }
 
-const CUT: MediaError = MediaError::CutOff { what: WHAT };
+pub(crate) const CUT: MediaError = MediaError::CutOff { what: WHAT };
 
 /// One segment's marker and payload; `after` is where the next begins.
 struct Segment<'a> {
@@ -170,7 +173,11 @@ impl Walk<'_> {
             0xE0..=0xFE => {}
             0xDA => {
                 self.put(marker, payload);
-                self.scan()?;
+                self.scan();
+                if self.lacks_end {
+                    self.out.extend_from_slice(&[0xFF, 0xD9]);
+                    return Ok(false);
+                }
             }
             0xC0..=0xC3 | 0xC5..=0xC7 | 0xC9..=0xCB | 0xCD..=0xCF => {
                 if self.frame.replace(Frame::parse(marker, payload)?).is_some() {
@@ -193,22 +200,14 @@ impl Walk<'_> {
     }
 
     /// Copies scan data up to the first marker that is neither a stuffed zero nor a restart.
-    fn scan(&mut self) -> Result<(), MediaError> {
-        let start = self.at;
-        let mut at = start;
-        loop {
-            let rest = self.bytes.get(at..).ok_or(CUT)?;
-            let offset = rest.iter().position(|byte| *byte == 0xFF).ok_or(CUT)?;
-            at += offset;
-            match *self.bytes.get(at + 1).ok_or(CUT)? {
-                0x00 | 0xD0..=0xD7 => at += 2,
-                0xFF => at += 1,
-                _ => break,
-            }
-        }
-        self.out.extend_from_slice(&self.bytes[start..at]);
-        self.at = at;
-        Ok(())
+    fn scan(&mut self) {
+        let rest = &self.bytes[self.at..];
+        let is_marker = |two: &[u8]| two[0] == 0xFF && !matches!(two[1], 0x00 | 0xD0..=0xD7 | 0xFF);
+        let marker = rest.windows(2).position(is_marker);
+        let length = marker.unwrap_or(rest.strip_suffix(&[0xFF]).unwrap_or(rest).len());
+        self.lacks_end = marker.is_none();
+        self.out.extend_from_slice(&rest[..length]);
+        self.at += length;
     }
 }
 

@@ -24,6 +24,8 @@ pub(crate) struct Stripped {
     pub(crate) frames: u32,
     /// Upper estimate of the bytes needed to decode, excluding the file itself.
     pub(crate) memory: u64,
+    /// Whether a JPEG stopped within a scan, and its end marker was added. It may be truncated.
+    pub(crate) lacks_end: bool,
 }
 
 /// The orientation (1 to 8) in an EXIF block, with or without its `Exif` preamble. Returns 1

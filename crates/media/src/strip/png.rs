@@ -18,6 +18,7 @@ const PROFILE: u64 = 4 * 1024 * 1024;
 /// See [`super::strip`].
 pub(crate) fn strip(bytes: &[u8]) -> Result<Stripped, MediaError> {
     let mut found = Stripped {
+        lacks_end: false,
         bytes: Vec::with_capacity(bytes.len()),
         media: Type::PNG,
         width: 0,
@@ -99,6 +100,25 @@ fn put(out: &mut Vec<u8>, kind: [u8; 4], data: &[u8]) {
     out.extend_from_slice(data);
     let crc = checksum(&out[start..]);
     out.extend_from_slice(&crc.to_be_bytes());
+}
+
+/// Whether a file is a PNG with the transfer function PQ or HLG (ITU-T H.273).
+#[doc(hidden)]
+#[must_use]
+pub fn is_hdr(bytes: &[u8]) -> bool {
+    const PQ: u8 = 16;
+    const HLG: u8 = 18;
+    let mut at = 8;
+    while bytes.starts_with(b"\x89PNG")
+        && let Ok(chunk) = chunk_at(bytes, at)
+    {
+        match &chunk.kind {
+            b"cICP" => return matches!(chunk.data, [_, PQ | HLG, ..]),
+            b"IDAT" => break,
+            _ => at = chunk.after,
+        }
+    }
+    false
 }
 
 /// EXIF may precede or follow the pixel data, so it needs a separate first pass.

@@ -21,6 +21,7 @@ pub(crate) fn strip(bytes: &[u8]) -> Result<Stripped, MediaError> {
     let end = le32(bytes, 4).ok_or(CUT)? as usize;
     let body = bytes.get(12..end.checked_add(8).ok_or(CUT)?).ok_or(CUT)?;
     let mut found = Stripped {
+        lacks_end: false,
         bytes: b"RIFF\0\0\0\0WEBP".to_vec(),
         media: Type::WEBP,
         width: 0,
