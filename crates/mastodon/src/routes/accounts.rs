@@ -1,7 +1,7 @@
 //! Profiles and lists of accounts.
 
 use ourspace_node::{
-    foreign::plain_text::{from_markdown, to_markdown},
+    foreign::plain_text::editable,
     publishing::{attach::Attacher, compose::ProfileEdit},
 };
 use ourspace_protocol::{account::Account, feed::model::Link};
@@ -95,7 +95,7 @@ fn credentials(call: &Call) -> Result {
                 sensitive: false,
                 language: profile.language.value,
                 follow_requests_count: 0,
-                note: from_markdown(&profile.bio.value).unwrap_or(profile.bio.value),
+                note: editable(&profile.bio.value).0,
                 fields: fields.collect(),
             },
         })
@@ -122,8 +122,7 @@ fn update(call: &Call) -> Result {
             "OurSpace cannot hide an account or its public follows, or mark all media as sensitive",
         ));
     }
-    let is_plain =
-        from_markdown(&call.snapshot()?.profile(call.node.account())?.bio.value).is_some();
+    let (_, syntax) = editable(&call.snapshot()?.profile(call.node.account())?.bio.value);
     let mut attacher = Attacher::new(call.node.home(), call.node.now())?;
     let fields = call.params.objects("fields_attributes");
     let links = fields.iter().filter_map(|one| {
@@ -134,13 +133,7 @@ fn update(call: &Call) -> Result {
     });
     let edit = ProfileEdit {
         display_name: call.params.text("display_name").map(str::to_owned),
-        bio: call.params.text("note").map(|text| {
-            if is_plain {
-                to_markdown(text)
-            } else {
-                text.to_owned()
-            }
-        }),
+        bio: call.params.text("note").map(str::to_owned),
         avatar: call
             .files
             .get("avatar")
@@ -155,7 +148,8 @@ fn update(call: &Call) -> Result {
         language: call.params.text("source.language").map(str::to_owned),
         ..ProfileEdit::default()
     };
-    call.node.edit_profile(edit, Some(attacher.finish()))?;
+    call.node
+        .edit_profile_as(edit, Some(attacher.finish()), syntax)?;
     credentials(call)
 }
 

@@ -2,7 +2,7 @@
 
 use ourspace_node::{
     api::{Composer, MessageChange, Snapshot},
-    foreign::plain_text::{from_markdown, to_markdown},
+    foreign::plain_text::editable,
     people::friends::Audience,
     publishing::{
         compose::{self, Draft, Edit, Relation},
@@ -129,8 +129,9 @@ fn create(call: &Call) -> Result {
                 warning: warning(call, !uploads.is_empty()),
                 ..Labels::default()
             };
+            composer.use_plain_text();
             let posted = composer.publish(Draft {
-                text: to_markdown(&call.status_text().unwrap_or_default()),
+                text: call.status_text().unwrap_or_default().trim().to_owned(),
                 labels,
                 attachments,
                 key,
@@ -143,12 +144,10 @@ fn create(call: &Call) -> Result {
     call.show_found(|view| view.stored(view.snapshot.author_of(id)?, id))
 }
 
-/// A post with formatting is edited as Markdown, so that it keeps it.
 fn source(call: &Call, status: &Status) -> StatusSource {
     let (text, warning) = match status {
         Status::Post(_, item) => (
-            from_markdown(polls::question(item))
-                .unwrap_or_else(|| polls::question(item).to_owned()),
+            editable(polls::question(item)).0,
             item.labels.warning.clone(),
         ),
         Status::Message(with, message) => (format!("@{with} {}", message.text), None),
@@ -193,7 +192,11 @@ fn edit(call: &Call) -> Result {
         return Err(Error::refused("An edit cannot change the visibility"));
     }
     match status {
-        Status::Post(_, item) => call.node.edit(item.id, changes(call, &item)).map(drop)?,
+        Status::Post(_, item) => {
+            let (_, syntax) = editable(polls::question(&item));
+            call.node
+                .edit_as(item.id, changes(call, &item), None, syntax)?;
+        }
         Status::Message(_, message) => {
             direct::change(call, &message, MessageChange::Edit(direct::text(call)))?
         }
@@ -202,7 +205,6 @@ fn edit(call: &Call) -> Result {
 }
 
 fn changes(call: &Call, item: &Item) -> Edit {
-    let is_plain = from_markdown(polls::question(item)).is_some();
     let alts = call
         .params
         .objects("media_attributes")
@@ -215,9 +217,7 @@ fn changes(call: &Call, item: &Item) -> Edit {
             ))
         });
     Edit {
-        text: call
-            .status_text()
-            .map(|text| if is_plain { to_markdown(&text) } else { text }),
+        text: call.status_text(),
         warning: warning(call, !item.attachments.is_empty()),
         language: call.params.get("language").map(str::to_owned),
         alts: alts.collect(),

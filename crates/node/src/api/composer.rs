@@ -26,7 +26,7 @@ use crate::{
     },
     publishing::{
         attach::Attacher,
-        compose::{self, Draft, Posted, Relation},
+        compose::{self, Draft, Posted, Relation, Syntax},
         polls::{self, Poll},
         publish::PublishError,
         reply_policy::{self, ReplyPolicy},
@@ -50,6 +50,7 @@ pub struct Composer<'n> {
     thread: Vec<String>,
     /// Whether this device has asked for the removals of the user's other devices.
     has_asked: bool,
+    syntax: Syntax,
 }
 
 impl std::fmt::Debug for Composer<'_> {
@@ -103,6 +104,7 @@ impl Node {
             audience: audience.unwrap_or("public").to_owned(),
             thread: Vec::new(),
             has_asked: false,
+            syntax: Syntax::Typed,
         })
     }
 
@@ -239,6 +241,12 @@ impl<'n> Composer<'n> {
         &mut self.attacher
     }
 
+    /// Shows the whole text literally, for apps whose users do not write Markdown.
+    #[doc(hidden)]
+    pub fn use_plain_text(&mut self) {
+        self.syntax = Syntax::Plain;
+    }
+
     /// Leaves the link card out of its copy on Bluesky.
     pub fn omit_card(&mut self) {
         self.copying.no_card = true;
@@ -270,10 +278,11 @@ impl<'n> Composer<'n> {
             .collect())
     }
 
-    /// Adds the relation, the poll and the reply limit.
+    /// Converts the text to Markdown, and adds the relation, the poll and the reply limit.
     fn complete(&self, draft: Draft) -> Draft {
         let mut draft = Draft {
             relation: self.relation.clone(),
+            text: self.syntax.prepare(&draft.text),
             ..draft
         };
         if let Some(poll) = &self.poll {

@@ -214,7 +214,9 @@ fn describe(reader: &Reader<'_>, one: &Held) -> Result<HeldItem, HeldError> {
                 .into_iter()
                 .find(|one| one.account() == copy.sender);
             let to = to.map(|one| one.network.to_string()).unwrap_or_default();
-            let text = reader.item(copy.item.0, copy.item.1)?.map(|item| item.text);
+            let text = reader
+                .item(copy.item.0, copy.item.1)?
+                .map(|item| crate::publishing::compose::unescaped(&item.text));
             item("cross-post", to, text.unwrap_or_default(), copy.state.date)
         }
         Held::Article(id, at) => {

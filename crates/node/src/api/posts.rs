@@ -12,7 +12,7 @@ use crate::{
     foreign::{Network, outbox},
     home::HomeError,
     publishing::{
-        compose::{self, Draft, Edit, NamedMentions, Posted, ProfileEdit, Relation},
+        compose::{self, Draft, Edit, EditOptions, Posted, ProfileEdit, Relation, Syntax},
         publish::{PublishError, Published},
         reply_policy::ReplyPolicy,
         site::KeptExport,
@@ -46,11 +46,12 @@ impl Node {
     ///
     /// # Errors
     /// [`PublishError`]; nothing is changed then.
-    pub fn post(&self, draft: Draft, media: Option<Stage<'_>>) -> Result<Posted, PublishError> {
+    pub fn post(&self, mut draft: Draft, media: Option<Stage<'_>>) -> Result<Posted, PublishError> {
+        draft.text = Syntax::Typed.prepare(&draft.text);
         self.cross_post(draft, media, &[], &outbox::CopyOptions::default())
     }
 
-    /// Also queues the post for other networks, in the same transaction.
+    /// Publishes a draft whose text is Markdown already, and queues it for other networks in the same transaction.
     pub(super) fn cross_post(
         &self,
         mut draft: Draft,
@@ -116,10 +117,30 @@ impl Node {
         edit: Edit,
         replies: Option<ReplyPolicy>,
     ) -> Result<Posted, PublishError> {
+        self.edit_as(id, edit, replies, Syntax::Typed)
+    }
+
+    /// The same for a text in another syntax.
+    #[doc(hidden)]
+    pub fn edit_as(
+        &self,
+        id: ItemId,
+        edit: Edit,
+        replies: Option<ReplyPolicy>,
+        syntax: Syntax,
+    ) -> Result<Posted, PublishError> {
         if let Some(warning) = self.catch_up_for_edit(id)? {
             tracing::warn!("{warning}");
         }
-        self.publish_edit(id, edit, replies)
+        self.apply_edit(
+            id,
+            edit,
+            EditOptions {
+                replies,
+                syntax,
+                ..EditOptions::default()
+            },
+        )
     }
 
     /// Whether an edit of one of the user's items is encrypted for the friend list as this device knows it.
@@ -145,6 +166,22 @@ impl Node {
         edit: Edit,
         replies: Option<ReplyPolicy>,
     ) -> Result<Posted, PublishError> {
+        self.apply_edit(
+            id,
+            edit,
+            EditOptions {
+                replies,
+                ..EditOptions::default()
+            },
+        )
+    }
+
+    fn apply_edit(
+        &self,
+        id: ItemId,
+        edit: Edit,
+        mut options: EditOptions,
+    ) -> Result<Posted, PublishError> {
         if let Some(network) =
             outbox::author(self.home().store().read()?.private()?, id)?.and_then(Network::of)
         {
@@ -164,22 +201,21 @@ impl Node {
                 self.now(),
                 id,
                 edit,
-                replies,
+                &options,
             )?));
         }
-        let mut named = NamedMentions::default();
         if let Some(text) = &edit.text {
             let old = self.home().store().read()?.item(self.account(), id)?;
-            named.old = self.mentioned_by_name(&old.map(|old| old.text).unwrap_or_default());
-            named.new = self.mentioned_by_name(text);
+            options.old_mentions =
+                self.mentioned_by_name(&old.map(|old| old.text).unwrap_or_default());
+            options.new_mentions = self.mentioned_by_name(text);
         }
-        self.published(compose::edit_mentioning(
+        self.published(compose::edit_with(
             self.home(),
             self.now(),
             id,
             edit,
-            &named,
-            replies,
+            &options,
         ))
     }
 
@@ -214,7 +250,24 @@ impl Node {
         edit: ProfileEdit,
         media: Option<Stage<'_>>,
     ) -> Result<Published, PublishError> {
-        self.published(compose::edit_profile(self.home(), self.now(), edit, media))
+        self.edit_profile_as(edit, media, Syntax::Typed)
+    }
+
+    /// The same for a bio in another syntax.
+    #[doc(hidden)]
+    pub fn edit_profile_as(
+        &self,
+        edit: ProfileEdit,
+        media: Option<Stage<'_>>,
+        syntax: Syntax,
+    ) -> Result<Published, PublishError> {
+        self.published(compose::edit_profile_as(
+            self.home(),
+            self.now(),
+            edit,
+            media,
+            syntax,
+        ))
     }
 
     /// Likes or reposts a post. Doing it twice publishes once.

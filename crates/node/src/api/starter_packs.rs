@@ -88,7 +88,8 @@ impl Node {
             .map(member)
             .collect::<Result<Vec<_>, ReadError>>()?;
         drop(snapshot);
-        let posted = self.post(starter_pack::draft(title, description, &members), None)?;
+        let draft = starter_pack::draft(title, description, &members);
+        let posted = self.cross_post(draft, None, &[], &Default::default())?;
         let pack = self.starter_pack((posted.account, posted.id))?;
         Ok(SharedPack { pack, left_out })
     }

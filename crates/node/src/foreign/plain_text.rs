@@ -1,33 +1,19 @@
 //! Conversions for clients that write plain text, not Markdown.
 
 use ourspace_protocol::feed::{
-    markdown::content_html,
+    markdown::note_html,
     model::{Item, ItemId},
 };
 
 use crate::{
     foreign::text::plain,
-    publishing::{compose, import::escape_plain_text},
+    publishing::short_text::{Syntax, as_typed},
 };
-
-/// Publishing would take an escaped backslash for part of a Windows path.
-const BACKSLASH: &str = "&#92;";
-const NO_BREAK: &str = "\u{a0}";
 
 /// Markdown that renders as this text. Indentation becomes no-break spaces.
 #[must_use]
 pub fn to_markdown(text: &str) -> String {
-    let line = |line: &str| {
-        let indent = line
-            .trim_end()
-            .chars()
-            .take_while(|c| c.is_whitespace())
-            .count();
-        NO_BREAK.repeat(indent)
-            + &escape_plain_text(&line.replace('\0', "").replace('\\', "\0"))
-                .replace('\0', BACKSLASH)
-    };
-    text.trim().lines().map(line).collect::<Vec<_>>().join("\n")
+    Syntax::Plain.prepare(text.trim())
 }
 
 /// The plain text of Markdown, unless that would lose formatting.
@@ -35,9 +21,17 @@ pub fn to_markdown(text: &str) -> String {
 pub fn from_markdown(markdown: &str) -> Option<String> {
     let item = Item::new(ItemId([0; 10]), 0, markdown);
     let text = plain(&item);
-    let is_same = markdown.is_empty()
-        || content_html(&compose::preview(to_markdown(&text), 0).ok()?) == content_html(&item);
+    let is_same = note_html(&to_markdown(&text)) == note_html(markdown);
     is_same.then_some(text)
+}
+
+/// The text to edit for published Markdown, and its syntax. Formatting is shown as marks, so that an edit keeps it.
+#[must_use]
+pub fn editable(markdown: &str) -> (String, Syntax) {
+    match from_markdown(markdown) {
+        Some(text) => (text, Syntax::Plain),
+        None => (as_typed(markdown), Syntax::Typed),
+    }
 }
 
 #[cfg(test)]
@@ -55,11 +49,9 @@ mod tests {
             r"C:\Users\_me ¯\_(ツ)_/¯ \\host\a",
             "a\n\n\u{a0}\u{a0}b",
             "[a]: b\n===",
+            "@ada@social.example https://a.example/b_",
         ] {
-            assert_eq!(
-                from_markdown(&compose::preview(to_markdown(text), 0).unwrap().text).as_deref(),
-                Some(text)
-            );
+            assert_eq!(from_markdown(&to_markdown(text)).as_deref(), Some(text));
         }
         assert_eq!(from_markdown("[a](https://example.org/) **b**"), None);
     }

@@ -14,7 +14,7 @@ use ourspace_protocol::{
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::publishing::compose::Draft;
+use crate::publishing::compose::{Draft, Syntax};
 
 /// The key in `more` that marks a post as a starter pack.
 const MARKER: &str = "starter-pack";
@@ -100,7 +100,7 @@ impl Member {
     }
 }
 
-/// The post of a new pack.
+/// The post of a new pack, in Markdown.
 pub(crate) fn draft(title: &str, description: &str, members: &[Member]) -> Draft {
     let mut seen = BTreeSet::new();
     let list: Vec<String> = members
@@ -110,9 +110,13 @@ pub(crate) fn draft(title: &str, description: &str, members: &[Member]) -> Draft
         .collect();
     Draft {
         title: Some(title.to_owned()),
-        text: format!("{description}\n\n{}", list.join("\n"))
-            .trim_start()
-            .to_owned(),
+        text: format!(
+            "{}\n\n{}",
+            Syntax::Typed.prepare(description),
+            list.join("\n")
+        )
+        .trim_start()
+        .to_owned(),
         labels: Labels {
             tags: vec![TAG.to_owned()],
             ..Labels::default()

@@ -36,6 +36,22 @@ pub(crate) fn mark_up(text: &str) -> Cow<'_, str> {
     (out + &text[done..]).into()
 }
 
+/// A published text with its bare domains as they were typed, if publishing marks them up the same way again.
+pub(crate) fn without_markup(text: &str) -> String {
+    let typed = markdown_source::replace_outside_code(text, &['['], |_, rest| {
+        let (label, after) = rest[1..].split_at(rest[1..].find(['[', ']', ' ', '\n'])?);
+        let end = after
+            .strip_prefix("](https://")?
+            .strip_prefix(label)?
+            .strip_prefix(')')?;
+        Some((rest.len() - end.len(), label.to_owned()))
+    });
+    match mark_up(&typed) == text {
+        true => typed,
+        false => text.to_owned(),
+    }
+}
+
 fn needs_markup(text: &str, link: &WebLink<'_>) -> bool {
     let after = text[link.range.end..].chars().take(8);
     let runs_on = after
@@ -75,6 +91,7 @@ mod tests {
             ),
         ] {
             assert_eq!(mark_up(typed), expected);
+            assert!(!without_markup(expected).contains("]("));
         }
         for same in [
             "[a.org](https://a.org) `b.org` ![c.org](x) [d][e.org]\n\n[e.org]: https://e.org",

@@ -13,5 +13,6 @@ pub(crate) mod markdown_source;
 pub mod polls;
 pub mod publish;
 pub mod reply_policy;
+pub(crate) mod short_text;
 pub mod site;
 pub mod verify;

@@ -123,7 +123,8 @@ impl Poll {
         lines.join("\n")
     }
 
-    fn strip<'t>(&self, text: &'t str) -> &'t str {
+    /// A text without the options at its end.
+    pub(crate) fn strip<'t>(&self, text: &'t str) -> &'t str {
         text.trim_end()
             .strip_suffix(&self.list())
             .unwrap_or(text)

@@ -9,6 +9,7 @@ use jiff::{Timestamp, tz::TimeZone};
 use ourspace_node::{
     Home,
     api::{PostDetails, PostView},
+    publishing::compose::unescaped,
     reading::view::AttachmentView,
 };
 use ourspace_protocol::{account::Account, feed::clean::push_size};
@@ -109,26 +110,6 @@ pub(crate) fn readable(all: &[PostDetails]) -> Vec<PostView> {
         post
     };
     all.iter().map(readable).collect()
-}
-
-/// Markdown without the backslashes that keep its marks literal, except in code.
-fn unescaped(text: &str) -> String {
-    let prose = |part: &str| {
-        ["*", "_", "~", "[", "<", ">", "\\"]
-            .iter()
-            .fold(part.to_owned(), |text, mark| {
-                text.replace(&format!("\\{mark}"), mark)
-            })
-            .replace("&#92;", "\\")
-    };
-    let parts = text.split('`').enumerate().map(|(at, part)| {
-        if at % 2 == 0 {
-            prose(part)
-        } else {
-            part.to_owned()
-        }
-    });
-    parts.collect::<Vec<_>>().join("`")
 }
 
 /// Formats items, separated by blank lines.

@@ -19,6 +19,8 @@ pub fn text(value: &str) -> String {
                 characters.next_if_eq(&'\n');
                 out.push('\n');
             }
+            // Office programs and text editors copy a line break as one of these.
+            '\u{b}' | '\u{c}' | '\u{2028}' | '\u{2029}' => out.push('\n'),
             c if is_text_char(c) => out.push(c),
             _ => {}
         }

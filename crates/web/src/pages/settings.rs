@@ -15,7 +15,10 @@ use ourspace_node::{
         settings::{HIDDEN_NOTIFICATIONS, LANGUAGE, NOTIFICATION_REASONS, THEME},
     },
     home::autostart::ServiceView,
-    publishing::{attach::Attacher, compose::ProfileEdit},
+    publishing::{
+        attach::Attacher,
+        compose::{ProfileEdit, as_typed},
+    },
     recovery::status,
     sync::mirror,
 };
@@ -148,7 +151,8 @@ fn section(request: &PageRequest, view: &View<'_>, tab: &str) -> Result<Section,
     let node = request.node();
     Ok(match tab {
         "profile" => {
-            let profile = Box::new(snapshot.profile(request.own())?);
+            let mut profile = Box::new(snapshot.profile(request.own())?);
+            profile.bio.value = as_typed(&profile.bio.value);
             Section::Profile {
                 banner: view.banner(request.own(), &profile)?,
                 profile,

@@ -34,7 +34,7 @@ impl<'n> Composer<'n> {
                 );
             }
             self.check(Draft {
-                text: text.clone(),
+                text: self.syntax.prepare(text),
                 ..Draft::default()
             })?;
         }
@@ -42,7 +42,7 @@ impl<'n> Composer<'n> {
         Ok(())
     }
 
-    /// Checks in advance that a draft is valid, and not too long to be encrypted.
+    /// Checks in advance that a draft in Markdown is valid, and not too long to be encrypted.
     pub(super) fn check(&self, draft: Draft) -> Result<(), FriendError> {
         let size = canonical(&compose::new_item(self.node.now(), draft, None)?).len() + OVERHEAD;
         match self.is_private() && size > MAX_PLAINTEXT {

@@ -26,7 +26,7 @@ use crate::{
     identity::Identity,
     publishing::{
         attach::Attacher,
-        compose::{self, Draft, Posted},
+        compose::{self, Draft, Posted, Syntax},
         formulas,
         import::article,
         markdown_source,
@@ -123,7 +123,7 @@ pub(crate) fn build(
     });
     failure?;
     let draft = Draft {
-        text: markdown_source::keep_footnotes(&text),
+        text: Syntax::Markdown.prepare(&markdown_source::keep_footnotes(&text)),
         attachments,
         ..metadata(content, &fields)
     };

@@ -28,9 +28,8 @@ use super::{
 use crate::{
     home::Home,
     publishing::{
-        compose::{self, Draft, Edit, NamedMentions, Posted, Relation},
+        compose::{self, Draft, Edit, EditOptions, Posted, Relation},
         publish::{PublishError, Published, publish},
-        reply_policy::ReplyPolicy,
     },
 };
 
@@ -152,15 +151,13 @@ pub(crate) fn edit(
     now: Millis,
     id: ItemId,
     edit: Edit,
-    replies: Option<ReplyPolicy>,
+    options: &EditOptions,
 ) -> Result<Posted, FriendError> {
     let posted = session::run(home, now, None, |session| {
         let private = session.private;
         let own = session.own;
         let old = private.item((own, id))?.ok_or(FriendError::Unavailable)?;
-        if let Some(new) =
-            compose::edited(&old.item, edit, &NamedMentions::default(), replies, now)?
-        {
+        if let Some(new) = compose::edited(&old.item, edit, options, now)? {
             let files = private
                 .files((own, id))?
                 .into_iter()

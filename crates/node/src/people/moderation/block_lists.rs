@@ -140,7 +140,11 @@ fn entries(reader: &Reader<'_>, by: Account) -> Result<Vec<(Subject, ItemId, Str
         searched += items.len();
         for item in items {
             if let Some(subject) = Subject::of(&item) {
-                entries.push((subject, item.id, item.text));
+                entries.push((
+                    subject,
+                    item.id,
+                    crate::publishing::compose::unescaped(&item.text),
+                ));
             }
         }
     }

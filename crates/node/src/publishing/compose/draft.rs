@@ -64,7 +64,8 @@ pub struct Draft {
     pub date: Option<Millis>,
     /// A headline of at most [`LINE_BYTES`](ourspace_protocol::limits::LINE_BYTES).
     pub title: Option<String>,
-    /// Markdown of at most [`TEXT_BYTES`](ourspace_protocol::limits::TEXT_BYTES).
+    /// The text as it was typed: deliberate Markdown works, and every other character is shown. At most
+    /// [`TEXT_BYTES`](ourspace_protocol::limits::TEXT_BYTES) with its escapes.
     pub text: String,
     /// Language (default: the profile's), tags, content warning and mentions.
     pub labels: Labels,

@@ -11,6 +11,7 @@ use ourspace_protocol::{
 };
 
 use super::{
+    ARTICLE_FIELD,
     draft::{Edit, Posted},
     fit, inline,
 };
@@ -18,9 +19,10 @@ use crate::{
     home::Home,
     identity::IdentityError,
     publishing::{
-        polls::Poll,
+        polls::{self, Poll},
         publish::{PublishError, publish},
         reply_policy::{self, ReplyPolicy},
+        short_text::Syntax,
     },
 };
 
@@ -32,29 +34,33 @@ use crate::{
 /// # Errors
 /// [`PublishError`]; nothing is changed.
 pub fn edit(home: &Home, now: Millis, id: ItemId, edit: Edit) -> Result<Posted, PublishError> {
-    edit_mentioning(home, now, id, edit, &NamedMentions::default(), None)
+    edit_with(home, now, id, edit, &EditOptions::default())
 }
 
-/// The accounts that a post's old and new text mention by name.
+/// What an edit needs besides the changed fields.
 #[derive(Debug, Default)]
-pub(crate) struct NamedMentions {
-    pub(crate) old: Vec<Account>,
-    pub(crate) new: Vec<Account>,
+pub(crate) struct EditOptions {
+    /// The accounts that the old text mentions by name.
+    pub(crate) old_mentions: Vec<Account>,
+    /// The accounts that the new text mentions by name.
+    pub(crate) new_mentions: Vec<Account>,
+    /// A new limit on replies.
+    pub(crate) replies: Option<ReplyPolicy>,
+    pub(crate) syntax: Syntax,
 }
 
-/// Like [`edit`], for a caller that has resolved the names in both texts.
-pub(crate) fn edit_mentioning(
+/// Like [`edit`], with options.
+pub(crate) fn edit_with(
     home: &Home,
     now: Millis,
     id: ItemId,
     edit: Edit,
-    named: &NamedMentions,
-    replies: Option<ReplyPolicy>,
+    options: &EditOptions,
 ) -> Result<Posted, PublishError> {
     let account = home.account().map_err(IdentityError::from)?;
     let published = publish(home, now, |feed| {
         Ok(Changes {
-            items: Vec::from_iter(edited(&newest(feed, id)?, edit, named, replies, now)?),
+            items: Vec::from_iter(edited(&newest(feed, id)?, edit, options, now)?),
             ..Changes::default()
         })
     })?;
@@ -69,12 +75,11 @@ pub(crate) fn edit_mentioning(
 pub(crate) fn edited(
     old: &Item,
     edit: Edit,
-    named: &NamedMentions,
-    replies: Option<ReplyPolicy>,
+    options: &EditOptions,
     now: Millis,
 ) -> Result<Option<Item>, PublishError> {
-    let mut new = apply(old.clone(), edit, named)?;
-    if let Some(policy) = replies {
+    let mut new = apply(old.clone(), edit, options)?;
+    if let Some(policy) = options.replies {
         if !matches!(new.kind, Kind::Post | Kind::Quote) {
             return Err(PublishError::refused(
                 "only the first post of a thread can limit replies",
@@ -107,7 +112,7 @@ pub(super) fn newest(feed: &dyn FeedState, id: ItemId) -> Result<Item, PublishEr
     }))
 }
 
-fn apply(mut item: Item, edit: Edit, named: &NamedMentions) -> Result<Item, PublishError> {
+fn apply(mut item: Item, edit: Edit, options: &EditOptions) -> Result<Item, PublishError> {
     if let Some(title) = edit.title {
         item.title = fit::line("title", &title)?;
     }
@@ -124,14 +129,13 @@ fn apply(mut item: Item, edit: Edit, named: &NamedMentions) -> Result<Item, Publ
     if let Some(text) = edit.text {
         // An address that was mistyped in the old text was never a mention.
         let old = inline::mentions(&item.text).unwrap_or_default();
-        item.text = fit::text(
-            &Poll::of(&item).map_or_else(|| text.clone(), |poll| poll.with_options(&text)),
-        )?;
+        item.text = fit::text(&markdown(&item, &text, options.syntax))?;
         let mentions = &mut item.labels.mentions;
-        mentions.retain(|account| !old.contains(account) && !named.old.contains(account));
+        mentions
+            .retain(|account| !old.contains(account) && !options.old_mentions.contains(account));
         for account in inline::mentions(&item.text)?
             .into_iter()
-            .chain(named.new.iter().copied())
+            .chain(options.new_mentions.iter().copied())
         {
             if !mentions.contains(&account) {
                 mentions.push(account);
@@ -156,6 +160,17 @@ fn apply(mut item: Item, edit: Edit, named: &NamedMentions) -> Result<Item, Publ
     Ok(item)
 }
 
+/// The Markdown for an item's new text, with the options of its poll.
+fn markdown(item: &Item, text: &str, syntax: Syntax) -> String {
+    if let Some(poll) = Poll::of(item) {
+        return poll.with_options(&syntax.prepare_edit(polls::question(item), poll.strip(text)));
+    }
+    match item.more.contains_key(ARTICLE_FIELD) {
+        true => Syntax::Markdown.prepare(text),
+        false => syntax.prepare_edit(&item.text, text),
+    }
+}
+
 /// Whether two tag lists differ only in order, which does not warrant a new version.
 fn same_set(a: &[String], b: &[String]) -> bool {
     a.len() == b.len() && a.iter().all(|tag| b.contains(tag))
@@ -174,20 +189,4 @@ fn describe(item: &mut Item, position: usize, alt: &str) -> Result<(), PublishEr
         })?;
     attachment.alt = ourspace_protocol::feed::clean::text(alt.trim());
     Ok(())
-}
-
-/// A published text without its escapes, if publishing that gives the same text again.
-#[must_use]
-pub fn as_typed(text: &str) -> String {
-    let typed =
-        crate::publishing::markdown_source::replace_outside_code(text, &['\\'], |_, rest| {
-            rest.chars()
-                .nth(1)
-                .filter(char::is_ascii_punctuation)
-                .map(|mark| (2, mark.to_string()))
-        });
-    match fit::text(&typed).is_ok_and(|again| again == text) {
-        true => typed,
-        false => text.to_owned(),
-    }
 }

@@ -9,20 +9,11 @@ use ourspace_protocol::{
     time::{MAX_MILLIS, Millis, rfc3339},
 };
 
-use crate::publishing::{autolink, markdown_source, publish::PublishError};
+use crate::publishing::{publish::PublishError, short_text};
 
-/// Normalizes text and trims leading and trailing blank lines.
+/// Normalizes Markdown, and checks its size.
 pub(super) fn text(text: &str) -> Result<String, PublishError> {
-    let text = clean::text(text);
-    let text = text.trim_end();
-    // The first line's indentation is significant in Markdown; blank lines are not.
-    let from = text
-        .find(|c: char| !c.is_whitespace())
-        .map_or(text.len(), |at| text[..at].rfind('\n').map_or(0, |n| n + 1));
-    let mut text = autolink::mark_up(&text[from..]).into_owned();
-    if text.len() <= limits::TEXT_BYTES {
-        text = markdown_source::keep_literals(&text);
-    }
+    let text = short_text::normalize(text);
     if text.len() > limits::TEXT_BYTES {
         return Err(PublishError::refused(format!(
             "the text is too long ({} bytes, limit {}); split it into several posts",

@@ -7,6 +7,7 @@ use ourspace_protocol::{
     feed::markdown::{note_html, plain_text_of_html},
     name::Name,
 };
+use ourspace_store::is_unspaced;
 use unicode_ident::is_xid_continue;
 
 use crate::publishing::publish::PublishError;
@@ -85,7 +86,14 @@ pub(crate) fn mentioned_names(text: &str) -> Vec<Name> {
 /// fediverse handle is not a name.
 #[must_use]
 pub fn leading_name(text: &str) -> Option<(Name, usize)> {
-    let (word, rest) = text.split_at(text.find(|c| !is_name_part(c)).unwrap_or(text.len()));
+    let mut follows_ascii = false;
+    // Text in a script without spaces may follow an ASCII name directly.
+    let is_end = |c: char| {
+        let is_suffix =
+            std::mem::replace(&mut follows_ascii, c.is_ascii_alphabetic()) && is_unspaced(c);
+        is_suffix || !is_name_part(c)
+    };
+    let (word, rest) = text.split_at(text.find(is_end).unwrap_or(text.len()));
     let word = word.trim_end_matches(['.', '-']);
     let name = word.parse().ok().filter(|_| !rest.starts_with('@'))?;
     Some((name, word.len()))
@@ -107,6 +115,13 @@ pub fn opens_mark(before: Option<char>) -> bool {
     })
 }
 
+/// The same for `@`, which may also follow a word in a script without spaces.
+#[doc(hidden)]
+#[must_use]
+pub fn opens_mention(before: Option<char>) -> bool {
+    opens_mark(before) || before.is_some_and(is_unspaced)
+}
+
 /// The words prefixed by `mark`, ignoring marks inside a word.
 fn after_mark(text: &str, mark: char, is_part: impl Fn(char) -> bool) -> Vec<String> {
     let mut found = Vec::new();
@@ -116,7 +131,7 @@ fn after_mark(text: &str, mark: char, is_part: impl Fn(char) -> bool) -> Vec<Str
             .chars()
             .take_while(|c| is_part(*c))
             .collect();
-        if opens_mark(before) && !word.is_empty() {
+        if opens_mention(before) && !word.is_empty() {
             found.push(word);
         }
     }
@@ -181,6 +196,10 @@ mod tests {
         let text = "@Ada.org, (@bob.eth) @ada.org. me@c.org @d.e@f.org `@g.org` @1.50 @carl";
         let names: Vec<String> = mentioned_names(text).iter().map(Name::to_string).collect();
         assert_eq!(names, ["ada.org", "bob.eth"]);
+        assert_eq!(
+            mentioned_names("こんにちは@ada.orgさん")[0].to_string(),
+            "ada.org"
+        );
     }
 
     #[test]

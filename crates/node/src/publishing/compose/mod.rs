@@ -17,17 +17,24 @@ mod profile;
 
 pub use delete::delete;
 pub use draft::{Draft, Edit, Key, Posted, Relation};
-#[doc(hidden)]
-pub use edit::as_typed;
 pub use edit::edit;
-pub(crate) use edit::{NamedMentions, edit_mentioning, edited};
+pub(crate) use edit::{EditOptions, edit_with, edited};
 pub(crate) use fit::after;
 pub use follow::{follow, unfollow};
 pub use ids::fresh_id;
 pub(crate) use inline::mentioned_names;
+#[doc(hidden)]
+pub use inline::opens_mention;
 pub use inline::{HASH_SIGNS, leading_name, leading_tag, opens_mark};
 pub use places::lies_at;
 pub(crate) use places::set_location;
 pub(crate) use post::{hide_placeholders, new_item, post_then, published_in, remember};
 pub use post::{post, preview, published};
+pub(crate) use profile::edit_profile_as;
 pub use profile::{ProfileEdit, edit_profile};
+
+#[doc(hidden)]
+pub use super::short_text::{Syntax, as_typed, unescaped};
+
+/// The extension field that makes a post an article.
+pub(crate) const ARTICLE_FIELD: &str = "article";

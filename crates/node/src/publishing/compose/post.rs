@@ -24,6 +24,7 @@ use crate::{
     publishing::{
         mailbox::ItemReader,
         publish::{PublishError, When, publish_as},
+        short_text::Syntax,
     },
     reading::read::ReadError,
 };
@@ -45,13 +46,14 @@ type Published = Vec<(Key, ItemId)>;
 pub fn post(
     home: &Home,
     now: Millis,
-    draft: Draft,
+    mut draft: Draft,
     stage: Option<Stage<'_>>,
 ) -> Result<Posted, PublishError> {
+    draft.text = Syntax::Typed.prepare(&draft.text);
     post_then(home, now, draft, stage, |_, _| Ok(()))
 }
 
-/// Like [`post`], and passes a new item to `then` in the same transaction.
+/// Like [`post`] for a draft whose text is Markdown already, and passes a new item to `then` in the same transaction.
 pub(crate) fn post_then(
     home: &Home,
     now: Millis,
@@ -192,7 +194,8 @@ fn already(feed: &Feed<'_>, item: &Item) -> Result<Option<ItemId>, StateError> {
 ///
 /// # Errors
 /// [`PublishError`] if the text would be refused.
-pub fn preview(text: String, now: Millis) -> Result<Item, PublishError> {
+pub fn preview(mut text: String, now: Millis) -> Result<Item, PublishError> {
+    text = Syntax::Typed.prepare(&text);
     new_item(
         now,
         Draft {
@@ -203,7 +206,7 @@ pub fn preview(text: String, now: Millis) -> Result<Item, PublishError> {
     )
 }
 
-/// Builds the item, except for its ID.
+/// Builds the item, except for its ID, from a draft whose text is Markdown already.
 pub(crate) fn new_item(
     now: Millis,
     draft: Draft,

@@ -3,7 +3,6 @@
 use ourspace_protocol::{
     feed::{
         check::forms::media_cid,
-        clean,
         model::{Attachment, Link, Payment, Profile, Stamped},
         set::Changes,
         state::FeedState,
@@ -16,7 +15,10 @@ use ourspace_store::Stage;
 use super::fit;
 use crate::{
     home::Home,
-    publishing::publish::{PublishError, Published, publish_with},
+    publishing::{
+        publish::{PublishError, Published, publish_with},
+        short_text::Syntax,
+    },
 };
 
 /// Changes to the profile. `None` leaves a field unchanged, and an empty value clears it.
@@ -24,7 +26,7 @@ use crate::{
 pub struct ProfileEdit {
     /// The display name.
     pub display_name: Option<String>,
-    /// The biography (Markdown).
+    /// The biography, as it was typed.
     pub bio: Option<String>,
     /// A small square image, prepared by [`attach`](crate::publishing::attach).
     pub avatar: Option<Option<Attachment>>,
@@ -55,9 +57,20 @@ pub fn edit_profile(
     edit: ProfileEdit,
     stage: Option<Stage<'_>>,
 ) -> Result<Published, PublishError> {
+    edit_profile_as(home, now, edit, stage, Syntax::Typed)
+}
+
+/// The same for a bio in another syntax.
+pub(crate) fn edit_profile_as(
+    home: &Home,
+    now: Millis,
+    edit: ProfileEdit,
+    stage: Option<Stage<'_>>,
+    syntax: Syntax,
+) -> Result<Published, PublishError> {
     publish_with(home, now, stage, |feed| {
         let old = feed.profile()?;
-        let new = apply(old.clone(), edit, now)?;
+        let new = apply(old.clone(), edit, syntax, now)?;
         Ok(Changes {
             profile: (new != old).then_some(new),
             ..Changes::default()
@@ -65,13 +78,19 @@ pub fn edit_profile(
     })
 }
 
-fn apply(mut profile: Profile, edit: ProfileEdit, now: Millis) -> Result<Profile, PublishError> {
+fn apply(
+    mut profile: Profile,
+    edit: ProfileEdit,
+    syntax: Syntax,
+    now: Millis,
+) -> Result<Profile, PublishError> {
     if let Some(name) = edit.display_name {
         let name = fit::line("name", &name)?.unwrap_or_default();
         stamp(&mut profile.display_name, name, now);
     }
     if let Some(bio) = edit.bio {
-        stamp(&mut profile.bio, clean::text(&bio).trim().to_owned(), now);
+        let bio = syntax.prepare_edit(&profile.bio.value, bio.trim());
+        stamp(&mut profile.bio, bio, now);
     }
     if let Some(avatar) = edit.avatar {
         stamp_picture(&mut profile.avatar, avatar, now);

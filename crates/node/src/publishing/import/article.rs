@@ -7,7 +7,7 @@ use ourspace_protocol::{
 };
 use serde_json::{Value, json};
 
-pub(crate) const FIELD: &str = "article";
+pub(crate) const FIELD: &str = crate::publishing::compose::ARTICLE_FIELD;
 /// The field with an article's earlier slugs, separated by spaces.
 pub(crate) const ALIASES: &str = "article-aliases";
 pub(crate) const SUMMARY_BYTES: usize = 1_000;

@@ -10,7 +10,7 @@ const SAMPLE: usize = 32;
 const RUN: usize = 4;
 
 /// A streaming decoder.
-pub(super) struct Charset {
+pub(crate) struct Charset {
     /// The encoding that the source or its server names.
     declared: Option<&'static Encoding>,
     /// The server's encoding, which is preferred to a guess.
@@ -36,7 +36,7 @@ enum Mode {
 }
 
 impl Charset {
-    pub(super) fn new(own: Option<&'static Encoding>, header: Option<&'static Encoding>) -> Self {
+    pub(crate) fn new(own: Option<&'static Encoding>, header: Option<&'static Encoding>) -> Self {
         let header = header.filter(|header| *header != UTF_8 && header.is_ascii_compatible());
         let declared = own.or(header);
         let mode = match declared {
@@ -55,7 +55,7 @@ impl Charset {
 
     /// Appends the text of `raw` to `out` and returns the bytes consumed. Unless it is the `last`
     /// chunk, the rest is the start of a character.
-    pub(super) fn decode(&mut self, raw: &[u8], last: bool, out: &mut String) -> usize {
+    pub(crate) fn decode(&mut self, raw: &[u8], last: bool, out: &mut String) -> usize {
         let whole = match last {
             true => raw,
             false => without_partial_character(raw),

@@ -15,7 +15,7 @@ mod archives;
 pub(crate) mod article;
 mod audience;
 mod chapters;
-mod charset;
+pub(crate) mod charset;
 mod choices;
 mod collector;
 mod convert;
@@ -74,7 +74,7 @@ pub(crate) use self::{
     archives::markdown::{dialect_of, slug_of_path},
     chapters::{of_file as chapters_of, written as written_chapters},
     files::Download,
-    plain::{headline, markdown as escape_plain_text},
+    plain::headline,
     site::foreign as as_own,
 };
 pub use self::{

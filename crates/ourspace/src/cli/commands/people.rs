@@ -80,8 +80,14 @@ pub(crate) fn preview(arguments: &PreviewArguments, context: &Context) -> Outcom
         awaits_relay: false,
     };
     let items: Vec<PostView> = preview.items.iter().cloned().map(public).collect();
-    let heading =
-        harmless(format!("{account} {}\n{}", preview.display_name, preview.bio).trim_end());
+    let heading = harmless(
+        format!(
+            "{account} {}\n{}",
+            preview.display_name,
+            ourspace_node::publishing::compose::unescaped(&preview.bio)
+        )
+        .trim_end(),
+    );
     let posts = if items.is_empty() {
         "no posts".to_owned()
     } else {

@@ -253,7 +253,10 @@ fn describe(named: &NamedProfile) -> String {
         }
     };
     line("name", &profile.display_name);
-    line("bio", &profile.bio.replace('\n', "\n          "));
+    line(
+        "bio",
+        &compose::unescaped(&profile.bio).replace('\n', "\n          "),
+    );
     for (name, picture) in [
         ("avatar", &profile.pictures.avatar),
         ("banner", &profile.pictures.banner),
