@@ -44,6 +44,18 @@ pub fn archive(bytes: &[u8]) {
     import(&tar.into_inner().unwrap_or_default());
 }
 
+/// The typed text of a short post, and the published text of one that is edited.
+pub fn short_text(bytes: &[u8]) {
+    let text = String::from_utf8_lossy(bytes);
+    for typed in [compose::as_typed(&text), text.into_owned()] {
+        if let Ok(item) = compose::preview(typed, NOW) {
+            let is_valid = check::forms::is_text_char;
+            assert!(item.text.chars().all(is_valid));
+            assert!(!compose::as_typed(&item.text).is_empty());
+        }
+    }
+}
+
 /// An article's file, and a remote item with this text and extension fields.
 pub fn article(bytes: &[u8]) {
     let text = String::from_utf8_lossy(bytes).into_owned();

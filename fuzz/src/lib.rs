@@ -191,6 +191,14 @@ pub const TARGETS: &[Target] = &[
         run: web::page,
     },
     Target {
+        name: "card",
+        run: web::card,
+    },
+    Target {
+        name: "short-text",
+        run: import::short_text,
+    },
+    Target {
         name: "amount",
         run: payments::amount,
     },

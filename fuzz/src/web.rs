@@ -9,7 +9,7 @@ use std::{
 
 use futures_io::{AsyncRead, AsyncWrite};
 use ourspace_http::client::{Ask, Client, Limits};
-use ourspace_node::sync::webfeeds::{self, Chapter};
+use ourspace_node::sync::webfeeds::{self, Card, Chapter};
 use ourspace_protocol::seams::{BoxFuture, Dial, Net, Stream};
 use url::Url;
 
@@ -104,6 +104,21 @@ fn body_of(bytes: &[u8]) -> Option<Vec<u8>> {
     })
 }
 
+/// An HTTP response with a page, from which a link card is made.
+pub fn card(bytes: &[u8]) {
+    if let Some(card) = card_of(bytes) {
+        assert_eq!(Card::read(&card.written()), Some(card));
+    }
+}
+
+fn card_of(bytes: &[u8]) -> Option<Card> {
+    let mut builder = tokio::runtime::Builder::new_current_thread();
+    let runtime = builder.enable_time().build().ok()?;
+    let client = Client::new(Arc::new(MockNetwork(bytes.to_vec())), &[]).ok()?;
+    let linked = runtime.block_on(webfeeds::card(&client, "http://a.example/", false))?;
+    Some(linked.card)
+}
+
 /// The chapters of an episode.
 pub fn chapters(bytes: &[u8]) {
     let Ok(text) = std::str::from_utf8(bytes) else {
@@ -141,5 +156,10 @@ mod tests {
         assert_eq!(body_of(plain).as_deref(), Some(&b"hello"[..]));
         let packed = include_bytes!("../corpus/answer/gzip");
         assert_eq!(body_of(packed).as_deref(), Some(&b"<rss/>".repeat(50)[..]));
+        let page = include_bytes!("../corpus/card/latin1");
+        assert_eq!(
+            card_of(page).map(|card| card.title).as_deref(),
+            Some("Größe")
+        );
     }
 }

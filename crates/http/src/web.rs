@@ -7,7 +7,7 @@ use url::Url;
 
 use crate::{
     HttpError,
-    client::{Answer, Ask, Client, Limits, Validators},
+    client::{Answer, Ask, Client, Head, Limits, Validators},
     error::to_web_error,
 };
 
@@ -15,6 +15,8 @@ use crate::{
 const LARGE: u64 = 64 << 20;
 /// Total timeout for a large response.
 const LARGE_TIME: Duration = Duration::from_secs(6 * 3600);
+/// More than any chunk of a body has after decompression, so that the last one is not refused.
+const MAX_CHUNK: u64 = 4 << 20;
 
 impl Web for Client {
     fn fetch<'a>(
@@ -28,13 +30,30 @@ impl Web for Client {
                 .map_err(|error| to_web_error(&error))
         })
     }
+
+    fn fetch_start<'a>(
+        &'a self,
+        ask: WebAsk<'a>,
+        read: &'a mut (dyn FnMut(&[u8]) -> bool + Send),
+    ) -> BoxFuture<'a, Result<WebAnswer, WebError>> {
+        Box::pin(async move {
+            let limit = ask.limit.saturating_add(MAX_CHUNK);
+            let answer = get(self, WebAsk { limit, ..ask }).await;
+            let Answer { head, mut body } = answer.map_err(|error| to_web_error(&error))?;
+            let mut size = 0;
+            while head.status == 200
+                && size < ask.limit
+                && let Ok(Some(chunk)) = body.chunk().await
+                && read(&chunk)
+            {
+                size += chunk.len() as u64;
+            }
+            Ok(answer_of(head))
+        })
+    }
 }
 
-async fn fetch(
-    client: &Client,
-    ask: WebAsk<'_>,
-    body: &mut (dyn io::Write + Send),
-) -> Result<WebAnswer, HttpError> {
+async fn get(client: &Client, ask: WebAsk<'_>) -> Result<Answer, HttpError> {
     let url = Url::parse(ask.url).map_err(|_| HttpError::Url {
         url: ask.url.chars().take(200).collect(),
         why: "invalid URL",
@@ -52,9 +71,17 @@ async fn fetch(
         },
         ..Ask::new(&url, limits)
     };
-    let Answer { head, body: mut it } = client.get(request).await?;
+    client.get(request).await
+}
+
+async fn fetch(
+    client: &Client,
+    ask: WebAsk<'_>,
+    body: &mut (dyn io::Write + Send),
+) -> Result<WebAnswer, HttpError> {
+    let Answer { head, body: mut it } = get(client, ask).await?;
     if head.length.is_some_and(|length| length > ask.limit) {
-        let host = url.host_str().unwrap_or_default().to_owned();
+        let host = head.url.host_str().unwrap_or_default().to_owned();
         let limit = ask.limit;
         return Err(HttpError::TooLarge { host, limit });
     }
@@ -63,7 +90,11 @@ async fn fetch(
             body.write_all(&chunk).map_err(HttpError::Keep)?;
         }
     }
-    Ok(WebAnswer {
+    Ok(answer_of(head))
+}
+
+fn answer_of(head: Head) -> WebAnswer {
+    WebAnswer {
         status: head.status,
         url: head.url.into(),
         moved: head.moved.map(String::from),
@@ -72,7 +103,7 @@ async fn fetch(
         charset: head.content_type.as_deref().and_then(charset),
         fresh_for: head.fresh_for,
         retry_after: head.retry_after,
-    })
+    }
 }
 
 /// The `charset` parameter of a content type (RFC 9110, 8.3.2).

@@ -63,6 +63,8 @@ impl Pace {
 pub struct Body {
     host: String,
     incoming: Incoming,
+    /// What has arrived, and is not decoded yet.
+    pending: Bytes,
     decoder: Decoder,
     limit: u64,
     packed_left: u64,
@@ -84,6 +86,7 @@ impl Body {
             decoder: decoder.map_err(|error| of_decoder(error, &host, limits.body))?,
             host,
             incoming,
+            pending: Bytes::new(),
             limit: limits.body,
             packed_left: limits.body.saturating_add(COMPRESSION_SLACK),
             pace: Pace::new(limits),
@@ -101,9 +104,12 @@ impl Body {
             if self.lease.is_none() {
                 return Ok(None);
             }
-            let out = match self.data().await? {
-                Some(data) => self.decoder.push(data),
-                None => {
+            if self.pending.is_empty() {
+                self.pending = self.data().await?.unwrap_or_default();
+            }
+            let out = match self.pending.len().min(self.decoder.input_limit()) {
+                size @ 1.. => self.decoder.push(self.pending.split_to(size)),
+                0 => {
                     let end = self.decoder.finish();
                     if let Some(lease) = self.lease.take() {
                         lease.end();

@@ -8,8 +8,8 @@ use std::{
 use flate2::write::{DeflateDecoder, MultiGzDecoder, ZlibDecoder};
 use hyper::body::Bytes;
 
-/// Compressed bytes per step. They expand to at most about 4 MB before the limit is checked.
-const STEP: usize = 4096;
+/// Compressed bytes per step. They expand to at most about 2 MB before the limit is checked.
+const STEP: usize = 2048;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DecodeError {
@@ -94,6 +94,14 @@ impl Decoder {
             packing,
             begun: false,
         })
+    }
+
+    /// The most bytes to push at once, so that a reader who stops early has decompressed little.
+    pub(crate) fn input_limit(&self) -> usize {
+        match self.packing {
+            Codec::None(_) => usize::MAX,
+            _ => STEP,
+        }
     }
 
     /// Decodes more input. The output may be empty.

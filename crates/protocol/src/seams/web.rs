@@ -16,6 +16,25 @@ pub trait Web: Send + Sync {
         ask: WebAsk<'a>,
         body: &'a mut (dyn io::Write + Send),
     ) -> BoxFuture<'a, Result<WebAnswer, WebError>>;
+
+    /// Passes the start of a response to `read`, in chunks, until that returns false or about `ask.limit` bytes
+    /// have come. A longer or broken body is no error, except in this default implementation.
+    ///
+    /// # Errors
+    /// [`WebError`] if there is no usable response.
+    #[doc(hidden)]
+    fn fetch_start<'a>(
+        &'a self,
+        ask: WebAsk<'a>,
+        read: &'a mut (dyn FnMut(&[u8]) -> bool + Send),
+    ) -> BoxFuture<'a, Result<WebAnswer, WebError>> {
+        Box::pin(async move {
+            let mut body = Vec::new();
+            let answer = self.fetch(ask, &mut body).await?;
+            read(&body);
+            Ok(answer)
+        })
+    }
 }
 
 /// An HTTP request.

@@ -168,7 +168,17 @@ struct Shown {
 pub(super) async fn card(request: PageRequest, Fields(link): Fields<Link>) -> Response {
     let found = request.node().daemon().link_preview(&link.url).await;
     let Some(Linked { card, picture }) = found else {
-        return request.answer(|_| Ok("".into_response())).await;
+        // The browser app cannot fetch pages at all.
+        let notice = |request: &PageRequest| match crate::ON_DESKTOP {
+            true => format!(
+                "<p class=\"small\" role=\"status\">{}</p>",
+                request.words.t("write-no-card")
+            ),
+            false => String::new(),
+        };
+        return request
+            .answer(move |request| Ok(Html(notice(request)).into_response()))
+            .await;
     };
     let picture = match picture {
         Some(bytes) => keep(&request, bytes).await,

@@ -7,13 +7,14 @@ use ourspace_protocol::{
 use serde::{Deserialize, Serialize};
 use url::Url;
 
+use super::page_head::PageHead;
 use crate::publishing::{
     html::{self, Token, Urls},
     import::headline,
 };
 
-/// Maximum bytes of a page to scan; metadata is near the start.
-const BYTES: u64 = 512 * 1024;
+/// The most bytes of a page that are read in search of the end of its head.
+const BYTES: u64 = 4 << 20;
 /// Maximum size of the preview image, in bytes.
 const PICTURE: u64 = 8 * 1024 * 1024;
 /// Maximum title and description lengths, in characters.
@@ -65,54 +66,47 @@ impl Card {
 /// Fetches a link preview; `None` if the page is unreachable or has no metadata. Hosts on private
 /// networks are blocked unless `private` is set.
 pub async fn card(web: &dyn Web, url: &str, private: bool) -> Option<Linked> {
-    let (page, whole) = fetch(web, url, "text/html", BYTES, private).await?;
-    // The start of a long page is enough.
-    let page = Some(page).filter(|page| whole || page.len() as u64 >= BYTES / 2)?;
-    let (card, picture) = read(&page, url)?;
-    let picture = match picture {
-        Some(at) => fetch(web, &at, "image/*", PICTURE, private).await,
-        None => None,
+    let ask = WebAsk {
+        url,
+        accept: "text/html",
+        etag: None,
+        last_modified: None,
+        limit: BYTES,
+        private,
     };
-    let picture = picture.filter(|(_, whole)| *whole);
+    let mut head = PageHead::default();
+    let answer = web.fetch_start(ask, &mut |chunk| head.read(chunk)).await;
+    let answer = answer.inspect_err(
+        |error| tracing::debug!(url, %error, "could not download a page for a link preview"),
+    );
+    let answer = answer.ok().filter(|answer| answer.status == 200)?;
+    let (card, picture) = read(&head.decode(answer.charset.as_deref())?, url)?;
+    let mut bytes = Vec::new();
+    let has_picture = match picture.and_then(|picture| join(&answer.url, &picture)) {
+        Some(url) => {
+            let ask = WebAsk {
+                url: &url,
+                accept: "image/*",
+                limit: PICTURE,
+                ..ask
+            };
+            let answer = web.fetch(ask, &mut bytes).await;
+            answer.is_ok_and(|answer| answer.status == 200)
+        }
+        None => false,
+    };
     Some(Linked {
         card,
-        picture: picture.map(|(bytes, _)| bytes),
+        picture: has_picture.then_some(bytes),
     })
 }
 
-/// Fetches a URL. Returns the body and whether it is complete.
-async fn fetch(
-    web: &dyn Web,
-    url: &str,
-    accept: &str,
-    limit: u64,
-    private: bool,
-) -> Option<(Vec<u8>, bool)> {
-    let ask = WebAsk {
-        url,
-        accept,
-        etag: None,
-        last_modified: None,
-        limit,
-        private,
-    };
-    let mut body = Vec::new();
-    match web.fetch(ask, &mut body).await {
-        Ok(answer) => (answer.status == 200).then_some((body, true)),
-        Err(error) => {
-            tracing::debug!(url, %error, "could not fully download a page for a link preview");
-            Some((body, false))
-        }
-    }
-}
-
-/// Extracts a page's card and image URL.
-fn read(page: &[u8], url: &str) -> Option<(Card, Option<String>)> {
-    let text = String::from_utf8_lossy(page);
+/// Extracts a page's card, and its image's URL, which may be relative.
+fn read(page: &str, url: &str) -> Option<(Card, Option<String>)> {
     let mut title = String::new();
     let mut description = String::new();
     let mut picture = None;
-    let mut tokens = html::tokens(&text);
+    let mut tokens = html::tokens(page);
     while let Some((token, _)) = tokens.next() {
         let Token::Start(tag) = token else { continue };
         match tag.name.as_str() {
@@ -122,7 +116,9 @@ fn read(page: &[u8], url: &str) -> Option<(Card, Option<String>)> {
                 let said = headline(tag.get("content").unwrap_or_default());
                 match what {
                     Some("og:title") if !said.is_empty() => title = said,
-                    Some("og:image") if picture.is_none() => picture = join(url, &said),
+                    Some("og:image") if picture.is_none() => {
+                        picture = Some(said).filter(|url| !url.is_empty())
+                    }
                     Some("og:description" | "description") if !said.is_empty() => {
                         description = said
                     }
@@ -160,18 +156,18 @@ mod tests {
             <meta name=description content='Of <b>letters</b>'><meta property=\"og:title\" content=\"Better\">\
             <meta property=og:image content=../c.png><meta property=og:image content=d.png>\
             <body><title>late</title>";
-        let (card, picture) = read(page.as_bytes(), "https://a.example/b/").unwrap();
-        assert_eq!(picture.as_deref(), Some("https://a.example/c.png"));
+        let (card, picture) = read(page, "https://a.example/b/").unwrap();
+        assert_eq!(picture.as_deref(), Some("../c.png"));
         assert_eq!(
             (&card.title[..], &card.description[..]),
             ("Better", "Of letters")
         );
         assert_eq!(Card::read(&card.written()), Some(card));
         assert_eq!(
-            read(b"<title>A &amp; B</title>", "u").unwrap().0.title,
+            read("<title>A &amp; B</title>", "u").unwrap().0.title,
             "A & B"
         );
-        assert_eq!(read(b"<p>nothing", "u"), None);
+        assert_eq!(read("<p>nothing", "u"), None);
         let wrong = r#"{"url":"javascript:x","title":"x","description":""}"#;
         assert_eq!(Card::read(wrong), None);
     }

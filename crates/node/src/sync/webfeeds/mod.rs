@@ -16,6 +16,7 @@ mod error;
 mod follow;
 pub(crate) mod handles;
 mod ingest;
+mod page_head;
 mod person;
 mod poll;
 mod schedule;
