@@ -102,7 +102,7 @@ fn a_kept_folder_shows_only_public_posts_and_chosen_replies() {
     ada.shell.run(&["website", "reply", &reply]).ok();
     let page = || read(&ada.shell, "open/index.html");
     until("the reply", || page().contains("Nice &lt;b&gt;"));
-    assert!(page().contains("Thanks @Bob"));
+    assert!(page().contains("Thanks @<bdi>Bob</bdi>"));
     bob.shell.run(&["edit", &reply, "CANARY"]).ok();
     until("the edited reply to go", || {
         !page().contains("class=\"reply\"")

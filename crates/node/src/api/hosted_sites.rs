@@ -12,10 +12,11 @@ use bytes::Bytes;
 use ourspace_protocol::{account::Account, dag::Cid, feed::model::ItemId};
 use ourspace_store::Reader;
 
-use super::{Content, FindError, Found, Node, PublicFiles, Resource, website};
+use super::{Content, FindError, Found, Node, PodcastFiles, PublicFiles, Resource, website};
 use crate::{
     blog::website::{FEED, OnMirror, Website},
     hosting::{handles, user::is_user},
+    publishing::site::BaseUrl,
 };
 
 /// The memory budgets for loaded websites and for rendered pages.
@@ -43,8 +44,15 @@ struct Pages {
     all: HashMap<String, (String, Cid, Bytes)>,
 }
 
-/// A website, with its account and the root of the feed that it was loaded from.
-type Loaded = (Account, Option<Cid>, Arc<Website>);
+/// A website in memory.
+#[derive(Clone)]
+struct Loaded {
+    account: Account,
+    /// The root of the feed that it was loaded from.
+    root: Option<Cid>,
+    site: Arc<Website>,
+    podcast: Arc<PodcastFiles>,
+}
 
 /// The websites at `/@HANDLE/`, and the operator's packages.
 pub struct HostedSites {
@@ -212,7 +220,8 @@ impl HostedSites {
         url: String,
         path: &str,
     ) -> Result<Option<Found>, FindError> {
-        let site = self.site(
+        let base = BaseUrl::new(&url).ok().filter(|_| PodcastFiles::has(path));
+        let Loaded { site, podcast, .. } = self.site(
             reader,
             account,
             OnMirror {
@@ -221,11 +230,16 @@ impl HostedSites {
                 app: self.node.browser_app(),
             },
         )?;
+        if let Some(base) = base {
+            return podcast
+                .find((self.node.home(), account), path, &base)
+                .map(Some);
+        }
         let Some(id) = path
             .strip_prefix("posts/")
             .and_then(|rest| rest.strip_suffix('/')?.parse::<ItemId>().ok())
         else {
-            return Ok(website::page(&site, path));
+            return Ok(website::page(&site, reader, path));
         };
         let post = reader.item(account, id)?.filter(|item| item.kind.is_post());
         Ok(post
@@ -238,24 +252,33 @@ impl HostedSites {
         reader: &Reader<'_>,
         account: Account,
         mirror: OnMirror,
-    ) -> Result<Arc<Website>, FindError> {
+    ) -> Result<Loaded, FindError> {
         let root = reader.root(account)?.map(|root| root.cid);
         let known = lock(&self.sites)
             .iter()
-            .find(|one| (one.0, one.1) == (account, root))
+            .find(|one| (one.account, one.root) == (account, root))
             .cloned();
-        let site = match known {
-            Some((.., site)) if site.is_current(reader, &mirror)? => site,
-            _ => Arc::new(Website::load_hosted(reader, account, mirror)?),
+        let loaded = match known {
+            Some(known) if known.site.is_current(reader, &mirror)? => known,
+            _ => Loaded {
+                account,
+                root,
+                site: Arc::new(Website::load_hosted(reader, account, mirror)?),
+                podcast: Arc::default(),
+            },
         };
         let mut sites = lock(&self.sites);
-        let mut bytes = site.bytes;
-        sites.retain(|(other, _, site)| {
-            bytes += if *other == account { 0 } else { site.bytes };
-            *other != account && bytes <= SITE_BYTES
+        let mut bytes = loaded.site.bytes;
+        sites.retain(|other| {
+            bytes += if other.account == account {
+                0
+            } else {
+                other.site.bytes
+            };
+            other.account != account && bytes <= SITE_BYTES
         });
-        sites.push_front((account, root, Arc::clone(&site)));
-        Ok(site)
+        sites.push_front(loaded.clone());
+        Ok(loaded)
     }
 }
 

@@ -1,12 +1,17 @@
-//! `podcast.xml` and its cover, for the node's own web servers.
+//! `podcast.xml` and its cover, for the node's own web servers and a mirror's websites.
 
 use std::sync::{Mutex, PoisonError};
 
 use bytes::Bytes;
-use ourspace_protocol::{account::Account, dag::Cid, feed::model::Item};
+use ourspace_protocol::{
+    account::Account,
+    dag::Cid,
+    feed::{model::Item, state::FeedState as _},
+};
 
 use super::public::{FindError, Found};
 use crate::{
+    blog::website::hosted::Hosted,
     home::Home,
     publishing::site::{
         ABSOLUTE, BaseUrl, KeptExport,
@@ -14,7 +19,7 @@ use crate::{
     },
 };
 
-/// Serves the user's feed with absolute URLs.
+/// Serves an account's feed with absolute URLs.
 #[derive(Debug, Default)]
 pub struct PodcastFiles(Mutex<Option<Parts>>);
 
@@ -60,9 +65,11 @@ impl PodcastFiles {
         let bytes = match &parts.cover {
             Some(cover) if cover.path == path => cover.jpeg.clone(),
             cover if path == ABSOLUTE => {
-                let show = &KeptExport::get(&reader)?
-                    .map(|kept| kept.show)
-                    .unwrap_or_default();
+                let show = match home.account().is_ok_and(|own| own == account) {
+                    true => KeptExport::get(&reader)?.map(|kept| kept.show),
+                    false => Hosted::of(&feed.profile()?).podcast,
+                };
+                let show = &show.unwrap_or_default();
                 let cover = cover.as_ref().map(|cover| cover.path.as_str());
                 // The lock is still held, so strangers' requests take one core at most.
                 Channel { base, show, cover }.render(&feed, account, &parts.episodes)?

@@ -96,12 +96,15 @@ impl WebsiteFiles {
                     .1,
             ),
         };
-        Ok(page(&site, path))
+        Ok(page(&site, &reader, path))
     }
 }
 
 /// The file of a website at the path of a URL.
-pub(super) fn page(site: &Website, path: &str) -> Option<Found> {
+pub(super) fn page(site: &Website, reader: &Reader<'_>, path: &str) -> Option<Found> {
+    if let Some(jpeg) = site.preview(reader, path) {
+        return Some(Found::in_memory(path, jpeg));
+    }
     let name = percent_decode_str(path).decode_utf8_lossy();
     match site.render(&name) {
         Some(text) => Some(Found::in_memory(

@@ -58,11 +58,24 @@ fn attachment_with(
     let profile = reader.feed(account)?.profile()?;
     let mut candidates =
         Vec::from_iter(profile.avatar.value.into_iter().chain(profile.banner.value));
+    // The JPEG of a link preview has the end of its source's CID in its name.
+    let preview = path
+        .strip_prefix("previews/")
+        .and_then(|name| name.strip_suffix(".jpg")?.rsplit_once('-'));
+    let version = preview
+        .map(|(_, version)| version)
+        .filter(|version| version.len() >= 8);
+    let is_meant = |file: &str| {
+        file == path
+            || media_cid(file)
+                .zip(version)
+                .is_some_and(|(cid, version)| cid.ends_with(version))
+    };
     let mut before = None;
     loop {
         let found = candidates
             .into_iter()
-            .find(|one| one.files().any(|file| file.path == path));
+            .find(|one| one.files().any(|file| is_meant(&file.path)));
         let page = reader.timeline(account, before, 256)?;
         before = page.last().map(|item| item.key());
         if found.is_some() || before.is_none() {

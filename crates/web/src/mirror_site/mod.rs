@@ -119,6 +119,10 @@ impl MirrorSite {
                     (file, "bin"),
                 ));
             }
+            // Some editors encode the `@` of a link.
+            path if let Some(rest) = path.strip_prefix("%40") => {
+                return Ok(reply::redirect(&format!("/@{rest}")));
+            }
             // The operator's switch covers both servers.
             path if !path.starts_with(".well-known/ourspace/reader/")
                 && !self.node.public_server().is_ok_and(|server| server.enabled) =>

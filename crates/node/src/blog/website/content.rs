@@ -1,7 +1,11 @@
 //! What a website shows, and the path of each page. It reads only public items.
 
-use std::collections::{BTreeMap, btree_map::Entry};
+use std::{
+    collections::{BTreeMap, VecDeque, btree_map::Entry},
+    sync::Mutex,
+};
 
+use bytes::Bytes;
 use ourspace_protocol::{
     account::Account,
     feed::{
@@ -18,6 +22,7 @@ use crate::{
     account::phrases,
     blog::articles::{ALIASES, Article, slugify},
     people::moderation::block_lists,
+    publishing::site::podcast,
     reading::read::{self, ReadError},
     sync::notices,
 };
@@ -51,6 +56,7 @@ pub(super) enum Page {
     Style,
     Script,
     FollowScript,
+    DateScript,
     SearchIndex,
     Rss,
     Sitemap,
@@ -85,6 +91,10 @@ pub struct Website {
     /// By path. That of an HTML page is empty or ends with a slash.
     pub(super) pages: BTreeMap<String, Page>,
     pub(super) mirror: Option<OnMirror>,
+    /// Whether a post has audio or video.
+    pub(super) has_episodes: bool,
+    /// The images of link previews that were made last, by path.
+    pub(super) previews: Mutex<VecDeque<(String, Bytes)>>,
     /// Roughly the memory that its posts take.
     pub(crate) bytes: usize,
 }
@@ -240,6 +250,8 @@ impl Website {
             names: BTreeMap::new(),
             pages: BTreeMap::new(),
             mirror,
+            has_episodes: false,
+            previews: Mutex::default(),
             bytes: 0,
         };
         site.read_posts(reader)?;
@@ -278,6 +290,7 @@ impl Website {
                 .into_iter()
                 .filter(|item| item.kind == Kind::Post && !block_lists::is_entry(item))
             {
+                self.has_episodes |= podcast::is_episode(&item);
                 if item.title.is_some() {
                     let fields = Article::of(&item)
                         .map_or_else(|| implied_fields(reader, self.account, &item), Ok)?;
@@ -373,6 +386,7 @@ impl Website {
             ("site.css", Page::Style, true),
             ("search.js", Page::Script, true),
             ("follow.js", Page::FollowScript, true),
+            ("dates.js", Page::DateScript, true),
             ("search.json", Page::SearchIndex, true),
             (RSS, Page::Rss, has_url),
             ("sitemap.xml", Page::Sitemap, has_url),

@@ -14,6 +14,7 @@ use crate::{
     account::phrases,
     home::Home,
     hosting::{client, handles},
+    publishing::site::{KeptExport, podcast::Show},
     reading::read::ReadError,
 };
 
@@ -28,6 +29,9 @@ pub(crate) struct Hosted {
     pub(crate) url: Option<String>,
     /// False until the user has written down the phrase, without which tips could be lost.
     pub(super) tips: bool,
+    /// What `podcast.xml` tells directories, if the user has chosen that for an export.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) podcast: Option<Show>,
 }
 
 impl Hosted {
@@ -45,6 +49,9 @@ pub(crate) fn announce(home: &Home, now: impl FnOnce() -> Millis) -> Result<bool
     let url = client::website(&reader, own)?;
     let new = Hosted {
         tips: url.is_some() && !phrases::are_pending(&reader, own)?,
+        podcast: KeptExport::get(&reader)?
+            .map(|kept| kept.show)
+            .filter(|show| url.is_some() && *show != Show::default()),
         url,
     };
     let old: Hosted = reader.setting(ANNOUNCED)?.unwrap_or_default();

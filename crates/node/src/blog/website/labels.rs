@@ -168,7 +168,7 @@ impl Labels {
         }
     }
 
-    /// A date in UTC.
+    /// A date in UTC. `dates.js` corrects it for the reader's time zone.
     pub(super) fn day(&self, at: Millis) -> String {
         let date = rfc3339(at);
         let month = self.months.split(' ').nth(year_month(at).1 as usize - 1);

@@ -10,6 +10,7 @@ pub(crate) mod hosted;
 mod in_feed;
 mod labels;
 mod pages;
+mod previews;
 mod rss;
 pub(crate) mod settings;
 mod view;

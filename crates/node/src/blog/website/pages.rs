@@ -182,6 +182,7 @@ impl Website {
             ),
             Page::Script => Some(include_str!("../../../templates/search.js").to_owned()),
             Page::FollowScript => Some(include_str!("../../../templates/follow.js").to_owned()),
+            Page::DateScript => Some(include_str!("../../../templates/dates.js").to_owned()),
             Page::SearchIndex => Some(self.search_index()),
             Page::Rss => super::rss::render(self),
             Page::Sitemap => Some(self.sitemap()),

@@ -2,7 +2,6 @@
 
 use ourspace_protocol::{
     feed::{
-        check::forms::is_picture,
         markdown,
         model::{Attachment, Item, Link},
         text::push_escaped,
@@ -11,7 +10,10 @@ use ourspace_protocol::{
 };
 use percent_encoding::{CONTROLS, NON_ALPHANUMERIC, utf8_percent_encode};
 
-use super::content::{FEED, RSS, Story, Website, tag_path};
+use super::{
+    content::{FEED, RSS, Story, Website, tag_path},
+    previews::first_image,
+};
 use crate::blog::articles;
 
 /// A path as part of a URL. Paths hold no reserved ASCII characters.
@@ -33,12 +35,6 @@ impl Story {
     pub(super) fn image(&self) -> Option<&Attachment> {
         first_image(&self.item)
     }
-}
-
-fn first_image(item: &Item) -> Option<&Attachment> {
-    item.attachments
-        .iter()
-        .find(|one| is_picture(&one.file.mime) && item.labels.warning.is_none())
 }
 
 /// One page of a website.
@@ -150,13 +146,14 @@ impl View<'_> {
         }
     }
 
-    /// The image of a link preview.
-    pub(super) fn card_image(&self) -> Option<&Attachment> {
-        let profile = &self.site.profile;
-        self.post
-            .and_then(first_image)
-            .or(profile.banner.value.as_ref())
-            .or(profile.avatar.value.as_ref())
+    /// The path of the image of a link preview.
+    pub(super) fn card_image(&self) -> Option<String> {
+        Some(self.site.preview_of(self.post)?.0)
+    }
+
+    /// Whether `podcast.xml` is served beside the website, and has episodes.
+    pub(super) fn has_podcast(&self) -> bool {
+        self.site.mirror.is_some() && self.site.has_episodes
     }
 
     /// The `time` element of an item.
@@ -212,8 +209,9 @@ impl View<'_> {
             .filter_map(|account| self.site.names.get_key_value(account))
         {
             let mention = format!("@{account}");
-            let mut named = "@".to_owned();
+            let mut named = "@<bdi>".to_owned();
             push_escaped(&mut named, name);
+            named.push_str("</bdi>");
             html = html
                 .replace(&mention, &named)
                 .replace(&mention.to_lowercase(), &named);

@@ -115,11 +115,13 @@ pub(crate) fn write(
         ..WebsiteReport::default()
     };
     let paths = writable(&site, &folder, &old, &mut report.warnings)?;
+    let previews = Vec::from_iter(site.preview_paths());
     let save = |files| folder.put(MANIFEST, canonical(&Manifest { account, files }).as_bytes());
     save(
         old.keys()
             .cloned()
             .chain(paths.iter().map(|(path, _)| file_name(path)))
+            .chain(previews.iter().cloned())
             .map(|name| (name, (0, 0)))
             .collect(),
     )?;
@@ -141,6 +143,17 @@ pub(crate) fn write(
             report.written += 1;
         }
         files.insert(name, entry);
+    }
+    for path in previews {
+        // The path names the image's version, so a finished file is current.
+        let is_current = |entry: &(u64, u64)| matches!(folder.find(&path), Ok(Found::File(_, size)) if size == entry.1 && size > 0);
+        if let Some(entry) = old.get(&path).copied().filter(is_current) {
+            files.insert(path, entry);
+        } else if let Some(jpeg) = site.preview(&home.store().read()?, &path) {
+            folder.put(&path, &jpeg)?;
+            report.written += 1;
+            files.insert(path, (0, jpeg.len() as u64));
+        }
     }
     for name in old.keys().filter(|name| !files.contains_key(*name)) {
         report.removed += u64::from(folder.remove(name)?);

@@ -167,13 +167,15 @@ pub(super) fn is_episode_path(path: &str) -> bool {
     forms::types_of(ending).any(|mime| mime.starts_with("audio/") || mime.starts_with("video/"))
 }
 
+/// Whether a post has audio or video.
+pub(crate) fn is_episode(item: &Item) -> bool {
+    item.attachments
+        .iter()
+        .any(|one| is_episode_path(&one.file.path))
+}
+
 /// The newest posts with audio or video, newest first.
 pub(crate) fn episodes(feed: &dyn FeedState) -> Result<Vec<Item>, TreeError> {
-    let is_episode = |item: &Item| {
-        item.attachments
-            .iter()
-            .any(|one| is_episode_path(&one.file.path))
-    };
     let mut found = Vec::new();
     let mut next = feed.page_before(List::Posts, None)?;
     let mut until = None;
