@@ -1,4 +1,5 @@
 // What the pages do by themselves. Without this file everything still works, by forms and links.
+import "./dates.js";
 export const $ = (what, within = document) => within.querySelector(what);
 export const all = (what, within = document) => [...within.querySelectorAll(what)];
 // The path above the pages, which is empty except in the browser app.

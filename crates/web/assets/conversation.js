@@ -28,7 +28,7 @@ async function toggleReply(post, url) {
   attach(composer, parent, signal);
   signal.addEventListener("abort", () => composer.remove());
   composer.addEventListener("keydown", (event) => {
-    if (event.key !== "Escape" || event.defaultPrevented || event.isComposing) return;
+    if (event.key !== "Escape" || event.defaultPrevented) return;
     open?.abort();
     post.focus();
   });

@@ -70,7 +70,7 @@ blocks.addEventListener("click", ({ target }) => {
 blocks.addEventListener("keydown", (event) => {
   const stops = /** @type {HTMLInputElement[]} */ ([...blocks.querySelectorAll("textarea, input")]);
   const field = /** @type {HTMLInputElement} */ (event.target);
-  if (!stops.includes(field) || event.shiftKey || event.isComposing) return;
+  if (!stops.includes(field) || event.shiftKey) return;
   const isAlt = field.matches("input");
   const isUp = event.key === "ArrowUp" && (isAlt || field.selectionEnd === 0);
   const isDown = (event.key === "ArrowDown" && (isAlt || field.selectionStart === field.value.length)) || (isAlt && event.key === "Enter");

@@ -1,6 +1,7 @@
 // The article editor: autosave, formatting buttons, and images by choosing, pasting or dropping.
 import { root, say, why } from "./app.js";
 import { blocks, markdown, showImages } from "./editor-blocks.js";
+import { pastedFiles } from "./input.js";
 import { toMarkdown } from "./paste.js";
 import { decodable } from "./photo.js";
 
@@ -87,7 +88,9 @@ async function send(action, files) {
  */
 function placeImages(images, isIdle) {
   const caret = text.selectionEnd;
-  const at = isIdle ? caret : `${text.value}\n`.indexOf("\n", caret);
+  const lineEnd = `${text.value}\n`.indexOf("\n", caret);
+  // An image within bold text or a link would split its marks.
+  const at = isIdle && !/[*_~`\]]/.test(text.value.slice(caret, lineEnd)) ? caret : lineEnd;
   text.setRangeText(`${images}\n\n`, at, at);
   const alt = showImages(text, field("draft").value);
   if (isIdle) alt?.focus();
@@ -137,7 +140,7 @@ function format(kind) {
 
 /**
  * @param {Event} event
- * @param {FileList | null | undefined} files
+ * @param {FileList | File[] | null | undefined} files
  */
 function addImages(event, files, name = "file") {
   if (!files?.length) return;
@@ -160,11 +163,7 @@ form.addEventListener("input", (event) => {
   addImages(event, input.files, input.name || "file");
   input.value = "";
 });
-// Word processors put a picture of the text on the clipboard too.
-blocks.addEventListener(
-  "paste",
-  (event) => event.clipboardData?.types.includes("text/rtf") || addImages(event, event.clipboardData?.files),
-);
+blocks.addEventListener("paste", (event) => addImages(event, pastedFiles(event)));
 // The plain text goes in first, so Undo brings it back. Its Markdown replaces it unless the user has typed on.
 blocks.addEventListener("paste", async (event) => {
   const html = event.clipboardData?.getData("text/html");
@@ -189,7 +188,7 @@ blocks.addEventListener("keydown", (event) => {
 });
 blocks.addEventListener("drop", (event) => addImages(event, event.dataTransfer?.files));
 field("title").addEventListener("keydown", (event) => {
-  if (event.key !== "Enter" || event.isComposing) return;
+  if (event.key !== "Enter") return;
   event.preventDefault();
   text.focus();
 });

@@ -22,6 +22,7 @@ export async function post(path, fields, subject = "") {
       keepalive,
     });
     if (!response.ok) throw new Error(await response.text());
+    if (response.headers.has("X-Warning")) say(subject + (await response.text()));
     return true;
   } catch (error) {
     say(subject + why(error));
@@ -48,6 +49,17 @@ function showTimes() {
 }
 showTimes();
 new MutationObserver(showTimes).observe(find("[data-part=chat]"), { childList: true });
+
+/**
+ * Explains a video that this browser cannot decode. It may still play the sound.
+ * @param {EventTarget | null} video
+ */
+function checkPicture(video) {
+  if (video instanceof HTMLVideoElement && (video.error || video.readyState))
+    video.classList.toggle("blank", video.error?.code !== MediaError.MEDIA_ERR_NETWORK && !video.videoWidth);
+}
+for (const type of ["loadedmetadata", "error"]) chat.addEventListener(type, ({ target }) => checkPicture(target), { capture: true });
+chat.querySelectorAll("video").forEach(checkPicture);
 chat.querySelector(":target")?.scrollIntoView({ block: "center" });
 
 /**

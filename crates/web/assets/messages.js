@@ -1,6 +1,7 @@
 // The composer of a conversation: text, drafts, replies, edits, files and voice notes. Enter sends, except on a touch screen; Shift+Enter adds a line.
 import { root, say } from "./app.js";
 import { enableSwitching } from "./inbox.js";
+import { pastedFiles } from "./input.js";
 import { happened } from "./live.js";
 import "./mentions.js";
 import { find, post } from "./message-menu.js";
@@ -158,7 +159,7 @@ form.addEventListener("submit", async (event) => {
 
 input.addEventListener("keydown", (event) => {
   if (event.key === "Escape" && context) setContext();
-  if (event.key !== "Enter" || event.shiftKey || event.isComposing || matchMedia("(pointer: coarse)").matches) return;
+  if (event.key !== "Enter" || event.shiftKey || matchMedia("(pointer: coarse)").matches) return;
   event.preventDefault();
   if (input.value.trim() || staged.size) form.requestSubmit();
 });
@@ -179,7 +180,7 @@ addEventListener("beforeunload", (event) => {
 
 /**
  * @param {Event} event
- * @param {FileList | null} [files]
+ * @param {FileList | File[] | null} [files]
  */
 function stageAll(event, files) {
   if (!files?.length) return;
@@ -190,11 +191,7 @@ function stageAll(event, files) {
   input.focus();
 }
 picker.addEventListener("change", (event) => stageAll(event, picker.files));
-// Office programs copy text together with an image of it.
-document.addEventListener(
-  "paste",
-  (event) => event.clipboardData?.types.includes("text/rtf") || stageAll(event, event.clipboardData?.files),
-);
+document.addEventListener("paste", (event) => stageAll(event, pastedFiles(event)));
 document.addEventListener("drop", (event) => stageAll(event, event.dataTransfer?.files));
 document.addEventListener("dragover", (event) => event.dataTransfer?.types.includes("Files") && event.preventDefault());
 

@@ -1,6 +1,7 @@
 // Writing: files by choosing, dropping and pasting, each with its description. They are sent while one
 // writes, and go on where they were after the page was loaded anew; the text is kept until it is published.
 import { $, all, root, say, why } from "./app.js";
+import { continuesWord, pastedFiles, typedMention } from "./input.js";
 import { published } from "./live.js";
 
 const PIECE = 4 << 20;
@@ -140,8 +141,9 @@ export function attach(composer, parent, signal) {
   composer.addEventListener("input", async ({ target }) => {
     if (!target.matches("textarea")) return;
     typing = target;
-    const before = typing.value.slice(0, typing.selectionStart);
-    const [, name] = before.match(/(?:^|[\s(])@([\p{L}\p{N}_-]{2,30})$/u) ?? [];
+    const start = typedMention(typing) ?? "";
+    // One letter matches too many, unless it is an ideograph or a syllable.
+    const name = start.length > 1 || !continuesWord(start) ? start || undefined : undefined;
     if (name === begun) return;
     begun = name;
     const answer = name && !name.startsWith("0x") && (await fetch("/names?q=" + encodeURIComponent(name)));
@@ -159,7 +161,6 @@ export function attach(composer, parent, signal) {
   // The first suggestion is the selected one, and the arrow keys rotate them.
   composer.addEventListener("keydown", (event) => {
     const first = event.target === typing && names.firstElementChild;
-    if (event.isComposing) return;
     if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) $(".send .button", composer).click();
     else if (first && event.key === "Enter" && !event.shiftKey) first.click();
     else if (first && event.key === "ArrowDown") names.append(first);
@@ -178,10 +179,9 @@ export function attach(composer, parent, signal) {
   for (const kind of ["input", "focus"]) text.addEventListener(kind, render);
   function written(typed = text.value) {
     const longest = [...people].sort(([one], [other]) => other.length - one.length);
-    const goesOn = (rest) => /^[\p{L}\p{N}]/u.test(rest);
     return longest.reduce(
       (text, [name, address]) =>
-        text.replaceAll(name, (same, at) => (goesOn(text.slice(at + name.length)) ? same : address)),
+        text.replaceAll(name, (same, at) => (continuesWord(text.slice(at + name.length)) ? same : address)),
       typed,
     );
   }
@@ -342,9 +342,10 @@ export function attach(composer, parent, signal) {
     chooser.value = "";
   });
   text.addEventListener("paste", (event) => {
-    if (!event.clipboardData.files.length) return;
+    const pasted = pastedFiles(event);
+    if (!pasted.length) return;
     event.preventDefault();
-    choose([...event.clipboardData.files]);
+    choose(pasted);
   });
   // Files may be dropped anywhere; a picture of this page that was moved a little is none.
   let lifted = false;

@@ -43,6 +43,8 @@ static FILES: &[(&str, &str, &[u8])] = &[
     ),
     ("crop.js", JS, include_bytes!("../assets/crop.js")),
     ("push.js", JS, include_bytes!("../assets/push.js")),
+    ("input.js", JS, include_bytes!("../assets/input.js")),
+    ("dates.js", JS, include_bytes!("../assets/dates.js")),
     ("paste.js", JS, include_bytes!("../assets/paste.js")),
     ("picker.js", JS, include_bytes!("../assets/picker.js")),
     ("editor.js", JS, include_bytes!("../assets/editor.js")),

@@ -9,7 +9,8 @@ use std::{
 
 use axum::http::{HeaderMap, header::ACCEPT_LANGUAGE};
 use fluent_bundle::{FluentArgs, FluentResource, FluentValue, concurrent::FluentBundle};
-use ourspace_protocol::time::{Millis, rfc3339};
+use jiff::{Timestamp, tz::TimeZone};
+use ourspace_protocol::time::Millis;
 use unic_langid::LanguageIdentifier;
 
 /// Each language's tag, native name, right-to-left flag and Fluent source.
@@ -241,9 +242,15 @@ impl Locale {
         }
     }
 
-    /// Formats a date.
+    /// Formats a date in this computer's time zone. `dates.js` corrects it for a browser in another.
     pub(crate) fn day(self, at: Millis) -> String {
-        let date = rfc3339(at);
+        let instant = Timestamp::from_millisecond(at.cast_signed()).unwrap_or_default();
+        // The browser app has no access to a time zone.
+        let zone = match crate::ON_DESKTOP {
+            true => TimeZone::system(),
+            false => TimeZone::UTC,
+        };
+        let date = zone.to_datetime(instant).to_string();
         let part = |from: usize, to: usize| date.get(from..to).unwrap_or_default();
         let mut args = FluentArgs::new();
         args.set("day", part(8, 10).trim_start_matches('0').to_owned());

@@ -127,6 +127,14 @@ impl Appointments {
 impl Roster {
     /// Computes the roster. The order of the operations and duplicates among them make no difference.
     pub fn of(operations: &[SignedOperation]) -> Self {
+        Self::replay(operations, &mut |_, _| {})
+    }
+
+    /// The same. It passes each operation to `observe` in order of date, with the state after it.
+    pub fn replay(
+        operations: &[SignedOperation],
+        observe: &mut dyn FnMut(&SignedOperation, &Self),
+    ) -> Self {
         let mut sorted: Vec<_> = operations.iter().collect();
         sorted.sort_by_key(|one| (one.date, one.id));
         let Some(create) = sorted
@@ -155,7 +163,7 @@ impl Roster {
             owner = next;
             terms.push(term);
         }
-        Self::under(&sorted, create, &terms, owner)
+        Self::under(&sorted, create, &terms, owner, observe)
     }
 
     /// The claims that end `owner`'s term: those of the most senior claimant, or none unless the owner is gone.
@@ -176,7 +184,7 @@ impl Roster {
             // Claimants are ranked without removals, so that the winner stays the winner after leaving.
             let mut additions = sorted.to_vec();
             additions.retain(|one| one.operation.removed().is_none());
-            let roster = Self::under(&additions, create, terms, owner);
+            let roster = Self::under(&additions, create, terms, owner, &mut |_, _| {});
             let winner = claims
                 .iter()
                 .map(|one| one.author)
@@ -192,6 +200,7 @@ impl Roster {
         create: &SignedOperation,
         terms: &[Term<'_>],
         owner: Account,
+        observe: &mut dyn FnMut(&SignedOperation, &Self),
     ) -> Self {
         let Appointments { admins, kept } = Appointments::of(sorted, terms, owner);
         let handovers: BTreeSet<_> = terms
@@ -234,6 +243,7 @@ impl Roster {
             // What a dismissal has voided stays void if its author becomes the owner.
             let is_void = !terms.is_empty() && one.under.as_ref().is_some_and(|id| !is_kept(id));
             roster.apply(one, !is_void && (one.author == owner || under.any(is_kept)));
+            observe(one, &roster);
         }
         for one in sorted {
             // A `join` accepts only its own round, so a member who is added back has to accept again.

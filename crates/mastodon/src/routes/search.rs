@@ -105,6 +105,7 @@ fn window(call: &Call) -> Result<(usize, usize)> {
 
 fn accounts(view: &View<'_>, exact: Option<Account>) -> Result<Vec<entities::Account>> {
     let text = query(view.call, "q").to_lowercase();
+    let wanted = ourspace_node::api::NameQuery::new(&text);
     let (offset, limit) = window(view.call)?;
     let mut found = Vec::from_iter(exact);
     // Anyone can take an address as their display name, so an exact match stands alone.
@@ -113,8 +114,7 @@ fn accounts(view: &View<'_>, exact: Option<Account>) -> Result<Vec<entities::Acc
             + " "
             + &view.snapshot.announced_name(account)?.unwrap_or_default();
         if !found.contains(&account)
-            && (name.to_lowercase().contains(&text)
-                || view.handle(account)?.0.to_lowercase().starts_with(&text))
+            && (wanted.is_in(&name) || view.handle(account)?.0.to_lowercase().starts_with(&text))
         {
             found.push(account);
         }

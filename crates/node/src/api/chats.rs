@@ -1,12 +1,12 @@
 //! Group chats.
 
 use ourspace_e2ee::group::{Body, Entry, Operation};
-use ourspace_protocol::{account::Account, time::rfc3339, tox::Peer};
+use ourspace_protocol::{account::Account, tox::Peer};
 
 use super::{Node, Snapshot, Wake};
 use crate::{
     messages::{
-        ChatChange, ChatError, ChatState, ChatView, contacts,
+        ChatChange, ChatError, ChatView, contacts,
         groups::{Group, manage},
     },
     reading::read::ReadError,
@@ -105,38 +105,6 @@ impl Snapshot<'_> {
     pub fn chat(&self, id: Peer) -> Result<ChatView, ChatError> {
         let group = Group::load(self.reader.private()?, id)?.ok_or(ChatError::Unknown)?;
         Ok(ChatView::new(&self.reader, self.own, self.now, &group)?)
-    }
-
-    /// The latest invitation, departure or removal of each person in a group, with its date (RFC 3339), oldest first.
-    pub fn membership_changes(
-        &self,
-        id: Peer,
-    ) -> Result<Vec<(String, Account, ChatState)>, ReadError> {
-        let roster = Group::load(self.reader.private()?, id)?
-            .unwrap_or_default()
-            .roster;
-        let added = roster
-            .members
-            .iter()
-            .filter(|(account, one)| one.by != **account)
-            .map(|(account, one)| (one.date, *account, ChatState::Invited));
-        let gone = roster.former.iter().map(|(account, one)| {
-            (
-                one.date,
-                *account,
-                if one.by == *account {
-                    ChatState::Left
-                } else {
-                    ChatState::Removed
-                },
-            )
-        });
-        let mut all = Vec::from_iter(added.chain(gone));
-        all.sort_by_key(|(date, ..)| *date);
-        Ok(all
-            .into_iter()
-            .map(|(date, account, state)| (rfc3339(date), account, state))
-            .collect())
     }
 
     /// A group's picture, as WebP. It is empty if there is none.

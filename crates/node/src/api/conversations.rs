@@ -187,14 +187,24 @@ impl Node {
         original: bool,
         details: Details,
     ) -> Result<MessageView, ChatError> {
-        let (stage, body, extension) = if details.voice {
+        let staged = if details.voice {
             files::stage_voice(self.home(), input)?
         } else {
             files::stage(self.home(), input, original)?
         };
         let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
-        let name = extension.map_or_else(|| name.to_owned(), |new| format!("{stem}.{new}"));
-        self.queue(to, files::name(&name), body, details, Some(stage))
+        let name = staged
+            .extension
+            .map_or_else(|| name.to_owned(), |new| format!("{stem}.{new}"));
+        let mut sent = self.queue(
+            to,
+            files::name(&name),
+            staged.body,
+            details,
+            Some(staged.stage),
+        )?;
+        sent.extras.display.unplayable_codec = staged.unplayable_codec;
+        Ok(sent)
     }
 
     fn queue(

@@ -4,7 +4,7 @@
 //! exact match does not beat a partial one. Payments never accept display names.
 
 use ourspace_protocol::account::Account;
-use ourspace_store::KnownName;
+use ourspace_store::{KnownName, fold};
 
 use super::snapshot::Snapshot;
 use crate::reading::read::ReadError;
@@ -45,6 +45,51 @@ fn list(all: &[(Account, String)]) -> String {
     all.collect::<Vec<_>>().join(", ")
 }
 
+/// A typed name, or part of one. Every search for people or groups uses it, so that all ignore case and
+/// accents as the search for posts does.
+#[derive(Clone, Debug)]
+pub struct NameQuery(String);
+
+impl NameQuery {
+    /// Prepares what the user has typed.
+    #[must_use]
+    pub fn new(text: &str) -> Self {
+        Self(folded_name(text))
+    }
+
+    /// Whether nothing was typed.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Whether it is a whole name.
+    #[must_use]
+    pub fn is(&self, name: &str) -> bool {
+        folded_name(name) == self.0
+    }
+
+    /// Whether it is any part of a name.
+    #[must_use]
+    pub fn is_in(&self, name: &str) -> bool {
+        folded_name(name).contains(&self.0)
+    }
+
+    /// A quick test with false positives, for a long list of accounts.
+    #[must_use]
+    pub fn may_be_in(&self, known: &KnownName) -> bool {
+        self.0.split(' ').all(|word| known.may_contain(word))
+    }
+
+    fn is_words_of(&self, name: &str) -> bool {
+        !self.is_empty() && format!(" {} ", folded_name(name)).contains(&format!(" {} ", self.0))
+    }
+}
+
+fn folded_name(name: &str) -> String {
+    Vec::from_iter(fold(name).split_whitespace()).join(" ")
+}
+
 impl Snapshot<'_> {
     /// The names to search: of follows, then of the user, then of strangers.
     #[doc(hidden)]
@@ -56,8 +101,8 @@ impl Snapshot<'_> {
         Ok(self.reader.known_names(self.own, strangers)?)
     }
 
-    /// Whether a name alone identifies an account: the user's own, a follow or a friend, whose name
-    /// nobody else has. A name that could imitate another never does.
+    /// Whether a name alone identifies an account: the user's own, a follow, a friend or a fellow member
+    /// of a group, whose name nobody else has. A name that could imitate another never does.
     #[doc(hidden)]
     pub fn is_known_by_name(&self, account: Account, name: &str) -> Result<bool, ReadError> {
         let is_chosen = match self.reader.follow(account)? {
@@ -66,7 +111,8 @@ impl Snapshot<'_> {
             }
             None => account == self.own,
         };
-        Ok(is_chosen
+        let is_fellow = self.shows_private && self.reader.private()?.is_chat_member(account)?;
+        Ok((is_chosen || is_fellow)
             && !ourspace_protocol::name::may_imitate(name)
             && self.reader.is_unique_name(name)?)
     }
@@ -82,21 +128,17 @@ impl Snapshot<'_> {
             .known_names_where(self.own, MAX_STRANGERS, matches)?)
     }
 
-    /// The one account whose display name contains these whole words, in any letter case, and
-    /// that name.
+    /// The one account whose display name contains these whole words, whatever their case and
+    /// accents, and that name.
     pub fn account_named(
         &self,
         text: &str,
         among: Among,
     ) -> Result<(Account, String), DisplayNameError> {
-        let wanted = words(text.trim().trim_start_matches('@'));
+        let wanted = NameQuery::new(text.trim().trim_start_matches('@'));
         let mut found = Vec::new();
         for KnownName { account, name, .. } in self.known_names(among)? {
-            if !wanted.is_empty()
-                && words(&name)
-                    .windows(wanted.len())
-                    .any(|some| some == wanted)
-            {
+            if wanted.is_words_of(&name) {
                 found.push((account, name));
             }
         }
@@ -106,8 +148,4 @@ impl Snapshot<'_> {
             _ => Err(DisplayNameError::Ambiguous(found)),
         }
     }
-}
-
-fn words(text: &str) -> Vec<String> {
-    text.split_whitespace().map(str::to_lowercase).collect()
 }

@@ -168,6 +168,20 @@ impl Snapshot<'_> {
         Ok(roster::state_of(self.reader.private()?, account)?)
     }
 
+    /// Whether the user has added an account as a friend. A snapshot without private data says no, so that
+    /// it does not reveal the friend list.
+    #[doc(hidden)]
+    pub fn is_friend(&self, account: Account) -> Result<bool, ReadError> {
+        Ok(self.shows_private && self.reader.private()?.is_added_friend(account)?)
+    }
+
+    /// Whether a thread of so many replies is shown whole, because a friend has started it.
+    #[doc(hidden)]
+    pub fn shows_all_replies(&self, author: Account, replies: usize) -> Result<bool, ReadError> {
+        const MAX_UNFOLDED: usize = 100;
+        Ok(replies <= MAX_UNFOLDED && self.is_friend(author)?)
+    }
+
     /// The number of friends that a revoked device added, and the user has yet to confirm.
     pub fn unconfirmed_friends(&self) -> Result<usize, ReadError> {
         Ok(roster::unconfirmed(self.reader.private()?, self.own)?)

@@ -13,6 +13,7 @@ mod chats;
 mod composer;
 mod connections;
 mod contacts;
+mod conversation_events;
 mod conversations;
 mod daemon;
 mod demo;
@@ -87,11 +88,15 @@ pub use self::{
 };
 pub use crate::identity::vault::VaultState;
 pub use composer::Composer;
+#[doc(hidden)]
+pub use conversation_events::{ConversationEvent, Occurrence};
 pub use conversations::{ConversationChange, MessageChange};
 pub use daemon::{Daemon, NetworkView, PeerView, Wake};
 pub use details::{
     Author, Counts, NotificationDetails, OwnReactions, PostDetails, ReplyDetails, ThreadDetails,
 };
+#[doc(hidden)]
+pub use display_names::NameQuery;
 pub use display_names::{Among, DisplayNameError};
 pub use export::KeepError;
 pub use follows::{FollowOptions, Followed, FollowsError};

@@ -10,7 +10,7 @@ use ourspace_protocol::{
     feed::model::{Item, ItemId, ItemKey, Target},
     time::{Millis, rfc3339},
 };
-use ourspace_store::{Cursor, PrivateNotice};
+use ourspace_store::{Cursor, Muted, PrivateNotice};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -240,13 +240,14 @@ impl Snapshot<'_> {
             tip = payment
                 .map(|one| PaymentView::received(&self.reader, self.own, &one))
                 .transpose()?;
-            view.near = self.follow(account)?.is_some();
+            view.near = self.follow(account)?.is_some() || self.is_friend(account)?;
         }
         Ok(Notification { view, item, tip })
     }
 
     fn with_tips(&self, all: Vec<NotificationView>) -> Result<Vec<Notification>, ReadError> {
         let with_tip = |mut view: NotificationView| {
+            view.near = view.near || self.is_friend(view.account)?;
             let item = view.item.take().map(|item| PostView {
                 item,
                 audience: None,
@@ -297,6 +298,13 @@ impl Snapshot<'_> {
             // A follow has no item, so only its account can be muted.
             let blank = || Item::new(ItemId([0; 10]), 0, "");
             let item = self.item(account, id)?.unwrap_or_else(blank);
+            // A like or a repost names only its post, which may be a reply in a muted thread.
+            if let Some(Target::Item(author, id)) = item.about.as_ref().map(|about| &about.target) {
+                let (author, id) = self.thread_root(*author, *id)?;
+                if self.filter.muted.contains(&Muted::Thread(author, id)) {
+                    return Ok(false);
+                }
+            }
             Ok(!self.filter.hides(&self.reader, account, &item)?)
         })
     }

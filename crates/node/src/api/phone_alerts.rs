@@ -166,7 +166,7 @@ impl Node {
             if let Some(contact) = private.contact(peer)?
                 && !snapshot.is_silent(peer)?
             {
-                count += private.unread_messages(peer, contact.read)?.0.max(1);
+                count += private.unread_count(peer, contact.read)?.max(1);
             }
         }
         Ok(count)

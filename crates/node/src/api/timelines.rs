@@ -231,11 +231,15 @@ impl Snapshot<'_> {
         let mut replies = Vec::new();
         let Some(outline) = self.private_outline((account, id))? else {
             let thread = notices::filtered_thread(&self.reader, (account, id), shown)?;
+            let shows_all = self.shows_all_replies(root.0, thread.replies.len())?;
             for reply in thread.replies {
                 let item = self.with_audience(reply.item)?;
                 replies.push(Reply {
                     depth: reply.depth,
-                    near: reply.near || self.is_near_foreign(item.account, &thread.root)?,
+                    near: reply.near
+                        || shows_all
+                        || self.is_friend(item.account)?
+                        || self.is_near_foreign(item.account, &thread.root)?,
                     item,
                 });
             }

@@ -19,7 +19,8 @@ pub(super) const USERS: &str = "host.user/";
 const MAX_DEVICES: usize = 8;
 const MAX_LOOKUPS: usize = 100;
 const LOOKUP_LIFETIME: Millis = 7 * 24 * HOUR;
-const HOUR: Millis = 60 * 60 * 1000;
+const MINUTE: Millis = 60_000;
+const HOUR: Millis = 60 * MINUTE;
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct User {
@@ -81,7 +82,7 @@ impl User {
             return;
         }
         peer.clone_into(&mut device.peer);
-        if device.seen.abs_diff(now) > HOUR {
+        if device.seen.abs_diff(now) > MINUTE {
             device.seen = now;
         }
         match &request.action {

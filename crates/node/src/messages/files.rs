@@ -76,8 +76,16 @@ pub(super) fn incoming(
     ))
 }
 
-/// A file's ciphertext, the body of its message, and its new extension if it was converted.
-type Staged<'h> = (Stage<'h>, MessageBody, Option<&'static str>);
+/// A file that is ready to be sent.
+pub(crate) struct Staged<'h> {
+    /// Holds its ciphertext.
+    pub(crate) stage: Stage<'h>,
+    pub(crate) body: MessageBody,
+    /// Its new extension, if it was converted.
+    pub(crate) extension: Option<&'static str>,
+    /// The name of its codec, if some browsers cannot play that.
+    pub(crate) unplayable_codec: Option<&'static str>,
+}
 
 /// Encrypts a file of the user's. Unless it is to be the `original`, a photo or a video loses its
 /// metadata, or is refused. HEIC and AVIF are converted for that.
@@ -103,14 +111,11 @@ pub(crate) fn stage(
             .kind
             != Kind::Picture
     {
-        return encrypt(
-            home,
-            attach::cleaned(home.path(), input)
-                .map_err(MessageError::Photo)?
-                .0
-                .take(MAX_FILE),
-            None,
-        );
+        let (copy, stream) = attach::cleaned(home.path(), input).map_err(MessageError::Photo)?;
+        return Ok(Staged {
+            unplayable_codec: stream.unplayable,
+            ..encrypt(home, copy.take(MAX_FILE), None)?
+        });
     }
     input
         .take(ourspace_media::PICTURE_BYTES)
@@ -153,7 +158,12 @@ fn encrypt<'h>(
     if size > SMALL_FILE && (ourspace_platform::IN_BROWSER || home.is_tor_only()?) {
         return Err(MessageError::FileNeedsTox);
     }
-    Ok((stage, stored(size, secret), extension))
+    Ok(Staged {
+        stage,
+        body: stored(size, secret),
+        extension,
+        unplayable_codec: None,
+    })
 }
 
 /// Whether a message's file is from another Tox client, which cannot be asked for it.

@@ -273,7 +273,7 @@ pub(crate) fn contact(
         state: one.state,
         online: status.online.contains(&id),
         typing: status.typing.contains(&id),
-        unread: private.unread_messages(id, one.read)?.0,
+        unread: private.unread_count(id, one.read)?,
         note: one.note,
         last: private
             .messages(id, None, 1)?

@@ -70,6 +70,9 @@ pub struct MessageDisplay {
     /// A voice note's seconds, a hyphen, and 32 levels of one byte each in hexadecimal.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub waveform: Option<String>,
+    /// Only in the answer to sending a file: its codec, if some browsers cannot play that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unplayable_codec: Option<&'static str>,
 }
 
 /// A conversation's place in the list.
@@ -190,6 +193,7 @@ impl MessageExtras {
             timer: stored.details.timer,
             display: MessageDisplay {
                 album: stored.details.album,
+                unplayable_codec: None,
                 forwarded: stored.details.forwarded,
                 waveform: stored.details.waveform.map(|one| one.to_string()),
             },

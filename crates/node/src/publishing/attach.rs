@@ -194,10 +194,13 @@ impl<'h> Attacher<'h> {
         self.warning = None;
         let mut attachment = match kind(&head(&mut input)?)? {
             Kind::Picture => {
-                let picture = ourspace_media::picture(&decodable(whole(input)?)?, original)?;
+                let bytes = decodable(whole(input)?)?;
+                let picture = ourspace_media::picture(&bytes, original)?;
                 let Encoded { width, height, .. } = picture.wide;
                 let is_narrow = width.max(height) == WEBP_SIDE && width.min(height) < READABLE_SIDE;
-                self.warning = (is_narrow && !original).then_some(MediaWarning::Narrow);
+                self.warning = (is_narrow && !original)
+                    .then_some(MediaWarning::Narrow)
+                    .or(ourspace_media::is_hdr(&bytes).then_some(MediaWarning::Hdr));
                 self.picture(&picture)?
             }
             Kind::Video | Kind::Audio => {

@@ -187,8 +187,10 @@ fn on_post(
         "hide" => node.mute(&Muted::Item(account, id), until)?,
         "unhide" => node.unmute(&Muted::Item(account, id))?,
         "mute-thread" => {
-            let (account, id) = node.snapshot()?.thread_root(account, id)?;
-            node.mute(&Muted::Thread(account, id), until)?;
+            let (author, id) = node.snapshot()?.thread_root(account, id)?;
+            node.mute(&Muted::Thread(author, id), until)?;
+            // The user's own posts stay visible.
+            return Ok(node.snapshot()?.is_own(account)?);
         }
         "delete" if node.snapshot()?.is_own(account)? => {
             node.delete(&[id])?;
@@ -196,7 +198,7 @@ fn on_post(
         }
         _ => return Err(PageError::absent()),
     }
-    Ok(!matches!(what, "hide" | "mute-thread" | "delete"))
+    Ok(!matches!(what, "hide" | "delete"))
 }
 
 /// The time `days` days after `now`.

@@ -11,13 +11,16 @@ use axum::{
     routing::{get, post},
 };
 use ourspace_node::{
-    api::{MessageChange, settings::TOX_EXPLAINED},
+    api::{MessageChange, Occurrence, settings::TOX_EXPLAINED},
     messages::{
         ChatState, ContactState, Delivery, Download, MessageView, ToxState, ToxStatus, parse_id,
     },
 };
 
-use ourspace_protocol::{account::Account, tox::Peer};
+use ourspace_protocol::{
+    time::{parse_rfc3339, rfc3339},
+    tox::Peer,
+};
 use serde::Deserialize;
 
 use super::{
@@ -56,33 +59,41 @@ fn lines(
     row: &Row,
     bubbles: &[Bubble],
     has_older: bool,
-) -> Result<Vec<(usize, Account, String)>, PageError> {
+) -> Result<Vec<(usize, String, String)>, PageError> {
+    let first = bubbles.first().filter(|_| has_older);
+    let since = first.and_then(|one| parse_rfc3339(&one.first().date));
+    let words = view.words;
     let mut all = Vec::new();
-    for (date, account, state) in view.snapshot.membership_changes(row.contact.id)? {
-        let mut members = row
-            .contact
-            .details
-            .chat
-            .iter()
-            .flat_map(|chat| &chat.members);
-        let key = match state {
-            ChatState::Left => "chat-line-left",
-            ChatState::Removed => "chat-line-removed",
-            _ if members.any(|one| one.account == account && one.joined) => "chat-line-joined",
-            _ => "chat-line-added",
+    for event in view
+        .snapshot
+        .conversation_events(row.contact.id, since.unwrap_or(0))?
+    {
+        let name = view.person(event.account)?.name;
+        let line = match event.change {
+            Occurrence::Invited => words.x("chat-line-added", &name),
+            Occurrence::Joined => words.x("chat-line-joined", &name),
+            Occurrence::Left => words.x("chat-line-left", &name),
+            Occurrence::Removed => words.x("chat-line-removed", &name),
+            Occurrence::Deleted => words.x("chat-line-deleted", &name),
+            Occurrence::Timer(0) => words.x("chat-line-timer-off", &name),
+            Occurrence::Timer(seconds) => {
+                format!(
+                    "{} {}",
+                    words.x("chat-line-timer", &name),
+                    timer_text(words, seconds)
+                )
+            }
         };
-        let at = bubbles
-            .iter()
-            .take_while(|one| one.message.date < date)
-            .count();
-        if at > 0 || !has_older {
-            all.push((at, account, view.words.x(key, &view.person(account)?.name)));
-        }
+        let date = rfc3339(event.date);
+        let at = bubbles.partition_point(|one| one.message.date < date);
+        all.push((at, format!("{}-{}", event.account, event.date), line));
     }
+    // The files of an album are deleted one by one.
+    all.dedup_by(|a, b| a.0 == b.0 && a.2 == b.2);
     Ok(all)
 }
 
-/// Who sent an invitation, or which of the user's follows follow the sender of a request.
+/// Who sent an invitation, or the group or the follows that the sender of a request shares with the user.
 fn introduction(view: &View<'_>, row: &Row) -> Result<String, PageError> {
     if let Some(by) = row
         .contact
@@ -99,6 +110,16 @@ fn introduction(view: &View<'_>, row: &Row) -> Result<String, PageError> {
     }
     let mut mutual = Vec::new();
     if let (Peer::Account(account), ContactState::Incoming) = (row.contact.id, row.contact.state) {
+        let shared = view.snapshot.chats()?.into_iter().find(|chat| {
+            chat.state == ChatState::Joined
+                && chat
+                    .members
+                    .iter()
+                    .any(|one| one.account == account && one.joined)
+        });
+        if let Some(chat) = shared {
+            return Ok(view.words.x("chat-member-of", &chat.name));
+        }
         for follower in view.snapshot.followers(account, MAX_FOLLOWERS)? {
             mutual.extend(
                 view.snapshot
@@ -124,8 +145,8 @@ struct Conversation {
     row: Row,
     introduction: String,
     bubbles: Vec<Bubble>,
-    /// The changes of membership: each with the index of the message below it.
-    lines: Vec<(usize, Account, String)>,
+    /// The lines between the messages: each with the index of the message below it, and an ID.
+    lines: Vec<(usize, String, String)>,
     has_older: bool,
     has_newer: bool,
     /// Empty in a background request, because a script updates the list on its own.

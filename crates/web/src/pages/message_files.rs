@@ -78,8 +78,17 @@ async fn send(request: PageRequest, Path(id): Path<String>, body: Multipart) -> 
         .answer(move |request| {
             let to = request.node().addressee(&peer(&id)?.to_string())?;
             let Upload { files, options } = upload?;
+            let mut codec = None;
             for (name, file) in files {
-                request.node().send_file_with(to, &name, file, options)?;
+                let sent = request.node().send_file_with(to, &name, file, options)?;
+                codec = codec.or(sent.extras.display.unplayable_codec);
+            }
+            if let Some(codec) = codec.filter(|_| request.swaps) {
+                let warning = format!("{} ({codec})", request.words.t("file-codec"));
+                return Ok(axum::response::IntoResponse::into_response((
+                    [("x-warning", "1")],
+                    warning,
+                )));
             }
             Ok(request.lead(&format!("/messages/{}", to.peer)))
         })

@@ -253,11 +253,8 @@ impl Inbox {
     /// The conversations with that name, then the messages with those words.
     fn search(view: &View<'_>, status: &ChatStatus, query: &str) -> Result<Self, PageError> {
         let mut found = view.snapshot.conversations(status)?;
-        found.retain(|one| {
-            one.display_name
-                .to_lowercase()
-                .contains(&query.to_lowercase())
-        });
+        let name = ourspace_node::api::NameQuery::new(query);
+        found.retain(|one| name.is_in(&one.display_name));
         for message in view.snapshot.search_messages(query, PAGE)? {
             let mut contact = view.snapshot.contact(message.contact, status)?;
             contact.details.draft.clear();

@@ -310,6 +310,7 @@ impl PageRequest {
             warning: warning
                 .map(|warning| match warning {
                     MediaWarning::Codec(name) => format!("{} ({name})", self.words.t("file-codec")),
+                    MediaWarning::Hdr => self.words.t("file-hdr"),
                     _ => self.words.t("file-narrow"),
                 })
                 .or_else(|| is_unread.then(|| self.words.t("audience-empty"))),

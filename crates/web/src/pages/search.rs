@@ -3,10 +3,13 @@
 use askama::Template;
 use axum::{Form, extract::Query};
 use ourspace_node::{
-    api::{DisplayNameError, SearchCursor},
+    api::{DisplayNameError, NameQuery, SearchCursor},
     publishing::compose::leading_tag,
 };
-use ourspace_protocol::{account::Account, feed::model::Target};
+use ourspace_protocol::{
+    feed::model::Target,
+    {account::Account, tox::Peer},
+};
 use serde::Deserialize;
 
 use super::{
@@ -27,6 +30,8 @@ pub(super) struct Params {
     #[serde(default)]
     q: String,
     from: Option<i64>,
+    /// The group whose members are suggested.
+    chat: Option<Peer>,
 }
 
 #[derive(Template)]
@@ -124,9 +129,23 @@ struct Names {
 
 pub(super) fn names(request: &PageRequest, Query(params): Query<Params>) -> PageResult {
     let snapshot = request.snapshot()?;
-    let mut people = people(&request.view(&snapshot)?, &params.q)?;
+    let view = request.view(&snapshot)?;
+    let mut people = match params.chat {
+        Some(chat) => members(&view, chat, &params.q)?,
+        None => people(&view, &params.q)?,
+    };
     people.truncate(NAMES);
     html(&Names { people })
+}
+
+/// The other members of a group whose names match.
+fn members(view: &View<'_>, chat: Peer, query: &str) -> Result<Vec<Person>, PageError> {
+    let query = NameQuery::new(query);
+    let mut members = view.snapshot.chat(chat)?.members;
+    members.retain(|one| {
+        one.account != view.own && !one.display_name.is_empty() && query.is_in(&one.display_name)
+    });
+    Ok(view.people(members.iter().map(|one| one.account).take(NAMES))?)
 }
 
 /// Finds any account by address, or by name substring among follows, the user and notice senders.
@@ -134,14 +153,14 @@ fn people(view: &View<'_>, query: &str) -> Result<Vec<Person>, PageError> {
     if let Ok(account) = query.trim().parse::<Account>() {
         return Ok(vec![view.person(account)?]);
     }
-    let query = query.trim().to_lowercase();
+    let query = NameQuery::new(query);
     if query.is_empty() {
         return Ok(Vec::new());
     }
     let mut found = Vec::new();
     for known in view
         .snapshot
-        .known_names_where(|one| one.may_contain(&query) || view.preview(one.account).is_some())?
+        .known_names_where(|one| query.may_be_in(one) || view.preview(one.account).is_some())?
     {
         let account = known.account;
         if found.len() < PEOPLE && view.name_contains(account, &query)? {

@@ -166,6 +166,8 @@ pub(super) fn thread(
 struct Ranked {
     root: Named,
     asked: Named,
+    /// The number of replies.
+    count: usize,
     near: Vec<Branch>,
     far: Vec<Branch>,
     /// Accounts followed by the thread's author or the user, once they are needed.
@@ -196,6 +198,7 @@ impl Ranked {
         Self {
             root: outline.root,
             asked,
+            count: outline.replies.len(),
             near: Vec::new(),
             far: Vec::new(),
             circle: None,
@@ -205,9 +208,12 @@ impl Ranked {
         }
     }
 
-    /// Whether an account is the user, the thread's author or followed, even quietly.
+    /// Whether an account is the user, the thread's author, a friend or followed, even quietly.
     fn is_close(&self, view: &View<'_>, whose: Account) -> Result<bool, ReadError> {
-        Ok(whose == view.own || whose == self.root.0 || view.snapshot.follow(whose)?.is_some())
+        Ok(whose == view.own
+            || whose == self.root.0
+            || view.snapshot.follow(whose)?.is_some()
+            || view.snapshot.is_friend(whose)?)
     }
 
     fn is_in_circle(&mut self, view: &View<'_>, whose: Account) -> Result<bool, ReadError> {
@@ -244,6 +250,7 @@ impl Ranked {
             _ => self.is_close(view, whose)?,
         };
         let known = is_close
+            || view.snapshot.shows_all_replies(self.root.0, self.count)?
             || view.snapshot.is_near_foreign(whose, &root)?
             || self.is_in_circle(view, whose)?
             // The thread's author chose everyone who can reply to an encrypted post.

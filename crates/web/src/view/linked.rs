@@ -2,7 +2,9 @@
 //!
 //! A feed's signed pages show them as plain text; only the app links them.
 
-use ourspace_node::publishing::compose::{HASH_SIGNS, leading_name, leading_tag, opens_mark};
+use ourspace_node::publishing::compose::{
+    HASH_SIGNS, leading_name, leading_tag, opens_mark, opens_mention,
+};
 use ourspace_protocol::{account::Account, feed::text::push_escaped};
 
 /// Elements whose text is not linkified.
@@ -53,7 +55,7 @@ fn push_words(out: &mut String, text: &str, mentions: &Mentions<impl Fn(Account)
         let (passed, marked) = rest.split_at(at);
         out.push_str(passed);
         before = passed.chars().next_back().or(before);
-        let length = match opens_mark(before) {
+        let length = match opens_mark(before) || marked.starts_with('@') && opens_mention(before) {
             true => push_link(out, marked, mentions),
             false => 0,
         };

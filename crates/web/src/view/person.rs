@@ -1,6 +1,7 @@
 //! The view model for an account: its name, avatar and address.
 
 use ourspace_node::{
+    api::NameQuery,
     foreign::{Network, PersonView},
     reading::read::ReadError,
 };
@@ -70,11 +71,14 @@ impl View<'_> {
         })
     }
 
-    /// Whether an account's name or verified name contains a lowercase text.
-    pub(crate) fn name_contains(&self, account: Account, text: &str) -> Result<bool, ReadError> {
+    /// Whether an account's name or verified name matches.
+    pub(crate) fn name_contains(
+        &self,
+        account: Account,
+        query: &NameQuery,
+    ) -> Result<bool, ReadError> {
         let person = self.without_avatar(account, &self.profile(account)?)?;
-        Ok(person.verified && person.short.contains(text)
-            || person.name.to_lowercase().contains(text))
+        Ok(person.verified && query.is_in(&person.short) || query.is_in(&person.name))
     }
 
     /// An account's stored profile, or else that of its cached preview.

@@ -1,7 +1,7 @@
 //! Groups as the CLI and the API show them (`spec/schemas/chat.json`).
 
-use ourspace_protocol::{account::Account, time::Millis, tox::Peer};
-use ourspace_store::Reader;
+use ourspace_protocol::{account::Account, limits, time::Millis, tox::Peer, web_links};
+use ourspace_store::{Reader, fold, is_unspaced};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -68,34 +68,51 @@ pub struct ChatMember {
     pub needs_update: bool,
 }
 
+/// Whether a character beside a name would make it part of a longer word.
+fn continues_word(c: char) -> bool {
+    unicode_ident::is_xid_continue(c) && c != '_' && !is_unspaced(c)
+}
+
+/// The length in `text` and the folded form of the longest of some folded names that it starts with.
+fn longest_name(text: &str, names: &[String]) -> Option<(usize, String)> {
+    let mut longest = None;
+    for (at, c) in text.char_indices().take(limits::LINE_BYTES) {
+        let (start, rest) = text.split_at(at + c.len_utf8());
+        let start = fold(start);
+        if start.is_empty() || !names.iter().any(|name| name.starts_with(&start)) {
+            break;
+        }
+        if names.contains(&start) && !rest.starts_with(continues_word) {
+            longest = Some((text.len() - rest.len(), start));
+        }
+    }
+    longest
+}
+
 impl ChatView {
-    /// Each `@Name` of a member in a text. The longest name counts, and equal ones share a range.
+    /// Each `@Name` of a member outside the links of a text, whatever its case and accents. The longest
+    /// name counts, and equal ones share a range.
     #[doc(hidden)]
     #[must_use]
     pub fn mentions(&self, text: &str) -> Vec<(std::ops::Range<usize>, Account)> {
         const MAX_MENTIONS: usize = 100;
         let mut all = Vec::new();
-        for (at, _) in text
-            .match_indices('@')
-            .take(MAX_MENTIONS)
-            .filter(|(at, _)| !text[..*at].ends_with(char::is_alphanumeric))
-        {
-            let named = self.members.iter().filter(|one| {
-                !one.display_name.is_empty()
-                    && text[at + 1..]
-                        .strip_prefix(&one.display_name)
-                        .is_some_and(|rest| !rest.starts_with(char::is_alphanumeric))
-            });
-            let length = named
-                .clone()
-                .map(|one| one.display_name.len())
-                .max()
-                .unwrap_or(0);
-            all.extend(
-                named
-                    .filter(|one| one.display_name.len() == length)
-                    .map(|one| (at..at + 1 + length, one.account)),
-            );
+        if !text.contains('@') {
+            return all;
+        }
+        let names = Vec::from_iter(self.members.iter().map(|one| fold(&one.display_name)));
+        let links = web_links::find(text);
+        for (at, _) in text.match_indices('@').take(MAX_MENTIONS) {
+            let is_linked = links.iter().any(|link| link.range.contains(&at));
+            if is_linked || text[..at].ends_with(continues_word) {
+                continue;
+            }
+            let Some((length, name)) = longest_name(&text[at + 1..], &names) else {
+                continue;
+            };
+            let named = self.members.iter().zip(&names);
+            let named = named.filter(|(_, other)| **other == name);
+            all.extend(named.map(|(one, _)| (at..at + 1 + length, one.account)));
         }
         all
     }

@@ -10,11 +10,13 @@ pub enum MediaWarning {
     Codec(&'static str),
     /// A very long image had to be made too narrow to read.
     Narrow,
+    /// An HDR image was converted without tone mapping.
+    Hdr,
 }
 
 impl MediaWarning {
     fn all() -> impl Iterator<Item = Self> {
-        [Self::Narrow]
+        [Self::Narrow, Self::Hdr]
             .into_iter()
             .chain(ourspace_media::codec_names().map(Self::Codec))
     }
@@ -39,6 +41,9 @@ impl fmt::Display for MediaWarning {
                 f,
                 "it uses {name}, which some browsers cannot play; export it as MP4 with H.264 \
                  video and AAC audio"
+            ),
+            Self::Hdr => f.write_str(
+                "it is an HDR image, and its colors will look dull; export it as SDR (sRGB)",
             ),
             Self::Narrow => f.write_str(
                 "it is so long that it was scaled down and its text may be unreadable; split it, \

@@ -178,7 +178,9 @@ pub(crate) fn take(
     }
     let standing = if sender == own {
         Standing::Own
-    } else if writer.is_near(target, sender)? {
+    } else if writer.is_near(target, sender)?
+        || target == own && writer.private().is_added_friend(sender)?
+    {
         Standing::Near
     } else {
         Standing::Stranger(handed.origin)

@@ -190,7 +190,7 @@ fn add(context: &Context, id: Peer, accounts: Vec<Account>) -> Result<ChatChange
 
 pub(super) fn find(node: &Node, text: &str) -> Result<Peer, Failure> {
     let mut named = node.snapshot()?.chats()?;
-    named.retain(|one| one.name.to_lowercase() == text.trim().to_lowercase());
+    named.retain(|one| ourspace_node::api::NameQuery::new(text).is(&one.name));
     match (text.parse(), &named[..]) {
         (Ok(id), _) => Ok(id),
         (_, [one]) => Ok(one.id),

@@ -245,7 +245,14 @@ fn send_file(context: &Context, to: Addressee, given: &action::SendFile) -> Resu
                 harmless(&name)
             ));
         }
-        last = Some(sent?);
+        let sent = sent?;
+        if let Some(codec) = sent.extras.display.unplayable_codec {
+            let warning = attach::MediaWarning::Codec(codec);
+            context
+                .output
+                .say(format!("warning: {}: {warning}", harmless(&name)));
+        }
+        last = Some(sent);
     }
     if let Some(text) = caption {
         last = Some(node.send_text(to, text, given.reply_to, options.album)?);
@@ -341,7 +348,7 @@ pub(super) fn addressee(context: &Context, node: &Node, who: &str) -> Result<Add
             let mut groups = snapshot.chats()?;
             groups.retain(|one| {
                 one.state == ChatState::Joined
-                    && one.name.to_lowercase() == who.trim().to_lowercase()
+                    && ourspace_node::api::NameQuery::new(who).is(&one.name)
             });
             if let ([group], Err(DisplayNameError::Unknown)) =
                 (&groups[..], snapshot.account_named(who, Among::Follows))

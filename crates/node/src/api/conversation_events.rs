@@ -1,0 +1,117 @@
+//! What a conversation shows between its messages: deletions, timers and changes of members.
+
+use std::collections::BTreeSet;
+
+use ourspace_e2ee::{
+    details::Event,
+    group::{Operation, Roster, SignedOperation},
+};
+use ourspace_protocol::{account::Account, time::Millis, tox::Peer};
+
+use super::Snapshot;
+use crate::{messages::conversation, reading::read::ReadError};
+
+/// What has happened.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Occurrence {
+    /// The account was added, and has not joined.
+    Invited,
+    /// It was added, and has joined.
+    Joined,
+    /// It has left.
+    Left,
+    /// An admin has removed it.
+    Removed,
+    /// It has deleted one of its messages for everyone.
+    Deleted,
+    /// It has set the timer of disappearing messages to these seconds; zero for off.
+    Timer(u32),
+}
+
+/// A line between the messages of a conversation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ConversationEvent {
+    /// When it happened. A deletion has the date of its message.
+    pub date: Millis,
+    /// Whom it is about.
+    pub account: Account,
+    /// What has happened.
+    pub change: Occurrence,
+}
+
+impl Snapshot<'_> {
+    /// A conversation's events from a date on, oldest first.
+    #[doc(hidden)]
+    pub fn conversation_events(
+        &self,
+        peer: Peer,
+        since: Millis,
+    ) -> Result<Vec<ConversationEvent>, ReadError> {
+        let private = self.reader.private()?;
+        let group = conversation::group_id(private, peer)?;
+        let mut all = match group {
+            Some(group) => group_events(&private.operations(group)?),
+            None => Vec::new(),
+        };
+        all.retain(|one| one.date >= since);
+        for one in private.timers_and_deletions(peer, since)? {
+            let change = match one.details.event {
+                // In a group, only an admin's operation sets the timer.
+                Some(Event::Timer { seconds }) if group.is_none() => Occurrence::Timer(seconds),
+                Some(Event::Delete { .. }) => Occurrence::Deleted,
+                _ => continue,
+            };
+            all.push(ConversationEvent {
+                date: one.date,
+                account: one.author,
+                change,
+            });
+        }
+        all.sort_by_key(|one| one.date);
+        Ok(all)
+    }
+}
+
+/// The operations that have changed a group's members or timer. Unauthorized ones have changed nothing.
+fn group_events(operations: &[SignedOperation]) -> Vec<ConversationEvent> {
+    let joins = BTreeSet::from_iter(operations.iter().filter_map(|one| match one.operation {
+        Operation::Join { round } => Some((one.author, round)),
+        _ => None,
+    }));
+    let mut all = Vec::new();
+    Roster::replay(operations, &mut |one, roster| {
+        let mut push = |account, change| {
+            all.push(ConversationEvent {
+                date: one.date,
+                account,
+                change,
+            })
+        };
+        if let Operation::Add { members } = &one.operation {
+            for (&account, &round) in members {
+                let is_added = roster
+                    .members
+                    .get(&account)
+                    .is_some_and(|member| member.operation == one.id);
+                match joins.contains(&(account, round)) {
+                    true if is_added => push(account, Occurrence::Joined),
+                    false if is_added => push(account, Occurrence::Invited),
+                    _ => {}
+                }
+            }
+        } else if let Some(account) = one.operation.removed()
+            && roster
+                .former
+                .get(&account)
+                .is_some_and(|member| member.operation == one.id)
+        {
+            match account == one.author {
+                true => push(account, Occurrence::Left),
+                false => push(account, Occurrence::Removed),
+            }
+        } else if let Some((_, seconds)) = roster.timer.filter(|(id, _)| *id == one.id) {
+            push(one.author, Occurrence::Timer(seconds));
+        }
+    });
+    all
+}
