@@ -170,6 +170,7 @@ fn come_back(way: Way) -> (Returned, Node, Node) {
     lost.dial(&bea);
     lost.post(&["Newer"]);
     until("the newer post", || reads(&bea, &lost.account, "Newer"));
+    bea.wait_for_feed(&lost);
     for node in [&mut lost, &mut bea, &mut other] {
         node.kill();
     }
