@@ -33,7 +33,7 @@ pub enum Occurrence {
 pub struct ConversationEvent {
     /// When it happened. A deletion has the date of its message.
     pub date: Millis,
-    /// Whom it is about.
+    /// The member who joined or left, or the author of the change.
     pub account: Account,
     /// What has happened.
     pub change: Occurrence,

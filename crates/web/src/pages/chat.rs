@@ -93,7 +93,7 @@ fn lines(
     Ok(all)
 }
 
-/// Who sent an invitation, or the group or the follows that the sender of a request shares with the user.
+/// The inviter of a group, or for a request, a shared group or mutual follows.
 fn introduction(view: &View<'_>, row: &Row) -> Result<String, PageError> {
     if let Some(by) = row
         .contact
