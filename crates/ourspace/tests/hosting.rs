@@ -45,7 +45,12 @@ pub(crate) fn status(node: &Node) -> Value {
 }
 
 pub(crate) fn reaches(user: &Node, state: &str) {
-    until(state, || status(user)["hosts"][0]["state"] == state);
+    // Mirrors are listed in the order of their random peer IDs.
+    until(state, || {
+        let hosts = status(user)["hosts"].take();
+        let mut hosts = hosts.as_array().unwrap().iter();
+        hosts.any(|host| host["state"] == state)
+    });
 }
 
 /// Kills the node as soon as it says that this is safe.
