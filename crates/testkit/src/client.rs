@@ -41,10 +41,15 @@ impl Client {
 
     /// Sends a request, and leaves the response unread.
     pub fn open(&self, line: &str, body: &str) -> Result<TcpStream> {
+        self.open_as(line, "application/json", body)
+    }
+
+    /// The same for a body of any media type.
+    pub fn open_as(&self, line: &str, media_type: &str, body: &str) -> Result<TcpStream> {
         let Self { host, headers } = self;
         let length = body.len();
         let mut stream = TcpStream::connect(host)?;
-        stream.write_all(format!("{line} HTTP/1.1\r\nHost: {host}\r\n{headers}Content-Type: application/json\r\nContent-Length: {length}\r\nConnection: close\r\n\r\n{body}").as_bytes())?;
+        stream.write_all(format!("{line} HTTP/1.1\r\nHost: {host}\r\n{headers}Content-Type: {media_type}\r\nContent-Length: {length}\r\nConnection: close\r\n\r\n{body}").as_bytes())?;
         Ok(stream)
     }
 

@@ -17,3 +17,4 @@ pub mod signing;
 pub mod tree;
 pub mod vectors;
 pub mod web_host;
+pub mod web_page;
