@@ -8,3 +8,24 @@ for (const time of document.querySelectorAll("time")) {
       numberingSystem: "latn",
     });
 }
+
+// Around New Year, that can be another year, so the archive is grouped again.
+const headings = [...document.querySelectorAll("h2.year")];
+if (headings.length) {
+  /** @type {Map<number, Element[]>} */
+  const years = new Map();
+  for (const row of document.querySelectorAll(".year + ul > li")) {
+    const year = new Date(row.querySelector("time")?.dateTime ?? 0).getFullYear();
+    if (!years.has(year)) years.set(year, []);
+    years.get(year)?.push(row);
+  }
+  for (const [year, rows] of years) {
+    const list = Object.assign(document.createElement("ul"), { className: "index" });
+    list.append(...rows);
+    headings[0].before(Object.assign(document.createElement("h2"), { className: "year", textContent: year }), list);
+  }
+  for (const heading of headings) {
+    heading.nextElementSibling?.remove();
+    heading.remove();
+  }
+}

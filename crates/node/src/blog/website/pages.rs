@@ -53,7 +53,8 @@ struct ArchivePage<'s> {
 #[template(path = "search.html")]
 struct SearchPage<'s> {
     v: View<'s>,
-    notes: Vec<(String, String)>,
+    /// The link, the `time` element and the excerpt of each short post.
+    notes: Vec<(String, String, String)>,
 }
 
 /// The page for following, or with a `qr` code for tipping.
@@ -234,14 +235,7 @@ impl Website {
                 v.link(&numbered(self.notes_path(), at / PER_PAGE)),
                 item.id
             );
-            (
-                link,
-                format!(
-                    "{} · {}",
-                    self.labels.day(item.date),
-                    markdown::excerpt(&text, 120)
-                ),
-            )
+            (link, v.time(item), markdown::excerpt(&text, 120))
         };
         SearchPage {
             notes: self.notes.iter().enumerate().map(note).collect(),
