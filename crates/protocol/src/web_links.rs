@@ -15,6 +15,9 @@ const DOMAINS: &str = "com org net edu gov io co dev app blog info biz xyz socia
 /// Top-level domains that are also file extensions or words in code. They need a path, or a label such as `co`.
 const AMBIGUOUS_DOMAINS: &str =
     "ac ai am cc id im in md ml ms pl pm ps py rs sh so st to page pub link name store space world";
+/// Particles that follow a link without a space. A Japanese sentence goes on after one, and a Korean word ends.
+const JAPANESE_PARTICLES: [&str; 8] = ["を", "で", "に", "へ", "は", "が", "から", "まで"];
+const KOREAN_PARTICLES: [&str; 9] = ["에", "에서", "을", "를", "로", "으로", "은", "는", "입니다"];
 /// The most characters of a shortened link, unless its host is longer.
 const LABEL_CHARS: usize = 30;
 
@@ -119,6 +122,7 @@ fn mask(word: &str) -> String {
     let mut in_url = false;
     let mut in_path = false;
     let mut has_dot = false;
+    let is_wiki = word.contains("wiki/");
     for (at, c) in word.char_indices() {
         let follows_ascii = out.ends_with(|c: char| c.is_ascii_alphanumeric());
         let is_outside = !in_path
@@ -127,7 +131,9 @@ fn mask(word: &str) -> String {
             && ["http://", "https://"]
                 .iter()
                 .any(|scheme| word[at + c.len_utf8()..].starts_with(scheme));
-        if is_outside || precedes_url {
+        // The titles in a wiki have particles of their own.
+        let ends_path = in_path && follows_ascii && !is_wiki && starts_with_particle(&word[at..]);
+        if is_outside || precedes_url || ends_path {
             out.extend(core::iter::repeat_n(' ', c.len_utf8()));
             [in_url, in_path, has_dot] = [false; 3];
         } else {
@@ -138,6 +144,16 @@ fn mask(word: &str) -> String {
         }
     }
     out
+}
+
+fn starts_with_particle(text: &str) -> bool {
+    let ends_word =
+        |rest: &str| !rest.starts_with(|c: char| c.is_alphanumeric() || "-_/".contains(c));
+    text.starts_with(is_unspaced)
+        && (JAPANESE_PARTICLES.iter().any(|one| text.starts_with(one))
+            || KOREAN_PARTICLES
+                .iter()
+                .any(|one| text.strip_prefix(one).is_some_and(ends_word)))
 }
 
 /// Whether a dotted name is meant as a link, and not as a handle, a file or code.
@@ -180,6 +196,10 @@ mod tests {
             (
                 "見てhttps://a.orgを、b.org/北京とhttps://例え.jp",
                 "https://a.org b.org/北京 https://例え.jp",
+            ),
+            (
+                "https://a.org/event에서 a.org/bを見て a.org/LG에너지 a.org/wiki/Aで",
+                "https://a.org/event a.org/b a.org/LG에너지 a.org/wiki/Aで",
             ),
             (
                 "انظر https://a.org/x، ثم «https://b.org/y» https://c.org/z🎉",

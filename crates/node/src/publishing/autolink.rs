@@ -7,6 +7,9 @@ use ourspace_protocol::web_links::{self, WebLink};
 
 use super::markdown_source;
 
+/// How far before a link the start of an emphasis is looked for.
+const EMPHASIS_BYTES: usize = 500;
+
 /// The Markdown text, with those links marked up.
 pub(crate) fn mark_up(text: &str) -> Cow<'_, str> {
     let mut links = web_links::find(text);
@@ -58,7 +61,18 @@ fn needs_markup(text: &str, link: &WebLink<'_>) -> bool {
         .take_while(|c| !c.is_ascii_whitespace())
         .any(|c| !c.is_ascii());
     let starts_word = !text[..link.range.start].ends_with(|c: char| !c.is_ascii());
-    runs_on || !(link.has_scheme || starts_word && link.text.starts_with("www."))
+    // The renderer drops a final underscore, which belongs to the link unless it closes an emphasis.
+    let before = &text[text.floor_char_boundary(link.range.start.saturating_sub(EMPHASIS_BYTES))
+        ..link.range.start];
+    let mut words = before
+        .rsplit('\n')
+        .take(1)
+        .flat_map(|line| line.rsplit(' '));
+    let is_cut = link.text.ends_with('_')
+        && words
+            .find(|word| word.starts_with('_') || word.ends_with('_'))
+            .is_none_or(|word| word.trim_start_matches('_').contains('_'));
+    runs_on || is_cut || !(link.has_scheme || starts_word && link.text.starts_with("www."))
 }
 
 #[cfg(test)]
@@ -80,6 +94,7 @@ mod tests {
                 "https://a.example/北京，或https://b.example/?a&b！",
                 "<https://a.example/北京>，或<https://b.example/?a&b>！",
             ),
+            ("_a_ https://a.org/b_ c", "_a_ <https://a.org/b_> c"),
             ("（https://a.example/）です", "（<https://a.example/>）です"),
             (
                 "انظر https://a.example/x، ثم",
@@ -100,6 +115,7 @@ mod tests {
             "[文](https://a.example/x。)",
             "<https://a.example/x。>",
             "https://a.example/北京 。",
+            "_see https://a.org/b_ _https://a.org/c_",
         ] {
             assert_eq!(mark_up(same), same);
         }

@@ -10,6 +10,10 @@ use super::marks::{Marks, Role};
 const BEFORE_WORD: &str = "([{\"'“‘„«‹¿¡—–-，。、：；！？（）「」『』【】《》”";
 /// Punctuation with which an emphasized phrase may start.
 const PHRASE_START: &str = "([\"'`<“‘„«‹¿¡「『（《#@$€£…";
+/// Parts of faces such as `*o*` and `_φ(･_･`.
+const MOUTHS: [&str; 6] = ["o", "O", "0", "w", "ω", "ㅁ"];
+const EYES: [char; 6] = ['･', '・', '^', '°', '´', '('];
+const FIRST_EMOJI: char = '\u{1f300}';
 /// The longest run of marks: bold and italic.
 const MAX_RUN: usize = 3;
 /// The deepest nesting of parentheses in a link's URL.
@@ -210,13 +214,28 @@ impl<'t> Scanner<'_, 't> {
         true
     }
 
-    /// Whether two runs enclose a phrase, and are not parts of a face, a formula or a name in code.
+    /// Whether two runs enclose a phrase, and are not parts of a face, a formula, a glob or a name in code.
     fn is_meant(&self, opener: Run, closer: Run) -> bool {
         let contains = |last: Option<usize>| last.is_some_and(|at| at >= opener.end);
         let is_double = opener.count > 1;
+        let inside = &self.marks.text[opener.end..closer.start];
+        // Markdown cannot put a mark between a letter outside and punctuation inside.
+        let is_stuck = |outer: Option<char>, inner: Option<char>| {
+            outer.is_some_and(is_letter)
+                && inner.is_some_and(|c| BEFORE_WORD.contains(c) || c.is_ascii_punctuation())
+        };
+        if is_stuck(self.before(opener.start), inside.chars().next())
+            || is_stuck(self.after(closer.end), inside.chars().next_back())
+            || inside.starts_with('/') && inside.ends_with('/')
+        {
+            return false;
+        }
         let is_phrase = contains(self.last_word)
-            || is_double && contains(self.last_letter)
+            || is_double
+                && (contains(self.last_letter) || inside.starts_with(|c| c >= FIRST_EMOJI))
             || self.first_of_phrase(opener).is_some_and(is_letter)
+                && !MOUTHS.contains(&inside)
+                && !inside.ends_with(EYES)
                 && !matches!(self.before(opener.start), Some('(' | '（'));
         let rest = self.rest(closer.end);
         let next = self.after(closer.end).filter(|c| is_letter(*c));

@@ -155,6 +155,9 @@ fn everyday_text_is_shown_and_edited_as_typed() {
         "a | b\n-|-\nc | d | e",
         "the end\\\nof a line",
         ">>> print(1)",
+        "*o* wow _o_",
+        "_φ(･_･",
+        "**/foo/**",
         "`quoted' and `quoted'",
     ]) {
         assert_literal(text);
@@ -251,6 +254,11 @@ fn links_are_whole_and_handles_are_no_email_addresses() {
         (
             "**a.org**",
             r#"<strong><a href="https://a.org">a.org</a></strong>"#,
+        ),
+        ("**Note:**text *this*", "**Note:**text <em>this</em>"),
+        (
+            "**注意：**明天 **🎉**",
+            "**注意：**明天 <strong>🎉</strong>",
         ),
         ("I am @ada@social.example.", "I am @ada@social.example."),
         (r"\*a\* **b** 2*3*4", "*a* <strong>b</strong> 2*3*4"),
