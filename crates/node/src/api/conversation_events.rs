@@ -1,6 +1,6 @@
 //! What a conversation shows between its messages: deletions, timers and changes of members.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use ourspace_e2ee::{
     details::Event,
@@ -14,9 +14,9 @@ use crate::{messages::conversation, reading::read::ReadError};
 /// What has happened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Occurrence {
-    /// The account was added, and has not joined.
+    /// The account was added.
     Invited,
-    /// It was added, and has joined.
+    /// It has joined.
     Joined,
     /// It has left.
     Left,
@@ -74,11 +74,12 @@ impl Snapshot<'_> {
 
 /// The operations that have changed a group's members or timer. Unauthorized ones have changed nothing.
 fn group_events(operations: &[SignedOperation]) -> Vec<ConversationEvent> {
-    let joins = BTreeSet::from_iter(operations.iter().filter_map(|one| match one.operation {
-        Operation::Join { round } => Some((one.author, round)),
+    let joins = BTreeMap::from_iter(operations.iter().filter_map(|one| match one.operation {
+        Operation::Join { round } => Some(((one.author, round), one.date)),
         _ => None,
     }));
     let mut all = Vec::new();
+    let mut joined = Vec::new();
     Roster::replay(operations, &mut |one, roster| {
         let mut push = |account, change| {
             all.push(ConversationEvent {
@@ -93,10 +94,13 @@ fn group_events(operations: &[SignedOperation]) -> Vec<ConversationEvent> {
                     .members
                     .get(&account)
                     .is_some_and(|member| member.operation == one.id);
-                match joins.contains(&(account, round)) {
-                    true if is_added => push(account, Occurrence::Joined),
-                    false if is_added => push(account, Occurrence::Invited),
-                    _ => {}
+                if is_added {
+                    push(account, Occurrence::Invited);
+                    joined.extend(joins.get(&(account, round)).map(|date| ConversationEvent {
+                        date: one.date.max(*date),
+                        account,
+                        change: Occurrence::Joined,
+                    }));
                 }
             }
         } else if let Some(account) = one.operation.removed()
@@ -113,5 +117,6 @@ fn group_events(operations: &[SignedOperation]) -> Vec<ConversationEvent> {
             push(one.author, Occurrence::Timer(seconds));
         }
     });
+    all.extend(joined);
     all
 }

@@ -112,8 +112,9 @@ impl Snapshot<'_> {
             None => account == self.own,
         };
         let is_fellow = self.shows_private && self.reader.private()?.is_chat_member(account)?;
+        // The dotless i is an everyday Turkish letter, which `is_unique_name` compares as an i.
         Ok((is_chosen || is_fellow)
-            && !ourspace_protocol::name::may_imitate(name)
+            && !ourspace_protocol::name::may_imitate(&name.replace('ı', "i"))
             && self.reader.is_unique_name(name)?)
     }
 

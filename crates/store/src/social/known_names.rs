@@ -76,7 +76,13 @@ impl Reader<'_> {
     /// ASCII characters that look alike.
     #[doc(hidden)]
     pub fn is_unique_name(&self, name: &str) -> Result<bool, StoreError> {
-        let folded = |name| {
+        let is_turkish = name.contains('ı');
+        let folded = |name: &str| {
+            // The index does not fold the dotless i, so only a name with one costs a scan.
+            let name = match is_turkish {
+                true => format!("replace({name}, 'ı', 'i')"),
+                false => name.to_owned(),
+            };
             format!(
                 "replace(replace(replace(replace(replace(replace(replace(
                  lower({name}),
