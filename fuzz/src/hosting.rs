@@ -2,7 +2,7 @@
 
 use std::io::Cursor;
 
-use ourspace_node::recovery::backup::index_increments;
+use ourspace_node::recovery::backup::{for_phrase, index_increments};
 use ourspace_protocol::{
     account::Account,
     host::{
@@ -50,8 +50,12 @@ pub fn host(bytes: &[u8]) {
     }
 }
 
-/// A mirror's log of increments, in which nothing counts without the device's signature.
+/// A mirror's log of increments or a backup file's header, in which nothing counts without the device's signature.
 pub fn increments(bytes: &[u8]) {
+    for file in [bytes, &[b"OurSpace backup\n\x83", bytes].concat()] {
+        let header = for_phrase::read_header(file).ok();
+        assert!(header.is_none_or(|(_, account)| account != Account([1; 20])));
+    }
     let backup = Blob(vec![1; 32]);
     let found = index_increments(Cursor::new(bytes), Account([1; 20]), &backup);
     assert_eq!(

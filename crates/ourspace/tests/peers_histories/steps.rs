@@ -240,7 +240,11 @@ impl World {
         one.host.kill();
         let shell = one.host.shell();
         drop(fs::remove_file(shell.folder().join("saved.backup")));
-        shell.run(&["backup", "saved.backup"]).ok();
+        // The second device saves the kind of file that a phone does.
+        match at {
+            0 => shell.run(&["backup", "saved.backup"]).ok(),
+            _ => shell.run(&["backup", "saved.backup", "--for-phrase"]).ok(),
+        };
         copy_folder(&shell.home(), &shell.folder().join("saved"));
     }
 
@@ -267,7 +271,11 @@ impl World {
         if host.shell().folder().join("saved.backup").exists() {
             host.kill();
             fs::remove_dir_all(host.shell().home()).unwrap();
-            host.shell().run(&["restore", "saved.backup"]).ok();
+            let shell = host.shell();
+            match at {
+                0 => shell.run(&["restore", "saved.backup"]).ok(),
+                _ => restore(shell, &self.phrases.recovery, &["saved.backup"]).ok(),
+            };
             self.start_device(at);
         }
     }

@@ -2,7 +2,7 @@
 
 use std::{
     fs::File,
-    io::{self, BufRead as _, BufReader, Read, Seek as _},
+    io::{self, BufRead as _, BufReader, Read, Seek as _, SeekFrom},
     path::Path,
 };
 
@@ -23,7 +23,7 @@ use super::{
     BackupError, Restored,
     increments::{Increments, LINEAGE},
     pipe,
-    restore::{self, FromMirror, restore_with},
+    restore::{self, ByAccountKey, restore_with},
     sources::Sources,
 };
 use crate::{account::phrases, home::Home};
@@ -57,6 +57,21 @@ pub(crate) fn create(
         }
         .into());
     }
+    let failed = || BackupError::file("write to", home.path());
+    let mut file = tempfile::tempfile_in(home.path()).map_err(failed())?;
+    let descriptor = append(home, grant, &mut file, false, now)?;
+    file.rewind().map_err(failed())?;
+    Ok((file, descriptor))
+}
+
+/// Writes the ciphertext of a full backup from the file's position on.
+pub(super) fn append(
+    home: &Home,
+    grant: &SignedGrant,
+    file: &mut File,
+    media: bool,
+    now: Millis,
+) -> Result<Descriptor, BackupError> {
     let stored = home.store().read()?.setting(LINEAGE)?;
     let lineage = stored.unwrap_or(grant.grant.device);
     if stored.is_none() {
@@ -67,45 +82,41 @@ pub(crate) fn create(
     let sources = Sources::collect(
         home,
         home.path(),
-        false,
+        media,
         &[
             &phrases::setting(home.account()?),
             "account.json",
             "storage.json",
         ],
     )?;
-    let manifest = sources.manifest(home, false, now)?;
+    let manifest = sources.manifest(home, media, now)?;
     let failed = || BackupError::file("write to", home.path());
-    let mut file = tempfile::tempfile_in(home.path()).map_err(failed())?;
-    let level = manifest
-        .storage_key
-        .as_ref()
-        .map_or(Compression::new(3), |_| Compression::none());
+    let start = file.stream_position().map_err(failed())?;
+    let level = match media || manifest.storage_key.is_some() {
+        true => Compression::none(),
+        false => Compression::new(3),
+    };
     let key = pipe::through(
         |writer| sources.write(&manifest, writer, &mut |_, _| {}),
         |reader| {
             Ok(for_account::seal(
                 &mut GzEncoder::new(reader, level),
-                &mut file,
+                file,
                 grant,
             )?)
         },
     )?;
-    let size = file.stream_position().map_err(failed())?;
-    let hash = file.rewind().and_then(|()| hash(&file)).map_err(failed())?;
-    file.rewind().map_err(failed())?;
-    Ok((
-        file,
-        Descriptor {
-            created: now,
-            size,
-            hash,
-            key,
-            lineage,
-            messages: home.store().read()?.lasting_messages()?.into(),
-            extends: None,
-        },
-    ))
+    let size = file.stream_position().map_err(failed())? - start;
+    file.seek(SeekFrom::Start(start)).map_err(failed())?;
+    Ok(Descriptor {
+        created: now,
+        size,
+        hash: hash(file).map_err(failed())?,
+        key,
+        lineage,
+        messages: home.store().read()?.lasting_messages()?.into(),
+        extends: None,
+    })
 }
 
 /// Fails if nothing can be restored to a directory.
@@ -139,15 +150,23 @@ pub(crate) fn restore(
         ));
     }
     file.rewind().map_err(SealError::Read)?;
-    restore_with(
-        home,
-        password,
-        Some(FromMirror { key, increments }),
-        now,
-        |writer| {
-            let mut archive = GzDecoder::new(writer);
-            for_account::open(&mut file, &mut archive, &descriptor.key, key)?;
-            Ok(archive.try_finish().map_err(SealError::Write)?)
-        },
-    )
+    let unlocked = ByAccountKey {
+        key,
+        increments: Some(increments),
+    };
+    restore_with(home, password, Some(unlocked), now, |writer| {
+        decrypt(&mut file, &descriptor, key, writer)
+    })
+}
+
+/// Decrypts and decompresses the ciphertext from the file's position on.
+pub(super) fn decrypt(
+    file: &mut File,
+    descriptor: &Descriptor,
+    key: &SecretKey,
+    archive: &mut dyn io::Write,
+) -> Result<(), BackupError> {
+    let mut archive = GzDecoder::new(archive);
+    for_account::open(file, &mut archive, &descriptor.key, key)?;
+    Ok(archive.try_finish().map_err(SealError::Write)?)
 }

@@ -13,6 +13,8 @@
 
 pub(crate) mod automatic;
 pub(crate) mod for_mirror;
+#[doc(hidden)]
+pub mod for_phrase;
 pub(crate) mod increments;
 mod pipe;
 pub(crate) mod republish;
@@ -239,8 +241,7 @@ fn write(
     progress: &mut (dyn FnMut(u64, u64) + Send),
 ) -> Result<BackedUp, BackupError> {
     let account = home.account()?;
-    let above = file.parent().filter(|above| !above.as_os_str().is_empty());
-    let above = above.unwrap_or(Path::new("."));
+    let above = folder_of(file);
     note_damage(home, media)?;
     let mut target = unfinished(file, above)?;
     let sources = Sources::collect(home, above, media, &[])?;
@@ -249,6 +250,21 @@ fn write(
         |writer| sources.write(&manifest, writer, progress),
         |reader| Ok(seal(reader, target.as_file_mut())?),
     )?;
+    finish(target, file)?;
+    Ok(BackedUp {
+        account,
+        bytes,
+        media,
+    })
+}
+
+fn folder_of(file: &Path) -> &Path {
+    let above = file.parent().filter(|above| !above.as_os_str().is_empty());
+    above.unwrap_or(Path::new("."))
+}
+
+/// Makes a complete backup durable, and gives it its name.
+fn finish(target: tempfile::NamedTempFile, file: &Path) -> Result<(), BackupError> {
     let failed = || BackupError::file("write", file);
     target.as_file().sync_all().map_err(failed())?;
     ourspace_platform::fs::persist(target, file, tempfile::NamedTempFile::persist_noclobber)
@@ -256,12 +272,7 @@ fn write(
             io::ErrorKind::AlreadyExists => BackupError::Exists(file.to_owned()),
             _ => failed()(error),
         })?;
-    sync_folder(above)?;
-    Ok(BackedUp {
-        account,
-        bytes,
-        media,
-    })
+    sync_folder(folder_of(file))
 }
 
 /// Checks what is about to be saved. A backup of damaged data is better than none, so this fails only

@@ -79,18 +79,18 @@ pub fn restore_from(
     })
 }
 
-/// What a backup from a mirror needs besides its archive.
-pub(super) struct FromMirror<'k> {
+/// What a backup that is encrypted to the account key needs besides its archive.
+pub(super) struct ByAccountKey<'k> {
     /// The account key, which is stored under the password.
     pub(super) key: &'k SecretKey,
-    pub(super) increments: Increments,
+    pub(super) increments: Option<Increments>,
 }
 
 /// Restores the archive that `decrypt` writes.
 pub(super) fn restore_with(
     home: &Path,
     password: &str,
-    from_mirror: Option<FromMirror<'_>>,
+    by_key: Option<ByAccountKey<'_>>,
     now: Millis,
     decrypt: impl FnOnce(&mut dyn io::Write) -> Result<(), BackupError> + Send,
 ) -> Result<Restored, BackupError> {
@@ -101,7 +101,7 @@ pub(super) fn restore_with(
     let staging = staging(home, above)?;
     let location = staging.path().join("home");
     let mut manifest = pipe::through(decrypt, |reader| unpack(reader, &location))?;
-    let account_key = from_mirror.as_ref().map(|one| one.key);
+    let account_key = by_key.as_ref().map(|one| one.key);
     if let Some(key) = account_key {
         keystore::create(&location.join(KEYSTORE), key, password)
             .map_err(|error| BackupError::file("write to", above)(io::Error::other(error)))?;
@@ -109,7 +109,7 @@ pub(super) fn restore_with(
     if let Some(key) = &manifest.storage_key {
         key.remember();
         if account_key.is_some() {
-            // A mirror's backup has no wrapped keys, which are added below.
+            // Such a backup has no wrapped keys, which are added below.
             let header = Header {
                 id: key.id(),
                 phase: Phase::Encrypting,
@@ -121,7 +121,11 @@ pub(super) fn restore_with(
                 .map_err(BackupError::file("write to", above))?;
         }
     }
-    if let Some(FromMirror { key, increments }) = from_mirror {
+    if let Some(ByAccountKey {
+        key,
+        increments: Some(increments),
+    }) = by_key
+    {
         increments.apply(&location, key)?;
         manifest.created = increments.created().map_or(manifest.created, rfc3339);
     }

@@ -8,9 +8,9 @@ use std::{
 
 use clap::Args;
 use ourspace_node::{
-    account,
+    Home, account,
     identity::{restore_guard, restore_guard::Behind},
-    recovery::{backup, backup::Options},
+    recovery::backup::{self, Options, for_phrase},
 };
 use ourspace_protocol::account::Account;
 use schemars::JsonSchema;
@@ -39,12 +39,16 @@ pub(crate) struct Arguments {
     /// Leave out images, audio, video and the files of messages
     #[arg(long)]
     no_media: bool,
+    /// Encrypt it for your recovery phrase instead of a password, so that a phone can restore it
+    #[arg(long)]
+    for_phrase: bool,
 }
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ourspace restore ourspace.backup
   ourspace restore --home /srv/ourspace ourspace.backup
+  ourspace restore --mnemonic - phone.backup   # a file from a phone, or from `backup --for-phrase`
   ourspace restore --mnemonic -   # from your mirror, with the recovery phrase and a new password
 
 The data directory must be new or empty. If your account key is in an external wallet, this
@@ -87,12 +91,11 @@ pub(super) struct RestoreAnswer {
     media: bool,
 }
 
-pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
-    disk::make_room(&context.home, Need::Open);
-    let home = match context.open() {
-        Err(_) if disk::is_full(&context.home) => context.open_reader()?,
-        opened => opened?,
-    };
+fn save_with_password(
+    home: &Home,
+    arguments: &Arguments,
+    context: &Context,
+) -> Result<(), Failure> {
     let password = match home.keystore_path().exists() {
         // The password is checked against the keystore, so it needs no confirmation.
         true => {
@@ -110,22 +113,36 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         now: context.now()?,
     };
     let bar = context.output.progress(0, "encrypting");
-    let made = backup::backup(&home, &arguments.file, options, &mut |done, total| {
+    backup::backup(home, &arguments.file, options, &mut |done, total| {
         bar.set_length(total);
         bar.set_position(done);
     })?;
     bar.finish_and_clear();
+    Ok(())
+}
+
+pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    disk::make_room(&context.home, Need::Open);
+    let home = match context.open() {
+        Err(_) if disk::is_full(&context.home) => context.open_reader()?,
+        opened => opened?,
+    };
+    let media = !arguments.no_media;
+    match arguments.for_phrase {
+        true => for_phrase::save(&home, &arguments.file, media, context.now()?)?,
+        false => save_with_password(&home, arguments, context)?,
+    }
     let size = fs::metadata(&arguments.file)?.len();
     let value = BackupAnswer {
-        account: made.account,
+        account: home.account()?,
         file: arguments.file.clone(),
         size_in_bytes: size,
-        media: made.media,
+        media,
     };
     let text = format!(
         "saved {}, a backup of {} ({size} bytes)",
         arguments.file.display(),
-        made.account
+        value.account
     );
     context.output.done(&value, &text)?;
     Ok(ExitCode::SUCCESS)
@@ -133,6 +150,11 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 
 pub(crate) fn restore(arguments: &RestoreArguments, context: &Context) -> Outcome {
     let restored = match arguments.mirror.file(arguments.file.as_deref())? {
+        Some(file) if arguments.mirror.has_phrase() => {
+            arguments
+                .mirror
+                .restore_file(file, &arguments.password, context)?
+        }
         Some(file) => restore_file(file, &arguments.password, context)?,
         None => arguments.mirror.restore(&arguments.password, context)?,
     };
@@ -187,6 +209,16 @@ fn restore_file(
     password: &PasswordArgs,
     context: &Context,
 ) -> Result<backup::Restored, Failure> {
+    // Reading from a pipe would consume its first bytes.
+    if file.is_file()
+        && fs::File::open(file)
+            .and_then(|file| for_phrase::is_one(&file))
+            .unwrap_or(false)
+    {
+        return Err(Failure::usage(
+            "your recovery phrase opens this backup: add `--mnemonic -`",
+        ));
+    }
     let question = "Backup password: ";
     let password = password.existing(context, question)?;
     let size = fs::metadata(file).map_or(0, |file| file.len());

@@ -1,10 +1,14 @@
 //! `ourspace restore --mnemonic -`: restores the backup on the user's mirror.
 
-use std::path::Path;
+use std::{fs::File, path::Path};
 
 use clap::Args;
 use ourspace_daemon::{Options, net::is_local_mode};
-use ourspace_node::{api::MirrorRestore, recovery::backup::Restored};
+use ourspace_node::{
+    api::MirrorRestore,
+    recovery::backup::{Restored, for_phrase},
+    sync::tor,
+};
 use ourspace_platform::task::block_on;
 use ourspace_protocol::account::Account;
 
@@ -14,9 +18,11 @@ use crate::{
     failure::Failure,
 };
 
+const PASSWORD_PROMPT: &str = "Choose a password for this computer: ";
+
 #[derive(Debug, Args)]
 pub(super) struct FromMirror {
-    /// Restore from your mirror: read the recovery phrase from standard input (only `-` is accepted)
+    /// Restore from your mirror or a phone's backup file: read the recovery phrase from standard input (only `-` is accepted)
     #[arg(long, value_name = "-")]
     mnemonic: Option<SecretArg>,
     /// Catches a phrase passed as arguments, so that it is never printed
@@ -43,10 +49,42 @@ impl FromMirror {
     /// Checks that the user has named either a file or the mirror.
     pub(super) fn file<'p>(&self, file: Option<&'p Path>) -> Result<Option<&'p Path>, Failure> {
         SecretArg::check(self.mnemonic.as_ref(), &self.rest)?;
-        match file.and(self.mnemonic.as_ref()) {
-            Some(_) => Err(Failure::usage("give either a backup file or --mnemonic -")),
-            None => Ok(file),
+        match file {
+            Some(_) if self.mirror.is_some() || self.device.is_some() || !self.peers.is_empty() => {
+                Err(Failure::usage("give either a backup file or a mirror"))
+            }
+            // The argument is not repeated, because it may be the phrase.
+            Some(path) if self.has_phrase() && !path.is_file() => Err(Failure::usage(
+                "there is no such backup file; the phrase is read from standard input",
+            )),
+            _ => Ok(file),
         }
+    }
+
+    pub(super) fn has_phrase(&self) -> bool {
+        self.mnemonic.is_some()
+    }
+
+    /// Restores a backup file that is encrypted for the recovery phrase.
+    pub(super) fn restore_file(
+        &self,
+        path: &Path,
+        password: &PasswordArgs,
+        context: &Context,
+    ) -> Result<Restored, Failure> {
+        // A wrong file is refused before the phrase is asked for.
+        for_phrase::read_header(File::open(path)?)?;
+        let key = source::account_key(context)?;
+        let password = password.new_password(context, PASSWORD_PROMPT)?;
+        let restored = for_phrase::restore(
+            &context.home,
+            File::open(path)?,
+            &key,
+            &password,
+            context.now()?,
+        )?;
+        tor::restrict(&context.open()?, self.tor_only)?;
+        Ok(restored)
     }
 
     pub(super) fn restore(
@@ -56,7 +94,7 @@ impl FromMirror {
     ) -> Result<Restored, Failure> {
         let restore = MirrorRestore {
             key: &source::account_key(context)?,
-            password: &password.new_password(context, "Choose a password for this computer: ")?,
+            password: &password.new_password(context, PASSWORD_PROMPT)?,
             mirror: self.mirror.as_deref(),
             device: self.device,
             tor_only: self.tor_only,
