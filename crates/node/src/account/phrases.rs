@@ -25,7 +25,7 @@ pub type Phrases = [Mnemonic; 2];
 #[derive(Serialize, Deserialize)]
 struct Sealed {
     salt: [u8; 32],
-    /// The bytes of entropy in each phrase.
+    /// The bytes of entropy in each phrase. The first is 0 once only the successor phrase is left.
     sizes: [usize; 2],
     ciphertext: Vec<u8>,
 }
@@ -43,8 +43,11 @@ fn file_key(key: &SecretKey, salt: &[u8]) -> Key {
 /// # Errors
 /// [`StoreError`].
 pub fn keep(home: &Home, key: &SecretKey, phrases: [&Mnemonic; 2]) -> Result<(), StoreError> {
+    seal(home, key, phrases.map(Mnemonic::entropy))
+}
+
+fn seal(home: &Home, key: &SecretKey, entropy: [&[u8]; 2]) -> Result<(), StoreError> {
     let salt = random_seed()?;
-    let entropy = phrases.map(Mnemonic::entropy);
     let mut ciphertext = Vec::new();
     Encryptor::new(entropy[0].chain(entropy[1]), file_key(key, &salt))
         .read_to_end(&mut ciphertext)
@@ -58,27 +61,50 @@ pub fn keep(home: &Home, key: &SecretKey, phrases: [&Mnemonic; 2]) -> Result<(),
         .write(|writer| writer.put_setting(&setting(key.address()), &sealed))
 }
 
+/// Whether the recovery phrase has yet to be saved.
 pub(crate) fn are_pending(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError> {
+    let sealed: Option<Sealed> = reader.setting(&setting(own))?;
+    Ok(sealed.is_some_and(|one| one.sizes[0] > 0))
+}
+
+pub(crate) fn is_successor_pending(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError> {
     Ok(reader.setting::<Sealed>(&setting(own))?.is_some())
 }
 
-pub(crate) fn open(reader: &Reader<'_>, key: &SecretKey) -> Result<Option<Phrases>, StoreError> {
-    Ok(reader.setting(&setting(key.address()))?.and_then(
-        |Sealed {
-             salt,
-             sizes,
-             ciphertext,
-         }| {
-            let cipher = Cipher {
-                key: file_key(key, &salt),
-                size: (sizes[0] + sizes[1]) as u64,
-            };
-            let entropy = Zeroizing::new(cipher.decrypt(0, ciphertext).ok()?);
-            let (own, successor) = entropy.split_at_checked(sizes[0])?;
-            let phrase = |bytes: &[u8]| Mnemonic::from_entropy(bytes.to_vec().into());
-            Some([phrase(own)?, phrase(successor)?])
-        },
-    ))
+/// The recovery phrase and the successor phrase, each until it is saved.
+pub(crate) fn open(
+    reader: &Reader<'_>,
+    key: &SecretKey,
+) -> Result<[Option<Mnemonic>; 2], StoreError> {
+    let open = |Sealed {
+                    salt,
+                    sizes,
+                    ciphertext,
+                }| {
+        let cipher = Cipher {
+            key: file_key(key, &salt),
+            size: (sizes[0] + sizes[1]) as u64,
+        };
+        let entropy = Zeroizing::new(cipher.decrypt(0, ciphertext).ok()?);
+        let (own, successor) = entropy.split_at_checked(sizes[0])?;
+        Some([own, successor].map(|bytes| Mnemonic::from_entropy(bytes.to_vec().into())))
+    };
+    Ok(reader
+        .setting(&setting(key.address()))?
+        .and_then(open)
+        .unwrap_or_default())
+}
+
+/// Erases the recovery phrase alone.
+pub(crate) fn erase_recovery_phrase(home: &Home, key: &SecretKey) -> Result<(), HomeError> {
+    let [_, Some(successor)] = open(&home.store().read()?, key)? else {
+        return Ok(());
+    };
+    home.writable(|home| {
+        seal(home, key, [&[], successor.entropy()])?;
+        home.store().empty_log()?;
+        Ok(())
+    })
 }
 
 pub(crate) fn erase(home: &Home, own: Account) -> Result<(), HomeError> {

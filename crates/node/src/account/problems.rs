@@ -1,6 +1,7 @@
 //! The states of an account that the user has to act on, for as long as they last.
 
 use ourspace_e2ee::message::AudienceId;
+use ourspace_platform::IN_BROWSER;
 use ourspace_protocol::{account::Account, grant::Grant, limits::CLOCK_SKEW, time::Millis};
 use ourspace_store::{Private, Reader, StoreError};
 use schemars::JsonSchema;
@@ -27,6 +28,8 @@ use crate::{
 
 /// The setting with the schedule of automatic backups.
 pub(crate) const BACKUP_SCHEDULE: &str = "backup.schedule";
+/// The prefix of the settings with this device's mirrors.
+pub(crate) const HOSTS: &str = "host.mirror/";
 
 /// Something that puts the account at risk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
@@ -91,6 +94,8 @@ pub enum AccountProblem {
     WaitingPosts,
     /// Messages for the device that a restore has replaced arrive when their senders are next online.
     WaitingMessages,
+    /// None of this device's mirrors has responded for a day.
+    MirrorGone,
 }
 
 /// The problems that the data directory shows, the most urgent first. A device without a grant has none.
@@ -119,6 +124,7 @@ pub fn of(home: &Home, now: Millis) -> Result<Vec<AccountProblem>, IdentityError
     let failed_drafts = reader.settings_under::<IgnoredAny>(FAILED_DRAFTS)?;
     let time_left = grant.expires_at.checked_sub(now);
     all.extend(applying([
+        (AccountProblem::MirrorGone, are_mirrors_gone(private)?),
         (
             AccountProblem::WaitingMessages,
             !waiting::senders(home, own, now)?.is_empty(),
@@ -126,7 +132,10 @@ pub fn of(home: &Home, now: Millis) -> Result<Vec<AccountProblem>, IdentityError
         (AccountProblem::OrphanedPosts, !left_out(home).is_empty()),
         (AccountProblem::BackupFailed, has_backup_failed(private)?),
         (AccountProblem::ScheduleFailed, !failed_drafts.is_empty()),
-        (AccountProblem::PendingPhrases, are_pending(&reader, own)?),
+        (
+            AccountProblem::PendingPhrases,
+            are_phrases_due(&reader, own)?,
+        ),
         (AccountProblem::NoVault, lacks_vault),
         (
             AccountProblem::Expiring,
@@ -266,6 +275,27 @@ fn has_backup_failed(private: Private<'_>) -> Result<bool, StoreError> {
     }
     let schedule: Option<Schedule> = private.setting(BACKUP_SCHEDULE)?;
     Ok(schedule.is_some_and(|one| one.problem.is_some()))
+}
+
+fn are_mirrors_gone(private: Private<'_>) -> Result<bool, StoreError> {
+    #[derive(Deserialize)]
+    struct Mirror {
+        leaving: bool,
+        #[serde(default)]
+        is_gone: bool,
+    }
+    let mut all: Vec<Mirror> = private.settings_under(HOSTS)?;
+    all.retain(|one| !one.leaving);
+    Ok(!all.is_empty() && all.iter().all(|one| one.is_gone))
+}
+
+/// The browser app asks for the recovery phrase only once there is a post or a message to lose.
+fn are_phrases_due(reader: &Reader<'_>, own: Account) -> Result<bool, StoreError> {
+    Ok(are_pending(reader, own)?
+        && (!IN_BROWSER
+            || reader.counts(own)?.posts > 0
+            || reader.private()?.count_posts(own)? > 0
+            || reader.lasting_messages()? > 0))
 }
 
 fn is_unproven(reader: &Reader<'_>) -> Result<bool, IdentityError> {

@@ -92,6 +92,10 @@ fn fixed_text(problem: AccountProblem) -> Option<&'static str> {
             "this account was recovered with a successor phrase, and its followers have moved on; see \
              `ourspace moves`"
         }
+        AccountProblem::MirrorGone => {
+            "your mirror has not responded for a day; if it is gone for good, run `ourspace backup`, and move \
+             to another with `ourspace host move`"
+        }
         AccountProblem::BackupFailed => {
             "the last automatic backup failed; check that the folder's disk is connected and has space"
         }

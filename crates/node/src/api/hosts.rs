@@ -1,6 +1,6 @@
 //! What a user asks of a mirror once: pairing, a handle, guest codes, and lookups from behind a firewall.
 
-use ourspace_platform::task::try_block_on;
+use ourspace_platform::{IN_BROWSER, task::try_block_on};
 use ourspace_protocol::{
     account::Account,
     hash::sha256,
@@ -16,7 +16,7 @@ use crate::{
     blog::website::hosted,
     home::catch_up::transitions,
     hosting::{
-        HostCall, HostError, HostPairing, HostState, HostView, NewHost, NodeAddresses,
+        HostCall, HostError, HostPairing, HostState, HostView, MirrorOffer, NewHost, NodeAddresses,
         backup_schedule::Need,
         client::{self, GuestCode, Host, MAX_HOSTS},
         guests::CODE_LIFETIME,
@@ -141,6 +141,7 @@ impl Hosts<'_> {
         }
         let mut request = Request::default();
         request.pair = Some(code.secret);
+        let is_handle_chosen = handle.is_some();
         request.action = handle
             .or_else(|| {
                 former
@@ -149,7 +150,15 @@ impl Hosts<'_> {
                     .find_map(|one| one.response.handle.clone())
             })
             .map(Action::Handle);
-        host.response = self.0.send_to_host(&host, &request).await?;
+        let is_stranded = replace && others.iter().all(|one| one.failure.is_some());
+        host.response = match self.0.send_to_host(&host, &request).await {
+            // A handle that is taken there must not leave the user without a mirror.
+            Err(HostError::Refused(Refusal::Handle)) if is_stranded && !is_handle_chosen => {
+                request.action = None;
+                self.0.send_to_host(&host, &request).await?
+            }
+            response => response?,
+        };
         host.backup.enabled = backup && host.response.usage.is_some() && !host.response.backups_off;
         self.0.home().write(|writer| {
             transitions::mirror_added(writer)?;
@@ -271,7 +280,7 @@ impl Hosts<'_> {
     /// The URL of the browser app, and the best mirror that offers one.
     pub(super) fn with_app(self) -> Result<(String, Host)> {
         let mut all = self.all()?;
-        all.sort_by_key(|host| (host.successor.is_some(), host.failure.is_some()));
+        all.sort_by_key(|host| (host.failure.is_some(), host.successor.is_some()));
         all.into_iter()
             .find_map(|host| Some((host.app()?, host)))
             .ok_or(HostError::NoApp)
@@ -319,17 +328,33 @@ impl Hosts<'_> {
         if self.all()?.iter().any(Host::is_active) {
             return Ok(());
         }
-        let backup = self.suggests_backup()?;
-        self.add(
-            code,
-            NewHost {
-                contacts: true,
-                backup,
-                handle: None,
-                replace: false,
-            },
-        )
-        .await
+        self.add_as_guest(code, false).await
+    }
+
+    /// Pairs by the guest code of an invitation.
+    pub(super) async fn add_as_guest(self, code: &str, replace: bool) -> Result<()> {
+        let choices = NewHost {
+            contacts: true,
+            backup: self.suggests_backup()?,
+            handle: None,
+            replace,
+        };
+        self.add(code, choices).await
+    }
+
+    /// The mirror of a guest code, if this device has lost all of its own. The browser app cannot do without one.
+    pub(super) fn offer(self, code: &str) -> Result<Option<MirrorOffer>> {
+        let all = self.all()?;
+        let Ok(code) = code.parse::<PairingCode>() else {
+            return Ok(None);
+        };
+        let is_lost =
+            |host: &Host| !host.is_active() || host.is_unreachable() && host.peer != code.peer;
+        let is_needed = (IN_BROWSER || !all.is_empty())
+            && all.iter().all(is_lost)
+            && !self.0.home().is_tor_only()?;
+        let name = code.addresses.iter().find_map(|one| client::domain(one));
+        Ok(name.filter(|_| is_needed).map(|name| MirrorOffer { name }))
     }
 
     /// The mirror that is the node's only link to the internet, if it may learn whom the user knows.

@@ -13,7 +13,7 @@ use serde::Serialize;
 use super::{Node, Wake};
 use crate::{
     home::ticket_keys,
-    hosting::{HostError, guests::CODE_LIFETIME},
+    hosting::{HostError, MirrorOffer, guests::CODE_LIFETIME},
     identity::device_key_of,
     messages::{
         ChatError, ChatState, MessageError, contacts,
@@ -37,6 +37,11 @@ pub enum InvitationError {
     /// The invitation is the user's own.
     #[error("this is your own invitation; send it to someone else")]
     Own,
+    /// There is no [`MirrorOffer`] to take.
+    #[error(
+        "this invitation has no guest code for another mirror, or your own mirror still responds"
+    )]
+    NoOffer,
     /// The node's own link is invalid.
     #[error(transparent)]
     Link(LinkError),
@@ -80,6 +85,8 @@ pub struct InvitationView {
     pub group_name: Option<String>,
     /// How far it has come.
     pub state: InvitationState,
+    /// The inviter's mirror, if the invitation has a guest code and none of this device's mirrors works.
+    pub mirror: Option<MirrorOffer>,
 }
 
 /// The state of a received invitation.
@@ -211,6 +218,16 @@ impl Invitations<'_> {
         }
     }
 
+    /// Moves to the mirror that an invitation [offers](InvitationView::mirror).
+    ///
+    /// It blocks its thread, although it is `async`.
+    pub async fn replace_mirror(self, text: &str) -> Result<(), InvitationError> {
+        let code = self.show(text)?.mirror.and(guest_code(text));
+        let code = code.ok_or(InvitationError::NoOffer)?;
+        let paired = self.0.hosts().add_as_guest(code, true).await;
+        paired.map_err(InvitationError::Host)
+    }
+
     /// Revokes the unused invitations to be friends, or the links of a group, that this device has made.
     pub fn revoke(self, group: Option<Peer>) -> Result<(), InvitationError> {
         group.map(|id| self.0.snapshot()?.chat(id)).transpose()?;
@@ -251,6 +268,9 @@ impl Invitations<'_> {
             group,
             group_name,
             state,
+            mirror: guest_code(text)
+                .map_or(Ok(None), |code| self.0.hosts().offer(code))
+                .map_err(InvitationError::Host)?,
         })
     }
 

@@ -7,6 +7,7 @@
 //! Methods block on the store, and those for payments and names also on the network, so async callers use `spawn_blocking`.
 
 mod access;
+mod alert_subjects;
 mod apps;
 mod articles;
 mod chats;

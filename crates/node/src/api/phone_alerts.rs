@@ -6,6 +6,7 @@ use super::{Node, Wake};
 use crate::{
     hosting::{
         AlertsView, HostCall, HostError, PushResponse,
+        alert_subject::Subject,
         alerts::{Destination, Failure, PROBLEM, TOPIC, parse_topic},
         client, web_push,
     },
@@ -112,8 +113,11 @@ impl Node {
             .ok_or_else(|| HostError::Alert("no topic is set".to_owned()))?;
         // A node that is not running is no fault of the destination's.
         self.daemon().host_call(HostCall::Addresses)?;
-        let problem =
-            self.record_alerts(all.iter().map(|one| self.send_alert(one, true)).collect())?;
+        let problem = self.record_alerts(
+            all.iter()
+                .map(|one| self.send_alert(one, &Subject::Unknown, true))
+                .collect(),
+        )?;
         problem.map_or(Ok(()), |cause| Err(HostError::Alert(cause)))
     }
 
@@ -126,7 +130,12 @@ impl Node {
     }
 
     /// With `private`, the server may be on a private network.
-    pub(crate) fn send_alert(&self, to: &Destination, private: bool) -> Result<(), Failure> {
+    pub(crate) fn send_alert(
+        &self,
+        to: &Destination,
+        subject: &Subject,
+        private: bool,
+    ) -> Result<(), Failure> {
         let Destination::Browser(browser) = to else {
             let problem: Option<String> = self.host_call(HostCall::Alert {
                 url: parse_topic(to.url())?.into(),
@@ -134,7 +143,7 @@ impl Node {
             })?;
             return problem.map_or(Ok(()), |cause| Err(cause.into()));
         };
-        let request = web_push::request(browser, private, self.now())?;
+        let request = web_push::request(browser, subject, private, self.now())?;
         let response = self.host_call::<Result<PushResponse, String>>(request)??;
         Failure::of_push(&response, browser).map_or(Ok(()), Err)
     }

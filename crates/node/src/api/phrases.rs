@@ -2,7 +2,7 @@
 
 use ourspace_platform::{IN_BROWSER, fs::wipe_after};
 use ourspace_store::StoreError;
-use ourspace_wallet::SecretKey;
+use ourspace_wallet::{Mnemonic, SecretKey};
 
 use super::Node;
 use crate::{
@@ -22,7 +22,15 @@ impl Node {
 
     /// Those phrases.
     pub fn pending_phrases(&self, key: &SecretKey) -> Result<Option<Phrases>, HomeError> {
-        Ok(phrases::open(&self.home().store().read()?, key)?)
+        let [own, successor] = phrases::open(&self.home().store().read()?, key)?;
+        Ok(own.zip(successor).map(Phrases::from))
+    }
+
+    /// Saves the phrases one at a time.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn phrase_steps(&self) -> PhraseSteps<'_> {
+        PhraseSteps(self)
     }
 
     /// Erases them, once the user has shown that they are written down.
@@ -39,5 +47,39 @@ impl Node {
             wipe_after(&path, || std::fs::remove_file(&path)).map_err(StoreError::Input)?;
         }
         Ok(())
+    }
+}
+
+/// The handle from [`Node::phrase_steps`]. The recovery phrase comes first, and the successor phrase can wait.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug)]
+pub struct PhraseSteps<'n>(&'n Node);
+
+impl PhraseSteps<'_> {
+    /// Whether a phrase has yet to be saved.
+    pub fn has_next(self) -> Result<bool, HomeError> {
+        let reader = self.0.home().store().read()?;
+        Ok(phrases::is_successor_pending(&reader, self.0.account())?)
+    }
+
+    /// The phrase to save next.
+    pub fn next(self, key: &SecretKey) -> Result<Option<Mnemonic>, HomeError> {
+        let [own, successor] = phrases::open(&self.0.home().store().read()?, key)?;
+        Ok(own.or(successor))
+    }
+
+    /// Erases that phrase if the user's copy is equal to it, and returns whether it is.
+    pub fn confirm(self, key: &SecretKey, copy: &Mnemonic) -> Result<bool, HomeError> {
+        if self
+            .next(key)?
+            .is_none_or(|next| next.entropy() != copy.entropy())
+        {
+            return Ok(false);
+        }
+        match self.0.has_pending_phrases()? {
+            true => phrases::erase_recovery_phrase(self.0.home(), key)?,
+            false => phrases::erase(self.0.home(), self.0.account())?,
+        }
+        self.0.erase_unprotected_key().map(|()| true)
     }
 }

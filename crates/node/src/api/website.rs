@@ -30,6 +30,7 @@ use crate::{
         },
     },
     home::Home,
+    hosting::client,
     publishing::site,
     reading::read::ReadError,
     sync::addresses::Network,
@@ -256,7 +257,9 @@ impl Snapshot<'_> {
     /// An account's website on a mirror, the user's own website or exported feed, or else the web host that an account announces.
     pub fn web_links(&self, account: Account) -> Result<WebLinks, ReadError> {
         let mut links = WebLinks::default();
+        let mut hosted = Hosted::of(&self.profile(account)?).url;
         if account == self.own {
+            hosted = client::website_for_links(&self.reader, account, hosted)?;
             links.website = self
                 .website()?
                 .map(|settings| settings.url)
@@ -266,7 +269,7 @@ impl Snapshot<'_> {
                 exported.or_else(|| links.website.as_ref().map(|url| format!("{url}{FEED}")));
         }
         // A mirror is always current, unlike an uploaded copy.
-        if let Some(url) = Hosted::of(&self.profile(account)?).url {
+        if let Some(url) = hosted {
             links.website = Some(url.clone());
             links.feed = Some(url);
         }

@@ -56,7 +56,8 @@ impl Node {
             trigger.update(unread, unread > 0);
             let mut pause = Duration::ZERO;
             delay = delay.min(trigger.poll(Instant::now(), || {
-                let outcome = self.send_alert(destination, true);
+                let subject = self.newest_unread().unwrap_or_default();
+                let outcome = self.send_alert(destination, &subject, true);
                 let is_sent = outcome.is_ok();
                 pause = outcome.as_ref().err().map_or(pause, |one| one.retry_after);
                 outcomes.push(outcome);

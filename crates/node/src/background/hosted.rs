@@ -54,7 +54,7 @@ impl Node {
             for (queued, destination) in due.flatten().unwrap_or_default() {
                 sending.push(self.run_job(move |node| {
                     // Users must not reach into the operator's network.
-                    let failure = node.send_alert(&destination, false).err();
+                    let failure = node.send_alert(&destination, &queued.subject, false).err();
                     node.home()
                         .store()
                         .write(|writer| queued.end_attempt(writer, failure.as_ref()))

@@ -140,6 +140,7 @@ impl Node {
         }
         let repeats = last.map_or(0, |last| last.repeats.saturating_add(1));
         let mut new = self.exchange(host.clone(), &request, fingerprint).await?;
+        new.track_outage(self.now());
         if let Some(signed) =
             unreplicated.filter(|_| new.failure.is_none() && new.response.has_root)
         {
@@ -149,7 +150,8 @@ impl Node {
             new.backup = Schedule::default();
         }
         new.leaving |= is_replaced && connected.is_some_and(|since| since.elapsed() >= HANDOVER);
-        let has_left = host.leaving && new.failure != Some(Refusal::Other)
+        let has_left = host.leaving && !new.is_unreachable()
+            || is_replaced && new.is_gone
             || (host.leaving || is_replaced) && repeats >= LEAVE_ATTEMPTS;
         let backoff = |max| Backoff::new(MIN_INTERVAL, max).delay(repeats);
         let state = new.feed_state(&self.home().store().read()?, own)?;

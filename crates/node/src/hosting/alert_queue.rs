@@ -12,7 +12,10 @@ use ourspace_protocol::{
     account::Account,
     carrier::{Carrier, REQUEST},
     feed::model::Item,
-    host::alerts::{MAX_BROWSERS, MAX_GROUPS, MAX_SENDER_KEYS, Mute, Rules},
+    host::{
+        Blob,
+        alerts::{MAX_BROWSERS, MAX_GROUPS, MAX_SENDER_KEYS, Mute, Rules},
+    },
     time::Millis,
 };
 use ourspace_store::{
@@ -22,6 +25,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     HostError,
+    alert_subject::{Subject, tag},
     alerts::{Destination, Failure, MAX_ATTEMPTS, MIN_INTERVAL},
     user::{User, key, rules_key},
     web_push,
@@ -53,6 +57,8 @@ pub(crate) struct Queued {
     /// How long after that attempt the server wants no other.
     #[serde(default)]
     retry_after: Duration,
+    #[serde(default)]
+    pub(crate) subject: Subject,
 }
 
 pub(super) fn are_within_limits(rules: &Rules) -> bool {
@@ -115,26 +121,42 @@ impl Listener {
             })
     }
 
-    fn wants_envelope(&self, sender: Account, payload: &[u8]) -> bool {
-        let keys = self
-            .rules
-            .senders
-            .get(&sender)
-            .into_iter()
-            .flatten()
-            .chain(&self.rules.groups);
-        keys.filter_map(|key| key.0.as_array())
-            .any(|key| envelope::find_slot(payload, &Key(*key)).is_some())
-            && !self.rules.mutes.contains(&(Mute::Block(sender), None))
+    /// `None` if an envelope causes no alert for this device.
+    fn subject_of(&self, sender: Account, payload: &[u8]) -> Option<Subject> {
+        let has_hint = |key: &Blob| {
+            let key = key.0.as_array();
+            key.is_some_and(|key| envelope::find_slot(payload, &Key(*key)).is_some())
+        };
+        let mut direct = self.rules.senders.get(&sender).into_iter().flatten();
+        let group = match direct.any(has_hint) {
+            true => None,
+            false => Some(tag(&self.rules.groups.iter().find(|key| has_hint(key))?.0)),
+        };
+        let is_blocked = self.rules.mutes.contains(&(Mute::Block(sender), None));
+        let sender = Some(sender);
+        (!is_blocked).then_some(Subject::Message { sender, group })
     }
 
-    fn enqueue(&self, writer: &Writer<'_>, user: Account, now: Millis) -> Result<(), StoreError> {
+    fn enqueue(
+        &self,
+        writer: &Writer<'_>,
+        user: Account,
+        subject: &Subject,
+        now: Millis,
+    ) -> Result<(), StoreError> {
         for url in self.destinations.iter().map(Destination::url) {
             let key = queue_key(user, url);
             let old = writer.setting::<Queued>(&key)?;
+            // One alert stands for all events of its minute, and a message matters more than a like.
+            let unsent = old.as_ref().filter(|old| old.event > old.attempted);
+            let subject = match (unsent.map(|old| &old.subject), subject) {
+                (Some(message @ Subject::Message { .. }), Subject::Notification(_)) => message,
+                _ => subject,
+            };
             writer.put_setting(
                 &key,
                 &Queued {
+                    subject: subject.clone(),
                     user,
                     url: url.to_owned(),
                     event: now,
@@ -170,7 +192,7 @@ pub(crate) fn check_mailbox(
         for listener in waiting.extract_if(.., |one| {
             sender != user && one.wants_notice(&notice, &item, now)
         }) {
-            listener.enqueue(writer, user, now)?;
+            listener.enqueue(writer, user, &Subject::Notification(sender), now)?;
         }
     }
     Ok(())
@@ -209,13 +231,15 @@ pub(crate) fn check_outboxes(
                     .iter()
                     .flat_map(|user| loaded[user].iter().map(|one| (*user, one)));
                 let wanting =
-                    Vec::from_iter(all.filter(|(_, one)| one.wants_envelope(feed, payload)));
+                    Vec::from_iter(all.filter_map(|(user, one)| {
+                        Some((user, one, one.subject_of(feed, payload)?))
+                    }));
                 if let Some(salt) = envelope::salt(payload).filter(|_| !wanting.is_empty())
                     && private.note_alerted(salt)?
                 {
-                    wanting
-                        .iter()
-                        .try_for_each(|(user, one)| one.enqueue(writer, *user, now))?;
+                    wanting.iter().try_for_each(|(user, one, subject)| {
+                        one.enqueue(writer, *user, subject, now)
+                    })?;
                 }
             }
         }

@@ -9,7 +9,7 @@ use url::Url;
 
 use super::{HostError, PushResponse};
 
-/// The whole content of every alert.
+/// The content of every ntfy alert, and of a push message that names nobody.
 pub const ALERT_TEXT: &str = "Something new in OurSpace";
 /// The settings with the topic's URL, and with the cause of the last failure.
 pub(crate) const TOPIC: &str = "alerts.topic";

@@ -7,6 +7,7 @@ use ourspace_protocol::{
     hash::sha256,
     host::{Action, MAX_ACCOUNTS, PairingCode, Refusal, Request, Response},
     link::Address,
+    time::Millis,
     tox::Peer,
 };
 use ourspace_store::{Reader, StoreError, Writer};
@@ -21,12 +22,13 @@ use super::{
     handles,
 };
 use crate::{
-    home::Home, identity::vault, publishing::mailbox::DEMO_SETTING,
+    account::problems::HOSTS, home::Home, identity::vault, publishing::mailbox::DEMO_SETTING,
     sync::follows::friends_and_contacts,
 };
 
 pub(crate) const MAX_HOSTS: usize = 4;
-const HOSTS: &str = "host.mirror/";
+/// How long a mirror fails to respond before it counts as gone.
+const GONE_AFTER: Millis = 24 * 3_600_000;
 
 /// A paired mirror.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
@@ -45,6 +47,12 @@ pub(crate) struct Host {
     pub(crate) is_behind: bool,
     /// Why the last request failed; [`Refusal::Other`] includes no response.
     pub(crate) failure: Option<Refusal>,
+    /// The time of the first request without a response since the last one with one.
+    #[serde(default)]
+    pub(crate) silent_since: Option<Millis>,
+    /// Whether a request has failed [`GONE_AFTER`] that. Time alone proves nothing, since the device may have been off.
+    #[serde(default)]
+    pub(crate) is_gone: bool,
     /// The peer ID of the mirror to which the user is moving.
     pub(crate) successor: Option<String>,
     /// Whether leaving it also ends its use by the account's other devices.
@@ -85,16 +93,28 @@ pub(crate) fn update(
     }
 }
 
+/// The mirrors that a new link may name: those that respond. If none does, this device may be the one that is
+/// offline, so all count until they are gone.
+pub(crate) fn for_links(reader: &Reader<'_>) -> Result<Vec<Host>, StoreError> {
+    let mut all = hosts(reader)?;
+    all.retain(|host| host.is_active() && !host.is_gone);
+    if all.iter().any(|host| !host.is_unreachable()) {
+        all.retain(|host| !host.is_unreachable());
+    }
+    all.sort_by_key(Host::rank);
+    Ok(all)
+}
+
 /// The addresses of the user's mirrors for an invite link, the best of each first. A Tor-only account
 /// gives none, because a mirror's IP address could identify its user.
 ///
 /// # Errors
 /// [`StoreError`].
 pub fn mirror_addresses(home: &Home) -> Result<Vec<String>, StoreError> {
-    let mut hosts = hosts(&home.store().read()?)?;
-    let is_tor_only = home.is_tor_only()?;
-    hosts.retain(|host| !is_tor_only && host.is_active());
-    hosts.sort_by_key(|host| host.failure.is_some());
+    if home.is_tor_only()? {
+        return Ok(Vec::new());
+    }
+    let hosts = for_links(&home.store().read()?)?;
     let mut all: Vec<_> = hosts
         .iter()
         .flat_map(|host| host.ip_addresses().enumerate())
@@ -103,17 +123,27 @@ pub fn mirror_addresses(home: &Home) -> Result<Vec<String>, StoreError> {
     Ok(all.iter().map(|(_, one)| one.as_str().to_owned()).collect())
 }
 
-/// The URL of the user's website on one of their mirrors.
+/// The URL of the user's website on one of their mirrors. It goes into the profile, so a short outage does not change it.
 pub(crate) fn website(reader: &Reader<'_>, own: Account) -> Result<Option<String>, StoreError> {
     let mut all = hosts(reader)?;
-    all.sort_by_key(|host| {
-        (
-            host.successor.is_some(),
-            host.response.handle.is_none(),
-            host.failure.is_some(),
-        )
-    });
+    all.retain(|host| !host.is_gone);
+    all.sort_by_key(Host::rank);
     Ok(all.iter().find_map(|host| host.website(own)))
+}
+
+/// The website for a new link: the `announced` one, unless it is on a mirror that this device cannot reach.
+pub(crate) fn website_for_links(
+    reader: &Reader<'_>,
+    own: Account,
+    announced: Option<String>,
+) -> Result<Option<String>, StoreError> {
+    let is_down = |host: &Host| host.is_unreachable() && host.website(own) == announced;
+    Ok(
+        match announced.is_some() && hosts(reader)?.iter().any(is_down) {
+            true => for_links(reader)?.iter().find_map(|host| host.website(own)),
+            false => announced,
+        },
+    )
 }
 
 /// Includes the account's epoch: a revocation keeps the feed's root, but the mirror has to learn of it.
@@ -129,7 +159,7 @@ pub(crate) fn fingerprint(
 }
 
 /// The host of a WebSocket address, with the port if that is unusual.
-fn domain(address: &str) -> Option<String> {
+pub(crate) fn domain(address: &str) -> Option<String> {
     match Vec::from_iter(address.split('/')).as_slice() {
         [_, _, host, _, "443", "tls", "ws", ..] => Some((*host).to_owned()),
         [_, _, host, _, port, "tls", "ws", ..] => Some(format!("{host}:{port}")),
@@ -149,6 +179,8 @@ impl Host {
             answered: [0; 32],
             is_behind: false,
             failure: None,
+            silent_since: None,
+            is_gone: false,
             successor: None,
             all_devices: false,
             backup: Schedule::default(),
@@ -159,6 +191,22 @@ impl Host {
     /// Whether it hosts the user, as far as this device knows.
     pub(crate) fn is_active(&self) -> bool {
         !self.leaving && self.failure != Some(Refusal::NotPaired)
+    }
+
+    pub(crate) fn is_unreachable(&self) -> bool {
+        self.failure == Some(Refusal::Other)
+    }
+
+    /// Orders mirrors by how well they suit the user's website, the best first.
+    fn rank(&self) -> impl Ord + use<> {
+        (self.successor.is_some(), self.response.handle.is_none())
+    }
+
+    /// Updates the record of an outage after a request.
+    pub(crate) fn track_outage(&mut self, now: Millis) {
+        let since = self.silent_since.map_or(now, |since| since.min(now));
+        self.silent_since = self.is_unreachable().then_some(since);
+        self.is_gone = self.is_unreachable() && (self.is_gone || now - since >= GONE_AFTER);
     }
 
     /// Whether its operator has removed the user, whose backups it still has.

@@ -13,6 +13,7 @@
 
 pub(crate) mod alert_queue;
 pub(crate) mod alert_rules;
+pub(crate) mod alert_subject;
 pub(crate) mod alerts;
 mod attachment_files;
 pub(crate) mod attachments;
@@ -51,4 +52,6 @@ pub use view::{
     NotBackedUp,
 };
 #[doc(hidden)]
-pub use view::{BackupCause, Browser, HostBackup, HttpsCheck, HttpsStatus, KeptBackup, PageReport};
+pub use view::{
+    BackupCause, Browser, HostBackup, HttpsCheck, HttpsStatus, KeptBackup, MirrorOffer, PageReport,
+};

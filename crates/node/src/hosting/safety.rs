@@ -122,7 +122,7 @@ impl Host {
                 .backups_until
                 .filter(|_| is_removed)
                 .map(rfc3339),
-            current: enabled && !is_incomplete && problem.is_none(),
+            current: enabled && !is_incomplete && problem.is_none() && !self.is_unreachable(),
             pending: !is_removed && self.backup.requests > 0 || is_incomplete && problem.is_none(),
             problem,
             cause,
@@ -161,6 +161,7 @@ impl Host {
             app: self.app(),
             guests: response.guests,
             removed_files: response.removed,
+            gone: self.is_gone,
             moving: self.successor.is_some(),
             accounts: request.accounts.len(),
             skipped,

@@ -61,12 +61,22 @@ pub struct HostView {
     pub app: Option<String>,
     /// How many more guests the user may invite; null if its version has no guests.
     pub guests: Option<u32>,
+    /// Whether it has not responded for a day.
+    pub gone: bool,
     /// Whether the user is moving away from it.
     pub moving: bool,
     /// The number of the user's files that its operator has removed.
     pub removed_files: u64,
     /// Its multiaddrs.
     pub addresses: Vec<String>,
+}
+
+/// The mirror of an invitation, which can take the place of the user's own.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct MirrorOffer {
+    /// Its domain name.
+    pub name: String,
 }
 
 /// What a mirror does not keep.
@@ -101,7 +111,7 @@ pub struct HostBackup {
     pub created: Option<String>,
     /// If the operator has removed the user: until when it can be restored (RFC 3339).
     pub expires: Option<String>,
-    /// Whether it has everything that it is meant to have.
+    /// Whether it has everything that it is meant to have, and the mirror responds.
     pub current: bool,
     /// Whether an update is still to come, or files of messages are being copied.
     pub pending: bool,

@@ -14,7 +14,7 @@ use serde::Deserialize;
 use serde_json::json;
 use url::Url;
 
-use super::{ALERT_TEXT, Browser, HostCall, HostError};
+use super::{Browser, HostCall, HostError, alert_subject::Subject};
 use crate::{home::Home, identity::device_key_of, publishing::attach, recovery::backup::BROWSERS};
 
 const ENDPOINT_BYTES: usize = 2_048;
@@ -72,7 +72,7 @@ pub(crate) fn parse(home: &Home, text: &str) -> Result<Subscription, HostError> 
         auth,
         vapid: secret_key(home)?,
     };
-    request(&one, false, 0).map(|_| one)
+    request(&one, &Subject::Unknown, false, 0).map(|_| one)
 }
 
 pub(super) fn id(url: &str) -> String {
@@ -90,6 +90,7 @@ pub(crate) fn view(one: &Subscription) -> Browser {
 
 pub(crate) fn request(
     to: &Subscription,
+    subject: &Subject,
     private: bool,
     now: Millis,
 ) -> Result<HostCall, HostError> {
@@ -100,7 +101,7 @@ pub(crate) fn request(
         private,
         authorization: web_push::authorization(&to.vapid.0, &claims.to_string())
             .ok_or(HostError::Subscription)?,
-        body: web_push::encrypt(to, ALERT_TEXT, &mut attach::rng()?)
+        body: web_push::encrypt(to, &subject.payload(), &mut attach::rng()?)
             .ok_or(HostError::Subscription)?,
     })
 }

@@ -35,11 +35,12 @@ pub(crate) fn keys(
             });
             Ok(keys.collect())
         }
-        // The group's ID would not do, because invitation links show it.
-        Peer::Tox(group) => Ok(Vec::from_iter(
-            private
-                .first_operation(GroupId(group.0))?
-                .map(|id| Key(sha256(&[LABEL, &id.0].concat()))),
-        )),
+        Peer::Tox(group) => Ok(Vec::from_iter(group_key(private, GroupId(group.0))?)),
     }
+}
+
+/// A group's key. Its ID would not do, because invitation links show it.
+pub(crate) fn group_key(private: Private<'_>, group: GroupId) -> Result<Option<Key>, StoreError> {
+    let first = private.first_operation(group)?;
+    Ok(first.map(|id| Key(sha256(&[LABEL, &id.0].concat()))))
 }

@@ -65,6 +65,16 @@ pub(super) const ROUTES: &[Route] = &[
         ),
         "received_invitation",
     ),
+    taking(
+        route(
+            "POST",
+            "/invitations/mirror",
+            "Move from an unreachable mirror to the one that an invitation offers.",
+            Some("invitation"),
+            replace_mirror,
+        ),
+        "received_invitation",
+    ),
 ];
 
 #[derive(Default, Deserialize, JsonSchema)]
@@ -110,6 +120,13 @@ fn create_for_phone(call: &ApiCall) -> Result<Answer, Problem> {
     authorize(call, group)?;
     let invitations = super::admin::node(call)?.invitations();
     Ok(Answer::of(&block_on(invitations.create_for_phone(group))?)?.made())
+}
+
+fn replace_mirror(call: &ApiCall) -> Result<Answer, Problem> {
+    let invitations = super::admin::node(call)?.invitations();
+    let (text, _) = received(call)?;
+    block_on(invitations.replace_mirror(&text))?;
+    Answer::of(&invitations.show(&text)?)
 }
 
 fn revoke(call: &ApiCall) -> Result<Answer, Problem> {

@@ -15,7 +15,7 @@ use std::{
 
 use ourspace_media::{Heif, MediaError, PICTURE_BYTES};
 use ourspace_platform::fs::{is_program, private_temp_dir, temp_dir};
-use ourspace_platform::{SYSTEM, System};
+use ourspace_platform::{IN_BROWSER, SYSTEM, System};
 
 /// The programs that may decode HEIC and AVIF, best first. libheif's was renamed in version 1.18.
 const DECODERS: [&str; 3] = ["heif-dec", "heif-convert", "ffmpeg"];
@@ -24,6 +24,7 @@ const VIDEO_TIMEOUT: Duration = Duration::from_secs(1800);
 const POLL: Duration = Duration::from_millis(10);
 
 const INSTALL: &str = match SYSTEM {
+    _ if IN_BROWSER => "take a screenshot of it and use that, or set your camera to save JPEG",
     System::Windows => {
         "install ffmpeg or heif-convert on your PATH and try again, or export it as JPEG"
     }

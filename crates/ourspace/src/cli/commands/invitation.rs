@@ -45,6 +45,9 @@ pub(super) enum Action {
         /// The link or the whole message; `-` for standard input, which other programs cannot read
         #[arg(default_value = "-")]
         invitation: SecretArg,
+        /// Also move to the inviter's mirror, if yours does not respond; `invite show` names it
+        #[arg(long)]
+        replace_mirror: bool,
     },
     /// Show who sent an invitation, and its state
     #[command(after_help = "Examples:\n  ourspace invite show < invitation.txt")]
@@ -106,8 +109,14 @@ pub(super) fn run(action: &Action, context: &Context) -> Outcome {
                 Explain::english().invite(&invite)
             ));
         }
-        Action::Accept { invitation } => {
+        Action::Accept {
+            invitation,
+            replace_mirror,
+        } => {
             let text = invitation.or_stdin("the invitation")?;
+            if *replace_mirror {
+                block_on(context.node()?.invitations().replace_mirror(&text))?;
+            }
             show(
                 context,
                 &context.signing_node()?.invitations().accept(&text)?,
@@ -148,5 +157,13 @@ fn show(context: &Context, view: &InvitationView) -> Result<(), Failure> {
         harmless(&view.display_name),
         view.account
     );
-    context.output.answer(view, text.trim_start())
+    context.output.answer(view, text.trim_start())?;
+    if let Some(mirror) = &view.mirror {
+        context.output.say(format!(
+            "Your mirror does not respond. `ourspace invite accept --replace-mirror` moves you to {}. {}",
+            harmless(&mirror.name),
+            Explain::english().host_disclosure()
+        ));
+    }
+    Ok(())
 }
