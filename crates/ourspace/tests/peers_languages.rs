@@ -26,6 +26,11 @@ fn every_script_can_be_typed_pasted_and_read_with_local_dates() {
     }
     let group = create(&[&ada, &eric]);
     ada.post(&["Party", "--date", "2025-12-31T20:00:00-08:00"]);
+    ada.post(&[
+        "Cheers",
+        "--title=Farewell",
+        "--date=2024-12-31T20:00:00-08:00",
+    ]);
     ada.post(&[TWO_DIRECTIONS]);
     ada.post(&[&format!("@{} سلام OurSpace دوست", eric.account)]);
     send(&eric, &group, TWO_DIRECTIONS);

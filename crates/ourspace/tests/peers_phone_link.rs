@@ -18,7 +18,7 @@ use crate::{
     support::{PASSWORD, Shell},
 };
 
-fn club() -> (Node, Node) {
+pub(crate) fn club() -> (Node, Node) {
     let mut shell = certified("localhost");
     shell.run_options = options(
         "--domain localhost --https-port 0 --tls-cert cert.pem --tls-key key.pem --app-url https://app.localhost/",
@@ -28,7 +28,7 @@ fn club() -> (Node, Node) {
     (mirror, user)
 }
 
-fn authority(mirror: &Node) -> (&'static str, String) {
+pub(crate) fn authority(mirror: &Node) -> (&'static str, String) {
     (
         "SSL_CERT_FILE",
         mirror

@@ -11,13 +11,14 @@ use std::{
 use ourspace_node::hosting::ALERT_TEXT;
 
 use crate::{
-    chain::text,
+    chain::{list, text},
     chats::{create, refuses},
     club::Server,
     hosting::{close_laptop, mirror, user_of},
     nodes::{Node, until},
     owner::{node, set_clock},
     schema,
+    served::Guest,
     support::peers,
     tox::{follow_each_other, last, send},
 };
@@ -65,11 +66,11 @@ impl Service {
         }
     }
 
-    fn gets_an_alert(&self) {
-        assert_eq!(
-            self.lines.recv_timeout(Duration::from_secs(50)).unwrap(),
-            ALERT_TEXT
-        );
+    /// Returns the content of the next message. All have one size.
+    fn gets_an_alert(&self) -> String {
+        let content = self.lines.recv_timeout(Duration::from_secs(50)).unwrap();
+        assert_eq!(content.len(), ALERT_TEXT.len(), "{content}");
+        content
     }
 
     pub(crate) fn stays_silent(&self) {
@@ -78,6 +79,15 @@ impl Service {
             Err(RecvTimeoutError::Timeout)
         );
     }
+}
+
+/// The tag under which a user's browser finds a conversation.
+fn tag(user: &Node, id: &str) -> String {
+    let names = Guest::enter(&user.app).page("/alerts/names");
+    let names: serde_json::Value = serde_json::from_str(&names).unwrap();
+    let mut tags = names["tags"].as_object().unwrap().iter();
+    let found = tags.find(|(_, one)| text(&one["url"]).ends_with(id));
+    found.unwrap().0.clone()
 }
 
 /// Subscribes a user once the mirror has seen all that came before, and turns their computer off.
@@ -104,6 +114,7 @@ fn a_group_message_alerts_once_and_nothing_muted_does() {
         .ok();
     ada.shell.run(&["mute", "--word", "election"]).ok();
     ada.shell.run(&["mute", "--thread", &quiet]).ok();
+    let [bea_tag, group_tag] = [&bea.account, &group].map(|id| tag(&ada, id));
     let service = leave(&mut ada, &bea, "201");
     send(&bea, &ada.account, "Muted");
     bea.shell.run(&["reply", &quiet, "Yes"]).ok();
@@ -111,7 +122,7 @@ fn a_group_message_alerts_once_and_nothing_muted_does() {
     bea.shell.run(&["host", "wait"]).ok();
     service.stays_silent();
     send(&bea, &group, "Hello all");
-    service.gets_an_alert();
+    assert_eq!(service.gets_an_alert(), format!("m{bea_tag}{group_tag}"));
     mirror.stop();
     // Past the minute between two alerts.
     set_clock(&mut mirror.shell, "+70");
@@ -119,7 +130,23 @@ fn a_group_message_alerts_once_and_nothing_muted_does() {
     mirror.dial(&bea);
     service.stays_silent();
     bea.shell.run(&["reply", &loud, "Hello"]).ok();
-    service.gets_an_alert();
+    assert_eq!(service.gets_an_alert(), format!("n{bea_tag}............"));
+}
+
+#[test]
+fn a_computer_that_is_on_names_the_sender_too() {
+    let mirror = mirror();
+    let [ada, bea] = [(); 2].map(|()| user_of(&mirror));
+    follow_each_other(&ada, &bea);
+    until("the follow", || {
+        !list(&ada.shell.json(&["notifications"])).is_empty()
+    });
+    let service = Service::of(&ada, "201");
+    send(&bea, &ada.account, "Hello");
+    assert_eq!(
+        service.gets_an_alert(),
+        format!("m{}............", tag(&ada, &bea.account))
+    );
 }
 
 #[test]
@@ -172,7 +199,7 @@ fn four_browsers_get_a_test_alert() {
     );
     let [replaced, services @ ..] = [(); 5].map(|()| Service::of(&ada, "201"));
     ada.shell.run(&["phone", "alerts", "test"]).ok();
-    services.iter().for_each(Service::gets_an_alert);
+    assert!(services.iter().all(|one| one.gets_an_alert() == ALERT_TEXT));
     assert!(replaced.lines.try_recv().is_err());
 }
 

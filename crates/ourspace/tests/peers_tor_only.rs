@@ -111,7 +111,7 @@ fn use_node(node: &Node, network: &TorNetwork, url: &str) {
         assert!(
             guest
                 .page("/messages")
-                .contains("Tox is off in Tor-only mode")
+                .contains("no calls in Tor-only mode")
         );
         assert_ne!(guest.send("/network/public", &[("on", "1")]).status, 303);
     };

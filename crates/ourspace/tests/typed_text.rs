@@ -122,12 +122,16 @@ fn a_group_shows_mentions_names_and_every_change() {
     chat(&bea, &["remove", &id, &cy.account]);
     agree(&[&bea, &ada]);
     chat(&bea, &["add", &id, &cy.account]);
+    send(&bea, &id, "Is he back?");
     join(&cy, &id);
     let timer = ["message", "settings", &id, "--timer", "1d"];
     bea.shell.run(&timer).ok();
     until("the lines", || {
         let page = page();
         page.matches("Cy joined the group").count() == 2
+            && page
+                .rsplit_once("Is he back?")
+                .is_some_and(|(_, later)| later.contains("Cy joined"))
             && page.contains("Cy was removed")
             && page.contains("Béa set the timer for disappearing messages: 1 day")
     });
@@ -230,4 +234,39 @@ fn an_hdr_image_gets_a_warning() {
     let png = fs::read(&path).unwrap();
     fs::write(&path, [&png[..33], chunk, &png[33..]].concat()).unwrap();
     assert!(post().contains("HDR"));
+}
+
+#[test]
+fn a_turkish_name_is_shown_found_and_edited_without_an_address() {
+    let [ada, ayse, other] = ["Ada", "Ayşe Yılmaz", "Ayşe Yilmaz"].map(named);
+    ayse.post(&["Merhaba"]);
+    ada.follow(&ayse.account, &ayse);
+    ada.wait_for_feed(&ayse);
+    let guest = Guest::enter(&ada.app);
+    let has_address = || guest.page("/").contains("<span class=\"short\">0x");
+    assert!(!has_address());
+    assert!(guest.page("/search?q=@ayse").contains("Ayşe Yılmaz"));
+
+    let path = format!("/edit/{}", ada.post(&[&format!("Hi @{}!", ayse.account)]));
+    let form = guest.page(&path);
+    let field = format!("@{}", ayse.account);
+    assert!(form.contains(">Hi @Ayşe Yılmaz!<") && form.contains(&format!("name=\"{field}\"")));
+    let written = crate::served::after(&form, "name=\"written\" value=\"");
+    guest.send(
+        &path,
+        &[
+            ("written", written),
+            ("text", "@Ayşe Yılmaz, @Ayşe Yılmazer"),
+            (&field, "@Ayşe Yılmaz"),
+        ],
+    );
+    let edited = ada.shell.json(&["timeline"]).to_string();
+    assert!(
+        edited.contains(&format!("{field}, @Ayşe Yılmazer")),
+        "{edited}"
+    );
+
+    ada.follow(&other.account, &other);
+    ada.wait_for_feed(&other);
+    assert!(has_address());
 }

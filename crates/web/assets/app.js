@@ -89,6 +89,13 @@ document.addEventListener("click", async ({ target }) => {
   say(button.dataset.copied ?? button.dataset.copy);
 });
 
+// The system's share sheet. Closing it rejects the promise.
+document.documentElement.classList.toggle("shares", Boolean(navigator.share));
+document.addEventListener("click", ({ target }) => {
+  const text = target.closest("[data-share]")?.nextElementSibling.dataset.copy;
+  if (text) navigator.share(/^https?:\S+$/.test(text) ? { url: text } : { text }).catch(() => {});
+});
+
 // What was published can be taken back for ten seconds, and is there to be written again, where it was.
 export function takeBack(undo) {
   if (location.search.includes("posted=")) history.replaceState(null, "", location.pathname);
@@ -163,7 +170,11 @@ for (const input of all("input[type=file]:not([hidden])")) {
   };
   input.before(area);
   area.append(input);
-  input.addEventListener("change", show);
+  input.addEventListener("change", async () => {
+    if (root && input.name) await import("./photo.js").then(({ prepare }) => prepare(input)).catch((error) => say(why(error)));
+    show();
+    if ("submit" in input.dataset && input.files.length) input.form.requestSubmit();
+  });
   addEventListener("pageshow", show);
   show();
 }

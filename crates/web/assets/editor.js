@@ -1,9 +1,10 @@
 // The article editor: autosave, formatting buttons, and images by choosing, pasting or dropping.
 import { root, say, why } from "./app.js";
 import { blocks, markdown, showImages } from "./editor-blocks.js";
+import { closeLeftPairs, closePairs, openPair } from "./editor-marks.js";
 import { pastedFiles } from "./input.js";
 import { toMarkdown } from "./paste.js";
-import { decodable } from "./photo.js";
+import { copy, decodable } from "./photo.js";
 
 const AUTOSAVE_MS = 800;
 const RETRY_MS = 5000;
@@ -62,7 +63,7 @@ async function send(action, files) {
   const [body, sent] = [new FormData(), values()];
   form.inert = action === "publish";
   for (const [name, value] of sent) body.set(name, name === "at" && value ? new Date(value).toISOString() : value);
-  for (const [name, file] of files) body.append(name, await decodable(file));
+  for (const [name, file] of files) body.append(name, await copy(await decodable(file)));
   body.set("do", action);
   const response = await fetch(form.action, { method: "POST", headers: { "X-Part": "1" }, body });
   if (!response.ok) throw new Error(await response.text());
@@ -104,6 +105,7 @@ function placeImages(images, isIdle) {
  * @param {[string, File][]} files
  */
 function submit(action, files = []) {
+  if (action !== "autosave" || files.length) closePairs();
   clearTimeout(timer);
   queue = queue
     .then(() => send(action, files))
@@ -129,6 +131,10 @@ function format(kind) {
     return insert(`\n\n[^${number}]: `);
   }
   const [before, after] = MARKS[kind];
+  const isEmphasis = kind === "bold" || kind === "italic";
+  if (closePairs(before)) return text.focus();
+  // A double click can select the space before a word.
+  if (isEmphasis) start += text.value.slice(start, end).search(/\S|$/);
   if (!after) start = text.value.slice(0, start).lastIndexOf("\n") + 1;
   const selected = text.value.slice(start, end).trimEnd();
   text.setSelectionRange(start, start + selected.length);
@@ -136,6 +142,7 @@ function format(kind) {
   insert(marked + after);
   const caret = start + marked.length;
   text.setSelectionRange(caret, caret);
+  if (isEmphasis) openPair(text, before, start);
 }
 
 /**
@@ -179,7 +186,9 @@ blocks.addEventListener("paste", async (event) => {
   text.setSelectionRange(start, selectionEnd);
   insert(converted);
 });
+for (const type of ["keyup", "click"]) blocks.addEventListener(type, closeLeftPairs);
 blocks.addEventListener("keydown", (event) => {
+  if (event.key === "Enter") closePairs();
   const kind = { b: "bold", i: "italic", k: "link" }[event.key.toLowerCase()];
   const hasModifier = /Mac|iP/.test(navigator.platform) ? event.metaKey : event.ctrlKey;
   if (event.target !== text || !kind || !hasModifier || event.shiftKey || event.altKey) return;

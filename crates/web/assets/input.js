@@ -20,7 +20,7 @@ export function pastedFiles({ clipboardData: data }) {
 }
 
 const UNSPACED = String.raw`\p{scx=Han}\p{scx=Hiragana}\p{scx=Katakana}\p{sc=Hangul}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmer}\p{sc=Myanmar}`;
-const MENTION = new RegExp(String.raw`(?<=^|[^\p{L}\p{M}\p{N}/@._-]|[${UNSPACED}])@([\p{L}\p{M}\p{N}_-]{0,30})$`, "u");
+const MENTION = new RegExp(String.raw`(?<=^|[^\p{L}\p{M}\p{N}/@._-]|[${UNSPACED}])[@＠]([\p{L}\p{M}\p{N}_-]{0,30})$`, "u");
 const WORD = new RegExp(String.raw`^(?![${UNSPACED}])[\p{L}\p{M}\p{N}]`, "u");
 
 /**

@@ -1,5 +1,5 @@
 // The composer of a conversation: text, drafts, replies, edits, files and voice notes. Enter sends, except on a touch screen; Shift+Enter adds a line.
-import { root, say } from "./app.js";
+import { root, say, why } from "./app.js";
 import { enableSwitching } from "./inbox.js";
 import { pastedFiles } from "./input.js";
 import { happened } from "./live.js";
@@ -37,9 +37,19 @@ async function saveDraft() {
   if (text !== savedDraft && (await post("/settings", { draft: text }))) savedDraft = text;
 }
 
+const quoteKey = () => `quote:${form.action}`;
+
+/** The message that this conversation's draft answers. Only its ID is stored, since its text may have a timer. */
+function savedQuote() {
+  const id = sessionStorage.getItem(quoteKey());
+  return id ? { action: "reply", id, text: document.querySelector(`#m-${id} > p`)?.textContent ?? "" } : undefined;
+}
+
 /** @param {Context} [next] */
 function setContext(next) {
   context = next;
+  if (next?.action === "reply") sessionStorage.setItem(quoteKey(), next.id);
+  else sessionStorage.removeItem(quoteKey());
   input.value = next?.action === "edit" ? next.text : draft;
   find("#context").hidden = !next;
   find("#context b").textContent = find("#context").dataset[next?.action ?? ""] ?? "";
@@ -99,8 +109,13 @@ function sendFiles(replyTo, album) {
     for (const name of options) if (name) body.set(name, "1");
     button.disabled = true;
     sending = sending.then(async () => {
-      body.set("file", root && !body.has("original") ? await (await import("./photo.js")).decodable(file) : file);
-      if (await post("/files", body, `${file.name}: `)) unstage(button);
+      try {
+        const { copy, decodable } = await import("./photo.js");
+        body.set("file", await copy(root && !body.has("original") ? await decodable(file) : file));
+      } catch (error) {
+        say(`${file.name}: ${why(error)}`);
+      }
+      if (body.has("file") && (await post("/files", body, `${file.name}: `))) unstage(button);
       else button.disabled = false;
     });
   }
@@ -227,11 +242,9 @@ document.querySelector("#explained")?.addEventListener("submit", async (event) =
   if (await post("/../explained", {})) find("#explained").remove();
 });
 
-/** The message that each conversation's draft answers. @type {Map<string, Context | undefined>} */
-const quotes = new Map();
+if (savedQuote()) setContext(savedQuote());
 enableSwitching(
   async () => {
-    quotes.set(form.action, context?.action === "reply" ? context : undefined);
     clearTimeout(draftTimer);
     await (sending = sending.then(saveDraft));
     return !hasUnsent() && draft === savedDraft;
@@ -239,7 +252,7 @@ enableSwitching(
   (text) => {
     draft = savedDraft = text;
     find("#pending").replaceChildren();
-    setContext(quotes.get(form.action));
+    setContext(savedQuote());
   },
 );
 

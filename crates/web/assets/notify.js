@@ -10,12 +10,19 @@ const MAX_REMEMBERED = 200;
 // Android shows notifications only through a service worker.
 const isSupported = "Notification" in globalThis && !navigator.userAgent.includes("Android");
 
+const isAllowed = () => globalThis.Notification?.permission === "granted";
+/** A failure leaves the earlier names, or the generic text. */
+const saveNames = () => isAllowed() && import("./alert-names.js").then((names) => names.saveNames()).catch(() => {});
+
 /** @returns {Record<string, boolean>} */
 const switches = () => ({ ...DEFAULTS, ...JSON.parse(localStorage.getItem("notify") ?? "{}") });
 
 /** @param {boolean} [silently] Only remembers what is unread, because the user sees its badge. */
 async function announce(silently) {
-  if (!isSupported || Notification.permission !== "granted") return;
+  if (!isAllowed()) return;
+  // While a phone's app is still connected in the background, its mirror sends no alert.
+  const registration = root && (await (await import("./alert-names.js")).pushRegistration());
+  if (!isSupported && !registration) return;
   /** @type {{id: string, kind: string, title: string, body: string, url: string}[]} */
   const unread = await fetch("/alerts/unread")
     .then((response) => response.json())
@@ -25,6 +32,10 @@ async function announce(silently) {
   localStorage.setItem("notified", JSON.stringify([...new Set([...unread.map(({ id }) => id), ...known])].slice(0, MAX_REMEMBERED)));
   const wanted = fresh.filter(({ kind, url }) => !silently && on[kind] && !(document.hasFocus() && root + url === location.pathname));
   for (const { id, title, body, url } of wanted.slice(0, MAX_AT_ONCE)) {
+    if (registration) {
+      if (document.hidden) registration.showNotification(title, { tag: url.startsWith("/messages/") ? url : "/alerts" });
+      continue;
+    }
     const notification = new Notification(title, {
       body: on.text ? body : "",
       tag: id,
@@ -63,12 +74,14 @@ function listen(signal) {
 function watch() {
   background?.abort();
   if (!document.hidden) return;
+  saveNames();
   const { signal } = (background = new AbortController());
   navigator.locks?.request("unread", { signal }, () => signal.aborted || listen(signal)).catch(() => {});
 }
 
 function showPermission() {
-  const state = isSupported ? Notification.permission : "unsupported";
+  const state =
+    isSupported || (root && "Notification" in globalThis && document.querySelector(".messenger")) ? Notification.permission : "unsupported";
   for (const part of document.querySelectorAll("[data-permission]"))
     part.toggleAttribute("hidden", part.getAttribute("data-permission") !== state);
 }
@@ -83,6 +96,7 @@ addEventListener("pagehide", () => {
   background?.abort();
 });
 if (document.querySelector(".rail .badge")) announce(true);
+if (document.querySelector(".messenger, .invited")) saveNames();
 showPermission();
 document
   .querySelector("[data-permission=default] button")

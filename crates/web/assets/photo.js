@@ -6,6 +6,8 @@ import { root } from "./app.js";
 const PIXELS = 16_000_000;
 const APP_PIXELS = 4_000_000;
 const LARGE_BYTES = 1_000_000;
+// A larger file is not copied into memory.
+const COPY_BYTES = 64_000_000;
 
 /** False where the browser returns noise from a canvas to resist fingerprinting, as Tor Browser does. */
 export function canReadCanvas() {
@@ -19,6 +21,7 @@ export function canReadCanvas() {
 /**
  * @param {File} file
  * @returns {Promise<File>} A JPEG or PNG without metadata, or the file itself for the node to convert.
+ * @throws In the browser app, which has no other decoder, if the browser cannot decode it.
  */
 export async function decodable(file) {
   const brand = await file
@@ -26,8 +29,9 @@ export async function decodable(file) {
     .text()
     .catch(() => "");
   const isLarge = root && file.type === "image/jpeg" && file.size > LARGE_BYTES;
-  if (!(isLarge || /^ftyp(avi[fs]|hei[cxms]|m[is]f1)/.test(brand)) || !canReadCanvas()) return file;
-  const image = await createImageBitmap(file).catch(() => undefined);
+  const isHeif = /^ftyp(avi[fs]|hei[cxms]|m[is]f1)/.test(brand);
+  const image = (isLarge || isHeif) && canReadCanvas() && (await createImageBitmap(file).catch(() => undefined));
+  if (!image && isHeif && root) throw new Error(document.getElementById("said")?.dataset.heic);
   if (!image) return file;
   const scale = Math.min(1, Math.sqrt((root ? APP_PIXELS : PIXELS) / (image.width * image.height)));
   const canvas = document.createElement("canvas");
@@ -43,4 +47,24 @@ export async function decodable(file) {
   /** @type {Blob | null} */
   const blob = await new Promise((done) => canvas.toBlob(done, type, 0.95));
   return blob ? new File([blob], file.name, { type }) : file;
+}
+
+/**
+ * A copy of a picked file for a form. Safari can upload the original as empty (WebKit bug 319985).
+ * @param {File} file
+ */
+export async function copy(file) {
+  const content = file.size > COPY_BYTES ? file.slice() : await file.arrayBuffer();
+  return new File([content], file.name, { type: file.type });
+}
+
+/** Replaces the files of an input with ones that the browser app can take. @param {HTMLInputElement} input */
+export async function prepare(input) {
+  const transfer = new DataTransfer();
+  try {
+    for (const file of [...(input.files ?? [])])
+      transfer.items.add(await copy(input.accept.includes("image") ? await decodable(file) : file));
+  } finally {
+    input.files = transfer.files;
+  }
 }

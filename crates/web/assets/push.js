@@ -1,4 +1,5 @@
 // Subscribes this browser to alerts by Web Push.
+import { PUSH_SCOPE, saveNames } from "./alert-names.js";
 import { root } from "./app.js";
 
 const form = /** @type {HTMLFormElement} */ (document.querySelector("#push"));
@@ -6,9 +7,8 @@ const form = /** @type {HTMLFormElement} */ (document.querySelector("#push"));
 async function subscribe() {
   // Browsers ask only in direct response to a click.
   await Notification.requestPermission();
-  // In the browser app, another service worker has the folder's own scope.
   const script = `${root}/../push-worker.js?text=${encodeURIComponent(form.dataset.text ?? "")}`;
-  const registration = await navigator.serviceWorker.register(script, { scope: root ? `${root}/../push/` : "/" });
+  const registration = await navigator.serviceWorker.register(script, { scope: PUSH_SCOPE });
   const { pushManager, installing } = registration;
   while (installing && !registration.active && installing.state !== "redundant")
     await new Promise((resolve) => (installing.onstatechange = resolve));
@@ -20,6 +20,9 @@ async function subscribe() {
     return pushManager.subscribe(options);
   });
   form.subscription.value = JSON.stringify(subscription);
+  await saveNames();
+  // Chrome protects the storage of a site that may show notifications.
+  if (root) parent.navigator.storage.persist?.();
   form.submit();
 }
 

@@ -15,7 +15,8 @@ const database = new Promise((done) => {
   open.onerror = () => done(undefined);
 });
 async function kept(act) {
-  const files = (await database)?.transaction("files", "readwrite").objectStore("files");
+  // Safari closes the database under an app in the background.
+  const files = await database.then((open) => open.transaction("files", "readwrite").objectStore("files")).catch(() => {});
   return new Promise((done) => {
     if (!files) return done(undefined);
     const request = act(files);
@@ -79,6 +80,8 @@ export function attach(composer, parent, signal) {
   }
   if (audience && !("chosen" in audience.dataset)) address(localStorage.getItem("audience"));
   const isPrivate = () => (audience ? audience.value !== "public" : !!$("[data-private]", composer));
+  // Until the first public post, the composer says what Public means.
+  const explain = () => $("[data-public]", composer)?.toggleAttribute("hidden", isPrivate() || !!localStorage.getItem("posted-publicly"));
   const stored = () => JSON.parse(localStorage.getItem(draft) ?? "{}");
   const saved = stored();
   const alts = saved.alts ?? {};
@@ -171,7 +174,7 @@ export function attach(composer, parent, signal) {
   });
   // A suggestion replaces the text before the caret, so it must go when the caret leaves.
   for (const kind of ["keyup", "click"])
-    composer.addEventListener(kind, ({ target }) => !target.matches("textarea") || typing.value.slice(0, typing.selectionStart).endsWith("@" + begun) || names.replaceChildren());
+    composer.addEventListener(kind, ({ target }) => !target.matches("textarea") || typedMention(typing) === begun || names.replaceChildren());
   const toggle = $("[data-preview]", composer);
   const render = () => import("./markdown.js").then(({ update }) => update(composer, written()), () => {});
   toggle.hidden = false;
@@ -195,6 +198,7 @@ export function attach(composer, parent, signal) {
     grow();
     relabel();
     keep();
+    explain();
   });
 
   // Each has a place with its picture, how far it is, its description, and a way to leave it out.
@@ -257,7 +261,8 @@ export function attach(composer, parent, signal) {
     let first;
     for (const file of chosen) {
       const one = { draft, file };
-      if (root || /hei[cf]|avif/i.test(file.type + file.name)) one.file = await (await import("./photo.js")).decodable(file);
+      if (root || /hei[cf]|avif/i.test(file.type + file.name)) one.file = await (await import("./photo.js")).decodable(file).catch((error) => say(error.message));
+      if (!one.file) continue;
       one.number = await kept((files) => files.add(one));
       if (one.number === undefined) delete one.number;
       const alt = show(one);
@@ -397,6 +402,8 @@ export function attach(composer, parent, signal) {
       const answer = await fetch(composer.action, { method: "POST", headers, body }).finally(() => clearTimeout(slow));
       if (!answer.ok) throw new Error(await answer.text());
       say("");
+      if (audience && !isPrivate()) localStorage.setItem("posted-publicly", "1");
+      explain();
       const moved = move(PUBLISHED).then(() => move(draft, PUBLISHED));
       const page = parent ? root + "/write?reply=" + about.value : location.pathname + location.search;
       sessionStorage.setItem("published", JSON.stringify({ draft, page, saved: localStorage.getItem(draft) ?? "{}" }));

@@ -41,6 +41,27 @@ static FILES: &[(&str, &str, &[u8])] = &[
         JS,
         include_bytes!("../assets/editor-blocks.js"),
     ),
+    (
+        "alert-names.js",
+        JS,
+        include_bytes!("../assets/alert-names.js"),
+    ),
+    ("install.js", JS, include_bytes!("../assets/install.js")),
+    (
+        "invitation.js",
+        JS,
+        include_bytes!("../assets/invitation.js"),
+    ),
+    (
+        "phrase-file.js",
+        JS,
+        include_bytes!("../assets/phrase-file.js"),
+    ),
+    (
+        "editor-marks.js",
+        JS,
+        include_bytes!("../assets/editor-marks.js"),
+    ),
     ("crop.js", JS, include_bytes!("../assets/crop.js")),
     ("push.js", JS, include_bytes!("../assets/push.js")),
     ("input.js", JS, include_bytes!("../assets/input.js")),

@@ -45,6 +45,9 @@ impl Explain {
             (HostState::Undelivered, _) if has_failed => {
                 return self.host_backup(host).unwrap_or(finding);
             }
+            (HostState::Unreachable, _) if host.gone => {
+                finding.text = self.0.t("problem-mirror-gone")
+            }
             (HostState::Removed, _) => {
                 let backup = self.host_backup(host).map(|one| one.text);
                 finding.text = [finding.text]

@@ -1,13 +1,12 @@
-//! Placeholder images: identicons and blurred previews.
+//! Placeholder images: initials, identicons and blurred previews.
 //!
-//! An account without an avatar gets a pattern unique to its address, so that two accounts with the
-//! same name can be told apart at a glance. An image that has not been downloaded yet is shown as a
-//! preview of its colours.
+//! An account without an avatar gets its initials on a colour that follows from its address, or without a name
+//! a pattern. An image that has not been downloaded yet is shown as a preview of its colours.
 
 use std::fmt::Write as _;
 
 use axum::{
-    extract::Path,
+    extract::{Path, Query},
     http::{
         StatusCode,
         header::{CACHE_CONTROL, CONTENT_TYPE},
@@ -22,7 +21,30 @@ const CACHE_IMMUTABLE: &str = "public, max-age=31536000, immutable";
 /// Squares in a row; the right half mirrors the left one.
 const SIDE: usize = 5;
 
-pub(crate) async fn face(Path(account): Path<String>) -> Response {
+#[derive(serde::Deserialize)]
+pub(crate) struct Label {
+    #[serde(default)]
+    initials: String,
+}
+
+/// The URL of the default avatar for a name.
+pub(crate) fn url(account: Account, name: &str) -> String {
+    let mut words = name
+        .split_whitespace()
+        .filter_map(|word| word.chars().find(|c| c.is_alphanumeric()));
+    let Some(first) = words.next() else {
+        return format!("/face/{account}");
+    };
+    // In scripts without letter case, two initials would join or read as a word.
+    let last = words
+        .next_back()
+        .filter(|c| c.is_uppercase() || c.is_lowercase());
+    let initials = String::from_iter([first].into_iter().chain(last)).to_uppercase();
+    let initials = url::form_urlencoded::byte_serialize(initials.as_bytes());
+    format!("/face/{account}?initials={}", String::from_iter(initials))
+}
+
+pub(crate) async fn face(Path(account): Path<String>, Query(label): Query<Label>) -> Response {
     let Ok(account) = account.parse::<Account>() else {
         return StatusCode::NOT_FOUND.into_response();
     };
@@ -30,7 +52,30 @@ pub(crate) async fn face(Path(account): Path<String>) -> Response {
         (CONTENT_TYPE, "image/svg+xml"),
         (CACHE_CONTROL, CACHE_IMMUTABLE),
     ];
-    (headers, draw(&account)).into_response()
+    // Letters and digits need no escaping.
+    let initials = String::from_iter(
+        label
+            .initials
+            .chars()
+            .filter(|c| c.is_alphanumeric())
+            .take(2),
+    );
+    if initials.is_empty() {
+        return (headers, draw(&account)).into_response();
+    }
+    let hue = hue(&account);
+    let image = format!(
+        "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 100 100\">\
+         <rect width=\"100\" height=\"100\" fill=\"hsl({hue} 45% 86%)\"/>\
+         <text x=\"50\" y=\"64\" text-anchor=\"middle\" font-family=\"system-ui, sans-serif\" font-size=\"40\" \
+         font-weight=\"600\" fill=\"hsl({hue} 50% 28%)\">{initials}</text></svg>"
+    );
+    (headers, image).into_response()
+}
+
+fn hue(account: &Account) -> u16 {
+    let [high, low, ..] = sha256(&account.0);
+    u16::from_be_bytes([high, low]) % 360
 }
 
 /// Renders a blurred preview from the compact image hash in a post.
@@ -50,7 +95,7 @@ pub(crate) async fn preview(Path(hash): Path<String>) -> Response {
 pub(crate) fn draw(account: &Account) -> String {
     let digest = sha256(&account.0);
     let byte = |at: usize| u32::from(digest.get(at).copied().unwrap_or_default());
-    let hue = (byte(0) << 8 | byte(1)) % 360;
+    let hue = hue(account);
     let mut out = format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 7 7\" shape-rendering=\"crispEdges\">\
          <rect width=\"7\" height=\"7\" fill=\"hsl({hue} 45% 86%)\"/>\
@@ -76,6 +121,19 @@ pub(crate) fn draw(account: &Account) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn initials_are_the_first_letters_of_the_first_and_the_last_word() {
+        for (name, expected) in [
+            ("Ada", Some("A")),
+            ("🎉 tom van <Okafor>", Some("TO")),
+            ("علي حسن", Some("%D8%B9")),
+            ("🎉", None),
+        ] {
+            let url = url(Account([1; 20]), name);
+            assert_eq!(url.split('=').nth(1), expected, "{name}");
+        }
+    }
 
     #[test]
     fn identicons_are_deterministic_and_differ_by_account() {

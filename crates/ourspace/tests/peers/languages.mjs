@@ -46,6 +46,7 @@ const composer = "#composer textarea[name=text]";
 await page.locator("#composer [data-add]").waitFor({ state: "attached" });
 for (const [typed, name] of [
   ["@राहु", "राहुल शर्मा"],
+  ["＠eric", "Éric Müller"],
   ["こんにちは@muller", "Éric Müller"],
 ]) {
   await page.fill(composer, typed);
@@ -62,6 +63,11 @@ assert.ok(Math.abs((await page.locator(".rail").boundingBox()).x - sidebar) < 1)
 await readsRightToLeft(".bubble p", ["בוקר", "אתמול"]);
 await page.getByText("cannot show the picture").waitFor();
 await inspect(page, "unplayable-video");
+await page.locator(".bubble", { hasText: "Good morning" }).click({ button: "right" });
+await page.click("#actions [value=reply]");
+await visit("/");
+await visit(`/messages/${job.group}`);
+await page.locator("#context", { hasText: "Good morning" }).getByRole("button").click();
 // Safari confirms a word with an Enter that comes after the composition.
 await page.fill("#message", "明日は");
 await page.locator("#message").evaluate((field) => {
@@ -77,10 +83,25 @@ await page.press("#message", "Enter");
 await page.locator("#said", { hasText: "Some browsers cannot play" }).waitFor();
 await pastesTextAsText("#message");
 
+// Bold ends with a second Ctrl+B, a new line or an image, and leaves no stray marks.
+await visit("/articles/new");
+await page.locator(".toolbar").waitFor();
+for (const typed of ["", "", "one ", "two ", "three\n", "four "]) {
+  await page.press("#blocks textarea", "Control+b");
+  await page.keyboard.type(typed);
+}
+await paste("#blocks textarea", {});
+await page.locator("#blocks figure").waitFor();
+assert.equal((await page.locator("#blocks textarea").first().inputValue()).trim(), "**one** two **three**\n**four**");
+
 await page.close();
-const visitor = await open(browser, job.website, { timezoneId: "America/Los_Angeles", ignoreHTTPSErrors: true });
+const visitor = await open(browser, `${job.website}notes/`, { timezoneId: "America/Los_Angeles", ignoreHTTPSErrors: true });
 await visitor.getByText("31 December 2025").waitFor();
 await readsRightToLeft(".prose p", ["בוקר", "אתמול"], visitor);
 await readsRightToLeft(".prose p", ["سلام", "دوست"], visitor);
+await visitor.goto(`${job.website}search/`);
+await visitor.getByText("31 December 2025").waitFor();
+await visitor.goto(`${job.website}archives/`);
+assert.deepEqual(await visitor.locator("h2").allTextContents(), ["2024"]);
 await browser.close();
 console.log(JSON.stringify(complaints));

@@ -60,13 +60,13 @@ pub(super) async fn backup(request: PageRequest, Form(wanted): Form<Wanted>) -> 
             };
             backup::backup(home, &path, options, &mut |_, _| {})?;
             // The open file stays readable after it is unlinked.
-            Ok(saved(&File::open(&path)?, "ourspace.backup")?)
+            Ok(saved(File::open(&path)?, "ourspace.backup")?)
         })
         .await
 }
 
 /// Serves a file as a download named `name`.
-pub(super) fn saved(file: &File, name: &str) -> io::Result<Response> {
+pub(super) fn saved(file: File, name: &str) -> io::Result<Response> {
     let headers = [
         (CONTENT_TYPE, "application/octet-stream".to_owned()),
         (CONTENT_LENGTH, file.metadata()?.len().to_string()),
@@ -75,7 +75,7 @@ pub(super) fn saved(file: &File, name: &str) -> io::Result<Response> {
             format!("attachment; filename=\"{name}\""),
         ),
     ];
-    let chunks = chunks(file.try_clone()?);
+    let chunks = chunks(file);
     Ok((headers, Body::from_stream(chunks)).into_response())
 }
 

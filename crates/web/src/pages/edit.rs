@@ -24,6 +24,7 @@ use ourspace_protocol::{
 use super::{
     error::{PageError, PageResult},
     held::refuse_once,
+    mentions::{self, Names},
     request::{PageRequest, Shell, go, html, item},
 };
 use crate::{i18n::Locale, view::Body};
@@ -33,6 +34,7 @@ use crate::{i18n::Locale, view::Body};
 struct Page {
     shell: Shell,
     item: Item,
+    names: Names,
     /// The name of its audience, unless it is public.
     audience: Option<String>,
     /// Why it could not be published.
@@ -68,9 +70,11 @@ pub(super) fn edit(request: &PageRequest, Path(id): Path<String>) -> PageResult 
     if Article::of(&item).is_some() {
         return Ok(go(&format!("/articles/{id}")));
     }
-    item.text = as_typed(polls::question(&item));
     let view = request.view(&snapshot)?;
+    let (text, names) = mentions::with_names(&view, &as_typed(polls::question(&item)))?;
+    item.text = text;
     html(&Page {
+        names,
         shell: request.shell(&view, "", request.words.t("edit"))?,
         item,
         audience: view.audience(request.own(), id)?,
@@ -111,7 +115,7 @@ fn wanted(sent: &Fields) -> Edit {
         Some((place, alt.clone()))
     });
     Edit {
-        text: text("text"),
+        text: text("text").map(|text| mentions::with_addresses(&text, sent)),
         title: text("title"),
         warning: text("warning"),
         alts: alts.collect(),
@@ -141,6 +145,7 @@ fn again(request: &PageRequest, id: ItemId, sent: &Fields, error: PageError) -> 
         shell: request.shell(&view, "", request.words.t("edit"))?,
         item,
         audience: view.audience(request.own(), id)?,
+        names: Names::new(),
         error: Some(why),
     })?;
     Ok((status, page).into_response())

@@ -2,7 +2,7 @@
 
 use askama::Template;
 use axum::{Form, response::Response};
-use ourspace_node::hosting::{HostPairing, HostView, NewHost};
+use ourspace_node::hosting::{HostPairing, HostState, HostView, NewHost};
 use serde::Deserialize;
 
 use super::{
@@ -19,6 +19,7 @@ struct Page {
     shell: Shell,
     tor_only: bool,
     suggests_backup: bool,
+    has_pending_phrases: bool,
     /// A new guest code, after its instructions.
     code: Option<(String, String)>,
     /// Each mirror, after its state and details.
@@ -26,6 +27,12 @@ struct Page {
 }
 
 impl Page {
+    /// Whether the user may have to move, because no mirror works.
+    fn is_stranded(&self) -> bool {
+        let has_failed = |state| matches!(state, HostState::Unreachable | HostState::Removed);
+        self.hosts.iter().all(|(.., host)| has_failed(host.state))
+    }
+
     /// What a move would leave behind, for each mirror that other devices use.
     fn other_devices(&self) -> Vec<String> {
         let text =
@@ -95,6 +102,7 @@ fn render(request: &PageRequest, code: Option<HostPairing>) -> PageResult {
     html(&Page {
         shell: request.shell(&request.view(&snapshot)?, "settings", words.t("mirror"))?,
         suggests_backup: request.node().hosts().suggests_backup()?,
+        has_pending_phrases: request.node().has_pending_phrases()?,
         tor_only: snapshot.is_tor_only()?,
         hosts: request
             .node()

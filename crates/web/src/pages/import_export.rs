@@ -134,7 +134,7 @@ pub(super) fn packed(request: &PageRequest) -> PageResult {
     let State::Packed(file) = &*request.app.import_export.state() else {
         return Err(PageError::absent());
     };
-    Ok(saved(file, "ourspace.zip")?)
+    Ok(saved(file.try_clone()?, "ourspace.zip")?)
 }
 
 /// Starts importing an uploaded file.

@@ -6,7 +6,7 @@ use ourspace_node::{
     api::{InvitationError, InvitationState, InvitationView, Invitations},
     hosting::HostError,
 };
-use ourspace_protocol::host::Refusal;
+use ourspace_protocol::{host::Refusal, tox::Peer};
 use serde::Deserialize;
 
 use super::{
@@ -20,6 +20,7 @@ impl From<InvitationError> for PageError {
             InvitationError::Damaged => "invitation-damaged",
             InvitationError::Expired => "invitation-expired",
             InvitationError::Own => "invitation-own",
+            InvitationError::NoOffer => "offer-ended",
             InvitationError::Chat(error) => return error.into(),
             InvitationError::Host(HostError::Refused(Refusal::Code)) => "invitation-code-used",
             InvitationError::Host(HostError::Unreachable) => "invitation-unreachable",
@@ -37,11 +38,26 @@ struct Page {
     name: String,
     face: String,
     link: String,
+    /// Whether the account has just been created by this invitation.
+    welcome: bool,
+    has_photo: bool,
+    /// The key for subscribing to alerts, unless they are on.
+    push_key: Option<String>,
+}
+
+impl Page {
+    fn conversation(&self) -> Peer {
+        self.invitation
+            .group
+            .unwrap_or(Peer::Account(self.invitation.account))
+    }
 }
 
 #[derive(Deserialize)]
 pub(super) struct Received {
     link: String,
+    #[serde(default)]
+    welcome: bool,
 }
 
 /// The path of the page for a pasted text, if that has an invitation.
@@ -57,12 +73,19 @@ pub(super) fn path(text: &str) -> Result<Option<String>, PageError> {
     }))
 }
 
-pub(super) fn page(request: &PageRequest, Query(Received { link }): Query<Received>) -> PageResult {
+pub(super) fn page(
+    request: &PageRequest,
+    Query(Received { link, welcome }): Query<Received>,
+) -> PageResult {
     let invitation = request.node().invitations().show(&link)?;
     let snapshot = request.snapshot()?;
     let view = request.view(&snapshot)?;
     let person = view.person(invitation.account)?;
+    let alerts = request.node().phone_alerts()?;
     html(&Page {
+        welcome,
+        has_photo: snapshot.profile(request.own())?.avatar.value.is_some(),
+        push_key: alerts.push_key.filter(|_| !alerts.enabled),
         shell: request.shell(&view, "people", request.words.t("invitation-title"))?,
         name: Some(invitation.display_name.clone())
             .filter(|name| !name.is_empty())
@@ -75,7 +98,7 @@ pub(super) fn page(request: &PageRequest, Query(Received { link }): Query<Receiv
 
 pub(super) async fn accept(
     request: PageRequest,
-    Form(Received { link }): Form<Received>,
+    Form(Received { link, .. }): Form<Received>,
 ) -> Response {
     let mut joined = Ok(());
     if !crate::ON_DESKTOP {
@@ -87,12 +110,27 @@ pub(super) async fn accept(
     request
         .answer(move |request| {
             joined?;
+            let accepted = request.node().invitations().accept(&link)?;
+            // A group's conversation would hide the offer of a mirror.
             Ok(go(
-                &match request.node().invitations().accept(&link)?.group {
+                &match accepted.group.filter(|_| accepted.mirror.is_none()) {
                     Some(id) => format!("/messages/{id}"),
                     None => path(&link)?.unwrap_or_default(),
                 },
             ))
         })
+        .await
+}
+
+pub(super) async fn replace_mirror(
+    request: PageRequest,
+    Form(Received { link, .. }): Form<Received>,
+) -> Response {
+    let next = path(&link);
+    let replaced = request
+        .offload(|node| async move { Box::pin(node.invitations().replace_mirror(&link)).await })
+        .await;
+    request
+        .answer(|_| Ok(go(&replaced.and(next)?.unwrap_or_default())))
         .await
 }

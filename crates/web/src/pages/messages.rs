@@ -114,7 +114,7 @@ impl Row {
                 let seed = Account(key.0.first_chunk().copied().unwrap_or_default());
                 (
                     format!("Tox {:.8}", key.to_string()),
-                    format!("/face/{seed}"),
+                    crate::identicon::url(seed, &contact.display_name),
                 )
             }
         };

@@ -1,5 +1,7 @@
 //! The line that says whether the user's mirror has everything.
 
+use ourspace_node::hosting::HostState;
+
 use super::{error::PageError, request::PageRequest};
 use crate::{
     ON_DESKTOP,
@@ -7,7 +9,7 @@ use crate::{
 };
 
 impl PageRequest {
-    /// The state of the user's best mirror.
+    /// The state of the user's best mirror. Its text is empty if there is nothing to say.
     pub(super) fn mirror_state(&self) -> Result<Option<Finding>, PageError> {
         let missing = || Finding {
             what: "mirror",
@@ -15,7 +17,15 @@ impl PageRequest {
             text: self.words.t("host-needed"),
         };
         let hosting = self.node().hosting()?;
-        let best = hosting.best().map(|host| Explain(self.words).safety(host));
+        let best = hosting.best().map(|host| {
+            let mut line = Explain(self.words).safety(host);
+            // A phone is never turned off, so it needs no all-clear. A mirror that is gone has a banner.
+            let is_well = host.state == HostState::Synced && host.not_backed_up.is_none();
+            if is_well && !ON_DESKTOP || hosting.hosts.iter().all(|one| one.gone) {
+                line.text.clear();
+            }
+            line
+        });
         Ok(best.or_else(|| (!ON_DESKTOP).then(missing)))
     }
 }

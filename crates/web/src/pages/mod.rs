@@ -30,6 +30,7 @@ mod edit;
 mod encryption;
 mod error;
 mod feeds;
+mod first_link;
 mod friends;
 mod handles;
 mod held;
@@ -41,6 +42,7 @@ mod invitation;
 mod invite;
 mod lists;
 mod magnet;
+mod mentions;
 mod message_files;
 mod messages;
 mod mirror_state;
@@ -58,7 +60,9 @@ mod payments;
 mod people;
 mod phone;
 mod phone_link;
+mod phrase_backup;
 mod phrase_check;
+mod phrase_steps;
 mod phrases;
 mod preview;
 mod problems;
@@ -146,6 +150,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
             "/alerts/unread",
             get(Blocking(system_notifications::unread)),
         )
+        .route("/alerts/names", get(Blocking(system_notifications::names)))
         .route("/search", get(Blocking(search::search)))
         .route("/names", get(Blocking(search::names)))
         .merge(connecting())
@@ -203,6 +208,7 @@ fn desktop_only() -> Router<Arc<AppState>> {
         .merge(payments_and_names())
         .merge(connections::router())
         .merge(contacts::router())
+        .merge(phrases::router())
         .merge(website::router())
         .merge(apps::router())
         .merge(authorize::router())
@@ -228,10 +234,12 @@ fn desktop_only() -> Router<Arc<AppState>> {
 }
 
 fn browser_only() -> Router<Arc<AppState>> {
-    Router::new().route(
-        "/network",
-        get(|| async { request::go("/settings/mirror") }),
-    )
+    phrase_steps::router()
+        .route("/backup", get(Blocking(phrase_backup::download)))
+        .route(
+            "/network",
+            get(|| async { request::go("/settings/mirror") }),
+        )
 }
 
 fn writing() -> Router<Arc<AppState>> {
@@ -280,7 +288,6 @@ fn settings_and_access() -> Router<Arc<AppState>> {
             get(Blocking(hosts::page)).post(hosts::invite),
         )
         .route("/settings/mirror/change", post(Blocking(hosts::change)))
-        .merge(phrases::router())
         .route("/devices/ask", post(Blocking(devices::ask)))
         .route(
             phone_link::PATH,
@@ -315,6 +322,7 @@ fn connecting() -> Router<Arc<AppState>> {
             "/invitation",
             get(Blocking(invitation::page)).post(invitation::accept),
         )
+        .route("/invitation/mirror", post(invitation::replace_mirror))
         .route("/invite/phone", post(invite::for_phone))
         .route("/open", get(Blocking(invite::open)))
         .route("/previews", post(Blocking(preview::fetch)))
@@ -386,6 +394,7 @@ fn begun() -> Router<Arc<AppState>> {
         "/sign-in",
         "/wallet",
         "/return",
+        "/invited",
         "/join",
         "/join/link",
         "/finish",

@@ -84,7 +84,7 @@ pub(super) fn alerts(request: &PageRequest, Form(form): Form<Alerts>) -> PageRes
     }
     // A page may not post to a push service; only the mirror does.
     if !crate::ON_DESKTOP {
-        return Ok(go("/settings/phone"));
+        return Ok(request.back("/settings/phone"));
     }
     match request.node().send_phone_alert() {
         // The page shows the cause.

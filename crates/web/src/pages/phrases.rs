@@ -41,7 +41,6 @@ pub(super) fn router() -> Router<Arc<AppState>> {
 #[template(path = "phrases.html")]
 struct Page {
     shell: Shell,
-    mirrors: Vec<String>,
     phrases: Option<[Vec<&'static str>; 2]>,
     error: Option<String>,
 }
@@ -56,7 +55,6 @@ fn page(request: &PageRequest, phrases: Option<&Phrases>, error: Option<String>)
         request.words.t("list-title"),
     )?;
     html(&Page {
-        mirrors: request.node().hosts().names()?,
         shell,
         phrases: phrases.map(|both| both.each_ref().map(Mnemonic::words)),
         error,

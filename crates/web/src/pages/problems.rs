@@ -53,6 +53,7 @@ fn banner(problem: AccountProblem) -> Option<(&'static str, &'static str)> {
         AccountProblem::HeldItems => ("problem-held", "/held"),
         AccountProblem::WaitingPosts => ("problem-waiting-posts", "/held"),
         AccountProblem::WaitingMessages => ("problem-waiting-messages", "/messages"),
+        AccountProblem::MirrorGone => ("problem-mirror-gone", "/settings/mirror"),
         AccountProblem::Damaged => ("problem-damaged", "/settings/recovery"),
         AccountProblem::NoVault => ("problem-no-vault", "/settings/recovery#vault"),
         AccountProblem::VaultLocked => ("problem-vault-locked", "/devices"),

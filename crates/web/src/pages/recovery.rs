@@ -88,6 +88,8 @@ struct Page {
     has_key: bool,
     /// Whether the recovery phrase has yet to be written down.
     has_pending_phrases: bool,
+    /// Whether only the successor phrase has.
+    is_successor_next: bool,
     clock_needs_password: bool,
     backups: BackupSchedule,
     has_mirror_backup: bool,
@@ -123,6 +125,8 @@ impl Page {
             shell: request.shell(&view, "settings", request.words.t("settings"))?,
             tabs: settings::tabs(request.words, "recovery"),
             has_pending_phrases: request.node().has_pending_phrases()?,
+            is_successor_next: !request.node().has_pending_phrases()?
+                && request.node().phrase_steps().has_next()?,
             has_key: request.node().has_password(),
             clock_needs_password: request.node().clock_repair_needs_password()?,
             backups: snapshot.backups()?,

@@ -388,11 +388,6 @@ impl PageRequest {
 }
 
 impl Shell {
-    /// Whether the page belongs to this entry of the navigation.
-    pub(super) fn is_at(&self, part: &str) -> bool {
-        self.part == part
-    }
-
     /// A per-form idempotency key, so that a double click publishes once.
     pub(super) fn once() -> String {
         format!("{:x}", RandomState::new().hash_one(()))

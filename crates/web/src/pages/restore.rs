@@ -21,12 +21,15 @@ use ourspace_node::{
     },
     identity::recover,
     publishing::import::parse_date,
-    recovery::{backup, guardians},
+    recovery::{
+        backup::{self, for_phrase},
+        guardians,
+    },
 };
 use ourspace_platform::task::spawn_blocking;
 use ourspace_protocol::account::Account;
 use ourspace_protocol::{host::link, time::Millis};
-use ourspace_wallet::{Mnemonic, fingerprint::fingerprint, keystore, mnemonic::Length};
+use ourspace_wallet::{Mnemonic, SecretKey, fingerprint::fingerprint, keystore, mnemonic::Length};
 use serde::Deserialize;
 
 use super::{
@@ -99,6 +102,7 @@ pub(super) fn router() -> Router<Arc<Beginning>> {
                 .post(restore_mirror::restore)
                 .layer(files()),
         )
+        .route("/return/file", post(take_phrase_backup).layer(files()))
         .route("/return/recover", post(take_successor).layer(files()))
         .route("/join", get(join).post(take_answer))
         .route("/join/link", get(phone_link::form).post(phone_link::join))
@@ -175,16 +179,21 @@ fn no_file() -> PageError {
     PageError::known("return-no-file")
 }
 
+/// The key of a form's recovery phrase, once its new password is accepted too.
+fn account_key(form: &Form) -> Result<SecretKey, PageError> {
+    let list = Mnemonic::parse(form.text("list"));
+    let list = list.map_err(|error| PageError::known("return-words-wrong").because(&error))?;
+    super::password::check_new(form)?;
+    list.account_key().map_err(PageError::refused)
+}
+
 async fn take_words(
     State(beginning): State<Arc<Beginning>>,
     headers: HeaderMap,
     body: Multipart,
 ) -> Response {
     let step = |beginning: &Beginning, mut form: Form| {
-        let list = Mnemonic::parse(form.text("list"));
-        let list = list.map_err(|error| PageError::known("return-words-wrong").because(&error))?;
-        super::password::check_new(&form)?;
-        let key = list.account_key().map_err(PageError::refused)?;
+        let key = account_key(&form)?;
         let person = Newcomer::of(&mut form)?;
         let made = beginning.make(&key, None, &person, form.text("password"), None);
         made.map_err(PageError::refused)
@@ -266,6 +275,9 @@ async fn take_backup(
 ) -> Response {
     let step = |beginning: &Beginning, mut form: Form| {
         let (file, _) = form.files.pop().ok_or_else(no_file)?;
+        if for_phrase::is_one(&file)? {
+            return Err(PageError::known("return-needs-phrase"));
+        }
         beginning.cancel_pending()?;
         let password = form.text("password");
         let opening = (password, beginning.now());
@@ -273,6 +285,22 @@ async fn take_backup(
         Ok(restored.map(drop)?)
     };
     take(beginning, headers, body, "backup", step).await
+}
+
+async fn take_phrase_backup(
+    State(beginning): State<Arc<Beginning>>,
+    headers: HeaderMap,
+    body: Multipart,
+) -> Response {
+    let step = |beginning: &Beginning, mut form: Form| {
+        let (file, _) = form.files.pop().ok_or_else(no_file)?;
+        let key = account_key(&form)?;
+        beginning.cancel_pending()?;
+        let password = form.text("password");
+        for_phrase::restore(beginning.home(), file, &key, password, beginning.now())?;
+        Ok(())
+    };
+    take(beginning, headers, body, "file", step).await
 }
 
 async fn take_key(

@@ -153,7 +153,7 @@ fn people(view: &View<'_>, query: &str) -> Result<Vec<Person>, PageError> {
     if let Ok(account) = query.trim().parse::<Account>() {
         return Ok(vec![view.person(account)?]);
     }
-    let query = NameQuery::new(query);
+    let query = NameQuery::new(query.trim().trim_start_matches(['@', '＠']));
     if query.is_empty() {
         return Ok(Vec::new());
     }

@@ -21,7 +21,7 @@ use zeroize::Zeroizing;
 
 use super::{
     beginning::{Beginning, Draft, Newcomer, Notice, error_text, page, refused, wants_tor_only},
-    files, open, password,
+    files, first_link, open, password,
     phrase_check::Check,
     request::go,
     restore, sign_in, wallet,
@@ -82,6 +82,11 @@ pub(crate) fn router(beginning: Arc<Beginning>, auth: Auth) -> Router {
             .route("/password-strength", post(password::rate))
             .route("/wallet", get(wallet::connect).post(wallet::choose))
             .route("/signed", post(wallet::sign));
+    } else {
+        router = router.route(
+            "/invited",
+            get(first_link::paste).post(first_link::scan).layer(files()),
+        );
     }
     router
         .route("/", get(first))

@@ -1,4 +1,6 @@
-//! What an open page shows as system notifications.
+//! What an open page shows as system notifications, and the names for push messages.
+
+use std::collections::BTreeMap;
 
 use axum::{http::header::CONTENT_TYPE, response::IntoResponse as _};
 use ourspace_node::{
@@ -6,7 +8,10 @@ use ourspace_node::{
     messages::{ChatStatus, ContactState, ContactView},
     payments::Status,
 };
-use ourspace_protocol::feed::{markdown::excerpt, model::canonical};
+use ourspace_protocol::{
+    feed::{markdown::excerpt, model::canonical},
+    tox::Peer,
+};
 use serde::Serialize;
 
 use super::{
@@ -52,6 +57,54 @@ pub(super) fn unread(request: &PageRequest) -> PageResult {
         }
     }
     Ok(([(CONTENT_TYPE, "application/json")], canonical(&all)).into_response())
+}
+
+/// What `push-worker.js` shows for a tag.
+#[derive(Serialize)]
+struct Named {
+    name: String,
+    url: String,
+}
+
+#[derive(Serialize)]
+struct Names {
+    /// The texts below the name.
+    message: String,
+    notification: String,
+    tags: BTreeMap<String, Named>,
+}
+
+/// The user's contacts, groups and fellow members, by their tags in push messages.
+pub(super) fn names(request: &PageRequest) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let mut peers = BTreeMap::new();
+    for contact in snapshot.conversations(&ChatStatus::default())? {
+        // A stranger must not get words onto the lock screen by choosing a name.
+        if contact.state == ContactState::Incoming {
+            continue;
+        }
+        for member in contact.details.chat.iter().flat_map(|chat| &chat.members) {
+            peers
+                .entry(Peer::Account(member.account))
+                .or_insert(view.person(member.account)?.name);
+        }
+        peers.insert(contact.id, contact.display_name);
+    }
+    let mut names = Names {
+        message: request.words.t("push-message"),
+        notification: request.words.t("push-notification"),
+        tags: BTreeMap::new(),
+    };
+    for (peer, name) in peers {
+        let url = format!("/messages/{peer}");
+        names.tags.extend(
+            snapshot
+                .alert_tag(peer)?
+                .map(|tag| (tag, Named { name, url })),
+        );
+    }
+    Ok(([(CONTENT_TYPE, "application/json")], canonical(&names)).into_response())
 }
 
 fn message(view: &View<'_>, contact: ContactView) -> Option<Unread> {

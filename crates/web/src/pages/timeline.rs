@@ -97,7 +97,7 @@ impl Tab {
             .chain(feeds)
             .chain(lists)
             .chain(hashtags)
-            .chain([("/feeds".to_owned(), words.t("feeds"))]);
+            .chain([("/feeds".to_owned(), words.t("feeds-tab"))]);
         Ok(all
             .map(|(href, name)| Self {
                 open: href == open,

@@ -106,7 +106,7 @@ fn folder(request: &PageRequest, Form(sent): Form<Folder>) -> PageResult {
 }
 
 fn zip(request: &PageRequest) -> PageResult {
-    Ok(saved(&request.node().website_archive()?, "website.zip")?)
+    Ok(saved(request.node().website_archive()?, "website.zip")?)
 }
 
 /// Serves the pages and the media. The signed feed's own pages never load on the app's origin.

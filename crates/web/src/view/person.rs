@@ -129,8 +129,13 @@ impl View<'_> {
         let face = here
             .map(|here| here.at_least(AVATAR_WIDTH))
             .or_else(previewed);
-        let face = face.unwrap_or_else(|| format!("/face/{account}"));
         let person = self.without_avatar(account, profile)?;
+        let name = if person.name == person.short {
+            ""
+        } else {
+            &person.name
+        };
+        let face = face.unwrap_or_else(|| crate::identicon::url(account, name));
         let is_familiar = !person.verified
             && person.web.is_none()
             && !profile.display_name.value.is_empty()

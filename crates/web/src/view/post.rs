@@ -268,8 +268,12 @@ impl View<'_> {
             }))
     }
 
-    /// Whether a post with this date is the first on the page that no peer has received.
+    /// Whether a post with this date is the first on the page that no peer has received. The browser app
+    /// marks every such post at once, because it sends nothing after it is closed.
     fn waits(&self, date: Millis) -> bool {
+        if !crate::ON_DESKTOP {
+            return date > self.reached.get();
+        }
         let waits = date > self.reached.get() && date.saturating_add(UNDER_WAY) < self.now;
         if waits {
             self.reached.set(Millis::MAX);

@@ -34,7 +34,7 @@ await ada.getByLabel("Hashtags").fill("#garden, plants");
 await inspect(ada, "feed-editor");
 await click("Save");
 await ada.getByText("Roses are").waitFor();
-await ada.getByRole("link", { name: "Feeds" }).click();
+await ada.getByRole("link", { name: "Custom" }).click();
 await ada.waitForURL(/feeds$/);
 await ada.getByText("Share", { exact: true }).last().click();
 await inspect(ada, "feeds");
