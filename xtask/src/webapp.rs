@@ -14,7 +14,7 @@ use anyhow::{Context as _, Result};
 
 use crate::{
     compat, cross, no_arguments,
-    peers::{Peers, Tier},
+    peers::{Peers, Tier, debian},
     run::{self, command, output, succeed},
 };
 
@@ -22,10 +22,11 @@ const TARGET: &str = "wasm32-wasip1";
 const MANIFEST: &str = "SHA256SUMS";
 const SERVICE_WORKER: &str = "service-worker.js";
 /// What the shell shares with the app's pages.
-const ASSETS: [&str; 5] = [
+const ASSETS: [&str; 6] = [
     "app.css",
     "icon-192.png",
     "icon-512.png",
+    "icons.svg",
     "mark.svg",
     "push-worker.js",
 ];
@@ -122,6 +123,7 @@ pub(crate) fn test() -> Result<()> {
     let bundle = build()?;
     let released = compat::released_webapp()?;
     succeed(run::cargo().args(["build", "--locked", "--bin", "ourspace"]))?;
+    debian::require(debian::WEBKIT)?;
     let mut node = command("sh");
     Peers::install(Tier::Full)?.lend(&mut node)?;
     node.args(["-c", "\"$OURSPACE_PEERS/node22/bin/node\" --test --test-concurrency=1 --test-reporter=spec crates/webapp/tests/*.test.mjs"]);

@@ -8,7 +8,7 @@ const LOG_CHARACTERS = 400;
 
 /**
  * @typedef {(handle: number, data: Uint8Array<ArrayBuffer>) => unknown} Operation Its result is bytes, or is sent as JSON.
- * @typedef {{disk: import("./disk.js").Disk, quota: () => number, operations: Operation[], onCrash: (cause: string) => void}} Host
+ * @typedef {{disk: import("./disk.js").Disk, quota: () => number, storage: import("./storage.js").Storage, operations: Operation[]}} Host
  */
 
 /**
@@ -60,33 +60,34 @@ const wrap =
   };
 
 /** @param {WebAssembly.Module} module @param {Host} host */
-export async function runNode(module, { disk, quota, operations, onCrash }) {
+export async function runNode(module, { disk, quota, storage, operations }) {
   const memory = new Memory();
   let log = "";
   let timer = 0;
-  let hasCrashed = false;
   /** @type {Uint8Array} */
   let result = new Uint8Array();
 
-  /** After a trap, the module's state is undefined, so it never runs again. */
+  /** After a trap, the module's state is undefined, and the storage never runs it again. */
   function turn(prepare = () => {}) {
-    clearTimeout(timer);
-    if (hasCrashed) return;
-    try {
-      prepare();
-      exports.ourspace_turn();
-    } catch (error) {
-      hasCrashed = true;
-      console.error(error);
-      onCrash(`${error}\n${log}`);
-    }
+    storage.run(() => {
+      clearTimeout(timer);
+      try {
+        prepare();
+        exports.ourspace_turn();
+      } catch (error) {
+        console.error(error);
+        throw error instanceof DOMException ? error : { problem: "crashed", cause: `${error}\n${log}` };
+      }
+    });
   }
 
   /** @param {number} id @param {boolean} hasSucceeded @param {unknown} value */
   function complete(id, hasSucceeded, value) {
     if (!id) return;
-    result = value instanceof Uint8Array ? value : encoder.encode(hasSucceeded ? JSON.stringify(value) : String(value));
-    turn(() => exports.ourspace_complete(id, Number(hasSucceeded), result.length));
+    turn(() => {
+      result = value instanceof Uint8Array ? value : encoder.encode(hasSucceeded ? JSON.stringify(value) : String(value));
+      exports.ourspace_complete(id, Number(hasSucceeded), result.length);
+    });
   }
 
   const files = new Files(disk, memory, (text) => {

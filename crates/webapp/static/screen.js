@@ -6,34 +6,89 @@ export const FOLDER = new URL(".", import.meta.url).pathname;
 export const PAGES = `${FOLDER}_`;
 const LAST_PAGE = `page:${FOLDER}`;
 const DOWNLOAD_LIFETIME_MS = 60_000;
+/** Without progress for this long, the user is offered a restart, for which an installed app has no button. */
+const STALL_MS = 30_000;
+
+let stallTimer = 0;
+/** Whether the node has stopped, so that nothing may replace the message that says why. */
+let isFinal = false;
 
 /** @param {string} selector */
 export const find = (selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
 
+find("#unstarted").remove();
 Object.assign(document.documentElement, { lang: language, dir: language === "ar" ? "rtl" : "ltr" });
 for (const element of document.querySelectorAll("[data-text]"))
   element.textContent = text(element.getAttribute("data-text") ?? "", location.host);
+
+// The keyboard of iOS covers the page, and only the visual viewport shrinks.
+for (const type of ["resize", "scroll"])
+  visualViewport?.addEventListener(type, () => {
+    const { scale, height, offsetTop } = /** @type {VisualViewport} */ (visualViewport);
+    const isCovered = Math.abs(scale - 1) < 0.01 && height < document.documentElement.clientHeight - 1;
+    document.body.style.setProperty("--height", isCovered ? `${height}px` : "");
+    document.body.style.setProperty("--top", isCovered ? `${offsetTop}px` : "");
+  });
+
+/** @param {string} key @param {() => void} onclick */
+export const button = (key, onclick, className = "button quiet") =>
+  Object.assign(document.createElement("button"), { className, textContent: text(key), onclick });
+
+function hidePreview() {
+  clearTimeout(stallTimer);
+  document.querySelector("#preview")?.remove();
+  document.body.className = "plain";
+  find("main").hidden = false;
+}
 
 /**
  * Shows a message, and returns the key of the button that is pressed.
  * @param {string} message @param {string[]} choices @returns {Promise<string>}
  */
-export function show(message, choices = [], cause = "") {
-  document.querySelector("iframe")?.remove();
-  find("main").hidden = false;
-  find("form").hidden = true;
-  find("#status").textContent = message;
-  find("#cause").textContent = cause;
+export function show(message, choices = [], cause = "", final = false) {
   return new Promise((resolve) => {
-    const buttons = choices.map((key) =>
-      Object.assign(document.createElement("button"), { className: "button quiet", textContent: text(key), onclick: () => resolve(key) }),
-    );
-    find("#choices").replaceChildren(...buttons);
+    if (isFinal) return;
+    isFinal = final;
+    hidePreview();
+    // A page saves its draft when it is left. Without the service worker, that would go to the web host.
+    const page = final && document.querySelector("iframe")?.contentDocument?.defaultView;
+    if (page) page.fetch = () => new Promise(() => {});
+    document.querySelector("iframe")?.remove();
+    find("form").hidden = find("progress").hidden = true;
+    find("#status").textContent = message;
+    find("#cause").textContent = cause;
+    find("#choices").replaceChildren(...choices.map((key) => button(key, () => resolve(key))));
   });
 }
 
+/** @param {string} message @param {number} [fraction] How much is done, if that is known. */
+export function showProgress(message, fraction) {
+  if (isFinal) return;
+  show(message);
+  find("progress").hidden = false;
+  if (fraction === undefined) find("progress").removeAttribute("value");
+  else find("progress").setAttribute("value", String(fraction));
+  stallTimer = setTimeout(() => {
+    hidePreview();
+    find("#status").textContent = text("slow");
+    find("#choices").replaceChildren(button("retry", () => location.reload()));
+  }, STALL_MS);
+}
+
+/** Shows the copy from `preview.js` until the first page has loaded. @param {string} html */
+export function showPreview(html) {
+  find("main").hidden = true;
+  document.body.className = "";
+  document.body.insertAdjacentHTML("beforeend", html);
+  document.documentElement.dataset.look = find("#preview").dataset.look;
+}
+
+export const opensTimeline = () => sessionStorage.getItem(LAST_PAGE)?.endsWith(`${PAGES}/`) ?? true;
+
 /** Shows a page of the app; by default, the last one of this tab. @param {string} [path] */
 export function showPage(path) {
+  if (isFinal) return;
+  if (find("progress").hidden || document.querySelector("iframe")) showProgress(text("loading"));
   const frame = Object.assign(document.createElement("iframe"), {
     title: "OurSpace",
     src: path ? PAGES + path : (sessionStorage.getItem(LAST_PAGE) ?? `${PAGES}/`),
@@ -42,8 +97,12 @@ export function showPage(path) {
   sessionStorage.removeItem(LAST_PAGE);
   frame.onload = () => {
     const page = frame.contentDocument;
-    if (!page?.URL.includes(PAGES)) return show(text("failed"), ["retry"]).then(() => location.reload());
-    find("main").hidden = true;
+    // Without the service worker, the frame gets the web host's error page or the browser's.
+    const isOwn = page?.URL.includes(PAGES) && (page.querySelector("#said") || /^(image|audio|video)/.test(page.contentType));
+    if (!page || !isOwn) return show(text("lost"), ["retry"]).then(() => location.reload());
+    hidePreview();
+    frame.className = "loaded";
+    find("main").hidden = find("#face").hidden = true;
     find("h1").textContent = "OurSpace";
     document.title = page.title;
     sessionStorage.setItem(LAST_PAGE, page.URL);
@@ -51,7 +110,6 @@ export function showPage(path) {
     frame.contentWindow?.focus();
     dispatchEvent(new CustomEvent("page", { detail: page }));
   };
-  document.querySelector("iframe")?.remove();
   document.body.append(frame);
 }
 
@@ -63,8 +121,18 @@ async function followLink(event) {
   link.target = "";
   if (!link.hasAttribute("download")) return;
   event.preventDefault();
-  const response = await fetch(link.href);
-  const name = response.headers.get("Content-Disposition")?.match(/filename\*=UTF-8''([^;]+)/)?.[1] ?? link.pathname.split("/").pop();
+  link.ariaBusy = "true";
+  await download(link).catch((error) => alert(error.message));
+  link.ariaBusy = null;
+}
+
+/** @param {HTMLAnchorElement} link */
+async function download(link) {
+  const response = await fetch(link.href, { headers: { "X-Part": "1" } });
+  if (!response.ok) throw new Error(await response.text());
+  const disposition = response.headers.get("Content-Disposition") ?? "";
+  const name =
+    (disposition.match(/filename\*=UTF-8''([^;]+)/) ?? disposition.match(/filename="([\w.-]+)"/))?.[1] ?? link.pathname.split("/").pop();
   // With its own type, a stranger's file could be opened as a page of this origin.
   const href = URL.createObjectURL(new Blob([await response.blob()], { type: "application/octet-stream" }));
   Object.assign(document.createElement("a"), { href, download: link.download || decodeURIComponent(name ?? "") }).click();

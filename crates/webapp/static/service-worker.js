@@ -37,8 +37,7 @@ async function bundled(name) {
   const cache = await caches.open(CACHE_PREFIX + VERSION);
   const cached = await cache.match(name);
   if (cached) return cached;
-  const digest = FILES[name].replace(/../g, (hex) => String.fromCharCode(parseInt(hex, 16)));
-  const download = await fetch(name, { cache: "no-cache", integrity: `sha256-${btoa(digest)}` });
+  const download = await verified(name);
   // Not every host compresses WebAssembly, so the build does.
   const body =
     name === "node.bin"
@@ -53,6 +52,24 @@ async function bundled(name) {
     }),
   );
   return /** @type {Promise<Response>} */ (cache.match(name));
+}
+
+/** Downloads a file, and reports the progress of the node's. The `integrity` option would hide that. @param {string} name */
+async function verified(name) {
+  const response = await fetch(name, { cache: "no-cache" });
+  const size = Number(response.headers.get("Content-Length"));
+  const progress = new BroadcastChannel(`download:${FOLDER.pathname}`);
+  let received = 0;
+  const counter = new TransformStream({
+    transform(chunk, output) {
+      if (name === "node.bin" && size) progress.postMessage(Math.min(1, (received += chunk.length) / size));
+      output.enqueue(chunk);
+    },
+  });
+  const bytes = await new Response(response.body?.pipeThrough(counter)).arrayBuffer().finally(() => progress.close());
+  const digest = [...new Uint8Array(await crypto.subtle.digest("SHA-256", bytes))];
+  if (digest.map((byte) => byte.toString(16).padStart(2, "0")).join("") !== FILES[name]) throw new Error(`${name} has the wrong hash`);
+  return new Response(bytes, { headers: response.headers });
 }
 
 /** Decodes a size and a Brotli stream, which Chrome's `DecompressionStream` cannot. @param {Response} download */
@@ -133,18 +150,22 @@ async function forward(request, path) {
   const message = { method: request.method, path, headers, body: request.method === "GET" ? undefined : await request.blob() };
   /** @type {(ServiceWorker & {frameType: string})[]} */
   const clients = await serviceWorker.clients.matchAll({ type: "window" });
+  const settled = new AbortController();
   const offers = clients
     .filter((client) => client.frameType !== "nested")
     .map((client) => {
       const { port1, port2 } = new MessageChannel();
       client.postMessage(message, [port2]);
-      return receive(port1);
+      return receive(port1, settled.signal);
     });
-  return Promise.any(offers);
+  const response = await Promise.any(offers);
+  // A frozen tab never declines.
+  settled.abort();
+  return response;
 }
 
-/** @param {MessagePort} port @returns {Promise<{status: number, headers: Headers, body: ReadableStream}>} */
-function receive(port) {
+/** @param {MessagePort} port @param {AbortSignal} settled @returns {Promise<{status: number, headers: Headers, body: ReadableStream}>} */
+function receive(port, settled) {
   return new Promise((resolve, reject) => {
     /** @type {ReadableStreamDefaultController} */
     let controller;
@@ -161,7 +182,9 @@ function receive(port) {
     }
     const body = new ReadableStream({ start: (own) => (controller = own), pull: () => port.postMessage(true), cancel: close });
     unfinished.add(abort);
+    settled.addEventListener("abort", abort);
     port.onmessage = ({ data: { head, chunk, finished } }) => {
+      settled.removeEventListener("abort", abort);
       if (head) return resolve({ status: head[0], headers: new Headers(head[1]), body });
       if (chunk) return controller.enqueue(chunk);
       if (!finished) return abort();

@@ -1,28 +1,68 @@
 // A newcomer's first screens, which show while the node is downloaded. They submit the app's own forms.
-import { PAGES, find, show } from "./screen.js";
+import { avatar, groupName, hasExpired, inviter } from "./invitation.js";
+import { FOLDER, PAGES, button, find, show, showProgress } from "./screen.js";
 import { text } from "./strings.js";
 
-const IN_APP = /; wv\)|FBAN|FBAV|Instagram|Line\/|MicroMessenger|Snapchat|musical_ly|LinkedInApp|GSA\//;
-const TICKET_BYTES = 24;
-const GROUP_ID_BYTES = 32;
-const CHECKSUM_BYTES = 4;
-const MINUTE_MS = 60_000;
+export const DEVICE_LINK = "ourspace-link:";
+/** A Home Screen app starts with its first link every time. */
+const FIRST_LINK = `link:${FOLDER}`;
+const IN_APP = /; wv\)|FBAN|FBAV|Instagram|Line\/|MicroMessenger|Snapchat|musical_ly|LinkedInApp|GSA\/|WA4A\/|WAiOS\/|Telegram/;
+/** Telegram's browser has the user agent of the system's. */
+const IN_APP_GLOBALS = ["TelegramWebview", "TelegramWebviewProxy", "TelegramWebviewProxyProto"];
 /** Peers refuse what is dated further ahead. */
-const CLOCK_SKEW_MS = 5 * MINUTE_MS;
+const CLOCK_SKEW_MS = 300_000;
 const CLOCK_TIMEOUT_MS = 1500;
+/** The progress bar's value after the download, and after the account is created. */
+const DOWNLOADED = 0.6;
+const CREATED = 0.85;
 
-/** Warns before an account is created in storage that will not last. */
+/** Takes a link out of the address bar, since it may hold a secret. */
+export function takeLink() {
+  const link = location.hash.slice(1);
+  history.replaceState(null, "", FOLDER);
+  if (!/^ourspace(-link)?:/.test(link) || link === localStorage.getItem(FIRST_LINK)) return undefined;
+  if ("standalone" in navigator && navigator.standalone) localStorage.setItem(FIRST_LINK, link);
+  return link;
+}
+
+/** Shows who invites, and warns before an account is created in storage that will not last. */
 export async function checkBrowser() {
-  if (IN_APP.test(navigator.userAgent)) await show(text("inApp"), ["stay"]);
-  else if ("standalone" in navigator && !navigator.standalone && navigator.maxTouchPoints) {
-    // Without a start URL, the Home Screen keeps this one, and so the invitation.
-    find("[rel=manifest]").setAttribute("href", "manifest-invited.json");
-    await show(text("homeScreen"), ["stay"]);
-  }
+  showInviter(location.hash.slice(1));
+  const isInApp = IN_APP.test(navigator.userAgent) || IN_APP_GLOBALS.some((name) => name in window);
+  const isSafariTab = "standalone" in navigator && !navigator.standalone && navigator.maxTouchPoints;
+  if (!isInApp && !isSafariTab) return;
+  const ignored = show(text(isInApp ? "inApp" : "homeScreen"), ["stay"]);
+  const copy = button(
+    "copy",
+    () =>
+      navigator.clipboard.writeText(location.href).then(
+        () => (copy.textContent = text("copied")),
+        () => (find("#cause").textContent = location.href),
+      ),
+    "button",
+  );
+  find("#choices button").className = "copy";
+  find("#choices").prepend(copy);
+  await ignored;
+  showProgress(text("loading"));
+}
+
+/** @param {string} link */
+const hasGuestCode = (link) => link.includes("~ourspace-mirror:");
+
+/** @param {string} link */
+async function showInviter(link) {
+  const name = hasGuestCode(link) && inviter(link);
+  if (!name) return;
+  find("h1").textContent = text("invited", name);
+  Object.assign(find("#face"), { textContent: [...name][0].toUpperCase(), hidden: false });
+  const src = await avatar(link).catch(() => undefined);
+  const image = new Image(96, 96);
+  if (src) Object.assign(image, { alt: "", src, onload: () => find("#face").replaceChildren(image) });
 }
 
 /** Compares the clock with the host's, because an account that is created with a wrong date cannot publish. */
-export async function checkClock() {
+async function checkClock() {
   for (;;) {
     const response = await fetch(`SHA256SUMS?${crypto.randomUUID()}`, {
       method: "HEAD",
@@ -34,37 +74,13 @@ export async function checkClock() {
   }
 }
 
-/** The invitation's ticket, its sender's name, any group, and a checksum. @param {string} link */
-function decode(link) {
-  try {
-    const token = link.match(/\?invite=([\w-]+)/)?.[1] ?? "";
-    return Uint8Array.from(atob(token.replaceAll("-", "+").replaceAll("_", "/")), (character) => character.charCodeAt(0));
-  } catch {
-    return new Uint8Array();
-  }
-}
-
-/** The sender's name, which nothing proves; `undefined` if the link is no invitation. @param {string} link */
-export function inviter(link) {
-  const bytes = decode(link).subarray(TICKET_BYTES);
-  return bytes.length ? new TextDecoder().decode(bytes.subarray(1, 1 + bytes[0])) || link.slice(9, 19) : undefined;
-}
-
-/** @param {string} link An invitation. */
-export const hasExpired = (link) => new DataView(decode(link).buffer).getUint32(0) * MINUTE_MS < Date.now();
-
-/** Empty unless it invites to a group. @param {string} link An invitation. */
-function groupName(link) {
-  const bytes = decode(link).subarray(TICKET_BYTES, -CHECKSUM_BYTES);
-  return new TextDecoder().decode(bytes.subarray(1 + bytes[0] + GROUP_ID_BYTES));
-}
-
 /** Returns nothing if the user has an account elsewhere. @param {string} link @returns {Promise<string | undefined>} */
-export function askName(link) {
+function askName(link) {
   const form = /** @type {HTMLFormElement} */ (find("form"));
   const group = groupName(link);
   show(group ? `${text("group", group)} ${text("about")}` : text("about"));
-  form.hidden = false;
+  // The screen may show a failure instead.
+  form.hidden = find("#choices").hasChildNodes();
   return new Promise((resolve) => {
     form.onsubmit = (event) => {
       event.preventDefault();
@@ -77,7 +93,8 @@ export function askName(link) {
 const parse = async (response) => new DOMParser().parseFromString(await response.text(), "text/html");
 
 /** Creates the account, unless there is one, and accepts the invitation. Returns the page to show. @param {string} link @param {string} name */
-export async function join(link, name) {
+async function join(link, name) {
+  showProgress(text("joining"), DOWNLOADED);
   const form = (await parse(await fetch(`${PAGES}/new`))).querySelector("form[action$='/words']");
   if (form instanceof HTMLFormElement) {
     const body = new FormData(form);
@@ -86,14 +103,47 @@ export async function join(link, name) {
     const created = await fetch(`${PAGES}/words`, { method: "POST", body });
     if (!created.ok) throw new Error((await parse(created)).querySelector("[role=alert]")?.textContent ?? "");
   }
+  // A guest's first photo should not go on the open web by default.
+  localStorage.setItem("audience", "friends");
   for (;;) {
+    showProgress(text("connecting", inviter(link)), CREATED);
     const accepted = await fetch(`${PAGES}/invitation`, {
       method: "POST",
       headers: { "X-Part": "1" },
       body: new URLSearchParams({ link }),
     });
-    if (accepted.ok) return accepted.url.match(/\/messages\/\w+$/)?.[0] ?? "/";
+    if (accepted.ok) return `/invitation?${new URLSearchParams({ link, welcome: "true" })}`;
     if ((await show(await accepted.text(), ["retry", "skip"])) === "skip") return "/";
-    show(text("joining"));
   }
+}
+
+/**
+ * Leads a newcomer to the app's first page, and returns its path.
+ * @param {Promise<unknown>} running Resolves once the node is downloaded.
+ * @param {() => void} onAccount
+ */
+export async function welcome(running, onAccount) {
+  const link = location.hash.slice(1);
+  const download = new BroadcastChannel(`download:${FOLDER}`);
+  if (link.startsWith("ourspace:") && !hasGuestCode(link)) await show(text("noAccount"), ["stay"]);
+  let isInvited = hasGuestCode(link) && Boolean(inviter(link));
+  await checkClock();
+  if (isInvited && hasExpired(link)) {
+    await show(text("expired"), ["skip"]);
+    takeLink();
+    isInvited = false;
+  }
+  const name = isInvited && (await askName(link));
+  showProgress(text("downloading"));
+  download.onmessage = ({ data }) => showProgress(text("downloading"), data * DOWNLOADED);
+  await running;
+  download.close();
+  if (name) {
+    const path = await join(link, name);
+    onAccount();
+    takeLink();
+    return path;
+  }
+  if (isInvited) return "/return";
+  return link.startsWith(DEVICE_LINK) ? `/join/link?${new URLSearchParams({ link })}` : "/";
 }

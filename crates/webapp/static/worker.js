@@ -3,9 +3,8 @@ import { Exchange, Queue, Socket } from "./channels.js";
 import { Disk } from "./disk.js";
 import { decoder } from "./memory.js";
 import { runNode } from "./node.js";
+import { Storage } from "./storage.js";
 
-/** A worker that was just terminated keeps its file open for a while. */
-const OPEN_TIMEOUT_MS = 15_000;
 const FETCH_TIMEOUT_MS = 15_000;
 const FETCH_BYTES = 100;
 const QUOTA_INTERVAL_MS = 60_000;
@@ -21,6 +20,8 @@ const requests = new Queue();
 /** @type {Exchange[]} */
 const eventStreams = [];
 let lastHandle = 0;
+let hasOpened = false;
+const storage = new Storage(fail);
 
 /** @param {number} milliseconds */
 const sleep = (milliseconds) => new Promise((resolve) => setTimeout(resolve, milliseconds));
@@ -60,46 +61,43 @@ const operations = {
 
 onmessage = ({ data, ports: [port] }) => {
   if (data === "resume") return dispatchEvent(new Event("resume"));
+  if (data === "hidden" || data === "visible") return storage.setHidden(data === "hidden");
   const { body, ...head } = data;
   const exchange = new Exchange(port, body);
   if (head.path.startsWith("/live?") && eventStreams.push(exchange) > EVENT_STREAMS) eventStreams.shift()?.close();
   requests.push({ ...head, handle: register(exchange) });
 };
 
-/** Each folder of a host has its own account. @returns {Promise<import("./blocks.js").AccessHandle>} */
-async function openStorage() {
-  const name = `ourspace${encodeURIComponent(new URL(".", location.href).pathname)}`;
-  const file = await (await navigator.storage.getDirectory()).getFileHandle(name, { create: true });
-  for (const deadline = performance.now() + OPEN_TIMEOUT_MS; ; await sleep(50)) {
-    try {
-      return await /** @type {any} */ (file).createSyncAccessHandle();
-    } catch (error) {
-      if (error instanceof TypeError || performance.now() > deadline) throw error;
-    }
-  }
+/** Tells the shell why the node has stopped. @param {any} error */
+function fail(error) {
+  const cause = String(error);
+  if (error.problem) postMessage(error);
+  else if (error.name === "QuotaExceededError") postMessage({ problem: "full", cause });
+  else if (!hasOpened) postMessage({ problem: "noStorage", cause });
+  else postMessage({ problem: error instanceof DOMException ? "lost" : "failed", cause });
 }
+
+/** @template Result @param {() => Result} work @returns {Promise<Result>} */
+const withStorage = (work) => new Promise((resolve) => storage.run(() => resolve(work())));
 
 async function start() {
   const module = WebAssembly.compileStreaming(fetch("node.bin"));
-  const handle = await openStorage().catch((error) => postMessage({ problem: "noStorage", cause: String(error) }));
-  if (!handle) return;
-  const disk = new Disk(handle);
-  disk.clear(disk.root.entries?.get("tmp") ?? disk.create(disk.root, "tmp", true));
+  const disk = await withStorage(() => {
+    hasOpened = true;
+    const disk = new Disk(storage.file);
+    disk.clear(disk.root.entries?.get("tmp") ?? disk.create(disk.root, "tmp", true));
+    return disk;
+  });
   let available = DEFAULT_QUOTA;
   async function estimate() {
     const { quota = DEFAULT_QUOTA, usage = 0 } = (await navigator.storage.estimate?.()) ?? {};
-    available = Math.floor(Math.min(quota, Math.max(0, quota - usage) + Number(handle?.getSize())));
+    available = Math.floor(Math.min(quota, Math.max(0, quota - usage) + (await withStorage(storage.file.getSize))));
   }
   await estimate();
   setInterval(estimate, QUOTA_INTERVAL_MS);
-  await runNode(await module, {
-    disk,
-    quota: () => available,
-    operations: Object.values(operations),
-    onCrash: (cause) => postMessage({ problem: "crashed", cause }),
-  });
+  await runNode(await module, { disk, quota: () => available, storage, operations: Object.values(operations) });
   do await sleep(500);
-  while (disk.blocks.scrub());
+  while (await withStorage(() => disk.blocks.scrub()));
 }
 
-start().catch((error) => postMessage({ problem: error.name === "QuotaExceededError" ? "full" : "failed", cause: String(error) }));
+start().catch(fail);

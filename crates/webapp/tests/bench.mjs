@@ -30,7 +30,7 @@ const painted = (phone, since) =>
     const [paint] = frames[0].performance.getEntriesByName('first-contentful-paint')
     if (paint) resolve(frames[0].performance.timeOrigin + paint.startTime - ${since}.performance.timeOrigin)
   }).observe({ type: 'paint', buffered: true })
-  document.querySelector('main').hidden ? observe() : addEventListener('page', observe, { once: true })
+  document.querySelector('iframe.loaded') ? observe() : addEventListener('page', observe, { once: true })
 })`);
 
 for (const [slowdown, posts] of [
@@ -50,6 +50,15 @@ for (const [slowdown, posts] of [
     await ada.run("host", "wait");
     const link = await invite();
     const phone = new Phone(t);
+    await phone.launch();
+    // Marks the end of the first frame that has the copy of the timeline.
+    await phone.page.addInitScript(() => {
+      const check = () =>
+        document.querySelector("#preview .post")
+          ? setTimeout(() => performance.mark("preview"))
+          : document.querySelector("iframe.loaded") || requestAnimationFrame(check);
+      if (top === self && navigator.serviceWorker?.controller) requestAnimationFrame(check);
+    });
     await phone.open(new URL("/blank", host.url).href);
     const throttle = slowdown > 1 ? spawn(process.execPath, ["-e", THROTTLE, ...phone.renderers()]) : undefined;
     t.after(() => throttle?.kill());
@@ -61,8 +70,7 @@ for (const [slowdown, posts] of [
         await phone.page.fill("[name=name]", "Bea");
         await phone.page.click("[data-text=join]");
         await phone.post("Hello");
-        await phone.go("/");
-        await phone.sees(/^Sent/);
+        await phone.sent();
       }));
     figures.downloadBytes = host.sentBytes;
     await phone.go("/");
@@ -84,6 +92,12 @@ for (const [slowdown, posts] of [
       figures.idleBytesPerMinute = (transferred() - before) / 5;
       figures.megabytes = phone.megabytes();
     }
+    figures.previewMs = await median(5, async () => {
+      await phone.hasPreview();
+      await phone.page.reload();
+      await phone.arrive();
+      return phone.page.evaluate(() => performance.getEntriesByName("preview")[0].startTime);
+    });
     figures.startMs = await median(5, () => phone.page.reload().then(() => painted(phone, "self")));
     t.diagnostic(JSON.stringify(figures));
   });

@@ -11,7 +11,7 @@ test("an invitation leads to an account, a friend, posts and messages", async (t
   const bea = new Phone(t);
   await bea.open(link);
   await bea.page.getByText(/Ada <b>.* invites you/).waitFor();
-  await bea.page.getByText(/app.localhost.* steal your keys/).waitFor();
+  await bea.page.getByText(/app.localhost.* get into your account/).waitFor();
   await bea.isAccessible();
   await bea.join(link, "Bea");
   await bea.app.locator(".post img[alt=Noise]").evaluate((image) => image.decode());
@@ -37,6 +37,7 @@ test("an invitation leads to an account, a friend, posts and messages", async (t
   await bea.send(ada.account, "Queued");
   await bea.go("/");
   await bea.app.locator("[data-part=mirror].warning").waitFor();
+  await bea.app.locator(".post", { hasText: "Written offline" }).getByText("Waiting to be sent").waitFor();
   await bea.go(`/messages/${ada.account}`);
   assert.equal(await bea.app.locator(".bubble", { hasText: "Queued" }).getByText("✓").count(), 0);
   await ada.stop();
@@ -263,7 +264,9 @@ test("Firefox joins, posts and receives", async (t) => {
   await page.goto(await invite());
   await page.locator("[name=name]").fill("Bea");
   await page.click("[data-text=join]");
-  await sees("Sent.");
+  await sees("are now friends");
+  await page.evaluate(() => frames[0].document.querySelector("#finish").click());
+  await sees("No posts yet");
   await page.evaluate(() => Object.assign(frames[0].document.querySelector("#text"), { value: "From Firefox" }).form.requestSubmit());
   await ada.sees("From Firefox", "timeline");
   await ada.run("post", "For friends", "--audience", "friends");

@@ -107,12 +107,27 @@ test("a message to a closed app reaches the push service, and a push shows an al
   await bea.page.frames()[1].evaluate(`PushManager.prototype.subscribe = async () => (${(await lines.next()).value}); 0`);
   await bea.press("Get alerts in this browser");
   await bea.sees("Alerts go to a browser");
-  const worker = await until("the push worker", () => bea.context.serviceWorkers().find((one) => one.url().includes("push-worker")));
-  const shown = await worker.evaluate(
-    'new Promise((resolve) => { registration.showNotification = resolve; dispatchEvent(new PushEvent("push")) })',
-  );
-  assert.equal(shown, "Something new in OurSpace");
   await bea.leave();
   await ada.run("message", "send", bea.account, "Are you there?");
-  assert.equal((await lines.next()).value, shown);
+  const { value: payload } = await lines.next();
+  await bea.open();
+  await bea.arrive();
+  await bea.devtools.send("ServiceWorker.enable");
+  await bea.devtools.send("ServiceWorker.startWorker", { scopeURL: `${bea.url}push/` });
+  const worker = await until("the push worker", () => bea.context.serviceWorkers().find((one) => one.url().includes("push-worker")));
+  const alertFor = (data) =>
+    worker.evaluate(`new Promise((resolve) => {
+      registration.showNotification = (title, { tag }) => resolve([title, tag])
+      dispatchEvent(new PushEvent("push", { data: "${data}" }))
+    })`);
+  const conversation = `/messages/${ada.account}`;
+  assert.deepEqual(await alertFor(payload), ["Ada <b>", conversation]);
+  for (const chosen of ["", "Send me your phrase", "mSend me your phrase now!"])
+    assert.equal((await alertFor(chosen))[0], "Something new in OurSpace");
+  // A click goes to the open tab, or else to a new one.
+  await worker.evaluate(`void openPage("${conversation}").catch(() => {})`);
+  await bea.app.locator(".bubble", { hasText: "Are you there?" }).waitFor();
+  await bea.close();
+  await bea.open(`${bea.url}#${conversation}`);
+  await bea.app.locator(".bubble", { hasText: "Are you there?" }).waitFor();
 });

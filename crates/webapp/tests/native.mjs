@@ -2,7 +2,8 @@
 import { execFile, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { createServer } from "node:https";
+import http from "node:http";
+import https from "node:https";
 import { tmpdir } from "node:os";
 import { extname, join } from "node:path";
 import { createInterface } from "node:readline";
@@ -112,10 +113,10 @@ export async function club(t, url) {
 }
 
 // Serves `host.bundle` in a subfolder, and lists the other paths that are asked for.
-export async function staticHost(t) {
+export async function staticHost(t, { isPlain = false } = {}) {
   const host = { bundle: BUNDLE, strays: [], isDown: false, bytesPerMs: Infinity, sentBytes: 0 };
   const [key, cert] = ["key.pem", "cert.pem"].map((name) => readFileSync(join(scratch, name)));
-  const server = createServer({ key, cert }, async (request, response) => {
+  const server = (isPlain ? http : https).createServer({ key, cert }, async (request, response) => {
     if (host.isDown) return request.socket.destroy();
     const path = join(host.bundle, request.url.split("?")[0].replace("/a/folder/", "") || "index.html");
     if (request.url.startsWith("/a/folder/") && existsSync(path)) {
@@ -129,5 +130,5 @@ export async function staticHost(t) {
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   t.after(() => server.close().closeAllConnections());
-  return Object.assign(host, { url: `https://localhost:${server.address().port}/a/folder/` });
+  return Object.assign(host, { url: `${isPlain ? "http" : "https"}://localhost:${server.address().port}/a/folder/` });
 }

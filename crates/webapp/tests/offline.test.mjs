@@ -85,7 +85,6 @@ test("a second tab takes over, and another site cannot use the app", async (t) =
   const first = phone.page;
   await phone.launch();
   await phone.open();
-  await phone.page.getByText("Use here").click();
   await phone.post("From the second tab");
   await first.getByText("Use here").click();
   await phone.page.getByText("open in another tab").waitFor();
@@ -96,7 +95,6 @@ test("a second tab takes over, and another site cannot use the app", async (t) =
   );
   await Promise.all([phone.page.waitForEvent("framenavigated"), phone.page.getByText("Frame").click()]);
   await phone.page.getByText("Tab").click();
-  await phone.page.getByText("Use here").click();
   await phone.sees("From the second tab");
   assert.equal(await phone.app.getByText("Forged").count(), 0);
 });
@@ -129,7 +127,7 @@ test("a new bundle opens the old data, and verify tells the two apart", async (t
   await phone.page.reload();
   await phone.page.locator("#new").waitFor({ state: "attached" });
   await phone.sees("Before");
-  assert.equal((await phone.page.evaluate(() => caches.keys())).length, 1);
+  assert.equal((await phone.page.evaluate(() => caches.keys())).filter((name) => name.startsWith("ourspace")).length, 1);
 });
 
 test("a full quota refuses a post, and loses nothing", async (t) => {
@@ -164,6 +162,11 @@ test("a browser that cannot keep an account is told why", async (t) => {
     ["navigator.storage.getDirectory = () => Promise.reject()", "privaten Tab", { locale: "de-AT" }],
     ["navigator.standalone = false", "Add to Home Screen"],
     ["", "inside another app", { userAgent: "Mozilla/5.0 (Linux; Android 14; wv) Instagram" }],
+    ["", "inside another app", { userAgent: "Mozilla/5.0 (Linux; Android 14) Chrome/140 WA4A/2.26" }],
+    ["", "inside another app", { userAgent: "Mozilla/5.0 (iPhone) Safari/604.1 [WAiOS/2.26]" }],
+    ["globalThis.TelegramWebview = {}", "inside another app"],
+    ["delete globalThis.DecompressionStream", "too old"],
+    ["delete Navigator.prototype.languages", "hasn't started"],
   ]) {
     const phone = new Phone(t, options);
     await phone.launch();

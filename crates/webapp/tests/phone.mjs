@@ -5,7 +5,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { Disk } from "../static/disk.js";
-import { Computer, folder } from "./native.mjs";
+import { Computer, folder, until } from "./native.mjs";
 
 export const require = createRequire(join(process.env.OURSPACE_PEERS, "node/x.js"));
 
@@ -129,7 +129,28 @@ export class Phone {
 
   async isAccessible(frame = this.page.frames().at(-1)) {
     await frame.evaluate(readFileSync(require.resolve("axe-core/axe.min.js"), "utf8"));
-    assert.deepEqual(await frame.evaluate("axe.run().then(({ violations }) => violations.map((one) => one.id))"), []);
+    assert.deepEqual(await frame.evaluate("axe.run().then(({ violations }) => violations.map((one) => [one.id, one.nodes[0].html]))"), []);
+  }
+
+  // Saves screenshots at both widths and in both themes, if `OURSPACE_SHOTS` names a folder, and checks that the screen fits.
+  async inspect(name) {
+    for (const [width, height, colorScheme] of [
+      [320, 640, "dark"],
+      [390, 844, "light"],
+    ]) {
+      await this.page.setViewportSize({ width, height });
+      await this.page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
+      if (process.env.OURSPACE_SHOTS) await this.page.screenshot({ path: join(process.env.OURSPACE_SHOTS, `${name}-${width}.png`) });
+      assert.ok((await this.page.frames().at(-1).evaluate("document.documentElement.scrollWidth")) <= width, name);
+      await this.isAccessible();
+    }
+  }
+
+  async download(control) {
+    const [download] = await Promise.all([this.page.waitForEvent("download"), control.click()]);
+    const path = join(folder(), download.suggestedFilename());
+    await download.saveAs(path);
+    return path;
   }
 
   async arrive() {
@@ -140,7 +161,7 @@ export class Phone {
   async create(url) {
     await this.open(url);
     await this.app.locator("[name=name]").fill("Bea");
-    await this.app.locator("button.button").click();
+    await this.app.locator('[action$="/words"] button.button').click();
     return this.arrive();
   }
 
@@ -152,6 +173,7 @@ export class Phone {
 
   async join(link, name) {
     await this.answer(link, name);
+    await this.go("/");
     return this.arrive();
   }
 
@@ -176,7 +198,17 @@ export class Phone {
 
   async sent() {
     await this.go("/");
-    await this.sees("Sent. Your mirror has everything.");
+    // Release 0.4.0 says so, and later ones hide the line.
+    await this.app
+      .locator('[data-part=mirror].small[hidden], [data-part=mirror]:has-text("has everything")')
+      .waitFor({ state: "attached" });
+  }
+
+  preview() {
+    return this.page.evaluate(async () => (await caches.match(".", { cacheName: "preview" }))?.text());
+  }
+  hasPreview(text = "") {
+    return until("the copy of the timeline", async () => (await this.preview())?.includes(text));
   }
 
   async leave() {
@@ -185,8 +217,21 @@ export class Phone {
     assert.deepEqual(this.errors, []);
   }
 
-  // Writes the phrases down, and returns the recovery phrase.
+  // Saves the recovery phrase, and returns it.
   async writePhrases() {
+    await this.go("/phrases");
+    await this.press("Show my recovery phrase");
+    const phrase = await this.app.locator("[data-copy]").getAttribute("data-copy");
+    this.mirrorName = (await this.app.locator(".mirror-name").allTextContents())[0];
+    await this.press("I've saved it");
+    await this.app.locator("[name=password]").fill(phrase);
+    await this.press("Continue");
+    await this.app.locator("#successor").waitFor();
+    return phrase;
+  }
+
+  // The same in release 0.4.0, which asks for both phrases at once.
+  async writeBothPhrases() {
     await this.go("/phrases");
     await this.press("Show my recovery phrase");
     await this.app.locator('[action$="/phrases/check"]').waitFor();

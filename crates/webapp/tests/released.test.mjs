@@ -13,7 +13,7 @@ test("it opens whole in this version, and its new backups can be restored", asyn
   await bea.send(ada.account, "An old message");
   await ada.run("message", "send", bea.account, "An old answer");
   await bea.sees("An old answer");
-  const phrase = await bea.writePhrases();
+  const phrase = await bea.writeBothPhrases();
   await bea.sent();
   const version = () => bea.page.evaluate(() => caches.keys());
   const old = await version();

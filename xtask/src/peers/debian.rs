@@ -118,6 +118,21 @@ pub(crate) const BENCHMARKS: &[Package] = &[
     },
 ];
 
+/// What runs the browser app in WebKit.
+pub(crate) const WEBKIT: &[Package] = &[
+    program("xvfb", "21", "Xvfb"),
+    Package {
+        name: "gir1.2-webkit2-4.1",
+        least: "2.50",
+        sign: Sign::File("/usr/share/doc/gir1.2-webkit2-4.1"),
+    },
+    Package {
+        name: "python3-gi",
+        least: "3.42",
+        sign: Sign::File("/usr/lib/python3/dist-packages/gi/__init__.py"),
+    },
+];
+
 /// What builds the Windows installer, what runs it, and what runs ARM64 programs.
 pub(crate) const MINGW: &[Package] = &[
     program("gcc-mingw-w64-x86-64-win32", "12", "x86_64-w64-mingw32-gcc"),

@@ -1,0 +1,44 @@
+// Reads an invitation before the node is there to check it.
+
+const TICKET_BYTES = 24;
+const GROUP_ID_BYTES = 32;
+const CHECKSUM_BYTES = 4;
+const MINUTE_MS = 60_000;
+const BASE32 = "abcdefghijklmnopqrstuvwxyz234567";
+
+/** The invitation's ticket, its sender's name, any group, and a checksum. @param {string} link */
+function decode(link) {
+  try {
+    const token = link.match(/\?invite=([\w-]+)/)?.[1] ?? "";
+    return Uint8Array.from(atob(token.replaceAll("-", "+").replaceAll("_", "/")), (character) => character.charCodeAt(0));
+  } catch {
+    return new Uint8Array();
+  }
+}
+
+/** The sender's name, which nothing proves; `undefined` if the link is no invitation. @param {string} link */
+export function inviter(link) {
+  const bytes = decode(link).subarray(TICKET_BYTES);
+  return bytes.length ? new TextDecoder().decode(bytes.subarray(1, 1 + bytes[0])) || link.slice(9, 19) : undefined;
+}
+
+/** @param {string} link An invitation. */
+export const hasExpired = (link) => new DataView(decode(link).buffer).getUint32(0) * MINUTE_MS < Date.now();
+
+/** Empty unless it invites to a group. @param {string} link An invitation. */
+export function groupName(link) {
+  const bytes = decode(link).subarray(TICKET_BYTES, -CHECKSUM_BYTES);
+  return new TextDecoder().decode(bytes.subarray(1 + bytes[0] + GROUP_ID_BYTES));
+}
+
+/** The URL of the sender's avatar on the mirror of the guest code. Nothing proves it either. @param {string} link */
+export async function avatar(link) {
+  const code = link.match(/~ourspace-mirror:(\w+)/)?.[1] ?? "";
+  const bits = code.replace(/./g, (digit) => BASE32.indexOf(digit).toString(2).padStart(5, "0"));
+  const addresses = bits.replace(/.{8}/g, (byte) => String.fromCharCode(parseInt(byte, 2)));
+  const [, host, port] = addresses.match(/\/dns[46]?\/([\w.-]+)\/tcp\/(\d+)\/tls\/ws/) ?? [];
+  if (!host) return undefined;
+  const feed = `https://${host}:${port}/feeds/${link.match(/0x\w{40}/)}/`;
+  const profile = await (await fetch(`${feed}profile.json`)).json();
+  return profile.avatar && feed + profile.avatar.url;
+}
