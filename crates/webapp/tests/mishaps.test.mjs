@@ -57,6 +57,7 @@ test("a year later, the phrase restores the backup, and renews the phone after a
   const bea = await new Phone(t).join(await invite(), "Bea");
   await ada.sees('"state":"friends"', "friend", "list");
   await bea.send(ada.account, "Last year");
+  await bea.sees("✓✓");
   const phrase = await bea.writePhrases();
   await bea.sent();
   await Promise.all([mirror.stop(), ada.stop()]);

@@ -11,6 +11,7 @@ async function stranded(t) {
   const bea = await new Phone(t).join(await invite(), "Bea");
   await ada.sees('"state":"friends"', "friend", "list");
   await bea.send(ada.account, "Before the end");
+  await bea.sees("✓✓");
   await bea.sent();
   await old.stop();
   const { mirror, ada: other } = await club(t);
