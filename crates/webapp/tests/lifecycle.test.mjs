@@ -15,16 +15,31 @@ const setHidden = (page, hidden) =>
 
 // Android freezes a tab, and tells it first. iOS only stops running it.
 const PAUSES = {
-  async frozen({ devtools }) {
-    await devtools.send("Page.setWebLifecycleState", { state: "frozen" });
-    return () => devtools.send("Page.setWebLifecycleState", { state: "active" });
+  async frozen({ page, devtools }) {
+    // Playwright's own session keeps the page visible, and Chromium then ignores the request to freeze it.
+    const session = page._connection.toImpl(page).delegate._mainFrameSession._client;
+    await Promise.all([
+      page.evaluate('new Promise((resolve) => document.addEventListener("freeze", () => resolve()))'),
+      page.evaluate("0").then(async () => {
+        await session.send("Emulation.setFocusEmulationEnabled", { enabled: false });
+        await devtools.send("Page.setWebLifecycleState", { state: "frozen" });
+      }),
+    ]);
+    return async () => {
+      await devtools.send("Page.setWebLifecycleState", { state: "active" });
+      await session.send("Emulation.setFocusEmulationEnabled", { enabled: true });
+    };
   },
   async suspended({ page, devtools }) {
     await setHidden(page, true);
     await sleep(1000);
     await devtools.send("Debugger.enable");
     await devtools.send("Debugger.pause");
-    return () => devtools.send("Debugger.disable");
+    return async () => {
+      await devtools.send("Debugger.disable");
+      await page.getByText("open in another tab").waitFor();
+      await setHidden(page, false);
+    };
   },
 };
 
@@ -38,8 +53,6 @@ for (const [name, pause] of Object.entries(PAUSES))
     await phone.open();
     await phone.post("From the second tab");
     await wake();
-    await first.getByText("open in another tab").waitFor();
-    await setHidden(first, false);
     await first.frameLocator("iframe").getByText("From the second tab").waitFor();
     const { computer } = await phone.extract();
     assert.equal((await computer.run("verify")).valid, true);
