@@ -40,6 +40,7 @@ fn it_is_reported_after_a_day_and_an_invitation_replaces_it() {
     let replace = ["invite", "accept", link, "--replace-mirror"];
     refuses(&bea.shell, &replace, "still responds");
 
+    assert!(new_link(&bea).contains(&old_name));
     old.kill();
     bea.post(&["Anyone there?"]);
     reaches(&bea, "unreachable");
@@ -50,7 +51,7 @@ fn it_is_reported_after_a_day_and_an_invitation_replaces_it() {
         set_clock(&mut bea.shell, offset);
         bea.start();
         until(offset, || has_banner(&bea, "for over a day") == is_gone);
-        assert_eq!(new_link(&bea).contains(&old_name), !is_gone);
+        assert!(!new_link(&bea).contains(&old_name));
     }
 
     let shown = bea.shell.json(&["invite", "show", link]);

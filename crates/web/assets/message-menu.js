@@ -113,7 +113,8 @@ function openMenu(bubble, anchor) {
   };
   menu.showModal();
   menu.style.left = `${Math.max(8, Math.min(anchor.left, innerWidth - menu.offsetWidth - 24))}px`;
-  menu.style.top = `${Math.max(8, Math.min(anchor.bottom, innerHeight - menu.offsetHeight - 8))}px`;
+  const fitsBelow = anchor.bottom + menu.offsetHeight + 8 <= innerHeight;
+  menu.style.top = `${Math.max(8, fitsBelow ? anchor.bottom : anchor.top - menu.offsetHeight)}px`;
 }
 // The release of a long press must not count as a click in the menu that it has opened.
 let isHeld = false;
@@ -130,7 +131,8 @@ function openMenuAt(event) {
   const bubble = /** @type {HTMLElement | null} */ (target.closest(".bubble"));
   if (!bubble?.id || target.closest("a:not([data-zoom]), audio, video") || /\s/.test(String(getSelection()))) return;
   event.preventDefault();
-  if (!menu.open) openMenu(bubble, new DOMRect(event.clientX, event.clientY));
+  if (!menu.open)
+    openMenu(bubble, matchMedia("(hover: none)").matches ? bubble.getBoundingClientRect() : new DOMRect(event.clientX, event.clientY));
 }
 chat.addEventListener("contextmenu", openMenuAt);
 

@@ -71,17 +71,20 @@ export function attach(composer, parent, signal) {
   const draft = "draft:" + (about ? about.name + about.value : "");
 
   const warning = $("[name=warning]", composer);
-  // The last audience stays selected. A group that is gone never falls back to Public.
+  // The last audience stays selected, and on a phone the first is Friends. A group that is gone never falls back to Public.
   const audience = $("[name=audience]", composer);
   function address(to) {
     if (!audience || !to) return;
     audience.value = to;
     if (!audience.value) audience.value = "friends";
   }
-  if (audience && !("chosen" in audience.dataset)) address(localStorage.getItem("audience"));
+  if (audience && !("chosen" in audience.dataset)) address(localStorage.getItem("audience") ?? (root && "friends"));
   const isPrivate = () => (audience ? audience.value !== "public" : !!$("[data-private]", composer));
   // Until the first public post, the composer says what Public means.
-  const explain = () => $("[data-public]", composer)?.toggleAttribute("hidden", isPrivate() || !!localStorage.getItem("posted-publicly"));
+  function explain() {
+    $("[data-public]", composer)?.toggleAttribute("hidden", isPrivate() || !!localStorage.getItem("posted-publicly"));
+    $("[data-friendless]", composer)?.toggleAttribute("hidden", !isPrivate());
+  }
   const stored = () => JSON.parse(localStorage.getItem(draft) ?? "{}");
   const saved = stored();
   const alts = saved.alts ?? {};

@@ -7,7 +7,6 @@ use std::{
     time::Duration,
 };
 
-use anyhow::Context as _;
 use futures::FutureExt as _;
 use ourspace_node::{
     api::{self, Daemon, Wake},
@@ -266,15 +265,18 @@ impl Daemon for BrowserDaemon {
                 format!("{origin}{PEER_PATH}").as_bytes(),
             )
             .await;
-            let peer = peer
-                .with_context(|| format!("could not reach a mirror at {origin}; check its name"))?;
+            let peer = peer.map_err(|_| HostError::Unreachable)?;
             Ok(json!(String::from_utf8_lossy(&peer)))
         });
         Box::pin(async {
             request
                 .await
                 .map_err(|_| HostError::NotRunning)?
-                .map_err(|error| HostError::Other(error.describe()))
+                .map_err(|error| {
+                    error
+                        .downcast()
+                        .unwrap_or_else(|error| HostError::Other(error.describe()))
+                })
         })
     }
 

@@ -31,11 +31,23 @@ export function groupName(link) {
   return new TextDecoder().decode(bytes.subarray(1 + bytes[0] + GROUP_ID_BYTES));
 }
 
+/** The guest code's secret, its mirror's addresses, and a checksum. @param {string} link */
+function guestCode(link) {
+  const code = link.match(/~ourspace-mirror:(\w+)/)?.[1].toLowerCase() ?? "";
+  const bits = code.replace(/./g, (digit) => BASE32.indexOf(digit).toString(2).padStart(5, "0"));
+  return Uint8Array.from(bits.match(/.{8}/g) ?? [], (byte) => parseInt(byte, 2));
+}
+
+/** Whether the end of the link is missing. @param {string} link An invitation with a guest code. */
+export async function isCut(link) {
+  const bytes = guestCode(link);
+  const hash = await crypto.subtle.digest("SHA-256", bytes.slice(0, -CHECKSUM_BYTES));
+  return String(new Uint8Array(hash, 0, CHECKSUM_BYTES)) !== String(bytes.slice(-CHECKSUM_BYTES));
+}
+
 /** The URL of the sender's avatar on the mirror of the guest code. Nothing proves it either. @param {string} link */
 export async function avatar(link) {
-  const code = link.match(/~ourspace-mirror:(\w+)/)?.[1] ?? "";
-  const bits = code.replace(/./g, (digit) => BASE32.indexOf(digit).toString(2).padStart(5, "0"));
-  const addresses = bits.replace(/.{8}/g, (byte) => String.fromCharCode(parseInt(byte, 2)));
+  const addresses = new TextDecoder().decode(guestCode(link));
   const [, host, port] = addresses.match(/\/dns[46]?\/([\w.-]+)\/tcp\/(\d+)\/tls\/ws/) ?? [];
   if (!host) return undefined;
   const feed = `https://${host}:${port}/feeds/${link.match(/0x\w{40}/)}/`;

@@ -159,10 +159,16 @@ const TEXTS = {
     ar: "ستنضم إلى المجموعة «{x}».",
   },
   member: {
-    en: "Already use OurSpace at another address? Paste this link under People there, and you keep your account.",
-    de: "Nutzt du OurSpace schon unter einer anderen Adresse? Füge diesen Link dort unter Personen ein, dann behältst du dein Konto.",
-    es: "¿Ya usas OurSpace en otra dirección? Pega allí este enlace en Personas y conservarás tu cuenta.",
-    ar: "هل تستخدم OurSpace على عنوان آخر؟ الصق هذا الرابط هناك في صفحة الأشخاص لتحتفظ بحسابك.",
+    en: "Join creates a new account. If you already use OurSpace, keep yours:",
+    de: "„Beitreten“ erstellt ein neues Konto. Wenn du OurSpace schon nutzt, behalte deines:",
+    es: "«Unirme» crea una cuenta nueva. Si ya usas OurSpace, conserva la tuya:",
+    ar: "ينشئ «انضمام» حسابًا جديدًا. إن كنت تستخدم OurSpace فاحتفظ بحسابك:",
+  },
+  incomplete: {
+    en: "This invitation is incomplete. Copy the whole link, or ask for it again.",
+    de: "Diese Einladung ist unvollständig. Kopiere den ganzen Link oder bitte noch einmal darum.",
+    es: "Esta invitación está incompleta. Copia el enlace entero o pídelo de nuevo.",
+    ar: "هذه الدعوة غير مكتملة. انسخ الرابط كاملًا أو اطلبه من جديد.",
   },
   copy: {
     en: "Copy link",

@@ -1,5 +1,5 @@
 // A newcomer's first screens, which show while the node is downloaded. They submit the app's own forms.
-import { avatar, groupName, hasExpired, inviter } from "./invitation.js";
+import { avatar, groupName, hasExpired, inviter, isCut } from "./invitation.js";
 import { FOLDER, PAGES, button, find, show, showProgress } from "./screen.js";
 import { text } from "./strings.js";
 
@@ -103,8 +103,6 @@ async function join(link, name) {
     const created = await fetch(`${PAGES}/words`, { method: "POST", body });
     if (!created.ok) throw new Error((await parse(created)).querySelector("[role=alert]")?.textContent ?? "");
   }
-  // A guest's first photo should not go on the open web by default.
-  localStorage.setItem("audience", "friends");
   for (;;) {
     showProgress(text("connecting", inviter(link)), CREATED);
     const accepted = await fetch(`${PAGES}/invitation`, {
@@ -128,8 +126,9 @@ export async function welcome(running, onAccount) {
   if (link.startsWith("ourspace:") && !hasGuestCode(link)) await show(text("noAccount"), ["stay"]);
   let isInvited = hasGuestCode(link) && Boolean(inviter(link));
   await checkClock();
-  if (isInvited && hasExpired(link)) {
-    await show(text("expired"), ["skip"]);
+  const flaw = isInvited && ((await isCut(link)) ? "incomplete" : hasExpired(link) && "expired");
+  if (flaw) {
+    await show(text(flaw), ["skip"]);
     takeLink();
     isInvited = false;
   }

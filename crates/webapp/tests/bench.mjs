@@ -1,9 +1,10 @@
 // Measures times, traffic and memory. It runs like the tests, with `node --test`.
 import { execSync, spawn } from "node:child_process";
+import { existsSync } from "node:fs";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { club, staticHost } from "./native.mjs";
-import { Phone } from "./phone.mjs";
+import { BUNDLE, club, staticHost } from "./native.mjs";
+import { Phone, sample } from "./phone.mjs";
 
 // Chromium's own throttling leaves workers out, so this stops the whole renderer for 6 ms of every 8.
 const THROTTLE = `
@@ -30,7 +31,7 @@ const painted = (phone, since) =>
     const [paint] = frames[0].performance.getEntriesByName('first-contentful-paint')
     if (paint) resolve(frames[0].performance.timeOrigin + paint.startTime - ${since}.performance.timeOrigin)
   }).observe({ type: 'paint', buffered: true })
-  document.querySelector('iframe.loaded') ? observe() : addEventListener('page', observe, { once: true })
+  document.querySelector('main').hidden && !document.querySelector('#preview') ? observe() : addEventListener('page', observe, { once: true })
 })`);
 
 for (const [slowdown, posts] of [
@@ -57,7 +58,8 @@ for (const [slowdown, posts] of [
         document.querySelector("#preview .post")
           ? setTimeout(() => performance.mark("preview"))
           : document.querySelector("iframe.loaded") || requestAnimationFrame(check);
-      if (top === self && navigator.serviceWorker?.controller) requestAnimationFrame(check);
+      if (top === self && performance.getEntriesByType("navigation")[0]?.type === "reload" && navigator.serviceWorker?.controller)
+        requestAnimationFrame(check);
     });
     await phone.open(new URL("/blank", host.url).href);
     const throttle = slowdown > 1 ? spawn(process.execPath, ["-e", THROTTLE, ...phone.renderers()]) : undefined;
@@ -92,12 +94,33 @@ for (const [slowdown, posts] of [
       figures.idleBytesPerMinute = (transferred() - before) / 5;
       figures.megabytes = phone.megabytes();
     }
-    figures.previewMs = await median(5, async () => {
-      await phone.hasPreview();
-      await phone.page.reload();
-      await phone.arrive();
-      return phone.page.evaluate(() => performance.getEntriesByName("preview")[0].startTime);
-    });
+    // Release 0.4.0 keeps no copy.
+    if (existsSync(`${BUNDLE}/preview.js`))
+      figures.previewMs = await median(5, async () => {
+        await phone.hasPreview();
+        await phone.page.reload();
+        await phone.arrive();
+        return phone.page.evaluate(() => performance.getEntriesByName("preview")[0].startTime);
+      });
     figures.startMs = await median(5, () => phone.page.reload().then(() => painted(phone, "self")));
     t.diagnostic(JSON.stringify(figures));
   });
+
+test("memory while a video plays", async (t) => {
+  const { ada, invite } = await club(t);
+  await ada.run("post", "A video", "--media", sample("a.mp4", "1280x720", 750), "--alt", "Noise");
+  await ada.run("host", "wait");
+  const phone = await new Phone(t).join(await invite(), "Bea");
+  const video = () => phone.app.locator(".post video");
+  const figures = {};
+  for (const name of ["afterJoining", "afterRestart"]) {
+    await video().evaluate((video) => Object.assign(video, { muted: true, loop: true }).play());
+    const samples = [];
+    while (samples.length < 100) samples.push(await sleep(250).then(() => phone.megabytes()));
+    figures[name] = Math.max(...samples);
+    await phone.close();
+    await phone.open();
+  }
+  figures.videoBytes = await video().evaluate(async ({ src }) => (await (await fetch(src)).blob()).size);
+  t.diagnostic(JSON.stringify(figures));
+});

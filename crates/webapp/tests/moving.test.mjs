@@ -26,13 +26,15 @@ async function takeOffer(phone, mirror) {
   await phone.sees("Whoever runs it learns");
   await phone.inspect("offer");
   await phone.app.locator("[data-part=offer] button", { hasText: mirror.url.host }).click();
-  await phone.app.locator("[data-part=offer] form").waitFor({ state: "detached" });
+  await phone.sees("Keep this name with your recovery phrase");
 }
 
 test("after a day it says how to move, and a pasted invitation replaces the mirror", async (t) => {
   const { ada, bea, mirror, old, link } = await stranded(t);
   await bea.go("/settings/recovery");
   await bea.sees("Not up to date");
+  await bea.go("/invite");
+  await bea.sees("these links may not work");
   const later = new Phone(t, bea.options);
   await bea.close();
   cpSync(bea.profile, later.profile, { recursive: true });
@@ -66,6 +68,7 @@ test("after a day it says how to move, and a pasted invitation replaces the mirr
 
 test("a backup file moves the account to another host's app, or to a computer", async (t) => {
   const { ada, bea, mirror, link } = await stranded(t);
+  await bea.send(ada.account, "Never sent");
   await bea.go("/settings/mirror");
   await bea.sees("first save your recovery phrase");
   const phrase = await bea.writePhrases();
@@ -79,7 +82,7 @@ test("a backup file moves the account to another host's app, or to a computer", 
   await bea.page.getByText("I have an account").click();
   await bea.app.getByText("Restore a backup file").click();
   const form = bea.app.locator('[action$="/return/file"]');
-  await form.locator("[type=file]").setInputFiles(file);
+  await form.locator("[name=file]").setInputFiles(file);
   await form.locator("[name=list]").fill(phrase);
   await bea.inspect("restore");
   await form.locator("button").click();
@@ -87,10 +90,18 @@ test("a backup file moves the account to another host's app, or to a computer", 
   await bea.go("/");
   await bea.app.locator(".post img[alt=Noise]").evaluate((image) => image.decode());
   await bea.inspect("restored");
+  assert.equal(await bea.app.locator("[name=audience]").inputValue(), "friends");
   await ada.sees("Only on this phone", "timeline");
   // A file can predate the removal of a friend, so the user confirms them.
   await bea.go("/friends");
   await bea.app.locator('[action$="/friends/confirm"] button').first().click();
+  await bea.go("/");
+  await bea.sees("still waiting here");
+  await bea.go(`/messages/${ada.account}`);
+  await bea.app.locator(".bubble", { hasText: "Never sent" }).getByText("Waiting").waitFor();
+  await bea.go("/held");
+  await bea.press("Send");
+  await ada.sees("Never sent", "message", "list", bea.account);
   await bea.sent();
   await bea.send(ada.account, "From the new app");
   await bea.sees("Before the end");

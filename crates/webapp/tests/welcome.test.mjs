@@ -102,6 +102,28 @@ test("the recovery phrase is saved as a file, and the successor phrase later", a
   assert.equal(await phone.app.locator("#successor").count(), 0);
 });
 
+test("the phrase's file fills in a restore", async (t) => {
+  const { mirror, invite } = await club(t);
+  const bea = await new Phone(t).join(await invite(), "Bea");
+  await bea.post("Mine");
+  await bea.go("/phrases");
+  await bea.press("Show my recovery phrase");
+  await bea.app.locator(".words").waitFor();
+  await bea.page.frames()[1].waitForLoadState();
+  const file = await bea.download(bea.app.getByText("Save as a file"));
+  await bea.leave();
+  await mirror.stop();
+  const next = new Phone(t);
+  await next.open(bea.url);
+  await next.go("/return/mirror");
+  await next.app.locator("[name=list]").fill(readFileSync(file, "utf8"));
+  await next.press("Continue");
+  await next.sees("Can't reach a mirror with this name");
+  await mirror.start();
+  await next.press("Continue");
+  await next.sees("Mine");
+});
+
 test("the first screen takes a pasted or a scanned invitation", async (t) => {
   const { invite } = await club(t);
   const photo = join(folder(), "code.png");
@@ -112,6 +134,8 @@ test("the first screen takes a pasted or a scanned invitation", async (t) => {
     await bea.open(link.split("#")[0]);
     await bea.app.locator("#link").waitFor();
   };
+  await bea.open(link.slice(0, -25));
+  await bea.page.getByText("is incomplete").waitFor();
   await start();
   await bea.inspect("first-screen");
   for (const [text, result] of [

@@ -85,9 +85,14 @@ impl Hosts<'_> {
             && !vault::is_off(home.store().read()?.private()?)?)
     }
 
-    /// The host names of the mirrors, which a restore asks for.
+    /// The host names of the mirrors that the user keeps, which a restore asks for.
     pub fn names(self) -> Result<Vec<String>> {
-        Ok(self.all()?.iter().filter_map(Host::name).collect())
+        Ok(self
+            .all()?
+            .iter()
+            .filter(|host| host.successor.is_none())
+            .filter_map(Host::name)
+            .collect())
     }
 
     /// Has every mirror delete the user's backups.

@@ -93,7 +93,7 @@ pub(crate) fn update(
     }
 }
 
-/// The mirrors that a new link may name: those that respond. If none does, this device may be the one that is
+/// The mirrors whose addresses a new link may have: those that respond. If none does, this device may be the one that is
 /// offline, so all count until they are gone.
 pub(crate) fn for_links(reader: &Reader<'_>) -> Result<Vec<Host>, StoreError> {
     let mut all = hosts(reader)?;
@@ -140,7 +140,10 @@ pub(crate) fn website_for_links(
     let is_down = |host: &Host| host.is_unreachable() && host.website(own) == announced;
     Ok(
         match announced.is_some() && hosts(reader)?.iter().any(is_down) {
-            true => for_links(reader)?.iter().find_map(|host| host.website(own)),
+            true => for_links(reader)?
+                .iter()
+                .filter(|host| !host.is_unreachable())
+                .find_map(|host| host.website(own)),
             false => announced,
         },
     )

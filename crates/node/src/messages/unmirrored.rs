@@ -29,11 +29,14 @@ pub(super) fn status(
         && private
             .setting(FIRST)?
             .is_some_and(|first: i64| first <= message.number);
-    Ok(if is_unmirrored {
-        Delivery::Waiting
-    } else {
-        message.status
-    })
+    // A restore takes back what was published but not acknowledged.
+    Ok(
+        if is_unmirrored || message.status == Delivery::Sent && private.is_held(message)? {
+            Delivery::Waiting
+        } else {
+            message.status
+        },
+    )
 }
 
 /// Records that a mirror has the whole feed. Returns whether a message has waited for that.

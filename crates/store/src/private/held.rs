@@ -45,6 +45,13 @@ impl Private<'_> {
         self.all(sql, [], message_of)
     }
 
+    /// Whether a message waits for the user's review.
+    #[doc(hidden)]
+    pub fn is_held(&self, one: &StoredMessage) -> Result<bool, StoreError> {
+        let sql = "SELECT 1 FROM held_message WHERE number = ?";
+        Ok(!self.all(sql, [one.number], |_| Ok(()))?.is_empty())
+    }
+
     /// Lets a message and its edits be sent.
     pub fn release_message(&self, one: &StoredMessage) -> Result<(), StoreError> {
         let sql = "DELETE FROM held_message WHERE number = ? OR number IN (SELECT number FROM message_detail WHERE target = ?)";

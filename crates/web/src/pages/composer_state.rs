@@ -15,6 +15,8 @@ pub(super) struct Typed {
     pub(super) thread: Option<String>,
     /// The number of friends that the user has yet to confirm.
     pub(super) unconfirmed: usize,
+    /// Whether the timeline warns that a friends-only post would have no readers.
+    pub(super) has_no_friends: bool,
     /// The connected networks.
     pub(super) networks: Vec<Network>,
     /// The options of the poll.

@@ -41,6 +41,8 @@ struct Page {
     /// Whether the account has just been created by this invitation.
     welcome: bool,
     has_photo: bool,
+    /// The mirrors' names, right after a move.
+    moved_to: Vec<String>,
     /// The key for subscribing to alerts, unless they are on.
     push_key: Option<String>,
 }
@@ -58,6 +60,8 @@ pub(super) struct Received {
     link: String,
     #[serde(default)]
     welcome: bool,
+    #[serde(default)]
+    moved: bool,
 }
 
 /// The path of the page for a pasted text, if that has an invitation.
@@ -75,7 +79,11 @@ pub(super) fn path(text: &str) -> Result<Option<String>, PageError> {
 
 pub(super) fn page(
     request: &PageRequest,
-    Query(Received { link, welcome }): Query<Received>,
+    Query(Received {
+        link,
+        welcome,
+        moved,
+    }): Query<Received>,
 ) -> PageResult {
     let invitation = request.node().invitations().show(&link)?;
     let snapshot = request.snapshot()?;
@@ -84,6 +92,11 @@ pub(super) fn page(
     let alerts = request.node().phone_alerts()?;
     html(&Page {
         welcome,
+        moved_to: if moved {
+            request.node().hosts().names()?
+        } else {
+            Vec::new()
+        },
         has_photo: snapshot.profile(request.own())?.avatar.value.is_some(),
         push_key: alerts.push_key.filter(|_| !alerts.enabled),
         shell: request.shell(&view, "people", request.words.t("invitation-title"))?,
@@ -131,6 +144,10 @@ pub(super) async fn replace_mirror(
         .offload(|node| async move { Box::pin(node.invitations().replace_mirror(&link)).await })
         .await;
     request
-        .answer(|_| Ok(go(&replaced.and(next)?.unwrap_or_default())))
+        .answer(|_| {
+            Ok(go(
+                &(replaced.and(next)?.unwrap_or_default() + "&moved=true")
+            ))
+        })
         .await
 }

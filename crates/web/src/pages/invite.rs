@@ -3,7 +3,11 @@
 use askama::Template;
 use axum::{Form, extract::Query, response::Response};
 use ourspace_media::Qr;
-use ourspace_node::{api::InvitationError, sync::connectivity::Invite};
+use ourspace_node::{
+    api::InvitationError,
+    hosting::{HostState, HostView},
+    sync::connectivity::Invite,
+};
 use ourspace_protocol::{feed::model::Target, link::unwrap_url, tox::Peer};
 
 use super::{
@@ -34,6 +38,8 @@ struct Page {
     code: String,
     /// The guest codes that are left, if a mirror offers the browser app.
     guest_codes: Option<usize>,
+    /// Whether the user has mirrors, and none responds.
+    is_stranded: bool,
 }
 
 #[derive(Template)]
@@ -75,7 +81,10 @@ pub(super) async fn invite(
                 shell.part = "messages";
                 shell.navigation = Navigation::of("/chats");
             }
+            let hosts = request.node().hosting()?.hosts;
+            let responds = |host: &HostView| host.state != HostState::Unreachable;
             html(&Page {
+                is_stranded: !hosts.is_empty() && !hosts.iter().any(responds),
                 shell,
                 group,
                 url: snapshot.web_links(request.own())?.invite(&invite.link),
@@ -91,12 +100,9 @@ pub(super) async fn invite(
                     .then(|| Explain(request.words).reach(&report).text),
                 code: Qr::of(&link).map_err(PageError::failed)?.svg(),
                 invite,
-                guest_codes: request
-                    .node()
-                    .hosting()?
-                    .hosts
+                guest_codes: hosts
                     .iter()
-                    .find(|host| host.app.is_some())
+                    .find(|host| host.app.is_some() && responds(host))
                     .map(|host| host.guests.unwrap_or(0) as usize),
             })
         })

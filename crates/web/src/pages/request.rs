@@ -306,7 +306,7 @@ impl PageRequest {
             words: self.words,
             account,
             id,
-            waits: (self.alone || !ON_DESKTOP) && account == self.own(),
+            waits: (self.alone || !ON_DESKTOP) && account == self.own() && !is_unread,
             warning: warning
                 .map(|warning| match warning {
                     MediaWarning::Codec(name) => format!("{} ({name})", self.words.t("file-codec")),

@@ -225,6 +225,14 @@ pub(super) fn timeline(request: &PageRequest, Query(params): Query<Params>) -> P
 fn shell(request: &PageRequest, view: &View<'_>) -> Result<Shell, PageError> {
     let mut shell = request.shell(view, "timeline", request.words.t("timeline"))?;
     shell.banners.problems = request.problems();
+    // A phone's composer starts with Friends.
+    shell.typed.has_no_friends = !crate::ON_DESKTOP
+        && shell.typed.unconfirmed == 0
+        && view
+            .snapshot
+            .audiences()?
+            .iter()
+            .all(|one| one.members.is_empty());
     if view
         .snapshot
         .connections()?
