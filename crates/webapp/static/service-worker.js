@@ -10,7 +10,7 @@ const serviceWorker = /** @type {any} */ (self);
 const FOLDER = new URL(".", location.href);
 const PAGES = `${FOLDER.pathname}_`;
 const CACHE_PREFIX = `ourspace ${FOLDER.pathname} `;
-/** The pages' styles and scripts, since no HTTP cache applies. @type {Map<string, {body: ArrayBuffer, headers: Headers}>} */
+/** The pages' styles, scripts and default avatars, since no HTTP cache applies. @type {Map<string, {body: ArrayBuffer, headers: Headers}>} */
 const assets = new Map();
 /** Ends each unfinished response. Those of a node that is gone would hold up an update. @type {Set<() => void>} */
 const unfinished = new Set();
@@ -123,7 +123,7 @@ async function respond(request, path) {
       ? Response.redirect(new URL(mounted(target), request.url), status)
       : new Response(null, { status, headers });
   }
-  if (status === 200 && path.startsWith("/assets/")) {
+  if (status === 200 && /^\/(assets|face)\//.test(path)) {
     assets.set(path, { body: await new Response(body).arrayBuffer(), headers });
     return respond(request, path);
   }
