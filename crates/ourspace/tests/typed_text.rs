@@ -12,6 +12,7 @@ use crate::{
     nodes::{Node, until},
     observed::befriend,
     owner::node,
+    schema,
     served::{Guest, Program},
     support::Shell,
     tox::{contacts, conversation, follow_each_other, last, send},
@@ -136,6 +137,21 @@ fn a_group_shows_mentions_names_and_every_change() {
             && page.contains("Béa set the timer for disappearing messages: 1 day")
     });
     assert!(!page().contains("こんにちは"));
+    let events = ada.shell.json(&["message", "events", &id]);
+    let of_cy = events
+        .as_array()
+        .unwrap()
+        .iter()
+        .filter(|one| one["account"] == cy.account);
+    assert_eq!(
+        Vec::from_iter(of_cy.map(|one| text(&one["type"]))),
+        [
+            "invited", "joined", "deleted", "removed", "invited", "joined"
+        ]
+    );
+    let printed = ada.shell.run(&["message", "events", &id]);
+    assert!(printed.ok().contains("after 86400 seconds"));
+    schema::holds("message-events", &events);
 }
 
 #[test]

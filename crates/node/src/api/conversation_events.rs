@@ -6,13 +6,20 @@ use ourspace_e2ee::{
     details::Event,
     group::{Operation, Roster, SignedOperation},
 };
-use ourspace_protocol::{account::Account, time::Millis, tox::Peer};
+use ourspace_protocol::{
+    account::Account,
+    time::{Millis, rfc3339},
+    tox::Peer,
+};
+use schemars::JsonSchema;
+use serde::{Serialize, Serializer};
 
 use super::Snapshot;
 use crate::{messages::conversation, reading::read::ReadError};
 
 /// What has happened.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(tag = "type", content = "seconds", rename_all = "snake_case")]
 pub enum Occurrence {
     /// The account was added.
     Invited,
@@ -29,14 +36,21 @@ pub enum Occurrence {
 }
 
 /// A line between the messages of a conversation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ConversationEvent {
-    /// When it happened. A deletion has the date of its message.
+    /// When it happened (RFC 3339). A deletion has the date of its message.
+    #[serde(serialize_with = "serialize_date")]
+    #[schemars(with = "String", extend("format" = "date-time"))]
     pub date: Millis,
     /// The member who joined or left, or the author of the change.
     pub account: Account,
     /// What has happened.
+    #[serde(flatten)]
     pub change: Occurrence,
+}
+
+fn serialize_date<S: Serializer>(date: &Millis, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(&rfc3339(*date))
 }
 
 impl Snapshot<'_> {

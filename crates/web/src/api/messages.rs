@@ -53,6 +53,13 @@ pub(super) const ROUTES: &[Route] = &[
             ("around", "The messages around the one with this ID."),
         ],
     ),
+    route(
+        "GET",
+        "/contacts/{contact}/events",
+        "Get a conversation's deletions, timers and changes of members, oldest first.",
+        Some("message-events"),
+        events,
+    ),
     asking(
         route(
             "GET",
@@ -366,6 +373,11 @@ fn forward(call: &ApiCall) -> Result<Answer, Problem> {
     let id = message_id(call.path.get("message_id"))?.ok_or_else(Problem::absent)?;
     let Forwarding { to } = call.object()?;
     Ok(Answer::of(&node.forward_message(from, id, node.addressee(&to)?)?)?.made())
+}
+
+fn events(call: &ApiCall) -> Result<Answer, Problem> {
+    let peer = call.addressee()?.peer;
+    Answer::of(&call.snapshot()?.conversation_events(peer, 0)?)
 }
 
 fn gallery(call: &ApiCall) -> Result<Answer, Problem> {

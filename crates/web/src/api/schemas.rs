@@ -135,6 +135,9 @@ const SHARED: &[Entry] = schemas! {
     /// Output of `ourspace message contacts --json`. Contacts, requests and earlier conversations,
     /// the latest first.
     "message-contacts" as MessageContacts: Vec<messages::ContactView>;
+    /// Output of `ourspace message events --json`. A conversation's deletions, timers and changes of
+    /// members, oldest first.
+    "message-events" as MessageEvents: Vec<api::ConversationEvent>;
     /// Output of `ourspace message list --json` and `message search --json`. Direct messages.
     "message-list" as MessageList: Vec<messages::MessageView>;
     /// Output of `ourspace message status --json`. The Tox client of this device.

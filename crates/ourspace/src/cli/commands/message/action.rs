@@ -103,6 +103,12 @@ pub(super) enum Action {
     /// Show a conversation, oldest first
     #[command(after_help = "Examples:\n  ourspace message list example.org --mark-read")]
     List(List),
+    /// Show a conversation's deletions, timers and changes of members
+    #[command(after_help = "Examples:\n  ourspace message events example.org")]
+    Events {
+        /// The contact or group
+        who: String,
+    },
     /// List contacts and requests, and who is online
     #[command(after_help = "Examples:\n  ourspace message contacts --json")]
     Contacts,

@@ -1,8 +1,10 @@
 //! Messages, contacts and calls as text.
 
-use ourspace_node::messages::{
-    CallState, CallView, ContactState, ContactView, Delivery, Download, MessageView,
+use ourspace_node::{
+    api::{ConversationEvent, Occurrence},
+    messages::{CallState, CallView, ContactState, ContactView, Delivery, Download, MessageView},
 };
+use ourspace_protocol::time::rfc3339;
 
 use crate::cli::format::{harmless, local_date, size};
 
@@ -57,6 +59,23 @@ pub(super) fn message(one: &MessageView) -> String {
         local_date(&one.date),
         details(one),
         extras(one)
+    )
+}
+
+pub(super) fn event(one: &ConversationEvent) -> String {
+    let change = match one.change {
+        Occurrence::Invited => "was invited",
+        Occurrence::Joined => "joined",
+        Occurrence::Left => "left",
+        Occurrence::Removed => "was removed",
+        Occurrence::Deleted => "deleted a message",
+        Occurrence::Timer(0) => "turned off disappearing messages",
+        Occurrence::Timer(seconds) => &format!("set messages to disappear after {seconds} seconds"),
+    };
+    format!(
+        "{}  {} {change}",
+        local_date(&rfc3339(one.date)),
+        one.account
     )
 }
 

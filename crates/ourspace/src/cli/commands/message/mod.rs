@@ -87,6 +87,11 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         Some(Action::Save { who, id, path }) => save(context, peer(who)?, *id, path)?,
         Some(Action::Call { hang_up }) => call(context, &reader, *hang_up)?,
         Some(Action::List(options)) => list(context, &reader, peer(&options.who)?, options)?,
+        Some(Action::Events { who }) => {
+            let peer = peer(who)?;
+            let events = reader.snapshot()?.conversation_events(peer, 0)?;
+            output.answer(&events, lines(&events, format::event, "no events"))?;
+        }
         Some(Action::Search { words }) => {
             let messages = reader.snapshot()?.search_messages(&words.join(" "), 100)?;
             output.answer(&messages, lines(&messages, message, "no results"))?;
