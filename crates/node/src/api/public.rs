@@ -6,29 +6,24 @@ use std::sync::{Arc, Mutex, PoisonError};
 use bytes::Bytes;
 use ourspace_protocol::{
     account::Account,
-    dag::{
-        Block, BlockSource, Cid, Codec, DagError, Link, SourceError, entries, file::tsize_of,
-        update_tree,
-    },
+    dag::{Block, BlockSource, Cid, Codec, DagError, Link, SourceError, entries, file::tsize_of},
     feed::{
-        all,
-        check::forms,
-        error::TreeError,
-        model::ItemId,
-        read::rendered,
-        state::{FeedState as _, StateError},
+        all, check::forms, error::TreeError, model::ItemId, read::rendered, state::StateError,
         tree::link_of,
     },
     record::SignedRecord,
     verify::Verified,
 };
-use ourspace_store::{KeptFile, Place, Reader, StoreError};
+use ourspace_store::{KeptFile, Reader, StoreError};
 
 use crate::{
     home::{Home, HomeError},
     identity::recover,
     publishing::site::{BLOCKS, RECORD, RECORD_JSON, SUCCESSION, record::record_json},
-    sync::{mirror::Served, network::Playing},
+    sync::{
+        mirror::{Served, post_block},
+        network::Playing,
+    },
 };
 
 /// Path prefix for a block by CID (<https://specs.ipfs.tech/http-gateways/trustless-gateway/>).
@@ -378,7 +373,7 @@ impl Find<'_> {
         let bytes = match cid.codec() {
             Codec::DagPb => match self.node(&cid)? {
                 Some(bytes) => Some(bytes),
-                None => self.post_block(&cid)?,
+                None => post_block(self.reader, self.account, cid)?.map(Block::into_bytes),
             },
             _ => match self.live_block(root, cid)? {
                 None => self.media_block(&cid)?,
@@ -411,42 +406,6 @@ impl Find<'_> {
             true => Ok(self.reader.get(cid)?),
             false => Ok(None),
         }
-    }
-
-    /// Rebuilds a post's directory block, which is not stored, from the candidate posts in the
-    /// index.
-    fn post_block(&self, cid: &Cid) -> Result<Option<Vec<u8>>, FindError> {
-        let candidates = self.reader.candidates(cid)?.into_iter();
-        let own = candidates.filter(|(account, _)| *account == self.account);
-        for (_, place) in own {
-            if let Place::Post(id) = place
-                && let Some(bytes) = self.post(id)?
-                && cid.matches(&bytes)
-            {
-                return Ok(Some(bytes));
-            }
-        }
-        Ok(None)
-    }
-
-    /// Builds the directory block of one post from its rendered files.
-    fn post(&self, id: ItemId) -> Result<Option<Vec<u8>>, FindError> {
-        let feed = self.reader.feed(self.account)?;
-        let mut files = Vec::new();
-        let edited = feed.versions(id)?.len() > 1;
-        for name in ["history.json", "index.html"] {
-            if edited || name == "index.html" {
-                let path = format!("posts/{id}/{name}");
-                let bytes = rendered(&feed, self.account, &path)?;
-                files.extend(bytes.map(|bytes| (name, Some(link_of(&bytes)))));
-            }
-        }
-        let nothing = std::collections::HashMap::new();
-        let mut made = None;
-        update_tree(&nothing, None, &files, &mut |block: Block| {
-            made = Some(block.into_bytes());
-        })?;
-        Ok(made)
     }
 
     /// Finds the chunk with this CID among the rendered top-level files.

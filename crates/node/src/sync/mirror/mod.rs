@@ -74,7 +74,7 @@ pub(crate) use records::lacks_own_head;
 pub use records::{Taken, take, wanted};
 pub(crate) use reservation::Reservation;
 pub use serve::Served;
-pub(crate) use serve::feed_block;
+pub(crate) use serve::{feed_block, post_block};
 pub(crate) use space::{Space, evict_to_quota};
 pub use space::{evict, has_room_again, limit};
 pub use view::{MediaView, MirrorView, MirrorsView, StateView, mirrors, mirrors_of};

@@ -298,6 +298,15 @@ pub(crate) fn feed_block(
     if let Some(bytes) = bytes {
         return Block::check(cid, bytes).map(Some);
     }
+    Ok(post_block(reader, account, cid)?)
+}
+
+/// Regenerates a block of one of a feed's posts, such as its directory, which is not stored.
+pub(crate) fn post_block(
+    reader: &Reader<'_>,
+    account: Account,
+    cid: Cid,
+) -> Result<Option<Block>, SourceError> {
     let feed = reader.feed(account).map_err(SourceError::new)?;
     for (_, place) in reader.candidates(&cid).map_err(SourceError::new)? {
         if let Place::Post(id) = place
