@@ -35,6 +35,7 @@ use ourspace_protocol::{
     seams::social::Social,
     time::Millis,
 };
+use ourspace_services::feed_access::FeedAccess;
 use ourspace_store::NetworkStore;
 use tokio::{runtime::Handle, time::timeout};
 
@@ -48,7 +49,7 @@ use crate::{
     options::Options,
 };
 
-/// Timeout for opening a media stream from a provider, and for fetching a link preview.
+/// Timeout for fetching a link preview.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(15);
 /// Timeout for fetching a link preview through Tor.
 const TOR_FETCH_TIMEOUT: Duration = Duration::from_secs(45);
@@ -56,7 +57,7 @@ const TOR_FETCH_TIMEOUT: Duration = Duration::from_secs(45);
 /// The `Daemon` implementation for a node that runs in this process.
 pub(crate) struct InProcess {
     control: Control,
-    player: Player,
+    feeds: FeedAccess,
     services: Services,
     social: Arc<dyn Social>,
     options: Options,
@@ -74,7 +75,12 @@ impl InProcess {
         let egress = &control.parts.uplink.tor.egress;
         let stop = &control.stop;
         Ok(Self {
-            player: Player::new(&control.parts.adapters),
+            feeds: FeedAccess {
+                inputs: control.parts.inputs.clone(),
+                served: Arc::clone(&control.parts.served),
+                previews: Arc::clone(&control.parts.uplink.people.previews),
+                player: Player::new(&control.parts.adapters),
+            },
             services: services(egress, Handle::current(), stop.clone())?,
             social: social(egress)?,
             control,
@@ -96,13 +102,6 @@ impl InProcess {
         self.services
             .runtime
             .block_on(self.services.stop.run_until_cancelled(work))
-    }
-
-    /// Notifies the node, unless its queue is full: commits wake it anyway.
-    fn notify(&self, input: Input) {
-        if self.control.parts.inputs.try_send(input).is_err() {
-            tracing::debug!("could not notify the node of a change");
-        }
     }
 }
 
@@ -129,15 +128,8 @@ impl Daemon for InProcess {
     }
 
     fn wake(&self, why: Wake) {
-        if why == Wake::Purged {
-            self.control.parts.served.forget_past();
-            self.control.parts.uplink.people.previews.clear();
-        }
         self.control.parts.uplink.review();
-        self.notify(match why {
-            Wake::Changed => Input::Changed,
-            Wake::Resync | Wake::Purged => Input::Again,
-        });
+        self.feeds.wake(why);
     }
 
     fn release_snapshots(&self) {
@@ -146,7 +138,7 @@ impl Daemon for InProcess {
 
     fn find(&self, account: Account, locations: Vec<String>) {
         self.control.parts.uplink.search(account, true);
-        self.notify(Input::Find(account, locations));
+        self.feeds.notify(Input::Find(account, locations));
     }
 
     fn dial(&self, nodes: Vec<Address>) {
@@ -178,17 +170,7 @@ impl Daemon for InProcess {
         path: &'a str,
         file: (Cid, u64),
     ) -> BoxFuture<'a, Option<Playing>> {
-        Box::pin(async move {
-            let opened = timeout(FETCH_TIMEOUT, self.player.open(account, path, file)).await;
-            match opened {
-                Ok(Ok(playing)) => playing,
-                Ok(Err(error)) => {
-                    tracing::debug!(%error, path, "media is not playable yet");
-                    None
-                }
-                Err(_) => None,
-            }
-        })
+        Box::pin(self.feeds.stream(account, path, file))
     }
 
     fn link_preview<'a>(&'a self, url: &'a str) -> BoxFuture<'a, Option<Linked>> {

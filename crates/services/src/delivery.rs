@@ -6,6 +6,7 @@ use ourspace_node::{
     Home,
     api::Node,
     background::BackgroundCheck,
+    home::changes::Watcher,
     sync::{
         network::{Adapters, EventBus, Input, NEWS, Runtime, Transfers},
         notices::{Letter, NoticeService},
@@ -24,6 +25,8 @@ use crate::{
 
 /// The minimum interval between notifications of network changes.
 const CHANGE_INTERVAL: Duration = Duration::from_millis(250);
+/// The minimum interval between wake-ups for commits that are not known to concern messages.
+const COMMIT_INTERVAL: Duration = Duration::from_secs(2);
 
 /// State that passes from one run of a service to the next. This lock is not poisoned by a panic.
 type Shared<T> = Arc<Mutex<T>>;
@@ -181,4 +184,11 @@ async fn route(delivery: &Delivery, event: Event) {
     if delivery.notices.try_send(input).is_err() {
         tracing::debug!("dropped a notification message");
     }
+}
+
+/// Watches the store for the changes that the message service is not told of directly.
+pub fn watch_for_messages(home: &Home) -> Watcher {
+    home.changes()
+        .watch_store(COMMIT_INTERVAL)
+        .ignoring_messages()
 }

@@ -8,6 +8,8 @@ pub mod delivery;
 #[doc(hidden)]
 pub mod error;
 #[doc(hidden)]
+pub mod feed_access;
+#[doc(hidden)]
 pub mod host_calls;
 #[doc(hidden)]
 pub mod invite_link;

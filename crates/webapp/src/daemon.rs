@@ -15,8 +15,7 @@ use ourspace_node::{
     people::preview::{Depth, Preview, PreviewError, Previews},
     sync::{
         connectivity::Connectivity,
-        mirror::Served,
-        network::{EventBus, Input, Player, Playing},
+        network::{EventBus, Input, Playing},
     },
 };
 use ourspace_protocol::{
@@ -29,6 +28,7 @@ use ourspace_services::{
     clock::now,
     delivery::Delivery,
     error::{Describe as _, Result},
+    feed_access::FeedAccess,
     host_calls::{self, PEER_PATH},
     invite_link::network_summary,
     status::NetworkView,
@@ -39,8 +39,6 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{ffi::Operation, worker};
 
-/// Timeout for opening a media stream.
-const FETCH_TIMEOUT: Duration = Duration::from_secs(15);
 /// The shortest and the longest time between two copies of the network's state.
 const MIN_INTERVAL: Duration = Duration::from_millis(250);
 const MAX_INTERVAL: Duration = Duration::from_secs(10);
@@ -91,9 +89,7 @@ impl NetworkState {
 
 pub(crate) struct BrowserDaemon {
     pub(crate) delivery: Delivery,
-    pub(crate) served: Arc<Served>,
-    pub(crate) player: Player,
-    pub(crate) previews: Arc<Previews>,
+    pub(crate) feeds: FeedAccess,
     pub(crate) messenger: Messenger,
     pub(crate) state: NetworkState,
 }
@@ -135,7 +131,7 @@ impl BrowserDaemon {
                 self.state.lock().observed = observed;
                 home.changes().notify_network();
             }
-            self.served.tidy();
+            self.feeds.served.tidy();
             sleep(MIN_INTERVAL).await;
             timeout(MAX_INTERVAL, changes.changed()).await.ok();
         }
@@ -168,27 +164,15 @@ impl Daemon for BrowserDaemon {
     }
 
     fn wake(&self, why: Wake) {
-        if why == Wake::Purged {
-            self.served.forget_past();
-            self.previews.clear();
-        }
-        // If the queue is full, the commit wakes the sync loop anyway.
-        drop(self.delivery.inputs.try_send(match why {
-            Wake::Changed => Input::Changed,
-            Wake::Resync | Wake::Purged => Input::Again,
-        }));
+        self.feeds.wake(why);
     }
 
     fn release_snapshots(&self) {
-        self.served.forget_past();
+        self.feeds.served.forget_past();
     }
 
     fn find(&self, account: Account, locations: Vec<String>) {
-        drop(
-            self.delivery
-                .inputs
-                .try_send(Input::Find(account, locations)),
-        );
+        self.feeds.notify(Input::Find(account, locations));
     }
 
     fn stream<'a>(
@@ -197,12 +181,7 @@ impl Daemon for BrowserDaemon {
         path: &'a str,
         file: (Cid, u64),
     ) -> BoxFuture<'a, Option<Playing>> {
-        Box::pin(async move {
-            timeout(FETCH_TIMEOUT, self.player.open(account, path, file))
-                .await
-                .ok()?
-                .ok()?
-        })
+        Box::pin(self.feeds.stream(account, path, file))
     }
 
     fn network(&self) -> BoxFuture<'_, Option<api::NetworkView>> {
@@ -220,12 +199,13 @@ impl Daemon for BrowserDaemon {
     }
 
     fn previews(&self) -> Option<&Arc<Previews>> {
-        Some(&self.previews)
+        Some(&self.feeds.previews)
     }
 
     /// Starts fetching a preview, and fails until the fetch has ended.
     fn preview(&self, account: Account, depth: Depth) -> Result<Arc<Preview>, PreviewError> {
-        self.previews
+        self.feeds
+            .previews
             .get(account, depth)
             .now_or_never()
             .unwrap_or(Err(PreviewError::Unreachable))

@@ -16,8 +16,9 @@ use ourspace_node::{
 use ourspace_p2p::{Config, Task};
 use ourspace_services::{
     clock::now,
-    delivery::{Loops, check},
+    delivery::{Loops, check, watch_for_messages},
     error::Result,
+    feed_access::FeedAccess,
     mirror_resolver::MirrorResolver,
     supervisor::{Service, Stage, Supervisor},
 };
@@ -30,8 +31,6 @@ use crate::{
 };
 
 const PREVIEW_TIMEOUT: Duration = Duration::from_secs(25);
-/// The minimum interval between wake-ups for commits that are not known to concern messages.
-const COMMIT_INTERVAL: Duration = Duration::from_secs(2);
 
 /// A node that runs until this is dropped.
 pub(crate) struct Running {
@@ -116,9 +115,12 @@ fn assemble(
     let loops = Loops::new(&node, events, task, &adapters, &network_store, transfers)?;
     let daemon = BrowserDaemon {
         delivery: loops.delivery.clone(),
-        served: Arc::clone(served),
-        player: Player::new(&adapters),
-        previews: Arc::new(Previews::new(Arc::clone(home), sources, Arc::new(now))),
+        feeds: FeedAccess {
+            inputs: loops.delivery.inputs.clone(),
+            served: Arc::clone(served),
+            player: Player::new(&adapters),
+            previews: Arc::new(Previews::new(Arc::clone(home), sources, Arc::new(now))),
+        },
         messenger: Messenger::new().0,
         state,
     };
@@ -127,11 +129,7 @@ fn assemble(
 
 async fn messages(node: Arc<Node>, stop: CancellationToken) -> Result<()> {
     if let Some(messenger) = node.daemon().messenger() {
-        let watcher = node
-            .home()
-            .changes()
-            .watch_store(COMMIT_INTERVAL)
-            .ignoring_messages();
+        let watcher = watch_for_messages(node.home());
         tokio::select! {
             result = node.serve_messages(messenger.reset(), None) => result?,
             _ = stop.run_until_cancelled(messenger.forward_changes(watcher)) => {}

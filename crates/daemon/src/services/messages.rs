@@ -1,15 +1,13 @@
 //! Runs the message service and its Tox helper.
 
-use std::{
-    sync::{Arc, Mutex, PoisonError},
-    time::Duration,
-};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use ourspace_node::{
     api::Node,
     messages::{Inputs, Messenger, tox_secret},
 };
 use ourspace_protocol::seams::Tox;
+use ourspace_services::delivery::watch_for_messages;
 use ourspace_tox::{Config, Supervisor};
 use tokio::task::spawn_blocking;
 use tokio_util::sync::CancellationToken;
@@ -22,8 +20,6 @@ use crate::{
 
 /// The file in the data directory that remembers Tox nodes.
 const PROFILE: &str = "tox.profile";
-/// The minimum interval between wake-ups for commits that are not known to concern messages.
-const COMMIT_INTERVAL: Duration = Duration::from_secs(2);
 
 #[derive(Clone)]
 pub(super) struct Messages {
@@ -59,12 +55,7 @@ impl Messages {
         let messenger = Arc::clone(&self.messenger);
         let inputs = messenger.reset();
         let _reset = ResetOnDrop(Arc::clone(&messenger));
-        let watcher = self
-            .node
-            .home()
-            .changes()
-            .watch_store(COMMIT_INTERVAL)
-            .ignoring_messages();
+        let watcher = watch_for_messages(self.node.home());
         let mut thread = spawn_blocking(move || self.serve(inputs));
         tokio::select! {
             result = &mut thread => return result?,
