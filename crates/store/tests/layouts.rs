@@ -5,10 +5,12 @@ use std::{collections::BTreeSet, fs, path::Path};
 use ourspace_protocol::{
     dag::{BlockSource as _, Cid, entries},
     feed::{model::ItemId, state::FeedState as _},
+    host::attachment::AttachmentId,
 };
 use ourspace_store::{Place, Store, StoreError};
 use ourspace_testkit::signing::TestKey;
 use rusqlite::Connection;
+use serde_json::{Value, json};
 
 /// A schema 1 database with a like and 150 posts a minute apart: one edited, one deleted and one
 /// with an image.
@@ -42,7 +44,7 @@ fn schema_v1_is_migrated_to_the_current_version() {
     let home = old_home();
     assert_eq!(layout(home.path()), 1);
     let store = Store::open(home.path()).unwrap();
-    assert_eq!(layout(home.path()), 33);
+    assert_eq!(layout(home.path()), 34);
     let us = TestKey::named("alice").address();
     let reader = store.read().unwrap();
     assert_eq!(reader.integrity().unwrap(), [""; 0]);
@@ -86,7 +88,7 @@ fn named(reader: &ourspace_store::Reader<'_>, cid: &Cid) -> BTreeSet<String> {
 fn read_only_open_migrates_an_older_schema_first() {
     let home = old_home();
     let store = Store::open_reader(home.path()).unwrap();
-    assert_eq!(layout(home.path()), 33);
+    assert_eq!(layout(home.path()), 34);
     let us = TestKey::named("alice").address();
     assert_eq!(store.read().unwrap().counts(us).unwrap().posts, 149);
     // A locked data directory is reported as in use.
@@ -99,4 +101,38 @@ fn read_only_open_migrates_an_older_schema_first() {
         "{opened:?}"
     );
     assert_eq!(layout(home.path()), 1);
+}
+
+#[test]
+fn queued_alerts_and_known_attachments_move_out_of_the_settings() {
+    let home = old_home();
+    let user = TestKey::named("alice").address();
+    let url = "https://push.example/a";
+    let alert = json!({ "user": user, "url": url, "attempts_left": 2 });
+    let ids = BTreeSet::from([1, 255].map(|byte| AttachmentId {
+        name: [byte; 16],
+        size: 7,
+    }));
+    let conn = Connection::open(home.path().join("store.db")).unwrap();
+    for row in [
+        [format!("host.alert/{user}/a"), alert.to_string()],
+        [format!("host.alert/{user}/damaged"), "{".to_owned()],
+        ["backup.attachments/one".to_owned(), json!(ids).to_string()],
+        ["backup.attachments/damaged".to_owned(), "[".to_owned()],
+    ] {
+        conn.execute("INSERT INTO setting VALUES (?, ?)", row)
+            .unwrap();
+    }
+    drop(conn);
+
+    let store = Store::open(home.path()).unwrap();
+    let reader = store.read().unwrap();
+    let private = reader.private().unwrap();
+    assert_eq!(private.queued_alert(user, url).unwrap(), Some(alert));
+    assert_eq!(private.queued_alerts::<Value>().unwrap().len(), 1);
+    assert_eq!(private.known_attachments("one").unwrap(), ids);
+    assert!(private.known_attachments("another").unwrap().is_empty());
+    for prefix in ["host.", "backup."] {
+        assert!(private.settings_under::<Value>(prefix).unwrap().is_empty());
+    }
 }

@@ -27,15 +27,13 @@ use crate::{
         HostError,
         attachments::{Attachment, Progress, is_missing},
         client::{self, Host},
+        parts,
     },
     messages::files,
 };
 
 const INTERVAL: Duration = Duration::from_millis(250);
 const RETRY: Backoff = Backoff::from_millis(2_000, 60_000);
-/// The settings with the attachments that this data directory has had, for each mirror. It deletes no others there,
-/// because they belong to the backups of other devices.
-const KNOWN: &str = "backup.attachments/";
 
 type Result<T> = std::result::Result<T, HostError>;
 
@@ -159,13 +157,19 @@ impl Transfer<'_> {
     /// Deletes the attachments whose messages are gone.
     async fn delete_others(&self, current: BTreeSet<AttachmentId>) -> Result<()> {
         let store = self.node.home().store();
-        let key = format!("{KNOWN}{}", self.host.peer);
-        let known: BTreeSet<AttachmentId> = store.read()?.setting(&key)?.unwrap_or_default();
+        let mirror = &self.host.peer;
+        let known = store.read()?.private()?.known_attachments(mirror)?;
         for ids in Vec::from_iter(&known - &current).chunks(PAGE) {
             self.ask(Operation::Delete(ids.to_vec())).await?;
         }
         if known != current {
-            store.write(|writer| writer.put_setting(&key, &current))?;
+            store.write(|writer| {
+                known.symmetric_difference(&current).try_for_each(|id| {
+                    writer
+                        .private()
+                        .set_known_attachment(mirror, *id, current.contains(id))
+                })
+            })?;
         }
         Ok(())
     }
@@ -191,10 +195,7 @@ impl Transfer<'_> {
     async fn upload(&self, id: AttachmentId, mut ciphertext: impl io::Read) -> Result<()> {
         let mut offset = 0;
         while offset < id.size {
-            let mut data = Blob::default();
-            (&mut ciphertext)
-                .take(PART_BYTES)
-                .read_to_end(&mut data.0)?;
+            let data = parts::read(&mut ciphertext)?;
             let end = u64::from(offset) + data.0.len() as u64;
             let length = self
                 .ask(Operation::Put { id, offset, data })

@@ -27,6 +27,7 @@ use crate::{
         BackupCause, HostError,
         backup_schedule::{Need, Schedule, Urgency},
         client::{self, Host},
+        parts,
     },
     identity::{Identity, vault},
     recovery::backup::{automatic, for_mirror, increments},
@@ -331,14 +332,10 @@ impl Node {
         let signed = descriptor.sign(grant.get(), |digest| device.sign_digest(digest));
         let mut response = Response::default();
         for offset in (0..descriptor.size).step_by(PART_BYTES as usize) {
-            let mut data = Blob::default();
-            (&mut ciphertext)
-                .take(PART_BYTES)
-                .read_to_end(&mut data.0)?;
             let part = Part {
                 descriptor: signed.clone(),
                 offset,
-                data,
+                data: parts::read(&mut ciphertext)?,
                 requested: host.backup.is_chosen,
             };
             response = self.send_action(host, Action::Backup(part)).await?;

@@ -28,11 +28,9 @@ use super::{
     alert_subject::{Subject, tag},
     alerts::{Destination, Failure, MAX_ATTEMPTS, MIN_INTERVAL},
     user::{User, key, rules_key},
-    web_push,
 };
 use crate::{people::moderation::filter::matches, sync::notices};
 
-const QUEUE: &str = "host.alert/";
 /// How long a mirror may take to notice that a device has gone offline.
 const DISCONNECT_DELAY: Millis = 90_000;
 /// A whole mailbox.
@@ -71,10 +69,6 @@ pub(super) fn are_within_limits(rules: &Rules) -> bool {
 /// The setting with the arrival time of a user's last notice that was checked.
 pub(super) fn cursor_key(user: Account) -> String {
     format!("host.notices/{user}")
-}
-
-fn queue_key(user: Account, url: &str) -> String {
-    format!("{QUEUE}{user}/{}", web_push::id(url))
 }
 
 fn listeners(private: Private<'_>, account: Account) -> Result<Vec<Listener>, StoreError> {
@@ -145,26 +139,23 @@ impl Listener {
         now: Millis,
     ) -> Result<(), StoreError> {
         for url in self.destinations.iter().map(Destination::url) {
-            let key = queue_key(user, url);
-            let old = writer.setting::<Queued>(&key)?;
+            let old = writer.private().queued_alert::<Queued>(user, url)?;
             // One alert stands for all events of its minute, and a message matters more than a like.
             let unsent = old.as_ref().filter(|old| old.event > old.attempted);
             let subject = match (unsent.map(|old| &old.subject), subject) {
                 (Some(message @ Subject::Message { .. }), Subject::Notification(_)) => message,
                 _ => subject,
             };
-            writer.put_setting(
-                &key,
-                &Queued {
-                    subject: subject.clone(),
-                    user,
-                    url: url.to_owned(),
-                    event: now,
-                    attempted: old.as_ref().map_or(0, |old| old.attempted),
-                    retry_after: old.map(|old| old.retry_after).unwrap_or_default(),
-                    attempts_left: MAX_ATTEMPTS,
-                },
-            )?;
+            let queued = Queued {
+                subject: subject.clone(),
+                user,
+                url: url.to_owned(),
+                event: now,
+                attempted: old.as_ref().map_or(0, |old| old.attempted),
+                retry_after: old.map(|old| old.retry_after).unwrap_or_default(),
+                attempts_left: MAX_ATTEMPTS,
+            };
+            queued.save(writer)?;
         }
         Ok(())
     }
@@ -248,7 +239,7 @@ pub(crate) fn check_outboxes(
 }
 
 pub(crate) fn queued(private: Private<'_>) -> Result<Vec<Queued>, StoreError> {
-    private.settings_under(QUEUE)
+    private.queued_alerts()
 }
 
 /// What is due for a queued alert.
@@ -291,8 +282,14 @@ impl Queued {
         Ok(step)
     }
 
+    fn save(&self, writer: &Writer<'_>) -> Result<(), StoreError> {
+        writer
+            .private()
+            .put_queued_alert(self.user, &self.url, self)
+    }
+
     pub(crate) fn remove(&self, writer: &Writer<'_>) -> Result<(), StoreError> {
-        writer.remove_setting(&queue_key(self.user, &self.url))
+        writer.private().remove_queued_alert(self.user, &self.url)
     }
 
     pub(crate) fn begin_attempt(
@@ -303,7 +300,7 @@ impl Queued {
         self.attempted = now;
         self.attempts_left -= 1;
         self.retry_after = Duration::ZERO;
-        writer.put_setting(&queue_key(self.user, &self.url), self)
+        self.save(writer)
     }
 
     /// Records the outcome, which the user's devices read in their next response.
@@ -329,8 +326,10 @@ impl Queued {
             }
             writer.put_setting(&key(self.user), &user)?;
         }
-        let key = queue_key(self.user, &self.url);
-        let Some(mut stored) = writer.setting::<Self>(&key)? else {
+        let Some(mut stored) = writer
+            .private()
+            .queued_alert::<Self>(self.user, &self.url)?
+        else {
             return Ok(());
         };
         match failure {
@@ -339,6 +338,6 @@ impl Queued {
             None if stored == self => stored.attempts_left = 0,
             None => {}
         }
-        writer.put_setting(&key, &stored)
+        stored.save(writer)
     }
 }

@@ -4,7 +4,7 @@
 
 use std::{
     fs::{self, File},
-    io::{self, Read as _, Seek as _, SeekFrom, Write as _},
+    io::{self, Seek as _, SeekFrom, Write as _},
     path::{Path, PathBuf},
     sync::{Arc, Mutex, PoisonError},
 };
@@ -14,10 +14,9 @@ use ourspace_platform::fs::{private_file, sync_dir};
 use ourspace_protocol::host::{
     Blob, Refusal, Usage,
     attachment::{AttachmentId, MAX_ATTACHMENTS, Operation, PAGE},
-    backup::PART_BYTES,
 };
 
-use super::HostError;
+use super::{HostError, parts};
 use crate::home::{Home, disk};
 
 const FOLDER: &str = "attachments";
@@ -119,8 +118,7 @@ impl Attachments {
         if !(start..end).contains(&length) || end > id.size.into() {
             return Ok((file, length));
         }
-        file.seek(SeekFrom::Start(start))?;
-        file.write_all(data)?;
+        parts::write_at(&file, start, data)?;
         Ok((file, end))
     }
 
@@ -171,11 +169,8 @@ impl Attachments {
             }
             Operation::Get { id, offset } => {
                 drop(guard);
-                let mut file = File::open(self.path(*id))?;
-                let mut part = Blob::default();
-                file.seek(SeekFrom::Start((*offset).into()))?;
-                file.take(PART_BYTES).read_to_end(&mut part.0)?;
-                Ok(vec![part])
+                let file = File::open(self.path(*id))?;
+                Ok(vec![parts::read_at(file, (*offset).into())?])
             }
             Operation::Delete(ids) => {
                 ids.iter()

@@ -6,7 +6,7 @@
 use std::{
     cmp::Reverse,
     fs::{self, File},
-    io::{self, Read as _, Seek as _, SeekFrom, Write as _},
+    io::{self, Seek as _, SeekFrom, Write as _},
     path::{Path, PathBuf},
     time::{Duration, SystemTime},
 };
@@ -17,13 +17,13 @@ use ourspace_protocol::{
     grant::Grant,
     host::{
         Blob, Refusal, Response, Usage,
-        backup::{Descriptor, MAX_BACKUPS, PART_BYTES, Part, Query},
+        backup::{Descriptor, MAX_BACKUPS, Part, Query},
     },
     time::Millis,
 };
 use serde::{Deserialize, Serialize};
 
-use super::{HostError, attachment_files::Attachments, increment_files::Log};
+use super::{HostError, attachment_files::Attachments, increment_files::Log, parts};
 use crate::{
     home::{Home, disk},
     recovery::backup::{for_mirror::hash, increments::read_descriptor},
@@ -89,8 +89,7 @@ fn write_part(
     if begun != part.descriptor || part.offset > file.metadata()?.len() - start {
         return Err(Refusal::Other.into());
     }
-    file.seek(SeekFrom::Start(start + part.offset))?;
-    file.write_all(&part.data.0)?;
+    parts::write_at(&file, start + part.offset, &part.data.0)?;
     if part.offset + (part.data.0.len() as u64) < descriptor.size {
         return Ok(None);
     }
@@ -234,13 +233,8 @@ impl Backups {
             let state = state(&path).ok_or(io::ErrorKind::NotFound)?;
             return Ok(vec![Log::of(&path).read(&state, query.offset)?]);
         }
-        let (_, mut file) = open(&self.path(device))?;
-        let mut part = Vec::new();
-        file.seek(SeekFrom::Current(
-            query.offset.try_into().map_err(io::Error::other)?,
-        ))?;
-        file.take(PART_BYTES).read_to_end(&mut part)?;
-        Ok(vec![Blob(part)])
+        let (_, file) = open(&self.path(device))?;
+        Ok(vec![parts::read_at(file, query.offset)?])
     }
 
     /// The other devices' backups: those that stay beside a new one, and those that it displaces.

@@ -28,6 +28,7 @@ pub(crate) mod feeds;
 pub(crate) mod guests;
 pub(crate) mod handles;
 mod increment_files;
+pub(crate) mod parts;
 pub(crate) mod quota;
 pub(crate) mod rendezvous;
 mod safety;

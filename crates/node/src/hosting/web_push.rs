@@ -75,7 +75,7 @@ pub(crate) fn parse(home: &Home, text: &str) -> Result<Subscription, HostError> 
     request(&one, &Subject::Unknown, false, 0).map(|_| one)
 }
 
-pub(super) fn id(url: &str) -> String {
+fn id(url: &str) -> String {
     HEXLOWER.encode(&sha256(url.as_bytes())[..8])
 }
 

@@ -191,9 +191,9 @@ mod tests {
         denied_account device_key device_peer dictionary discussed early early_sender edge fetched file_use \
         follow_change follow_revision followed foreign_file foreign_id foreign_media foreign_person foreign_post \
         former_name friend_group friend_status guest_code hosted_change hosted_feed hosted_handle hosted_limit \
-        hosted_size internal_follow item_count last_restore last_whole lost_version media_post membership message_ack mirror \
-        name_revision node node_quiet nostr_version notice numeric_id outbox own_record page page_report pair_key \
-        post prekey private_file private_id private_item private_notice reaction record sending_key served \
+        hosted_size internal_follow item_count known_attachment last_restore last_whole lost_version media_post membership \
+        message_ack mirror name_revision node node_quiet nostr_version notice numeric_id outbox own_record page page_report pair_key \
+        post prekey private_file private_id private_item private_notice queued_alert reaction record sending_key served \
         served_file shared_feed stranger tombstone tox_device unindexed unnumbered version volume web_answer";
 
     #[test]

@@ -32,6 +32,7 @@ mod hosting;
 mod internal_follows;
 pub(crate) mod items;
 pub(crate) mod keys;
+mod known_attachments;
 pub(crate) mod message_body;
 pub(crate) mod message_details;
 pub(crate) mod messages;
@@ -40,6 +41,7 @@ mod numeric_ids;
 mod own_records;
 mod pending_files;
 pub(crate) mod prekeys;
+mod queued_alerts;
 mod recovery;
 
 use ourspace_protocol::{account::Account, grant::SignedGrant, heads::Heads, verify::Verified};

@@ -1,0 +1,34 @@
+//! On a mirror: the delivery state of its users' alerts, by user and destination.
+
+use ourspace_protocol::account::Account;
+use rusqlite::params;
+use serde::{Serialize, de::DeserializeOwned};
+
+use super::{Private, json};
+use crate::error::StoreError;
+
+type Result<T> = std::result::Result<T, StoreError>;
+
+#[doc(hidden)]
+impl Private<'_> {
+    pub fn queued_alerts<T: DeserializeOwned>(&self) -> Result<Vec<T>> {
+        self.all("SELECT state FROM queued_alert", [], |row| json(row, 0))
+    }
+
+    pub fn queued_alert<T: DeserializeOwned>(&self, user: Account, url: &str) -> Result<Option<T>> {
+        let sql = "SELECT state FROM queued_alert WHERE user = ? AND url = ?";
+        self.one(sql, params![user.0, url], |row| json(row, 0))
+    }
+
+    pub fn put_queued_alert(&self, user: Account, url: &str, state: &impl Serialize) -> Result<()> {
+        let state = serde_json::to_string(state)
+            .map_err(|error| StoreError::damaged(format!("an alert ({error})")))?;
+        let sql = "REPLACE INTO queued_alert VALUES (?, ?, ?)";
+        self.execute(sql, params![user.0, url, state]).map(drop)
+    }
+
+    pub fn remove_queued_alert(&self, user: Account, url: &str) -> Result<()> {
+        let sql = "DELETE FROM queued_alert WHERE user = ? AND url = ?";
+        self.execute(sql, params![user.0, url]).map(drop)
+    }
+}
