@@ -22,6 +22,11 @@ fn gzip(bytes: &[u8]) -> Vec<u8> {
     output.unwrap().stdout
 }
 
+/// A page whose title comes after an element of this size.
+fn padded(start: &str, bytes: usize, end: &str) -> Vec<u8> {
+    format!("{start}{}{end}<title>Late</title>", "x".repeat(bytes)).into()
+}
+
 fn respond(mut stream: TcpStream) {
     let lines = BufReader::new(&stream).lines().map(Result::unwrap);
     let request = Vec::from_iter(lines.take_while(|line| !line.is_empty()));
@@ -41,6 +46,10 @@ fn respond(mut stream: TcpStream) {
             let page = format!("<script>{script}</script><title>Late</title>");
             ("200 OK", page.into())
         }
+        "/scripts-within" => ("200 OK", padded("<script>", (4 << 20) - 100, "</script>")),
+        "/scripts-beyond" => ("200 OK", padded("<script>", 5 << 20, "</script>")),
+        "/tags-within" => ("200 OK", padded("<link href=", (1 << 20) - 100, ">")),
+        "/tags-beyond" => ("200 OK", padded("<link href=", 1 << 20, ">")),
         "/long" => ("200 OK", long().into()),
         "/packed" => ("200 OK\r\nContent-Encoding: gzip", gzip(long().as_bytes())),
         "/short" => ("301 Moved\r\nLocation: /news/story", Vec::new()),
@@ -80,6 +89,10 @@ fn cards_come_from_any_charset_size_and_redirect() {
         ("german", ">Größere Bänke<"),
         ("japanese", ">庭<"),
         ("late", ">Late<"),
+        ("scripts-within", ">Late<"),
+        ("scripts-beyond", "No link preview"),
+        ("tags-within", ">Late<"),
+        ("tags-beyond", "No link preview"),
         ("long", ">Long<"),
         ("packed", ">Long<"),
         ("short", "card-picture"),

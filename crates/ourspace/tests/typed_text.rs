@@ -212,6 +212,23 @@ fn friends_are_never_folded_away_and_no_token_learns_who_they_are() {
     let thread = || guest.page(&format!("/at/{post}"));
     until("the reply", || thread().contains("Yes please"));
     assert!(!thread().contains("outside your circle"));
+
+    // Her reply is folded only in a thread with more than 100.
+    let replies = || cy.shell.json(&["thread", &link])["replies"].clone();
+    for (range, is_near) in [(2..=100, true), (101..=101, false)] {
+        let count = *range.end();
+        for number in range {
+            cy.shell
+                .run(&["reply", &link, &format!("Cup {number}")])
+                .ok();
+        }
+        until("the replies", || list(&replies()).len() == count);
+        let all = replies();
+        let hers = list(&all)
+            .iter()
+            .find(|one| one.to_string().contains("Yes please"));
+        assert_eq!(hers.unwrap()["near"], is_near, "{count}");
+    }
 }
 
 #[test]

@@ -176,6 +176,8 @@ fn copies_have_cards_whole_links_and_reply_limits() {
                 "\"木工\"",
             ],
         );
+        let typed = "3. Juni ^_^\n28. Juni *_*\n\n[Update]: 好~明天见~ 2*3*4";
+        assert_eq!(send("Juni", &[typed])["text"], typed);
         has_all(
             ada.shell.run(&["connections"]).ok(),
             &["page could not be read"],

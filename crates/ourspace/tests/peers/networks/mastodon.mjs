@@ -73,7 +73,8 @@ await serve(
     posts: async (where) => posts(await timeline(where === "home" ? ada : bob)),
     // The author's snac goes on counting a boost that was undone.
     reactions: async (text) => [(await find(text)).favourites_count, (await find(text, ada)).reblogs_count],
-    followed: async () => (await bob.call(`/api/v1/accounts/relationships?id[]=${accounts[0].id}`))[0].followed_by,
+    // Until the follow arrives, that snac does not know the account.
+    followed: async () => (await bob.call(`/api/v1/accounts/relationships?id[]=${accounts[0].id}`))[0]?.followed_by ?? false,
     bio: async () => (await ada.call("/api/v1/accounts/verify_credentials")).source.note,
   },
 );
