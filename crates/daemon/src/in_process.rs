@@ -50,7 +50,7 @@ use crate::{
 };
 
 /// Timeout for fetching a link preview.
-const FETCH_TIMEOUT: Duration = Duration::from_secs(15);
+const FETCH_TIMEOUT: Duration = Duration::from_secs(8);
 /// Timeout for fetching a link preview through Tor.
 const TOR_FETCH_TIMEOUT: Duration = Duration::from_secs(45);
 

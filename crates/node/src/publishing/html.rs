@@ -1,7 +1,11 @@
 //! Scans HTML without building a DOM, and turns it into plain text.
 
+use std::{collections::HashMap, sync::LazyLock};
+
+use encoding_rs::WINDOWS_1252;
+use ourspace_platform::IN_BROWSER;
 use percent_encoding::percent_decode_str;
-use quick_xml::escape::{resolve_html5_entity, resolve_xml_entity};
+use quick_xml::escape::resolve_xml_entity;
 
 /// Maximum attributes kept per tag.
 const ATTRIBUTES: usize = 32;
@@ -221,14 +225,37 @@ fn entity(out: &mut String, text: &str) -> Option<usize> {
             Some(hex) => u32::from_str_radix(hex, 16).ok()?,
             None => number.parse().ok()?,
         };
-        out.push(char::from_u32(value)?);
-    } else if ourspace_platform::IN_BROWSER {
-        // The browser app reads only the renderer's output, for which XML's entities are enough.
-        out.push_str(resolve_xml_entity(name)?);
+        match u8::try_from(value) {
+            // Browsers read these control characters as Windows-1252, which old pages mean by them.
+            Ok(byte @ 0x80..0xa0) if !IN_BROWSER => {
+                out.push_str(&WINDOWS_1252.decode_without_bom_handling(&[byte]).0);
+            }
+            _ => out.push(char::from_u32(value)?),
+        }
     } else {
-        out.push_str(resolve_html5_entity(name)?);
+        out.push_str(named_entity(name)?);
     }
     Some(end + 1)
+}
+
+/// The text of an entity, given without its `&` and `;`. quick-xml's table of HTML entities has wrong code points,
+/// such as that of `&oelig;`.
+pub(crate) fn named_entity(name: &str) -> Option<&'static str> {
+    static ALL: LazyLock<HashMap<&str, &str>> = LazyLock::new(|| {
+        let all = entities::ENTITIES.iter();
+        all.filter_map(|one| {
+            Some((
+                one.entity.strip_prefix('&')?.strip_suffix(';')?,
+                one.characters,
+            ))
+        })
+        .collect()
+    });
+    // The browser app reads only the renderer's output, for which XML's entities are enough.
+    if IN_BROWSER {
+        return resolve_xml_entity(name);
+    }
+    ALL.get(name).copied()
 }
 
 /// The text after the next case-insensitive match of `mark`; empty if there is none.
@@ -292,6 +319,11 @@ mod tests {
                 "a <b>c</b> &amp; &eacute;&#x41;&#66; 1 < 2 & 3",
                 "a c & éAB 1 < 2 & 3",
             ),
+            (
+                "c&oelig;ur &Scaron;koda &alpha;&beta; &Acy;",
+                "cœur Škoda αβ А",
+            ),
+            ("It&#146;s &#150; &#x80;5 &nothing;", "It’s – €5 &nothing;"),
             ("a<SCRIPT x>b</b></Script >c<!-- > d --><style>e", "ac"),
             ("<p>a<br>b</p><p title='>'>c", "a\nb\n\nc"),
             (

@@ -427,7 +427,8 @@ pub(super) fn unescaped(value: &str) -> String {
     if !value.contains('&') {
         return value.to_owned();
     }
-    quick_xml::escape::unescape(value).map_or_else(|_| value.to_owned(), Into::into)
+    quick_xml::escape::unescape_with(value, crate::publishing::html::named_entity)
+        .map_or_else(|_| value.to_owned(), Into::into)
 }
 
 fn push_tag(out: &mut String, name: &str, attributes: &Attributes) {

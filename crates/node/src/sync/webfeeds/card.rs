@@ -1,7 +1,7 @@
 //! Link previews. A post embeds the linked page's metadata, so readers need not contact the site.
 
 use ourspace_protocol::{
-    feed::markdown::is_safe_link,
+    feed::{clean, markdown::is_safe_link},
     seams::{Web, WebAsk},
 };
 use serde::{Deserialize, Serialize};
@@ -129,7 +129,8 @@ fn read(page: &str, url: &str) -> Option<(Card, Option<String>)> {
             _ => {}
         }
     }
-    let short = |text: &str, most: usize| text.trim().chars().take(most).collect::<String>();
+    let short =
+        |text: &str, most: usize| String::from_iter(clean::text(text).trim().chars().take(most));
     let title = short(&title, TITLE);
     let card = Card {
         url: url.to_owned(),
@@ -149,6 +150,13 @@ fn join(page: &str, message: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_card_has_no_character_that_a_feed_refuses() {
+        let page = "<title>A&#1;B&#x81;</title><meta name=description content='C\u{92}D'>";
+        let (card, _) = read(page, "https://a.example/").unwrap();
+        assert_eq!([card.title, card.description], ["AB", "CD"]);
+    }
 
     #[test]
     fn link_preview_is_parsed_from_page_metadata() {
