@@ -1,7 +1,7 @@
 // Writing: files by choosing, dropping and pasting, each with its description. They are sent while one
 // writes, and go on where they were after the page was loaded anew; the text is kept until it is published.
 import { $, all, root, say, why } from "./app.js";
-import { continuesWord, pastedFiles, typedMention } from "./input.js";
+import { continuesWord, pastedFiles, typedMention, withAddresses } from "./input.js";
 import { published } from "./live.js";
 
 const PIECE = 4 << 20;
@@ -184,12 +184,7 @@ export function attach(composer, parent, signal) {
   toggle.addEventListener("click", () => render((toggle.ariaPressed = toggle.ariaPressed !== "true")));
   for (const kind of ["input", "focus"]) text.addEventListener(kind, render);
   function written(typed = text.value) {
-    const longest = [...people].sort(([one], [other]) => other.length - one.length);
-    return longest.reduce(
-      (text, [name, address]) =>
-        text.replaceAll(name, (same, at) => (continuesWord(text.slice(at + name.length)) ? same : address)),
-      typed,
-    );
+    return withAddresses(typed, people);
   }
 
   function keep() {

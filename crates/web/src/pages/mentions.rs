@@ -37,7 +37,28 @@ pub(super) fn with_names(view: &View<'_>, text: &str) -> Result<(String, Names),
     Ok((shown, names))
 }
 
-/// The reverse. Fields that are no mentions are ignored.
+fn is_boundary(c: Option<char>) -> bool {
+    !c.is_some_and(char::is_alphanumeric) || opens_mention(c)
+}
+
+/// Whether an `@` after this text is outside a word, a URL and code.
+fn starts_mention(before: &str) -> bool {
+    let word = before.rsplit(|c: char| !c.is_ascii_graphic()).next();
+    let is_in_code = before.matches('`').count() % 2 == 1;
+    is_boundary(before.chars().next_back())
+        && !before.ends_with(['/', '@', '.', '_', '-'])
+        && !word.is_some_and(|word| word.contains("://"))
+        && !is_in_code
+}
+
+/// Whether this text after a name leaves it whole, and not part of a word, a handle or a domain.
+fn ends_mention(rest: &str) -> bool {
+    let tail = rest.strip_prefix(['_', '@', '.']);
+    is_boundary(rest.chars().next())
+        && !tail.is_some_and(|tail| tail.starts_with(|c: char| c.is_ascii_alphanumeric()))
+}
+
+/// The reverse of [`with_names`]. Fields that are no mentions are ignored.
 pub(super) fn with_addresses(mut text: &str, fields: &Names) -> String {
     let names = fields
         .iter()
@@ -47,14 +68,8 @@ pub(super) fn with_addresses(mut text: &str, fields: &Names) -> String {
     while let Some(at) = text.find('@') {
         out.push_str(&text[..at]);
         text = &text[at..];
-        let is_boundary =
-            |c: Option<char>| !c.is_some_and(char::is_alphanumeric) || opens_mention(c);
-        let is_here = |name: &str| {
-            is_boundary(out.chars().next_back())
-                && text
-                    .strip_prefix(name)
-                    .is_some_and(|rest| is_boundary(rest.chars().next()))
-        };
+        let is_here =
+            |name: &str| starts_mention(&out) && text.strip_prefix(name).is_some_and(ends_mention);
         let longest = names
             .iter()
             .filter(|(_, name)| is_here(name))
@@ -65,4 +80,22 @@ pub(super) fn with_addresses(mut text: &str, fields: &Names) -> String {
         text = &text[length..];
     }
     out + text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_whole_mention_gets_its_address() {
+        let names = Names::from([("@0x1".to_owned(), "@Ada".to_owned())]);
+        let others = " https://a.example/?u=@Ada a.example/@Ada info@Ada.org `@Ada` @Ada_L @Ada@a.example @Adam";
+        assert_eq!(
+            with_addresses(
+                &format!("(@Ada){others} `a` こんにちは@Adaさん @Ada."),
+                &names
+            ),
+            format!("(@0x1){others} `a` こんにちは@0x1さん @0x1.")
+        );
+    }
 }
