@@ -13,7 +13,8 @@ use crate::{
     typed_text::named,
 };
 
-const TWO_DIRECTIONS: &str = "Good morning.\n\nבוקר טוב OurSpace אתמול.";
+const TWO_DIRECTIONS: &str =
+    "Good morning.\n\nבוקר טוב OurSpace אתמול.\n(Below) Hi\n\n- אחד\n- שתיים";
 
 #[test]
 fn every_script_can_be_typed_pasted_and_read_with_local_dates() {

@@ -40,6 +40,8 @@ async function pastesTextAsText(field) {
 
 await page.locator(".post", { hasText: "Party" }).getByText("31 Dec 2025").waitFor();
 await readsRightToLeft(".text p", ["בוקר", "אתמול"]);
+assert.match(await page.locator(".text p", { hasText: "Below" }).textContent(), /\u200e\(Below/);
+assert.equal(await page.locator(".text ul").evaluate((list) => getComputedStyle(list).direction), "rtl");
 const sidebar = (await page.locator(".rail").boundingBox()).x;
 await inspect(page, "two-directions");
 const composer = "#composer textarea[name=text]";
@@ -52,15 +54,18 @@ for (const [typed, name] of [
   await page.fill(composer, typed);
   await page.locator("#composer [data-names] button", { hasText: name }).click();
 }
-await page.fill(composer, "こんにちは@Éric Müllerさん");
+const others = "https://a.example/@Éric Müller info@Éric Müller.org `@Éric Müller` @Éric Müller_2";
+await page.fill(composer, `こんにちは@Éric Müllerさん ${others}`);
 await page.press(composer, "Control+Enter");
 await page.locator(".post", { hasText: "こんにちは" }).getByRole("link", { name: "Éric Müller" }).waitFor();
+await page.locator(".post", { hasText: others.replaceAll("`", "") }).waitFor();
 await pastesTextAsText(composer);
 
 await visit(`/messages/${job.group}`);
 await page.locator("#attach").waitFor();
 assert.ok(Math.abs((await page.locator(".rail").boundingBox()).x - sidebar) < 1);
 await readsRightToLeft(".bubble p", ["בוקר", "אתמול"]);
+assert.match(await page.locator(".bubble p", { hasText: "Below" }).textContent(), /\u200e\(Below/);
 await page.getByText("cannot show the picture").waitFor();
 await inspect(page, "unplayable-video");
 await page.locator(".bubble", { hasText: "Good morning" }).click({ button: "right" });

@@ -15,6 +15,7 @@ use ourspace_node::{
     messages::{
         ChatState, ContactState, Delivery, Download, MessageView, ToxState, ToxStatus, parse_id,
     },
+    reading::direction,
 };
 
 use ourspace_protocol::{
@@ -54,12 +55,21 @@ pub(super) fn timer_text(words: Locale, seconds: u32) -> String {
     }
 }
 
+/// An event as a conversation shows it.
+struct Line {
+    /// The index of the message below it.
+    at: usize,
+    key: String,
+    date: String,
+    text: String,
+}
+
 fn lines(
     view: &View<'_>,
     row: &Row,
     bubbles: &[Bubble],
     has_older: bool,
-) -> Result<Vec<(usize, String, String)>, PageError> {
+) -> Result<Vec<Line>, PageError> {
     let first = bubbles.first().filter(|_| has_older);
     let since = first.and_then(|one| parse_rfc3339(&one.first().date));
     let words = view.words;
@@ -69,7 +79,7 @@ fn lines(
         .conversation_events(row.contact.id, since.unwrap_or(0))?
     {
         let name = view.person(event.account)?.name;
-        let line = match event.change {
+        let text = match event.change {
             Occurrence::Invited => words.x("chat-line-added", &name),
             Occurrence::Joined => words.x("chat-line-joined", &name),
             Occurrence::Left => words.x("chat-line-left", &name),
@@ -86,10 +96,15 @@ fn lines(
         };
         let date = rfc3339(event.date);
         let at = bubbles.partition_point(|one| one.message.date < date);
-        all.push((at, format!("{}-{}", event.account, event.date), line));
+        all.push(Line {
+            at,
+            key: format!("{}-{}", event.account, event.date),
+            date,
+            text,
+        });
     }
     // The files of an album are deleted one by one.
-    all.dedup_by(|a, b| a.0 == b.0 && a.2 == b.2);
+    all.dedup_by(|a, b| a.at == b.at && a.text == b.text);
     Ok(all)
 }
 
@@ -145,8 +160,7 @@ struct Conversation {
     row: Row,
     introduction: String,
     bubbles: Vec<Bubble>,
-    /// The lines between the messages: each with the index of the message below it, and an ID.
-    lines: Vec<(usize, String, String)>,
+    lines: Vec<Line>,
     has_older: bool,
     has_newer: bool,
     /// Empty in a background request, because a script updates the list on its own.
@@ -156,7 +170,7 @@ struct Conversation {
 impl Conversation {
     fn pieces(&self, message: &MessageView) -> Vec<(String, Piece)> {
         pieces(
-            &text(self.shell.words, message),
+            &direction::for_text(&text(self.shell.words, message)),
             self.row.contact.details.chat.as_ref(),
         )
     }

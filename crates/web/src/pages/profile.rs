@@ -4,6 +4,7 @@ use askama::Template;
 use axum::extract::{Path, Query};
 use ourspace_node::{
     api::{AccountQuery, Follow, Subject, Who},
+    reading::direction,
     sync::addresses::{FeedAddress, Network},
 };
 use ourspace_protocol::{
@@ -299,7 +300,8 @@ fn about(
         .into_iter()
         .filter(|_| tab == Tab::Posts);
     Ok(About {
-        bio: markdown::note_html(&profile.bio.value).replace("href=\"ourspace:", "href=\"/at/"),
+        bio: direction::for_html(markdown::note_html(&profile.bio.value))
+            .replace("href=\"ourspace:", "href=\"/at/"),
         contact: Contact {
             url: snapshot
                 .web_links(account)?

@@ -12,7 +12,7 @@ use ourspace_node::{
     foreign::{CopyState, CopyView},
     people::starter_pack::StarterPack,
     publishing::polls,
-    reading::read::ReadError,
+    reading::{direction, read::ReadError},
     sync::{
         notices::Echo,
         replication_status::UNDER_WAY,
@@ -346,7 +346,7 @@ impl View<'_> {
             ago: self.words.ago(item.date, self.now),
             edited: item.edits > 0,
             title: item.title.clone(),
-            html: linked(html, !item.labels.mentions.is_empty(), name),
+            html: direction::for_html(linked(html, !item.labels.mentions.is_empty(), name)),
             language: item.labels.language.clone(),
             warning: item.labels.warning.clone(),
             media,

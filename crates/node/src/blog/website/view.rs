@@ -14,7 +14,7 @@ use super::{
     content::{FEED, RSS, Story, Website, tag_path},
     previews::first_image,
 };
-use crate::blog::articles;
+use crate::{blog::articles, reading::direction};
 
 /// A path as part of a URL. Paths hold no reserved ASCII characters.
 pub(super) fn encoded(path: &str) -> String {
@@ -115,7 +115,7 @@ impl View<'_> {
     }
 
     pub(super) fn bio(&self) -> String {
-        markdown::note_html(&self.site.profile.bio.value)
+        direction::for_html(markdown::note_html(&self.site.profile.bio.value))
     }
 
     pub(super) fn links(&self) -> Vec<&Link> {
@@ -216,7 +216,7 @@ impl View<'_> {
                 .replace(&mention, &named)
                 .replace(&mention.to_lowercase(), &named);
         }
-        html
+        direction::for_html(html)
     }
 
     /// The attachments that are neither in the text nor the cover.
