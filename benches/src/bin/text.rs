@@ -47,19 +47,18 @@ fn milliseconds(text: &str) -> f64 {
     median((0..ROUNDS).map(once).collect())
 }
 
-/// Has the node make the card of a page.
-fn card(client: &Client, page: String) -> Result<()> {
+/// Has the node read a page, and returns whether it has made a card.
+fn card(client: &Client, page: String) -> Result<bool> {
     let form = format!("url={}", serve_once(page)?);
     let mut response = String::new();
     client
         .open_as("POST /card", "application/x-www-form-urlencoded", &form)?
         .read_to_string(&mut response)?;
-    ensure!(response.contains(">Found<"), "no card: {response}");
-    Ok(())
+    Ok(response.contains(">Found<"))
 }
 
 /// How far a page raises the peak resident memory of a node that has made one small card.
-fn megabytes(program: &Path, home: &Path, page: String) -> Result<f64> {
+fn megabytes(program: &Path, home: &Path, page: String, has_card: bool) -> Result<f64> {
     let flags = [&ALONE[..], &["--no-tox"]].concat();
     let node = Running::start(Command::new(program), home, &flags)?;
     let client = Client::sign_in(&node.app)?;
@@ -68,7 +67,7 @@ fn megabytes(program: &Path, home: &Path, page: String) -> Result<f64> {
     // Resets the peak: see proc_pid_clear_refs(5).
     fs::write(format!("/proc/{}/clear_refs", node.pid()), "5")?;
     let (before, ..) = node.memory()?;
-    card(&client, page)?;
+    ensure!(card(&client, page)? == has_card, "an unexpected result");
     let (.., peak) = node.memory()?;
     node.stop()?;
     Ok((peak - before) / 1e6)
@@ -88,26 +87,35 @@ fn main() -> Result<()> {
     let home = folder.path().join("home");
     program::init(&program, &home)?;
     let fill = |unit: &str| unit.repeat(PAGE_BYTES / unit.len());
-    for (name, before, after) in [
+    // Only 1 MiB outside scripts is read, so the second and third page get no card.
+    for (name, before, after, has_card) in [
         (
             "2 MB of script",
             format!("<script>{}</script>", fill("x;")),
             String::new(),
+            true,
         ),
         (
             "2 MB of tags",
             fill("<meta name=a content=b>"),
             String::new(),
+            false,
         ),
         (
             "a 2 MB attribute",
             format!("<link href={}>", fill("x")),
             String::new(),
+            false,
         ),
-        ("a 20 MB body", String::new(), fill("<p>Text").repeat(10)),
+        (
+            "a 20 MB body",
+            String::new(),
+            fill("<p>Text").repeat(10),
+            true,
+        ),
     ] {
         let page = format!("{before}<title>Found</title></head>{after}");
-        let memory = megabytes(&program, &home, page)?;
+        let memory = megabytes(&program, &home, page, has_card)?;
         line(
             &format!("card of a page with {name}"),
             memory,
