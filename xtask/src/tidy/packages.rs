@@ -10,8 +10,11 @@ use crate::run;
 
 /// Encapsulated packages, and the workspace crates that may depend on them directly.
 const OWNERS: &[(&[&str], &[&str])] = &[
-    (&["entities", "linkify"], &["ourspace-protocol"]),
-    (&["comrak"], &["ourspace-protocol", "ourspace-node"]),
+    (&["linkify"], &["ourspace-protocol"]),
+    (
+        &["comrak", "entities"],
+        &["ourspace-protocol", "ourspace-node"],
+    ),
     (
         &["caseless", "finl_unicode", "unicode-normalization"],
         &["ourspace-protocol", "ourspace-store"],

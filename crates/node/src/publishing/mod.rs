@@ -5,6 +5,8 @@
 pub mod attach;
 pub(crate) mod autolink;
 pub mod compose;
+#[doc(hidden)]
+pub mod direction;
 pub(crate) mod formulas;
 pub(crate) mod html;
 pub mod import;

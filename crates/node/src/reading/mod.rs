@@ -6,6 +6,4 @@ pub mod sources;
 pub mod view;
 
 #[doc(hidden)]
-pub mod direction;
-#[doc(hidden)]
 pub mod manual;

@@ -15,7 +15,7 @@ use ourspace_node::{
     messages::{
         ChatState, ContactState, Delivery, Download, MessageView, ToxState, ToxStatus, parse_id,
     },
-    reading::direction,
+    publishing::direction,
 };
 
 use ourspace_protocol::{

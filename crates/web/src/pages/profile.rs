@@ -4,7 +4,7 @@ use askama::Template;
 use axum::extract::{Path, Query};
 use ourspace_node::{
     api::{AccountQuery, Follow, Subject, Who},
-    reading::direction,
+    publishing::direction,
     sync::addresses::{FeedAddress, Network},
 };
 use ourspace_protocol::{

@@ -11,8 +11,8 @@ use ourspace_node::{
     api::Snapshot,
     foreign::{CopyState, CopyView},
     people::starter_pack::StarterPack,
-    publishing::polls,
-    reading::{direction, read::ReadError},
+    publishing::{direction, polls},
+    reading::read::ReadError,
     sync::{
         notices::Echo,
         replication_status::UNDER_WAY,

@@ -14,7 +14,7 @@ use super::{
     content::{FEED, RSS, Story, Website, tag_path},
     previews::first_image,
 };
-use crate::{blog::articles, reading::direction};
+use crate::{blog::articles, publishing::direction};
 
 /// A path as part of a URL. Paths hold no reserved ASCII characters.
 pub(super) fn encoded(path: &str) -> String {

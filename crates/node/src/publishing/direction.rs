@@ -1,6 +1,6 @@
 //! Lets browsers give each line, list and quote of a text its own direction.
 
-use crate::publishing::html::{self, Urls};
+use super::html::{self, Urls};
 
 const LINE_BREAK: &str = "<br>\n";
 const BRACKETS: [char; 6] = ['(', '[', '{', '（', '［', '「'];
