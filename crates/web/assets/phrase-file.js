@@ -14,7 +14,9 @@ const manager = /** @type {HTMLElement | null} */ (document.querySelector("[data
 const { PasswordCredential } = /** @type {any} */ (parent);
 manager?.toggleAttribute("hidden", !PasswordCredential);
 manager?.addEventListener("click", () =>
-  parent.navigator.credentials.store(new PasswordCredential({ id: manager.dataset.manager, password: save?.value })),
+  parent.navigator.credentials
+    .store(new PasswordCredential({ id: manager.dataset.manager, password: save?.value }))
+    .catch(() => document.getElementById("manager-failed")?.removeAttribute("hidden")),
 );
 
 // A phrase that is only on the clipboard is not saved, and must not pass the check.

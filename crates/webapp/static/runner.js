@@ -50,6 +50,17 @@ export async function stop({ problem = "failed", cause, message }) {
   location.reload();
 }
 
+/** Ends the node, and deletes its account. */
+export async function erase() {
+  // A tab that has been taken over no longer knows what the account holds.
+  if (hasStopped) return;
+  hasStopped = true;
+  show(text("loading"), [], "", true);
+  worker?.terminate();
+  worker = undefined;
+  await (await import("./storage.js")).eraseFile();
+}
+
 /** Takes a lock for the life of this page. @param {string} name @param {LockOptions} options @returns {Promise<boolean>} */
 function lock(name, options) {
   return new Promise((resolve) => {

@@ -1,11 +1,13 @@
 // The one top-level page. It owns the worker, which a navigation would end, and shows the app in a frame.
 import { takePreview } from "./preview.js";
-import { forward, noteAccount, run, stop, takeOver } from "./runner.js";
+import { erase, forward, noteAccount, run, stop, takeOver } from "./runner.js";
 import { FOLDER, find, opensTimeline, showPage, showPreview, showProgress } from "./screen.js";
 import { text } from "./strings.js";
 import { DEVICE_LINK, checkBrowser, takeLink, welcome } from "./welcome.js";
 
 const HAS_ACCOUNT = `account:${FOLDER}`;
+/** Set from the erasure of an unused account until the next start, which opens the ways to restore one. */
+const IS_RETURNING = `returning:${FOLDER}`;
 /** The pages that an alert opens. */
 const ALERT_PAGE = /^\/(alerts|messages(\/\w+)?)?$/;
 /** If the browser delays an update for longer, the old version runs meanwhile. */
@@ -65,6 +67,17 @@ function onPage(event) {
   open();
 }
 
+/** Erases an unused account, if its page offers that. @param {Event} event */
+function offerErasure(event) {
+  const page = /** @type {CustomEvent<Document>} */ (event).detail;
+  page.querySelector("button#erase")?.addEventListener("click", async () => {
+    localStorage.removeItem(HAS_ACCOUNT);
+    sessionStorage.setItem(IS_RETURNING, "1");
+    // If the account is still there afterward, the same page offers this again.
+    await erase().finally(() => location.reload());
+  });
+}
+
 /** Takes the page of an alert out of the address bar. */
 function takeAlertPage() {
   const path = location.hash.slice(1).match(ALERT_PAGE)?.[0];
@@ -94,14 +107,18 @@ async function start() {
   let path = takeAlertPage();
   const preview = await takePreview().catch(() => undefined);
   if (preview && hasAccount && !path && opensTimeline()) showPreview(preview);
-  if (!hasAccount) await checkBrowser();
+  const isReturning = sessionStorage.getItem(IS_RETURNING);
+  sessionStorage.removeItem(IS_RETURNING);
+  if (!hasAccount && !isReturning) await checkBrowser();
   navigator.serviceWorker.onmessage = (event) => (event.data.open ? (location.hash = event.data.open) : forward(event));
   await takeOver();
   await update();
   const running = install().then(run, (cause) => stop({ problem: "download", cause }));
-  if (!hasAccount) path = await welcome(running, () => localStorage.setItem(HAS_ACCOUNT, "1"));
+  if (isReturning) path = "/return";
+  else if (!hasAccount) path = await welcome(running, () => localStorage.setItem(HAS_ACCOUNT, "1"));
   await running;
   addEventListener("page", onPage);
+  addEventListener("page", offerErasure);
   showPage(path);
 }
 

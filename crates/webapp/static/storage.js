@@ -7,6 +7,8 @@
 const OPEN_TIMEOUT_MS = 15_000;
 const RETRY_MS = 50;
 const FOLDER = new URL(".", location.href).pathname;
+/** Each folder of a host has its own account. */
+const FILE = `ourspace${encodeURIComponent(FOLDER)}`;
 
 /** @typedef {import("./blocks.js").AccessHandle} AccessHandle */
 
@@ -17,10 +19,10 @@ async function hasLock() {
   return own && owner?.clientId === own.clientId;
 }
 
-/** Each folder of a host has its own account. @returns {Promise<AccessHandle>} */
+/** @returns {Promise<AccessHandle>} */
 async function openFile() {
   const directory = await navigator.storage.getDirectory();
-  const file = await directory.getFileHandle(`ourspace${encodeURIComponent(FOLDER)}`, { create: true });
+  const file = await directory.getFileHandle(FILE, { create: true });
   for (const deadline = performance.now() + OPEN_TIMEOUT_MS; await hasLock();) {
     try {
       const handle = await /** @type {any} */ (file).createSyncAccessHandle();
@@ -34,6 +36,19 @@ async function openFile() {
     }
   }
   throw { problem: "otherTab" };
+}
+
+/** Deletes the file, once the worker that was terminated has let go of it. */
+export async function eraseFile() {
+  const directory = await navigator.storage.getDirectory();
+  for (const deadline = performance.now() + OPEN_TIMEOUT_MS; ;) {
+    try {
+      return await directory.removeEntry(FILE);
+    } catch (error) {
+      if (performance.now() > deadline) throw error;
+      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+    }
+  }
 }
 
 export class Storage {

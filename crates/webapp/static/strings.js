@@ -159,10 +159,10 @@ const TEXTS = {
     ar: "ستنضم إلى المجموعة «{x}».",
   },
   member: {
-    en: "Join creates a new account. If you already use OurSpace, keep yours:",
-    de: "„Beitreten“ erstellt ein neues Konto. Wenn du OurSpace schon nutzt, behalte deines:",
-    es: "«Unirme» crea una cuenta nueva. Si ya usas OurSpace, conserva la tuya:",
-    ar: "ينشئ «انضمام» حسابًا جديدًا. إن كنت تستخدم OurSpace فاحتفظ بحسابك:",
+    en: "Join creates a new account. If you already use OurSpace, select “I have an account”.",
+    de: "„Beitreten“ erstellt ein neues Konto. Wenn du OurSpace schon nutzt, wähle „Ich habe ein Konto“.",
+    es: "«Unirme» crea una cuenta nueva. Si ya usas OurSpace, elige «Ya tengo una cuenta».",
+    ar: "ينشئ «انضمام» حسابًا جديدًا. إن كنت تستخدم OurSpace فاختر «لديّ حساب».",
   },
   incomplete: {
     en: "This invitation is incomplete. Copy the whole link, or ask for it again.",

@@ -111,7 +111,8 @@ async function join(link, name) {
       body: new URLSearchParams({ link }),
     });
     if (accepted.ok) return `/invitation?${new URLSearchParams({ link, welcome: "true" })}`;
-    if ((await show(await accepted.text(), ["retry", "skip"])) === "skip") return "/";
+    const choice = await show(await accepted.text(), ["retry", "returns", "skip"]);
+    if (choice !== "retry") return choice === "skip" ? "/" : "/return";
   }
 }
 

@@ -79,7 +79,7 @@ test("a backup file moves the account to another host's app, or to a computer", 
   await computer.sees("Before the end", "message", "list", ada.account);
 
   await bea.open(link);
-  await bea.page.getByText("I have an account").click();
+  await bea.page.getByText("I have an account", { exact: true }).click();
   await bea.app.getByText("Restore a backup file").click();
   const form = bea.app.locator('[action$="/return/file"]');
   await form.locator("[name=file]").setInputFiles(file);

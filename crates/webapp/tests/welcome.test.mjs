@@ -56,7 +56,7 @@ test("an invitation leads to a greeting, a photo and a post for friends, and onl
   await bea.sees("Good to have you here");
   assert.ok(await bea.app.locator(".rail").isHidden());
   await bea.inspect("conversation");
-  for (const path of ["messages", "alerts", "people", "friends", "search", `at/${ada.account}`, "settings", "invite"]) {
+  for (const path of ["messages", "alerts", "people", "friends", "feeds", "search", `at/${ada.account}`, "settings", "invite"]) {
     await bea.go(`/${path}`);
     await bea.inspect(path.split("/")[0]);
     assert.doesNotMatch(await bea.app.locator("main").innerText(), /\b(tox|feed|node)\b/i);
@@ -112,16 +112,55 @@ test("the phrase's file fills in a restore", async (t) => {
   await bea.page.frames()[1].waitForLoadState();
   const file = await bea.download(bea.app.getByText("Save as a file"));
   await bea.leave();
-  await mirror.stop();
   const next = new Phone(t);
   await next.open(bea.url);
   await next.go("/return/mirror");
+  await mirror.stop();
   await next.app.locator("[name=list]").fill(readFileSync(file, "utf8"));
   await next.press("Continue");
   await next.sees("Can't reach a mirror with this name");
   await mirror.start();
   await next.press("Continue");
   await next.sees("Mine");
+});
+
+test("a restore replaces the account that a failed join or the phrase alone has left, and no other", async (t) => {
+  const link = await (await club(t)).invite();
+  const bea = await new Phone(t).join(link, "Bea");
+  await bea.post("Mine");
+  const phrase = await bea.writePhrases();
+  await bea.go("/return");
+  await bea.sees("use another browser");
+  assert.equal(await bea.app.locator("#erase").count(), 0);
+  await bea.app.getByText("Keep this account").click();
+  await bea.arrive();
+  await bea.leave();
+
+  const next = new Phone(t);
+  await next.answer(link, "Bea");
+  await next.page.getByText("has been used").waitFor();
+  await next.close();
+  await next.open(link);
+  await next.page.click("[data-text=returns]");
+  await next.sees("already has an account");
+  await next.inspect("start-over");
+  await next.press("Erase and restore");
+  await next.app.getByText("Continue without a mirror").click();
+  await next.inspect("return");
+  await next.app.locator('[action$="/return/words"] [name=list]').fill(phrase);
+  await next.app.locator('[action$="/return/words"] button').click();
+  await next.app.locator(".invited").waitFor();
+  await next.go("/");
+  await next.app.getByText("Restore from your mirror").click();
+  await next.press("Erase and restore");
+  await next.app.getByText("Restore from your mirror").click();
+  await next.app.locator("[name=list]").fill(phrase);
+  await next.app.locator("[name=mirror]").fill(bea.mirrorName);
+  await next.press("Continue");
+  await next.sees("Mine");
+  assert.equal((await next.arrive()).account, bea.account);
+  await next.go("/settings/recovery");
+  await next.app.locator("#phrase", { hasText: bea.mirrorName }).waitFor();
 });
 
 test("the first screen takes a pasted or a scanned invitation", async (t) => {

@@ -13,8 +13,8 @@ use axum::{
 use ourspace_node::{
     api::settings::TOX_EXPLAINED,
     messages::{
-        CallOutcome, ChatError, ChatStatus, ContactState, ContactView, MessageError, MessageView,
-        ToxState, ToxStatus, parse_id,
+        CallOutcome, ChatError, ChatStatus, ContactState, ContactView, Delivery, MessageError,
+        MessageView, ToxState, ToxStatus, parse_id,
     },
 };
 use ourspace_protocol::{account::Account, tox::Peer};
@@ -132,6 +132,13 @@ impl Row {
                 .unwrap_or_default(),
             face,
             contact,
+        })
+    }
+
+    /// Whether the last message is the user's, and has not left this device.
+    pub(super) fn is_waiting(&self) -> bool {
+        self.contact.last.as_ref().is_some_and(|last| {
+            last.extras.outgoing && last.call.is_none() && last.status == Delivery::Waiting
         })
     }
 

@@ -80,6 +80,7 @@ mod search;
 mod settings;
 mod sign_in;
 pub(crate) mod start;
+mod start_over;
 mod starter_packs;
 mod startup;
 mod system_notifications;
@@ -393,14 +394,17 @@ fn begun() -> Router<Arc<AppState>> {
         "/check",
         "/sign-in",
         "/wallet",
-        "/return",
         "/invited",
         "/join",
         "/join/link",
         "/finish",
     ];
     let leads = |router: Router<_>, page| router.route(page, get(|| async { request::go("/") }));
-    pages.into_iter().fold(Router::new(), leads)
+    pages
+        .into_iter()
+        .fold(Router::new(), leads)
+        .route("/return", get(Blocking(start_over::page)))
+        .route("/return/mirror", get(Blocking(start_over::page)))
 }
 
 /// Disables the body limit for forms with files, which are streamed to disk.

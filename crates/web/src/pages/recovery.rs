@@ -93,6 +93,8 @@ struct Page {
     clock_needs_password: bool,
     backups: BackupSchedule,
     has_mirror_backup: bool,
+    /// The mirrors' names, which a restore asks for.
+    mirrors: Vec<String>,
     /// Why the backup on the mirror is not up to date.
     mirror_notice: Option<String>,
     vault: VaultState,
@@ -131,6 +133,7 @@ impl Page {
             clock_needs_password: request.node().clock_repair_needs_password()?,
             backups: snapshot.backups()?,
             has_mirror_backup,
+            mirrors: request.node().hosts().names()?,
             mirror_notice: (hosts.first().filter(|_| !has_mirror_backup))
                 .filter(|host| {
                     host.state == HostState::Removed

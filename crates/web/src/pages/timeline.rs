@@ -135,6 +135,8 @@ struct Page {
     start: Start,
     /// Whether the demo accounts are followed.
     neighbours: bool,
+    /// Whether an empty account that came back without its mirror may still be restored from that.
+    may_start_over: bool,
     /// Message keys of the empty state's title and text.
     empty: (&'static str, &'static str),
     /// `None`, because the composer here writes top-level posts.
@@ -212,6 +214,7 @@ pub(super) fn timeline(request: &PageRequest, Query(params): Query<Params>) -> P
             true => Start::Demo,
         },
         neighbours,
+        may_start_over: returned && super::start_over::is_unused(request)?,
         empty: match (neighbours, returned) {
             _ if params.feed.is_some() => ("timeline-empty", "feeds-empty"),
             (true, _) => ("look-coming", "look-coming-text"),
