@@ -1,4 +1,4 @@
-// A copy of the top of the timeline, which is shown while the node starts.
+// A copy of the top of the timeline, which the service worker puts into the shell while the node starts.
 //
 // It is deleted whenever the timeline may change, and made again afterward, so it does not outlast a deleted post.
 // It has no messages, and so nothing with a timer.
@@ -15,14 +15,8 @@ let timer = 0;
 let changes = 0;
 let isWatching = false;
 
-/** The stored HTML, if any. It is deleted, because the node may learn of a deletion before anyone listens. */
-export async function takePreview() {
-  const html = await (await caches.match(FOLDER, { cacheName: CACHE }))?.text();
-  if (html) discard();
-  return html;
-}
-
-const discard = async () => (await caches.open(CACHE)).delete(FOLDER);
+/** The shell also calls this before the node starts, which may learn of a deletion before anyone listens. */
+export const discard = async () => (await caches.open(CACHE)).delete(FOLDER);
 
 /** @param {string} url @returns {Promise<string>} */
 async function dataUrl(url) {
@@ -36,7 +30,7 @@ async function save() {
   const page = new DOMParser().parseFromString(await (await fetch(`${PAGES}/`)).text(), "text/html");
   const all = (/** @type {string} */ selector) => [...page.querySelectorAll(selector)];
   if (!page.querySelector("#posts")) return;
-  for (const part of [...all(".post").slice(POSTS), ...all("script, noscript, .player, .menu > div, #away, [data-part=mirror]")])
+  for (const part of [...all(".post").slice(POSTS), ...all("script, noscript, select, .player, .menu > div, #away, [data-part=mirror]")])
     part.remove();
   for (const icon of all("use")) icon.setAttribute("href", icon.getAttribute("href")?.replace(/.*\//, "") ?? "");
   /** @type {Record<string, string>} */

@@ -18,7 +18,7 @@ export const find = (selector) => /** @type {HTMLElement} */ (document.querySele
 
 find("#unstarted").remove();
 Object.assign(document.documentElement, { lang: language, dir: language === "ar" ? "rtl" : "ltr" });
-for (const element of document.querySelectorAll("[data-text]"))
+for (const element of find("main").querySelectorAll("[data-text]"))
   element.textContent = text(element.getAttribute("data-text") ?? "", location.host);
 
 // The keyboard of iOS covers the page, and only the visual viewport shrinks.
@@ -65,6 +65,11 @@ export function show(message, choices = [], cause = "", final = false) {
 export function showProgress(message, fraction) {
   if (isFinal) return;
   show(message);
+  startProgress(fraction);
+}
+
+/** @param {number} [fraction] */
+function startProgress(fraction) {
   find("progress").hidden = false;
   if (fraction === undefined) find("progress").removeAttribute("value");
   else find("progress").setAttribute("value", String(fraction));
@@ -75,15 +80,12 @@ export function showProgress(message, fraction) {
   }, STALL_MS);
 }
 
-/** Shows the copy from `preview.js` until the first page has loaded. @param {string} html */
-export function showPreview(html) {
-  find("main").hidden = true;
-  document.body.className = "";
-  document.body.insertAdjacentHTML("beforeend", html);
-  document.documentElement.dataset.look = find("#preview").dataset.look;
+/** Shows that the app is starting. The copy from `preview.js` stays instead, if the first page will be the timeline. */
+export function showStart(hasAccount = false) {
+  const opensTimeline = sessionStorage.getItem(LAST_PAGE)?.endsWith(`${PAGES}/`) ?? true;
+  if (hasAccount && opensTimeline && document.querySelector("#preview")) startProgress();
+  else showProgress(text("loading"));
 }
-
-export const opensTimeline = () => sessionStorage.getItem(LAST_PAGE)?.endsWith(`${PAGES}/`) ?? true;
 
 /** Shows a page of the app; by default, the last one of this tab. @param {string} [path] */
 export function showPage(path) {

@@ -98,9 +98,25 @@ function route(request) {
   const isPage = url.pathname.startsWith(`${PAGES}/`);
   if (url.pathname.startsWith(FOLDER.pathname) && Object.hasOwn(FILES, name)) return bundled(name);
   // This is the app's CSRF protection: a tab gets only the shell, and only the app may navigate its frame.
-  if (request.destination === "document") return isPage ? Response.redirect(FOLDER, 303) : name ? undefined : bundled("index.html");
+  if (request.destination === "document") return isPage ? Response.redirect(FOLDER, 303) : name ? undefined : shell(url);
   if (request.mode === "navigate" && !(isPage && request.referrer.startsWith(FOLDER.href))) return Response.error();
   return respond(request, url.pathname.slice(isPage ? PAGES.length : 0) + url.search).catch(() => Response.error());
+}
+
+/** The shell, with the copy of the timeline from `preview.js`, which thus shows before any script has loaded. @param {URL} url */
+async function shell(url) {
+  const page = await bundled("index.html");
+  const copy = await caches.match(FOLDER.href, { cacheName: "preview" }).then(
+    (one) => one?.text(),
+    () => undefined,
+  );
+  // An alert opens another page.
+  if (!copy || url.hash.startsWith("#/")) return page;
+  const html = (await page.text())
+    .replace("<html", `<html data-look="${copy.match(/ data-look="(\w*)"/)?.[1] ?? ""}"`)
+    .replace(/<body class="plain">\s*<main>/, "<body><main hidden>")
+    .replace("</body>", () => `${copy}</body>`);
+  return new Response(html, { headers: { "Content-Type": "text/html" } });
 }
 
 /** @param {string} path */

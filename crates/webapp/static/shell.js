@@ -1,8 +1,7 @@
 // The one top-level page. It owns the worker, which a navigation would end, and shows the app in a frame.
-import { takePreview } from "./preview.js";
+import { discard as discardPreview } from "./preview.js";
 import { erase, forward, noteAccount, run, stop, takeOver } from "./runner.js";
-import { FOLDER, find, opensTimeline, showPage, showPreview, showProgress } from "./screen.js";
-import { text } from "./strings.js";
+import { FOLDER, find, showPage, showStart } from "./screen.js";
 import { DEVICE_LINK, checkBrowser, takeLink, welcome } from "./welcome.js";
 
 const HAS_ACCOUNT = `account:${FOLDER}`;
@@ -99,14 +98,13 @@ function keepInstallPrompt() {
 
 async function start() {
   onhashchange = () => location.reload();
-  showProgress(text("loading"));
+  const hasAccount = Boolean(localStorage.getItem(HAS_ACCOUNT));
+  showStart(hasAccount);
   keepInstallPrompt();
   const problem = await obstacle();
   if (problem) throw { problem };
-  const hasAccount = localStorage.getItem(HAS_ACCOUNT);
   let path = takeAlertPage();
-  const preview = await takePreview().catch(() => undefined);
-  if (preview && hasAccount && !path && opensTimeline()) showPreview(preview);
+  await discardPreview().catch(() => {});
   const isReturning = sessionStorage.getItem(IS_RETURNING);
   sessionStorage.removeItem(IS_RETURNING);
   if (!hasAccount && !isReturning) await checkBrowser();

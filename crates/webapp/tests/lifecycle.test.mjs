@@ -90,6 +90,13 @@ test("the last timeline shows before the node runs, without what was deleted", a
   await bea.hasPreview("Kept");
   await bea.close();
   await bea.launch();
+  // The copy needs no script, and gives way to a message if that fails.
+  await bea.page.addInitScript("delete Navigator.prototype.languages");
+  await bea.open();
+  await bea.page.locator("#preview").getByText("Kept").waitFor();
+  await bea.page.getByText("hasn't started").click();
+  await bea.close();
+  await bea.launch();
   await bea.page.addInitScript("globalThis.Worker = class { postMessage() {} }");
   await bea.open();
   await bea.page.locator("#preview").getByText("Kept").waitFor();
