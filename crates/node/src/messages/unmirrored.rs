@@ -24,19 +24,15 @@ pub(super) fn status(
     private: Private<'_>,
     message: &StoredMessage,
 ) -> Result<Delivery, StoreError> {
-    let is_unmirrored = IN_BROWSER
-        && message.status == Delivery::Sent
-        && private
-            .setting(FIRST)?
-            .is_some_and(|first: i64| first <= message.number);
+    if !IN_BROWSER || message.status != Delivery::Sent {
+        return Ok(message.status);
+    }
+    let first: Option<i64> = private.setting(FIRST)?;
     // A restore takes back what was published but not acknowledged.
-    Ok(
-        if is_unmirrored || message.status == Delivery::Sent && private.is_held(message)? {
-            Delivery::Waiting
-        } else {
-            message.status
-        },
-    )
+    match first.is_some_and(|first| first <= message.number) || private.is_held(message)? {
+        true => Ok(Delivery::Waiting),
+        false => Ok(Delivery::Sent),
+    }
 }
 
 /// Records that a mirror has the whole feed. Returns whether a message has waited for that.
