@@ -105,8 +105,11 @@ export class Phone {
   async kill() {
     const first = Number(spawnSync("pgrep", ["-of", this.profile]).stdout);
     assert.ok(first > 1);
+    // Closing the context instead would fail whenever Playwright notices the exit in the middle of that.
+    const closed = this.context.waitForEvent("close");
     process.kill(-first, "SIGKILL");
-    await this.close();
+    await closed;
+    this.context = undefined;
   }
 
   async go(path) {
