@@ -2,18 +2,21 @@
 
 use std::io::Cursor;
 
+use ourspace_e2ee::{Key, link_keys};
 use ourspace_node::recovery::backup::{for_phrase, index_increments};
 use ourspace_protocol::{
     account::Account,
     host::{
         Blob, MAX_ACCOUNTS, PairingCode, Request, Response,
         backup::{DESCRIPTOR_BYTES, Descriptor, Query},
+        call::{AnonymousCall, Reply, SignedCall},
+        invitation::Preview,
         link::{Claim, LinkCode},
     },
     seams::is_public,
 };
 
-/// A pairing or link code, a web link, a backup's descriptor, a request or a response.
+/// A pairing or link code, a web link, a backup's descriptor, a request, a call or a response.
 pub fn host(bytes: &[u8]) {
     if let Ok(code) = String::from_utf8_lossy(bytes).parse::<PairingCode>() {
         assert_eq!(code.to_string().parse(), Ok(code));
@@ -43,6 +46,20 @@ pub fn host(bytes: &[u8]) {
     }
     if let query @ Some(_) = Query::verify(bytes, ("device", "mirror")) {
         assert_ne!(Query::verify(bytes, ("other", "mirror")), query);
+    }
+    if let Some(call) = AnonymousCall::decode(bytes) {
+        assert!(AnonymousCall::decode(&call.encode()).is_some());
+    }
+    if SignedCall::verify(bytes, ("device", "mirror")).is_some() {
+        assert!(SignedCall::verify(bytes, ("other", "mirror")).is_none());
+    }
+    if let Ok(reply) = serde_json::from_slice::<Reply>(bytes) {
+        let again =
+            serde_json::to_vec(&reply).and_then(|json| serde_json::from_slice::<Reply>(&json));
+        assert!(again.is_ok());
+    }
+    if let Ok(preview) = serde_json::from_slice::<Preview>(bytes) {
+        assert!(link_keys::open(&Key([1; 32]), &[], &preview.sealed.0).is_err());
     }
     if let Ok(response) = serde_json::from_slice::<Response>(bytes) {
         let again = serde_json::to_vec(&response).and_then(|json| serde_json::from_slice(&json));

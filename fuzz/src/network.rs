@@ -1,6 +1,6 @@
 //! Fuzz targets for data received from peers.
 
-use ourspace_e2ee::invitation::Invitation;
+use ourspace_e2ee::{invitation::Invitation, link_keys::ShortLink};
 use ourspace_p2p::bitswap::{
     message::{Message, Version},
     messages_of,
@@ -145,6 +145,9 @@ pub fn link(bytes: &[u8]) {
             Invitation::find(&found.encode()).map(|again| again.ticket),
             Some(found.ticket)
         );
+    }
+    if let Some(short) = ShortLink::find(text) {
+        assert_eq!(ShortLink::find(&short.encode()), Some(short));
     }
     if let Ok(link) = text.parse::<Link>() {
         let again = link.to_string();

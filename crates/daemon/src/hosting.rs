@@ -1,6 +1,6 @@
 //! Connects always-on mirrors and phone alerts to the network.
 
-use std::{net::IpAddr, sync::Arc, time::Duration};
+use std::{net::IpAddr, time::Duration};
 
 use anyhow::{Context as _, anyhow, ensure};
 use ourspace_http::{
@@ -8,24 +8,21 @@ use ourspace_http::{
     client::{Ask, Limits},
 };
 use ourspace_node::{
-    api::Node,
     hosting::{ALERT_TEXT, HostCall, HttpsCheck, NodeAddresses, PushResponse},
     sync::connectivity::Connectivity,
 };
 use ourspace_protocol::{
-    host::{MAX_ADDRESSES, addresses_of},
+    host::{Blob, MAX_ADDRESSES, addresses_of},
     seams::{
         api_client::{self, ApiClient as _, Request},
         is_public,
     },
 };
 use ourspace_services::{
-    host_calls::{self, PEER_PATH},
+    host_calls::{self, FETCH_BYTES, PEER_PATH},
     own_records,
 };
 use serde_json::{Value, json};
-use tokio::{task::spawn_blocking, time::sleep};
-use tokio_util::sync::CancellationToken;
 
 use crate::{
     adapters::http_client,
@@ -36,30 +33,11 @@ use crate::{
     wiring::Parts,
 };
 
-/// The pause after each request, so that strangers cannot keep a core busy with signatures.
-const REQUEST_PAUSE: Duration = Duration::from_millis(10);
 const ALERT_LIMITS: Limits = Limits {
     head: Duration::from_secs(10),
     total: Duration::from_secs(15),
     ..Limits::bytes(64 << 10)
 };
-
-/// The service of a mirror-only node, which answers its users.
-pub(crate) async fn serve(
-    node: Arc<Node>,
-    parts: Arc<Parts>,
-    stop: CancellationToken,
-) -> Result<()> {
-    let mut requests = parts.node.serve_hosting().await;
-    while let Some(Some((peer, request, respond))) = stop.run_until_cancelled(requests.recv()).await
-    {
-        let node = Arc::clone(&node);
-        // The request may have timed out.
-        drop(respond.send(spawn_blocking(move || node.serve_host_request(&peer, &request)).await?));
-        sleep(REQUEST_PAUSE).await;
-    }
-    Ok(())
-}
 
 pub(crate) async fn call(parts: &Parts, call: HostCall) -> Result<Value> {
     Ok(match call {
@@ -136,6 +114,24 @@ pub(crate) async fn call(parts: &Parts, call: HostCall) -> Result<Value> {
                 "{origin} is not an OurSpace mirror"
             );
             json!(String::from_utf8_lossy(&response.body))
+        }
+        HostCall::Fetch(url) => {
+            let request = Request {
+                method: "GET",
+                url,
+                headers: Vec::new(),
+                body: Vec::new(),
+                private: true,
+            };
+            let response = send(parts, request).await;
+            let response = response.context("could not reach the link's mirror; check your connection, and this computer's clock")?;
+            // An error page is no failure to connect. It only has no file.
+            let is_file = response.status == 200 && response.body.len() <= FETCH_BYTES;
+            json!(Blob(if is_file {
+                response.body.to_vec()
+            } else {
+                Vec::new()
+            }))
         }
         call => host_calls::over_libp2p(&parts.node, call).await?,
     })

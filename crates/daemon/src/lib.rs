@@ -37,6 +37,8 @@ mod hosting;
 pub mod http;
 mod https;
 #[doc(hidden)]
+pub mod mirror_server;
+#[doc(hidden)]
 pub mod net;
 #[doc(hidden)]
 pub mod resolve;

@@ -95,6 +95,8 @@ pub struct HttpsOptions {
     pub acme_url: Option<String>,
     /// Serves plain HTTP on this loopback port, for a reverse proxy that has the certificate.
     pub proxy_port: Option<u16>,
+    /// The addresses of that proxy, if it is on another computer. The port then accepts only those.
+    pub proxies: Vec<ipnet::IpNet>,
     /// The folder of the packages that it offers.
     pub downloads: Option<PathBuf>,
     /// A second name, under which it serves the browser app and nothing else.

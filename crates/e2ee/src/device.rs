@@ -142,19 +142,46 @@ pub(crate) fn sign(
     Ok(writer.finish())
 }
 
+/// The parts of what [`sign`] returns.
+struct Statement<'p> {
+    grant: &'p [u8],
+    public: &'p [u8],
+    created: Millis,
+    signature: [u8; 64],
+}
+
+fn parse(kind: u8, payload: &[u8]) -> Result<Statement<'_>, Invalid> {
+    let mut reader = Reader::new(payload.strip_prefix(&[kind]).ok_or(Invalid::Format)?);
+    reader.array_of(4)?;
+    let statement = Statement {
+        grant: reader.bytes()?,
+        public: reader.bytes()?,
+        created: reader.uint()?,
+        signature: reader.array_bytes()?,
+    };
+    reader.end()?;
+    Ok(statement)
+}
+
+/// The secp256k1 public key that has signed a statement.
+pub(crate) fn signing_key(kind: u8, label: &[u8], payload: &[u8]) -> Result<[u8; 64], Invalid> {
+    let one = parse(kind, payload)?;
+    let signed = [label, &one.created.to_be_bytes(), one.public, one.grant];
+    encoding::public_key(one.signature, &signed)
+}
+
 pub(crate) fn verify(
     kind: u8,
     label: &[u8],
     payload: &[u8],
     is_valid: impl Fn(&[u8]) -> bool,
 ) -> Result<DeviceKey, Invalid> {
-    let mut reader = Reader::new(payload.strip_prefix(&[kind]).ok_or(Invalid::Format)?);
-    reader.array_of(4)?;
-    let grant = reader.bytes()?;
-    let public = reader.bytes()?;
-    let created = reader.uint()?;
-    let signature = reader.array_bytes()?;
-    reader.end()?;
+    let Statement {
+        grant,
+        public,
+        created,
+        signature,
+    } = parse(kind, payload)?;
     if created > MAX_MILLIS || !is_valid(public) {
         return Err(Invalid::Format);
     }

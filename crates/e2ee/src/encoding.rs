@@ -22,6 +22,12 @@ pub(crate) fn signer(signature: [u8; 64], parts: &[&[u8]]) -> Result<Account, In
     signer.map_err(|_| Invalid::Signature)
 }
 
+/// Its public key.
+pub(crate) fn public_key(signature: [u8; 64], parts: &[&[u8]]) -> Result<[u8; 64], Invalid> {
+    let key = Signature(signature).public_key(&sha256(&parts.concat()));
+    key.map_err(|_| Invalid::Signature)
+}
+
 /// Serde for bytes as Base64 without padding.
 pub(crate) mod base64 {
     use data_encoding::BASE64_NOPAD;

@@ -1,6 +1,7 @@
 //! The `more` key of envelopes and Tox packets, which release 0.2.0 ignores (spec 16.2).
 
 use ourspace_protocol::{
+    host::invitation::Denial,
     link::is_peer,
     time::{MAX_MILLIS, Millis},
     tox::Peer,
@@ -82,6 +83,11 @@ pub enum Request {
     },
     /// Asks the admin who issued a group's link for an invitation.
     Join { group: GroupId, ticket: Ticket },
+    /// Says why a `join` request has not admitted its sender. Without a denial, it waits for approval.
+    Answer {
+        ticket: Ticket,
+        denial: Option<Denial>,
+    },
 }
 
 /// A Tox packet with an extension.

@@ -45,6 +45,10 @@ impl Ticket {
         aws_lc_rs::constant_time::verify_slices_are_equal(&self.0, &self.tagged(key).0).is_ok()
     }
 
+    pub(crate) fn as_bytes(&self) -> &[u8] {
+        &self.0
+    }
+
     pub fn expires(self) -> Millis {
         let [a, b, c, d, ..] = self.0;
         Millis::from(u32::from_be_bytes([a, b, c, d])) * MINUTE

@@ -32,6 +32,8 @@ pub mod group;
 #[doc(hidden)]
 pub mod invitation;
 mod key;
+#[doc(hidden)]
+pub mod link_keys;
 pub mod message;
 pub mod pair;
 mod placement;

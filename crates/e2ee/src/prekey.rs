@@ -40,6 +40,11 @@ pub fn verify(payload: &[u8]) -> Result<DeviceKey, Invalid> {
     })
 }
 
+/// The secp256k1 public key of the device that has signed a payload.
+pub fn signing_key(payload: &[u8]) -> Result<[u8; 64], Invalid> {
+    device::signing_key(TYPE, LABEL, payload)
+}
+
 /// The block that sends each account's prekey a pair key.
 pub fn seal_pairs(
     author: Account,

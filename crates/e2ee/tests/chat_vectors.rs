@@ -297,6 +297,7 @@ impl History<'_> {
 fn rosters(mut history: History<'_>) {
     let [ada, bea, cy, dan] = ["ada", "bea", "cy", "dan"].map(person);
     let add = |one: &Person, round| Operation::Add {
+        link: None,
         members: [(one.account, round)].into(),
     };
     let remove = |one: &Person, round| Operation::Remove {
@@ -305,7 +306,14 @@ fn rosters(mut history: History<'_>) {
     };
     history.act(&ada, None, Operation::Create { salt: SALT });
     history.act(&ada, None, add(&bea, 1));
-    history.act(&bea, None, Operation::Join { round: 1 });
+    history.act(
+        &bea,
+        None,
+        Operation::Join {
+            round: 1,
+            pass: None,
+        },
+    );
     history.act(&bea, None, add(&dan, 1));
     history.gives("only admins add", &[&ada, &bea]);
     let appointment = history.act(
@@ -355,10 +363,18 @@ fn owners(mut history: History<'_>) {
             &ada,
             None,
             Operation::Add {
+                link: None,
                 members: [(one.account, 1)].into(),
             },
         );
-        history.act(one, None, Operation::Join { round: 1 });
+        history.act(
+            one,
+            None,
+            Operation::Join {
+                round: 1,
+                pass: None,
+            },
+        );
     }
     history.act(&ada, None, transfer(&bea));
     history.act(&ada, None, transfer(&dan));

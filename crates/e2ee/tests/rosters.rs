@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use ourspace_e2ee::{
     chat::MessageId,
-    group::{Held, MAX_MEMBERS, Operation, Roster, SignedOperation},
+    group::{Held, LinkTerms, MAX_MEMBERS, Operation, Pass, Roster, SignedOperation},
 };
 use ourspace_protocol::account::Account;
 use ourspace_testkit::random::Random;
@@ -58,16 +58,18 @@ fn history(random: &mut Random, has_handovers: bool) -> Vec<SignedOperation> {
                 keep: Vec::new(),
             },
             0 => Operation::Add {
+                link: None,
                 members: [(other, round)].into(),
             },
             1 => Operation::Add {
+                link: None,
                 members: (0..25).map(|_| (account(below(90)), round)).collect(),
             },
             2 | 3 => Operation::Remove {
                 account: other,
                 round,
             },
-            4 => Operation::Join { round },
+            4 => Operation::Join { round, pass: None },
             5 => Operation::Appoint { account: other },
             6 => seen
                 .dismissals(other)
@@ -128,6 +130,7 @@ fn a_dismissed_admin_cannot_backdate_anything() {
             Some(under),
             0,
             Operation::Add {
+                link: None,
                 members: [(account(200), 9)].into(),
             },
         );
@@ -172,6 +175,7 @@ fn a_void_invitation_stays_void_when_its_author_becomes_the_owner() {
     let mut log = Vec::new();
     let [owner, admin, guest] = [0, 1, 2].map(account);
     let add = |one| Operation::Add {
+        link: None,
         members: [(one, 1)].into(),
     };
     push(
@@ -238,4 +242,95 @@ fn a_group_can_have_100_owners() {
         );
     }
     assert_eq!(Roster::of(&log).owner, Some(account(99)));
+}
+
+/// Adds links, passes, confirmations and revocations to a history. The keys of the links are accounts 100 to 102.
+fn add_links(random: &mut Random, log: &mut Vec<SignedOperation>) {
+    for _ in 0..60 {
+        let seen = Roster::of(&log[..=random.below(log.len())]);
+        let mut below = |limit: u64| random.number() % limit;
+        let key = account(100 + below(3));
+        let joiner = account(below(12));
+        let round = 1 + below(2) as u32;
+        let mut author = account(below(6).saturating_sub(3));
+        let operation = match below(12) {
+            0..3 => Operation::Link(LinkTerms {
+                key,
+                id: [0; 32],
+                uses: Some(3),
+                expires: 99,
+                approve: below(5) == 0,
+                mirror: None,
+            }),
+            3 if below(3) == 0 => Operation::Revoke { link: key },
+            3 | 4 => Operation::Add {
+                members: [(joiner, round)].into(),
+                link: Some(key),
+            },
+            _ => {
+                author = joiner;
+                pass(key, round)
+            }
+        };
+        push(log, author, seen.appointment(author), below(8), operation);
+    }
+}
+
+/// A join by a link. The signature of a pass is checked with its entry, before a roster sees it.
+fn pass(link: Account, round: u32) -> Operation {
+    let signature = [0; 64];
+    let pass = Some(Pass { link, signature });
+    Operation::Join { round, pass }
+}
+
+#[test]
+fn links_give_one_roster_and_a_backdated_pass_neither_evicts_nor_outlives_a_revocation() {
+    let mut provisional = 0;
+    for seed in 0..200 {
+        let mut random = Random::new(seed);
+        let mut log = history(&mut random, seed % 4 == 0);
+        add_links(&mut random, &mut log);
+        let before = Roster::of(&log);
+        let by_link = Vec::from_iter(before.members.iter().filter(|one| one.1.link.is_some()));
+        provisional += by_link.len();
+        assert!(before.members.len() <= MAX_MEMBERS, "seed {seed}");
+        for key in before.links.keys() {
+            let admitted = by_link.iter().filter(|one| one.1.link == Some(*key));
+            assert!(admitted.count() <= 3, "seed {seed}");
+        }
+        assert!(
+            by_link.iter().all(|one| !before.banned.contains(one.0)),
+            "seed {seed}"
+        );
+        log.sort_by_cached_key(|_| random.number());
+        assert_eq!(Roster::of(&log), before, "seed {seed}");
+
+        let keys = [100, 101, 102].map(account);
+        for (stranger, key) in (200..).zip(keys) {
+            push(&mut log, account(stranger), None, 0, pass(key, 1));
+        }
+        let mut confirmed = before.members.clone();
+        confirmed.retain(|_, one| one.link.is_none());
+        let flooded = Roster::of(&log);
+        assert!(
+            confirmed
+                .keys()
+                .all(|one| flooded.members.contains_key(one)),
+            "seed {seed}"
+        );
+        for link in keys {
+            push(
+                &mut log,
+                before.owner.unwrap(),
+                None,
+                99,
+                Operation::Revoke { link },
+            );
+        }
+        assert!(
+            Roster::of(&log).members.keys().eq(confirmed.keys()),
+            "seed {seed}"
+        );
+    }
+    assert!(provisional > 100, "{provisional}");
 }

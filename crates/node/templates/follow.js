@@ -7,7 +7,8 @@ function update() {
   // A stranger's link must not appear under this name.
   button.href = link.startsWith(`${account}?`) && !link.includes("ourspace:", 1) ? link : account;
   const phone = document.getElementById("open-phone");
-  if (phone instanceof HTMLAnchorElement) phone.hash = button.href;
+  // With this mirror's name, the browser app finds the guest code of an invitation.
+  if (phone instanceof HTMLAnchorElement) Object.assign(phone, { search: `mirror=${location.host}`, hash: button.href });
   const isInvitation = button.href.startsWith(`${account}?invite=`);
   document.getElementById("invites")?.toggleAttribute("hidden", !isInvitation);
   document.getElementById("subscribe")?.toggleAttribute("hidden", isInvitation);

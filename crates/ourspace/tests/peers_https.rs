@@ -22,7 +22,7 @@ use crate::{
     support::{Shell, browse, peers},
 };
 
-fn between<'t>(text: &'t str, start: &str, end: char) -> &'t str {
+pub(crate) fn between<'t>(text: &'t str, start: &str, end: char) -> &'t str {
     text.split_once(start)
         .ok_or(text)
         .unwrap()

@@ -13,7 +13,7 @@ use crate::{
     support::Shell,
 };
 
-fn with_bundle() -> Shell {
+pub(crate) fn with_bundle() -> Shell {
     let shell = certified("localhost");
     let script = "echo The app > index.html; sha256sum index.html > SHA256SUMS";
     assert!(

@@ -9,6 +9,8 @@ use libp2p::{
 };
 
 const TIMEOUT: Duration = Duration::from_secs(20);
+/// The most requests in flight on a connection. A device keeps one open while it watches invitation links.
+const MAX_STREAMS: usize = 8;
 
 pub(crate) type Behaviour = request_response::Behaviour<Codec>;
 pub(crate) type Event = request_response::Event<Vec<u8>, Vec<u8>>;
@@ -17,7 +19,7 @@ pub(crate) type Event = request_response::Event<Vec<u8>, Vec<u8>>;
 pub(crate) fn behaviour(name: &'static str, max_bytes: usize) -> Behaviour {
     let config = request_response::Config::default()
         .with_request_timeout(TIMEOUT)
-        .with_max_concurrent_streams(4);
+        .with_max_concurrent_streams(MAX_STREAMS);
     let protocol = (StreamProtocol::new(name), ProtocolSupport::Full);
     Behaviour::with_codec(Codec(max_bytes as u64), [protocol], config)
 }

@@ -6,7 +6,7 @@ use tokio::sync::mpsc;
 use crate::handle::{Command, FOUND, HostCommand, HostRequest, Node};
 
 /// Further requests are dropped while this many wait.
-const QUEUE: usize = 64;
+const QUEUE: usize = 256;
 
 impl Node {
     /// Returns the requests that peers send from now on: the peer ID, the message, and where to respond.

@@ -5,7 +5,10 @@ use std::time::Duration;
 use anyhow::bail;
 use ourspace_node::hosting::HostCall;
 use ourspace_p2p::Node;
-use ourspace_protocol::{host::Response, seams::Mailer as _};
+use ourspace_protocol::{
+    host::{Response, call::Reply},
+    seams::Mailer as _,
+};
 use serde_json::{Value, json};
 use tokio::time::timeout;
 
@@ -13,6 +16,8 @@ use crate::error::Result;
 
 /// The path at which a mirror names its peer ID.
 pub const PEER_PATH: &str = "/.well-known/ourspace/peer";
+/// The largest file that [`HostCall::Fetch`] returns.
+pub const FETCH_BYTES: usize = 8_192;
 /// The timeout of a request to a mirror, including the dial.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(45);
 
@@ -28,6 +33,16 @@ pub async fn over_libp2p(node: &Node, call: HostCall) -> Result<Value> {
             let sent = node.request_hosting(&peer, trusted, reported, request);
             let bytes = timeout(REQUEST_TIMEOUT, sent).await.ok().flatten();
             json!(bytes.and_then(|bytes| serde_json::from_slice::<Response>(&bytes).ok()))
+        }
+        HostCall::Call {
+            mirror,
+            request,
+            timeout: limit,
+        } => {
+            let sent =
+                node.request_hosting(&mirror.peer, mirror.trusted, mirror.reported, request.0);
+            let bytes = timeout(limit, sent).await.ok().flatten();
+            json!(bytes.and_then(|bytes| serde_json::from_slice::<Reply>(&bytes).ok()))
         }
         HostCall::Offer(peer, accounts) => json!(node.offer_feeds(&peer, accounts).await),
         HostCall::Providers(account) => {

@@ -63,6 +63,7 @@ pub use private::{
 #[doc(hidden)]
 pub use private::{
     chats::{EntryRow, QueuedEntry},
+    documents::Document,
     foreign_accounts::{ForeignFollow, ForeignPerson},
     foreign_copies::CopyRow,
     foreign_posts::ForeignPost,

@@ -1,10 +1,18 @@
-// An invitation works once, so the page gets a new one each time it is copied or shared.
-import { get } from "./live.js";
+// An invitation for one friend works once, so the page gets a new one each time it is copied or shared.
+import { happened } from "./live.js";
 
-document.addEventListener("click", async ({ target }) => {
-  if (!(target instanceof HTMLElement) || !target.matches("#copy-invitation, [data-share]")) return;
-  const page = await get(location.href).catch(() => undefined);
-  if (!page) return;
-  document.getElementById("copy-invitation")?.setAttribute("data-copy", page.getElementById("copy-invitation")?.dataset.copy ?? "");
-  document.getElementById("invitation")?.replaceWith(page.getElementById("invitation") ?? "");
+/** Tells the node that the shown link has left the page. */
+async function handOut() {
+  const link = document.querySelector("[data-spare]")?.getAttribute("data-spare");
+  if (!link) return;
+  await fetch("/invite/shared", { method: "POST", body: new URLSearchParams({ link }) }).catch(() => undefined);
+  if (document.activeElement instanceof HTMLElement) document.activeElement.blur();
+  happened();
+}
+
+document.addEventListener("click", ({ target }) => {
+  if (!(target instanceof HTMLElement)) return;
+  if (target.matches("[data-print]")) print();
+  if (target.matches("#copy-invitation, [data-share]")) handOut();
 });
+document.addEventListener("copy", handOut);

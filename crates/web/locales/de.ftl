@@ -94,7 +94,7 @@ people-whom = Name, Einladung, Adresse oder Handle
 people-empty = Du folgst noch niemandem.
 people-coming = wird synchronisiert
 people-quiet = still gefolgt
-people-nobody = Personen, die du noch nicht kennst, lassen sich nicht über ihren Namen finden. Gib stattdessen Einladung, Adresse, Domainnamen, Website, E-Mail-Adresse, Telefonnummer, Mastodon- oder Bluesky-Handle, npub oder nostr:name@domain ein.
+people-nobody = Personen, die du noch nicht kennst, findest du nur über ihren Namen, wenn sie sich auf deinem Spiegel auflisten lassen. Frag sonst nach ihrer Einladung, ihrem @Handle oder ihrer Adresse.
 
 spoken-of = Beliebt in deinem Umfeld
 spoken-of-why = { $n ->
@@ -568,7 +568,7 @@ reader-play = Abspielen
 reader-follow = Um diesem Konto zu folgen, öffne OurSpace und füge diese Adresse unter „Personen“ ein.
 
 invite = Einladen
-invite-text = Sende eine Einladung, oder lass den Code scannen. Wer sie innerhalb von 14 Tagen zuerst annimmt, ist mit dir befreundet.
+invite-text = Sende diese Einladung, oder lass den Code scannen. Sie funktioniert auf Smartphones und Computern.
 invite-direct = Dieser Link funktioniert überall im Internet.
 invite-relayed = Dieser Link funktioniert überall im Internet, über ein Relay.
 invite-mirror = Dieser Link funktioniert überall im Internet, über deinen Spiegel.
@@ -882,7 +882,7 @@ chat-invitation = Gruppeneinladung
 chat-invited-by = { $x } hat dich in diese Gruppe eingeladen.
 chat-join = Gruppe beitreten
 chat-join-text = Mitglieder sehen gegenseitig ihre Namen und Adressen und können die IP-Adressen der anderen erfahren.
-chat-joining = Die Person, die dich eingeladen hat, muss erst online sein. Dauert es nach einem Link an, wurde er vielleicht widerrufen, oder die Gruppe ist voll.
+chat-joining = Die Person, die dich eingeladen hat, muss erst online sein. Falls ihr Link nicht mehr gilt, erfährst du es hier.
 chat-removed = Du wurdest aus dieser Gruppe entfernt.
 chat-not-member = Du bist kein Mitglied dieser Gruppe.
 chat-not-allowed = Du bist nicht berechtigt, diese Änderung an der Gruppe vorzunehmen.
@@ -1438,7 +1438,7 @@ host-user-over-quota = Kontingent überschritten
 host-add-user = Nutzer hinzufügen
 host-remove-user-text = Die Beiträge, die Website und die wartenden Nachrichten dieser Person werden jetzt von diesem Spiegel gelöscht. Ihre Sicherung lässt sich noch 30 Tage lang wiederherstellen.
 host-create-code = Kopplungscode erstellen
-host-public = Dieser Spiegel läuft. Frag seine Nutzer nach den Links zu ihren Seiten.
+host-public = Um beizutreten, bitte ein Mitglied um eine Einladung.
 ntfy-title = Hinweise aufs Smartphone
 ntfy-text = Abonniere in der ntfy-App ein Thema, um von neuen Benachrichtigungen und Nachrichten zu erfahren. Ein Hinweis ist ein fester Text ohne Namen und kommt höchstens einmal pro Minute.
 ntfy-topic = URL des Themas
@@ -1615,10 +1615,10 @@ invitation-used = Diese Einladung wurde schon verwendet oder kam zu spät an. Di
 invitation-damaged = Diese Einladung ist unvollständig oder beschädigt. Kopiere die ganze Nachricht, oder bitte um eine neue.
 invitation-expired = Diese Einladung ist abgelaufen, oder die Uhr dieses Geräts geht falsch. Bitte um eine neue.
 invitation-own = Das ist deine eigene Einladung. Sende sie an jemand anderen.
-invitations-revoke = Bisherige Einladungen widerrufen
-invitations-revoked = Die bisherigen Einladungen dieses Geräts gelten nicht mehr.
+invitations-revoke = Alle Links widerrufen
+invitations-revoked = Die bisherigen Links gelten nicht mehr.
 chat-link = Per Link einladen
-chat-link-text = 14 Tage lang können alle mit dieser Einladung der Gruppe beitreten. Dieses Gerät nimmt sie auf, wenn es online ist.
+chat-link-text = Teile diesen Link, oder setz den Code auf ein Plakat. Wer beitritt, sieht nur die Nachrichten, die danach geschrieben werden.
 chat-gallery = Medien und Dateien
 chat-gallery-empty = Hier erscheinen die Fotos, Videos und Dateien dieser Unterhaltung.
 chat-line-joined = { $x } ist der Gruppe beigetreten
@@ -1662,7 +1662,7 @@ host-handle = Handle für deine Website
 host-handle-invalid = Ein Handle hat 2 bis 30 Buchstaben von a bis z, Ziffern, - oder _ und beginnt mit einem Buchstaben.
 host-handle-taken = Dieses Handle ist vergeben oder ähnelt einem vergebenen. Wähle ein anderes.
 host-invite = Gast einladen
-host-guests = Verbleibende Gastcodes: { $n }
+host-guests = Freie Plätze für deine Gäste: { $n }
 host-no-guests = Du hast keine Gastcodes mehr. Widerrufe unbenutzte Einladungen oder bitte den Betreiber um mehr.
 host-move = Hierher umziehen und die anderen nicht mehr nutzen, sobald alles hier ist
 host-move-all = Das ganze Konto umziehen. Dabei werden die Sicherungen meiner anderen Geräte dort gelöscht
@@ -1763,8 +1763,8 @@ device-confirm-text = Dein anderes Gerät zeigt ihn nach einer Verlängerung ode
 return-device-text-webapp = Öffne auf deinem anderen Gerät Einstellungen > Konto > Geräte > Smartphone verknüpfen und scanne den QR-Code.
 return-device-code-webapp = Code scannen
 join-answer-webapp = Oder füge den Link ein
-people-needs-link = Die Browser-App kann keinen Websites folgen und keine Namen nachschlagen. Frag nach dem OurSpace-Link, der Adresse oder dem QR-Code der Person.
-people-whom-webapp = Link, Einladung oder Adresse
+people-needs-link = Die Browser-App kann keinen anderen Websites folgen und keine Domainnamen nachschlagen. Gib ein @Handle auf deinem Spiegel, die Adresse einer Seite auf einem Spiegel oder den OurSpace-Link der Person ein.
+people-whom-webapp = Name, @Handle, Link oder Einladung
 file-tor-only-webapp = In der Browser-App darf eine Datei in einer Nachricht höchstens 16 MiB groß sein. Teile ein längeres Video in einem Beitrag nur für Freunde.
 file-needs-computer = Dateien über 16 MiB lassen sich nur auf einem Computer herunterladen.
 host-how-webapp = Bitte jemanden mit einem Spiegel um einen Gastcode.
@@ -1843,3 +1843,106 @@ return-mirror-offer-webapp = Wenn du dein Smartphone oder seine Daten verloren h
 offer-done = Dein Spiegel ist jetzt { $x }. Bewahre diesen Namen bei deiner Wiederherstellungsphrase auf: Du brauchst ihn zum Wiederherstellen.
 successor-no-backup = Deine Nachfolgephrase ist in keinem Backup. Bis du sie sicherst, liegt sie nur dort, wo du dein Konto erstellt hast.
 invite-stranded = Dein Spiegel antwortet nicht, daher funktionieren diese Links womöglich nicht. Warte, bis er zurück ist, oder zieh zu einem anderen um.
+invite-scan = Scanne diesen Code mit der Kamera deines Smartphones, um beizutreten.
+invite-print = Plakat drucken
+invite-admits = { $n ->
+    [one] Für eine Person
+   *[other] Für { $n } Personen
+}
+invite-admits-any = Für beliebig viele Personen
+invite-used = Von { $n } verwendet
+invite-until = Bis { $x }
+invite-needs-approval = Bestätigung nötig
+invite-has-history = Mit früheren Beiträgen für Freunde
+invite-kept = Dein Spiegel bewahrt diesen Link auf, daher öffnet er sich auch, wenn du offline bist. Ihr werdet Freunde, sobald dieses Gerät wieder online ist.
+invite-kept-group = Dein Spiegel bewahrt diesen Link auf, daher können andere auch beitreten, wenn du offline bist.
+invite-not-kept = Kein Spiegel bewahrt ihn auf, daher funktioniert er nicht für Personen, die nur ein Smartphone haben.
+invite-places = { $n ->
+    [0] Dein Spiegel hat keinen Platz für weitere Gäste von dir, daher kann nicht beitreten, wer nur ein Smartphone hat. Bitte den Betreiber um mehr Plätze.
+    [one] Dein Spiegel hat nur noch Platz für einen weiteren Gast von dir. Danach kann nicht mehr beitreten, wer nur ein Smartphone hat. Bitte den Betreiber um mehr Plätze.
+   *[other] Dein Spiegel hat nur noch Platz für { $n } weitere Gäste von dir. Danach kann nicht mehr beitreten, wer nur ein Smartphone hat. Bitte den Betreiber um mehr Plätze.
+}
+invite-new = Link mit anderen Optionen erstellen
+invite-uses = Anzahl der Personen
+invite-uses-group = Anzahl der Personen (leer für beliebig viele)
+invite-lifetime = Gültig für
+invite-approval = Jede Person muss bestätigt werden
+invite-history = Sie dürfen meine früheren Beiträge für Freunde lesen
+invite-create = Link erstellen
+invite-create-anyway = Trotzdem erstellen
+invite-open = Offene Links
+invite-other-device = Auf einem anderen deiner Geräte erstellt
+invite-other-admin = Von einem anderen Admin erstellt
+invite-revoke-sure = Niemand sonst kann diesen Link dann noch verwenden. Wer schon beigetreten ist, bleibt.
+invitations-revoked-later = Der Link ist hier widerrufen, aber sein Spiegel antwortet nicht. Der Spiegel kann weiter Personen aufnehmen, bis dieses Gerät ihn erreicht. Lass OurSpace deshalb laufen.
+invite-requests = { $n ->
+    [one] Eine Person möchte beitreten
+   *[other] { $n } Personen möchten beitreten
+}
+invite-requests-text = Alle wählen ihren Namen selbst. Frag die Person im Zweifel nach ihrer Adresse.
+invite-approve = Bestätigen
+invite-decline-all = Alle ablehnen
+invite-decline-all-sure = Alle Wartenden ablehnen?
+invite-banned = Diese Person wurde entfernt oder ist blockiert, daher kann sie mit keinem Link beitreten.
+invitation-place = Den Spiegel { $x } verwenden, damit deine Beiträge und Nachrichten auch ankommen, wenn du offline bist
+invitation-unsent = Deine Antwort ist gespeichert, hat dieses Gerät aber noch nicht verlassen. Lass OurSpace laufen, bis die einladende Person oder ihr Spiegel erreichbar ist.
+invitation-approval = Deine Anfrage wurde gesendet und wartet auf Bestätigung.
+invitation-retry = Erneut versuchen
+invitation-needs-mirror = Diese Einladung funktioniert auf einem neuen Smartphone nicht, weil sie keinen Spiegel enthält. Bitte die Person um einen neuen Link von ihrer Seite „Einladen“.
+denial-not-found = Dieser Link funktioniert nicht. Prüfe, ob er vollständig ist, oder bitte um einen neuen.
+denial-revoked = Dieser Link wurde widerrufen. Bitte um einen neuen.
+denial-used-up = Dieser Link wurde schon so oft verwendet wie erlaubt. Bitte um einen neuen.
+denial-group-full = Diese Gruppe ist voll. Der Link funktioniert wieder, sobald jemand sie verlassen hat.
+denial-mirror-full = Der Spiegel hat keinen Platz für einen weiteren Gast. Sag der Person Bescheid, die dich eingeladen hat, und versuch es dann erneut.
+denial-too-many = Zu viele Personen warten auf Bestätigung. Versuch es später erneut.
+denial-declined = Deine Beitrittsanfrage wurde abgelehnt.
+chat-description = Beschreibung
+chat-description-long = Die Beschreibung ist zu lang. Kürze sie und speichere sie erneut.
+chat-too-many-links = Eine Gruppe kann höchstens 50 offene Links haben. Widerrufe zuerst einen.
+chat-follow = { $n ->
+    [one] Einem Mitglied folgen
+   *[other] { $n } Mitgliedern folgen
+}
+chat-follow-text = Sieh die öffentlichen Beiträge der Mitglieder in deiner Timeline. Du folgst ihnen still, daher erscheint das nicht in deinem Profil.
+directory = Personen auf deinem Spiegel
+directory-name = Name oder Handle
+directory-text = In dieser Liste steht nur, wer darum gebeten hat.
+directory-search = Personen auf deinem Spiegel suchen
+people-no-handle = Niemand auf deinem Spiegel hat dieses Handle. Verwende die Adresse der Seite oder den Link der Person.
+people-many-handles = Dieses Handle gehört auf jedem deiner Spiegel einer anderen Person. Verwende die Adresse ihrer Seite.
+people-no-website = Unter dieser Adresse wurde kein OurSpace-Konto gefunden. Prüfe die Adresse und deine Verbindung.
+host-listed = Mich auf diesem Spiegel auflisten
+host-listed-text = Dein Name und dein Handle stehen auf seiner öffentlichen Startseite, und andere können dich darüber finden.
+operator = Deinen Spiegel verwalten
+operator-none = Du bist nicht Betreiber eines Spiegels.
+operator-role = Betreiber
+operator-claim-title = Betreiber von { $x } werden
+operator-claim-text = Hier nimmst du dann Personen auf, legst Limits fest und bearbeitest Meldungen für diesen Spiegel. Er bewahrt auch deine eigenen Beiträge, Nachrichten und deine Sicherung auf.
+operator-claim = Betreiber werden
+operator-claimed = Dieser Link wurde schon verwendet oder ist abgelaufen. Führe „ourspace host operator“ auf dem Server aus, um einen neuen zu erhalten.
+operator-open = { $n ->
+    [one] Eine Meldung oder Anfrage wartet
+   *[other] { $n } Meldungen oder Anfragen warten
+}
+operator-group = Gruppe für deinen Verein erstellen
+operator-invite = Zu { $x } einladen
+operator-invite-to = Einladen zu
+operator-as-friend = Freundschaft mit mir
+operator-limits = Limits
+operator-total = Speicher für alle Medien in GB
+front-page = Startseite
+front-page-text = Das können alle im Web lesen.
+front-name = Name des Spiegels
+front-rules = Regeln
+front-contact = Kontakt
+front-ask = Beitritt anfragen
+front-ask-on = Besucher dürfen den Beitritt anfragen
+join-open = In OurSpace öffnen
+join-text = Für diese Einladung brauchst du OurSpace auf deinem Computer. Wenn die Schaltfläche nichts bewirkt, kopiere die Adresse dieser Seite und füge sie in der App unter „Personen“ ein.
+ask-text = Die Person, die diesen Spiegel betreibt, liest deine Anfrage und entscheidet darüber.
+ask-message = Nachricht (optional)
+ask-invalid = Gib deinen Namen ein.
+ask-waiting = Deine Anfrage wurde gesendet. Setz ein Lesezeichen für diese Seite: Die Antwort erscheint hier, und du wirst nicht benachrichtigt. Behalte die Adresse der Seite für dich.
+ask-admitted = Deine Anfrage wurde bestätigt.
+ask-code = Füge diesen Code in OurSpace unter Einstellungen > Erweitert > Spiegel ein.
+ask-unknown = Diese Anfrage wurde nicht gefunden. Anfragen werden nach 30 Tagen gelöscht.

@@ -94,7 +94,7 @@ people-whom = Name, invitation, address or handle
 people-empty = You're not following anyone yet.
 people-coming = syncing
 people-quiet = quiet follow
-people-nobody = People you don't know yet can't be found by name. Enter their invitation, address, domain name, website, email address, phone number, Mastodon or Bluesky handle, npub or nostr:name@domain.
+people-nobody = People you don't know yet are found by name only if they have asked your mirror to list them. Otherwise, ask for their invitation, @handle or address.
 
 spoken-of = Popular in your circle
 spoken-of-why = { $n ->
@@ -568,7 +568,7 @@ reader-play = Play
 reader-follow = To follow this account, open OurSpace and paste this address under People.
 
 invite = Invite
-invite-text = Send an invitation, or let a friend scan the code. The first person who accepts it within 14 days becomes your friend.
+invite-text = Send this invitation, or let a friend scan the code. It works on phones and computers.
 invite-direct = This link works anywhere on the internet.
 invite-relayed = This link works anywhere on the internet, through a relay.
 invite-mirror = This link works anywhere on the internet, through your mirror.
@@ -882,7 +882,7 @@ chat-invitation = Group invitation
 chat-invited-by = { $x } invited you to this group.
 chat-join = Join group
 chat-join-text = Members see each other's names and addresses, and can learn each other's IP address.
-chat-joining = Waiting for the person who invited you to come online. If you used a link and this lasts, it may have been revoked, or the group may be full.
+chat-joining = Waiting for the person who invited you to come online. If their link has stopped working, you'll be told here.
 chat-removed = You were removed from this group.
 chat-not-member = You are not a member of this group.
 chat-not-allowed = You don't have permission to make this change to the group.
@@ -1439,7 +1439,7 @@ host-user-over-quota = Over quota
 host-add-user = Add a user
 host-remove-user-text = Their posts, website and waiting messages are deleted from this mirror now. Their backup can be restored for 30 more days.
 host-create-code = Create pairing code
-host-public = This mirror is running. Ask its users for the links to their pages.
+host-public = To join, ask a member for an invitation.
 ntfy-title = Phone alerts
 ntfy-text = Subscribe to a topic in the ntfy app to hear about new notifications and messages. An alert is a fixed text without names, sent at most once a minute.
 ntfy-topic = Topic URL
@@ -1616,10 +1616,10 @@ invitation-used = This invitation was already used, or arrived too late. They ha
 invitation-damaged = This invitation is incomplete or damaged. Copy the whole message, or ask for it again.
 invitation-expired = This invitation has expired, or this device's clock is wrong. Ask for a new one.
 invitation-own = This is your own invitation. Send it to someone else.
-invitations-revoke = Revoke earlier invitations
-invitations-revoked = The earlier invitations from this device no longer work.
+invitations-revoke = Revoke all links
+invitations-revoked = The earlier links no longer work.
 chat-link = Invite with a link
-chat-link-text = For 14 days, anyone who has this invitation can join the group. This device lets them in while it is online.
+chat-link-text = Share this link, or put the code on a poster. People who join see only the messages that are written afterward.
 chat-gallery = Media and files
 chat-gallery-empty = Photos, videos and files from this conversation appear here.
 chat-line-joined = { $x } joined the group
@@ -1663,7 +1663,7 @@ host-handle = Handle for your website
 host-handle-invalid = A handle has 2 to 30 letters from a to z, digits, - or _, and starts with a letter.
 host-handle-taken = That handle is taken, or looks like one that is. Choose another.
 host-invite = Invite a guest
-host-guests = Guest codes left: { $n }
+host-guests = Places left for your guests: { $n }
 host-no-guests = You have no guest codes left. Revoke your unused invitations, or ask the operator for more.
 host-move = Move here, and stop using the others once this one has everything
 host-move-all = Move the whole account. This deletes the backups of my other devices there
@@ -1764,8 +1764,8 @@ device-confirm-text = Your other device shows it after a renewal or a revocation
 return-device-text-webapp = On your other device, go to Settings > Account > Devices > Link a phone, and scan its QR code.
 return-device-code-webapp = Scan the code
 join-answer-webapp = Or paste its link
-people-needs-link = The browser app can't follow websites or look up names. Ask for the person's OurSpace link, address or QR code.
-people-whom-webapp = Link, invitation or address
+people-needs-link = The browser app can't follow other websites or look up domain names. Enter an @handle on your mirror, the address of a page on a mirror, or the person's OurSpace link.
+people-whom-webapp = Name, @handle, link or invitation
 file-tor-only-webapp = In the browser app, a file in a message can have at most 16 MiB. Share a longer video in a friends-only post.
 file-needs-computer = Files over 16 MiB can be downloaded only on a computer.
 host-how-webapp = Ask a friend who has a mirror for a guest code.
@@ -1844,3 +1844,106 @@ return-mirror-offer-webapp = If you have lost your phone or its data, and your m
 offer-done = Your mirror is now { $x }. Keep this name with your recovery phrase: a restore asks for it.
 successor-no-backup = No backup has your successor phrase. Until you save it, it is only where you created your account.
 invite-stranded = Your mirror isn't responding, so these links may not work. Wait until it is back, or move to another.
+invite-scan = Scan this code with your phone's camera to join.
+invite-print = Print a poster
+invite-admits = { $n ->
+    [one] For one person
+   *[other] For { $n } people
+}
+invite-admits-any = For any number of people
+invite-used = Used by { $n }
+invite-until = Until { $x }
+invite-needs-approval = Needs approval
+invite-has-history = Includes earlier friends-only posts
+invite-kept = Your mirror keeps this link, so it also opens while you're offline. You become friends when this device is next online.
+invite-kept-group = Your mirror keeps this link, so people can join while you're offline.
+invite-not-kept = No mirror keeps it, so it doesn't work for someone who has only a phone.
+invite-places = { $n ->
+    [0] Your mirror has no room for more of your guests, so people with only a phone can't join. Ask its operator for more places.
+    [one] Your mirror has room for only one more of your guests. After that, people with only a phone can't join. Ask its operator for more places.
+   *[other] Your mirror has room for only { $n } more of your guests. After that, people with only a phone can't join. Ask its operator for more places.
+}
+invite-new = Make a link with other options
+invite-uses = Number of people
+invite-uses-group = Number of people (empty for any number)
+invite-lifetime = Valid for
+invite-approval = Each person needs approval
+invite-history = Let them read my earlier friends-only posts
+invite-create = Create link
+invite-create-anyway = Create it anyway
+invite-open = Open links
+invite-other-device = Made on another of your devices
+invite-other-admin = Made by another admin
+invite-revoke-sure = Nobody else will be able to use this link. Those who have joined stay.
+invitations-revoked-later = The link is revoked here, but its mirror isn't responding. It can let people in until this device reaches it, so keep OurSpace running.
+invite-requests = { $n ->
+    [one] One person asks to join
+   *[other] { $n } people ask to join
+}
+invite-requests-text = People choose their own names. If in doubt, ask them for their address.
+invite-approve = Approve
+invite-decline-all = Decline all
+invite-decline-all-sure = Decline everyone who is waiting?
+invite-banned = This person was removed or is blocked, so no link lets them in.
+invitation-place = Use the mirror { $x }, so that your posts and messages arrive while you're offline
+invitation-unsent = Your answer is saved, but hasn't left this device yet. Keep OurSpace running until the person who invited you, or their mirror, can be reached.
+invitation-approval = Your request has been sent, and is waiting for approval.
+invitation-retry = Try again
+invitation-needs-mirror = This invitation doesn't work on a new phone, because it comes without a mirror. Ask for a new link from their Invite page.
+denial-not-found = This link doesn't work. Check that you have all of it, or ask for a new one.
+denial-revoked = This link was revoked. Ask for a new one.
+denial-used-up = This link has been used as often as it allows. Ask for a new one.
+denial-group-full = This group is full. The link will work again when someone has left.
+denial-mirror-full = The mirror has no room for another guest. Tell the person who invited you, and then try again.
+denial-too-many = Too many people are waiting for approval. Try again later.
+denial-declined = Your request to join was declined.
+chat-description = Description
+chat-description-long = The description is too long. Shorten it, and save it again.
+chat-too-many-links = A group can have at most 50 open links. Revoke one first.
+chat-follow = { $n ->
+    [one] Follow one member
+   *[other] Follow { $n } members
+}
+chat-follow-text = See the members' public posts in your timeline. These follows are quiet, so they aren't shown on your profile.
+directory = People on your mirror
+directory-name = Name or handle
+directory-text = This list has only the people who asked to be in it.
+directory-search = Search the people on your mirror
+people-no-handle = Nobody on your mirror has this handle. Use the address of their page, or their link.
+people-many-handles = This handle belongs to a different person on each of your mirrors. Use the address of their page.
+people-no-website = No OurSpace account was found at this address. Check it, and your connection.
+host-listed = List me on this mirror
+host-listed-text = Your name and handle are shown on its public front page, and people can find you by them.
+operator = Manage your mirror
+operator-none = You aren't the operator of a mirror.
+operator-role = Operator
+operator-claim-title = Become the operator of { $x }
+operator-claim-text = You'll admit people, set limits and handle reports for this mirror here. It also keeps your own posts, messages and backup.
+operator-claim = Become the operator
+operator-claimed = This link was used or has expired. Run “ourspace host operator” on the server for a new one.
+operator-open = { $n ->
+    [one] One report or request is waiting
+   *[other] { $n } reports or requests are waiting
+}
+operator-group = Create a group for your club
+operator-invite = Invite to { $x }
+operator-invite-to = Invite to
+operator-as-friend = Be my friend
+operator-limits = Limits
+operator-total = Storage for all media, in GB
+front-page = Front page
+front-page-text = Anyone on the web can read this.
+front-name = Name of the mirror
+front-rules = Rules
+front-contact = Contact
+front-ask = Ask to join
+front-ask-on = Let visitors ask to join
+join-open = Open in OurSpace
+join-text = This invitation needs OurSpace on your computer. If the button does nothing, copy this page's address, and paste it under People in the app.
+ask-text = The person who runs this mirror reads your request, and decides.
+ask-message = Message (optional)
+ask-invalid = Enter your name.
+ask-waiting = Your request has been sent. Bookmark this page: the answer will appear here, and you won't be notified. Keep its address private.
+ask-admitted = Your request was approved.
+ask-code = Paste this code into OurSpace, under Settings > Advanced > Mirror.
+ask-unknown = This request wasn't found. Requests are deleted after 30 days.

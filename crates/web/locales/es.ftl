@@ -94,7 +94,7 @@ people-whom = Nombre, invitación, dirección o usuario
 people-empty = Todavía no sigues a nadie.
 people-coming = sincronizando
 people-quiet = seguimiento silencioso
-people-nobody = No puedes encontrar por su nombre a quien aún no conoces. Escribe su invitación, dirección, nombre de dominio, sitio web, correo, teléfono, usuario de Mastodon o Bluesky, npub o nostr:nombre@dominio.
+people-nobody = A quien aún no conoces solo lo encuentras por su nombre si ha pedido aparecer en la lista de tu réplica. Si no, pídele su invitación, su @alias o su dirección.
 
 spoken-of = Popular en tu círculo
 spoken-of-why = { $n ->
@@ -568,7 +568,7 @@ reader-play = Reproducir
 reader-follow = Para seguir a esta cuenta, abre OurSpace y pega esta dirección en Personas.
 
 invite = Invitar
-invite-text = Envía una invitación o deja que escaneen el código. La primera persona que la acepte en 14 días se añade a tus amigos.
+invite-text = Envía esta invitación o deja que escaneen el código. Funciona en móviles y ordenadores.
 invite-direct = Este enlace funciona desde cualquier lugar de internet.
 invite-relayed = Este enlace funciona desde cualquier lugar de internet, a través de un relé.
 invite-mirror = Este enlace funciona en todo internet, a través de tu réplica.
@@ -882,7 +882,7 @@ chat-invitation = Invitación a un grupo
 chat-invited-by = { $x } te ha invitado a este grupo.
 chat-join = Unirse al grupo
 chat-join-text = Los miembros ven los nombres y las direcciones de los demás y pueden conocer su dirección IP.
-chat-joining = Esperando a que se conecte quien te invitó. Si usaste un enlace y esto se alarga, puede que se haya revocado o que el grupo esté lleno.
+chat-joining = Esperando a que se conecte quien te invitó. Si su enlace ha dejado de funcionar, se te avisará aquí.
 chat-removed = Te han expulsado de este grupo.
 chat-not-member = No eres miembro de este grupo.
 chat-not-allowed = No tienes permiso para hacer este cambio en el grupo.
@@ -1438,7 +1438,7 @@ host-user-over-quota = Cuota superada
 host-add-user = Añadir un usuario
 host-remove-user-text = Sus publicaciones, su sitio web y sus mensajes pendientes se borran ahora de esta réplica. Su copia de seguridad se puede restaurar durante 30 días más.
 host-create-code = Crear código de vinculación
-host-public = Esta réplica está en marcha. Pide a sus usuarios los enlaces a sus páginas.
+host-public = Para unirte, pide una invitación a un miembro.
 ntfy-title = Avisos en el móvil
 ntfy-text = Suscríbete a un tema en la app ntfy para enterarte de nuevas notificaciones y mensajes. El aviso es un texto fijo sin nombres y se envía como mucho una vez por minuto.
 ntfy-topic = URL del tema
@@ -1615,10 +1615,10 @@ invitation-used = Esta invitación ya se usó o llegó demasiado tarde. En su lu
 invitation-damaged = Esta invitación está incompleta o dañada. Copia el mensaje entero o pídela de nuevo.
 invitation-expired = Esta invitación ha caducado o el reloj de este dispositivo está mal. Pide una nueva.
 invitation-own = Esta invitación es tuya. Envíasela a otra persona.
-invitations-revoke = Revocar las invitaciones anteriores
-invitations-revoked = Las invitaciones anteriores de este dispositivo ya no funcionan.
+invitations-revoke = Revocar todos los enlaces
+invitations-revoked = Los enlaces anteriores ya no funcionan.
 chat-link = Invitar con un enlace
-chat-link-text = Durante 14 días, cualquiera con esta invitación puede unirse al grupo. Este dispositivo lo admite cuando está en línea.
+chat-link-text = Comparte este enlace o pon el código en un cartel. Quienes se unan solo verán los mensajes que se escriban después.
 chat-gallery = Multimedia y archivos
 chat-gallery-empty = Aquí aparecen las fotos, los vídeos y los archivos de esta conversación.
 chat-line-joined = { $x } se unió al grupo
@@ -1662,7 +1662,7 @@ host-handle = Alias para tu sitio web
 host-handle-invalid = Un alias tiene de 2 a 30 letras de la a a la z, cifras, - o _, y empieza por una letra.
 host-handle-taken = Ese alias ya está en uso o se parece a otro. Elige uno distinto.
 host-invite = Añadir un invitado
-host-guests = Códigos de invitado restantes: { $n }
+host-guests = Plazas libres para tus invitados: { $n }
 host-no-guests = No te quedan códigos de invitado. Revoca tus invitaciones sin usar o pide más al operador.
 host-move = Mudarme aquí y dejar de usar los demás cuando esté todo
 host-move-all = Trasladar toda la cuenta. Esto borra allí las copias de seguridad de mis otros dispositivos
@@ -1763,8 +1763,8 @@ device-confirm-text = Tu otro dispositivo lo muestra tras una renovación o una 
 return-device-text-webapp = En tu otro dispositivo, ve a Ajustes > Cuenta > Dispositivos > Vincular un móvil y escanea el código QR.
 return-device-code-webapp = Escanear el código
 join-answer-webapp = O pega su enlace
-people-needs-link = La app del navegador no puede seguir sitios web ni buscar nombres. Pide a la persona su enlace de OurSpace, su dirección o su código QR.
-people-whom-webapp = Enlace, invitación o dirección
+people-needs-link = La app del navegador no puede seguir otros sitios web ni buscar nombres de dominio. Escribe un @alias de tu réplica, la dirección de una página en una réplica o el enlace de OurSpace de la persona.
+people-whom-webapp = Nombre, @alias, enlace o invitación
 file-tor-only-webapp = En la app del navegador, un archivo de un mensaje puede tener como máximo 16 MiB. Comparte un vídeo más largo en una publicación solo para amigos.
 file-needs-computer = Los archivos de más de 16 MiB solo se pueden descargar en un ordenador.
 host-how-webapp = Pide un código de invitado a alguien que tenga una réplica.
@@ -1843,3 +1843,106 @@ return-mirror-offer-webapp = Si has perdido el móvil o sus datos, y tu réplica
 offer-done = Tu réplica es ahora { $x }. Guarda este nombre con tu frase de recuperación: lo necesitarás para restaurar.
 successor-no-backup = Tu frase de sucesión no está en ninguna copia de seguridad. Hasta que la guardes, solo está donde creaste tu cuenta.
 invite-stranded = Tu réplica no responde, así que puede que estos enlaces no funcionen. Espera a que vuelva o múdate a otra.
+invite-scan = Escanea este código con la cámara del móvil para unirte.
+invite-print = Imprimir un cartel
+invite-admits = { $n ->
+    [one] Para una persona
+   *[other] Para { $n } personas
+}
+invite-admits-any = Para cualquier número de personas
+invite-used = Usado por { $n }
+invite-until = Hasta el { $x }
+invite-needs-approval = Requiere aprobación
+invite-has-history = Incluye las publicaciones anteriores solo para amigos
+invite-kept = Tu réplica guarda este enlace, así que también se abre cuando no estás en línea. Seréis amigos cuando este dispositivo vuelva a conectarse.
+invite-kept-group = Tu réplica guarda este enlace, así que pueden unirse aunque no estés en línea.
+invite-not-kept = Ninguna réplica lo guarda, así que no funciona para quien solo tiene un móvil.
+invite-places = { $n ->
+    [0] Tu réplica no tiene sitio para más invitados tuyos, así que quienes solo tienen un móvil no pueden unirse. Pide más plazas a su operador.
+    [one] Tu réplica solo tiene sitio para un invitado tuyo más. Después, quienes solo tienen un móvil no podrán unirse. Pide más plazas a su operador.
+   *[other] Tu réplica solo tiene sitio para { $n } invitados tuyos más. Después, quienes solo tienen un móvil no podrán unirse. Pide más plazas a su operador.
+}
+invite-new = Crear un enlace con otras opciones
+invite-uses = Número de personas
+invite-uses-group = Número de personas (vacío para no poner límite)
+invite-lifetime = Válido durante
+invite-approval = Cada persona necesita aprobación
+invite-history = Permitir que lean mis publicaciones anteriores solo para amigos
+invite-create = Crear enlace
+invite-create-anyway = Crear de todos modos
+invite-open = Enlaces activos
+invite-other-device = Creado en otro de tus dispositivos
+invite-other-admin = Creado por otro admin
+invite-revoke-sure = Nadie más podrá usar este enlace. Quienes ya se han unido se quedan.
+invitations-revoked-later = El enlace está revocado aquí, pero su réplica no responde. Puede seguir admitiendo a gente hasta que este dispositivo conecte con ella, así que deja OurSpace en marcha.
+invite-requests = { $n ->
+    [one] Una persona pide unirse
+   *[other] { $n } personas piden unirse
+}
+invite-requests-text = Cada persona elige su propio nombre. Si tienes dudas, pídele su dirección.
+invite-approve = Aprobar
+invite-decline-all = Rechazar todas
+invite-decline-all-sure = ¿Rechazar a todas las personas que esperan?
+invite-banned = Esta persona fue expulsada o está bloqueada, así que no puede entrar con ningún enlace.
+invitation-place = Usar la réplica { $x } para que tus publicaciones y mensajes lleguen cuando no estés en línea
+invitation-unsent = Tu respuesta está guardada, pero aún no ha salido de este dispositivo. Deja OurSpace en marcha hasta que se pueda conectar con quien te invitó o con su réplica.
+invitation-approval = Tu solicitud se ha enviado y está pendiente de aprobación.
+invitation-retry = Reintentar
+invitation-needs-mirror = Esta invitación no funciona en un móvil nuevo porque no incluye una réplica. Pide a quien te invitó un enlace nuevo de su página Invitar.
+denial-not-found = Este enlace no funciona. Comprueba que esté completo o pide uno nuevo.
+denial-revoked = Este enlace se ha revocado. Pide uno nuevo.
+denial-used-up = Este enlace ya se ha usado todas las veces que permite. Pide uno nuevo.
+denial-group-full = Este grupo está lleno. El enlace volverá a funcionar cuando alguien lo abandone.
+denial-mirror-full = La réplica no tiene sitio para otro invitado. Avisa a quien te invitó y vuelve a intentarlo después.
+denial-too-many = Hay demasiadas personas esperando aprobación. Inténtalo de nuevo más tarde.
+denial-declined = Tu solicitud para unirte se ha rechazado.
+chat-description = Descripción
+chat-description-long = La descripción es demasiado larga. Acórtala y vuelve a guardarla.
+chat-too-many-links = Un grupo puede tener como máximo 50 enlaces activos. Revoca uno primero.
+chat-follow = { $n ->
+    [one] Seguir a un miembro
+   *[other] Seguir a { $n } miembros
+}
+chat-follow-text = Mira las publicaciones públicas de los miembros en tu cronología. Son seguimientos silenciosos, así que no aparecen en tu perfil.
+directory = Personas de tu réplica
+directory-name = Nombre o alias
+directory-text = En esta lista solo están las personas que han pedido aparecer en ella.
+directory-search = Buscar entre las personas de tu réplica
+people-no-handle = Nadie tiene este alias en tu réplica. Usa la dirección de su página o su enlace.
+people-many-handles = Este alias pertenece a una persona distinta en cada una de tus réplicas. Usa la dirección de su página.
+people-no-website = No se ha encontrado ninguna cuenta de OurSpace en esta dirección. Comprueba la dirección y tu conexión.
+host-listed = Aparecer en la lista de esta réplica
+host-listed-text = Tu nombre y tu alias se muestran en su portada pública, y los demás pueden encontrarte por ellos.
+operator = Administrar tu réplica
+operator-none = No eres operador de ninguna réplica.
+operator-role = Operador
+operator-claim-title = Ser el operador de { $x }
+operator-claim-text = Desde aquí admitirás a personas, fijarás límites y atenderás las denuncias de esta réplica. La réplica también guarda tus propias publicaciones, mensajes y copia de seguridad.
+operator-claim = Ser el operador
+operator-claimed = Este enlace ya se usó o ha caducado. Ejecuta «ourspace host operator» en el servidor para obtener uno nuevo.
+operator-open = { $n ->
+    [one] Hay una denuncia o solicitud pendiente
+   *[other] Hay { $n } denuncias o solicitudes pendientes
+}
+operator-group = Crear un grupo para tu club
+operator-invite = Invitar a { $x }
+operator-invite-to = Invitar a
+operator-as-friend = Ser mi amigo
+operator-limits = Límites
+operator-total = Almacenamiento para todos los archivos multimedia, en GB
+front-page = Portada
+front-page-text = Cualquiera puede leer esto en la web.
+front-name = Nombre de la réplica
+front-rules = Normas
+front-contact = Contacto
+front-ask = Pedir unirse
+front-ask-on = Permitir que los visitantes pidan unirse
+join-open = Abrir en OurSpace
+join-text = Esta invitación requiere OurSpace en tu ordenador. Si el botón no hace nada, copia la dirección de esta página y pégala en Personas, dentro de la app.
+ask-text = Quien administra esta réplica lee tu solicitud y decide.
+ask-message = Mensaje (opcional)
+ask-invalid = Escribe tu nombre.
+ask-waiting = Tu solicitud se ha enviado. Añade esta página a marcadores: la respuesta aparecerá aquí y no recibirás ningún aviso. No compartas su dirección.
+ask-admitted = Tu solicitud se ha aprobado.
+ask-code = Pega este código en OurSpace, en Ajustes > Avanzado > Réplica.
+ask-unknown = No se ha encontrado esta solicitud. Las solicitudes se eliminan a los 30 días.

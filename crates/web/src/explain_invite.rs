@@ -5,6 +5,13 @@ use ourspace_node::{api::Node, reading::read::ReadError};
 use crate::explain::Explain;
 
 impl Explain {
+    /// That a link can admit more people than the mirror has places for.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn invite_places(self, places: u32) -> String {
+        self.0.n("invite-places", places)
+    }
+
     /// A message with the user's name, how to install OurSpace, and their invite link.
     ///
     /// # Errors

@@ -106,3 +106,11 @@ pub struct Vault {
     /// Whether the recovery phrase brings back friends.
     pub state: VaultState,
 }
+
+/// The result of revoking links.
+#[doc(hidden)]
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct Revoked {
+    /// Whether a link's mirror could not be told yet. It admits people until the running node has reached it.
+    pub pending: bool,
+}

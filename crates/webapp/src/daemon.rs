@@ -21,6 +21,7 @@ use ourspace_node::{
 use ourspace_protocol::{
     account::Account,
     dag::Cid,
+    host::Blob,
     seams::{BoxFuture, Mailer as _},
     time::Millis,
 };
@@ -230,23 +231,23 @@ impl Daemon for BrowserDaemon {
             home, node, inputs, ..
         } = Delivery::clone(&self.delivery);
         let request = tokio::spawn(async move {
-            let origin = match call {
-                HostCall::PeerAt(origin) => origin,
+            let fetch = async |url: String| {
+                let bytes = worker::call(Operation::Fetch, 0, url.as_bytes()).await;
+                bytes.map_err(|_| HostError::Unreachable)
+            };
+            match call {
+                HostCall::PeerAt(origin) => {
+                    let peer = fetch(format!("{origin}{PEER_PATH}")).await?;
+                    Ok(json!(String::from_utf8_lossy(&peer)))
+                }
+                HostCall::Fetch(url) => Ok(json!(Blob(fetch(url).await?))),
                 HostCall::OwnRecords(witnesses) => {
                     let asked =
                         ourspace_services::own_records::ask(&home, &node, &inputs, witnesses);
-                    return Ok(json!(asked.await?));
+                    Ok(json!(asked.await?))
                 }
-                call => return host_calls::over_libp2p(&node, call).await,
-            };
-            let peer = worker::call(
-                Operation::Fetch,
-                0,
-                format!("{origin}{PEER_PATH}").as_bytes(),
-            )
-            .await;
-            let peer = peer.map_err(|_| HostError::Unreachable)?;
-            Ok(json!(String::from_utf8_lossy(&peer)))
+                call => host_calls::over_libp2p(&node, call).await,
+            }
         });
         Box::pin(async {
             request

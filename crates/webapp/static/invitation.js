@@ -6,11 +6,20 @@ const CHECKSUM_BYTES = 4;
 const MINUTE_MS = 60_000;
 const BASE32 = "abcdefghijklmnopqrstuvwxyz234567";
 
+/** @param {string} digits */
+export function fromBase32(digits) {
+  const bits = digits.toLowerCase().replace(/./g, (digit) => BASE32.indexOf(digit).toString(2).padStart(5, "0"));
+  return Uint8Array.from(bits.match(/.{8}/g) ?? [], (byte) => parseInt(byte, 2));
+}
+
+/** @param {string} text */
+export const fromBase64Url = (text) =>
+  Uint8Array.from(atob(text.replaceAll("-", "+").replaceAll("_", "/")), (character) => character.charCodeAt(0));
+
 /** The invitation's ticket, its sender's name, any group, and a checksum. @param {string} link */
 function decode(link) {
   try {
-    const token = link.match(/\?invite=([\w-]+)/)?.[1] ?? "";
-    return Uint8Array.from(atob(token.replaceAll("-", "+").replaceAll("_", "/")), (character) => character.charCodeAt(0));
+    return fromBase64Url(link.match(/\?invite=([\w-]+)/)?.[1] ?? "");
   } catch {
     return new Uint8Array();
   }
@@ -32,10 +41,16 @@ export function groupName(link) {
 }
 
 /** The guest code's secret, its mirror's addresses, and a checksum. @param {string} link */
-function guestCode(link) {
-  const code = link.match(/~ourspace-mirror:(\w+)/)?.[1].toLowerCase() ?? "";
-  const bits = code.replace(/./g, (digit) => BASE32.indexOf(digit).toString(2).padStart(5, "0"));
-  return Uint8Array.from(bits.match(/.{8}/g) ?? [], (byte) => parseInt(byte, 2));
+const guestCode = (link) => fromBase32(link.match(/~ourspace-mirror:(\w+)/)?.[1] ?? "");
+
+/** The invitation's ticket. @param {string} link */
+export const ticket = (link) => decode(link).subarray(0, TICKET_BYTES);
+
+/** The host of the guest code's mirror. @param {string} link */
+export function mirrorHost(link) {
+  const addresses = new TextDecoder().decode(guestCode(link));
+  const [, host, port] = addresses.match(/\/dns[46]?\/([\w.-]+)\/tcp\/(\d+)\/tls\/ws/) ?? [];
+  return host && (port === "443" ? host : `${host}:${port}`);
 }
 
 /** Whether the end of the link is missing. @param {string} link An invitation with a guest code. */
@@ -47,10 +62,9 @@ export async function isCut(link) {
 
 /** The URL of the sender's avatar on the mirror of the guest code. Nothing proves it either. @param {string} link */
 export async function avatar(link) {
-  const addresses = new TextDecoder().decode(guestCode(link));
-  const [, host, port] = addresses.match(/\/dns[46]?\/([\w.-]+)\/tcp\/(\d+)\/tls\/ws/) ?? [];
+  const host = mirrorHost(link);
   if (!host) return undefined;
-  const feed = `https://${host}:${port}/feeds/${link.match(/0x\w{40}/)}/`;
+  const feed = `https://${host}/feeds/${link.match(/0x\w{40}/)}/`;
   const profile = await (await fetch(`${feed}profile.json`)).json();
   return profile.avatar && feed + profile.avatar.url;
 }

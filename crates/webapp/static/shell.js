@@ -2,7 +2,8 @@
 import { discard as discardPreview } from "./preview.js";
 import { erase, forward, noteAccount, run, stop, takeOver } from "./runner.js";
 import { FOLDER, find, showPage, showStart } from "./screen.js";
-import { DEVICE_LINK, checkBrowser, takeLink, welcome } from "./welcome.js";
+import { normalize } from "./short-link.js";
+import { DEVICE_LINK, checkBrowser, openShortLink, takeLink, welcome } from "./welcome.js";
 
 const HAS_ACCOUNT = `account:${FOLDER}`;
 /** Set from the erasure of an unused account until the next start, which opens the ways to restore one. */
@@ -58,6 +59,7 @@ function onPage(event) {
   navigator.storage.persist?.();
   noteAccount();
   const open = () => {
+    normalize();
     const path = takeAlertPage();
     const link = takeLink();
     if (path || link) showPage(link ? `/open?${new URLSearchParams({ link })}` : path);
@@ -98,6 +100,7 @@ function keepInstallPrompt() {
 
 async function start() {
   onhashchange = () => location.reload();
+  normalize();
   const hasAccount = Boolean(localStorage.getItem(HAS_ACCOUNT));
   showStart(hasAccount);
   keepInstallPrompt();
@@ -107,7 +110,10 @@ async function start() {
   await discardPreview().catch(() => {});
   const isReturning = sessionStorage.getItem(IS_RETURNING);
   sessionStorage.removeItem(IS_RETURNING);
-  if (!hasAccount && !isReturning) await checkBrowser();
+  if (!hasAccount && !isReturning) {
+    await openShortLink();
+    await checkBrowser();
+  }
   navigator.serviceWorker.onmessage = (event) => (event.data.open ? (location.hash = event.data.open) : forward(event));
   await takeOver();
   await update();

@@ -1,9 +1,11 @@
 // A newcomer's first screens, which show while the node is downloaded. They submit the app's own forms.
-import { avatar, groupName, hasExpired, inviter, isCut } from "./invitation.js";
+import { avatar, groupName, hasExpired, inviter, isCut, mirrorHost } from "./invitation.js";
 import { FOLDER, PAGES, button, find, show, showProgress } from "./screen.js";
+import { expand } from "./short-link.js";
 import { text } from "./strings.js";
 
 export const DEVICE_LINK = "ourspace-link:";
+const OPERATOR_LINK = "ourspace-operator:";
 /** A Home Screen app starts with its first link every time. */
 const FIRST_LINK = `link:${FOLDER}`;
 const IN_APP = /; wv\)|FBAN|FBAV|Instagram|Line\/|MicroMessenger|Snapchat|musical_ly|LinkedInApp|GSA\/|WA4A\/|WAiOS\/|Telegram/;
@@ -20,9 +22,18 @@ const CREATED = 0.85;
 export function takeLink() {
   const link = location.hash.slice(1);
   history.replaceState(null, "", FOLDER);
-  if (!/^ourspace(-link)?:/.test(link) || link === localStorage.getItem(FIRST_LINK)) return undefined;
+  if (!/^ourspace(-link|-operator)?:/.test(link) || link === localStorage.getItem(FIRST_LINK)) return undefined;
   if ("standalone" in navigator && navigator.standalone) localStorage.setItem(FIRST_LINK, link);
   return link;
+}
+
+/** Fetches the long form of a short link, or says why that link admits nobody. */
+export async function openShortLink() {
+  for (let problem; (problem = await expand()); ) {
+    const choice = await show(text(problem), problem === "unreachable" || problem === "groupFull" ? ["retry", "skip"] : ["skip"]);
+    showProgress(text("loading"));
+    if (choice === "skip") return void takeLink();
+  }
 }
 
 /** Shows who invites, and warns before an account is created in storage that will not last. */
@@ -52,6 +63,7 @@ const hasGuestCode = (link) => link.includes("~ourspace-mirror:");
 
 /** @param {string} link */
 async function showInviter(link) {
+  if (link.startsWith(OPERATOR_LINK)) find("h1").textContent = text("operator", mirrorHost(link));
   const name = hasGuestCode(link) && inviter(link);
   if (!name) return;
   find("h1").textContent = text("invited", name);
@@ -78,7 +90,15 @@ async function checkClock() {
 function askName(link) {
   const form = /** @type {HTMLFormElement} */ (find("form"));
   const group = groupName(link);
-  show(group ? `${text("group", group)} ${text("about")}` : text("about"));
+  const isOperator = link.startsWith(OPERATOR_LINK);
+  const purpose = isOperator ? text("operatorAbout") : group && text("group", group);
+  show(`${purpose} ${text("about")}`.trim());
+  if (isOperator) {
+    find("[data-text=join]").textContent = text("claim");
+    find("[data-text=privacy]").hidden = find("[data-text=trust]").hidden = find("[data-text=member]").hidden = true;
+  }
+  // A computer may have OurSpace installed.
+  Object.assign(find("#installed"), { href: isOperator ? `ourspace:${link}` : link, hidden: navigator.maxTouchPoints > 0 });
   // The screen may show a failure instead.
   form.hidden = find("#choices").hasChildNodes();
   return new Promise((resolve) => {
@@ -104,7 +124,7 @@ async function join(link, name) {
     if (!created.ok) throw new Error((await parse(created)).querySelector("[role=alert]")?.textContent ?? "");
   }
   for (;;) {
-    showProgress(text("connecting", inviter(link)), CREATED);
+    showProgress(text("connecting", inviter(link) ?? mirrorHost(link)), CREATED);
     const accepted = await fetch(`${PAGES}/invitation`, {
       method: "POST",
       headers: { "X-Part": "1" },
@@ -125,9 +145,10 @@ export async function welcome(running, onAccount) {
   const link = location.hash.slice(1);
   const download = new BroadcastChannel(`download:${FOLDER}`);
   if (link.startsWith("ourspace:") && !hasGuestCode(link)) await show(text("noAccount"), ["stay"]);
-  let isInvited = hasGuestCode(link) && Boolean(inviter(link));
+  const isOperator = link.startsWith(OPERATOR_LINK);
+  let isInvited = hasGuestCode(link) && (isOperator || Boolean(inviter(link)));
   await checkClock();
-  const flaw = isInvited && ((await isCut(link)) ? "incomplete" : hasExpired(link) && "expired");
+  const flaw = isInvited && ((await isCut(link)) ? "incomplete" : !isOperator && hasExpired(link) && "expired");
   if (flaw) {
     await show(text(flaw), ["skip"]);
     takeLink();

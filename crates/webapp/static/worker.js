@@ -6,7 +6,7 @@ import { runNode } from "./node.js";
 import { Storage } from "./storage.js";
 
 const FETCH_TIMEOUT_MS = 15_000;
-const FETCH_BYTES = 100;
+const FETCH_BYTES = 8192;
 const QUOTA_INTERVAL_MS = 60_000;
 /** For browsers that do not report theirs. */
 const DEFAULT_QUOTA = 1e9;
@@ -53,7 +53,12 @@ const operations = {
   async fetch(_handle, url) {
     const response = await fetch(decoder.decode(url), { signal: AbortSignal.timeout(FETCH_TIMEOUT_MS), referrerPolicy: "no-referrer" });
     if (!response.ok) throw new Error(`status ${response.status}`);
-    return (await response.body?.getReader().read())?.value?.subarray(0, FETCH_BYTES);
+    const reader = response.body?.getReader();
+    /** @type {number[]} */
+    const bytes = [];
+    for (let part; bytes.length < FETCH_BYTES && (part = (await reader?.read())?.value); ) bytes.push(...part.subarray(0, FETCH_BYTES));
+    reader?.cancel();
+    return Uint8Array.from(bytes.slice(0, FETCH_BYTES));
   },
   awaitResume: () => new Promise((resolve) => addEventListener("resume", () => resolve(undefined), { once: true })),
   fail: (_handle, cause) => postMessage({ problem: "failed", cause: decoder.decode(cause) }),

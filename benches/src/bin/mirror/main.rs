@@ -3,10 +3,11 @@
 //!
 //! `--released PROGRAM` measures that program too, at the same time. `--club USERS` measures a mirror with HTTPS instead.
 //! With that, `--keep FOLDER` keeps the data directories, and a later run reuses them. `--safety COUNT` measures
-//! backups and catching up, in an account with so many posts and messages.
+//! backups and catching up, in an account with so many posts and messages. `--joins COUNT` measures joining by a link.
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
 
 mod club;
+mod joins;
 mod safety;
 
 use std::{
@@ -210,6 +211,9 @@ fn measure(case: &str, node: &Running, limit: f64, megabytes: f64) -> Result<()>
 fn main() -> Result<()> {
     if let Some(users) = program::option("--club") {
         return club::run(users.parse()?);
+    }
+    if let Some(count) = program::option("--joins") {
+        return joins::run(count.parse()?);
     }
     if let Some(count) = program::option("--safety") {
         return safety::run(count.parse()?);

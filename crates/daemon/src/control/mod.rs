@@ -25,8 +25,8 @@ use ourspace_node::{
 use ourspace_protocol::{account::Account, feed::model::ItemId};
 use serde::{Deserialize, Serialize};
 
-/// Maximum request size, in bytes.
-const MAX_REQUEST_BYTES: u64 = 16 * 1024;
+/// Maximum request size, in bytes. It holds the largest call to a mirror in Base64.
+const MAX_REQUEST_BYTES: u64 = 192 * 1024;
 
 /// A request to the node.
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -143,6 +143,12 @@ impl Server {
                 continue;
             };
             client.set_ip(client.ip().to_canonical());
+            // A proxy is trusted to name its clients, so nobody else may use its port.
+            let is_proxy = |proxy: &ipnet::IpNet| proxy.contains(&client.ip());
+            let proxies = &self.https.options.proxies;
+            if !proxies.is_empty() && !proxies.iter().any(is_proxy) {
+                continue;
+            }
             connections.spawn(
                 client.ip(),
                 Arc::clone(&self).connection(tls.clone(), stream, client),

@@ -47,6 +47,12 @@ pub(crate) struct Https {
     home: PathBuf,
 }
 
+/// Why one of the server's names does not lead to it.
+enum Unreachable {
+    Name(String),
+    Port(String),
+}
+
 fn read_files(chain: &Path, key: &Path, domain: &str) -> Result<Certificate> {
     let read =
         |path: &Path| fs::read(path).with_context(|| format!("could not read {}", path.display()));
@@ -110,7 +116,7 @@ impl Https {
                 None => Acme::new(&options, home.path(), name).stored(),
             };
         }
-        let hosts = match all.local || options.proxy_port.is_some() {
+        let hosts = match all.local || options.proxy_port.is_some() && options.proxies.is_empty() {
             true => vec![Ipv4Addr::LOCALHOST.into()],
             false => vec![Ipv6Addr::UNSPECIFIED.into(), Ipv4Addr::UNSPECIFIED.into()],
         };
@@ -158,9 +164,7 @@ impl Https {
         let current = self.certificates.site.lock();
         let expires = current.certificate.as_ref().map(|one| one.expires);
         let problem = current.problem.clone().or_else(|| match expires {
-            None if self.options.proxy_port.is_none() => {
-                Some("the first certificate has not been issued yet".to_owned())
-            }
+            None if self.options.proxy_port.is_none() => Some(HttpsStatus::ISSUING.to_owned()),
             Some(time) if time < now() => {
                 Some(format!("the certificate expired on {}", rfc3339(time)))
             }
@@ -169,14 +173,78 @@ impl Https {
         let app = self.certificates.app.as_ref();
         let ready =
             app.filter(|app| self.options.proxy_port.is_some() || app.lock().certificate.is_some());
+        let app_problem = || {
+            let problem = app?.lock().problem.clone();
+            problem.or_else(|| ready.is_none().then(|| HttpsStatus::ISSUING.to_owned()))
+        };
         HttpsStatus {
             origin: self.options.origin(),
             app: ready
                 .map(|app| format!("{}/", self.options.origin_of(&app.domain)))
                 .or_else(|| self.options.app_url.clone()),
             expires: expires.map(rfc3339),
-            problem: problem.or_else(|| app?.lock().problem.clone()),
+            problem: problem.or_else(app_problem),
         }
+    }
+
+    async fn dial(&self, egress: &Egress, domain: &str) -> std::result::Result<(), Unreachable> {
+        let port = self.options.port;
+        let target = Dial {
+            host: domain,
+            port,
+            private: true,
+        };
+        let Err(error) = egress.net(Purpose::Services).dial(target).await else {
+            return Ok(());
+        };
+        Err(match error.kind() {
+            ErrorKind::ConnectionRefused | ErrorKind::TimedOut | ErrorKind::HostUnreachable => {
+                Unreachable::Port(format!(
+                    "Port {port} of {domain} does not answer: {error}. Check that the name points here, and open or forward the port. Some routers forward it only for visitors from outside."
+                ))
+            }
+            _ => Unreachable::Name(format!(
+                "{domain} was not found: {error}. Point its DNS record to this computer."
+            )),
+        })
+    }
+
+    /// Whether phones can open the browser app, in words.
+    async fn check_app(&self, egress: &Egress) -> Result<std::result::Result<String, String>> {
+        let (Some(domain), Some(bundle)) = (&self.options.app_domain, &self.bundle) else {
+            return Ok(match &self.options.app_url {
+                Some(url) => Ok(format!("Phones are sent to the browser app at {url}.")),
+                None if Bundle::is_installed() => Ok("The browser app is off, so phones cannot join. --app-domain turns it on.".to_owned()),
+                None => Ok("This installation lacks the browser app, so phones cannot join. Install a package, or name its folder with --app-dir.".to_owned()),
+            });
+        };
+        if let Err(Unreachable::Name(problem) | Unreachable::Port(problem)) =
+            self.dial(egress, domain).await
+        {
+            return Ok(Err(format!("The browser app's name: {problem}")));
+        }
+        let origin = self.options.origin_of(domain);
+        let request = Request::get(format!("{origin}/manifest.json")).body(Default::default())?;
+        let own = bundle
+            .file("manifest.json")
+            .map(|(_, bytes)| bytes)
+            .unwrap_or_default();
+        Ok(
+            match http_client(egress, Purpose::Services)?
+                .send(request, true)
+                .await
+            {
+                Ok(response) if *response.body() == own => {
+                    Ok(format!("{origin} serves the browser app."))
+                }
+                Ok(_) => Err(format!(
+                    "{origin} leads to another server. Point the name, or your proxy, to this mirror."
+                )),
+                Err(error) => Err(format!(
+                    "No secure connection to {origin}: {error}. Check the certificate, and that the name points here."
+                )),
+            },
+        )
     }
 
     /// Connects to the server's own name, as a visitor would.
@@ -190,29 +258,15 @@ impl Https {
         } = self.status();
         let mut check = HttpsCheck {
             certificate: problem.map(Err),
+            app: Some(self.check_app(egress).await?),
             ..HttpsCheck::default()
         };
-        if let Err(error) = egress
-            .net(Purpose::Services)
-            .dial(Dial {
-                host: domain,
-                port: *port,
-                private: true,
-            })
-            .await
-        {
-            match error.kind() {
-                ErrorKind::ConnectionRefused | ErrorKind::TimedOut | ErrorKind::HostUnreachable => {
-                    check.port = Some(Err(format!(
-                        "Port {port} of {domain} does not answer: {error}. Check that the name points here, and open or forward the port. Some routers forward it only for visitors from outside."
-                    )))
-                }
-                _ => {
-                    check.name = Some(Err(format!(
-                        "{domain} was not found: {error}. Point its DNS record to this computer."
-                    )))
-                }
-            }
+        match self.dial(egress, domain).await {
+            Err(Unreachable::Port(problem)) => check.port = Some(Err(problem)),
+            Err(Unreachable::Name(problem)) => check.name = Some(Err(problem)),
+            Ok(()) => {}
+        }
+        if check.port.is_some() || check.name.is_some() {
             return Ok(check);
         }
         check.port = Some(Ok(format!("Port {port} of {domain} answers.")));

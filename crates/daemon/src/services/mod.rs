@@ -16,11 +16,10 @@ use self::messages::Messages;
 use crate::{
     control::{self, Control},
     error::Result,
-    hosting,
     http::{WebServer, mastodon::MastodonServer, phone::PhoneServer},
     https,
     internet::presence,
-    known_peers,
+    known_peers, mirror_server,
     options::Options,
     supervisor::{
         Service,
@@ -74,7 +73,7 @@ pub(crate) fn all(
             "hosting",
             Producers,
             &state,
-            |(node, parts), stop| hosting::serve(node, parts, stop),
+            |(node, parts), stop| mirror_server::serve(node, parts, stop),
         ));
         if let Some(https) = &parts.https {
             let server = Arc::new(https::Server::new(

@@ -15,7 +15,10 @@ use ourspace_protocol::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::context::{Context, TAG_BYTES};
+use super::{
+    context::{Context, TAG_BYTES},
+    links::{LinkTerms, Pass},
+};
 use crate::{
     Invalid,
     chat::{MAX_FILE, MAX_TEXT, MessageId, SharedFile},
@@ -27,6 +30,8 @@ use crate::{
 pub const MAX_MEMBERS: usize = 50;
 /// The longest name of a group, in bytes.
 pub const MAX_NAME: usize = 160;
+/// The longest description of a group, in bytes.
+pub const MAX_DESCRIPTION: usize = 2_000;
 /// The largest picture of a group, in bytes.
 pub const MAX_PICTURE: usize = 12_000;
 /// Holds the longest text even if JSON escapes all of it.
@@ -60,9 +65,15 @@ pub enum Operation {
     },
     Add {
         members: BTreeMap<Account, u32>,
+        /// The key of the link that they have used.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        link: Option<Account>,
     },
+    /// Accepts an `add`. With a pass, it needs none.
     Join {
         round: u32,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pass: Option<Pass>,
     },
     Remove {
         account: Account,
@@ -106,6 +117,16 @@ pub enum Operation {
         round: u32,
         #[serde(with = "encoding::base64")]
         proof: Vec<u8>,
+    },
+    /// An empty text removes the description.
+    Description {
+        text: String,
+    },
+    /// Authorizes a link.
+    Link(LinkTerms),
+    /// Ends the link with this key, and voids its joins that no `add` has confirmed.
+    Revoke {
+        link: Account,
     },
     /// An operation of a later release. It is stored and relayed, but has no effect.
     #[serde(other)]
@@ -192,7 +213,12 @@ impl Content {
             Body::Operation(Operation::Create { salt }) => {
                 GroupId::new(author, *salt) == content.group
             }
-            Body::Operation(Operation::Add { members }) => members.len() <= MAX_MEMBERS,
+            Body::Operation(Operation::Add { members, .. }) => members.len() <= MAX_MEMBERS,
+            Body::Operation(Operation::Join { round, pass }) => {
+                pass.is_none_or(|pass| pass.is_for(content.group, author, *round))
+            }
+            Body::Operation(Operation::Description { text }) => text.len() <= MAX_DESCRIPTION,
+            Body::Operation(Operation::Link(terms)) => terms.is_valid(),
             Body::Operation(Operation::Name { name }) => {
                 forms::line("name", name, MAX_NAME).is_ok()
             }
@@ -241,6 +267,19 @@ fn proves_move(claim: &[u8], account: Account) -> bool {
 }
 
 impl Operation {
+    /// Whether it can make an account a member.
+    pub fn adds_members(&self) -> bool {
+        matches!(self, Self::Add { .. }) || self.pass().is_some()
+    }
+
+    /// The pass of a `join`.
+    pub fn pass(&self) -> Option<Pass> {
+        match self {
+            Self::Join { pass, .. } => *pass,
+            _ => None,
+        }
+    }
+
     /// The account that the operation removes, if it is a removal.
     pub fn removed(&self) -> Option<Account> {
         match self {

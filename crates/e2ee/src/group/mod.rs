@@ -2,12 +2,15 @@
 
 mod context;
 mod entry;
+mod links;
 mod roster;
 mod sync;
 
 pub use context::{Audience, Context, MAX_SEEN};
 pub use entry::{
-    Body, Content, Entry, GroupId, MAX_MEMBERS, MAX_NAME, MAX_PICTURE, Operation, SignedOperation,
+    Body, Content, Entry, GroupId, MAX_DESCRIPTION, MAX_MEMBERS, MAX_NAME, MAX_PICTURE, Operation,
+    SignedOperation,
 };
+pub use links::{Link, LinkMirror, LinkTerms, Pass};
 pub use roster::{MAX_TERMS, Member, Roster};
 pub use sync::{Have, Held, Payload, Update};

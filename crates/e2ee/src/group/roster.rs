@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     context::Audience,
     entry::{MAX_MEMBERS, Operation, SignedOperation},
+    links::{Ledger, Link},
 };
 use crate::chat::MessageId;
 
@@ -31,6 +32,9 @@ pub struct Member {
     pub round: u32,
     /// Whether the account has accepted this round's invitation.
     pub joined: bool,
+    /// The key of the link by which it has joined, until an admin's `add` confirms that. `by` is the link's maker.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub link: Option<Account>,
 }
 
 /// The state of a group. It is empty until its `create` operation is known.
@@ -50,6 +54,14 @@ pub struct Roster {
     pub name: Option<(MessageId, String)>,
     pub picture: Option<(MessageId, bool)>,
     pub timer: Option<(MessageId, u32)>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub description: Option<(MessageId, String)>,
+    /// The links that are not revoked, by their keys.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub links: BTreeMap<Account, Link>,
+    /// The accounts that someone else has removed, and no admin has added since. No link admits them.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub banned: BTreeSet<Account>,
     /// The earlier owners, oldest first.
     pub former_owners: Vec<Account>,
     /// The transfers and claims that have ended a term. Each counts as an appointment of the outgoing owner.
@@ -224,6 +236,7 @@ impl Roster {
         };
         roster.appointments.retain(|id, _| !kept.contains_key(id));
         roster.decide(create, create.author, 0, false);
+        let mut ledger = Ledger::default();
         for one in sorted {
             // The author's appointments that the operation is under. A handover covers all operations of the
             // outgoing owner, who needed no appointment when signing them.
@@ -233,34 +246,35 @@ impl Roster {
                 .chain(&handovers)
                 .filter(|id| admins.get(id) == Some(&one.author))
                 .peekable();
+            let was_admin = one.author == owner || under.peek().is_some();
             // An addition makes its accounts known even if a dismissal has voided it.
-            if let Operation::Add { members } = &one.operation
-                && (one.author == owner || under.peek().is_some())
+            if let Operation::Add { members, .. } = &one.operation
+                && was_admin
             {
                 roster.known.extend(members.keys());
             }
             let is_kept = |id| kept.get(id).is_none_or(|keep| keep.contains(&one.id));
             // What a dismissal has voided stays void if its author becomes the owner.
             let is_void = !terms.is_empty() && one.under.as_ref().is_some_and(|id| !is_kept(id));
-            roster.apply(one, !is_void && (one.author == owner || under.any(is_kept)));
+            let by_admin = !is_void && (one.author == owner || under.any(is_kept));
+            ledger.note(one, roster.apply(one, by_admin), was_admin);
             observe(one, &roster);
         }
+        ledger.admit(&mut roster, sorted);
         for one in sorted {
             // A `join` accepts only its own round, so a member who is added back has to accept again.
             if let Some(member) = roster.members.get_mut(&one.author) {
                 member.joined |= member.operation == create.id
-                    || one.operation
-                        == Operation::Join {
-                            round: member.round,
-                        };
+                    || matches!(one.operation, Operation::Join { round, .. } if round == member.round);
             }
         }
         roster.truncate();
         roster
     }
 
-    /// Applies one operation. `by_admin` says whether it is authorized (spec 16.5, step 3).
-    fn apply(&mut self, one: &SignedOperation, by_admin: bool) {
+    /// Applies one operation, and returns whether its author had the right to. `by_admin` says whether it is
+    /// authorized (spec 16.5, step 3).
+    fn apply(&mut self, one: &SignedOperation, by_admin: bool) -> bool {
         match &one.operation {
             // Anyone may leave, and the owner may remove anyone. Other admins may remove only ordinary
             // members, so they cannot oust each other or the owner.
@@ -276,22 +290,31 @@ impl Roster {
                 self.retired.insert(*account);
                 self.decide(one, *account, *round, true);
             }
-            _ if !by_admin => {}
-            Operation::Add { members } => members
+            Operation::Remove { .. } => return false,
+            _ if !by_admin => return false,
+            Operation::Add { members, .. } => members
                 .iter()
                 .for_each(|(account, round)| self.decide(one, *account, *round, false)),
             Operation::Name { name } => self.name = Some((one.id, name.clone())),
             Operation::Picture { webp } => self.picture = Some((one.id, !webp.is_empty())),
             Operation::Timer { seconds } => self.timer = Some((one.id, *seconds)),
+            Operation::Description { text } => self.description = Some((one.id, text.clone())),
             _ => {}
         }
+        true
     }
 
     /// Records an addition or a removal of an account, unless an operation that was applied before beats it.
     ///
     /// The greatest round wins, then a removal, then the earliest operation. A removal thus beats a
     /// concurrent addition, whatever their dates.
-    fn decide(&mut self, one: &SignedOperation, account: Account, round: u32, removes: bool) {
+    pub(super) fn decide(
+        &mut self,
+        one: &SignedOperation,
+        account: Account,
+        round: u32,
+        removes: bool,
+    ) {
         let added = self.members.get(&account).map(|old| (old.round, false));
         if added.or(self.former.get(&account).map(|old| (old.round, true)))
             >= Some((round, removes))
@@ -312,6 +335,7 @@ impl Roster {
                 date: one.date,
                 round,
                 joined: false,
+                link: None,
             },
         );
     }
@@ -326,13 +350,14 @@ impl Roster {
         }
     }
 
-    /// The sort key for seniority: admins come first, and then the longest-standing members.
-    fn rank(&self, account: Account) -> (Reverse<bool>, Millis, Account) {
-        let date = self
+    /// The sort key for seniority: admins come first, and then the longest-standing members. Those who have joined
+    /// by a link choose their own date, so they come last until an admin has confirmed them.
+    fn rank(&self, account: Account) -> impl Ord + use<> {
+        let since = self
             .members
             .get(&account)
-            .map_or(Millis::MAX, |one| one.date);
-        (Reverse(self.is_admin(account)), date, account)
+            .map_or((true, Millis::MAX), |one| (one.link.is_some(), one.date));
+        (Reverse(self.is_admin(account)), since, account)
     }
 
     /// The member who takes over when the owner is gone: the most senior one who has joined, or else the most
@@ -363,12 +388,13 @@ impl Roster {
         self.owner == Some(account) || self.former_owners.contains(&account)
     }
 
-    /// The ID of the operation that gives the current name, picture or timer, if `operation` would replace that.
+    /// The ID of the operation that gives the current name, picture, timer or description, if `operation` would replace that.
     pub fn setting(&self, operation: &Operation) -> Option<MessageId> {
         match operation {
             Operation::Name { .. } => self.name.as_ref().map(|one| one.0),
             Operation::Picture { .. } => self.picture.map(|one| one.0),
             Operation::Timer { .. } => self.timer.map(|one| one.0),
+            Operation::Description { .. } => self.description.as_ref().map(|one| one.0),
             _ => None,
         }
     }
@@ -408,6 +434,7 @@ impl Roster {
             self.name.as_ref().map(|one| one.0),
             self.picture.map(|one| one.0),
             self.timer.map(|one| one.0),
+            self.description.as_ref().map(|one| one.0),
         ];
         let keep: BTreeSet<_> = decided
             .map(|one| one.operation)

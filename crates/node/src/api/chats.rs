@@ -1,14 +1,16 @@
 //! Group chats.
 
-use ourspace_e2ee::group::{Body, Entry, Operation};
+use ourspace_e2ee::group::{Body, Entry, Link, Operation};
 use ourspace_protocol::{account::Account, tox::Peer};
 
-use super::{Node, Snapshot, Wake};
+use super::{FollowOptions, FollowTarget, FollowsError, Node, Snapshot, Wake};
 use crate::{
+    hosting::client::{self, Host},
     messages::{
-        ChatChange, ChatError, ChatView, contacts,
+        ChatChange, ChatError, ChatState, ChatView, contacts,
         groups::{Group, manage},
     },
+    payments::names::LookupError,
     reading::read::ReadError,
 };
 
@@ -51,6 +53,25 @@ impl Node {
         self.chat_changed(id)
     }
 
+    /// Follows the members of a group whom the user does not follow yet, and returns them. The follows are quiet,
+    /// because a public list would reveal the group.
+    #[doc(hidden)]
+    pub fn follow_members(&self, chat: &ChatView) -> Result<Vec<Account>, FollowsError> {
+        let snapshot = self.snapshot().map_err(LookupError::from)?;
+        let new = snapshot
+            .unfollowed_members(chat)
+            .map_err(LookupError::from)?;
+        drop(snapshot);
+        let options = FollowOptions {
+            quiet: Some(true),
+            ..FollowOptions::default()
+        };
+        for account in &new {
+            self.follow(&FollowTarget::Account(*account), &options)?;
+        }
+        Ok(new)
+    }
+
     /// The members of groups whose feeds are not followed yet. In a large group, only the inviter looks
     /// a member up, and passes the record on.
     pub(super) fn new_chat_members(&self) -> Result<Vec<Account>, ourspace_store::StoreError> {
@@ -67,16 +88,18 @@ impl Node {
         }
         if !new.is_empty() {
             let own = self.account();
+            // Nobody passes on the records of those who join by a link, except a mirror to its users.
+            let has_mirror = client::hosts(&reader)?.iter().any(Host::is_active);
             for group in Group::all(reader.private()?)?
                 .iter()
                 .filter(|one| one.is_large())
             {
                 new.retain(|account| {
-                    group
-                        .roster
-                        .members
-                        .get(account)
-                        .is_none_or(|one| one.by == own)
+                    let roster = &group.roster;
+                    let has_used =
+                        |link: &Link| link.users.contains(account) || link.users.contains(&own);
+                    roster.members.get(account).is_none_or(|one| one.by == own)
+                        || !has_mirror && roster.links.values().any(has_used)
                 });
             }
         }
@@ -127,6 +150,20 @@ impl Snapshot<'_> {
                 _ => Vec::new(),
             },
         )
+    }
+
+    /// The members who have joined a group that the user is in, and whom the user neither follows, mutes nor blocks.
+    #[doc(hidden)]
+    pub fn unfollowed_members(&self, chat: &ChatView) -> Result<Vec<Account>, ReadError> {
+        let mut all = Vec::new();
+        for one in chat
+            .members
+            .iter()
+            .filter(|one| one.joined && chat.state == ChatState::Joined)
+        {
+            all.extend(self.may_suggest(one.account)?.then_some(one.account));
+        }
+        Ok(all)
     }
 
     /// Whether an account's feed is stored only because it shares a group with the user.

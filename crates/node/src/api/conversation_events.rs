@@ -89,7 +89,7 @@ impl Snapshot<'_> {
 /// The operations that have changed a group's members or timer. Unauthorized ones have changed nothing.
 fn group_events(operations: &[SignedOperation]) -> Vec<ConversationEvent> {
     let joins = BTreeMap::from_iter(operations.iter().filter_map(|one| match one.operation {
-        Operation::Join { round } => Some(((one.author, round), one.date)),
+        Operation::Join { round, pass } => Some(((one.author, round), (one.date, pass.is_some()))),
         _ => None,
     }));
     let mut all = Vec::new();
@@ -102,15 +102,19 @@ fn group_events(operations: &[SignedOperation]) -> Vec<ConversationEvent> {
                 change,
             })
         };
-        if let Operation::Add { members } = &one.operation {
+        if one.operation.pass().is_some() {
+            push(one.author, Occurrence::Joined);
+        } else if let Operation::Add { members, .. } = &one.operation {
             for (&account, &round) in members {
+                let join = joins.get(&(account, round));
                 let is_added = roster
                     .members
                     .get(&account)
                     .is_some_and(|member| member.operation == one.id);
-                if is_added {
+                // An `add` only confirms a join by a link.
+                if is_added && join.is_none_or(|(_, has_pass)| !has_pass) {
                     push(account, Occurrence::Invited);
-                    joined.extend(joins.get(&(account, round)).map(|date| ConversationEvent {
+                    joined.extend(join.map(|(date, _)| ConversationEvent {
                         date: one.date.max(*date),
                         account,
                         change: Occurrence::Joined,

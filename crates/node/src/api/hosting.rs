@@ -18,7 +18,8 @@ use serde::de::DeserializeOwned;
 use super::{Node, Wake};
 use crate::{
     hosting::{
-        HostCall, HostError, HostPairing, HostState, HostingView, NewHost, NodeAddresses,
+        HostCall, HostError, HostPairing, HostState, HostingView, HttpsStatus, NewHost,
+        NodeAddresses,
         backup_files::Backups,
         client::{self, Host},
         handles, rendezvous, server, status,
@@ -176,17 +177,14 @@ impl Node {
     /// On a mirror: handles a peer's request, and returns the encoded response.
     #[must_use]
     pub fn serve_host_request(&self, peer: &str, request: &[u8]) -> Vec<u8> {
+        if let Some(reply) = self.serve_call(peer, request) {
+            return reply;
+        }
         let response = self
             .try_host_request(peer, request)
             .unwrap_or_else(|error| {
                 let mut response = Response::default();
-                response.refused = Some(match error {
-                    HostError::Refused(refusal) => refusal,
-                    error => {
-                        tracing::warn!(%error, "could not handle a user's request");
-                        Refusal::Other
-                    }
-                });
+                response.refused = Some(error.into_refusal());
                 response
             });
         serde_json::to_vec(&response).unwrap_or_default()
@@ -255,9 +253,7 @@ impl Node {
         response.origin = own
             .https
             .filter(|_| self.public_server().is_ok_and(|server| server.enabled))
-            // Links must not lead there before the first certificate.
-            .filter(|https| https.expires.is_some() || https.problem.is_none())
-            .map(|https| https.origin);
+            .and_then(HttpsStatus::working_origin);
         (response.addresses, response.page_port) = (own.addresses, self.daemon().public_port());
         Ok(response)
     }
@@ -349,7 +345,9 @@ impl Node {
     }
 
     /// On a mirror: the URL of the browser app that it offers.
-    pub(super) fn browser_app(&self) -> Option<String> {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn browser_app(&self) -> Option<String> {
         self.host_call::<NodeAddresses>(HostCall::Addresses)
             .ok()?
             .https?

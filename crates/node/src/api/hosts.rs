@@ -205,6 +205,18 @@ impl Hosts<'_> {
         Ok((host.peer, response))
     }
 
+    /// Asks a mirror for what the user may do there: their guests, and their role.
+    pub(super) async fn refresh(self, id: &str) -> Result<()> {
+        let host = self.one(Some(id))?;
+        let (request, _) = host.request(&self.0.home().store().read()?, self.0.account())?;
+        let response = self.0.send_to_host(&host, &request).await?;
+        self.0.change_host(id, |mut host| {
+            host.response.guests = response.guests;
+            host.response.operator = response.operator;
+            host
+        })
+    }
+
     /// Changes the user's handle. Links with the earlier one keep working.
     pub async fn set_handle(self, id: Option<&str>, handle: &str) -> Result<()> {
         self.change(id, Action::Handle(handles::parse(handle)?))
@@ -311,8 +323,8 @@ impl Hosts<'_> {
         Ok((app, code))
     }
 
-    /// Has the running node free the codes from [`invite_browser`](Self::invite_browser) that are unused.
-    pub(super) fn revoke_guest_codes(self, group: Option<Peer>) -> Result<()> {
+    /// Has the running node free some of the codes from [`invite_browser`](Self::invite_browser) that are unused.
+    pub(super) fn revoke_guest_codes(self, is_revoked: impl Fn(&GuestCode) -> bool) -> Result<()> {
         for host in self
             .all()?
             .iter()
@@ -320,7 +332,7 @@ impl Hosts<'_> {
         {
             self.0.change_host(&host.peer, |mut host| {
                 for code in &mut host.guest_codes {
-                    code.is_revoked |= code.group == group;
+                    code.is_revoked |= is_revoked(code);
                 }
                 host
             })?;
@@ -328,15 +340,12 @@ impl Hosts<'_> {
         Ok(())
     }
 
-    /// Pairs by a guest code, unless the device has a mirror.
-    pub(super) async fn add_first(self, code: &str) -> Result<()> {
-        if self.all()?.iter().any(Host::is_active) {
-            return Ok(());
-        }
-        self.add_as_guest(code, false).await
+    /// Whether a mirror hosts the user, as far as this device knows.
+    pub(super) fn has_active(self) -> Result<bool> {
+        Ok(self.all()?.iter().any(Host::is_active))
     }
 
-    /// Pairs by the guest code of an invitation.
+    /// Pairs by the guest code of an invitation, or by that of the link for a mirror's operator.
     pub(super) async fn add_as_guest(self, code: &str, replace: bool) -> Result<()> {
         let choices = NewHost {
             contacts: true,
@@ -347,19 +356,23 @@ impl Hosts<'_> {
         self.add(code, choices).await
     }
 
-    /// The mirror of a guest code, if this device has lost all of its own. The browser app cannot do without one.
-    pub(super) fn offer(self, code: &str) -> Result<Option<MirrorOffer>> {
+    /// The mirror of a guest code, if this device has lost all of its own. The browser app cannot do without one,
+    /// so it is also offered there if an acceptance `is_waiting` without any.
+    pub(super) fn offer(self, code: &PairingCode, is_waiting: bool) -> Result<Option<MirrorOffer>> {
         let all = self.all()?;
-        let Ok(code) = code.parse::<PairingCode>() else {
-            return Ok(None);
-        };
         let is_lost =
             |host: &Host| !host.is_active() || host.is_unreachable() && host.peer != code.peer;
-        let is_needed = (IN_BROWSER || !all.is_empty())
+        let is_needed = (IN_BROWSER && is_waiting || !all.is_empty())
             && all.iter().all(is_lost)
             && !self.0.home().is_tor_only()?;
         let name = code.addresses.iter().find_map(|one| client::domain(one));
         Ok(name.filter(|_| is_needed).map(|name| MirrorOffer { name }))
+    }
+
+    /// The mirror of a guest code, if this device has none.
+    pub(super) fn place(self, code: &PairingCode) -> Result<Option<MirrorOffer>> {
+        let is_free = self.all()?.is_empty() && !self.0.home().is_tor_only()?;
+        Ok(is_free.then(|| MirrorOffer::of(code)))
     }
 
     /// The mirror that is the node's only link to the internet, if it may learn whom the user knows.

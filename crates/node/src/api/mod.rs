@@ -19,6 +19,7 @@ mod conversations;
 mod daemon;
 mod demo;
 mod details;
+mod directory;
 mod display_names;
 mod encryption;
 mod export;
@@ -35,8 +36,9 @@ mod hosted_sites;
 mod hosting;
 mod hosts;
 mod import;
-mod invitations;
+pub(crate) mod invitations;
 mod messages;
+mod mirror_calls;
 mod mirror_restore;
 mod moderation;
 mod mute_rules;
@@ -97,6 +99,8 @@ pub use details::{
     Author, Counts, NotificationDetails, OwnReactions, PostDetails, ReplyDetails, ThreadDetails,
 };
 #[doc(hidden)]
+pub use directory::Directory;
+#[doc(hidden)]
 pub use display_names::NameQuery;
 pub use display_names::{Among, DisplayNameError};
 pub use export::KeepError;
@@ -105,7 +109,8 @@ pub use held::{HeldError, HeldItem, HeldItems, HeldView};
 pub use import::{Imported, ReviewedImport};
 #[doc(hidden)]
 pub use invitations::{
-    InvitationError, InvitationState, InvitationView, Invitations, NewInvitation,
+    InvitationError, InvitationState, InvitationView, Invitations, LinkOptions, LinkRequest,
+    NewInvitation, OpenLink,
 };
 pub use messages::{Addressee, FileOptions};
 pub use moderation::ModerationError;

@@ -1,46 +1,225 @@
-//! A mirror operator's administration of guests, reports and files.
+//! Administers a mirror: on the mirror itself, or from the app of the user who operates it.
 
-use ourspace_protocol::{account::Account, feed::clean};
+use std::time::Duration;
 
-use super::{Node, Wake};
+use ourspace_platform::task::block_on;
+use ourspace_protocol::{
+    account::Account,
+    feed::clean,
+    host::{
+        Refusal,
+        call::{Reply, SignedCall},
+    },
+    tox::Peer,
+};
+use serde::{Serialize, de::DeserializeOwned};
+use serde_json::{Value, json};
+
+use super::{InvitationError, LinkOptions, Node, Wake};
 use crate::{
-    hosting::{HostCall, HostError, HttpsCheck, guests, handles, takedown},
-    sync::mirror::Purge,
+    hosting::{
+        FrontPage, HostCall, HostError, HostPairing, HttpsCheck, JoinAnswer, MirrorStatus,
+        NodeAddresses, OperatorCommand, OperatorLink,
+        client::{self, Host},
+        front_page, guests, handles,
+        operator::{self, OperatorCall},
+        takedown,
+    },
+    sync::mirror::{self, Purge},
 };
 
 type Result<T> = std::result::Result<T, HostError>;
 
 const REASON_BYTES: usize = 4_000;
+const CALL_TIMEOUT: Duration = Duration::from_secs(20);
+/// The most JSON of users, reports and requests in one reply, and the most replies for one status.
+const STATUS_BYTES: usize = 90_000;
+const MAX_STATUS_PAGES: usize = 50;
 
-/// The handle from [`Node::operator`]. Methods fail with a [`HostError`].
+/// The handle from [`Node::operator`]. Methods fail with a [`HostError`]. The `async` ones also work from the
+/// operator's own device, and block their thread.
 #[derive(Clone, Copy, Debug)]
 pub struct Operator<'n>(&'n Node);
 
 impl Node {
-    /// Administers a mirror.
+    /// Administers this mirror, or the one that the user operates.
     #[doc(hidden)]
     pub fn operator(&self) -> Result<Operator<'_>> {
-        self.require_mirror(true).map(|()| Operator(self))
+        Operator(self).remote().map(|_| Operator(self))
     }
 }
 
 impl Operator<'_> {
-    /// The account with a handle.
-    pub fn user(self, handle: &str) -> Result<Account> {
-        Ok(handles::owner(&self.0.home().store().read()?, handle)?
-            .ok_or(HostError::Unknown)?
-            .0)
+    /// The mirror that the user operates; `None` on a mirror.
+    fn remote(self) -> Result<Option<Host>> {
+        if self.0.home().is_mirror_only()? {
+            return Ok(None);
+        }
+        let mut all = client::hosts(&self.0.home().store().read()?)?.into_iter();
+        let host = all.find(|host| host.is_active() && host.response.operator.is_some());
+        host.map(Some).ok_or(HostError::NotAMirror)
     }
 
-    /// Sets how many guests each user may invite. Existing guests beyond that number stay.
-    pub fn set_allowance(self, guests: u8) -> Result<()> {
-        self.0
-            .home()
-            .write(|writer| Ok(writer.put_setting(guests::ALLOWANCE, &guests)?))
+    /// How many reports and requests to join were open at the last response of the mirror that the user operates.
+    pub fn open_cases(self) -> Result<u32> {
+        Ok(self
+            .remote()?
+            .and_then(|host| host.response.operator)
+            .unwrap_or(0))
     }
 
-    /// Deletes and blocks the file at a URL in all its sizes, or the files of the post there.
-    pub fn remove_file(self, url: &str) -> Result<()> {
+    /// Makes a call, on this mirror or the user's.
+    async fn call<T: DeserializeOwned>(self, call: OperatorCall) -> Result<T> {
+        let value = match self.remote()? {
+            None => self.answer(call)?,
+            Some(host) => {
+                let call = SignedCall::Operate(json!(call));
+                let reply = self
+                    .0
+                    .call_as_user(&host.address(), &call, CALL_TIMEOUT)
+                    .await;
+                let value = match reply {
+                    Ok(Reply::Operated(value)) => value,
+                    Err(HostError::Refused(Refusal::NotPaired)) => {
+                        return Err(HostError::NotAMirror);
+                    }
+                    reply => return Err(reply.err().unwrap_or(Refusal::Other.into())),
+                };
+                let result: std::result::Result<Value, String> =
+                    serde_json::from_value(value).map_err(|_| Refusal::Other)?;
+                let text = |text: String| clean::line(&text, REASON_BYTES).unwrap_or_default();
+                result.map_err(|cause| HostError::Operation(text(cause)))?
+            }
+        };
+        Ok(serde_json::from_value(value).map_err(|_| Refusal::Other)?)
+    }
+
+    /// On a mirror: answers its operator's call. An error is a text for them.
+    pub(super) fn serve(self, call: Value) -> Value {
+        let call = serde_json::from_value(call).map_err(|_| HostError::Outdated);
+        let result = call.and_then(|call| self.answer(call));
+        json!(result.map_err(|error| error.to_string()))
+    }
+
+    fn answer(self, call: OperatorCall) -> Result<Value> {
+        Ok(match call {
+            OperatorCall::Run(command) => json!(self.apply(command)?),
+            OperatorCall::Pair(quota) => json!(self.0.create_host_pairing(quota)?),
+            OperatorCall::Status([users, reports, requests]) => {
+                let mut status = self.0.hosting()?.mirror.ok_or(HostError::NotAMirror)?;
+                let mut room = STATUS_BYTES;
+                let has_more = page(&mut status.users, users, &mut room)
+                    | page(&mut status.reports, reports, &mut room)
+                    | page(&mut status.requests, requests, &mut room);
+                json!((status, has_more))
+            }
+        })
+    }
+
+    /// The mirror's users, reports and requests to join.
+    pub async fn status(self) -> Result<MirrorStatus> {
+        if self.remote()?.is_none() {
+            return self.0.hosting()?.mirror.ok_or(HostError::NotAMirror);
+        }
+        let (mut all, mut has_more): (MirrorStatus, bool) =
+            self.call(OperatorCall::Status([0; 3])).await?;
+        for _ in 0..MAX_STATUS_PAGES {
+            if !has_more {
+                break;
+            }
+            let known = [all.users.len(), all.reports.len(), all.requests.len()];
+            let next: MirrorStatus;
+            (next, has_more) = self.call(OperatorCall::Status(known)).await?;
+            all.users.extend(next.users);
+            all.reports.extend(next.reports);
+            all.requests.extend(next.requests);
+        }
+        // Pages link to these, and a mirror is not trusted with the app's origin.
+        all.reports.retain(|one| one.page.starts_with("https://"));
+        all.https.take_if(|one| !one.origin.starts_with("https://"));
+        Ok(all)
+    }
+
+    /// Creates a code that admits one account, with a quota in bytes.
+    pub async fn pair(self, quota: Option<u64>) -> Result<HostPairing> {
+        self.call(OperatorCall::Pair(quota)).await
+    }
+
+    /// Carries out a command.
+    pub async fn run(self, command: OperatorCommand) -> Result<()> {
+        self.call::<()>(OperatorCall::Run(command)).await?;
+        if let Some(host) = self.remote()?
+            && let Err(error) = self.0.hosts().refresh(&host.peer).await
+        {
+            tracing::debug!(%error, "could not ask the mirror for its state");
+        }
+        Ok(())
+    }
+
+    /// Admits a visitor who has asked to join. From the operator's own device, they get an invitation to a group, or
+    /// to be the operator's friend. On the mirror, which has no account, they get a pairing code.
+    pub async fn admit(
+        self,
+        request: &str,
+        group: Option<Peer>,
+    ) -> std::result::Result<(), InvitationError> {
+        let requests = self.status().await?.requests;
+        let found = requests
+            .iter()
+            .find(|one| one.id.eq_ignore_ascii_case(request.trim()));
+        let id = found.ok_or(HostError::NoRequest)?.id.clone();
+        let link = match self.remote()? {
+            None => self.pair(None).await?.code,
+            Some(_) => {
+                let options = LinkOptions {
+                    uses: Some(1),
+                    ..LinkOptions::to(group)
+                };
+                let own = format!("ourspace:{}", self.0.account());
+                self.0.invitations().create(&own, options).await?.url
+            }
+        };
+        let answer = JoinAnswer::Admitted(link);
+        Ok(self.run(OperatorCommand::Answer(Some(id), answer)).await?)
+    }
+
+    fn apply(self, command: OperatorCommand) -> Result<()> {
+        let node = self.0;
+        let home = self.0.home();
+        match command {
+            OperatorCommand::Quota(user, bytes) => node.set_user_quota(self.user(&user)?, bytes),
+            OperatorCommand::Remove(user) => node.remove_user(self.user(&user)?),
+            OperatorCommand::Allowance(guests) => {
+                home.write(|writer| Ok(writer.put_setting(guests::ALLOWANCE, &guests)?))
+            }
+            OperatorCommand::Total(bytes) => {
+                node.writable(|node| {
+                    mirror::limit(node.home(), bytes)
+                        .map_err(|error| HostError::Other(error.to_string()))
+                })?;
+                node.daemon().wake(Wake::Resync);
+                Ok(())
+            }
+            OperatorCommand::RemoveFile(url) => self.remove_file(&url),
+            OperatorCommand::Dismiss(report) => {
+                home.write(|writer| Ok(writer.private().delete_reports(report)?))
+            }
+            OperatorCommand::FrontPage(change) => {
+                home.write(|writer| FrontPage::change(writer, change))
+            }
+            OperatorCommand::Answer(id, answer) => {
+                home.write(|writer| front_page::answer(writer, id.as_deref(), &answer))
+            }
+        }
+    }
+
+    /// The account with an address or a handle.
+    fn user(self, name: &str) -> Result<Account> {
+        let owner = handles::owner(&self.0.home().store().read()?, name.trim())?;
+        Ok(owner.ok_or(HostError::Unknown)?.0)
+    }
+
+    fn remove_file(self, url: &str) -> Result<()> {
         let files = takedown::files_at(&self.0.home().store().read()?, &self.0.complete_url(url)?)?;
         files.first().ok_or(HostError::NoFile)?;
         self.0.writable(|node| {
@@ -53,7 +232,40 @@ impl Operator<'_> {
         Ok(())
     }
 
-    /// Stores a visitor's report. Returns false if too many are open.
+    /// On a mirror: creates the link that makes an account its operator, in place of an earlier link. With `replace`,
+    /// the current operator becomes an ordinary user.
+    pub fn create_link(self, replace: bool) -> Result<OperatorLink> {
+        self.0.require_mirror(true)?;
+        let node: NodeAddresses = self.0.host_call(HostCall::Addresses)?;
+        let origin = match &node.https {
+            Some(https) => Some(https.origin.clone()),
+            None => client::page_origin(&node.addresses, self.0.daemon().public_port()),
+        };
+        self.0.home().write(|writer| {
+            if replace {
+                operator::demote(writer)?;
+            }
+            operator::create_link(writer, self.0.account(), node, origin, self.0.now())
+        })
+    }
+
+    /// On a mirror: stores a visitor's request to join, and returns the secret for reading its answer. `None` if
+    /// that is turned off, or too many are open.
+    pub fn add_request(self, name: &str, message: &str) -> Result<Option<String>> {
+        self.0
+            .home()
+            .write(|writer| front_page::ask(writer, name, message, self.0.now()))
+    }
+
+    /// On a mirror: the answer to the request with that secret.
+    pub fn answer_for(self, secret: &str) -> Result<Option<JoinAnswer>> {
+        Ok(front_page::answer_for(
+            self.0.home().store().read()?.private()?,
+            secret,
+        )?)
+    }
+
+    /// On a mirror: stores a visitor's report. Returns false if too many are open.
     pub fn add_report(self, page: &str, reason: &str) -> Result<bool> {
         let reason = clean::line(reason, REASON_BYTES).unwrap_or_default();
         self.0
@@ -61,15 +273,19 @@ impl Operator<'_> {
             .write(|writer| Ok(writer.private().add_report(page, &reason, self.0.now())?))
     }
 
-    /// Deletes one report, or all.
-    pub fn dismiss(self, report: Option<u32>) -> Result<()> {
-        self.0
-            .home()
-            .write(|writer| Ok(writer.private().delete_reports(report)?))
-    }
-
-    /// Checks the name, the port and the certificate.
+    /// On a mirror: checks the names, the port and the certificate.
     pub fn check_https(self) -> Result<HttpsCheck> {
-        self.0.host_call(HostCall::CheckHttps)
+        block_on(self.0.host_request(HostCall::CheckHttps))
     }
+}
+
+/// Cuts a list to the entries after `skipped` that fit in `room` bytes of JSON. Returns whether more follow.
+fn page<T: Serialize>(list: &mut Vec<T>, skipped: usize, room: &mut usize) -> bool {
+    list.drain(..skipped.min(list.len()));
+    let fits = |one: &&T| {
+        *room = room.saturating_sub(json!(one).to_string().len());
+        *room > 0
+    };
+    let count = list.iter().take_while(fits).count();
+    list.drain(count..).next().is_some()
 }

@@ -13,7 +13,7 @@ use ourspace_store::Reader;
 use super::{Node, Wake};
 use crate::{
     home::catch_up::CatchUp,
-    hosting::{HostCall, HostError, MirrorAddress, NodeAddresses, Witnesses, client},
+    hosting::{HostCall, HostError, NodeAddresses, Witnesses, client},
     identity::{
         device_key_of,
         device_trust::{self, OwnDevices},
@@ -91,11 +91,7 @@ impl OwnFeed<'_> {
         let is_in_use = |device: &Account| !hosts.is_empty() || last_seen(*device) >= authorized;
         let needs_witness = others.keys().any(is_in_use);
         let peers = others.keys().map(|device| private.device_peer(*device));
-        let address = |host: client::Host| MirrorAddress {
-            peer: host.peer,
-            trusted: host.addresses,
-            reported: host.response.addresses,
-        };
+        let address = |host: client::Host| host.address();
         Ok(Plan {
             witnesses: Witnesses {
                 devices: peers

@@ -1,5 +1,5 @@
-//! Keeps quiet follows, hashtags, mutes, blocks and removed contacts the same on the user's devices and
-//! in the vault. Local changes are found by comparison, so the code that makes them need not know of this.
+//! Keeps quiet follows, hashtags, mutes, blocks, removed contacts and invitations the same on the user's devices
+//! and in the vault. Local changes are found by comparison, so the code that makes them need not know of this.
 
 use std::collections::BTreeSet;
 
@@ -23,6 +23,7 @@ use crate::{
         FriendError,
         preferences::{self, Values},
     },
+    people::links,
     publishing::mailbox::DEMO_SETTING,
     sync::{
         internal_follows::{self, AUTOMATIC},
@@ -159,6 +160,7 @@ fn current(reader: &Reader<'_>, own: Account) -> Result<Values, FriendError> {
             .chain(reposts)
             .map(|key| (key, String::new())),
     );
+    values.extend(links::preferences(reader.private()?)?);
     Ok(values)
 }
 
@@ -222,6 +224,12 @@ impl Node {
                 .ok()
                 .filter(|account| *account != self.account()),
         ) {
+            ("invitation" | "invitation-revoked", _) if let Some(value) = value => {
+                let revoked = (kind == "invitation-revoked").then_some(now);
+                store.write(|writer| {
+                    links::apply_shared(writer.private(), self.account(), value, revoked)
+                })?
+            }
             ("hashtag", _) => self.follow_hashtag(subject, value.is_some())?,
             ("hide-reposts", Some(account)) => self.hide_reposts(account, value.is_some())?,
             ("feed", _) => self.apply_web_feed(subject, options)?,

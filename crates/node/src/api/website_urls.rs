@@ -22,10 +22,20 @@ fn split(url: &str) -> Option<(String, &str, &str)> {
         .filter(|(website, ..)| handles::is_website(website))
 }
 
+/// The website on a mirror that a URL is the home page or the Follow page of. Without a scheme, it is `https`.
+pub(super) fn home_page(url: &str) -> Option<String> {
+    let url = match url.contains("://") {
+        true => url.to_owned(),
+        false => format!("https://{}", url.trim()),
+    };
+    let (website, _, path) = split(&url).filter(|_| !url.contains("#ourspace:"))?;
+    ["", "follow/"].contains(&path).then_some(website)
+}
+
 impl Node {
     /// Asks a mirror whose website this is.
     pub(super) fn account_at(&self, url: &str) -> Option<Account> {
-        let (website, ..) = split(url).filter(|(.., path)| ["", "follow/"].contains(path))?;
+        let website = home_page(url)?;
         let online = self.online().ok()?;
         let base = format!("{website}{FEED}");
         online

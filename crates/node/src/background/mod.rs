@@ -10,6 +10,7 @@ mod host_attachments;
 mod host_backups;
 mod hosted;
 mod hosts;
+mod links;
 mod names;
 mod own_feed;
 mod payments;
@@ -49,7 +50,7 @@ pub enum BackgroundCheck {
     Account,
     /// Makes the automatic backups.
     Backups,
-    /// Keeps the user's always-on mirrors up to date.
+    /// Keeps the user's always-on mirrors up to date, and syncs invitation links with theirs.
     Hosts,
     /// Sends phone alerts. On a mirror, it also applies the quotas.
     Alerts,
@@ -117,7 +118,9 @@ impl Node {
                     tokio::join!(self.watch_own_feed(), self.watch_friends(events.hear()));
                 }
                 BackgroundCheck::Account => self.watch_account().await,
-                BackgroundCheck::Hosts => self.watch_hosts().await,
+                BackgroundCheck::Hosts => {
+                    tokio::join!(self.watch_hosts(), self.watch_links());
+                }
                 BackgroundCheck::Drafts => self.watch_drafts().await,
                 _ => self.desktop_check(check, events, &stop).await,
             }

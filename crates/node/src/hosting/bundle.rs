@@ -69,18 +69,25 @@ pub fn app_url(text: &str) -> Option<String> {
 }
 
 impl Bundle {
+    fn installed() -> Option<PathBuf> {
+        let program = env::current_exe().ok()?;
+        PLACES
+            .iter()
+            .map(|place| program.with_file_name(place))
+            .find(|place| place.join(MANIFEST).exists())
+    }
+
+    /// Whether this installation has the browser app.
+    #[must_use]
+    pub fn is_installed() -> bool {
+        Self::installed().is_some()
+    }
+
     /// Reads and checks the bundle in a folder, or else the installed one.
     pub fn load(folder: Option<&Path>) -> Result<Self, BundleError> {
-        let installed = || {
-            let program = env::current_exe().ok()?;
-            PLACES
-                .iter()
-                .map(|place| program.with_file_name(place))
-                .find(|place| place.join(MANIFEST).exists())
-        };
         let folder = folder
             .map(Path::to_owned)
-            .or_else(installed)
+            .or_else(Self::installed)
             .ok_or(BundleError::NotInstalled)?;
         let read = |name: &str| {
             fs::read(folder.join(name))

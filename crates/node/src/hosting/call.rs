@@ -1,8 +1,8 @@
 //! What mirrors and alerts need from the running node.
 
-use std::fmt;
+use std::{fmt, time::Duration};
 
-use ourspace_protocol::account::Account;
+use ourspace_protocol::{account::Account, host::Blob};
 use serde::{Deserialize, Serialize};
 
 /// A request to the daemon. Each names the type of its JSON response.
@@ -55,6 +55,16 @@ pub enum HostCall {
     /// one of the witnesses has answered, or null if it has not asked.
     #[doc(hidden)]
     OwnRecords(Witnesses),
+    /// Sends an encoded call to a mirror, and returns its reply or null.
+    #[doc(hidden)]
+    Call {
+        mirror: MirrorAddress,
+        request: Blob,
+        timeout: Duration,
+    },
+    /// Returns the small file at a URL that the user has supplied, as a `Blob`.
+    #[doc(hidden)]
+    Fetch(String),
 }
 
 /// What a push service has answered.
@@ -63,7 +73,7 @@ pub struct PushResponse {
     /// The HTTP status.
     pub status: u16,
     /// Its `Retry-After` header.
-    pub retry_after: Option<std::time::Duration>,
+    pub retry_after: Option<Duration>,
     /// Its body, which may name the cause of a failure.
     pub text: String,
 }

@@ -1,6 +1,6 @@
 //! The mirrors that this device uses: what it asks of them, and what they have answered.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, net::SocketAddr};
 
 use ourspace_protocol::{
     account::Account,
@@ -13,8 +13,9 @@ use ourspace_protocol::{
 use ourspace_store::{Reader, StoreError, Writer};
 use serde::{Deserialize, Serialize};
 
+pub(crate) use super::view::domain;
 use super::{
-    BackupCause, HostState,
+    BackupCause, HostState, MirrorAddress,
     alert_rules::Outline,
     alerts,
     attachments::Progress,
@@ -161,13 +162,13 @@ pub(crate) fn fingerprint(
     ))
 }
 
-/// The host of a WebSocket address, with the port if that is unusual.
-pub(crate) fn domain(address: &str) -> Option<String> {
-    match Vec::from_iter(address.split('/')).as_slice() {
-        [_, _, host, _, "443", "tls", "ws", ..] => Some((*host).to_owned()),
-        [_, _, host, _, port, "tls", "ws", ..] => Some(format!("{host}:{port}")),
-        _ => None,
-    }
+/// The origin of a mirror's public web server without HTTPS, from its multiaddrs and that server's port.
+pub(crate) fn page_origin(addresses: &[String], port: Option<u16>) -> Option<String> {
+    let mut all = addresses
+        .iter()
+        .filter_map(|text| text.parse::<Address>().ok());
+    let direct = all.find(|one| one.ip().is_ipv4() && !one.as_str().contains("/p2p-circuit"))?;
+    Some(format!("http://{}", SocketAddr::new(direct.ip(), port?)))
 }
 
 impl Host {
@@ -189,6 +190,18 @@ impl Host {
             backup: Schedule::default(),
             guest_codes: Vec::new(),
         }
+    }
+
+    pub(crate) fn address(&self) -> MirrorAddress {
+        MirrorAddress {
+            peer: self.peer.clone(),
+            trusted: self.addresses.clone(),
+            reported: self.response.addresses.clone(),
+        }
+    }
+
+    pub(crate) fn page_origin(&self) -> Option<String> {
+        page_origin(&self.response.addresses, self.response.page_port)
     }
 
     /// Whether it hosts the user, as far as this device knows.

@@ -56,7 +56,7 @@ pub enum HostError {
     Unreachable,
     /// The operation is for a mirror-only node.
     #[error(
-        "this node is not a mirror: run this on one that was set up with `ourspace init --mirror-only`"
+        "this node is not a mirror: run this on one that was set up with `ourspace init --mirror-only`, or as its operator"
     )]
     NotAMirror,
     /// The operation needs an account.
@@ -158,4 +158,51 @@ pub enum HostError {
         "the browser app cannot use Tor, so a Tor-only account cannot link a phone: see `ourspace phone on --tor`"
     )]
     LinkNeedsTor,
+    /// The mirror has an operator, so no link for becoming one is made.
+    #[doc(hidden)]
+    #[error(
+        "{0} is this mirror's operator; `ourspace host operator --replace` makes a link for another"
+    )]
+    HasOperator(Account),
+    /// A text of the front page is too long.
+    #[doc(hidden)]
+    #[error(
+        "the front page's name can have at most 160 bytes, its contact 300 and its rules 8,000"
+    )]
+    FrontPage,
+    /// No visitor's request has that ID.
+    #[doc(hidden)]
+    #[error("no such request: `ourspace host users` lists those that are open")]
+    NoRequest,
+    /// The mirror has refused its operator's command, with this text.
+    #[doc(hidden)]
+    #[error("{0}")]
+    Operation(String),
+    /// None of the user's mirrors has a user with the handle.
+    #[doc(hidden)]
+    #[error(
+        "nobody has the handle @{0} on your mirror: use the URL of their website, or their link"
+    )]
+    NoHandle(String),
+    /// Several of them have one.
+    #[doc(hidden)]
+    #[error("@{0} is a different person on each of your mirrors: use the URL of their website")]
+    AmbiguousHandle(String),
+    /// The URL does not lead to a user's website.
+    #[doc(hidden)]
+    #[error("found no OurSpace account at {0}: check the URL and your connection")]
+    NoWebsite(String),
+}
+
+impl HostError {
+    /// What a mirror tells the peer whose request has failed.
+    pub(crate) fn into_refusal(self) -> Refusal {
+        match self {
+            Self::Refused(refusal) => refusal,
+            error => {
+                tracing::warn!(%error, "could not handle a user's request");
+                Refusal::Other
+            }
+        }
+    }
 }

@@ -1,14 +1,16 @@
 //! Guests, whom a mirror's users invite themselves.
 //!
 //! A guest can invite others too, but from the allowance of their sponsor: the user whom the operator
-//! has admitted. So no chain of invitations can fill the mirror.
+//! has admitted. So no chain of invitations can fill the mirror. Only the operator's own links can: those whom they
+//! admit have no sponsor.
 
-use ourspace_protocol::{account::Account, host::Refusal, time::Millis};
-use ourspace_store::{Private, StoreError, Writer};
+use ourspace_protocol::{account::Account, hash::sha256, host::Refusal, time::Millis};
+use ourspace_store::{Private, Reader, StoreError, Writer};
 
 use super::{
     HostError,
-    user::{User, key},
+    links::HostedLink,
+    user::{MAX_USERS, User, key, users},
 };
 
 /// How long a pairing code or a guest code is valid.
@@ -23,8 +25,16 @@ pub(super) fn allowance(private: Private<'_>) -> Result<u32, StoreError> {
     Ok(private.setting(ALLOWANCE)?.unwrap_or(DEFAULT_ALLOWANCE))
 }
 
-/// How many more codes a user may create.
-pub(super) fn left(private: Private<'_>, user: Account, now: Millis) -> Result<u32, StoreError> {
+/// How many more guests a user may bring. The operator may fill the mirror.
+pub(super) fn places(reader: &Reader<'_>, user: &User, now: Millis) -> Result<u32, StoreError> {
+    match user.is_operator {
+        true => Ok(u32::try_from(MAX_USERS.saturating_sub(users(reader)?.len())).unwrap_or(0)),
+        false => left(reader.private()?, user.account, now),
+    }
+}
+
+/// What remains of the allowance of a user's sponsor, or of their own.
+fn left(private: Private<'_>, user: Account, now: Millis) -> Result<u32, StoreError> {
     let sponsor = private.sponsor_of(user)?;
     if let Some(sponsor) = sponsor
         && private
@@ -43,7 +53,10 @@ pub(super) fn invite(
     now: Millis,
 ) -> Result<(), HostError> {
     let private = writer.private();
-    if private.guest_code(hash, now)?.is_none() && left(private, user, now)? == 0 {
+    let is_operator = writer
+        .setting::<User>(&key(user))?
+        .is_some_and(|user| user.is_operator);
+    if private.guest_code(hash, now)?.is_none() && !is_operator && left(private, user, now)? == 0 {
         return Err(Refusal::Allowance.into());
     }
     Ok(private.add_guest_code(
@@ -53,6 +66,27 @@ pub(super) fn invite(
         now,
         now + CODE_LIFETIME,
     )?)
+}
+
+/// Spends a use of a link and a place of its issuer's on an account, and returns the quota that it gets.
+pub(super) fn admit_by_link(
+    writer: &Writer<'_>,
+    mut link: HostedLink,
+    account: Account,
+    now: Millis,
+) -> Result<u64, HostError> {
+    let private = writer.private();
+    let issuer: User = writer.setting(&key(link.issuer))?.ok_or(Refusal::Code)?;
+    link.admit_guest(account, now)?;
+    link.save(private)?;
+    if issuer.is_operator {
+        return Ok(QUOTA);
+    }
+    let hash = sha256(&[&link.offer.id[..], &account.0].concat());
+    invite(writer, issuer.account, &hash, now)?;
+    let quota = quota(writer, &hash, now)?;
+    private.redeem_guest_code(&hash, account)?;
+    Ok(quota)
 }
 
 /// The quota that a code gives. An allowance of zero suspends the unused codes.

@@ -9,6 +9,9 @@
 //! `feeds` turns the lists into follows, and ordinary mirroring does the rest. `safety` compares
 //! the response with the store to say whether it is safe to go offline.
 //!
+//! `calls` answers what is not part of that list: `links` keeps invitation links, which `link_client` syncs on a
+//! device, and `front_page` and `operator` serve a club.
+//!
 //! `background::hosted` passes the feeds that change on a mirror to `quota` and `alert_queue`.
 
 pub(crate) mod alert_queue;
@@ -22,12 +25,17 @@ pub(crate) mod backup_schedule;
 #[doc(hidden)]
 pub mod bundle;
 mod call;
+pub(crate) mod calls;
 pub(crate) mod client;
 mod error;
 pub(crate) mod feeds;
+pub(crate) mod front_page;
 pub(crate) mod guests;
 pub(crate) mod handles;
 mod increment_files;
+pub(crate) mod link_client;
+mod links;
+pub(crate) mod operator;
 pub(crate) mod parts;
 pub(crate) mod quota;
 pub(crate) mod rendezvous;
@@ -47,6 +55,12 @@ pub use call::{MirrorAddress, PushResponse, Witnesses};
 pub use client::NewHost;
 pub use client::mirror_addresses;
 pub use error::HostError;
+#[doc(hidden)]
+pub use front_page::{FrontPage, FrontPageChange, JoinAnswer, JoinRequest, public_page};
+#[doc(hidden)]
+pub use links::link_preview;
+#[doc(hidden)]
+pub use operator::{OperatorCommand, OperatorLink};
 pub use server::{DEFAULT_QUOTA, init};
 pub use view::{
     AlertsView, HostPairing, HostState, HostView, HostedUser, HostingView, MirrorStatus,

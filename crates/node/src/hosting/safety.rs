@@ -1,7 +1,7 @@
 //! What would be lost if this device vanished now. "Safe to turn off", `host wait`, `doctor`, the timeline and
 //! the recovery checklist only word the [`HostView`] from here.
 
-use std::{collections::BTreeMap, net::SocketAddr};
+use std::collections::BTreeMap;
 
 use ourspace_e2ee::chat::SMALL_FILE;
 use ourspace_protocol::{
@@ -20,6 +20,7 @@ use super::{
     BackupCause, HostBackup, HostState, HostView, NotBackedUp,
     backup_schedule::{Need, Urgency},
     client::{Host, fingerprint},
+    link_client,
 };
 use crate::{home::held::SCHEDULED_DRAFTS, messages::contacts};
 
@@ -99,6 +100,9 @@ impl Host {
             None if response.full => HostState::Full,
             None if lacks_media => HostState::Syncing,
             None if has_undelivered(reader, own)? => HostState::Undelivered,
+            None if link_client::has_unsent(reader.private()?, own, &self.peer)? => {
+                HostState::Syncing
+            }
             None => HostState::Synced,
         })
     }
@@ -146,12 +150,6 @@ impl Host {
             false => Some(NotBackedUp::Messages),
             true => (backup.skipped_files > 0).then_some(NotBackedUp::Files),
         };
-        let direct = self
-            .ip_addresses()
-            .find(|one| one.ip().is_ipv4() && !one.as_str().contains("/p2p-circuit"));
-        let server = direct
-            .zip(response.page_port)
-            .map(|(one, port)| SocketAddr::new(one.ip(), port));
         Ok(HostView {
             id: self.peer.clone(),
             state,
@@ -160,6 +158,8 @@ impl Host {
             website: self.website(own),
             app: self.app(),
             guests: response.guests,
+            listed: response.calls.then_some(response.listed),
+            operator: response.operator,
             removed_files: response.removed,
             gone: self.is_gone,
             moving: self.successor.is_some(),
@@ -171,9 +171,10 @@ impl Host {
             backup: response.usage.and(Some(backup)),
             not_backed_up,
             other_devices: Some(response.devices.clone()).filter(|_| response.increments.is_some()),
-            page: server
+            page: self
+                .page_origin()
                 .filter(|_| state != HostState::Removed)
-                .map(|at| format!("http://{at}/feeds/{own}/")),
+                .map(|origin| format!("{origin}/feeds/{own}/")),
             addresses: response.addresses.clone(),
         })
     }

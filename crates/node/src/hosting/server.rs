@@ -17,7 +17,9 @@ use super::{
     backup_files::Backups,
     feeds,
     guests::{self, CODE_LIFETIME},
-    handles, quota, rendezvous,
+    handles,
+    links::HostedLink,
+    quota, rendezvous,
     user::{MAX_USERS, USERS, User, key, rules_key},
 };
 use crate::{
@@ -103,42 +105,53 @@ pub(crate) fn create_code(
     Ok((secret, expires))
 }
 
-/// Uses up a code, and returns the user that it admits.
+/// Uses up a code, and returns the user that it admits. `own` is the mirror's account.
 fn pair(
     writer: &Writer<'_>,
+    own: Account,
     account: Account,
     secret: [u8; 16],
     now: Millis,
 ) -> Result<User, HostError> {
+    let private = writer.private();
     let known = writer.setting::<User>(&key(account))?;
     let code = sha256(&secret);
     let mut codes: Vec<UnusedCode> = writer.setting(CODES)?.unwrap_or_default();
     if let Some(user) = known.as_ref().filter(|user| user.code == code) {
         return Ok(user.clone());
     }
-    let quota = match codes
+    let unused = codes
         .iter()
-        .position(|one| one.hash == code && now < one.expires)
-    {
-        Some(at) if writer.private().sponsor_of(account)?.is_some() => {
-            writer.private().forget_guest_codes(account)?;
-            codes.remove(at).quota.or(Some(DEFAULT_QUOTA))
+        .position(|one| one.hash == code && now < one.expires);
+    let link = HostedLink::load(private, &code)?;
+    let is_operator = link
+        .as_ref()
+        .is_some_and(|link| link.issuer == own && now <= link.offer.expires);
+    let quota = if unused.is_some() || is_operator {
+        let quota = unused.and_then(|at| codes.remove(at).quota);
+        // The operator's code makes a guest a full user.
+        let is_guest = private.sponsor_of(account)?.is_some();
+        if is_guest {
+            private.forget_guest_codes(account)?;
         }
-        Some(at) => codes.remove(at).quota,
-        None => {
-            let quota = guests::quota(writer, &code, now)?;
-            // A user who tries a guest code neither uses it up nor becomes a guest.
-            if let Some(user) = known {
-                return Ok(user);
-            }
-            writer.private().redeem_guest_code(&code, account)?;
-            Some(quota)
+        quota.or(is_guest.then_some(DEFAULT_QUOTA))
+    } else if let Some(user) = known {
+        // A user who tries a guest code neither uses it up nor becomes a guest.
+        if link.is_none_or(|link| link.issuer == own) {
+            guests::quota(writer, &code, now)?;
         }
+        return Ok(user);
+    } else if let Some(link) = link {
+        Some(guests::admit_by_link(writer, link, account, now)?)
+    } else {
+        let quota = guests::quota(writer, &code, now)?;
+        private.redeem_guest_code(&code, account)?;
+        Some(quota)
     };
     if known.is_none() && writer.count_settings(USERS)? as usize >= MAX_USERS {
         return Err(Refusal::Full.into());
     }
-    writer.private().set_redirect(account, None)?;
+    private.set_redirect(account, None)?;
     let mut user = known.unwrap_or(User {
         account,
         quota: DEFAULT_QUOTA,
@@ -146,8 +159,14 @@ fn pair(
         epoch: 0,
         devices: BTreeMap::new(),
         backups_off: false,
+        is_listed: false,
+        is_operator: false,
     });
     (user.code, user.quota) = (code, quota.unwrap_or(user.quota));
+    if is_operator {
+        user.is_operator = true;
+        private.remove_hosted_links(own)?;
+    }
     writer.put_setting(CODES, &codes)?;
     Ok(user)
 }
@@ -248,7 +267,7 @@ pub(crate) fn handle(
     drop(reader);
     home.store().write(|writer| {
         let user = match request.pair {
-            Some(secret) => pair(writer, account, secret, now)?,
+            Some(secret) => pair(writer, home.account()?, account, secret, now)?,
             None => writer.setting(&key(account))?.ok_or(Refusal::NotPaired)?,
         };
         let user = updated(user, epoch)?;
@@ -326,6 +345,7 @@ fn save(home: &Home, writer: &Writer<'_>, user: &User, now: Millis) -> Result<()
         writer.remove_setting(&rendezvous::key(account))?;
         writer.remove_setting(&alert_queue::cursor_key(account))?;
         writer.private().forget_guest_codes(account)?;
+        writer.private().remove_hosted_links(account)?;
         writer.private().remove_hosted_limits(account)?;
         return Ok(feeds::update(writer, user, home.account()?, now)?);
     }

@@ -12,6 +12,7 @@ use ourspace_store::{Reader, StoreError, TreeState};
 use super::{
     HostError, HostedUser, MirrorStatus, NodeAddresses, PageReport,
     backup_files::Backups,
+    front_page::{self, FrontPage},
     guests, quota,
     user::{MAX_USERS, User, is_user, key, users},
 };
@@ -59,6 +60,13 @@ pub(crate) fn report(
         response.has_orphan =
             backups.has_orphan(grant.device, &Vec::from_iter(user.devices.keys().copied()));
         response.backups_off = user.backups_off;
+        response.listed = user.is_listed;
+        response.guests = Some(guests::places(&reader, &user, now)?);
+        if user.is_operator {
+            let private = reader.private()?;
+            let open = private.reports()?.len() + front_page::requests(private)?.len();
+            response.operator = u32::try_from(open).ok();
+        }
         let device = user.devices.remove(&grant.device).unwrap_or_default();
         response.quota = usage.media_limit();
         response.usage = Some(usage);
@@ -73,7 +81,8 @@ pub(crate) fn report(
         || response.has_root && is_full(home, &reader, account)?;
     response.time = Some(now);
     response.handle = reader.private()?.handle_of(account)?;
-    response.guests = Some(guests::left(reader.private()?, account, now)?);
+    response.guests.get_or_insert(0);
+    response.calls = true;
     if let Some(Action::Resolve(other)) = request.action {
         response.record = record(&reader, other)?;
     }
@@ -119,6 +128,8 @@ pub(crate) fn status(home: &Home, node: Option<&NodeAddresses>) -> Result<Mirror
         Ok(HostedUser {
             account: user.account,
             handle: private.handle_of(user.account)?,
+            listed: user.is_listed,
+            operator: user.is_operator,
             sponsor: private.sponsor_of(user.account)?,
             display_name: reader.feed(user.account)?.profile()?.display_name.value,
             online: node.is_some_and(|node| {
@@ -160,6 +171,8 @@ pub(crate) fn status(home: &Home, node: Option<&NodeAddresses>) -> Result<Mirror
                 date: rfc3339(date),
             })
             .collect(),
+        front_page: FrontPage::load(private)?,
+        requests: front_page::requests(private)?,
         feeds: reader.follows()?.len(),
         used: reader.kept()?.bytes,
         limit: Quotas::of(home)?.total,

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::alerts::parse_topic;
 
-pub(super) const MAX_USERS: usize = 250;
+pub(crate) const MAX_USERS: usize = 250;
 pub(super) const USERS: &str = "host.user/";
 /// Beyond these, a user's least recently seen device and a device's oldest lookup are dropped.
 const MAX_DEVICES: usize = 8;
@@ -33,6 +33,12 @@ pub(crate) struct User {
     pub(crate) devices: BTreeMap<Account, Device>,
     #[serde(default)]
     pub(super) backups_off: bool,
+    /// Whether they have asked to be in the directory.
+    #[serde(default)]
+    pub(super) is_listed: bool,
+    /// Whether they administer the mirror from their own app.
+    #[serde(default)]
+    pub(crate) is_operator: bool,
 }
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]

@@ -12,6 +12,8 @@ use ourspace_protocol::{
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::front_page::{FrontPage, JoinRequest};
+
 /// The mirrors that this device uses or, on a mirror, its users.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
@@ -61,6 +63,10 @@ pub struct HostView {
     pub app: Option<String>,
     /// How many more guests the user may invite; null if its version has no guests.
     pub guests: Option<u32>,
+    /// Whether it lists the user on its front page; null if its version keeps no list, and no invitation links.
+    pub listed: Option<bool>,
+    /// If the user is its operator: the number of reports and requests to join that are open.
+    pub operator: Option<u32>,
     /// Whether it has not responded for a day.
     pub gone: bool,
     /// Whether the user is moving away from it.
@@ -71,12 +77,36 @@ pub struct HostView {
     pub addresses: Vec<String>,
 }
 
-/// The mirror of an invitation, which can take the place of the user's own.
+/// The mirror of an invitation, which the user can take.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct MirrorOffer {
-    /// Its domain name.
+    /// Its domain name, or else its IP address.
     pub name: String,
+}
+
+impl MirrorOffer {
+    /// The mirror of a pairing code.
+    #[must_use]
+    pub fn of(code: &PairingCode) -> Self {
+        let mut addresses = code.addresses.iter();
+        let host = || Some(code.addresses.first()?.split('/').nth(2)?.to_owned());
+        Self {
+            name: addresses
+                .find_map(|one| domain(one))
+                .or_else(host)
+                .unwrap_or_default(),
+        }
+    }
+}
+
+/// The host of a WebSocket address, with the port if that is unusual.
+pub(crate) fn domain(address: &str) -> Option<String> {
+    match Vec::from_iter(address.split('/')).as_slice() {
+        [_, _, host, _, "443", "tls", "ws", ..] => Some((*host).to_owned()),
+        [_, _, host, _, port, "tls", "ws", ..] => Some(format!("{host}:{port}")),
+        _ => None,
+    }
 }
 
 /// What a mirror does not keep.
@@ -161,7 +191,7 @@ impl fmt::Display for KeptBackup {
 }
 
 /// A mirror-only node.
-#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
 pub struct MirrorStatus {
     /// Whether the node is running.
@@ -184,6 +214,10 @@ pub struct MirrorStatus {
     pub allowance: u32,
     /// Visitors' reports, oldest first.
     pub reports: Vec<PageReport>,
+    /// What its front page says.
+    pub front_page: FrontPage,
+    /// Visitors' requests to join, oldest first.
+    pub requests: Vec<JoinRequest>,
 }
 
 /// The HTTPS server of a mirror.
@@ -199,6 +233,22 @@ pub struct HttpsStatus {
     pub problem: Option<String>,
 }
 
+impl HttpsStatus {
+    /// Its `problem` while it waits for a first certificate, and nothing has failed.
+    pub const ISSUING: &str = "the first certificate has not been issued yet";
+
+    /// Whether that is so.
+    #[must_use]
+    pub fn is_issuing(&self) -> bool {
+        self.problem.as_deref() == Some(Self::ISSUING)
+    }
+
+    /// Its origin, unless the first certificate is still missing. Links must not lead there before.
+    pub(crate) fn working_origin(self) -> Option<String> {
+        (self.expires.is_some() || self.problem.is_none()).then_some(self.origin)
+    }
+}
+
 /// What a mirror finds when it connects to its own name. A check that could not be made is `None`.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct HttpsCheck {
@@ -208,10 +258,13 @@ pub struct HttpsCheck {
     pub port: Option<Result<String, String>>,
     /// Whether the certificate is valid.
     pub certificate: Option<Result<String, String>>,
+    /// Whether the browser app is offered, and its name leads to it.
+    #[serde(default)]
+    pub app: Option<Result<String, String>>,
 }
 
 /// A visitor's report of a public page.
-#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
 pub struct PageReport {
     /// Its number.
@@ -225,7 +278,7 @@ pub struct PageReport {
 }
 
 /// A user of this mirror.
-#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
 pub struct HostedUser {
     /// Their account.
@@ -250,10 +303,14 @@ pub struct HostedUser {
     pub handle: Option<String>,
     /// For a guest, the user whose allowance has admitted them.
     pub sponsor: Option<Account>,
+    /// Whether they have asked to be listed.
+    pub listed: bool,
+    /// Whether they operate the mirror from their own app.
+    pub operator: bool,
 }
 
 /// A new pairing code.
-#[derive(Clone, Serialize, JsonSchema)]
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
 pub struct HostPairing {
     /// The code, with the mirror's addresses. It admits one account.

@@ -142,6 +142,12 @@ pub enum ChatError {
     /// The other side could not apply the change.
     #[error("this contact's app does not support that; they need OurSpace 0.3 or later")]
     OldDevice,
+    /// The description is too long.
+    #[error("a group's description can have at most 2,000 bytes")]
+    Description,
+    /// Too many links.
+    #[error("a group can have at most 50 open links; revoke one first")]
+    TooManyLinks,
     /// See [`MessageError`].
     #[error(transparent)]
     Message(MessageError),

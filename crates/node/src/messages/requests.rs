@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     MessageError, changes, contacts,
-    groups::{ChatState, Group, Invitation, links},
+    groups::{ChatState, Group, Invitation, joining, links},
     history,
 };
 use crate::{
@@ -196,8 +196,8 @@ fn due(
         .iter()
         .filter(|one| one.state(own) == ChatState::Joined)
     {
-        if let Some((admin, ticket)) = links::unanswered(private, own, group)? {
-            let setting = links::request_setting(admin, group.id);
+        if let Some((admin, ticket)) = joining::unanswered(private, own, group)? {
+            let setting = joining::request_setting(admin, group.id);
             if is_due(private, admin, &setting, now)? {
                 joins.push((
                     admin,
@@ -366,6 +366,9 @@ pub(crate) fn receive(
             }
         }
         Request::Join { group, .. } => links::apply(writer, group, from)?,
+        Request::Answer { ticket, denial } => {
+            joining::receive_answer(writer, own, now, from, ticket, denial)?
+        }
         Request::Invitation { group, name, round } => {
             let name = clean::line(&name, MAX_NAME).unwrap_or_default();
             if !invite(writer, own, now, group, Invitation { from, round, name })? {

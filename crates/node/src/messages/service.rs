@@ -352,7 +352,7 @@ impl Service<'_> {
             true => Ok(false),
             false => groups::upkeep::maintain(home, own, now).map_err(ChatError::into_message),
         };
-        let receipt = groups::upkeep::deadline(home.store().read()?.private()?, now)?;
+        let receipt = groups::upkeep::deadline(home.store().read()?.private()?, own, now)?;
         self.due.next_timer = self.due.next_timer.into_iter().chain(receipt).min();
         if matches!(maintained, Ok(true)) || has_expired || has_fired {
             (self.due.last_input.0, self.due.awake_until) = (now, now + ACTIVE);

@@ -3,6 +3,7 @@
 pub mod contacts;
 pub mod feeds;
 pub mod friends;
+pub(crate) mod links;
 pub(crate) mod moderation;
 pub mod preview;
 pub mod starter_pack;

@@ -3,6 +3,7 @@
 use std::str::FromStr;
 
 use ourspace_node::api::{Among, DisplayNameError, FollowTarget, TargetError, Who};
+use ourspace_platform::task::block_on;
 use ourspace_protocol::account::Account;
 
 use crate::{
@@ -60,6 +61,23 @@ impl Context {
                 .account_named(text, among, &error)
                 .map(FollowTarget::Account),
             parsed => parsed.map_err(|error| Failure::usage(error.to_string())),
+        }
+    }
+
+    /// The same for someone to follow or look at, who may also be a user of the mirror. Its word is not enough for
+    /// a payment or a friendship.
+    pub(crate) fn anyone(&self, text: &str) -> Result<FollowTarget, Failure> {
+        let located = match self.read_only_node() {
+            Ok(node) => block_on(node.directory().locate(text)),
+            Err(_) => Ok(None),
+        };
+        match located {
+            Ok(Some(target)) => Ok(target),
+            Ok(None) => self.target_of(text, Among::Everyone),
+            // `@name` can also be a display name.
+            Err(error) => self
+                .target_of(text, Among::Everyone)
+                .map_err(|_| error.into()),
         }
     }
 

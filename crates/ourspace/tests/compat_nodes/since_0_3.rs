@@ -4,6 +4,7 @@ use super::*;
 use crate::{
     chats,
     hosting::{code, user_of},
+    links,
     messages::without_tox,
     owner::{self, Phrases, beside, follow_of},
     tox::send,
@@ -103,6 +104,40 @@ fn a_released_member_stays_through_a_handover_and_gets_disappearing_and_edited_m
     until("the handover", || {
         chats::group(&upgraded)["owner"] == upgraded.account
     });
+}
+
+#[test]
+fn a_released_member_stays_in_a_group_that_people_join_by_a_link() {
+    let mirror = crate::hosting::mirror();
+    let mut ada = user_of(&mirror);
+    let old = without_tox(released());
+    let id = &chats::create(&[&ada, &old]);
+    let new = links::create(&ada, &["--group", id, "--uses", "2"]);
+    crate::hosting::close_laptop(&mut ada);
+    let bea = links::person("Bea");
+    assert_eq!(
+        links::open(&bea, "accept", &new["url"])["state"],
+        "accepted"
+    );
+    // The released program learns of her when an admin is back.
+    ada.start();
+    old.dial(&ada);
+    old.dial(&bea);
+    let all = [&ada, &old, &bea];
+    chats::agree(&all);
+    let texts = ["one", "two", "three"];
+    for (at, node) in all.into_iter().enumerate() {
+        send(node, id, texts[at]);
+        chats::show(&all, id, &texts[..=at]);
+    }
+    if !is_0_3(&old) {
+        let late = without_tox(released());
+        let link = links::create(&ada, &["--group", id])["link"].take();
+        late.shell
+            .run(&["invite", "accept", link.as_str().unwrap()])
+            .ok();
+        chats::agree(&[&ada, &old, &bea, &late]);
+    }
 }
 
 #[test]

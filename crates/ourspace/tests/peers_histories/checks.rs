@@ -13,6 +13,8 @@ pub(crate) struct Outcome {
     pub(crate) delivered: usize,
     /// How many messages, drafts and posts that were called safe came back.
     pub(crate) restored: usize,
+    /// How often a link admitted a friend at once.
+    pub(crate) joined: usize,
 }
 
 pub(super) struct Removal {

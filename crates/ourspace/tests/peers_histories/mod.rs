@@ -1,13 +1,15 @@
-//! Random histories of an account with two devices, a mirror and three friends, all real processes. Two
+//! Random histories of an account with two devices, a mirror and three friends, all real processes. Three
 //! things hold in every history:
 //!
 //! - Nobody reads what was encrypted after their removal, unless the user has confirmed the old list, or the
 //!   device could not know and no node within reach had the removal.
 //! - What was there when a device said "safe" is there after a restore.
+//! - A link that its mirror has closed admits nobody, and nobody reads what preceded their join.
 //!
-//! Only commands are used, so `cargo xtask compat` can show that both checks fail on release 0.4.0.
+//! Only commands are used, so `cargo xtask compat` can show that the first two checks fail on release 0.4.0.
 
 mod checks;
+mod club;
 mod steps;
 mod world;
 
@@ -117,6 +119,17 @@ const COPY_WHOSE_FORK_IS_MERGED: &[Step] = &[
     Post(0),
 ];
 
+/// A link is revoked on another device, and its maker comes back from an older copy.
+const COPY_WITH_A_REVOKED_LINK: &[Step] = &[
+    Invite(0),
+    Join(0),
+    Idle(8),
+    Save(0),
+    Revoke(1),
+    PutBackCopy(0),
+    Join(1),
+];
+
 /// Plays a history with a program.
 #[expect(clippy::print_stderr, reason = "shows how far a history got")]
 pub(crate) fn play(program: &Path, steps: &[Step]) -> Outcome {
@@ -169,6 +182,11 @@ fn a_copy_passes_on_a_removal_that_was_never_announced() {
 #[test]
 fn a_copy_gets_its_lost_history_from_the_other_device_and_may_post() {
     assert_eq!(check(COPY_WHOSE_FORK_IS_MERGED).withheld, 2);
+}
+
+#[test]
+fn a_copy_does_not_reopen_a_revoked_link() {
+    assert_eq!(check(COPY_WITH_A_REVOKED_LINK).joined, 1);
 }
 
 #[test]

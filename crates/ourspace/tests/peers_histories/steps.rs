@@ -12,7 +12,7 @@ use crate::{
     owner::device,
 };
 
-/// The first number is that of a device, and the second, or that of `Sleep` and `Wake`, of a friend.
+/// The first number is that of a device, and the second, or that of `Sleep`, `Wake` and `Join`, of a friend.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Step {
     On(usize),
@@ -46,6 +46,12 @@ pub(crate) enum Step {
     PutBackImage(usize),
     RestoreFile(usize),
     RestoreFromMirror(usize),
+    /// The device writes to the user's group, and makes a link for it.
+    Invite(usize),
+    /// A friend opens the newest link.
+    Join(usize),
+    /// The device revokes all links that it knows.
+    Revoke(usize),
     MirrorOff,
     MirrorOn,
     MirrorSave,
@@ -95,6 +101,18 @@ pub(super) fn random(random: &mut Random, count: usize) -> Vec<Step> {
         };
         steps.push(step);
     }
+    let mut at = 0;
+    for step in [
+        Step::Invite,
+        Step::Join,
+        Step::Revoke,
+        Step::Join,
+        Step::Invite,
+        Step::Join,
+    ] {
+        at += 1 + random.below(3);
+        steps.insert(at, step(random.below(2)));
+    }
     steps.extend([Step::Post(0), Step::Post(1), Step::Sync(worker)]);
     steps.extend([Step::RestoreFromMirror(worker), Step::Post(worker)]);
     steps
@@ -124,6 +142,9 @@ impl World {
             Step::PutBackImage(at) => self.put_back(at, true),
             Step::RestoreFile(at) => self.restore_file(at),
             Step::RestoreFromMirror(at) => self.restore_from_mirror(at),
+            Step::Invite(at) => self.invite(at),
+            Step::Join(at) => self.join(at),
+            Step::Revoke(at) => self.revoke(at),
             Step::MirrorOff => self.mirror.kill(),
             Step::MirrorOn => self.start_mirror(),
             Step::MirrorSave => self.save_mirror("saved"),
@@ -321,6 +342,7 @@ impl World {
     fn put_back_mirror(&mut self, name: Option<&str>) {
         self.mirror.kill();
         self.checks.backups_destroyed();
+        self.club.revoked.clear();
         let home = self.mirror.shell().home();
         if let Some(name) = name {
             copy_folder(&home.with_file_name(name), &home);

@@ -13,7 +13,10 @@ use std::{
 use jiff::Timestamp;
 use serde_json::Value;
 
-use super::checks::{Checks, Outcome, Removal, Texts};
+use super::{
+    checks::{Checks, Outcome, Removal, Texts},
+    club::Club,
+};
 use crate::{
     chain::{list, text},
     club::options,
@@ -45,7 +48,7 @@ pub(super) fn copy_folder(from: &Path, to: &Path) {
 }
 
 /// The texts in a command's output that this test has made up.
-fn texts(output: &Value) -> Texts {
+pub(super) fn texts(output: &Value) -> Texts {
     let output = output.to_string();
     let words = output.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
     words
@@ -129,6 +132,7 @@ pub(super) struct World {
     pub(super) friends: [Host; 3],
     pub(super) mirror: Host,
     pub(super) checks: Checks,
+    pub(super) club: Club,
     texts: usize,
     days: u64,
     /// Reserves the ports after its own, which are below those that the system hands out.
@@ -166,6 +170,7 @@ impl World {
             friends: [4, 5, 6].map(|offset| host("--yes", offset)),
             mirror,
             checks: Checks::default(),
+            club: Club::default(),
             texts: 0,
             days: 0,
             _ports: ports,
@@ -378,6 +383,7 @@ impl World {
         for (at, friend) in self.friends.iter().enumerate() {
             self.checks.read(at, &friend.posts(&account));
         }
+        self.check_club();
         std::mem::take(&mut self.checks.outcome)
     }
 }

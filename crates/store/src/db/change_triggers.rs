@@ -10,7 +10,8 @@ pub(crate) const FULL: &str = "*";
 pub(crate) const OUTDATE: &str = "UPDATE backup_round SET outdated = round WHERE outdated < round;";
 
 /// The tables whose changed rows go into an increment, with their primary keys.
-pub(crate) const BY_ROW: [(&str, &[&str]); 20] = [
+pub(crate) const BY_ROW: [(&str, &[&str]); 22] = [
+    ("accepted_link", &["id"]),
     ("bookmark", &["address", "id"]),
     ("chat_context", &["entry"]),
     ("chat_entry", &["number"]),
@@ -24,6 +25,7 @@ pub(crate) const BY_ROW: [(&str, &[&str]); 20] = [
     ("draft_image", &["draft", "name"]),
     ("foreign_copy", &["id", "address", "sender"]),
     ("held_message", &["number"]),
+    ("invitation_link", &["id"]),
     ("message", &["number"]),
     ("message_detail", &["number"]),
     ("message_outbox", &["recipient", "message"]),
@@ -190,8 +192,9 @@ mod tests {
         backup_change backup_round block carrier commitment contact_claim contact_topic contact_withdrawal \
         denied_account device_key device_peer dictionary discussed early early_sender edge fetched file_use \
         follow_change follow_revision followed foreign_file foreign_id foreign_media foreign_person foreign_post \
-        former_name friend_group friend_status guest_code hosted_change hosted_feed hosted_handle hosted_limit \
-        hosted_size internal_follow item_count known_attachment last_restore last_whole lost_version media_post membership \
+        former_name friend_group friend_status front_page guest_code hosted_change hosted_feed hosted_handle hosted_limit \
+        hosted_link hosted_link_record hosted_size internal_follow item_count join_request \
+        known_attachment last_restore last_whole lost_version media_post membership \
         message_ack mirror name_revision node node_quiet nostr_version notice numeric_id outbox own_record page page_report pair_key \
         post prekey private_file private_id private_item private_notice queued_alert reaction record sending_key served \
         served_file shared_feed stranger tombstone tox_device unindexed unnumbered version volume web_answer";

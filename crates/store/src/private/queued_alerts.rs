@@ -4,7 +4,7 @@ use ourspace_protocol::account::Account;
 use rusqlite::params;
 use serde::{Serialize, de::DeserializeOwned};
 
-use super::{Private, json};
+use super::{Private, documents::to_json, json};
 use crate::error::StoreError;
 
 type Result<T> = std::result::Result<T, StoreError>;
@@ -21,8 +21,7 @@ impl Private<'_> {
     }
 
     pub fn put_queued_alert(&self, user: Account, url: &str, state: &impl Serialize) -> Result<()> {
-        let state = serde_json::to_string(state)
-            .map_err(|error| StoreError::damaged(format!("an alert ({error})")))?;
+        let state = to_json(state, "queued_alert")?;
         let sql = "REPLACE INTO queued_alert VALUES (?, ?, ?)";
         self.execute(sql, params![user.0, url, state]).map(drop)
     }

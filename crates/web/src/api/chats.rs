@@ -12,6 +12,7 @@ use super::{
     messages::needs_messages,
     route, taking,
 };
+use crate::responses::PackFollowed;
 
 pub(super) const ROUTES: &[Route] = &[
     route(
@@ -42,7 +43,7 @@ pub(super) const ROUTES: &[Route] = &[
         route(
             "PATCH",
             "/chats/{chat_id}",
-            "Change a group's name or picture.",
+            "Change a group's name, description or picture.",
             Some("chat"),
             update,
         ),
@@ -104,6 +105,13 @@ pub(super) const ROUTES: &[Route] = &[
         Some("chat"),
         |call| change(call, ChatChange::Owner(member(call)?)),
     ),
+    route(
+        "POST",
+        "/chats/{chat_id}/follows",
+        "Follow a group's members quietly.",
+        Some("chat-follow"),
+        follow_members,
+    ),
 ];
 
 #[derive(Deserialize, JsonSchema)]
@@ -123,6 +131,8 @@ pub(super) struct Update {
     name: Option<String>,
     /// An image in Base64; empty to remove the picture.
     picture: Option<String>,
+    /// Plain text of at most 2,000 bytes; empty to remove the description.
+    description: Option<String>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -175,7 +185,11 @@ fn change(call: &ApiCall, change: ChatChange) -> Result<Answer, Problem> {
 
 fn update(call: &ApiCall) -> Result<Answer, Problem> {
     let id = id(call)?;
-    let Update { name, picture } = call.object()?;
+    let Update {
+        name,
+        picture,
+        description,
+    } = call.object()?;
     let picture = picture
         .map(|text| BASE64.decode(text.as_bytes()))
         .transpose()
@@ -183,8 +197,16 @@ fn update(call: &ApiCall) -> Result<Answer, Problem> {
     let changes = name
         .map(ChatChange::Rename)
         .into_iter()
+        .chain(description.map(ChatChange::Describe))
         .chain(picture.map(ChatChange::Picture));
     Answer::of(&call.app.node.change_chat(id, changes.collect())?)
+}
+
+fn follow_members(call: &ApiCall) -> Result<Answer, Problem> {
+    let chat = call.snapshot()?.chat(id(call)?)?;
+    Answer::of(&PackFollowed {
+        followed: &call.app.node.follow_members(&chat)?,
+    })
 }
 
 fn picture(call: &ApiCall) -> Result<Answer, Problem> {

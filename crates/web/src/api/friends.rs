@@ -1,6 +1,8 @@
 //! Routes for friends and audiences. All of them need a token with the friends scope.
 
+use ourspace_node::api::Invitations;
 use ourspace_node::people::friends::GroupEdit;
+use ourspace_platform::task::block_on;
 use ourspace_protocol::account::Account;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -130,6 +132,10 @@ fn add(call: &ApiCall) -> Result<Answer, Problem> {
     call.needs_friends()?;
     let node = &call.app.node;
     let Request { whom, history } = call.object()?;
+    let whom = match Invitations::is_short(&whom) {
+        true => block_on(node.invitations().preview(&whom))?,
+        false => whom,
+    };
     node.invitations().accept_friendship(&whom)?;
     let account = node.friend_target(&whom.parse()?)?;
     node.add_friends(&[account], history)?;

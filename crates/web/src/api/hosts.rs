@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ourspace_node::hosting::{self, HostError};
+use ourspace_node::hosting::{self, HostError, OperatorCommand};
 use ourspace_platform::task::block_on;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -47,7 +47,7 @@ pub(super) const ROUTES: &[Route] = &[
         route(
             "POST",
             "/hosting/pairings",
-            "On a mirror: create a pairing code.",
+            "On a mirror, or as its operator: create a pairing code.",
             Some("host-pair"),
             pair,
         ),
@@ -57,7 +57,7 @@ pub(super) const ROUTES: &[Route] = &[
         route(
             "PATCH",
             "/hosting/users/{account}",
-            "On a mirror: change a user's quota.",
+            "On a mirror, or as its operator: change a user's quota.",
             Some("host"),
             set_quota,
         ),
@@ -66,7 +66,7 @@ pub(super) const ROUTES: &[Route] = &[
     route(
         "DELETE",
         "/hosting/users/{account}",
-        "On a mirror: remove a user.",
+        "On a mirror, or as its operator: remove a user.",
         None,
         remove_user,
     ),
@@ -91,7 +91,7 @@ pub(super) const ROUTES: &[Route] = &[
         route(
             "PUT",
             "/hosting/allowance",
-            "On a mirror: set how many guests each user may invite.",
+            "On a mirror, or as its operator: set how many guests each user may invite.",
             Some("host"),
             set_allowance,
         ),
@@ -101,7 +101,7 @@ pub(super) const ROUTES: &[Route] = &[
         route(
             "POST",
             "/hosting/removals",
-            "On a mirror: delete and block a user's file.",
+            "On a mirror, or as its operator: delete and block a user's file.",
             None,
             remove_file,
         ),
@@ -110,7 +110,7 @@ pub(super) const ROUTES: &[Route] = &[
     route(
         "DELETE",
         "/hosting/reports/{report}",
-        "On a mirror: dismiss a visitor's report.",
+        "On a mirror, or as its operator: dismiss a visitor's report.",
         None,
         dismiss,
     ),
@@ -244,7 +244,7 @@ pub(super) struct Topic {
 impl From<HostError> for Problem {
     fn from(error: HostError) -> Self {
         match error {
-            HostError::Unknown => Self::absent(),
+            HostError::Unknown | HostError::NoRequest => Self::absent(),
             HostError::Store(_) | HostError::Home(_) | HostError::Read(_) => Self::failed(error),
             _ => Self::refused(error),
         }
@@ -296,18 +296,20 @@ fn remove(call: &ApiCall) -> Result<Answer, Problem> {
 fn pair(call: &ApiCall) -> Result<Answer, Problem> {
     let node = node(call)?;
     let Quota { quota } = call.object()?;
-    Answer::of(&node.create_host_pairing(Some(quota))?).map(Answer::made)
+    Answer::of(&block_on(node.operator()?.pair(Some(quota)))?).map(Answer::made)
 }
 
 fn set_quota(call: &ApiCall) -> Result<Answer, Problem> {
     let node = node(call)?;
     let Quota { quota } = call.object()?;
-    node.set_user_quota(call.account()?, quota)?;
+    let user = call.account()?.to_string();
+    block_on(node.operator()?.run(OperatorCommand::Quota(user, quota)))?;
     status(call)
 }
 
 fn remove_user(call: &ApiCall) -> Result<Answer, Problem> {
-    node(call)?.remove_user(call.account()?)?;
+    let operator = node(call)?.operator()?;
+    block_on(operator.run(OperatorCommand::Remove(call.account()?.to_string())))?;
     Ok(Answer::done())
 }
 
@@ -330,14 +332,14 @@ fn invite(call: &ApiCall) -> Result<Answer, Problem> {
 fn set_allowance(call: &ApiCall) -> Result<Answer, Problem> {
     let node = node(call)?;
     let Allowance { guests } = call.object()?;
-    node.operator()?.set_allowance(guests)?;
+    block_on(node.operator()?.run(OperatorCommand::Allowance(guests)))?;
     status(call)
 }
 
 fn remove_file(call: &ApiCall) -> Result<Answer, Problem> {
     let node = node(call)?;
     let Removal { url } = call.object()?;
-    node.operator()?.remove_file(&url)?;
+    block_on(node.operator()?.run(OperatorCommand::RemoveFile(url)))?;
     Ok(Answer::done())
 }
 
@@ -348,7 +350,7 @@ fn dismiss(call: &ApiCall) -> Result<Answer, Problem> {
         .get("report")
         .and_then(|id| id.parse().ok())
         .ok_or_else(Problem::absent)?;
-    node.operator()?.dismiss(Some(report))?;
+    block_on(node.operator()?.run(OperatorCommand::Dismiss(Some(report))))?;
     Ok(Answer::done())
 }
 

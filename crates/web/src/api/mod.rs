@@ -11,6 +11,7 @@ mod apps;
 #[cfg(not(target_os = "wasi"))]
 mod call;
 mod chats;
+mod club;
 mod connections;
 mod contacts;
 mod describe;
@@ -158,6 +159,7 @@ fn routes() -> impl Iterator<Item = &'static Route> {
         .chain(suggestions::ROUTES)
         .chain(admin::ROUTES)
         .chain(hosts::ROUTES)
+        .chain(club::ROUTES)
         .chain(connections::ROUTES)
         .chain(import::ROUTES)
         .chain(interact::ROUTES)

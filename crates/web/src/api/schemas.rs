@@ -120,6 +120,18 @@ const SHARED: &[Entry] = schemas! {
     "invite" as Invite: responses::WebInvitation<'_>;
     /// Output of `ourspace invite create --json`. A new invitation.
     "invite-create" as NewInvitation: api::NewInvitation;
+    /// Output of `ourspace invite list --json`. The open links, oldest first.
+    "invite-list" as OpenLinks: Vec<api::OpenLink>;
+    /// Output of `ourspace invite revoke --json`.
+    "invite-revoke" as RevokedLinks: responses::Revoked;
+    /// Output of `ourspace host users --json`. A mirror, for its operator.
+    "host-users" as HostUsers: OperatedMirror;
+    /// Output of `ourspace host operator --json`. The link for becoming a mirror's operator.
+    "host-operator" as OperatorLink: hosting::OperatorLink;
+    /// Output of `ourspace people --listed --json`. The users whom your mirrors list, by name.
+    "people-directory" as Directory: Vec<ourspace_protocol::host::call::ListedUser>;
+    /// Output of `ourspace chat follow --json`. The members who are now followed.
+    "chat-follow" as MembersFollowed: responses::PackFollowed<'_>;
     /// Output of `ourspace invite accept --json` and `invite show`. A received invitation.
     "invitation" as Invitation: api::InvitationView;
     /// A post, reply, repost, quote, like or vote.
@@ -286,6 +298,14 @@ const REQUESTS: &[Entry] = schemas! {
     "findable" as Findable: super::contacts::Findable;
     /// The friends to confirm.
     "friend_confirmation" as FriendConfirmation: super::friends::Confirmation;
+    /// The choices for a new invitation.
+    "new_invitation" as NewLink: super::invitations::NewLink;
+    /// A change to a mirror's front page.
+    "front_page" as FrontPageChange: hosting::FrontPageChange;
+    /// The limit of a mirror's media.
+    "host_limit" as HostLimit: super::club::Limit;
+    /// What a visitor is admitted to.
+    "host_admission" as HostAdmission: super::club::Admission;
     /// What invitations are for.
     "invitation_purpose" as InvitationPurpose: super::invitations::Purpose;
     /// The phone to authorize.
@@ -423,4 +443,11 @@ pub fn api_schemas() -> Catalog {
         responses: RESPONSES.to_vec(),
         requests: [REQUESTS, PARAMETERS].concat(),
     }
+}
+
+/// A name of its own for a mirror's status, so that `host` keeps that inline, as released.
+#[derive(schemars::JsonSchema)]
+struct OperatedMirror {
+    #[serde(flatten)]
+    _status: hosting::MirrorStatus,
 }

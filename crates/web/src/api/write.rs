@@ -15,6 +15,7 @@ use ourspace_node::{
         reply_policy::ReplyPolicy,
     },
 };
+use ourspace_platform::task::block_on;
 use ourspace_protocol::{
     account::Account,
     feed::model::{Attachment, ItemId, Labels, Target},
@@ -448,7 +449,11 @@ pub(super) fn follow_named(call: &ApiCall) -> Result<Answer, Problem> {
     let foreign = node
         .find_foreign(&whom, &options)?
         .map(FollowTarget::Account);
-    let followed = node.follow(&foreign.map_or_else(|| whom.parse(), Ok)?, &options)?;
+    let located = block_on(node.directory().locate(&whom))?;
+    let followed = node.follow(
+        &located.or(foreign).map_or_else(|| whom.parse(), Ok)?,
+        &options,
+    )?;
     Ok(Answer::of(&Followed {
         account: followed.account,
         warnings: followed.warnings,

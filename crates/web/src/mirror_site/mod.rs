@@ -3,11 +3,12 @@
 //! All users share its origin. That is safe because it has no cookies and no logins, every page and script is
 //! ours, and a user's CSS is linked only from their own pages and can load nothing from other hosts.
 
+mod ask;
+mod form;
 mod report;
 
 use std::{net::IpAddr, path::PathBuf, sync::Arc};
 
-use askama::Template as _;
 use axum::{
     extract::Request,
     http::{HeaderValue, Method, StatusCode, header::VARY, request::Parts},
@@ -17,10 +18,10 @@ use ourspace_node::api::{FindError, Found, HostedPage, HostedSites, Node};
 use ourspace_platform::task::spawn_blocking;
 use tokio::sync::Semaphore;
 
-use self::report::Reports;
+use self::{ask::JoinRequests, report::Reports};
 use crate::{
     i18n::Locale,
-    site::{MirrorPage, Site, reply},
+    site::{Site, mirror, reply},
 };
 
 /// The most requests that read the store at a time. The others wait in order; cached pages do not wait.
@@ -31,7 +32,10 @@ pub struct MirrorSite {
     node: Arc<Node>,
     feeds: Arc<Site>,
     sites: HostedSites,
+    /// Its name, with the port if that is unusual.
+    host: String,
     reports: Reports,
+    requests: JoinRequests,
     renderers: Arc<Semaphore>,
 }
 
@@ -52,6 +56,8 @@ impl MirrorSite {
     ) -> Self {
         Self {
             reports: Reports::new(Arc::clone(&node), &origin),
+            requests: JoinRequests::new(Arc::clone(&node)),
+            host: origin.trim_start_matches("https://").to_owned(),
             sites: HostedSites::new(Arc::clone(&node), origin, downloads),
             node,
             feeds,
@@ -63,6 +69,14 @@ impl MirrorSite {
     pub async fn respond(self: &Arc<Self>, request: Request, client: IpAddr) -> Response {
         if request.uri().path() == "/report" {
             return Box::pin(self.reports.respond(request, client)).await;
+        }
+        if request
+            .uri()
+            .path()
+            .strip_prefix(ask::PATH)
+            .is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+        {
+            return Box::pin(self.requests.respond(request, client)).await;
         }
         let (request, _) = request.into_parts();
         if !matches!(request.method, Method::GET | Method::HEAD) {
@@ -93,14 +107,16 @@ impl MirrorSite {
         let words = Locale::wanted(&request.headers);
         let found = match request.uri.path().trim_start_matches('/') {
             "" => {
-                let page = MirrorPage {
-                    words,
-                    downloads: Some(self.sites.downloads()),
-                };
-                return Ok(reply::form(
-                    StatusCode::OK,
-                    page.render().unwrap_or_default(),
-                ));
+                let page = mirror::front(self.node.home(), words, Some(self.sites.downloads()))?;
+                return Ok(reply::form(StatusCode::OK, page));
+            }
+            // A browser keeps the fragment, with the link's secret, across a redirect.
+            "join" => match self.node.browser_app() {
+                Some(app) => return Ok(reply::redirect(&format!("{app}?mirror={}", self.host))),
+                None => mirror::join(words, self.sites.downloads()),
+            },
+            path if let Some(id) = path.strip_prefix("join/") => {
+                mirror::preview(self.node.home(), id, self.node.now())?
             }
             // Error pages link to this style sheet.
             "feed.css" => return Ok(reply::redirect("/.well-known/ourspace/reader/reader.css")),

@@ -1,32 +1,20 @@
 //! The form with which visitors report a page to the operator.
 
-use std::{
-    collections::VecDeque,
-    net::IpAddr,
-    sync::{Arc, Mutex, PoisonError},
-    time::{Duration, Instant},
-};
+use std::{net::IpAddr, sync::Arc};
 
 use askama::Template;
 use axum::{
-    body::to_bytes,
     extract::Request,
-    http::{Method, StatusCode, request::Parts},
+    http::{StatusCode, request::Parts},
     response::Response,
 };
 use ourspace_node::api::{Content, Found, Node, Resource};
 use ourspace_platform::task::spawn_blocking;
-use tokio::time::timeout;
 use url::{Url, form_urlencoded};
 
+use super::form::{self, RateLimit};
 use crate::{i18n::Locale, site::reply};
 
-/// The most reports in an hour, from one client and from all.
-const PER_CLIENT: usize = 5;
-const TOTAL: usize = 200;
-const WINDOW: Duration = Duration::from_hours(1);
-const BODY_BYTES: usize = 16 * 1024;
-const BODY_TIMEOUT: Duration = Duration::from_secs(10);
 const URL_BYTES: usize = 1_000;
 
 #[derive(Template)]
@@ -41,17 +29,10 @@ struct Page {
 
 impl Page {
     fn new(words: Locale, fields: &[u8]) -> Self {
-        let field = |name| {
-            form_urlencoded::parse(fields)
-                .find(|(key, _)| key == name)
-                .unwrap_or_default()
-                .1
-                .into_owned()
-        };
         Self {
             words,
-            page: field("page"),
-            reason: field("reason"),
+            page: form::field(fields, "page"),
+            reason: form::field(fields, "reason"),
             outcome: None,
         }
     }
@@ -61,8 +42,7 @@ pub(super) struct Reports {
     node: Arc<Node>,
     /// What the URL of each of the mirror's pages starts with.
     prefix: String,
-    /// The time and the client of recent reports, for the rate limits. Addresses are kept only in memory.
-    recent: Mutex<VecDeque<(Instant, IpAddr)>>,
+    limit: RateLimit,
 }
 
 impl Reports {
@@ -70,22 +50,17 @@ impl Reports {
         Self {
             node,
             prefix: format!("{origin}/"),
-            recent: Mutex::default(),
+            limit: RateLimit::default(),
         }
     }
 
     pub(super) async fn respond(&self, request: Request, client: IpAddr) -> Response {
         let words = Locale::wanted(request.headers());
-        let is_cross_site = request
-            .headers()
-            .get("sec-fetch-site")
-            .is_some_and(|site| site != "same-origin");
-        if request.method() != Method::POST || is_cross_site {
+        if !form::is_submission(&request) {
             let page = Page::new(words, request.uri().query().unwrap_or_default().as_bytes());
             return reply::form(StatusCode::OK, page.render().unwrap_or_default());
         }
-        let body = timeout(BODY_TIMEOUT, to_bytes(request.into_body(), BODY_BYTES)).await;
-        let mut page = Page::new(words, &body.ok().and_then(Result::ok).unwrap_or_default());
+        let mut page = Page::new(words, &form::body(request).await);
         let (status, outcome) = self.file(&page.page, page.reason.clone(), client).await;
         page.outcome = Some(outcome);
         reply::form(status, page.render().unwrap_or_default())
@@ -127,7 +102,7 @@ impl Reports {
         }) else {
             return (StatusCode::UNPROCESSABLE_ENTITY, "report-invalid");
         };
-        if !self.admit(client) {
+        if !self.limit.admit(client) {
             return (StatusCode::TOO_MANY_REQUESTS, "report-later");
         }
         let node = Arc::clone(&self.node);
@@ -135,14 +110,5 @@ impl Reports {
             Ok(Ok(true)) => (StatusCode::OK, "report-sent"),
             _ => (StatusCode::SERVICE_UNAVAILABLE, "report-later"),
         }
-    }
-
-    fn admit(&self, client: IpAddr) -> bool {
-        let mut recent = self.recent.lock().unwrap_or_else(PoisonError::into_inner);
-        recent.retain(|(at, _)| at.elapsed() < WINDOW);
-        let has_room = recent.len() < TOTAL
-            && recent.iter().filter(|(_, ip)| *ip == client).count() < PER_CLIENT;
-        recent.extend(has_room.then(|| (Instant::now(), client)));
-        has_room
     }
 }

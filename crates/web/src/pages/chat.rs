@@ -28,6 +28,7 @@ use super::{
     blocking::Blocking,
     bubbles::{Bubble, Piece, bubbles, is_media, names, pieces},
     error::{PageError, PageResult},
+    invitation::denial_key,
     message_files::MAX_FILES,
     messages::{Inbox, PAGE, Row, Tox, peer, text},
     request::{PageRequest, Shell, html},
@@ -159,6 +160,8 @@ struct Conversation {
     tox: Tox,
     row: Row,
     introduction: String,
+    /// The number of people who wait for the user to approve them for the group.
+    link_requests: usize,
     bubbles: Vec<Bubble>,
     lines: Vec<Line>,
     has_older: bool,
@@ -248,7 +251,15 @@ fn conversation(
     let messages = snapshot.messages(peer, before, PAGE, &status)?;
     let has_older = messages.len() == PAGE;
     let bubbles = bubbles(&view, &messages, is_group)?;
+    // Only an admin can list a group's links.
+    let links = is_group.then(|| node.invitations().list(Some(peer)).ok());
     html(&Conversation {
+        link_requests: links
+            .iter()
+            .flatten()
+            .flatten()
+            .map(|link| link.requests.len())
+            .sum(),
         lines: lines(&view, &row, &bubbles, has_older)?,
         has_older,
         inbox: match request.visits {

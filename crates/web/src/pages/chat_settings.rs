@@ -12,7 +12,7 @@ use axum::{
 };
 use ourspace_node::{
     api::ConversationChange,
-    messages::{ChatChange, ChatMember, ChatState},
+    messages::{ChatChange, ChatMember, ChatState, ChatView},
 };
 use ourspace_protocol::account::Account;
 use serde::Deserialize;
@@ -20,6 +20,7 @@ use serde::Deserialize;
 use super::{
     blocking::Blocking,
     chat::timer_text,
+    club_notices,
     error::{PageError, PageResult},
     messages::{Row, peer},
     request::{PageRequest, Shell, go, html},
@@ -36,6 +37,8 @@ const TIMERS: [u32; 8] = [
     7 * 86_400,
     28 * 86_400,
 ];
+/// The most people who can join a group with one member.
+pub(super) const MAX_NEWCOMERS: u32 = 49;
 const MAX_PICTURE: usize = 100 << 20;
 
 pub(super) fn router() -> Router<Arc<AppState>> {
@@ -46,6 +49,7 @@ pub(super) fn router() -> Router<Arc<AppState>> {
         )
         .route("/chats", get(Blocking(new_group)).post(Blocking(create)))
         .route("/chats/{id}", post(Blocking(change)))
+        .route("/chats/{id}/follows", post(Blocking(follow_members)))
         .route(
             "/chats/{id}/picture",
             get(Blocking(picture))
@@ -60,6 +64,8 @@ struct Settings {
     shell: Shell,
     row: Row,
     members: Vec<(Person, ChatMember)>,
+    /// The group, if it has members whom the user could follow, and their number.
+    unfollowed: Vec<(ChatView, usize)>,
 }
 
 impl Settings {
@@ -104,7 +110,10 @@ fn settings(request: &PageRequest, Path(id): Path<String>) -> PageResult {
     }
     members
         .sort_by_cached_key(|(person, one)| (!one.admin, !one.joined, person.name.to_lowercase()));
+    let mut unfollowed = club_notices::unfollowed(&view)?;
+    unfollowed.retain(|(chat, _)| chat.id == row.contact.id);
     html(&Settings {
+        unfollowed,
         shell: request.shell(&view, "messages", row.name.clone())?,
         row,
         members,
@@ -182,6 +191,13 @@ struct Fields {
     change: String,
     whom: String,
     name: String,
+    description: String,
+}
+
+fn follow_members(request: &PageRequest, Path(id): Path<String>) -> PageResult {
+    let chat = request.snapshot()?.chat(peer(&id)?)?;
+    request.node().follow_members(&chat)?;
+    Ok(request.back("/"))
 }
 
 fn change(request: &PageRequest, Path(id): Path<String>, Form(fields): Form<Fields>) -> PageResult {
@@ -195,6 +211,7 @@ fn change(request: &PageRequest, Path(id): Path<String>, Form(fields): Form<Fiel
         name @ ("appoint" | "dismiss") => ChatChange::Admin(whom()?, name == "appoint"),
         "owner" => ChatChange::Owner(whom()?),
         "rename" => ChatChange::Rename(fields.name),
+        "describe" => ChatChange::Describe(fields.description),
         "no-picture" => ChatChange::Picture(Vec::new()),
         _ => return Err(PageError::absent()),
     };

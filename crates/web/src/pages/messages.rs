@@ -70,6 +70,8 @@ impl From<ChatError> for PageError {
             ChatError::NotAdmin | ChatError::NotOwner => "chat-not-allowed",
             ChatError::Full => "chat-full",
             ChatError::TooManyGroups => "chat-too-many",
+            ChatError::Description => "chat-description-long",
+            ChatError::TooManyLinks => "chat-too-many-links",
             ChatError::Name => "chat-name-invalid",
             ChatError::Picture(_) => "chat-picture-invalid",
             ChatError::Voice => "voice-invalid",

@@ -1,9 +1,15 @@
-//! The status page of a mirror-only node, for its operator.
+//! The page for a mirror's operator: the status page of a mirror-only node, and its counterpart in their own app.
 
 use askama::Template;
-use axum::Form;
-use ourspace_node::api::{Scope, Scopes, Token};
-use ourspace_node::hosting::{DEFAULT_QUOTA, HostError, HostedUser, MirrorStatus};
+use axum::{Form, response::Response};
+use ourspace_node::{
+    api::{InvitationError, Node, Scope, Scopes, Token},
+    hosting::{
+        DEFAULT_QUOTA, FrontPageChange, HostError, HostPairing, HostedUser, JoinAnswer,
+        MirrorStatus, OperatorCommand,
+    },
+    messages::{ChatState, ChatView},
+};
 use ourspace_protocol::{
     account::Account,
     time::{Millis, parse_rfc3339},
@@ -13,7 +19,7 @@ use tokio::runtime::Handle;
 
 use super::{
     error::{PageError, PageResult},
-    request::{GIGABYTE, PageRequest, go, html},
+    request::{GIGABYTE, PageRequest, Shell, go, html},
 };
 use crate::{
     assets,
@@ -21,27 +27,65 @@ use crate::{
     i18n::Locale,
 };
 
+/// What both pages show.
 #[derive(Template)]
-#[template(path = "mirror_status.html")]
-struct Page {
+#[template(path = "mirror_controls.html")]
+struct Controls {
     words: Locale,
-    assets: String,
+    /// The page's path, to which its forms are sent.
+    path: &'static str,
     now: Millis,
     mirror: MirrorStatus,
-    usage: String,
     findings: Vec<Finding>,
+    /// The groups to which the operator can invite a visitor; `None` on the mirror, which has no account.
+    groups: Option<Vec<ChatView>>,
+    created: Option<Created>,
+}
+
+#[derive(Template)]
+#[template(path = "mirror_status.html")]
+struct StatusPage {
+    words: Locale,
+    assets: String,
+    controls: Controls,
     public_port: Option<u16>,
     tokens: Vec<Token>,
-    created: Option<Created>,
+}
+
+#[derive(Template)]
+#[template(path = "operator.html")]
+struct OperatorPage {
+    shell: Shell,
+    controls: Controls,
 }
 
 /// A new pairing code or API token: the key of its title, the instructions, and the secret.
 type Created = (&'static str, String, String);
 
-impl Page {
+impl Controls {
     fn gigabytes(user: Option<&HostedUser>) -> u64 {
         user.map_or(DEFAULT_QUOTA, |user| user.quota)
             .div_ceil(GIGABYTE)
+    }
+
+    fn total(&self) -> u64 {
+        self.mirror.limit.div_ceil(GIGABYTE)
+    }
+
+    fn usage(&self) -> String {
+        Explain(self.words).usage(self.mirror.used, self.mirror.limit)
+    }
+
+    fn day(&self, date: &str) -> String {
+        self.words.day(parse_rfc3339(date).unwrap_or(self.now))
+    }
+
+    /// A user's name, or else their short address.
+    fn name(&self, account: &Account) -> String {
+        let user = self.mirror.users.iter().find(|one| one.account == *account);
+        let name = user.map(|user| user.display_name.clone());
+        name.filter(|name| !name.is_empty())
+            .unwrap_or_else(|| account.short())
     }
 
     fn details(&self, user: &HostedUser) -> String {
@@ -60,57 +104,123 @@ impl Page {
     }
 }
 
-/// A user's new quota in gigabytes. Without a quota the user is removed, and without a user a code is created.
+/// The fields of all its forms. Sizes are in gigabytes.
 #[derive(Deserialize)]
 pub(super) struct Change {
+    /// Without a quota the user is removed, and a quota without a user creates a code.
     user: Option<Account>,
     quota: Option<u32>,
-}
-
-pub(super) fn page(request: &PageRequest) -> PageResult {
-    render(request, None)
-}
-
-pub(super) fn change(request: &PageRequest, Form(form): Form<Change>) -> PageResult {
-    let node = request.node();
-    let changed = match (
-        form.user,
-        form.quota.map(|quota| u64::from(quota) * GIGABYTE),
-    ) {
-        (None, quota) => {
-            let pairing = node.create_host_pairing(quota)?;
-            let text = Explain(request.words).host_pairing(&pairing);
-            return render(request, Some(("host-code", text, pairing.code)));
-        }
-        (Some(user), Some(quota)) => node.set_user_quota(user, quota),
-        (Some(user), None) => node.remove_user(user),
-    };
-    match changed {
-        Ok(()) | Err(HostError::Unknown) => Ok(go("/")),
-        Err(error) => Err(error.into()),
-    }
-}
-
-#[derive(Deserialize)]
-pub(super) struct Moderation {
     allowance: Option<u8>,
+    total: Option<u32>,
     /// The URL of a file to remove.
     url: Option<String>,
-    /// A report's ID.
+    /// A report's ID, or all reports.
     dismiss: Option<u32>,
     all: Option<String>,
+    /// The front page, whose form always has a name.
+    name: Option<String>,
+    rules: Option<String>,
+    contact: Option<String>,
+    ask: Option<String>,
+    /// The ID of a request to admit, with the group to invite to, or of one to decline. Empty declines all.
+    admit: Option<String>,
+    group: Option<String>,
+    decline: Option<String>,
 }
 
-pub(super) fn moderate(request: &PageRequest, Form(form): Form<Moderation>) -> PageResult {
-    let operator = request.node().operator()?;
-    form.allowance
-        .map(|guests| operator.set_allowance(guests))
-        .transpose()?;
-    form.url.map(|url| operator.remove_file(&url)).transpose()?;
-    if form.all.is_some() || form.dismiss.is_some() {
-        operator.dismiss(form.dismiss)?;
+impl Change {
+    fn quota(&self) -> Option<u64> {
+        self.quota.map(|quota| u64::from(quota) * GIGABYTE)
     }
-    Ok(go("/"))
+
+    fn commands(self) -> Vec<OperatorCommand> {
+        let quota = self.quota();
+        let front_page = self.name.map(|name| FrontPageChange {
+            name: Some(name),
+            rules: self.rules,
+            contact: self.contact,
+            ask_to_join: Some(self.ask.is_some()),
+        });
+        let decline = |id: String| Some(id).filter(|id| !id.is_empty());
+        let all = [
+            self.user.map(|user| match quota {
+                Some(quota) => OperatorCommand::Quota(user.to_string(), quota),
+                None => OperatorCommand::Remove(user.to_string()),
+            }),
+            self.allowance.map(OperatorCommand::Allowance),
+            self.total
+                .map(|total| OperatorCommand::Total(u64::from(total) * GIGABYTE)),
+            self.url.map(OperatorCommand::RemoveFile),
+            (self.all.is_some() || self.dismiss.is_some())
+                .then_some(OperatorCommand::Dismiss(self.dismiss)),
+            front_page.map(OperatorCommand::FrontPage),
+            self.decline
+                .map(|id| OperatorCommand::Answer(decline(id), JoinAnswer::Declined)),
+        ];
+        all.into_iter().flatten().collect()
+    }
+
+    /// Carries it out, and returns a new code with the status to show beside it.
+    async fn apply(
+        self,
+        node: &Node,
+    ) -> Result<Option<(HostPairing, MirrorStatus)>, InvitationError> {
+        let operator = node.operator()?;
+        if let Some(quota) = self.quota().filter(|_| self.user.is_none()) {
+            return Ok(Some((
+                operator.pair(Some(quota)).await?,
+                operator.status().await?,
+            )));
+        }
+        if let Some(id) = &self.admit {
+            let group = self.group.as_ref().and_then(|id| id.parse().ok());
+            Box::pin(operator.admit(id, group)).await?;
+        }
+        for command in self.commands() {
+            match operator.run(command).await {
+                // A form may be sent twice.
+                Ok(()) | Err(HostError::Unknown | HostError::NoRequest) => {}
+                Err(error) => return Err(error.into()),
+            }
+        }
+        Ok(None)
+    }
+}
+
+fn path(request: &PageRequest) -> &'static str {
+    match request.home().is_mirror_only() {
+        Ok(true) => "/",
+        _ => "/operator",
+    }
+}
+
+pub(super) async fn page(request: PageRequest) -> Response {
+    let status = request.offload(|node| async move { Box::pin(node.operator()?.status()).await });
+    let status = status.await;
+    request
+        .answer(|request| render(request, status?, None))
+        .await
+}
+
+pub(super) async fn change(request: PageRequest, Form(form): Form<Change>) -> Response {
+    let result = request.offload(|node| async move {
+        Box::pin(form.apply(&node))
+            .await
+            .map_err(|error| match error {
+                InvitationError::Host(error) => PageError::from(error),
+                error => error.into(),
+            })
+    });
+    let result = result.await;
+    request
+        .answer(|request| match result? {
+            Some((pairing, status)) => {
+                let text = Explain(request.words).host_pairing(&pairing);
+                render(request, status, Some(("host-code", text, pairing.code)))
+            }
+            None => Ok(go(path(request))),
+        })
+        .await
 }
 
 #[derive(Deserialize)]
@@ -120,7 +230,7 @@ pub(super) struct TokenForm {
     revoke: Option<Millis>,
 }
 
-/// Creates or revokes an API token with the admin scope.
+/// On a mirror: creates or revokes an API token with the admin scope.
 pub(super) fn token(request: &PageRequest, Form(form): Form<TokenForm>) -> PageResult {
     if let Some(created) = form.revoke {
         request.node().revoke_token(created)?;
@@ -137,32 +247,48 @@ pub(super) fn token(request: &PageRequest, Form(form): Form<TokenForm>) -> PageR
         .create_token(&form.name, (Scope::Write, scopes))?
         .token
         .unwrap_or_default();
+    let status = request.node().hosting()?.mirror;
+    let created = ("token-made", request.words.t("token-text"), token);
     render(
         request,
-        Some(("token-made", request.words.t("token-text"), token)),
+        status.ok_or_else(PageError::absent)?,
+        Some(created),
     )
 }
 
-fn render(request: &PageRequest, created: Option<Created>) -> PageResult {
+fn render(request: &PageRequest, mirror: MirrorStatus, created: Option<Created>) -> PageResult {
+    let words = request.words;
     let daemon = request.node().daemon();
-    let explain = Explain(request.words);
-    let mirror = request
-        .node()
-        .hosting()?
-        .mirror
-        .ok_or_else(PageError::absent)?;
-    let mut findings = explain.services(&daemon.health());
-    findings.extend(explain.mirror_full(&mirror));
-    findings.push(explain.reach(&Handle::current().block_on(daemon.connectivity())));
-    html(&Page {
-        words: request.words,
-        assets: assets::folder(),
+    let explain = Explain(words);
+    let mut controls = Controls {
+        words,
+        path: path(request),
         now: daemon.now(),
-        usage: explain.usage(mirror.used, mirror.limit),
+        findings: Vec::from_iter(explain.mirror_full(&mirror)),
         mirror,
-        findings,
-        public_port: daemon.public_port(),
-        tokens: request.node().tokens()?,
+        groups: None,
         created,
-    })
+    };
+    if crate::ON_DESKTOP && controls.path == "/" {
+        controls.findings.extend(explain.services(&daemon.health()));
+        let connectivity = Handle::current().block_on(daemon.connectivity());
+        controls.findings.push(explain.reach(&connectivity));
+        return html(&StatusPage {
+            words,
+            assets: assets::folder(),
+            controls,
+            public_port: daemon.public_port(),
+            tokens: request.node().tokens()?,
+        });
+    }
+    let snapshot = request.snapshot()?;
+    let mut groups = snapshot.chats()?;
+    groups.retain(|chat| {
+        let mut members = chat.members.iter();
+        chat.state == ChatState::Joined
+            && members.any(|one| one.admin && one.account == request.own())
+    });
+    controls.groups = Some(groups);
+    let shell = request.shell(&request.view(&snapshot)?, "settings", words.t("operator"))?;
+    html(&OperatorPage { shell, controls })
 }

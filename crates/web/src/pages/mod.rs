@@ -19,6 +19,7 @@ mod catch_up;
 mod chains;
 mod chat;
 mod chat_settings;
+mod club_notices;
 mod compose;
 mod composer_state;
 mod connections;
@@ -26,6 +27,7 @@ mod contacts;
 mod conversations;
 mod demo;
 mod devices;
+mod directory;
 mod edit;
 mod encryption;
 mod error;
@@ -140,7 +142,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
         .route("/bookmarks", get(Blocking(bookmarks::bookmarks)))
         .route(
             "/people",
-            get(Blocking(people::people)).post(Blocking(people::follow)),
+            get(Blocking(people::people)).post(people::follow),
         )
         .route(
             "/alerts",
@@ -187,12 +189,9 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
 /// The pages of a mirror-only node.
 pub(crate) fn mirror_router(app: Arc<AppState>) -> Router {
     Router::new()
-        .route(
-            "/",
-            get(Blocking(mirror_status::page)).post(Blocking(mirror_status::change)),
-        )
+        .route("/", get(mirror_status::page).post(mirror_status::change))
         .route("/tokens", post(Blocking(mirror_status::token)))
-        .route("/moderate", post(Blocking(mirror_status::moderate)))
+        .route("/moderate", post(mirror_status::change))
         .route("/network/public", post(network::share))
         .merge(open())
         .fallback(|| async { request::go("/") })
@@ -315,17 +314,18 @@ fn import_and_export() -> Router<Arc<AppState>> {
 /// The pages about finding people and being found.
 fn connecting() -> Router<Arc<AppState>> {
     Router::new()
-        .route(
-            "/invite",
-            get(invite::invite).post(Blocking(invite::revoke)),
-        )
+        .merge(invite::router())
         .route(
             "/invitation",
-            get(Blocking(invitation::page)).post(invitation::accept),
+            get(invitation::page).post(invitation::accept),
         )
         .route("/invitation/mirror", post(invitation::replace_mirror))
-        .route("/invite/phone", post(invite::for_phone))
-        .route("/open", get(Blocking(invite::open)))
+        .route("/directory", get(directory::page))
+        .route("/settings/mirror/listing", post(directory::set_listed))
+        .route(
+            "/operator",
+            get(mirror_status::page).post(mirror_status::change),
+        )
         .route("/previews", post(Blocking(preview::fetch)))
         .route("/previews/{account}/{*path}", get(Blocking(preview::image)))
         .route(

@@ -9,13 +9,14 @@ use axum::{
 use ourspace_media::Qr;
 use ourspace_node::{
     api::{FollowOptions, FollowTarget, LookError, SuggestionGroup, TargetError},
+    messages::ChatView,
     people::starter_pack::StarterPack,
 };
 use ourspace_protocol::{account::Account, feed::model::Target, link::unwrap_url};
 use serde::Deserialize;
 
 use super::{
-    contacts, devices,
+    club_notices, contacts, devices,
     error::{PageError, PageResult},
     preview,
     request::{PageRequest, Shell, go, html},
@@ -45,6 +46,9 @@ struct Page {
     lists: Vec<String>,
     /// Follows whose feed has never arrived, with what was tried.
     pending: Vec<(Person, Vec<String>)>,
+    /// The groups whose members the user could follow.
+    unfollowed: Vec<(ChatView, usize)>,
+    has_directory: bool,
 }
 
 struct Followed {
@@ -76,10 +80,10 @@ struct Suggestions {
 }
 
 /// A suggested account.
-struct Suggested {
-    person: Person,
+pub(super) struct Suggested {
+    pub(super) person: Person,
     /// The reasons, in words.
-    why: String,
+    pub(super) why: String,
 }
 
 /// The box on the page.
@@ -150,6 +154,8 @@ pub(super) fn people(request: &PageRequest, Form(paging): Form<Paging>) -> PageR
         packs,
         lists: snapshot.lists()?.into_keys().collect(),
         pending,
+        unfollowed: club_notices::unfollowed(&view)?,
+        has_directory: request.node().directory().exists()?,
     })
 }
 
@@ -220,7 +226,7 @@ pub(super) fn retry(request: &PageRequest, Form(sent): Form<Retry>) -> PageResul
     Ok(request.back(&format!("/at/{}", sent.account)))
 }
 
-/// The browser app can read no website, and so resolves no name.
+/// The browser app can read only the websites on mirrors, and so resolves no name.
 pub(super) fn check_reachable(target: &FollowTarget) -> Result<(), PageError> {
     match crate::ON_DESKTOP || matches!(target, FollowTarget::Account(_) | FollowTarget::Invite(_))
     {
@@ -229,8 +235,19 @@ pub(super) fn check_reachable(target: &FollowTarget) -> Result<(), PageError> {
     }
 }
 
-/// Follows or opens the target, or searches for an email address or phone number.
-pub(super) fn follow(request: &PageRequest, Form(sent): Form<Whom>) -> PageResult {
+/// Follows or opens the target, or searches for a name, an email address or a phone number.
+pub(super) async fn follow(request: PageRequest, Form(sent): Form<Whom>) -> Response {
+    let text = sent.whom.clone();
+    let located =
+        request.offload(|node| async move { Box::pin(node.directory().locate(&text)).await });
+    let located = located.await;
+    request
+        .answer(move |request| find(request, &sent, located?))
+        .await
+}
+
+/// `located` is the account that a mirror has named for the text.
+fn find(request: &PageRequest, sent: &Whom, located: Option<FollowTarget>) -> PageResult {
     if let Ok(Target::Item(account, id)) = unwrap_url(sent.whom.trim()).parse() {
         return Ok(go(&format!("/at/{account}/{id}")));
     }
@@ -246,6 +263,10 @@ pub(super) fn follow(request: &PageRequest, Form(sent): Form<Whom>) -> PageResul
         return Ok(go(&address));
     }
     let target = match sent.whom.parse() {
+        _ if let Some(target) = located => target,
+        Err(TargetError::Unrecognized) if request.node().directory().exists()? => {
+            return Ok(go(&super::directory::path(&sent.whom)));
+        }
         // Trying it as a Nostr name would tell its domain about the search.
         Err(TargetError::Contact) if crate::ON_DESKTOP && !sent.whom.contains("nostr:") => {
             return contacts::search(request, &sent.whom);

@@ -47,6 +47,8 @@ struct Page {
     tabs: Vec<Tab>,
     /// The message key for a `from:` that names no single account.
     problem: Option<&'static str>,
+    /// The same search among the people whom the user's mirrors list.
+    directory: Option<String>,
 }
 
 pub(super) fn search(request: &PageRequest, Query(params): Query<Params>) -> PageResult {
@@ -77,6 +79,10 @@ pub(super) fn search(request: &PageRequest, Query(params): Query<Params>) -> Pag
             }
             _ => Vec::new(),
         },
+        directory: (hashtag.is_none()
+            && !params.q.trim().is_empty()
+            && request.node().directory().exists()?)
+        .then(|| super::directory::path(&params.q)),
         hashtag,
         problem: snapshot
             .parse_query(&params.q)

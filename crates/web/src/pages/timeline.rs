@@ -15,7 +15,10 @@ use ourspace_protocol::{
 };
 use serde::Deserialize;
 
+use ourspace_node::messages::ChatView;
+
 use super::{
+    club_notices,
     error::{PageError, PageResult},
     lists,
     request::{PageRequest, Posted, Shell, html, item},
@@ -125,6 +128,9 @@ struct Page {
     shell: Shell,
     tabs: Vec<Tab>,
     requests: Vec<Person>,
+    notices: Vec<club_notices::Notice>,
+    /// On an empty timeline, the groups whose members the user could follow.
+    unfollowed: Vec<(ChatView, usize)>,
     posts: Posts,
     /// Whether the page starts at the newest post.
     newest: bool,
@@ -203,6 +209,11 @@ pub(super) fn timeline(request: &PageRequest, Query(params): Query<Params>) -> P
     html(&Page {
         shell: shell(request, &view)?,
         requests: view.friend_requests()?,
+        notices: club_notices::all(request)?,
+        unfollowed: match posts.is_empty() && newest && at == "/" {
+            true => club_notices::unfollowed(&view)?,
+            false => Vec::new(),
+        },
         tabs: Tab::all(request.words, &snapshot, &at)?,
         posts,
         newest,

@@ -13,6 +13,7 @@
 //! grant and every block before showing a post.
 
 mod kinds;
+pub(crate) mod mirror;
 mod pay;
 mod reader;
 pub(crate) mod reply;
@@ -20,7 +21,6 @@ mod stream;
 
 use std::sync::Arc;
 
-use askama::Template;
 use axum::{
     Router,
     body::Bytes,
@@ -47,15 +47,6 @@ pub use reply::media_file;
 
 /// Browsers ask for it beside any page; it is not part of the feed.
 static ICON: &[u8] = include_bytes!("../../assets/favicon.ico");
-
-/// The front page of a mirror-only node, which does not name its users.
-#[derive(Template)]
-#[template(path = "mirror_public.html")]
-pub(crate) struct MirrorPage {
-    pub(crate) words: Locale,
-    /// The packages, on the HTTPS server.
-    pub(crate) downloads: Option<Vec<String>>,
-}
 
 /// A data directory's feed, served as a site.
 #[derive(Debug)]
@@ -182,13 +173,15 @@ async fn answer(
     // Rendering and reading are blocking operations.
     let found = spawn_blocking(move || match podcast {
         _ if path.is_empty() && site.home().is_mirror_only()? => {
-            let page = MirrorPage {
-                words,
-                downloads: None,
-            }
-            .render()
-            .unwrap_or_default();
+            let page = mirror::front(site.home(), words, None)?;
             Ok(Found::in_memory("index.html", page.into()))
+        }
+        _ if path == "join" && site.home().is_mirror_only()? => Ok(mirror::join(words, Vec::new())),
+        // This server has no clock, and leaves expiry to the link's ticket.
+        _ if let Some(id) = path.strip_prefix("join/")
+            && site.home().is_mirror_only()? =>
+        {
+            mirror::preview(site.home(), id, 0)
         }
         Some(base) => site.1.find((site.home(), site.account()), &path, &base),
         None => site.find_with(&path, &query, words, openly),

@@ -11,7 +11,8 @@ use crate::{i18n, identicon};
 pub(super) const READER: &str = ".well-known/ourspace/reader/";
 
 /// Name and content of each file.
-static FILES: [(&str, &[u8]); 10] = [
+static FILES: [(&str, &[u8]); 11] = [
+    ("join.js", include_bytes!("../../assets/reader/join.js")),
     ("post.js", include_bytes!("../../assets/reader/post.js")),
     (
         "profile.js",

@@ -32,6 +32,14 @@ impl Relay {
             Body::Operation(Operation::Create { .. }) if group.roster.owner.is_none() => {
                 return Ok(true);
             }
+            // A pass stands in for an `add`.
+            Body::Operation(operation)
+                if let Some(pass) = operation.pass()
+                    && !group.roster.known.contains(&entry.author) =>
+            {
+                let link = group.roster.links.get(&pass.link);
+                link.is_some_and(|link| link.admits(entry.author))
+            }
             // Anyone who knows the group's ID can sign entries for it, so the author must have been added.
             _ if !group.roster.known.contains(&entry.author) => false,
             Body::Operation(_) => !group.is_exhausted(private, entry.author)?,
@@ -82,7 +90,7 @@ impl Relay {
         let roster = &group.roster;
         let author = entry.author;
         let has_standing = match (&entry.content.body, roster.former.get(&author)) {
-            // A `join` only accepts an invitation, and cannot make its author a member.
+            // A `join` makes its author a member only as far as an admin's `add` or link allows.
             (Body::Operation(Operation::Join { .. }), _) => return Ok(true),
             (_, Some(removal)) => return precedes(private, entry, removal),
             // A former owner's transfer may be concurrent with the one that won. Dismissing them stops

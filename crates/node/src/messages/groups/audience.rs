@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 
+use ourspace_e2ee::chat::MessageId;
 use ourspace_protocol::account::Account;
 use ourspace_store::{EntryRow, Private, StoreError};
 
@@ -94,4 +95,20 @@ pub(in crate::messages) fn may_read(
                 && reader.prekey.is_some_and(|key| entry.number > key.after)
         }
     }
+}
+
+/// Takes a message that no other device may read out of the queue, where it would count as unsent for good.
+pub(super) fn complete_if_alone(
+    private: Private<'_>,
+    here: Here,
+    group: &Group,
+    id: MessageId,
+) -> Result<(), StoreError> {
+    if group.roster.members.keys().eq([&here.own])
+        && devices(private, here, here.own)?.is_empty()
+        && let Some(entry) = private.entry(id)?
+    {
+        private.complete_entry(group.id, entry.number)?;
+    }
+    Ok(())
 }

@@ -2,7 +2,7 @@
 //!
 //! Only current members are listened to, and `admission` limits what they can relay.
 
-use ourspace_e2ee::group::{Body, Entry, Have, Held, Operation, Update};
+use ourspace_e2ee::group::{Body, Entry, Have, Held, Update};
 use ourspace_protocol::{account::Account, time::Millis, tox::Peer};
 use ourspace_store::{EntryRow, Private, StoreError, StoredMessage, Writer};
 
@@ -132,7 +132,7 @@ pub(in crate::messages) fn receive(
     }
     if unknown
         .iter()
-        .any(|(entry, _)| matches!(entry.content.body, Body::Operation(Operation::Add { .. })))
+        .any(|(entry, _)| matches!(&entry.content.body, Body::Operation(one) if one.adds_members()))
     {
         group.close_history(private, own)?;
     }

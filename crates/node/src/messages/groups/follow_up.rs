@@ -18,7 +18,7 @@ const MAX_GAPS: usize = 256;
 /// Whether an entry accepts its author's current invitation.
 pub(super) fn joins_now(group: &Group, entry: &Entry) -> bool {
     let round = group.roster.members.get(&entry.author).map(|one| one.round);
-    matches!(entry.content.body, Body::Operation(Operation::Join { round: joined }) if Some(joined) == round)
+    matches!(entry.content.body, Body::Operation(Operation::Join { round: joined, .. }) if Some(joined) == round)
 }
 
 /// Relays new removals and joins, and updates the request for missing entries.

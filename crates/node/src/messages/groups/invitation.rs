@@ -12,8 +12,13 @@ impl Group {
         let roster = &self.roster;
         // The roster confirms an invitation once it has reached that round, or the user has joined.
         if let Some(member) = roster.members.get(&own) {
-            self.invitation
+            let confirmed = self
+                .invitation
                 .take_if(|one| one.round <= member.round || member.joined);
+            // A link that refused the user has left round 0 behind. That was no answer to this invitation.
+            if confirmed.is_some_and(|one| one.round == 0) {
+                self.accepted.take_if(|is_accepted| !*is_accepted);
+            }
             return;
         }
         let Some(before) = before.filter(|_| self.invitation.is_none()) else {
@@ -52,6 +57,7 @@ mod tests {
             date: 0,
             round: 1,
             joined: false,
+            link: None,
         };
         let mut full = Group {
             accepted: Some(true),

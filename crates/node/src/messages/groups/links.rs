@@ -1,103 +1,146 @@
-//! Joining through a link (spec 16.10). Its holder accepts an invitation in advance, and asks the
-//! admin who issued the link to make that invitation.
+//! The links of a group, for its admins: making and revoking them, and admitting those who use them (spec 16.11).
 
-use ourspace_e2ee::{group::GroupId, invitation::Ticket};
-use ourspace_protocol::{account::Account, time::Millis, tox::Peer};
+use std::collections::{BTreeMap, BTreeSet};
+
+use ourspace_e2ee::group::{GroupId, LinkTerms, Operation};
+use ourspace_protocol::{
+    account::Account,
+    host::invitation::{Denial, GRACE_PERIOD},
+    time::Millis,
+    tox::Peer,
+};
 use ourspace_store::{Private, StoreError, Writer};
 
-use super::{ChatChange, ChatState, Group, Invitation, manage};
+use super::{
+    ChatState, Group,
+    manage::{self, Editor},
+};
 use crate::{
-    home::{Home, held::SENT_REQUESTS},
-    messages::ChatError,
+    home::{Home, catch_up::CatchUp},
+    messages::{ChatError, MessageError},
+    people::links::ManagedLink,
 };
 
-/// The prefix of the settings with the ticket that the user presents for each group.
-const TICKET: &str = "chat.ticket/";
-/// The setting with the accounts that have presented a valid ticket to the user, each with its group.
+/// The setting with the accounts that have presented a ticket of release 0.4.0, each with its group.
 const APPLICANTS: &str = "chat.applicants";
 const MAX_APPLICANTS: usize = 1_000;
+/// The most links of a group that have not expired.
+const MAX_LINKS: usize = 50;
+/// How long the first admin waits for more joins before confirming them. Each further admin waits that much longer.
+const CONFIRMATION_DELAY: Millis = 5_000;
+/// How long a revocation waits for the link's mirror to report the last joins.
+const CLOSING_TIMEOUT: Millis = 15_000;
 
-type Applicants = std::collections::BTreeSet<(Peer, Account)>;
+type Applicants = BTreeSet<(Peer, Account)>;
 
-/// Accepts a group's link as an invitation by `from`, and stores its ticket for the request to join.
-pub(crate) fn join(
-    home: &Home,
-    writer: &Writer<'_>,
-    now: Millis,
-    from: Account,
-    id: GroupId,
-    name: &str,
-    ticket: Ticket,
-) -> Result<(), ChatError> {
-    let own = home.account()?;
-    let known = Group::load(writer.private(), id.peer())?;
-    // A group's ID has the form of a Tox key. A forged link must not take over the conversation with a contact.
-    if known.is_none() && writer.private().contact(id.peer())?.is_some() {
-        return Err(ChatError::Unknown);
+impl Editor<'_> {
+    pub(crate) fn create_link(&mut self, terms: LinkTerms) -> Result<(), ChatError> {
+        self.check_admin()?;
+        let links = self.group.roster.links.values();
+        if links.filter(|one| one.terms.expires >= self.now).count() >= MAX_LINKS {
+            return Err(ChatError::TooManyLinks);
+        }
+        self.operate(Operation::Link(terms))
     }
-    let mut group = known.unwrap_or(Group {
-        id,
-        ..Group::default()
-    });
-    if !group.has(own) {
-        // The round that the admin's `add` will have. After a removal, only a greater one counts (spec 16.5).
-        let round = group
-            .roster
-            .former
-            .get(&own)
-            .map_or(1, |old| old.round.saturating_add(1));
-        group.invitation = Some(Invitation {
-            from,
-            round,
-            name: name.to_owned(),
-        });
-        group.accepted = None;
-        writer.put_setting(&format!("{TICKET}{}", id.peer()), &(from, round, ticket))?;
-        writer.remove_setting(&request_setting(from, id))?;
+
+    /// Revokes a link. The members whom it has admitted stay, because [`Self::check_admin`] confirms them.
+    pub(crate) fn revoke_link(&mut self, link: Account) -> Result<(), ChatError> {
+        self.check_admin()?;
+        match self.group.roster.links.contains_key(&link) {
+            true => self.operate(Operation::Revoke { link }),
+            false => Ok(()),
+        }
     }
-    manage::edit(home, writer, group, now, |editor| {
-        editor.change(ChatChange::Join)
-    })
+
+    /// Invites someone who has used a link, or says why it does not admit them.
+    pub(crate) fn admit(
+        &mut self,
+        key: Account,
+        account: Account,
+    ) -> Result<Result<(), Denial>, ChatError> {
+        let roster = &self.group.roster;
+        match roster.links.get(&key) {
+            _ if self.group.has(account) => return Ok(Ok(())),
+            None => return Ok(Err(Denial::Revoked)),
+            Some(_) if roster.banned.contains(&account) => return Ok(Err(Denial::Declined)),
+            Some(link) if !link.has_room(account) => return Ok(Err(Denial::UsedUp)),
+            Some(_) => {}
+        }
+        let added = self
+            .check_admin()
+            .and_then(|()| self.add(&[account], Some(key)));
+        match added {
+            Ok(()) => Ok(Ok(())),
+            Err(ChatError::Full) => Ok(Err(Denial::GroupFull)),
+            Err(error) if is_transient(&error) => Err(error),
+            Err(_) => Ok(Err(Denial::Declined)),
+        }
+    }
+
+    /// Signs an `add` for the members who have joined by a link. Their membership then outlasts the link, and
+    /// releases that know no links learn of them.
+    pub(super) fn confirm_joins(&mut self) -> Result<(), ChatError> {
+        let mut by_link: BTreeMap<Account, BTreeMap<Account, u32>> = BTreeMap::new();
+        let mut joins = Vec::new();
+        for (account, one) in &self.group.roster.members {
+            if let Some(link) = one.link {
+                by_link.entry(link).or_default().insert(*account, one.round);
+                joins.push(one.operation);
+            }
+        }
+        for (link, members) in by_link {
+            let link = Some(link);
+            self.operate(Operation::Add { members, link })?;
+        }
+        let private = self.writer.private();
+        Ok(joins
+            .into_iter()
+            .try_for_each(|id| private.queue_entry(id, None, self.now))?)
+    }
 }
 
-/// Whether someone else has removed an account from the group. Unlike a member who has left, that account may
-/// not return through a link.
-pub(crate) fn was_removed(group: &Group, account: Account) -> bool {
-    !group.has(account)
-        && group
-            .roster
-            .former
-            .get(&account)
-            .is_some_and(|old| old.by != account)
+/// Whether an error is one of reading or publishing, after which a request is tried again.
+fn is_transient(error: &ChatError) -> bool {
+    matches!(
+        error,
+        ChatError::Message(MessageError::Read(_) | MessageError::Publish(_))
+    )
 }
 
-/// The setting that records the delivery of the user's request.
-pub(crate) fn request_setting(admin: Account, id: GroupId) -> String {
-    format!("{SENT_REQUESTS}{admin}/{}/link", id.peer())
+/// Whether this device may sign an admin's operations without the user. A restored roster may be outdated.
+fn acts_as_admin(private: Private<'_>, group: &Group, own: Account) -> Result<bool, StoreError> {
+    Ok(group.roster.is_admin(own)
+        && group.has(own)
+        && group.state(own) == ChatState::Joined
+        && CatchUp::of(private).may_send_to_groups()?
+        && !group.is_exhausted(private, own)?)
 }
 
-/// The admin who has yet to answer the user's request to join, and the ticket for them.
-pub(crate) fn unanswered(
+/// When this device confirms the members who have joined by a link. The owner's turn is first.
+pub(super) fn confirmation_time(
     private: Private<'_>,
-    own: Account,
     group: &Group,
-) -> Result<Option<(Account, Ticket)>, StoreError> {
-    let Some(invitation) = group
-        .invitation
-        .as_ref()
-        .filter(|_| group.state(own) == ChatState::Joined)
-    else {
+    own: Account,
+    now: Millis,
+) -> Result<Option<Millis>, StoreError> {
+    let roster = &group.roster;
+    if roster.members.values().all(|one| one.link.is_none()) || !acts_as_admin(private, group, own)?
+    {
         return Ok(None);
+    }
+    let earlier = roster.appointments.values().filter(|one| **one < own);
+    let turn = match roster.owner == Some(own) {
+        true => 1,
+        false => 2 + earlier.count() as u64,
     };
-    let stored: Option<(Account, u32, Ticket)> =
-        private.setting(&format!("{TICKET}{}", group.id.peer()))?;
-    // A ticket for another admin or round belongs to an invitation that has been replaced since.
-    Ok(stored
-        .filter(|(admin, round, _)| *admin == invitation.from && *round == invitation.round)
-        .map(|(admin, _, ticket)| (admin, ticket)))
+    Ok(Some(super::pacing::after(
+        group.pacing.last_operation,
+        turn * CONFIRMATION_DELAY,
+        now,
+    )))
 }
 
-/// Queues an account's request to join, for `admit`. The caller has checked its ticket.
+/// Queues a request to join with a ticket of release 0.4.0. The caller has checked the ticket.
 pub(crate) fn apply(writer: &Writer<'_>, id: GroupId, account: Account) -> Result<(), StoreError> {
     let mut all: Applicants = writer.setting(APPLICANTS)?.unwrap_or_default();
     if all.len() < MAX_APPLICANTS {
@@ -106,31 +149,94 @@ pub(crate) fn apply(writer: &Writer<'_>, id: GroupId, account: Account) -> Resul
     writer.put_setting(APPLICANTS, &all)
 }
 
-pub(crate) fn has_applicants(private: Private<'_>) -> Result<bool, StoreError> {
-    Ok(private.setting::<Applicants>(APPLICANTS)?.is_some())
+/// What an admin's device does about a group's links without the user.
+enum Task {
+    /// Invites someone who has sent a ticket of release 0.4.0.
+    Invite(Account),
+    /// Admits or refuses those who have sent this link's ticket.
+    Admit(Box<ManagedLink>),
+    /// Signs a revocation that was interrupted, or that of a link which has ended, so that no backdated join counts.
+    Revoke(Account),
 }
 
-/// Invites the applicants, except those whom an admin has removed.
-pub(crate) fn admit(home: &Home, writer: &Writer<'_>, now: Millis) -> Result<(), ChatError> {
-    use crate::messages::MessageError::{Publish, Read};
-    for (id, account) in writer
-        .setting::<Applicants>(APPLICANTS)?
-        .unwrap_or_default()
-    {
-        let Some(group) =
-            Group::load(writer.private(), id)?.filter(|group| !was_removed(group, account))
-        else {
+fn tasks(private: Private<'_>, own: Account, now: Millis) -> Result<Vec<(Peer, Task)>, StoreError> {
+    let applicants: Applicants = private.setting(APPLICANTS)?.unwrap_or_default();
+    let invitations = applicants.into_iter();
+    let mut all = Vec::from_iter(invitations.map(|(id, account)| (id, Task::Invite(account))));
+    for group in Group::all(private)? {
+        let mut due = Vec::new();
+        for (key, link) in &group.roster.links {
+            let row = private.document::<ManagedLink>(&link.terms.id)?;
+            let row = row.filter(|row| row.group == Some(group.id));
+            let is_revoked = |row: &ManagedLink| {
+                row.revoked
+                    .is_some_and(|at| row.hosted.is_closed || at.abs_diff(now) >= CLOSING_TIMEOUT)
+            };
+            if now > link.terms.expires + GRACE_PERIOD || row.as_ref().is_some_and(is_revoked) {
+                due.push(Task::Revoke(*key));
+            } else if let Some(row) =
+                row.filter(|row| !row.terms.approve && !row.applicants.is_empty())
+            {
+                due.push(Task::Admit(Box::new(row)));
+            }
+        }
+        if !due.is_empty() && acts_as_admin(private, &group, own)? {
+            all.extend(due.into_iter().map(|task| (group.id.peer(), task)));
+        }
+    }
+    Ok(all)
+}
+
+pub(crate) fn has_tasks(
+    private: Private<'_>,
+    own: Account,
+    now: Millis,
+) -> Result<bool, StoreError> {
+    Ok(!tasks(private, own, now)?.is_empty())
+}
+
+/// Does what [`has_tasks`] checks for.
+pub(crate) fn run_tasks(home: &Home, writer: &Writer<'_>, now: Millis) -> Result<(), ChatError> {
+    let private = writer.private();
+    for (id, task) in tasks(private, home.account()?, now)? {
+        let Some(group) = Group::load(private, id)? else {
             continue;
         };
-        manage::edit(home, writer, group, now, |editor| {
-            // `Add` applies the usual rules, so a link admits nobody while its issuer is not an admin. A
-            // refusal drops the request; an error in reading or publishing keeps it for a retry.
-            match editor.change(ChatChange::Add(vec![account])) {
-                Err(error @ ChatError::Message(Read(_) | Publish(_))) => return Err(error),
-                Err(error) => tracing::debug!(%error, "refused a request to join a group"),
-                Ok(()) => {}
+        manage::edit(home, writer, group, now, |editor| match task {
+            Task::Invite(account) if editor.group.was_expelled(account) => Ok(()),
+            // Such a ticket admits nobody while its issuer is not an admin.
+            Task::Invite(account) => match editor.change(super::ChatChange::Add(vec![account])) {
+                Err(error) if !is_transient(&error) => {
+                    tracing::debug!(%error, "refused a request to join a group");
+                    Ok(())
+                }
+                result => result,
+            },
+            Task::Admit(mut row) => {
+                for applicant in std::mem::take(&mut row.applicants) {
+                    let account = applicant.account;
+                    let is_spent =
+                        editor
+                            .group
+                            .roster
+                            .links
+                            .get(&row.terms.key)
+                            .is_some_and(|link| {
+                                let taken = link.users.union(&row.hosted.admitted);
+                                taken.filter(|one| **one != account).count()
+                                    >= link.terms.limit() as usize
+                            });
+                    let outcome = match is_spent && !editor.group.has(account) {
+                        true => Err(Denial::UsedUp),
+                        false => editor.admit(row.terms.key, account)?,
+                    };
+                    if let Err(denial) = outcome {
+                        row.answer(applicant, Some(denial));
+                    }
+                }
+                Ok(private.put_document(&*row)?)
             }
-            Ok(())
+            Task::Revoke(key) => editor.revoke_link(key),
         })?;
     }
     Ok(writer.remove_setting(APPLICANTS)?)

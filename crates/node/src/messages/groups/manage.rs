@@ -6,14 +6,15 @@ use ourspace_e2ee::{
     chat::MessageId,
     details::{Details, Event},
     group::{
-        Body, Content, Context, Entry, GroupId, MAX_MEMBERS, MAX_NAME, MAX_PICTURE, MAX_SEEN,
-        Operation,
+        Body, Content, Context, Entry, GroupId, MAX_DESCRIPTION, MAX_MEMBERS, MAX_NAME,
+        MAX_PICTURE, MAX_SEEN, Operation,
     },
 };
 use ourspace_protocol::{account::Account, feed::clean, time::Millis};
-use ourspace_store::{MessageBody, Writer};
+use ourspace_store::{MessageBody, Private, Writer};
 
 use super::{
+    audience,
     exchange::MAX_QUEUED,
     order::{Arrival, Source},
     state::{ChatState, Group},
@@ -24,6 +25,7 @@ use crate::{
     messages::{
         ChatError, MessageError,
         history::{self, MAX_AHEAD},
+        readers::Here,
     },
     people::friends::FriendError,
     publishing::attach,
@@ -57,6 +59,8 @@ pub enum ChatChange {
     Picture(Vec<u8>),
     /// Makes a member the owner. The user stays an admin.
     Owner(Account),
+    /// Sets the description, or removes it if it is blank.
+    Describe(String),
 }
 
 /// A group within a transaction.
@@ -86,15 +90,32 @@ pub(crate) fn edit<T>(
     Ok(value)
 }
 
+/// Fails if the user is in the most groups that they can be in, besides this one.
+pub(crate) fn check_group_limit(
+    private: Private<'_>,
+    own: Account,
+    id: GroupId,
+) -> Result<(), ChatError> {
+    let others = Group::all(private)?.into_iter().filter(|one| one.id != id);
+    let joined = others.filter(|one| one.state(own) == ChatState::Joined);
+    (joined.count() < MAX_GROUPS)
+        .then_some(())
+        .ok_or(ChatError::TooManyGroups)
+}
+
 impl Editor<'_> {
     pub(super) fn own(&self) -> Account {
         self.identity.account
     }
 
+    pub(super) fn device(&self) -> Account {
+        self.identity.device.address()
+    }
+
     /// This device's next sequence number. After a restore it skips ahead, because the lost history of the
     /// data directory may have used the next ones.
     fn next_seq(&mut self) -> Result<u32, ChatError> {
-        let next = self.group.held.next(self.identity.device.address());
+        let next = self.group.held.next(self.device());
         let rollbacks = copies::rollbacks(self.writer.private())?;
         if std::mem::replace(&mut self.group.rollbacks, rollbacks) == rollbacks {
             return Ok(next);
@@ -209,6 +230,14 @@ impl Editor<'_> {
         self.writer
             .private()
             .queue_entry(entry.id, None, self.now)?;
+        if entry.operation().is_none() {
+            let here = Here {
+                own,
+                device: self.device(),
+                now: self.now,
+            };
+            audience::complete_if_alone(self.writer.private(), here, &self.group, entry.id)?;
+        }
         self.group.relay(self.writer.private(), self.now)?;
         if entry.content.seq % TRIM_INTERVAL == 0 {
             self.writer
@@ -219,11 +248,14 @@ impl Editor<'_> {
     }
 
     pub(super) fn operate(&mut self, operation: Operation) -> Result<(), ChatError> {
+        self.sign_operation(operation).map(drop)
+    }
+
+    pub(super) fn sign_operation(&mut self, operation: Operation) -> Result<MessageId, ChatError> {
         if self.group.is_exhausted(self.writer.private(), self.own())? {
             return Err(ChatError::TooManyChanges);
         }
         self.sign(Body::Operation(operation), MessageBody::Text)
-            .map(drop)
     }
 
     fn check_joined(&self) -> Result<(), ChatError> {
@@ -235,23 +267,19 @@ impl Editor<'_> {
     }
 
     /// Fails unless the user is an admin. An heir first claims an ownerless group, and so becomes one.
-    fn check_admin(&mut self) -> Result<(), ChatError> {
+    ///
+    /// It also confirms the joins by links, so that no change that follows voids one that the user knows of.
+    pub(super) fn check_admin(&mut self) -> Result<(), ChatError> {
         self.check_joined()?;
         self.settle_owner()?;
-        self.group
-            .roster
-            .is_admin(self.own())
-            .then_some(())
-            .ok_or(ChatError::NotAdmin)
+        match self.group.roster.is_admin(self.own()) {
+            true => self.confirm_joins(),
+            false => Err(ChatError::NotAdmin),
+        }
     }
 
     fn check_group_limit(&self) -> Result<(), ChatError> {
-        let joined = Group::all(self.writer.private())?
-            .into_iter()
-            .filter(|one| one.state(self.own()) == ChatState::Joined);
-        (joined.count() < MAX_GROUPS)
-            .then_some(())
-            .ok_or(ChatError::TooManyGroups)
+        check_group_limit(self.writer.private(), self.own(), self.group.id)
     }
 
     pub(crate) fn create(&mut self, name: &str, members: &[Account]) -> Result<GroupId, ChatError> {
@@ -260,7 +288,7 @@ impl Editor<'_> {
         self.group.id = GroupId::new(self.own(), salt);
         self.operate(Operation::Create { salt })?;
         self.change(ChatChange::Rename(name.to_owned()))?;
-        self.add(members)?;
+        self.add(members, None)?;
         Ok(self.group.id)
     }
 
@@ -329,7 +357,7 @@ impl Editor<'_> {
             }
             // All remaining changes are for admins only.
             _ if let Err(error) = self.check_admin() => Err(error),
-            ChatChange::Add(accounts) => self.add(&accounts),
+            ChatChange::Add(accounts) => self.add(&accounts, None),
             ChatChange::Remove(account)
             | ChatChange::Admin(account, _)
             | ChatChange::Owner(account)
@@ -350,10 +378,22 @@ impl Editor<'_> {
                 }
             }
             ChatChange::Picture(webp) => self.operate(Operation::Picture { webp }),
+            ChatChange::Describe(text) => match clean::text(&text).trim() {
+                text if text.len() > MAX_DESCRIPTION => Err(ChatError::Description),
+                text if text == self.group.description() => Ok(()),
+                text => self.operate(Operation::Description {
+                    text: text.to_owned(),
+                }),
+            },
         }
     }
 
-    fn add(&mut self, accounts: &[Account]) -> Result<(), ChatError> {
+    /// Invites accounts. `link` is the key of the link that they have used.
+    pub(super) fn add(
+        &mut self,
+        accounts: &[Account],
+        link: Option<Account>,
+    ) -> Result<(), ChatError> {
         let roster = &self.group.roster;
         let mut members = BTreeMap::new();
         for account in accounts
@@ -383,7 +423,7 @@ impl Editor<'_> {
             let own = self.own();
             // Earlier messages get their audience first, so that no wrong date lets the new members read them.
             self.group.close_history(self.writer.private(), own)?;
-            self.operate(Operation::Add { members })?;
+            self.operate(Operation::Add { members, link })?;
         }
         self.queue_operations()
     }
@@ -426,10 +466,12 @@ impl Editor<'_> {
                 Err(ChatError::NotOwner)
             }
             true => self.operate(Operation::Appoint { account }),
-            false => roster
-                .dismissals(account)
-                .into_iter()
-                .try_for_each(|one| self.operate(one)),
+            false => {
+                // A dismissal ends the admin's links.
+                self.confirm_joins()?;
+                let dismissals = self.group.roster.dismissals(account);
+                dismissals.into_iter().try_for_each(|one| self.operate(one))
+            }
         }
     }
 }

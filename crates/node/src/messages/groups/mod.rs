@@ -4,7 +4,8 @@
 //! state      a group on this device, and the storing of its entries
 //! manage     the user's messages and operations
 //! invitation the answer to an invitation, until it is signed
-//! links      joining through a link
+//! links      making and revoking links, and admitting those who use them
+//! joining    joining by a link
 //! owners     handovers, and what happens when the owner leaves or moves
 //! upkeep     what a device signs or asks for without the user
 //! pacing     what a large group postpones, because every member reads what any member sends
@@ -27,6 +28,7 @@ pub(super) mod audience;
 pub(super) mod exchange;
 mod follow_up;
 mod invitation;
+pub(crate) mod joining;
 pub(crate) mod links;
 pub(crate) mod manage;
 mod order;

@@ -144,6 +144,8 @@ impl Editor<'_> {
         let roster = &self.group.roster;
         if let Some(heir) = roster.heir().filter(|_| roster.owner == Some(own)) {
             match roster.members.get(&heir).is_some_and(|one| one.joined) {
+                // The roster ignores a transfer in the last possible term.
+                true if roster.term() + 1 >= MAX_TERMS => self.set_admin(heir, true)?,
                 true => self.transfer(heir)?,
                 false => self.set_admin(heir, true)?,
             }

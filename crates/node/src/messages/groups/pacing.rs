@@ -88,6 +88,15 @@ impl Pacing {
         self.is_introduced = false;
     }
 
+    /// Lets a member who has joined by a link read all feeds at once. The link's log introduces them.
+    pub(super) fn skip_introduction(&mut self) {
+        self.accepted = None;
+        self.has_narrow_join = false;
+        self.has_narrow_request = true;
+        self.gaps.clear();
+        self.stop_awaiting();
+    }
+
     /// When a new member starts reading the other members' feeds. Until the joins have ceased, those change
     /// faster than they can be fetched.
     pub(super) fn entry_time(&self, roster: &Roster, now: Millis) -> Option<Millis> {
@@ -137,7 +146,7 @@ impl Pacing {
 }
 
 /// The end of a delay, or `now` if the clock has been set back since it began.
-fn after(since: Millis, delay: Millis, now: Millis) -> Millis {
+pub(super) fn after(since: Millis, delay: Millis, now: Millis) -> Millis {
     if since > now + delay {
         now
     } else {

@@ -15,7 +15,10 @@ use super::{
     order::{Arrival, Source},
     pacing::{Pacing, SMALL, TOX_MESH},
 };
-use crate::messages::{contacts, conversation::GROUP, history::MAX_AHEAD};
+use crate::{
+    messages::{contacts, conversation::GROUP, history::MAX_AHEAD},
+    people::links::ManagedLink,
+};
 
 /// The most unanswered invitations, in all and from one account.
 const MAX_INVITATIONS: (usize, usize) = (20, 5);
@@ -78,8 +81,8 @@ pub(crate) struct Group {
     /// The accounts that have signed an entry with a release that knows handovers.
     pub(crate) updated: BTreeSet<Account>,
     pub(crate) vault: VaultProgress,
-    /// Whether the stored operations have been parsed by a release that knows handovers.
-    pub(crate) is_upgraded: bool,
+    /// Whether the stored operations have been parsed by a release that knows handovers and links.
+    pub(crate) knows_links: bool,
     /// Whether every stored message is known to have an audience.
     pub(crate) is_history_closed: bool,
     pub(crate) invitation: Option<Invitation>,
@@ -119,6 +122,14 @@ impl Group {
         self.roster.members.contains_key(&account)
     }
 
+    /// Whether someone else has removed an account. Unlike a member who has left, it may not return by a link.
+    pub(crate) fn was_expelled(&self, account: Account) -> bool {
+        let former = self.roster.former.get(&account);
+        !self.has(account)
+            && (self.roster.banned.contains(&account)
+                || former.is_some_and(|one| one.by != account))
+    }
+
     pub(super) fn has_joined(&self, account: Account) -> bool {
         self.roster
             .members
@@ -142,6 +153,13 @@ impl Group {
             .map(|one| one.name.as_str())
             .or(signed)
             .unwrap_or_default()
+    }
+
+    pub(crate) fn description(&self) -> &str {
+        self.roster
+            .description
+            .as_ref()
+            .map_or("", |(_, text)| text)
     }
 
     pub(crate) fn timer(&self) -> u32 {
@@ -283,6 +301,9 @@ impl Group {
         if old != *self {
             private.put_cached_setting(&format!("{GROUP}{peer}"), self)?;
         }
+        if old.roster.links != self.roster.links {
+            ManagedLink::track(private, self.id, &self.roster, now)?;
+        }
         if (&old.roster, &old.invitation, old.accepted)
             == (&self.roster, &self.invitation, self.accepted)
             && old.pacing.accepted == self.pacing.accepted
@@ -385,7 +406,7 @@ impl Group {
         if let Body::Operation(operation) = &entry.content.body {
             self.vault.is_due |= entry.author == own || operation.removed() == Some(own);
             self.pacing.last_operation = now;
-            if let Operation::Add { members } = operation
+            if let Operation::Add { members, .. } = operation
                 && self.is_large()
                 && entry.author != own
                 && self.roster.owner != Some(own)

@@ -5,6 +5,7 @@ use ourspace_protocol::{account::Account, time::Millis};
 use ourspace_store::{Private, StoreError};
 
 use super::{
+    links,
     manage::{Editor, edit},
     owners,
     state::{ChatState, Group},
@@ -20,27 +21,30 @@ const REQUEST_INTERVAL: Millis = 7 * 24 * 3_600_000;
 const REMOVAL_NOTICE: Millis = 13 * REQUEST_INTERVAL;
 
 impl Editor<'_> {
-    /// Parses the operations that release 0.3.0 has stored without understanding them.
+    /// Parses the operations that releases 0.3.0 and 0.4.0 have stored without understanding all of them.
     fn upgrade(&mut self) -> Result<(), StoreError> {
         let private = self.writer.private();
         for one in private.operations(self.group.id)? {
-            if one.operation == Operation::Unknown
-                && let Some(payload) = private.entry_payload(one.id)?
+            if matches!(
+                one.operation,
+                Operation::Unknown | Operation::Add { .. } | Operation::Join { .. }
+            ) && let Some(payload) = private.entry_payload(one.id)?
                 && let Some(parsed) = Entry::verify(&payload)
                     .ok()
                     .and_then(|entry| entry.operation())
+                && parsed != one
             {
                 private.replace_operation(&parsed)?;
             }
         }
-        self.group.is_upgraded = true;
+        self.group.knows_links = true;
         self.group.vault.is_due |= self.group.state(self.own()) == ChatState::Joined;
         self.group.update_roster(private, self.own())
     }
 
     /// Does the upkeep that [`is_due`] checks for.
     pub(super) fn maintain(&mut self) -> Result<(), ChatError> {
-        if !self.group.is_upgraded {
+        if !self.group.knows_links {
             self.upgrade()?;
         }
         let own = self.own();
@@ -49,6 +53,7 @@ impl Editor<'_> {
                 Some(true) if !member.joined => {
                     self.operate(Operation::Join {
                         round: member.round,
+                        pass: None,
                     })?;
                     if self.group.is_large() {
                         self.group.pacing.accept(self.now);
@@ -65,6 +70,11 @@ impl Editor<'_> {
         // A restored roster may be outdated, so no change of owner or admins is signed from it (spec 16.7).
         if CatchUp::of(self.writer.private()).may_send_to_groups()? {
             self.settle_owner()?;
+        }
+        let confirmation =
+            links::confirmation_time(self.writer.private(), &self.group, own, self.now)?;
+        if confirmation.is_some_and(|at| at <= self.now) {
+            self.confirm_joins()?;
         }
         if must_enter(&self.group, own, self.now) {
             self.group.enter(self.now);
@@ -151,31 +161,34 @@ fn is_due(
     now: Millis,
 ) -> Result<bool, StoreError> {
     Ok(group.accepted.is_some() && group.has(own)
-        || !group.is_upgraded
+        || !group.knows_links
         || needs_request(group, own, now)
         || group.pacing.must_relay(now)
         || group.pacing.awaited_until(now).is_some_and(|at| at <= now)
         || must_enter(group, own, now)
+        || links::confirmation_time(private, group, own, now)?.is_some_and(|at| at <= now)
         || request_time(group, now).is_some_and(|at| at <= now)
         || CatchUp::of(private).may_send_to_groups()?
             && owners::duty(private, group, own)?.is_some())
 }
 
-/// When the next request is due.
-pub(crate) fn deadline(private: Private<'_>, now: Millis) -> Result<Option<Millis>, StoreError> {
-    Ok(Group::all(private)?
-        .iter()
-        .flat_map(|group| {
-            [
-                request_time(group, now),
-                group.pacing.entry_time(&group.roster, now),
-                group.pacing.awaited_until(now),
-                group.vault.is_due.then(|| group.pacing.vault_time(now)),
-            ]
-        })
-        .flatten()
-        .filter(|at| *at > now)
-        .min())
+/// When the next request or confirmation is due.
+pub(crate) fn deadline(
+    private: Private<'_>,
+    own: Account,
+    now: Millis,
+) -> Result<Option<Millis>, StoreError> {
+    let mut all = Vec::new();
+    for group in Group::all(private)? {
+        all.extend([
+            request_time(&group, now),
+            group.pacing.entry_time(&group.roster, now),
+            group.pacing.awaited_until(now),
+            group.vault.is_due.then(|| group.pacing.vault_time(now)),
+            links::confirmation_time(private, &group, own, now)?,
+        ]);
+    }
+    Ok(all.into_iter().flatten().filter(|at| *at > now).min())
 }
 
 /// Signs answers that were waiting for the roster, replaces owners and admins who are gone, and asks

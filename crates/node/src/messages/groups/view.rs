@@ -1,6 +1,9 @@
 //! Groups as the CLI and the API show them (`spec/schemas/chat.json`).
 
-use ourspace_protocol::{account::Account, limits, time::Millis, tox::Peer, web_links};
+use ourspace_protocol::{
+    account::Account, feed::clean, host::invitation::Denial, limits, time::Millis, tox::Peer,
+    web_links,
+};
 use ourspace_store::{Reader, fold, is_unspaced};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -9,6 +12,7 @@ use super::state::{ChatState, Group};
 use crate::{
     identity::successors,
     messages::readers,
+    people::links::AcceptedLink,
     reading::read::{self, ReadError},
 };
 
@@ -20,6 +24,8 @@ pub struct ChatView {
     pub id: Peer,
     /// Its name.
     pub name: String,
+    /// What its admins say about it, as plain text; may be empty.
+    pub description: String,
     /// The user's place in it.
     pub state: ChatState,
     /// Its owner, once that is known.
@@ -40,6 +46,12 @@ pub struct ChatView {
     /// owner's appointments and removals of admins, and so keeps sending to those.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub outdated: Vec<Account>,
+    /// Whether the user has used a link, and an admin has yet to approve that.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub awaits_approval: bool,
+    /// Why the link that the user has used lately did not admit them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub refusal: Option<Denial>,
 }
 
 /// A member whose key was reported lost or stolen, and who gets no more messages.
@@ -155,7 +167,15 @@ impl ChatView {
                 .map(|one| one.account),
         );
         outdated.retain(|one| has_changed_hands && *one != own && !group.updated.contains(one));
+        let link = match group.has(own) {
+            true => None,
+            false => AcceptedLink::of_group(reader.private()?, group.id)?,
+        };
         Ok(Self {
+            description: clean::text(group.description()),
+            awaits_approval: group.state(own) == ChatState::Joined
+                && link.as_ref().is_some_and(|link| link.awaits_approval),
+            refusal: link.and_then(|link| link.denial),
             id: group.id.peer(),
             name: group.name().to_owned(),
             state: group.state(own),

@@ -1,16 +1,20 @@
 //! Accepts invitations to be friends, and answers those who accept the user's (spec 16.10).
 
-use ourspace_e2ee::{extension::Extension, invitation::Ticket, message::Message};
+use ourspace_e2ee::{
+    extension::{Extension, Request},
+    invitation::Ticket,
+    message::Message,
+};
 use ourspace_protocol::{account::Account, carrier::REQUEST, time::Millis};
 use ourspace_store::PrivateNotice;
 
 use super::{
     FriendError,
     error::MAX_FRIENDS,
-    manage, pending,
+    manage, pending, requests, session,
     tickets::{Claim, UNANSWERED, version},
 };
-use crate::{home::Home, identity::successors};
+use crate::{home::Home, identity::successors, people::links::ManagedLink, publishing::mailbox};
 
 /// Accepts or refuses the queued tickets. Returns the new friends; `None` if nothing was queued.
 pub(crate) fn answer(
@@ -42,7 +46,7 @@ pub(crate) fn answer(
                 continue;
             }
             if claim.is_valid && private.added_friends()?.len() < MAX_FRIENDS {
-                manage::add_in(session, &[account], false)?;
+                manage::add_in(session, &[account], claim.history)?;
                 let reason = "friend_accept".to_owned();
                 private.put_notice(
                     session.own,
@@ -72,6 +76,47 @@ pub(crate) fn answer(
         Ok(())
     })?;
     Ok(Some(added))
+}
+
+/// Tells those who have sent a link's ticket that they are refused, or have to wait. Returns whether there were any.
+pub(crate) fn send_answers(home: &Home, now: impl FnOnce() -> Millis) -> Result<bool, FriendError> {
+    let links = home.store().read()?.private()?.documents::<ManagedLink>()?;
+    if links.iter().all(|link| link.answers.is_empty()) {
+        return Ok(false);
+    }
+    let now = now();
+    session::run(home, now, None, |session| {
+        session.publish_device_key()?;
+        for mut link in session.private.documents::<ManagedLink>()? {
+            for (to, denial) in std::mem::take(&mut link.answers) {
+                let message = Message {
+                    more: Extension {
+                        prekey: session.prekey()?,
+                        request: Some(Request::Answer {
+                            ticket: to.ticket,
+                            denial,
+                        }),
+                        ..Extension::default()
+                    },
+                    ..Message::default()
+                };
+                let device = to.signing_key.0.try_into().ok().map(|key| (to.device, key));
+                let own = &session.identity.device;
+                let notice = requests::seal_for(
+                    &message,
+                    to.account,
+                    device.as_slice(),
+                    own,
+                    now,
+                    &mut session.rng,
+                )?;
+                mailbox::note(session.writer, notice, mailbox::Concerned::new(), now)?;
+            }
+            session.private.put_document(&link)?;
+        }
+        Ok(())
+    })?;
+    Ok(true)
 }
 
 /// Sends a friend request with a ticket, in place of an earlier request.

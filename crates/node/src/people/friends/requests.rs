@@ -8,6 +8,7 @@ use ourspace_e2ee::{
     Invalid, Key, Rng,
     device::DeviceKey,
     envelope, extension,
+    group::GroupId,
     invitation::Ticket,
     message::{Message, Status},
     prekey,
@@ -47,6 +48,14 @@ pub(super) enum Opened {
     Payment(DeviceKey, String, Claim),
     /// The sender's prekey and name, and their first message or invitation.
     Chat(DeviceKey, String, extension::Request),
+    /// The same for a request to join a group, with the public key that has signed the prekey.
+    Join {
+        prekey: DeviceKey,
+        name: String,
+        group: GroupId,
+        ticket: Ticket,
+        signing_key: [u8; 64],
+    },
 }
 
 /// A request, or the cancellation of one.
@@ -57,6 +66,8 @@ pub(super) struct Request {
     pub(super) prekey: Option<DeviceKey>,
     pub(super) name: String,
     pub(super) ticket: Option<Ticket>,
+    /// The public key that has signed the prekey.
+    pub(super) signing_key: Option<[u8; 64]>,
 }
 
 /// The heads that devices have signed. A request is encrypted to each of those.
@@ -73,9 +84,23 @@ pub(crate) fn seal(
     now: Millis,
     rng: &mut Rng,
 ) -> Result<Announcement, Invalid> {
+    let devices = devices(heads).filter_map(|head| Some((head.signer(), public_key(head)?)));
+    seal_for(message, to, &Vec::from_iter(devices), device, now, rng)
+}
+
+/// The same for some devices of the account, each with its secp256k1 public key.
+pub(super) fn seal_for(
+    message: &Message,
+    to: Account,
+    devices: &[(Account, [u8; 64])],
+    device: &SecretKey,
+    now: Millis,
+    rng: &mut Rng,
+) -> Result<Announcement, Invalid> {
     let sender = SecretKey::from_bytes(&rng.key().0).map_err(|_| Invalid::Format)?;
-    let keys = devices(heads)
-        .filter_map(|head| shared_key(&sender, head, sender.address(), head.signer()));
+    let keys = devices
+        .iter()
+        .filter_map(|(device, public)| shared_key(&sender, public, sender.address(), *device));
     let payload = envelope::seal(
         message,
         &keys.collect::<Vec<_>>(),
@@ -129,7 +154,8 @@ pub(super) fn open(
         .and_then(Carrier::read)
         .ok_or(Invalid::Format)?;
     let record = notice.announcement().record();
-    let key = shared_key(device, record, record.signer(), device.address());
+    let key = public_key(record)
+        .and_then(|public| shared_key(device, &public, record.signer(), device.address()));
     let Some((message, signer)) = envelope::open(&carrier.payload, key.as_slice(), (own, REQUEST))?
     else {
         return Ok(None);
@@ -137,6 +163,19 @@ pub(super) fn open(
     let prekey = prekey::verify(&message.more.prekey)
         .ok()
         .filter(|key| key.device == signer && key.account != own);
+    let signing_key = prekey
+        .as_ref()
+        .and_then(|_| prekey::signing_key(&message.more.prekey).ok());
+    if let Some(extension::Request::Join { group, ticket }) = message.more.request {
+        let (prekey, signing_key) = prekey.zip(signing_key).ok_or(Invalid::Signature)?;
+        return Ok(Some(Opened::Join {
+            prekey,
+            name: message.name,
+            group,
+            ticket,
+            signing_key,
+        }));
+    }
     if let Some(request) = message.more.request {
         return Ok(Some(Opened::Chat(
             prekey.ok_or(Invalid::Signature)?,
@@ -152,6 +191,7 @@ pub(super) fn open(
         _ if signer != key.device || key.account == own => Err(Invalid::Signature),
         (&[status], _) if status.account == key.account => Ok(Some(Opened::Request(Request {
             prekey: prekey.filter(|one| one.account == key.account),
+            signing_key,
             status,
             key,
             name: message.name,
@@ -162,22 +202,26 @@ pub(super) fn open(
     }
 }
 
-/// The slot key for ECDH between a secret key and the signer of a record.
-fn shared_key(
-    secret: &SecretKey,
-    signed: &Verified<SignedRecord>,
-    sender: Account,
-    device: Account,
-) -> Option<Key> {
+/// The public key that has signed a record.
+fn public_key(signed: &Verified<SignedRecord>) -> Option<[u8; 64]> {
     let SignedRecord {
         record,
         scheme,
         signature,
         ..
     } = signed.get();
-    let public = signature.public_key(&record.signing_hash(*scheme)).ok()?;
+    signature.public_key(&record.signing_hash(*scheme)).ok()
+}
+
+/// The slot key for ECDH between a secret key and a public one.
+fn shared_key(
+    secret: &SecretKey,
+    public: &[u8; 64],
+    sender: Account,
+    device: Account,
+) -> Option<Key> {
     Some(envelope::request_key(
-        &*secret.agree(&public)?,
+        &*secret.agree(public)?,
         sender,
         device,
     ))

@@ -8,14 +8,17 @@ use ourspace_wallet::SecretKey;
 use serde::{Deserialize, Serialize};
 
 use super::pending;
-use crate::home::ticket_keys;
+use crate::{
+    home::ticket_keys,
+    people::links::{Applicant, ManagedLink},
+};
 
 /// How long an invitation can be accepted. The acceptance has as long again to arrive.
 pub(crate) const LIFETIME: Millis = 14 * 86_400_000;
 /// The accounts that have presented each ticket, in order.
 const USED: &str = "invitation.used/";
 pub(super) const UNANSWERED: &str = "invitation.unanswered/";
-/// The most senders of one ticket who get an answer, which takes space in the user's feed.
+/// The most senders of one ticket who get a refusal, which takes space in the user's feed.
 const MAX_ANSWERS: usize = 20;
 
 #[derive(Serialize, Deserialize)]
@@ -23,6 +26,9 @@ pub(super) struct Claim {
     pub(super) account: Account,
     pub(super) ticket: Ticket,
     pub(super) is_valid: bool,
+    /// Whether the new friend may read earlier posts.
+    #[serde(default)]
+    pub(super) history: bool,
     /// The version of the friendship when the ticket arrived. A later decision by the user prevails.
     pub(super) version: Option<Millis>,
 }
@@ -55,14 +61,35 @@ pub(super) fn claim(
     writer: &Writer<'_>,
     account: Account,
     ticket: Ticket,
+    applicant: Option<Applicant>,
     now: Millis,
 ) -> Result<bool, StoreError> {
-    let id = ticket.id();
-    let mut senders: Vec<Account> = writer.setting(&format!("{USED}{id}"))?.unwrap_or_default();
-    if senders.len() >= MAX_ANSWERS {
+    let private = writer.private();
+    let mut link = ManagedLink::of_ticket(private, ticket, None)?;
+    if let Some(link) = link.as_mut().filter(|link| link.terms.approve) {
+        // The request is an ordinary one, unless the user has approved it already.
+        if let Some(applicant) = applicant.filter(|_| {
+            !link.friends.contains(&account) && !link.hosted.admitted.contains(&account)
+        }) {
+            link.present(applicant);
+            private.put_document(link)?;
+        }
         return Ok(false);
     }
-    let is_valid = senders.is_empty() && is_in_time(ticket, now);
+    let id = ticket.id();
+    let mut senders: Vec<Account> = writer.setting(&format!("{USED}{id}"))?.unwrap_or_default();
+    let is_valid = is_in_time(ticket, now)
+        && match &mut link {
+            Some(link) => link.revoked.is_none() && link.take_use(account),
+            // The invitations of release 0.4.0 have no row, and one use.
+            None => senders.is_empty(),
+        };
+    let accepted = link.as_ref().map_or(1, |link| link.friends.len());
+    if !is_valid && senders.len() >= accepted + MAX_ANSWERS {
+        return Ok(false);
+    }
+    link.iter()
+        .try_for_each(|link| private.put_document(link))?;
     senders.push(account);
     writer.put_setting(&format!("{USED}{id}"), &senders)?;
     let name = format!("{UNANSWERED}{account}");
@@ -77,6 +104,7 @@ pub(super) fn claim(
                 account,
                 ticket,
                 is_valid,
+                history: link.is_some_and(|link| link.history),
                 version,
             },
         )?;

@@ -9,13 +9,17 @@ use ourspace_node::{
     publishing::attach,
 };
 use ourspace_protocol::{account::Account, tox::Peer};
+use ourspace_web::responses::PackFollowed;
 
 use super::{
     Outcome,
     message::{self, format::lines},
 };
 use crate::{
-    cli::{context::Context, format::harmless},
+    cli::{
+        context::Context,
+        format::{counted, harmless},
+    },
     failure::Failure,
 };
 
@@ -108,6 +112,20 @@ enum Action {
         /// The new name
         name: String,
     },
+    /// Set a group's description, which newcomers see (admins only)
+    #[command(after_help = "Examples:\n  ourspace chat describe Choir 'We rehearse on Tuesdays.'")]
+    Describe {
+        /// The group's ID or name
+        id: String,
+        /// The text; empty to remove it
+        text: String,
+    },
+    /// Follow a group's members quietly, to see their public posts
+    #[command(after_help = "Examples:\n  ourspace chat follow Choir")]
+    Follow {
+        /// The group's ID or name
+        id: String,
+    },
     /// Set or remove a group's picture (admins only)
     #[command(after_help = "Examples:\n  ourspace chat picture Family photo.jpg")]
     Picture {
@@ -149,6 +167,22 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
         Some(Action::Show { id }) => {
             return show(context, &reader.snapshot()?.chat(find(&reader, id)?)?);
         }
+        Some(Action::Follow { id }) => {
+            let chat = reader.snapshot()?.chat(find(&reader, id)?)?;
+            let followed = reader.follow_members(&chat)?;
+            let text = format!(
+                "following {} quietly",
+                counted(followed.len() as u64, "more member")
+            );
+            context.output.done(
+                &PackFollowed {
+                    followed: &followed,
+                },
+                &text,
+            )?;
+            return Ok(ExitCode::SUCCESS);
+        }
+        Some(Action::Describe { id, text }) => (id, ChatChange::Describe(text.clone())),
         Some(Action::Join { id }) => (id, ChatChange::Join),
         Some(Action::Leave { id }) => (id, ChatChange::Leave),
         Some(Action::Add { id, who }) => (id, add(context, find(&reader, id)?, accounts(who)?)?),
@@ -206,6 +240,8 @@ fn summary(chat: &ChatView) -> String {
         (ChatState::Invited, Some(by)) => {
             &format!("invited by {by}; accept with `ourspace chat join`")
         }
+        (ChatState::Left, _) if let Some(refusal) = chat.refusal => &refusal.to_string(),
+        _ if chat.awaits_approval => "your request is waiting for approval",
         (ChatState::Left, _) => "you have left",
         (ChatState::Removed, _) => "you were removed",
         _ if chat.members.is_empty() => "waiting for the list of members",
@@ -231,9 +267,12 @@ fn show(context: &Context, chat: &ChatView) -> Outcome {
         .trim_end()
         .to_owned()
     });
-    context
-        .output
-        .answer(chat, summary(chat) + &members.collect::<String>())?;
+    let description = chat
+        .description
+        .lines()
+        .map(|line| format!("\n  {}", harmless(line)));
+    let details = String::from_iter(description.chain(members));
+    context.output.answer(chat, summary(chat) + &details)?;
     for one in &chat.moved {
         context.output.say(match one.successor {
 Some(new) => format!("warning: {} has moved to {new}. Once they have confirmed that, an admin can invite the new account with `ourspace chat add`", one.account),

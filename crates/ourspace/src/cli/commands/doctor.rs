@@ -110,6 +110,7 @@ pub(crate) fn run(context: &Context) -> Outcome {
                 ("name", check.name),
                 ("port", check.port),
                 ("certificate", check.certificate),
+                ("app", check.app),
             ] {
                 findings.extend(result.map(|result| Finding {
                     what,

@@ -8,7 +8,7 @@ use ourspace_daemon::{
     status::NetworkView,
 };
 use ourspace_node::{
-    api::{Among, FollowOptions, FollowTarget, Followed, FollowsError},
+    api::{FollowOptions, FollowTarget, Followed, FollowsError},
     payments::warning::Warning,
     sync::{
         connectivity::{Dht, DhtState},
@@ -197,7 +197,7 @@ fn follow_foreign(arguments: &Arguments, context: &Context) -> Result<Option<Exi
 }
 
 fn follow(arguments: &Arguments, context: &Context) -> Outcome {
-    let target = context.target_of(&arguments.whom, Among::Everyone)?;
+    let target = context.anyone(&arguments.whom)?;
     let options = arguments.options(&target)?;
     let node = context.read_only_node()?;
     context.signing_time()?;

@@ -7,6 +7,7 @@ use ourspace_node::{
     api::{Among, Invitations},
     people::friends::{FriendState, FriendView},
 };
+use ourspace_platform::task::block_on;
 use ourspace_protocol::account::Account;
 
 use super::Outcome;
@@ -148,9 +149,15 @@ pub(super) fn accounts(context: &Context, who: &[Person]) -> Result<Vec<Account>
 }
 
 fn add(context: &Context, whom: &str, history: bool) -> Result<(), Failure> {
-    if Invitations::is_meant(whom) {
-        context.read_only_node()?.invitations().show(whom)?;
+    let mut whom = whom.to_owned();
+    if Invitations::is_meant(&whom) {
+        let node = context.read_only_node()?;
+        if Invitations::is_short(&whom) {
+            whom = block_on(node.invitations().preview(&whom))?;
+        }
+        node.invitations().show(&whom)?;
     }
+    let whom = &whom;
     let target = context.target_of(whom, Among::Follows)?;
     let account = context.read_only_node()?.friend_target(&target)?;
     let node = context.signing_node()?;

@@ -8,24 +8,18 @@ use std::{
 
 use clap::{Args, Subcommand};
 use ourspace_node::{
-    api::Node,
-    hosting::{
-        BackupCause, HostBackup, HostError, HostPairing, HostState, HostView, HostingView,
-        MirrorStatus, NewHost,
-    },
+    api::{Invitations, Node},
+    hosting::{BackupCause, HostBackup, HostError, HostState, HostView, HostingView, NewHost},
 };
 use ourspace_platform::task::block_on;
-use ourspace_protocol::account::Account;
 use ourspace_web::Explain;
 
-use super::Outcome;
+use super::{
+    Outcome,
+    operator::{self, describe_mirror, show_code},
+};
 use crate::{
-    cli::{
-        context::Context,
-        format::{counted, harmless, local_date, size},
-        launch, parse, prompt,
-        secret_arg::SecretArg,
-    },
+    cli::{context::Context, launch, prompt, secret_arg::SecretArg},
     failure::Failure,
 };
 
@@ -39,7 +33,7 @@ A mirror keeps your feed, notifications and incoming messages while your compute
 It holds none of your keys.
 
 Examples:
-  ourspace init --mirror-only   # on a Raspberry Pi or a server; then start it
+  ourspace run --mirror-only    # on a Raspberry Pi or a server
   ourspace host pair            # there, once for each user
   ourspace host add CODE        # on your own computer
   ourspace host")]
@@ -114,7 +108,7 @@ enum Action {
         #[arg(value_parser = ["on", "off"])]
         switch: String,
     },
-    /// Stop using a mirror or, on a mirror, remove a user
+    /// Stop using a mirror or, as an operator, remove a user
     Remove {
         /// The mirror's ID, or the user's address or @handle
         id: String,
@@ -122,39 +116,17 @@ enum Action {
         #[arg(long)]
         yes: bool,
     },
-    /// On a mirror: print a code that admits one account, within 7 days
-    Pair {
-        /// Storage for that user [default: 5GB]
-        #[arg(long, value_name = "SIZE", value_parser = parse::size)]
-        quota: Option<u64>,
+    /// Choose whether your mirror lists you on its front page, and finds you by name
+    Listed {
+        /// Whether it does
+        #[arg(value_parser = ["on", "off"])]
+        switch: String,
+        /// The mirror's ID, if you have several
+        #[arg(long, value_name = "ID")]
+        mirror: Option<String>,
     },
-    /// On a mirror: change a user's quota
-    Quota {
-        /// The user's address or @handle
-        address: String,
-        /// Their storage, e.g. 20GB
-        #[arg(value_parser = parse::size)]
-        size: u64,
-    },
-    /// On a mirror: set how many guests each user may invite
-    Allowance {
-        /// Including those whom the guests invite; 5 at first
-        guests: u8,
-    },
-    /// On a mirror: delete and block a user's file, in all its sizes
-    RemoveFile {
-        /// Its URL, or that of a post for all its files
-        url: String,
-    },
-    /// On a mirror: dismiss a visitor's report
-    Dismiss {
-        /// Its number
-        #[arg(required_unless_present = "all")]
-        report: Option<u32>,
-        /// Dismiss all reports
-        #[arg(long, conflicts_with = "report")]
-        all: bool,
-    },
+    #[command(flatten)]
+    Operator(operator::Action),
 }
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
@@ -196,57 +168,23 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
                 }
             }
         }
-        Action::Allowance { guests } => node.operator()?.set_allowance(*guests)?,
-        Action::RemoveFile { url } => {
-            node.operator()?.remove_file(url)?;
-            if !context.json {
-                context.output.say("Deleted and blocked.");
-            }
-        }
-        Action::Dismiss { report, .. } => node.operator()?.dismiss(*report)?,
         Action::Wait => return show(&wait(&node, context)?, context),
         Action::Contacts { id, switch } => node.set_host_contacts(id, switch == "on")?,
-        Action::Remove { id, yes } if context.is_mirror_only() => {
-            remove_user(&node, id, *yes, context)?
+        Action::Listed { switch, mirror } => block_on(
+            node.directory()
+                .set_listed(mirror.as_deref(), switch == "on"),
+        )?,
+        Action::Remove { id, yes } if context.is_mirror_only() || operator::is_user(&node, id) => {
+            operator::remove_user(&node, id, *yes, context)?
         }
         Action::Remove { id, .. } => node.remove_host(id)?,
-        Action::Pair { quota } => return show_code(&node.create_host_pairing(*quota)?, context),
-        Action::Quota { address, size } => node.set_user_quota(user(&node, address)?, *size)?,
-    }
-    show(&node.hosting()?, context)
-}
-
-fn user(node: &Node, text: &str) -> Result<Account, Failure> {
-    match parse::account(text) {
-        Err(_) if text.starts_with('@') => Ok(node.operator()?.user(text)?),
-        parsed => parsed.map_err(Failure::usage),
-    }
-}
-
-fn remove_user(node: &Node, id: &str, yes: bool, context: &Context) -> Result<(), Failure> {
-    let account = user(node, id)?;
-    let mut users = node
-        .hosting()?
-        .mirror
-        .into_iter()
-        .flat_map(|mirror| mirror.users);
-    let Some(user) = users.find(|one| one.account == account) else {
-        return Ok(node.remove_user(account)?);
-    };
-    let name = format!("{} {account}", harmless(&user.display_name));
-    if !yes && context.can_ask() {
-        context.output.say(Explain::english().host_removal());
-        if !prompt::yes(&format!("Remove {}?", name.trim()))? {
-            return Err(Failure::refused("nobody was removed"));
+        Action::Operator(action) => {
+            if let Some(code) = operator::run(action, &node, context)? {
+                return Ok(code);
+            }
         }
     }
-    node.remove_user(account)?;
-    if !context.json && user.usage.backups > 0 {
-        context
-            .output
-            .say("Removed. Their backup can be restored for 30 days, and is then deleted.");
-    }
-    Ok(())
+    show(&node.hosting()?, context)
 }
 
 /// Names the other devices that use the old mirrors, and asks whether they leave too.
@@ -284,7 +222,10 @@ fn add(
             "this account is Tor-only. {warning} Add --yes to continue"
         )));
     }
-    let code = pairing.code.or_stdin("the pairing code")?;
+    let mut code = pairing.code.or_stdin("the pairing code")?;
+    if Invitations::is_short(&code) {
+        code = block_on(node.invitations().resolve(&code))?.into();
+    }
     let contacts = !pairing.no_contacts && shares_contacts(pairing.yes, context)?;
     let offers_backup = !pairing.no_backup && node.hosts().suggests_backup()?;
     if offers_backup && !context.json {
@@ -308,7 +249,7 @@ fn add(
 
 fn show(view: &HostingView, context: &Context) -> Outcome {
     let mut lines = match &view.mirror {
-        Some(mirror) => describe_mirror(mirror),
+        Some(mirror) => describe_mirror(mirror, true),
         None if view.hosts.is_empty() => vec![NO_MIRROR.to_owned()],
         None => view.hosts.iter().flat_map(describe_host).collect(),
     };
@@ -326,16 +267,6 @@ fn shares_contacts(yes: bool, context: &Context) -> Result<bool, Failure> {
         context.output.say(Explain::english().host_disclosure());
     }
     Ok(yes || !context.can_ask() || prompt::yes("Let this mirror keep your messages?")?)
-}
-
-fn show_code(pairing: &HostPairing, context: &Context) -> Outcome {
-    let text = format!(
-        "{}\n\nourspace host add {}",
-        Explain::english().host_pairing(pairing),
-        pairing.code
-    );
-    context.output.answer(pairing, text)?;
-    Ok(ExitCode::SUCCESS)
 }
 
 /// Waits until no mirror that responds has a requested backup to come.
@@ -411,68 +342,4 @@ fn describe_host(host: &HostView) -> Vec<String> {
         .into_iter()
         .chain(details)
         .collect()
-}
-
-fn describe_mirror(mirror: &MirrorStatus) -> Vec<String> {
-    let mut lines = vec![format!(
-        "This node is a mirror: {} of {} users, {}, {} of {}.",
-        mirror.users.len(),
-        mirror.max_users,
-        counted(mirror.feeds as u64, "feed"),
-        size(mirror.used),
-        size(mirror.limit),
-    )];
-    lines.extend(mirror.https.iter().map(|https| match &https.problem {
-        Some(problem) => format!("{} has a problem: {problem}", https.origin),
-        None => format!("Its websites are at {}.", https.origin),
-    }));
-    lines.push(format!(
-        "Each user may invite {}.",
-        counted(mirror.allowance.into(), "guest")
-    ));
-    for user in &mirror.users {
-        let seen = match user.online {
-            true => "online".to_owned(),
-            false => format!("last seen {}", local_date(&user.last_seen)),
-        };
-        let handle = user
-            .handle
-            .as_ref()
-            .map(|handle| format!(" @{handle}"))
-            .unwrap_or_default();
-        lines.push(format!(
-            "{}{handle} {}",
-            user.account,
-            harmless(&user.display_name)
-        ));
-        lines.extend(user.sponsor.map(|sponsor| format!("  guest of {sponsor}")));
-        lines.push(format!(
-            "  {}{}, {}, {seen}",
-            Explain::english().quota(user.used, user.quota, Some(user.usage)),
-            if user.over_quota { " (over quota)" } else { "" },
-            counted(user.accounts as u64, "other feed"),
-        ));
-    }
-    for report in &mirror.reports {
-        lines.push(format!(
-            "Report {}, {}: {}\n  {}",
-            report.id,
-            local_date(&report.date),
-            report.page,
-            harmless(&report.reason)
-        ));
-    }
-    lines.extend(
-        Explain::english()
-            .mirror_full(mirror)
-            .map(|finding| finding.text),
-    );
-    lines.extend((!mirror.running).then(|| "Start it with `ourspace run`.".to_owned()));
-    lines.extend(
-        mirror
-            .users
-            .is_empty()
-            .then(|| "Add a user with `ourspace host pair`.".to_owned()),
-    );
-    lines
 }

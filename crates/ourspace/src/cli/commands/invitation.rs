@@ -2,21 +2,22 @@
 
 use std::{path::PathBuf, process::ExitCode};
 
-use clap::Subcommand;
+use clap::{Args, Subcommand};
 use ourspace_daemon::{control, invite_link};
 use ourspace_node::{
-    api::{InvitationState, InvitationView},
+    api::{InvitationState, InvitationView, LinkOptions, Node, OpenLink},
     sync::connectivity::Invite,
 };
 use ourspace_platform::task::block_on;
-use ourspace_web::Explain;
+use ourspace_protocol::{account::Account, tox::Peer};
+use ourspace_web::{Explain, responses::Revoked};
 
-use super::{Outcome, chat};
+use super::{Outcome, chat, message::format::lines};
 use crate::{
     cli::{
         context::Context,
         format::{harmless, local_date},
-        qr,
+        launch, parse, prompt, qr,
         secret_arg::SecretArg,
     },
     failure::Failure,
@@ -24,22 +25,19 @@ use crate::{
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Action {
-    /// Make an invitation for one friend, or a link to a group
+    /// Make an invitation to be friends, or a link to a group
     #[command(
-        after_help = "Examples:\n  ourspace invite create\n  ourspace invite create --group Family"
+        after_help = "Examples:\n  ourspace invite create\n  ourspace invite create --group Choir --uses 30 --expires 30d --qr poster.png"
     )]
-    Create {
-        /// The ID or name of a group of which you are an admin
+    Create(Create),
+    /// List the open links, their uses, and who waits for approval
+    #[command(after_help = "Examples:\n  ourspace invite list --group Choir")]
+    List {
+        /// Only the links of the group with this ID or name
         #[arg(long)]
         group: Option<String>,
-        /// For someone who has only a phone: it opens the browser app, and uses a guest code of your mirror
-        #[arg(long)]
-        phone: bool,
-        /// Save it as a QR code (.svg or .png)
-        #[arg(long, value_name = "FILE")]
-        qr: Option<PathBuf>,
     },
-    /// Accept an invitation
+    /// Accept an invitation, or the link for a mirror's operator
     #[command(after_help = "Examples:\n  ourspace invite accept < invitation.txt")]
     Accept {
         /// The link or the whole message; `-` for standard input, which other programs cannot read
@@ -48,6 +46,9 @@ pub(super) enum Action {
         /// Also move to the inviter's mirror, if yours does not respond; `invite show` names it
         #[arg(long)]
         replace_mirror: bool,
+        /// Don't become a guest of the inviter's mirror, although you have none
+        #[arg(long, conflicts_with = "replace_mirror")]
+        no_mirror: bool,
     },
     /// Show who sent an invitation, and its state
     #[command(after_help = "Examples:\n  ourspace invite show < invitation.txt")]
@@ -56,17 +57,71 @@ pub(super) enum Action {
         #[arg(default_value = "-")]
         invitation: SecretArg,
     },
-    /// End this device's unused invitations, or its links to a group
-    #[command(after_help = "Examples:\n  ourspace invite revoke --group Family")]
+    /// Let in someone who has used a link that needs approval
+    #[command(
+        after_help = "Examples:\n  ourspace invite approve 0x52908400098527886E0F7030069857D2E4169EE7"
+    )]
+    Approve(Decision),
+    /// Refuse someone who has used a link that needs approval
+    #[command(after_help = "Examples:\n  ourspace invite decline --all")]
+    Decline(Decision),
+    /// End one link, all links of a group, or all invitations to be friends
+    #[command(
+        after_help = "Examples:\n  ourspace invite revoke 3fa9c21e\n  ourspace invite revoke --group Choir"
+    )]
     Revoke {
+        /// The link's ID, from `ourspace invite list`
+        id: Option<String>,
         /// The group's ID or name
         #[arg(long)]
         group: Option<String>,
     },
 }
 
+#[derive(Debug, Args)]
+pub(super) struct Create {
+    /// The ID or name of a group of which you are an admin
+    #[arg(long)]
+    group: Option<String>,
+    /// How many people it admits, up to 250 [default: one friend, or any number of members]
+    #[arg(long, value_name = "N")]
+    uses: Option<u32>,
+    /// After how long it expires, such as 6h or 30d, or on which date; at most 180 days [default: 14d]
+    #[arg(long, value_name = "DURATION|DATE")]
+    expires: Option<String>,
+    /// Each person waits until you or another admin approve them
+    #[arg(long)]
+    approve: bool,
+    /// Let each new friend read your earlier friends-only posts
+    #[arg(long, conflicts_with = "group")]
+    history: bool,
+    /// Don't ask if your mirror has fewer places than the link has uses
+    #[arg(long)]
+    yes: bool,
+    /// For a mirror on release 0.4.0: open its browser app, and spend a guest code now
+    #[arg(long, conflicts_with_all = ["uses", "expires", "approve", "history"])]
+    phone: bool,
+    /// Save it as a QR code (.svg or .png)
+    #[arg(long, value_name = "FILE")]
+    qr: Option<PathBuf>,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct Decision {
+    /// Their address, from `ourspace invite list`
+    #[arg(value_parser = parse::account, required_unless_present = "all")]
+    address: Option<Account>,
+    /// Everyone who is waiting
+    #[arg(long, conflicts_with = "address")]
+    all: bool,
+    /// Only for the link with this ID
+    #[arg(long, value_name = "ID")]
+    link: Option<String>,
+}
+
 pub(super) fn run(action: &Action, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
+    let invitations = node.invitations();
     let find = |group: &Option<String>| {
         group
             .as_ref()
@@ -74,66 +129,234 @@ pub(super) fn run(action: &Action, context: &Context) -> Outcome {
             .transpose()
     };
     match action {
-        Action::Create {
-            group,
-            qr,
-            phone: true,
-        } => {
-            let new = block_on(node.invitations().create_for_phone(find(group)?))?;
-            let picture = qr::show(&new.link, qr.as_deref())?;
-            context
-                .output
-                .answer(&new, format!("{picture}{}", new.link))?;
-            context
-                .output
-                .say("One person can open it on their phone, within seven days.");
-        }
-        Action::Create { group, qr, .. } => {
-            let network = control::network(&context.home)?;
-            let link = invite_link::of(node.account(), &network).to_string();
-            let new = node.invitations().create(&link, find(group)?)?;
-            qr::show(&new.link, qr.as_deref())?;
-            let (text, who) = match group {
-                Some(_) => (new.link.clone(), "Anyone who has it can join"),
-                None => (
-                    Explain::english().invitation(&node, &new.link)?,
-                    "One person can accept it",
-                ),
-            };
-            context.output.answer(&new, text)?;
-            let invite =
-                Invite::new(link, network.connectivity.reach).with_mirrors(&network.mirrors);
-            context.output.say(format!(
-                "{who}, until {}. {}",
-                local_date(&new.expires),
-                Explain::english().invite(&invite)
-            ));
+        Action::Create(arguments) => create(&node, arguments, find(&arguments.group)?, context)?,
+        Action::List { group } => {
+            let all = invitations.list(find(group)?)?;
+            let text = lines(
+                &all,
+                describe,
+                "no open links; see `ourspace invite create`",
+            );
+            context.output.answer(&all, text)?;
         }
         Action::Accept {
             invitation,
             replace_mirror,
+            no_mirror,
         } => {
-            let text = invitation.or_stdin("the invitation")?;
-            if *replace_mirror {
-                block_on(context.node()?.invitations().replace_mirror(&text))?;
+            let link = block_on(invitations.resolve(&invitation.or_stdin("the invitation")?))?;
+            if invitations.operator_offer(&link)?.is_some() {
+                block_on(invitations.claim_mirror(&link))?;
+                let text = "you are this mirror's operator; see `ourspace host users`";
+                context.output.done(&node.hosting()?, text)?;
+                return Ok(ExitCode::SUCCESS);
             }
-            show(
-                context,
-                &context.signing_node()?.invitations().accept(&text)?,
-            )?;
+            if *replace_mirror {
+                block_on(invitations.replace_mirror(&link))?;
+            }
+            accept(&node, &link, !no_mirror, context)?;
         }
-        Action::Show { invitation } => show(
-            context,
-            &node
-                .invitations()
-                .show(&invitation.or_stdin("the invitation")?)?,
-        )?,
-        Action::Revoke { group } => {
-            context.node()?.invitations().revoke(find(group)?)?;
-            context.output.done(&serde_json::json!({}), match group { Some(_) => "revoked this device's links to the group", None => "revoked this device's invitations to be friends; for a group's links, add --group" })?;
+        Action::Show { invitation } => {
+            let link = block_on(invitations.preview(&invitation.or_stdin("the invitation")?))?;
+            if let Some((mirror, _)) = invitations.operator_offer(&link)? {
+                return Err(Failure::refused(format!(
+                    "this is no invitation: `ourspace invite accept` makes you the operator of {}",
+                    harmless(&mirror.name)
+                )));
+            }
+            show(context, &invitations.show(&link)?)?;
+        }
+        Action::Approve(who) | Action::Decline(who) => {
+            let is_approved = matches!(action, Action::Approve(_));
+            context.signing_time()?;
+            block_on(invitations.decide(who.link.as_deref(), who.address, is_approved))?;
+            let text = if is_approved { "approved" } else { "declined" };
+            context.output.done(&invitations.list(None)?, text)?;
+        }
+        Action::Revoke { id, group } => {
+            let group = find(group)?;
+            let (is_closed, text) = match id {
+                Some(id) => (block_on(invitations.revoke_one(id))?, "revoked the link"),
+                None if group.is_some() => (
+                    block_on(invitations.revoke(group))?,
+                    "revoked the group's links",
+                ),
+                None => (
+                    block_on(invitations.revoke(None))?,
+                    "revoked your invitations to be friends; for a group's links, add --group",
+                ),
+            };
+            context.output.done(
+                &Revoked {
+                    pending: !is_closed,
+                },
+                text,
+            )?;
+            if !is_closed {
+                context.output.say(
+                    "warning: a link's mirror has not been told yet, and lets people in until it is. Keep your node running.",
+                );
+            }
         }
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// The milliseconds until a date, or of a duration.
+fn lifetime(text: &str, context: &Context) -> Result<u64, Failure> {
+    match (parse::seconds(text), parse::date(text)) {
+        (Ok(seconds), _) => Ok(seconds.saturating_mul(1_000)),
+        (_, Ok(date)) => Ok(date.saturating_sub(context.now()?)),
+        _ => Err(Failure::usage(
+            "--expires needs a duration such as 6h or 30d, or a date",
+        )),
+    }
+}
+
+fn create(
+    node: &Node,
+    arguments: &Create,
+    group: Option<Peer>,
+    context: &Context,
+) -> Result<(), Failure> {
+    let invitations = node.invitations();
+    arguments.qr.as_deref().map(qr::check).transpose()?;
+    if arguments.phone {
+        let new = block_on(invitations.create_for_phone(group))?;
+        let picture = qr::show(&new.link, arguments.qr.as_deref())?;
+        context
+            .output
+            .answer(&new, format!("{picture}{}", new.link))?;
+        context
+            .output
+            .say("One person can open it on their phone, within seven days.");
+        return Ok(());
+    }
+    let options = LinkOptions {
+        group,
+        uses: arguments.uses,
+        lifetime: arguments
+            .expires
+            .as_deref()
+            .map(|text| lifetime(text, context))
+            .transpose()?,
+        approve: arguments.approve,
+        history: arguments.history,
+    };
+    options
+        .check()
+        .map_err(|error| Failure::usage(error.to_string()))?;
+    let wanted = options.uses.unwrap_or(group.map_or(1, |_| u32::MAX));
+    let places = block_on(invitations.places())?;
+    if let Some(places) =
+        places.filter(|places| *places < wanted.min(MAX_NEWCOMERS).max(options.uses.unwrap_or(0)))
+    {
+        context.output.say(format_args!(
+            "warning: {}",
+            Explain::english().invite_places(places)
+        ));
+        if options.uses.is_some()
+            && !arguments.yes
+            && context.can_ask()
+            && !prompt::yes("Make the link anyway?")?
+        {
+            return Err(Failure::refused("no link was made"));
+        }
+    }
+    let network = control::network(&context.home)?;
+    let link = invite_link::of(node.account(), &network).to_string();
+    let new = block_on(invitations.create(&link, options))?;
+    let picture = qr::show(&new.url, arguments.qr.as_deref())?;
+    let text = match group {
+        Some(_) => new.url.clone(),
+        None => Explain::english().invitation(node, &new.url)?,
+    };
+    // A long link's code does not fit a terminal.
+    let picture = if new.url == new.link { "" } else { &picture };
+    context.output.answer(&new, format!("{picture}{text}"))?;
+    let who = match options.uses {
+        None if group.is_some() => "Anyone who has it can join".to_owned(),
+        None | Some(1) => "One person can accept it".to_owned(),
+        Some(uses) => format!("{uses} people can accept it"),
+    };
+    let invite = Invite::new(link, network.connectivity.reach).with_mirrors(&network.mirrors);
+    let scope = match new.on_mirror {
+        true => "Your mirror keeps it, so it also works while you are offline.".to_owned(),
+        false => Explain::english().invite(&invite),
+    };
+    context.output.say(format!(
+        "{who}, until {}. {scope}",
+        local_date(&new.expires)
+    ));
+    if !new.on_mirror && places.is_some() {
+        context.output.say(
+            "warning: your mirror does not have it yet, so this is the long form. Keep your node running; `ourspace invite list` then shows the short one.",
+        );
+    }
+    Ok(())
+}
+
+/// The most people who can join a group with one member.
+const MAX_NEWCOMERS: u32 = 49;
+
+fn describe(link: &OpenLink) -> String {
+    let purpose = link
+        .group_name
+        .as_deref()
+        .map_or("friends".into(), harmless);
+    let uses = link
+        .uses
+        .map_or(String::new(), |uses| format!(" of {uses}"));
+    let mut lines = vec![format!(
+        "{}  {purpose}: {}{uses} used, until {}{}{}",
+        link.id,
+        link.used,
+        local_date(&link.expires),
+        if link.approve { ", needs approval" } else { "" },
+        if link.history {
+            ", with earlier posts"
+        } else {
+            ""
+        },
+    )];
+    lines.push(match &link.url {
+        Some(url) => format!("  {url}"),
+        None => format!("  made by {} on another device", link.made_by),
+    });
+    let requests = link.requests.iter();
+    lines.extend(
+        requests.map(|one| format!("  waiting: {} {}", one.account, harmless(&one.display_name))),
+    );
+    lines.join("\n")
+}
+
+fn accept(node: &Node, link: &str, may_use_mirror: bool, context: &Context) -> Result<(), Failure> {
+    let place = node
+        .invitations()
+        .show(link)?
+        .place
+        .filter(|_| may_use_mirror);
+    let mut takes_place = false;
+    if let Some(mirror) = &place {
+        if !context.json {
+            context.output.say(format_args!(
+                "You have no mirror, and can become a guest of {}. {} {}",
+                harmless(&mirror.name),
+                Explain::english().host_disclosure(),
+                Explain::english().host_backup_disclosure()
+            ));
+        }
+        takes_place = !context.can_ask() || prompt::yes("Use this mirror?")?;
+    }
+    context.signing_time()?;
+    let view = block_on(node.invitations().join(link, takes_place))?;
+    show(context, &view)?;
+    if takes_place && view.state == InvitationState::Accepted && node.hosting()?.hosts.is_empty() {
+        context.output.say(
+            "warning: the mirror has no room for another guest, so your messages arrive only while your node runs.",
+        );
+    }
+    Ok(())
 }
 
 fn show(context: &Context, view: &InvitationView) -> Result<(), Failure> {
@@ -145,7 +368,15 @@ fn show(context: &Context, view: &InvitationView) -> Result<(), Failure> {
         });
     let state = match view.state {
         InvitationState::Open => "accept it with `ourspace invite accept`",
+        InvitationState::Waiting if launch::link(&context.home).is_none() => {
+            "your answer is saved, and is sent once your node runs: start it with `ourspace run`"
+        }
+        InvitationState::Waiting if view.unsent => {
+            "your answer is saved, but has not left yet; keep your node running until theirs has answered"
+        }
         InvitationState::Waiting => "accepted; keep your node running until theirs has answered",
+        InvitationState::Approval => "your request is waiting for approval",
+        InvitationState::Refused => &view.refusal.map(|one| one.to_string()).unwrap_or_default(),
         InvitationState::Used => {
             "it was already used or arrived too late, so they have to accept your friend request"
         }

@@ -54,6 +54,7 @@ mod moves;
 mod name;
 mod notifications;
 mod open;
+mod operator;
 mod organize;
 mod pack;
 mod password;
@@ -157,6 +158,7 @@ pub(crate) enum Command {
     /// Search posts
     Search(search::Arguments),
     /// Start the node and the web app (default command)
+    #[command(mut_args(run::with_environment))]
     Run(run::Arguments),
     /// Open the app in your browser, starting the node if needed
     Open(open::Arguments),

@@ -3,10 +3,12 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use ourspace_node::api::{Among, PostView, SuggestedAccount, SuggestionGroup};
+use ourspace_node::api::{PostView, SuggestedAccount, SuggestionGroup};
+use ourspace_platform::task::block_on;
+use ourspace_protocol::host::call::ListedUser;
 use ourspace_web::Explain;
 
-use super::Outcome;
+use super::{Outcome, message::format::lines};
 use crate::cli::{context::Context, format, format::harmless, parse};
 
 #[derive(Debug, Args)]
@@ -15,11 +17,15 @@ Suggestions come from the public follows of the accounts that you follow.
 
 Examples:
   ourspace people
+  ourspace people --listed Tom
   ourspace people --limit 20 --json")]
 pub(crate) struct Arguments {
     /// Maximum number of accounts in each group
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = parse::limit)]
     limit: usize,
+    /// Show the users of your mirror who have asked to be listed, or those with this name
+    #[arg(long, value_name = "NAME", num_args = 0..=1, default_missing_value = "")]
+    listed: Option<String>,
 }
 
 #[derive(Debug, Args)]
@@ -36,6 +42,25 @@ pub(crate) struct PreviewArguments {
 }
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
+    if let Some(name) = &arguments.listed {
+        let all = block_on(context.read_only_node()?.directory().search(name))?;
+        let line = |one: &ListedUser| {
+            let handle = one.handle.as_ref().map(|handle| format!(" @{handle}"));
+            format!(
+                "{}{} {}",
+                one.account,
+                handle.unwrap_or_default(),
+                harmless(&one.display_name)
+            )
+        };
+        let text = lines(
+            &all,
+            line,
+            "nobody found; people are listed after `ourspace host listed on`",
+        );
+        context.output.answer(&all, text)?;
+        return Ok(ExitCode::SUCCESS);
+    }
     let all = context
         .read_only_node()?
         .suggested_accounts(arguments.limit)?;
@@ -69,7 +94,7 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
 }
 
 pub(crate) fn preview(arguments: &PreviewArguments, context: &Context) -> Outcome {
-    let target = context.target_of(&arguments.whom, Among::Everyone)?;
+    let target = context.anyone(&arguments.whom)?;
     let node = context.read_only_node()?;
     let account = node.locate(&target)?;
     context.notify_daemon()?;

@@ -17,6 +17,7 @@ use crate::{
         requests::{self, Opened, Request},
         roster, tickets,
     },
+    people::links::{Applicant, ManagedLink},
 };
 
 /// The most unanswered requests from accounts that the user does not follow.
@@ -50,16 +51,28 @@ pub(crate) fn requests(
             let receiver = Receiver::new(writer, own, now);
             dropped += u64::from(!match request {
                 Ok(Opened::Request(request)) => receiver.request(&request, &device)?,
-                Ok(Opened::Chat(_, _, extension::Request::Join { group, ticket }))
-                    if !tickets::is_in_time(ticket, now)
-                        || !tickets::is_own(
-                            writer.private(),
-                            &device,
-                            Some(group.peer()),
-                            ticket,
-                        )? =>
-                {
-                    false
+                Ok(Opened::Join {
+                    prekey,
+                    name,
+                    group,
+                    ticket,
+                    signing_key,
+                }) => {
+                    let private = writer.private();
+                    match ManagedLink::of_ticket(private, ticket, Some(group))? {
+                        _ if !requests::may_send(writer, &prekey, now)? => false,
+                        Some(mut link) => {
+                            link.present(Applicant::new(&prekey, &name, ticket, signing_key, now));
+                            private.put_document(&link).map(|()| true)?
+                        }
+                        // The links of release 0.4.0 are known only by their tickets.
+                        None => {
+                            let request = extension::Request::Join { group, ticket };
+                            tickets::is_in_time(ticket, now)
+                                && tickets::is_own(private, &device, Some(group.peer()), ticket)?
+                                && store_chat(writer, prekey.account, &name, request)?
+                        }
+                    }
                 }
                 Ok(Opened::Payment(key, name, claim)) => {
                     requests::store_payment(writer, own, now, &key, &name, claim)?
@@ -150,7 +163,10 @@ impl Receiver<'_> {
         }
         let is_invited = match request.ticket {
             Some(ticket) if tickets::is_own(private, device, None, ticket)? => {
-                tickets::claim(writer, account, ticket, self.now)?
+                let applicant = request
+                    .signing_key
+                    .map(|signing_key| Applicant::new(key, name, ticket, signing_key, self.now));
+                tickets::claim(writer, account, ticket, applicant, self.now)?
             }
             _ => false,
         };

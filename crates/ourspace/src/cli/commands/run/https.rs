@@ -1,15 +1,20 @@
-//! The options of a mirror's HTTPS server.
+//! The options of a mirror and its HTTPS server.
 
-use std::path::PathBuf;
+use std::{net::IpAddr, path::PathBuf};
 
 use clap::Args;
+use ipnet::IpNet;
 use ourspace_daemon::HttpsOptions;
+use ourspace_node::hosting::bundle::Bundle;
 
-use crate::cli::parse;
+use crate::{cli::parse, failure::Failure};
 
 #[derive(Debug, Default, PartialEq, Eq, Args)]
 #[command(next_help_heading = "Mirror options")]
 pub(super) struct Https {
+    /// Run an always-on mirror, and set it up if the data directory is empty
+    #[arg(long, value_parser = clap::builder::FalseyValueParser::new())]
+    pub(super) mirror_only: bool,
     /// Serve websites over HTTPS under this name. Getting its certificate accepts the terms of Let's Encrypt
     #[arg(long, value_name = "NAME", value_parser = domain)]
     domain: Option<String>,
@@ -28,34 +33,66 @@ pub(super) struct Https {
     /// Serve plain HTTP on this loopback port, behind a proxy such as Caddy or Tailscale Funnel
     #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..), requires = "domain", conflicts_with_all = ["tls_cert", "acme_url"])]
     proxy_port: Option<u16>,
+    /// The address or network of that proxy, if it is not on this computer (repeatable)
+    #[arg(long = "proxy-address", value_name = "IP", value_parser = network, value_delimiter = ',', requires = "proxy_port")]
+    proxies: Vec<IpNet>,
     /// Offer visitors the OurSpace packages in this folder
     #[arg(long, value_name = "DIR", requires = "domain")]
     downloads: Option<PathBuf>,
-    /// Serve the browser app for phones under this second name
+    /// Serve the browser app for phones under this second name [default with --mirror-only: app.NAME]
     #[arg(long, value_name = "NAME", value_parser = domain, requires = "domain")]
     app_domain: Option<String>,
     /// Take that app from this folder [default: the installed one]
-    #[arg(long, value_name = "DIR", requires = "app_domain")]
+    #[arg(long, value_name = "DIR", requires = "domain")]
     app_dir: Option<PathBuf>,
     /// Send guests to the browser app on another host instead
     #[arg(long, value_name = "URL", value_parser = app_url, requires = "domain", conflicts_with = "app_domain")]
     app_url: Option<String>,
+    /// With --mirror-only: don't offer the browser app
+    #[arg(long, value_parser = clap::builder::FalseyValueParser::new(), conflicts_with_all = ["app_domain", "app_dir", "app_url"])]
+    no_app: bool,
 }
 
 impl Https {
-    pub(super) fn options(&self) -> Option<HttpsOptions> {
-        Some(HttpsOptions {
-            domain: self.domain.clone()?,
+    pub(super) fn options(&self) -> Result<Option<HttpsOptions>, Failure> {
+        let Some(domain) = self.domain.clone() else {
+            return Ok(None);
+        };
+        // A mirror offers the browser app if it is installed. The operator's own certificate may lack its name.
+        let offers_app = self.mirror_only
+            && !self.no_app
+            && self.app_url.is_none()
+            && (self.app_dir.is_some() || self.tls_cert.is_none() && Bundle::is_installed());
+        let app_domain = self
+            .app_domain
+            .clone()
+            .or_else(|| offers_app.then(|| format!("app.{domain}")));
+        if self.app_dir.is_some() && app_domain.is_none() {
+            return Err(Failure::usage(
+                "--app-dir needs --app-domain or --mirror-only",
+            ));
+        }
+        Ok(Some(HttpsOptions {
+            domain,
             port: self.https_port.unwrap_or(443),
             files: self.tls_cert.clone().zip(self.tls_key.clone()),
             acme_url: self.acme_url.clone(),
             proxy_port: self.proxy_port,
+            proxies: self.proxies.clone(),
             downloads: self.downloads.clone(),
-            app_domain: self.app_domain.clone(),
+            app_domain,
             app_dir: self.app_dir.clone(),
             app_url: self.app_url.clone(),
-        })
+        }))
     }
+}
+
+fn network(text: &str) -> Result<IpNet, &'static str> {
+    let text = text.trim();
+    let network = text
+        .parse()
+        .or_else(|_| text.parse::<IpAddr>().map(IpNet::from));
+    network.map_err(|_| "expected an IP address, or a network such as 10.88.0.0/16")
 }
 
 fn domain(text: &str) -> Result<String, &'static str> {

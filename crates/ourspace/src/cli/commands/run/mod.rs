@@ -4,6 +4,7 @@
 
 mod forwarded;
 mod https;
+mod mirror;
 mod network;
 
 use std::{future::pending, process::ExitCode, time::Duration};
@@ -19,8 +20,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use tokio_util::sync::CancellationToken;
 
-pub(super) use self::forwarded::Forwarded;
 use self::network::Network;
+pub(super) use self::{forwarded::Forwarded, mirror::with_environment};
 use super::Outcome;
 use crate::{
     cli::{browser, context::Context, format::push, launch, parse},
@@ -83,7 +84,7 @@ impl Arguments {
         options.mastodon_port = self.mastodon_port;
         options.external_url = self.external_url.clone();
         options.new_link = self.new_link && previous_port.is_none();
-        options.https = self.https.options();
+        options.https = self.https.options()?;
         options.tox = !self.no_tox;
         options.tox_nodes = self.tox_nodes.clone();
         options
@@ -153,6 +154,9 @@ fn run_once(
         .map(|word| word.to_string_lossy().into_owned());
     options.autostart = launch::service(&context.home, words).ok();
     let seeds = options.gittorrent;
+    if arguments.https.mirror_only {
+        ourspace_node::hosting::init(&context.home)?;
+    }
     let launch = Launch::new(&context.home, options);
     let has_home = launch.as_ref().is_ok_and(|launch| launch.home().is_some());
     if !has_home && arguments.background && launch::link(&context.home).is_some() {
@@ -186,7 +190,13 @@ fn run_once(
             gittorrent: node.gittorrent_url(),
             mastodon: node.mastodon_url(),
         };
-        print(context, &answer)?;
+        // The sign-in link of a server's status page must stay out of its logs.
+        if context.json || !arguments.https.mirror_only {
+            print(context, &answer)?;
+        }
+    }
+    if arguments.https.mirror_only && previous_port.is_none() {
+        mirror::report(&node, arguments.background, context)?;
     }
     let restarts = node.runtime().block_on(wait(&node, context));
     let app_port = node.app_port();

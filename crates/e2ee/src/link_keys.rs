@@ -1,0 +1,183 @@
+//! What the ticket of an invitation derives: its short form, and the keys of its link (spec 16.11).
+
+use std::fmt;
+
+use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
+use data_encoding::{BASE32_NOPAD, HEXLOWER};
+use ourspace_protocol::{hash::sha256, host::invitation::LinkId};
+
+use crate::{Invalid, Key, invitation::Ticket};
+
+/// The path of a short link, whose fragment is the secret.
+pub const JOIN_PATH: &str = "/join";
+const MARKER: &str = "/join#";
+const SECRET_DIGITS: usize = 26;
+/// The longest origin of a short link.
+const ORIGIN_BYTES: usize = 300;
+
+fn derive<const N: usize>(purpose: &str, secret: &[u8]) -> [u8; N] {
+    let hash = sha256(&[b"ourspace/invite/", purpose.as_bytes(), b"\n", secret].concat());
+    std::array::from_fn(|at| hash.get(at).copied().unwrap_or_default())
+}
+
+impl Ticket {
+    /// The secret of the link's short form.
+    pub fn short_secret(self) -> ShortSecret {
+        ShortSecret(derive("short", self.as_bytes()))
+    }
+
+    /// The key of the link's log, and of its applicants' notes.
+    pub fn log_key(self) -> Key {
+        Key(derive("log", self.as_bytes()))
+    }
+
+    /// The secp256k1 secret key that signs a joiner's pass.
+    pub fn link_key(self) -> Key {
+        Key(derive("sign", self.as_bytes()))
+    }
+}
+
+/// The secret in a short link's fragment. Its mirror never learns it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub struct ShortSecret(pub [u8; 16]);
+
+impl fmt::Debug for ShortSecret {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("ShortSecret(..)")
+    }
+}
+
+impl ShortSecret {
+    /// The secret of the link's guest code, which a joiner shows to the mirror.
+    pub fn guest_secret(self) -> [u8; 16] {
+        derive("guest", &self.0)
+    }
+
+    pub fn id(self) -> LinkId {
+        sha256(&self.guest_secret())
+    }
+
+    /// The key that encrypts the long form.
+    pub fn key(self) -> Key {
+        Key(derive("open", &self.0))
+    }
+}
+
+/// A short link: `ORIGIN/join#SECRET`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ShortLink {
+    /// The origin of the mirror's web server.
+    pub origin: String,
+    pub secret: ShortSecret,
+}
+
+impl ShortLink {
+    /// Whether a text contains the start of a short link, which may be cut.
+    pub fn is_meant(text: &str) -> bool {
+        text.contains(MARKER)
+    }
+
+    /// The short link in a message, which an email program may have wrapped or quoted. Without a scheme, as on a
+    /// poster, it is `https`.
+    pub fn find(text: &str) -> Option<Self> {
+        let (before, after) = text.split_once(MARKER)?;
+        let is_host = |c: char| c.is_ascii_alphanumeric() || "-.:".contains(c);
+        let (start, host) = before.split_at(before.trim_end_matches(is_host).len());
+        let scheme = match start.to_ascii_lowercase() {
+            start if start.ends_with("http://") => "http",
+            start if start.ends_with("https://") || !start.ends_with('/') => "https",
+            _ => return None,
+        };
+        let digits = after.bytes().filter(|byte| !b"\r\n> ".contains(byte));
+        let digits = Vec::from_iter(digits.take(SECRET_DIGITS)).to_ascii_uppercase();
+        let secret = BASE32_NOPAD.decode(&digits).ok()?.try_into().ok()?;
+        (1..=ORIGIN_BYTES).contains(&host.len()).then(|| Self {
+            origin: format!("{scheme}://{}", host.to_ascii_lowercase()),
+            secret: ShortSecret(secret),
+        })
+    }
+
+    /// The link, with its secret.
+    pub fn encode(&self) -> String {
+        let secret = BASE32_NOPAD.encode(&self.secret.0).to_lowercase();
+        format!("{}{MARKER}{secret}", self.origin)
+    }
+
+    /// The URL at which the mirror serves the encrypted long form.
+    pub fn preview_url(&self) -> String {
+        let id = HEXLOWER.encode(&self.secret.id());
+        format!("{}{JOIN_PATH}/{id}", self.origin)
+    }
+}
+
+fn cipher(key: &Key) -> Result<LessSafeKey, Invalid> {
+    let key = UnboundKey::new(&AES_256_GCM, &key.0);
+    key.map(LessSafeKey::new).map_err(|_| Invalid::Format)
+}
+
+/// Encrypts with AES-256-GCM, which browsers have built in. The nonce is derived from the input, so equal
+/// records are equal ciphertexts, and a mirror stores them once.
+pub fn seal(key: &Key, aad: &[u8], plaintext: &[u8]) -> Result<Vec<u8>, Invalid> {
+    let nonce = key.derive(&[b"ourspace/invite/nonce", &sha256(aad), &sha256(plaintext)]);
+    let mut body = plaintext.to_vec();
+    cipher(key)?
+        .seal_in_place_append_tag(
+            Nonce::assume_unique_for_key(nonce),
+            Aad::from(aad),
+            &mut body,
+        )
+        .map_err(|_| Invalid::Format)?;
+    Ok([&nonce[..], &body].concat())
+}
+
+/// Reverses [`seal`].
+pub fn open(key: &Key, aad: &[u8], sealed: &[u8]) -> Result<Vec<u8>, Invalid> {
+    let (nonce, body) = sealed
+        .split_first_chunk::<NONCE_LEN>()
+        .ok_or(Invalid::Format)?;
+    cipher(key)?
+        .open_in_place(
+            Nonce::assume_unique_for_key(*nonce),
+            Aad::from(aad),
+            &mut body.to_vec(),
+        )
+        .map(|plaintext| plaintext.to_vec())
+        .map_err(|_| Invalid::Authentication)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_short_link_is_found_as_people_paste_it_and_a_cut_one_is_not() {
+        let link = ShortLink {
+            origin: "https://club.example:8443".to_owned(),
+            secret: Ticket::new(&[2; 32], 0, [4; 6]).short_secret(),
+        };
+        let url = link.encode();
+        let (start, end) = url.split_at(url.len() - 9);
+        for text in [
+            format!("Join us: <{url}>. Bye"),
+            format!("\u{feff}> {start}\r\n> {end}."),
+            url.replace("https://", ""),
+            format!("{start}{}", end.to_uppercase()),
+            format!("ourspace:{url}"),
+        ] {
+            assert_eq!(ShortLink::find(&text).as_ref(), Some(&link), "{text}");
+        }
+        assert!((0..url.len()).all(|end| ShortLink::find(&url[..end]).is_none()));
+        assert_eq!(ShortLink::find(&url.replace("/join", "/a/join")), None);
+    }
+
+    #[test]
+    fn a_record_opens_only_with_its_key_and_context() {
+        let key = Key([1; 32]);
+        let sealed = seal(&key, b"a", b"text").unwrap();
+        assert_eq!(sealed, seal(&key, b"a", b"text").unwrap());
+        assert_ne!(sealed[..12], seal(&key, b"b", b"text").unwrap()[..12]);
+        assert_eq!(open(&key, b"a", &sealed).unwrap(), b"text");
+        assert!(open(&key, b"b", &sealed).is_err());
+        assert!(open(&Key([2; 32]), b"a", &sealed).is_err());
+    }
+}

@@ -1,0 +1,376 @@
+//! Making an invitation.
+
+use ourspace_e2ee::{
+    group::{LinkMirror, LinkTerms},
+    invitation::{Invitation, Ticket},
+    link_keys,
+};
+use ourspace_protocol::{
+    hash::sha256,
+    host::{
+        Blob, PairingCode,
+        invitation::{LinkId, MAX_LIFETIME, MAX_USES},
+    },
+    link::Link,
+    time::{Millis, rfc3339},
+    tox::Peer,
+};
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::{InvitationError, Invitations, Result, find, guest_code, with_code};
+use crate::{
+    api::Wake,
+    home::ticket_keys,
+    hosting::{
+        client::{self, Host},
+        guests::CODE_LIFETIME,
+    },
+    identity::device_key_of,
+    messages::{
+        ChatError,
+        groups::{Group, joining, manage},
+    },
+    people::{
+        friends::{FriendError, tickets},
+        links::{Issued, ManagedLink},
+    },
+    publishing::attach,
+    reading::read,
+};
+
+const MINUTE: Millis = 60_000;
+/// The most addresses of its mirror that a link names.
+const MIRROR_ADDRESSES: usize = 3;
+
+/// The choices for a new invitation. By default it admits one friend, or anyone to a group, for 14 days.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct LinkOptions {
+    /// The group that it leads to.
+    pub group: Option<Peer>,
+    /// How many people it admits.
+    pub uses: Option<u32>,
+    /// For how long it is valid.
+    pub lifetime: Option<Millis>,
+    /// Whether each person has to be approved.
+    pub approve: bool,
+    /// Whether a new friend may read earlier friends-only posts.
+    pub history: bool,
+}
+
+impl LinkOptions {
+    /// The default for a group, or for one friend.
+    #[must_use]
+    pub fn to(group: Option<Peer>) -> Self {
+        Self {
+            group,
+            ..Self::default()
+        }
+    }
+
+    /// Fails if a choice is beyond its limit.
+    pub fn check(&self) -> Result<()> {
+        if self
+            .uses
+            .is_some_and(|uses| !(1..=MAX_USES).contains(&uses))
+        {
+            Err(InvitationError::Uses)
+        } else if self
+            .lifetime
+            .is_some_and(|time| !(1..=MAX_LIFETIME).contains(&time))
+        {
+            Err(InvitationError::Lifetime)
+        } else if self.history && self.group.is_some() {
+            Err(InvitationError::GroupHistory)
+        } else {
+            Ok(())
+        }
+    }
+}
+
+/// A new invitation.
+#[derive(Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct NewInvitation {
+    /// Its ID, for revoking it.
+    pub id: String,
+    /// The link to share, which works on every device. It is a secret: anyone who has it can accept it. It is
+    /// short if your mirror has the invitation, and else the same as `link`.
+    pub url: String,
+    /// The long form, which also works without that mirror, and for release 0.4.0.
+    pub link: String,
+    /// When it expires (RFC 3339).
+    pub expires: String,
+    /// Whether your mirror has it, so that people can join while you are offline.
+    pub on_mirror: bool,
+    /// How many more people your mirror takes as your guests; null without a mirror that keeps invitations.
+    pub places: Option<u32>,
+}
+
+ourspace_store::redacted_debug!(NewInvitation);
+
+/// How the long form of a new link is written.
+enum Form<'a> {
+    /// As a web link with the node's peers, which this invite link has.
+    Web(&'a str),
+    /// For the browser app at a URL, with a guest code that is spent in advance.
+    Phone(&'a str, &'a PairingCode),
+}
+
+impl Invitations<'_> {
+    /// The mirror that keeps new links. A Tor-only account names none, because its address could identify the user.
+    fn mirror(self) -> Result<Option<Host>> {
+        if self.0.home().is_tor_only()? {
+            return Ok(None);
+        }
+        let mut all = client::for_links(&self.0.home().store().read()?)?;
+        all.retain(|host| host.response.calls);
+        Ok(all
+            .into_iter()
+            .min_by_key(|host| (host.successor.is_some(), host.app().is_none())))
+    }
+
+    /// How many more people the user's mirror takes as their guests; `None` without one that keeps links.
+    ///
+    /// It blocks its thread, although it is `async`.
+    pub async fn places(self) -> Result<Option<u32>> {
+        let Some(host) = self.mirror()? else {
+            return Ok(None);
+        };
+        if !host.is_unreachable()
+            && let Err(error) = self.0.hosts().refresh(&host.peer).await
+        {
+            tracing::debug!(%error, "could not ask the mirror for its free places");
+        }
+        self.known_places()
+    }
+
+    /// The same, as of the mirror's last response.
+    pub fn known_places(self) -> Result<Option<u32>> {
+        Ok(self.mirror()?.and_then(|host| host.response.guests))
+    }
+
+    /// Turns the node's invite link into an invitation, and has the user's mirror keep that.
+    ///
+    /// It blocks its thread, although it is `async`.
+    pub async fn create(self, link: &str, options: LinkOptions) -> Result<NewInvitation> {
+        let id = self.issue(options, &Form::Web(link))?;
+        self.publish(id).await
+    }
+
+    /// The link for the Invite page, which stays the same until it is used or [handed out](Self::hand_out). A group
+    /// gets only its first link this way, so that none appears unasked after a revocation.
+    ///
+    /// It blocks its thread, although it is `async`.
+    pub async fn spare(self, link: &str, group: Option<Peer>) -> Result<Option<NewInvitation>> {
+        self.check_admin(group)?;
+        if let Some(id) = self.find_spare(group)? {
+            return self.describe(&id, Some(link)).map(Some);
+        }
+        let all = self
+            .0
+            .home()
+            .store()
+            .read()?
+            .private()?
+            .documents::<ManagedLink>()?;
+        if all
+            .iter()
+            .any(|one| one.group.is_some_and(|id| Some(id.peer()) == group))
+        {
+            return Ok(None);
+        }
+        let id = self.issue(LinkOptions::to(group), &Form::Web(link))?;
+        self.update(&id, |link| {
+            link.issued.iter_mut().for_each(|one| one.is_spare = true);
+        })?;
+        self.publish(id).await.map(Some)
+    }
+
+    fn find_spare(self, group: Option<Peer>) -> Result<Option<LinkId>> {
+        let mirror = self.mirror()?.map(|host| host.peer);
+        let now = self.0.now();
+        let mut all = self.open_links(group)?;
+        all.retain(|(link, view)| {
+            let is_free = |one: &Issued| match group {
+                // A group's link is meant for many people, so the newest one will do, whoever has it.
+                Some(_) => view.uses.is_none_or(|uses| uses > 1 && view.used < uses),
+                None => {
+                    one.is_spare
+                        && link.group.is_none()
+                        && link.created.abs_diff(now) < tickets::LIFETIME / 2
+                }
+            };
+            link.issued.as_ref().is_some_and(is_free)
+                && link.terms.mirror.as_ref().map(|one| &one.peer) == mirror.as_ref()
+        });
+        Ok(all.pop().map(|(link, _)| link.terms.id))
+    }
+
+    /// Notes that the user has copied or shared a link, so that the Invite page makes another.
+    pub fn hand_out(self, id: &str) -> Result<()> {
+        self.update(&self.find(id)?.terms.id, |link| {
+            link.issued.iter_mut().for_each(|one| one.is_spare = false);
+        })
+    }
+
+    /// A link that this device has made, with the peers that the node's invite link has now.
+    pub fn made(self, id: &str, link: &str) -> Result<NewInvitation> {
+        self.describe(&self.find(id)?.terms.id, Some(link))
+    }
+
+    /// Creates an invitation that opens the browser app, and spends a guest code on it in advance.
+    ///
+    /// It blocks its thread, although it is `async`.
+    pub async fn create_for_phone(self, group: Option<Peer>) -> Result<NewInvitation> {
+        self.check_admin(group)?;
+        let (app, code) = self.0.hosts().invite_browser(group).await?;
+        let options = LinkOptions {
+            lifetime: Some(CODE_LIFETIME),
+            ..LinkOptions::to(group)
+        };
+        let id = self.issue(options, &Form::Phone(&app, &code))?;
+        self.publish(id).await
+    }
+
+    /// Stores a new link, and for a group signs its authorization.
+    fn issue(self, options: LinkOptions, form: &Form<'_>) -> Result<LinkId> {
+        options.check()?;
+        self.check_admin(options.group)?;
+        let node = self.0;
+        let own = self.0.account();
+        let now = node.safe_time();
+        let mut rng = attach::rng()?;
+        let reader = node.home().store().read()?;
+        let private = reader.private()?;
+        let group = options
+            .group
+            .map_or(Ok(None), |id| Group::load(private, id))?;
+        // A group's roster has the link key. A friend's ticket counts only on the device that can check its tag.
+        let key = match group {
+            Some(_) => rng.key().0.into(),
+            None => {
+                let device = device_key_of(node.home()).map_err(FriendError::from)?;
+                ticket_keys::key(private, &device, None)?
+            }
+        };
+        let expires = match options.lifetime {
+            Some(lifetime) => now + lifetime,
+            None => (now + tickets::LIFETIME) / MINUTE * MINUTE,
+        };
+        let ticket = Ticket::new(&key, expires.next_multiple_of(MINUTE), rng.bytes());
+        let secret = ticket.short_secret();
+        let mut invitation = Invitation {
+            link: Link::new(own, [""; 0]),
+            name: read::name(&reader, own)?,
+            ticket,
+            group: group.as_ref().map(|one| (one.id, one.name().to_owned())),
+        };
+        drop(reader);
+
+        let code = self.mirror()?.map(|host| {
+            let mut addresses = host.response.addresses;
+            // A phone needs the WebSocket address, and a DNS name outlasts the others.
+            addresses.sort_by_key(|one| (!one.contains("/tls/ws"), !one.starts_with("/dns")));
+            addresses.truncate(MIRROR_ADDRESSES);
+            PairingCode::new(secret.guest_secret(), host.peer, addresses)
+        });
+        // The mirror has the user's feed, so the form that it keeps needs no peers.
+        let bare = invitation.encode();
+        let (link, kept) = match *form {
+            Form::Phone(app, code) => {
+                let link = with_code(bare, Some(code));
+                (format!("{app}#{link}"), link)
+            }
+            Form::Web(link) => {
+                invitation.link = link.parse().map_err(InvitationError::Link)?;
+                let link = node
+                    .snapshot()?
+                    .web_links(own)?
+                    .invite(&invitation.encode());
+                // Without new choices, it has the form of release 0.4.0.
+                let is_default = options == LinkOptions::to(options.group);
+                let code = code.as_ref();
+                (
+                    with_code(link, code.filter(|_| !is_default)),
+                    with_code(bare, code),
+                )
+            }
+        };
+        let sealed = link_keys::seal(&secret.key(), &[], kept.as_bytes());
+        let terms = LinkTerms {
+            key: joining::link_key(ticket)?.address(),
+            id: secret.id(),
+            uses: options.uses.or(group.is_none().then_some(1)),
+            expires,
+            approve: options.approve,
+            mirror: code.map(|code| LinkMirror {
+                peer: code.peer,
+                addresses: code.addresses,
+                token: rng.key(),
+                log_key: ticket.log_key(),
+            }),
+        };
+        let mut row = ManagedLink::new(terms, group.map(|one| one.id), own, now);
+        row.history = options.history;
+        row.issued = Some(Issued {
+            ticket,
+            link,
+            sealed: Blob(sealed.map_err(FriendError::from)?),
+            is_registered: false,
+            url: None,
+            is_spare: false,
+            guest_code: match form {
+                Form::Phone(_, code) => Some(sha256(&code.secret)),
+                Form::Web(_) => None,
+            },
+        });
+        self.write(|home, writer| {
+            writer.private().put_document(&row)?;
+            let Some(id) = options.group else {
+                return Ok(());
+            };
+            let group = Group::load(writer.private(), id)?.ok_or(ChatError::Unknown)?;
+            Ok(manage::edit(home, writer, group, now, |editor| {
+                editor.create_link(row.terms.clone())
+            })?)
+        })?;
+        Ok(row.terms.id)
+    }
+
+    /// Gives a new link to its mirror. If that fails, the running node tries again.
+    async fn publish(self, id: LinkId) -> Result<NewInvitation> {
+        if self.mirror()?.is_some_and(|host| !host.is_unreachable())
+            && let Err(error) = self.sync_link(id, false).await
+        {
+            tracing::debug!(%error, "could not give a new link to the mirror");
+        }
+        self.0.daemon().wake(Wake::Changed);
+        self.describe(&id, None)
+    }
+
+    /// A link of this device's. With the node's invite link, its long form gets the current peers.
+    fn describe(self, id: &LinkId, current: Option<&str>) -> Result<NewInvitation> {
+        let link = self.load(id)?;
+        let mut issued = link.issued.clone().ok_or(InvitationError::NoLink)?;
+        if let Some(current) = current.filter(|_| issued.guest_code.is_none()) {
+            let invitation = Invitation {
+                link: current.parse().map_err(InvitationError::Link)?,
+                ..find(&issued.link)?
+            };
+            let web_links = self.0.snapshot()?.web_links(self.0.account())?;
+            issued.link = with_code(
+                web_links.invite(&invitation.encode()),
+                guest_code(&issued.link),
+            );
+        }
+        Ok(NewInvitation {
+            id: link.short_id(),
+            url: issued.url.unwrap_or_else(|| issued.link.clone()),
+            link: issued.link,
+            expires: rfc3339(link.terms.expires),
+            on_mirror: issued.is_registered,
+            places: self.known_places()?,
+        })
+    }
+}

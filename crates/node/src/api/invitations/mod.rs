@@ -1,0 +1,377 @@
+//! Invitations to be friends, and the links of groups (spec 16.10, 16.11).
+//!
+//! ```text
+//! create   makes a link
+//! manage   lists and revokes links, and approves those who use them
+//! join     accepts a link
+//! sync     keeps links in step with their mirrors
+//! ```
+
+mod create;
+mod join;
+mod manage;
+pub(crate) mod sync;
+
+use ourspace_e2ee::{invitation::Invitation, link_keys::ShortLink};
+use ourspace_protocol::{
+    account::Account,
+    host::{
+        PairingCode,
+        invitation::{Denial, LinkId},
+    },
+    link::LinkError,
+    tox::Peer,
+};
+use ourspace_store::{Private, Writer};
+use schemars::JsonSchema;
+use serde::Serialize;
+
+pub use self::{
+    create::{LinkOptions, NewInvitation},
+    manage::{LinkRequest, OpenLink},
+};
+use super::{Node, Wake};
+use crate::{
+    home::Home,
+    hosting::{HostError, MirrorOffer, operator},
+    messages::{
+        ChatError, ChatState, MessageError,
+        groups::{Group, joining},
+    },
+    people::{
+        friends::{FriendError, FriendState, roster, tickets},
+        links::{AcceptedLink, ManagedLink},
+    },
+    reading::read,
+};
+
+type Result<T> = std::result::Result<T, InvitationError>;
+
+/// An invitation could not be made or accepted.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum InvitationError {
+    /// The invitation's checksum is wrong.
+    #[error("this invitation is incomplete or damaged; copy the whole link, or ask for it again")]
+    Damaged,
+    /// The invitation has expired.
+    #[error("this invitation has expired, or this computer's clock is wrong; ask for a new one")]
+    Expired,
+    /// The invitation is the user's own.
+    #[error("this is your own invitation; send it to someone else")]
+    Own,
+    /// There is no [`MirrorOffer`] to take.
+    #[error(
+        "this invitation has no guest code for another mirror, or your own mirror still responds"
+    )]
+    NoOffer,
+    /// The browser app has no mirror, so an acceptance could not leave it.
+    #[error(
+        "this invitation comes without a mirror, which the browser app needs; ask for a new one"
+    )]
+    NeedsMirror,
+    /// The link does not admit the user.
+    #[error(transparent)]
+    Denied(Denial),
+    /// The link for a mirror's operator no longer works.
+    #[error(
+        "this link was used or has expired; `ourspace host operator` on the mirror prints a new one"
+    )]
+    Claimed,
+    /// The number of uses is out of range.
+    #[error("a link can admit 1 to 250 people")]
+    Uses,
+    /// The lifetime is.
+    #[error("a link can be valid for 1 second to 180 days")]
+    Lifetime,
+    /// Earlier posts were to be included in a group's link.
+    #[error("only an invitation to be friends can include earlier posts")]
+    GroupHistory,
+    /// No link has that ID.
+    #[error("no such link; `ourspace invite list` shows their IDs")]
+    NoLink,
+    /// Nobody, or not that account, waits for approval.
+    #[error("no such request; `ourspace invite list` shows who is waiting")]
+    NoRequest,
+    /// The applicant was removed from the group, or is blocked.
+    #[error(
+        "no link admits someone who was removed or is blocked; add them by their address instead"
+    )]
+    Banned,
+    /// The node's own link is invalid.
+    #[error(transparent)]
+    Link(LinkError),
+    /// See [`ChatError`].
+    #[error(transparent)]
+    Chat(ChatError),
+    /// A mirror has failed or refused.
+    #[error(transparent)]
+    Host(HostError),
+}
+
+impl<E: Into<ChatError>> From<E> for InvitationError {
+    fn from(error: E) -> Self {
+        Self::Chat(error.into())
+    }
+}
+
+impl From<HostError> for InvitationError {
+    fn from(error: HostError) -> Self {
+        Self::Host(error)
+    }
+}
+
+impl From<Denial> for InvitationError {
+    fn from(denial: Denial) -> Self {
+        Self::Denied(denial)
+    }
+}
+
+/// An invitation that the user has received.
+#[derive(Debug, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct InvitationView {
+    /// The inviter.
+    pub account: Account,
+    /// The name that they give themselves; may be empty.
+    pub display_name: String,
+    /// The group's ID, unless it is an invitation to be friends.
+    pub group: Option<Peer>,
+    /// The group's name.
+    pub group_name: Option<String>,
+    /// How far it has come.
+    pub state: InvitationState,
+    /// Why it was refused.
+    pub refusal: Option<Denial>,
+    /// Whether the user's acceptance has yet to leave this device.
+    pub unsent: bool,
+    /// The inviter's mirror, if the invitation has a guest code and none of this device's mirrors works.
+    pub mirror: Option<MirrorOffer>,
+    /// The inviter's mirror, if the user has none and can become its guest by accepting.
+    pub place: Option<MirrorOffer>,
+}
+
+/// The state of a received invitation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum InvitationState {
+    /// The user has not accepted it.
+    Open,
+    /// The inviter's node has yet to answer.
+    Waiting,
+    /// It was used before, or arrived too late. The inviter has an ordinary friend request.
+    Used,
+    /// The user is their friend, or in the group.
+    Accepted,
+    /// The inviter or an admin has yet to approve the user.
+    Approval,
+    /// It does not admit the user.
+    Refused,
+}
+
+/// The handle from [`Node::invitations`]. Methods fail with an [`InvitationError`]. Those that change something
+/// take the write lock only briefly, so the data directory may be open for reading only.
+#[derive(Clone, Copy, Debug)]
+pub struct Invitations<'n>(&'n Node);
+
+impl Node {
+    /// Makes and accepts invitations.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn invitations(&self) -> Invitations<'_> {
+        Invitations(self)
+    }
+}
+
+impl Invitations<'_> {
+    /// Whether a text contains an invitation or an operator's link, even a truncated one.
+    #[must_use]
+    pub fn is_meant(text: &str) -> bool {
+        Invitation::is_meant(text) || ShortLink::is_meant(text) || text.contains(operator::PREFIX)
+    }
+
+    /// Whether the link in a text has to be [resolved](Self::resolve) first.
+    #[must_use]
+    pub fn is_short(text: &str) -> bool {
+        Self::short_link_in(text).is_ok_and(|short| short.is_some())
+    }
+
+    /// The link in a pasted message, in the form that it has there.
+    pub fn link_in(text: &str) -> Result<String> {
+        if let Some(short) = Self::short_link_in(text)? {
+            return Ok(short.encode());
+        }
+        let link = match Self::operator_code(text) {
+            Some(_) => operator::PREFIX.to_owned(),
+            None => find(text)?.encode(),
+        };
+        Ok(with_code(link, guest_code(text)))
+    }
+
+    /// Moves to the mirror that an invitation [offers](InvitationView::mirror).
+    ///
+    /// It blocks its thread, although it is `async`.
+    pub async fn replace_mirror(self, text: &str) -> Result<()> {
+        let code = self.show(text)?.mirror.and(guest_code(text));
+        let code = code.ok_or(InvitationError::NoOffer)?;
+        Ok(self.0.hosts().add_as_guest(code, true).await?)
+    }
+
+    /// The invitation in a text with its long form. Nobody is contacted.
+    pub fn show(self, text: &str) -> Result<InvitationView> {
+        let invitation = find(text)?;
+        let account = invitation.link.account;
+        if account == self.0.account() {
+            return Err(InvitationError::Own);
+        }
+        let (state, refusal) = self.state(&invitation)?;
+        if state == InvitationState::Open && invitation.ticket.expires() < self.0.safe_time() {
+            return Err(InvitationError::Expired);
+        }
+        let reader = self.0.home().store().read()?;
+        if reader.denies_account(account)? {
+            return Err(MessageError::Blocked(account).into());
+        }
+        if reader.is_placeholder(account)? {
+            return Err(FriendError::NotAPerson.into());
+        }
+        let known = Some(read::name(&reader, account)?).filter(|name| !name.is_empty());
+        // A request is encrypted to the inviter's devices, which only their record names.
+        let unsent = state == InvitationState::Waiting
+            && (reader.heads(account)?.newest().is_none()
+                || reader.notice_recipients()?.contains(&(account, true)));
+        let hosts = self.0.hosts();
+        let is_answered = matches!(
+            state,
+            InvitationState::Waiting | InvitationState::Used | InvitationState::Accepted
+        );
+        let code = guest_code(text).and_then(|code| code.parse::<PairingCode>().ok());
+        let place = join::own_code(&invitation, text).filter(|_| !is_answered);
+        let (group, group_name) = invitation.group.map(|(id, name)| (id.peer(), name)).unzip();
+        Ok(InvitationView {
+            account,
+            display_name: known.unwrap_or(invitation.name),
+            group,
+            group_name,
+            state,
+            refusal,
+            unsent,
+            mirror: code.map_or(Ok(None), |code| hosts.offer(&code, is_answered))?,
+            place: place.map_or(Ok(None), |code| hosts.place(&code))?,
+        })
+    }
+
+    /// The links that the user has accepted, and that wait for approval or were refused lately. Each comes with its
+    /// long form.
+    pub fn undecided(self) -> Result<Vec<(String, InvitationView)>> {
+        let all = self
+            .0
+            .home()
+            .store()
+            .read()?
+            .private()?
+            .documents::<AcceptedLink>()?;
+        let shown = all.into_iter().filter_map(|one| {
+            let view = self.show(&one.link).ok()?;
+            matches!(
+                view.state,
+                InvitationState::Approval | InvitationState::Refused
+            )
+            .then_some((one.link, view))
+        });
+        Ok(shown.collect())
+    }
+
+    /// Whether the user is in the group of an accepted link, or the friend of its maker.
+    fn has_admitted(self, private: Private<'_>, link: &AcceptedLink) -> Result<bool> {
+        let own = self.0.account();
+        Ok(match link.group {
+            Some(id) => Group::load(private, id.peer())?.is_some_and(|group| group.has(own)),
+            None => roster::state_of(private, link.inviter)? == Some(FriendState::Friends),
+        })
+    }
+
+    fn state(self, invitation: &Invitation) -> Result<(InvitationState, Option<Denial>)> {
+        use InvitationState::{Accepted, Approval, Open, Refused, Used, Waiting};
+        let own = self.0.account();
+        let inviter = invitation.link.account;
+        let ticket = invitation.ticket;
+        let reader = self.0.home().store().read()?;
+        let private = reader.private()?;
+        let link = private.document::<AcceptedLink>(&ticket.short_secret().id())?;
+        let denial = link.as_ref().and_then(|link| link.denial);
+        let mut awaits_approval = link.is_some_and(|link| link.awaits_approval);
+        let state = if let Some((id, _)) = invitation.group {
+            let group = Group::load(private, id.peer())?.unwrap_or_default();
+            let is_joining = group.state(own) == ChatState::Joined;
+            awaits_approval &= is_joining;
+            match joining::unanswered(private, own, &group)? {
+                _ if group.was_expelled(own) => return Err(ChatError::NotInGroup.into()),
+                _ if group.has(own) && is_joining => Accepted,
+                Some(request) if request == (inviter, ticket) => Waiting,
+                _ => Open,
+            }
+        } else {
+            let is_refused = tickets::is_refused(private, inviter, ticket)?;
+            match (roster::state_of(private, inviter)?, is_refused) {
+                (Some(FriendState::Friends), _) => Accepted,
+                (Some(FriendState::Requested), Some(true)) => Used,
+                (Some(FriendState::Requested), Some(false)) if denial == Some(Denial::UsedUp) => {
+                    Used
+                }
+                (Some(FriendState::Requested), Some(false)) => Waiting,
+                _ => Open,
+            }
+        };
+        Ok(match state {
+            Open | Waiting if denial.is_some() => (Refused, denial),
+            Open | Waiting if awaits_approval => (Approval, None),
+            state => (state, None),
+        })
+    }
+
+    fn check_admin(self, group: Option<Peer>) -> Result<()> {
+        let own = self.0.account();
+        let chat = group.map(|id| self.0.snapshot()?.chat(id)).transpose()?;
+        let mut members = chat.iter().flat_map(|chat| &chat.members);
+        match chat.is_none() || members.any(|one| one.account == own && one.admin) {
+            true => Ok(()),
+            false => Err(ChatError::NotAdmin.into()),
+        }
+    }
+
+    fn load(self, id: &LinkId) -> Result<ManagedLink> {
+        let link = self.0.home().store().read()?.private()?.document(id)?;
+        link.ok_or(InvitationError::NoLink)
+    }
+
+    fn update(self, id: &LinkId, change: impl FnOnce(&mut ManagedLink)) -> Result<()> {
+        self.write(|_, writer| Ok(ManagedLink::update(writer.private(), id, change)?))
+    }
+
+    /// Runs a transaction, and tells the running node and its clients.
+    fn write<T>(self, job: impl FnOnce(&Home, &Writer<'_>) -> Result<T>) -> Result<T> {
+        let value = self
+            .0
+            .writable(|node| node.change_messages(|writer| job(node.home(), writer)))?;
+        self.0.daemon().wake(Wake::Changed);
+        self.0.refresh_clients();
+        Ok(value)
+    }
+}
+
+fn find(text: &str) -> Result<Invitation> {
+    Invitation::find(text).ok_or(InvitationError::Damaged)
+}
+
+fn with_code(link: String, code: Option<impl std::fmt::Display>) -> String {
+    match code {
+        Some(code) => format!("{link}~{code}"),
+        None => link,
+    }
+}
+
+fn guest_code(text: &str) -> Option<&str> {
+    let start = text.find("~ourspace-mirror:")? + 1;
+    text.get(start..)?.split_whitespace().next()
+}
