@@ -116,7 +116,7 @@ impl Launch {
                 .transpose()?;
             anyhow::ensure!(
                 is_mirror == Some(true),
-                "--domain is for a mirror: set one up with `ourspace init --mirror-only`, in a data directory of its own"
+                "--domain is for a mirror: add --mirror-only, and give it a data directory of its own"
             );
         }
         let key = match &opened {

@@ -95,11 +95,7 @@ impl Control {
             stop.clone(),
         );
         Self {
-            public_server: Arc::new(PublicServer::new(
-                site,
-                &parts.uplink.tor.egress,
-                stop.clone(),
-            )),
+            public_server: Arc::new(PublicServer::new(site, &parts.uplink.tor.egress)),
             parts,
             messenger: Arc::new(Messenger::new().0),
             phone: Arc::new(phone),

@@ -21,7 +21,7 @@ use crate::{
     port::Port,
 };
 
-/// An HTTP server on a loopback port.
+/// An HTTP server, by default on a loopback port.
 #[derive(Clone, Debug)]
 pub(crate) struct WebServer {
     pub(crate) address: SocketAddr,
@@ -31,7 +31,11 @@ pub(crate) struct WebServer {
 
 impl WebServer {
     pub(crate) async fn bind(port: Port, home: &Path) -> Result<Self> {
-        let listener = port.listen(Ipv4Addr::LOCALHOST, home).await?;
+        Self::bind_on(Ipv4Addr::LOCALHOST, port, home).await
+    }
+
+    async fn bind_on(host: Ipv4Addr, port: Port, home: &Path) -> Result<Self> {
+        let listener = port.listen(host, home).await?;
         Ok(Self {
             address: listener.local_addr()?,
             listener: Arc::new(Mutex::new(Some(listener))),

@@ -3,16 +3,18 @@
 //! Any client that can reach this machine may read them. The server listens only while the user has
 //! it enabled.
 
-use std::{
-    net::{Ipv4Addr, SocketAddr},
-    sync::{Arc, Mutex, PoisonError},
-};
+use std::{net::Ipv4Addr, sync::Arc};
 
 use ourspace_web::{Hosts, Site};
-use tokio::runtime::Handle;
+use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-use crate::{egress::Egress, error::Describe as _, port::Port};
+use super::WebServer;
+use crate::{
+    egress::Egress,
+    error::{self, Describe as _},
+    port::Port,
+};
 
 /// The port that is tried first.
 const PORT: u16 = 7880;
@@ -20,31 +22,26 @@ const PORT: u16 = 7880;
 /// The public HTTP server, which can be enabled and disabled at runtime.
 pub(crate) struct PublicServer {
     site: Arc<Site>,
-    runtime: Handle,
     /// Listen on loopback only.
     local: bool,
     tor_only: bool,
-    stop: CancellationToken,
-    open: Mutex<Option<(u16, CancellationToken)>>,
+    open: watch::Sender<Option<WebServer>>,
 }
 
 impl PublicServer {
-    /// Creates a disabled server that shuts down with `stop`.
-    pub(crate) fn new(site: Arc<Site>, egress: &Egress, stop: CancellationToken) -> Self {
+    /// Creates a disabled server.
+    pub(crate) fn new(site: Arc<Site>, egress: &Egress) -> Self {
         Self {
             site,
-            runtime: Handle::current(),
             local: egress.local,
             tor_only: egress.tor_only,
-            stop,
-            open: Mutex::default(),
+            open: watch::Sender::new(None),
         }
     }
 
     /// The listen port; `None` while disabled.
     pub(crate) fn port(&self) -> Option<u16> {
-        let open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
-        open.as_ref().map(|(port, _)| *port)
+        self.open.borrow().as_ref().map(|one| one.address.port())
     }
 
     /// Enables or disables the server. Returns its port.
@@ -63,25 +60,33 @@ impl PublicServer {
                 true => Ipv4Addr::LOCALHOST,
                 false => Ipv4Addr::UNSPECIFIED,
             };
-            let listener = Port::usual(PORT)
-                .listen(host, self.site.home().path())
-                .await;
-            let listener = listener.map_err(|failure| failure.describe())?;
-            let port = listener.local_addr().map(|at: SocketAddr| at.port());
-            let stop = self.stop.child_token();
+            let server = WebServer::bind_on(host, Port::usual(PORT), self.site.home().path()).await;
+            next = Some(server.map_err(|failure| failure.describe())?);
+        }
+        self.open.send_replace(next);
+        Ok(self.port())
+    }
+
+    /// The supervised service, which serves while the server is enabled.
+    pub(crate) async fn run(self: Arc<Self>, stop: CancellationToken) -> error::Result<()> {
+        let mut changes = self.open.subscribe();
+        while !stop.is_cancelled() {
+            let server = changes.borrow_and_update().clone();
             let router = Arc::clone(&self.site).router(Hosts::any());
-            let serving = ourspace_web::serve(listener, router, stop.clone().cancelled_owned());
-            self.runtime.spawn(serving);
-            next = Some((port.map_err(|error| error.to_string())?, stop));
+            let end = stop.child_token();
+            let serve = async {
+                match server {
+                    Some(server) => server.serve(router, end.clone()).await,
+                    None => Ok(()),
+                }
+            };
+            let wait = async {
+                stop.run_until_cancelled(changes.changed()).await;
+                end.cancel();
+                Ok(())
+            };
+            tokio::try_join!(serve, wait)?;
         }
-        let port = next.as_ref().map(|(port, _)| *port);
-        let before = {
-            let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
-            std::mem::replace(&mut *open, next)
-        };
-        if let Some((_, stop)) = before {
-            stop.cancel();
-        }
-        Ok(port)
+        Ok(())
     }
 }

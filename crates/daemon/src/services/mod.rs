@@ -16,7 +16,7 @@ use self::messages::Messages;
 use crate::{
     control::{self, Control},
     error::Result,
-    http::{WebServer, mastodon::MastodonServer, phone::PhoneServer},
+    http::{WebServer, mastodon::MastodonServer, phone::PhoneServer, public_server::PublicServer},
     https,
     internet::presence,
     known_peers, mirror_server,
@@ -59,6 +59,12 @@ pub(crate) fn all(
         Service::new("control", Network, &socket, |(control, listener), stop| {
             control::serve(control, listener, stop)
         }),
+        Service::new(
+            "public",
+            Producers,
+            &control.public_server,
+            PublicServer::run,
+        ),
         Service::new("monitor", Delivery, control, monitor::run),
         Service::new("discovery", Delivery, parts, discovery),
         Service::new("mainline", Delivery, parts, mainline),
