@@ -425,6 +425,10 @@ const PARAMETERS: &[Entry] = schemas! {
     "mirror" as Mirror: String;
     /// The ID of a visitor's report.
     "report" as ReportId: u32;
+    /// The ID of a visitor's request to join.
+    "request" as JoinRequestId: String;
+    /// The ID of an invitation link.
+    "link" as LinkId: String;
     /// A payment's ID.
     "payment_id" as PaymentId: String;
     /// The name of a feed or a list.
