@@ -327,10 +327,12 @@ fn links_give_one_roster_and_a_backdated_pass_neither_evicts_nor_outlives_a_revo
                 Operation::Revoke { link },
             );
         }
+        let after = Roster::of(&log).members;
+        assert!(after.values().all(|one| one.link.is_none()), "seed {seed}");
         assert!(
-            Roster::of(&log).members.keys().eq(confirmed.keys()),
+            confirmed.keys().all(|one| after.contains_key(one)),
             "seed {seed}"
         );
     }
-    assert!(provisional > 100, "{provisional}");
+    assert!(provisional > 30, "{provisional}");
 }

@@ -14,7 +14,7 @@ use crate::{
     nodes::{Node, until},
     operator::operator_link,
     peers_https::{between, pebble},
-    peers_https_app::with_bundle,
+    peers_https_app::{resolver, with_bundle},
     served::Guest,
     support::Shell,
 };
@@ -33,7 +33,8 @@ fn visitor(mirror: &Shell, authority: &str) -> Node {
 fn one_command_gets_a_certificate_names_what_is_missing_and_ends_with_the_operators_link() {
     let [acme, port] = [(); 2].map(|()| free_port());
     let shell = with_bundle();
-    let _authority = pebble(&shell, acme, port, &[]);
+    let (_resolver, dns) = resolver();
+    let _authority = pebble(&shell, acme, port, &["-dnsserver", &dns]);
     let read = |name| fs::read_to_string(shell.folder().join(name)).unwrap();
     fs::write(
         shell.folder().join("authority.pem"),
@@ -57,7 +58,7 @@ fn one_command_gets_a_certificate_names_what_is_missing_and_ends_with_the_operat
     }
     let ada = visitor(&shell, "root.pem");
     // A link preview fetches the page, and claims nothing.
-    assert!(curl(&shell, &[&link]).starts_with("HTTP/1.1 200"));
+    assert!(curl(&shell, &[&link]).contains("location: https://app.invalid"));
     assert_eq!(
         ada.shell.json(&["invite", "accept", &link])["hosts"][0]["operator"],
         0

@@ -27,19 +27,22 @@ pub(crate) fn with_bundle() -> Shell {
     shell
 }
 
+/// A DNS server for Pebble that resolves every name to loopback, and its address.
+pub(crate) fn resolver() -> (Server, String) {
+    let [dns, management] = [(); 2].map(|()| format!("127.0.0.1:{}", free_port()));
+    let flags = format!(
+        "-dns01={dns} -management={management} -http01= -https01= -tlsalpn01= -defaultIPv6="
+    );
+    let server = Command::new("pebble-challtestsrv")
+        .args(options(&flags))
+        .spawn();
+    (Server(server.unwrap()), dns)
+}
+
 #[test]
 fn the_app_has_its_own_certificate_and_origin_and_invitations_lead_there() {
-    let [acme, dns, management] = [(); 3].map(|()| free_port());
-    let dns = format!("127.0.0.1:{dns}");
-    let flags = format!(
-        "-dns01={dns} -management=127.0.0.1:{management} -http01= -https01= -tlsalpn01= -defaultIPv6="
-    );
-    let _resolver = Server(
-        Command::new("pebble-challtestsrv")
-            .args(options(&flags))
-            .spawn()
-            .unwrap(),
-    );
+    let acme = free_port();
+    let (_resolver, dns) = resolver();
     let mut shell = with_bundle();
     shell.run_options = options(&format!(
         "--domain club.localhost --app-domain localhost --app-dir . --https-port 0 --acme-url https://localhost:{acme}/dir"

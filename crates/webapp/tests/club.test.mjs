@@ -72,23 +72,28 @@ test("a used invitation and an unreachable mirror are explained, and a new invit
   await cy.sent();
 });
 
-test("one phone opens the ordinary invitation of another, which a newcomer cannot use", async (t) => {
+test("the link of one phone's Invite page brings another phone in", async (t) => {
   const { invite } = await club(t);
   const bea = await new Phone(t).join(await invite(), "Bea");
   await bea.sent();
   await bea.go("/invite");
-  const [link] = (await bea.app.locator("#copy-invitation").getAttribute("data-copy")).match(/https:\S+invite=\S+/);
   const cy = new Phone(t);
-  const open = () => cy.open(link).then(() => cy.page.getByText("Open in the phone app").click());
-  await open();
-  await cy.page.getByText("no account in this browser").waitFor();
-  await cy.join(await invite(), "Cy");
-  await open();
-  await cy.app.locator(".invited button").click();
-  await cy.app.locator(".invited a.button").waitFor();
+  await cy.answer(await bea.app.locator("#invitation code").innerText(), "Cy");
+  await cy.sees("are now friends");
   await cy.post("Between phones", { audience: "friends" });
   await bea.go("/");
   await bea.sees("Between phones");
+});
+
+test("the long form of an invitation brings a phone in through the Follow page", async (t) => {
+  const { ada } = await club(t);
+  await ada.run("host", "wait");
+  const bea = new Phone(t);
+  await bea.open((await ada.run("invite", "create")).link);
+  await bea.page.getByText("Open in the phone app").click();
+  await bea.page.fill("[name=name]", "Bea");
+  await bea.page.click("[data-text=join]");
+  await bea.sees("are now friends");
 });
 
 test("two phones and a computer hold a group chat, with never two of them online", async (t) => {

@@ -28,8 +28,8 @@ openssl(
   "-subj /CN=localhost -CA authority.pem -CAkey authority.key -keyout key.pem -out cert.pem -addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:localhost,DNS:app.localhost",
 );
 
-export async function until(what, check) {
-  for (const deadline = Date.now() + 90_000; Date.now() < deadline; await sleep(250)) {
+export async function until(what, check, timeoutMs = 90_000) {
+  for (const deadline = Date.now() + timeoutMs; Date.now() < deadline; await sleep(250)) {
     const result = await check();
     if (result) return result;
   }

@@ -61,11 +61,10 @@ test("an invitation leads to a greeting, a photo and a post for friends, and onl
     await bea.inspect(path.split("/")[0]);
     assert.doesNotMatch(await bea.app.locator("main").innerText(), /\b(tox|feed|node)\b/i);
   }
-  await bea.press("Invite to the phone app");
-  await bea.app.getByText("Copy link").and(bea.app.locator("[data-copy*=mirror]")).waitFor();
+  await bea.sees("Your mirror keeps this link");
   await bea.page.frames()[1].waitForLoadState();
   await bea.press("Share");
-  assert.match((await bea.page.evaluate("shared")).url, /~ourspace-mirror:/);
+  assert.match(JSON.stringify(await bea.page.evaluate("shared")), /\/join#\w{26}/);
   assert.deepEqual(bea.errors, []);
 });
 
