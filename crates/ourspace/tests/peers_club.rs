@@ -1,6 +1,6 @@
 //! Setting up a club's mirror with one command, and its public form for asking to join.
 
-use std::fs;
+use std::{fs, time::Duration};
 
 use serde_json::json;
 
@@ -11,7 +11,7 @@ use crate::{
     club::{certified, club, curl, free_port},
     links::{choir, open},
     messages::without_tox,
-    nodes::{Node, until},
+    nodes::{Node, until, within},
     operator::operator_link,
     peers_https::{between, pebble},
     peers_https_app::{resolver, with_bundle},
@@ -118,7 +118,11 @@ fn a_visitor_asks_to_join_and_reads_the_operators_answer() {
     let pages = [(); 5].map(|()| between(&ask(form), "location: ", '\r').to_owned());
     assert!(ask(form).starts_with("HTTP/1.1 429") && get("/").starts_with("HTTP/1.1 200"));
     assert!(get(&pages[0]).contains("has been sent"));
-    let page = Guest::enter(&ada.app).page("/operator");
+    let app = Guest::enter(&ada.app);
+    within(Duration::from_secs(90), "the notice", || {
+        app.page("/").contains("reports or requests are waiting")
+    });
+    let page = app.page("/operator");
     assert!(
         page.contains("alto") && !page.contains("<script>alto") && !page.contains("<b><b>"),
         "{page}"

@@ -1946,3 +1946,6 @@ ask-waiting = Deine Anfrage wurde gesendet. Setz ein Lesezeichen für diese Seit
 ask-admitted = Deine Anfrage wurde bestätigt.
 ask-code = Füge diesen Code in OurSpace unter Einstellungen > Erweitert > Spiegel ein.
 ask-unknown = Diese Anfrage wurde nicht gefunden. Anfragen werden nach 30 Tagen gelöscht.
+invitations-revoke-sure = Keiner der offenen Links funktioniert dann noch, auch nicht auf einem Plakat. Wer schon beigetreten ist, bleibt.
+invitation-place-webapp = Du verwendest dann den Spiegel { $x }, der deine Beiträge und Nachrichten aufbewahrt, während du offline bist.
+front-about = Dies ist ein Spiegel von OurSpace, einem sozialen Netzwerk, das auf deinem eigenen Smartphone oder Computer läuft.

@@ -1947,3 +1947,6 @@ ask-waiting = Your request has been sent. Bookmark this page: the answer will ap
 ask-admitted = Your request was approved.
 ask-code = Paste this code into OurSpace, under Settings > Advanced > Mirror.
 ask-unknown = This request wasn't found. Requests are deleted after 30 days.
+invitations-revoke-sure = None of the open links will work any more, not even on a poster. Those who have joined stay.
+invitation-place-webapp = You'll use the mirror { $x }, which keeps your posts and messages while you're offline.
+front-about = This is a mirror of OurSpace, a social network that runs on your own phone or computer.

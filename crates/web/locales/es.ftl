@@ -1946,3 +1946,6 @@ ask-waiting = Tu solicitud se ha enviado. Añade esta página a marcadores: la r
 ask-admitted = Tu solicitud se ha aprobado.
 ask-code = Pega este código en OurSpace, en Ajustes > Avanzado > Réplica.
 ask-unknown = No se ha encontrado esta solicitud. Las solicitudes se eliminan a los 30 días.
+invitations-revoke-sure = Ninguno de los enlaces abiertos volverá a funcionar, tampoco en un cartel. Quienes ya se han unido se quedan.
+invitation-place-webapp = Usarás la réplica { $x }, que guarda tus publicaciones y mensajes cuando no estás en línea.
+front-about = Esta es una réplica de OurSpace, una red social que funciona en tu propio móvil u ordenador.

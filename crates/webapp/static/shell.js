@@ -3,7 +3,7 @@ import { discard as discardPreview } from "./preview.js";
 import { erase, forward, noteAccount, run, stop, takeOver } from "./runner.js";
 import { FOLDER, find, showPage, showStart } from "./screen.js";
 import { normalize } from "./short-link.js";
-import { DEVICE_LINK, checkBrowser, openShortLink, takeLink, welcome } from "./welcome.js";
+import { DEVICE_LINK, checkBrowser, openShortLink, resumeJoin, takeLink, welcome } from "./welcome.js";
 
 const HAS_ACCOUNT = `account:${FOLDER}`;
 /** Set from the erasure of an unused account until the next start, which opens the ways to restore one. */
@@ -111,6 +111,7 @@ async function start() {
   const isReturning = sessionStorage.getItem(IS_RETURNING);
   sessionStorage.removeItem(IS_RETURNING);
   if (!hasAccount && !isReturning) {
+    resumeJoin();
     await openShortLink();
     await checkBrowser();
   }

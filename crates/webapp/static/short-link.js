@@ -22,7 +22,8 @@ const sender = new URLSearchParams(location.search).get("mirror")?.match(HOST)?.
 export function normalize() {
   const fragment = location.hash.slice(1);
   if (/^https?:/.test(fragment)) history.replaceState(null, "", `${FOLDER}#ourspace:${fragment}`);
-  else if (sender && location.search && !fragment.startsWith("ourspace")) history.replaceState(null, "", `${FOLDER}#ourspace:https://${sender}/join#${fragment}`);
+  else if (sender && location.search && !fragment.startsWith("ourspace"))
+    history.replaceState(null, "", `${FOLDER}#ourspace:https://${sender}/join#${fragment}`);
 }
 
 /** @param {Uint8Array<ArrayBuffer>} bytes */

@@ -207,10 +207,10 @@ const TEXTS = {
     ar: "كن المشغّل",
   },
   group: {
-    en: "You will join the group “{x}”.",
-    de: "Du trittst der Gruppe „{x}“ bei.",
-    es: "Te unirás al grupo «{x}».",
-    ar: "ستنضم إلى المجموعة «{x}».",
+    en: "This link is for the group “{x}”, whose members see each other's names and can learn each other's IP address.",
+    de: "Dieser Link führt zur Gruppe „{x}“, deren Mitglieder gegenseitig ihre Namen sehen und ihre IP-Adressen erfahren können.",
+    es: "Este enlace es del grupo «{x}», cuyos miembros ven los nombres de los demás y pueden conocer su dirección IP.",
+    ar: "هذا الرابط للمجموعة «{x}»، ويرى أعضاؤها أسماء بعضهم ويمكنهم معرفة عناوين IP الخاصة بهم.",
   },
   member: {
     en: "Join creates a new account. If you already use OurSpace, select “I have an account”.",

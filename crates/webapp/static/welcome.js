@@ -8,6 +8,8 @@ export const DEVICE_LINK = "ourspace-link:";
 const OPERATOR_LINK = "ourspace-operator:";
 /** A Home Screen app starts with its first link every time. */
 const FIRST_LINK = `link:${FOLDER}`;
+/** The link and the name of a join that has begun, so that it continues if the app is closed. */
+const UNFINISHED_JOIN = `joining:${FOLDER}`;
 const IN_APP = /; wv\)|FBAN|FBAV|Instagram|Line\/|MicroMessenger|Snapchat|musical_ly|LinkedInApp|GSA\/|WA4A\/|WAiOS\/|Telegram/;
 /** Telegram's browser has the user agent of the system's. */
 const IN_APP_GLOBALS = ["TelegramWebview", "TelegramWebviewProxy", "TelegramWebviewProxyProto"];
@@ -27,9 +29,18 @@ export function takeLink() {
   return link;
 }
 
+/** @returns {{link?: string, name?: string}} */
+const unfinishedJoin = () => JSON.parse(localStorage.getItem(UNFINISHED_JOIN) ?? "{}");
+
+/** Puts the link of an interrupted join back into the address bar, unless that has another. */
+export function resumeJoin() {
+  const { link } = unfinishedJoin();
+  if (link && !location.hash) history.replaceState(null, "", `${FOLDER}#${link}`);
+}
+
 /** Fetches the long form of a short link, or says why that link admits nobody. */
 export async function openShortLink() {
-  for (let problem; (problem = await expand()); ) {
+  for (let problem; (problem = await expand());) {
     const choice = await show(text(problem), problem === "unreachable" || problem === "groupFull" ? ["retry", "skip"] : ["skip"]);
     showProgress(text("loading"));
     if (choice === "skip") return void takeLink();
@@ -150,17 +161,21 @@ export async function welcome(running, onAccount) {
   await checkClock();
   const flaw = isInvited && ((await isCut(link)) ? "incomplete" : !isOperator && hasExpired(link) && "expired");
   if (flaw) {
+    localStorage.removeItem(UNFINISHED_JOIN);
     await show(text(flaw), ["skip"]);
     takeLink();
     isInvited = false;
   }
-  const name = isInvited && (await askName(link));
+  const unfinished = unfinishedJoin();
+  const name = isInvited && (unfinished.link === link ? unfinished.name : await askName(link));
+  if (name) localStorage.setItem(UNFINISHED_JOIN, JSON.stringify({ link, name }));
   showProgress(text("downloading"));
   download.onmessage = ({ data }) => showProgress(text("downloading"), data * DOWNLOADED);
   await running;
   download.close();
   if (name) {
     const path = await join(link, name);
+    localStorage.removeItem(UNFINISHED_JOIN);
     onAccount();
     takeLink();
     return path;

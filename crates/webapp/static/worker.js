@@ -56,7 +56,7 @@ const operations = {
     const reader = response.body?.getReader();
     /** @type {number[]} */
     const bytes = [];
-    for (let part; bytes.length < FETCH_BYTES && (part = (await reader?.read())?.value); ) bytes.push(...part.subarray(0, FETCH_BYTES));
+    for (let part; bytes.length < FETCH_BYTES && (part = (await reader?.read())?.value);) bytes.push(...part.subarray(0, FETCH_BYTES));
     reader?.cancel();
     return Uint8Array.from(bytes.slice(0, FETCH_BYTES));
   },

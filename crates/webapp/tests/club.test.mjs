@@ -72,6 +72,19 @@ test("a used invitation and an unreachable mirror are explained, and a new invit
   await cy.sent();
 });
 
+test("a join that was interrupted continues when the app is opened again", async (t) => {
+  const { mirror, invite } = await club(t, (await staticHost(t)).url);
+  const link = await invite();
+  await mirror.stop();
+  const bea = new Phone(t);
+  await bea.answer(link, "Bea");
+  await bea.page.locator("#status").getByText(/reach/).waitFor();
+  await bea.close();
+  await mirror.start();
+  await bea.open();
+  await bea.sees("are now friends");
+});
+
 test("the link of one phone's Invite page brings another phone in", async (t) => {
   const { invite } = await club(t);
   const bea = await new Phone(t).join(await invite(), "Bea");

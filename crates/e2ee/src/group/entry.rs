@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     context::{Context, TAG_BYTES},
-    links::{LinkTerms, Pass},
+    links::LinkTerms,
 };
 use crate::{
     Invalid,
@@ -38,6 +38,7 @@ pub const MAX_PICTURE: usize = 12_000;
 const MAX_CONTENT: usize = 17_000;
 const TYPE: u8 = 11;
 const LABEL: &[u8] = b"ourspace/group-entry/1";
+const PASS_LABEL: &[u8] = b"ourspace/pass/1";
 
 /// A group's ID: the hash of its creator's account and a salt, so nobody else can sign its `create`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -326,5 +327,35 @@ impl Entry {
             under: self.content.under,
             operation: operation.clone(),
         })
+    }
+}
+
+/// A link key's signature, with which an account joins in one round.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Pass {
+    /// The address of the link key.
+    pub link: Account,
+    #[serde(with = "encoding::base64")]
+    pub signature: [u8; 64],
+}
+
+impl Pass {
+    pub fn new(
+        link_key: &dyn Signer,
+        group: GroupId,
+        account: Account,
+        round: u32,
+    ) -> Result<Self, Invalid> {
+        let signed: [&[u8]; 4] = [PASS_LABEL, &group.0, &account.0, &round.to_be_bytes()];
+        let signature = encoding::sign(link_key, &signed)?;
+        Ok(Self {
+            link: encoding::signer(signature, &signed)?,
+            signature,
+        })
+    }
+
+    fn is_for(&self, group: GroupId, account: Account, round: u32) -> bool {
+        let signed: [&[u8]; 4] = [PASS_LABEL, &group.0, &account.0, &round.to_be_bytes()];
+        encoding::signer(self.signature, &signed) == Ok(self.link)
     }
 }

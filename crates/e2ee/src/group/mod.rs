@@ -2,6 +2,7 @@
 
 mod context;
 mod entry;
+mod ledger;
 mod links;
 mod roster;
 mod sync;
@@ -9,8 +10,8 @@ mod sync;
 pub use context::{Audience, Context, MAX_SEEN};
 pub use entry::{
     Body, Content, Entry, GroupId, MAX_DESCRIPTION, MAX_MEMBERS, MAX_NAME, MAX_PICTURE, Operation,
-    SignedOperation,
+    Pass, SignedOperation,
 };
-pub use links::{Link, LinkMirror, LinkTerms, Pass};
+pub use links::{Link, LinkMirror, LinkTerms};
 pub use roster::{MAX_TERMS, Member, Roster};
 pub use sync::{Have, Held, Payload, Update};

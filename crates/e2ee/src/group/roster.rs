@@ -14,7 +14,8 @@ use serde::{Deserialize, Serialize};
 use super::{
     context::Audience,
     entry::{MAX_MEMBERS, Operation, SignedOperation},
-    links::{Ledger, Link},
+    ledger::Ledger,
+    links::Link,
 };
 use crate::chat::MessageId;
 
@@ -260,7 +261,8 @@ impl Roster {
             ledger.note(one, roster.apply(one, by_admin), was_admin);
             observe(one, &roster);
         }
-        ledger.admit(&mut roster, sorted);
+        (roster.links, roster.banned) = ledger.finish();
+        sorted.iter().for_each(|one| roster.apply_pass(one));
         for one in sorted {
             // A `join` accepts only its own round, so a member who is added back has to accept again.
             if let Some(member) = roster.members.get_mut(&one.author) {
@@ -304,17 +306,39 @@ impl Roster {
         true
     }
 
+    /// Makes the author of a `join` a provisional member, if its pass counts.
+    ///
+    /// This follows all other operations, so a backdated join can take the place only of another such join.
+    fn apply_pass(&mut self, one: &SignedOperation) {
+        let Operation::Join {
+            round,
+            pass: Some(pass),
+        } = one.operation
+        else {
+            return;
+        };
+        let account = one.author;
+        let link = self.links.get_mut(&pass.link);
+        let Some(link) = link.filter(|link| link.admits(account)) else {
+            return;
+        };
+        let maker = link.by;
+        link.users.insert(account);
+        self.known.insert(account);
+        if !self.members.contains_key(&account) && !self.banned.contains(&account) {
+            self.decide(one, account, round, false);
+            if let Some(member) = self.members.get_mut(&account) {
+                member.by = maker;
+                member.link = Some(pass.link);
+            }
+        }
+    }
+
     /// Records an addition or a removal of an account, unless an operation that was applied before beats it.
     ///
     /// The greatest round wins, then a removal, then the earliest operation. A removal thus beats a
     /// concurrent addition, whatever their dates.
-    pub(super) fn decide(
-        &mut self,
-        one: &SignedOperation,
-        account: Account,
-        round: u32,
-        removes: bool,
-    ) {
+    fn decide(&mut self, one: &SignedOperation, account: Account, round: u32, removes: bool) {
         let added = self.members.get(&account).map(|old| (old.round, false));
         if added.or(self.former.get(&account).map(|old| (old.round, true)))
             >= Some((round, removes))

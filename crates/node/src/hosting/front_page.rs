@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     HostError, handles, server,
     user::{User, key, users},
+    view::{FrontPage, JoinRequest},
 };
 use crate::{home::Home, reading::read::ReadError};
 
@@ -28,20 +29,6 @@ const ANSWER_BYTES: usize = 4_096;
 const MAX_REQUESTS: usize = 100;
 /// How long a request and its answer are kept.
 const REQUEST_LIFETIME: Millis = 30 * 86_400_000;
-
-/// What a mirror's operator says on its front page. All of it is plain text.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
-pub struct FrontPage {
-    /// The mirror's name.
-    pub name: String,
-    /// Its rules.
-    pub rules: String,
-    /// How to reach its operator.
-    pub contact: String,
-    /// Whether visitors can ask to join.
-    pub ask_to_join: bool,
-}
 
 impl Document for FrontPage {
     const TABLE: &'static str = "front_page";
@@ -168,20 +155,6 @@ impl StoredRequest {
     fn short_id(&self) -> String {
         HEXLOWER.encode(&self.id[..4])
     }
-}
-
-/// A visitor's unanswered request to join a mirror. Nothing proves its name.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
-pub struct JoinRequest {
-    /// Its ID.
-    pub id: String,
-    /// The name that the visitor gives.
-    pub name: String,
-    /// What they wrote.
-    pub message: String,
-    /// When (RFC 3339).
-    pub date: String,
 }
 
 fn unanswered(private: Private<'_>) -> Result<Vec<StoredRequest>, StoreError> {

@@ -1,5 +1,7 @@
 //! What a device has to exchange with the mirror of a link, and what it does with the reply (spec 15.16).
 
+use std::time::Duration;
+
 use ourspace_e2ee::{
     chat::MessageId,
     group::{LinkMirror, MAX_MEMBERS, Operation},
@@ -29,6 +31,10 @@ use crate::{
 const LATE_JOINS: Millis = 10 * 60_000;
 /// The most records that are read of a log. A mirror keeps no more than this.
 pub(crate) const MAX_RECORDS: u32 = 20_000;
+/// The timeout of a call that a user may be waiting for, including the dial.
+pub(crate) const CALL_TIMEOUT: Duration = Duration::from_secs(12);
+/// The most exchanges about one link in a row. The largest log has fewer pages.
+pub(crate) const MAX_PAGES: usize = 200;
 /// The longest name in an applicant's note.
 pub(crate) const NOTE_NAME_BYTES: usize = 120;
 

@@ -56,15 +56,15 @@ pub use client::NewHost;
 pub use client::mirror_addresses;
 pub use error::HostError;
 #[doc(hidden)]
-pub use front_page::{FrontPage, FrontPageChange, JoinAnswer, JoinRequest, public_page};
+pub use front_page::{FrontPageChange, JoinAnswer, public_page};
 #[doc(hidden)]
 pub use links::link_preview;
 #[doc(hidden)]
 pub use operator::{OperatorCommand, OperatorLink};
 pub use server::{DEFAULT_QUOTA, init};
 pub use view::{
-    AlertsView, HostPairing, HostState, HostView, HostedUser, HostingView, MirrorStatus,
-    NotBackedUp,
+    AlertsView, FrontPage, HostPairing, HostState, HostView, HostedUser, HostingView, JoinRequest,
+    MirrorStatus, NotBackedUp,
 };
 #[doc(hidden)]
 pub use view::{

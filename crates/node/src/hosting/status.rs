@@ -12,9 +12,9 @@ use ourspace_store::{Reader, StoreError, TreeState};
 use super::{
     HostError, HostedUser, MirrorStatus, NodeAddresses, PageReport,
     backup_files::Backups,
-    front_page::{self, FrontPage},
-    guests, quota,
+    front_page, guests, quota,
     user::{MAX_USERS, User, is_user, key, users},
+    view::FrontPage,
 };
 use crate::{
     home::{Home, disk},

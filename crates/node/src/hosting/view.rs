@@ -12,8 +12,6 @@ use ourspace_protocol::{
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::front_page::{FrontPage, JoinRequest};
-
 /// The mirrors that this device uses or, on a mirror, its users.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
@@ -390,4 +388,32 @@ impl fmt::Debug for HostPairing {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("HostPairing").finish_non_exhaustive()
     }
+}
+
+/// What a mirror's operator says on its front page. All of it is plain text.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub struct FrontPage {
+    /// The mirror's name.
+    pub name: String,
+    /// Its rules.
+    pub rules: String,
+    /// How to reach its operator.
+    pub contact: String,
+    /// Whether visitors can ask to join.
+    pub ask_to_join: bool,
+}
+
+/// A visitor's unanswered request to join a mirror. Nothing proves its name.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub struct JoinRequest {
+    /// Its ID.
+    pub id: String,
+    /// The name that the visitor gives.
+    pub name: String,
+    /// What they wrote.
+    pub message: String,
+    /// When (RFC 3339).
+    pub date: String,
 }

@@ -5,7 +5,6 @@ use axum::{Form, extract::Query, response::Response};
 use serde::Deserialize;
 
 use super::{
-    error::PageError,
     people::Suggested,
     preview,
     request::{PageRequest, Shell, go, html},
@@ -26,12 +25,6 @@ struct Page {
 pub(super) struct Search {
     #[serde(default)]
     q: String,
-}
-
-/// The path of the page with a search.
-pub(super) fn path(query: &str) -> String {
-    let query = url::form_urlencoded::byte_serialize(query.trim().as_bytes());
-    format!("/directory?q={}", String::from_iter(query))
 }
 
 pub(super) async fn page(request: PageRequest, Query(Search { q }): Query<Search>) -> Response {
@@ -60,11 +53,11 @@ pub(super) async fn page(request: PageRequest, Query(Search { q }): Query<Search
                     person,
                 });
             }
-            Ok::<_, PageError>(html(&Page {
+            html(&Page {
                 shell: request.shell(&view, "people", request.words.t("directory"))?,
                 query: q,
                 people,
-            })?)
+            })
         })
         .await
 }

@@ -116,6 +116,13 @@ impl Page {
             .filter(|places| *places < wanted.saturating_sub(link.used))
     }
 
+    /// The free places on the mirror, if more people than that wait for approval of a link that takes them.
+    fn lacking_places(&self, link: &OpenLink) -> Option<u32> {
+        let is_own = link.made_by == self.shell.own.account;
+        self.places
+            .filter(|places| is_own && (*places as usize) < link.requests.len())
+    }
+
     fn lifetimes(&self) -> Vec<(u64, String)> {
         let label = |days| (days, self.shell.words.duration(days * DAY_MINUTES));
         LIFETIMES.map(label).into()

@@ -17,6 +17,10 @@ impl PageRequest {
             text: self.words.t("host-needed"),
         };
         let hosting = self.node().hosting()?;
+        // The timeline says where a request to join stands, and its approval brings a mirror.
+        if hosting.hosts.is_empty() && !self.node().invitations().undecided()?.is_empty() {
+            return Ok(None);
+        }
         let best = hosting.best().map(|host| {
             let mut line = Explain(self.words).safety(host);
             // A phone is never turned off, so it needs no all-clear. A mirror that is gone has a banner.

@@ -79,6 +79,12 @@ struct Suggestions {
     loading: bool,
 }
 
+/// The path of a search in the directory.
+pub(super) fn directory_path(query: &str) -> String {
+    let query = url::form_urlencoded::byte_serialize(query.trim().as_bytes());
+    format!("/directory?q={}", String::from_iter(query))
+}
+
 /// A suggested account.
 pub(super) struct Suggested {
     pub(super) person: Person,
@@ -265,7 +271,7 @@ fn find(request: &PageRequest, sent: &Whom, located: Option<FollowTarget>) -> Pa
     let target = match sent.whom.parse() {
         _ if let Some(target) = located => target,
         Err(TargetError::Unrecognized) if request.node().directory().exists()? => {
-            return Ok(go(&super::directory::path(&sent.whom)));
+            return Ok(go(&directory_path(&sent.whom)));
         }
         // Trying it as a Nostr name would tell its domain about the search.
         Err(TargetError::Contact) if crate::ON_DESKTOP && !sent.whom.contains("nostr:") => {

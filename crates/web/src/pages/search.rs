@@ -82,7 +82,7 @@ pub(super) fn search(request: &PageRequest, Query(params): Query<Params>) -> Pag
         directory: (hashtag.is_none()
             && !params.q.trim().is_empty()
             && request.node().directory().exists()?)
-        .then(|| super::directory::path(&params.q)),
+        .then(|| super::people::directory_path(&params.q)),
         hashtag,
         problem: snapshot
             .parse_query(&params.q)

@@ -193,7 +193,7 @@ impl Invitations<'_> {
         let mut all = self.open_links(group)?;
         all.retain(|(link, view)| {
             let is_free = |one: &Issued| match group {
-                // A group's link is meant for many people, so the newest one will do, whoever has it.
+                // A group's link is meant for many people, so the newest one will do, even if it was shared.
                 Some(_) => view.uses.is_none_or(|uses| uses > 1 && view.used < uses),
                 None => {
                     one.is_spare

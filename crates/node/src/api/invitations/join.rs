@@ -18,12 +18,11 @@ use ourspace_protocol::{
 
 use super::{
     InvitationError, InvitationState, InvitationView, Invitations, Result, find, guest_code,
-    sync::{CALL_TIMEOUT, MAX_PAGES},
 };
 use crate::{
     hosting::{
         HostCall, HostError, MirrorAddress, MirrorOffer, client,
-        link_client::{self, NOTE_NAME_BYTES},
+        link_client::{self, CALL_TIMEOUT, MAX_PAGES, NOTE_NAME_BYTES},
         operator,
     },
     messages::{

@@ -1,9 +1,6 @@
 //! Keeps links in step with their mirrors.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    time::Duration,
-};
+use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_e2ee::{group::LinkMirror, link_keys::ShortLink};
 use ourspace_protocol::host::{
@@ -16,15 +13,10 @@ use super::{Invitations, Result};
 use crate::{
     hosting::{
         HostError, MirrorAddress, client,
-        link_client::{self, Plan},
+        link_client::{self, CALL_TIMEOUT, MAX_PAGES, Plan},
     },
     people::links::{AcceptedLink, ManagedLink},
 };
-
-/// The timeout of a call that a user may be waiting for, including the dial.
-pub(super) const CALL_TIMEOUT: Duration = Duration::from_secs(12);
-/// The most exchanges about one link in a row. The largest log has fewer pages.
-pub(super) const MAX_PAGES: usize = 200;
 
 /// The links that a device watches on one mirror.
 pub(crate) struct Watched {

@@ -169,7 +169,25 @@ pub(super) fn run(action: &Action, context: &Context) -> Outcome {
         Action::Approve(who) | Action::Decline(who) => {
             let is_approved = matches!(action, Action::Approve(_));
             context.signing_time()?;
+            let waiting = || {
+                Ok::<usize, Failure>(
+                    invitations
+                        .list(None)?
+                        .iter()
+                        .map(|link| link.requests.len())
+                        .sum(),
+                )
+            };
+            let before = waiting()?;
+            let places = block_on(invitations.places())?;
             block_on(invitations.decide(who.link.as_deref(), who.address, is_approved))?;
+            let decided = before.saturating_sub(waiting()?);
+            if let Some(places) =
+                places.filter(|places| is_approved && (*places as usize) < decided)
+            {
+                let warning = Explain::english().invite_places(places);
+                context.output.say(format_args!("warning: {warning}"));
+            }
             let text = if is_approved { "approved" } else { "declined" };
             context.output.done(&invitations.list(None)?, text)?;
         }
@@ -246,6 +264,8 @@ fn create(
     options
         .check()
         .map_err(|error| Failure::usage(error.to_string()))?;
+    // This refuses someone who is not an admin, before any warning.
+    invitations.list(group)?;
     let wanted = options.uses.unwrap_or(group.map_or(1, |_| u32::MAX));
     let places = block_on(invitations.places())?;
     if let Some(places) =
