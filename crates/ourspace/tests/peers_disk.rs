@@ -44,7 +44,7 @@ fn full_disk_is_reported_without_changing_state() {
     fs::write(shell.folder().join("long.wav"), &wav).unwrap();
     let output = on_a_disk(
         &shell,
-        1_100,
+        1_200,
         "set +e; $OURSPACE status --json > status.before; find disk/home -type f | sort > files.before; \
          $OURSPACE post x --media long.wav < /dev/null; echo code $?; \
          dd if=/dev/zero of=disk/rest bs=1k 2>/dev/null; \
