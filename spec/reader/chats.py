@@ -6,20 +6,20 @@ chats.py FILE      judges the vectors in FILE (../vectors/chats.json)
 import argparse
 import base64
 import hashlib
-import hmac
 import json
 import re
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
 from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.asymmetric import mlkem
 
 # isort: split
 import items
+import links
 import sources
 import verdicts
 from encryption import (
@@ -45,12 +45,13 @@ from encryption import (
     unbase64,
     xwing_key,
 )
+from invitations import read_invitation, read_link_keys
 from items import Json, demand
+from rosters import MAX_MEMBERS, MAX_USES, roster_of
 from verdicts import Refused
 
 PREKEY, CHAT_PAIR_KEYS, GROUP_ENTRY = b"\x07", b"\x08", b"\x0b"
-MAX_MEMBERS, MAX_TEXT, MAX_TIMER = 50, 8000, 2_419_200
-LAST_TERM = 99
+MAX_TEXT, MAX_TIMER = 8000, 2_419_200
 
 decode_succession: Callable[[bytes, str, bytes, int], Json] = verdicts.decode_succession
 
@@ -94,10 +95,17 @@ def mapping(keys: Parser, values: Parser) -> Parser:
     return parse
 
 
-def tagged(**types: dict[str, Parser]) -> Parser:
+def tagged(
+    optional: dict[str, dict[str, Parser]] | None = None, /, **types: dict[str, Parser]
+) -> Parser:
     """A parser for an object whose keys depend on its `type`. Other types are valid."""
     tag: dict[str, Parser] = {"type": sources.string}
-    return lambda value: fields(tag | types.get(fields(tag)(value)["type"], {}))(value)
+
+    def parse(value: Any) -> Any:
+        kind = fields(tag)(value)["type"]
+        return fields(tag | types.get(kind, {}), **(optional or {}).get(kind, {}))(value)
+
+    return parse
 
 
 def parse_peer(value: Any) -> Any:
@@ -108,6 +116,12 @@ def parse_peer(value: Any) -> Any:
 
 def is_empty(message: Json) -> bool:
     return not message["text"] and "file" not in message
+
+
+def has_own_addresses(mirror: Json) -> bool:
+    own = rf"/[!-~]*/p2p/{mirror['peer']}"
+    addresses = mirror["addresses"]
+    return len(addresses) <= 8 and all(re.fullmatch(own, one) for one in addresses)
 
 
 def parse_body(value: Any) -> Any:
@@ -149,7 +163,25 @@ GROUP_MESSAGE = checked(
     fields({"text": text(0, MAX_TEXT)}, file=FILE, details=DETAILS),
     lambda message: is_empty(message) if "event" in message.get("details", {}) else message["text"],
 )
+MIRROR = checked(
+    fields(
+        {
+            "peer": checked(sources.string, lambda peer: re.fullmatch(links.ID, peer)),
+            "addresses": array(text(1, 400)),
+            "token": encoded(32),
+            "log_key": encoded(32),
+        }
+    ),
+    has_own_addresses,
+)
+TERMS = {"key": ACCOUNT, "id": encoded(32), "expires": TIME}
+OPTIONAL_KEYS: dict[str, dict[str, Parser]] = {
+    "add": {"link": ACCOUNT},
+    "join": {"pass": fields({"link": ACCOUNT, "signature": encoded(64)})},
+    "link": {"uses": number(1, MAX_USES), "approve": FLAG, "mirror": MIRROR},
+}
 OPERATION = tagged(
+    OPTIONAL_KEYS,
     create={"salt": encoded(16)},
     add={"members": checked(mapping(ACCOUNT, U32), lambda added: len(added) <= MAX_MEMBERS)},
     join={"round": U32},
@@ -159,6 +191,9 @@ OPERATION = tagged(
     name={"name": lambda name: items.line(name, 160)},
     picture={"webp": blob(12_000)},
     timer={"seconds": SECONDS},
+    description={"text": text(0, 2000)},
+    link=TERMS,
+    revoke={"link": ACCOUNT},
     transfer={"term": U32, "account": ACCOUNT, "keep": array(ID)},
     claim={"term": U32, "keep": array(ID)},
     retire={"account": ACCOUNT, "round": U32, "proof": encoded()},
@@ -250,6 +285,12 @@ def read_entry(given: Json) -> Json:
     elif operation.get("type") == "retire":
         with failing_as("content"):
             check_proof(unbase64(operation["proof"]), operation["account"])
+    elif given_pass := operation.get("pass"):
+        signed = unbase64(content["group"]) + author + operation["round"].to_bytes(4, "big")
+        signer = None
+        with suppress(Refused):
+            signer = signer_of(b"ourspace/pass/1" + signed, unbase64(given_pass["signature"]))
+        refuse("content", signer != given_pass["link"])
     digest = hashlib.sha256(author + account_bytes(grant["device"]) + u64(date) + data).digest()
     return {
         "author": grant["account"],
@@ -267,157 +308,17 @@ def read_operation(payload: str) -> Json:
     return {**content["body"]["operation"], **entry, "under": content.get("under")}
 
 
-def of_type(operations: list[Json], kind: str) -> list[Json]:
-    return [one for one in operations if one["type"] == kind]
-
-
-class Term(NamedTuple):
-    """A term that has ended."""
-
-    owner: str
-    handovers: list[Json]
-
-
-class Authority:
-    """Who may change a group in the term after those in `ended` (16.5, steps 1 to 4)."""
-
-    def __init__(self, owner: str, ended: list[Term], operations: list[Json]) -> None:
-        self.owner, self.ended = owner, ended
-        handovers = [(term.owner, one) for term in ended for one in term.handovers]
-        carried = {(who, key) for who, one in handovers for key in one["keep"]}
-        counting = [
-            one
-            for one in operations
-            if one["author"] == owner or (one["author"], one["id"]) in carried
-        ]
-        self.handed_over = {one["id"]: who for who, one in handovers}
-        self.appointed = {one["id"]: one["account"] for one in of_type(counting, "appoint")}
-        self.appointed |= self.handed_over
-        # The operations that still count, for each dismissed appointment.
-        self.kept: dict[str, set[str]] = {}
-        for one in of_type(counting, "dismiss"):
-            self.kept.setdefault(one["appointment"], set()).update(one["keep"])
-        self.admins = {owner} | {who for key, who in self.appointed.items() if key not in self.kept}
-
-    def covers(self, appointment: str, operation: Json) -> bool:
-        """Whether the appointment is not dismissed, or a dismissal keeps the operation."""
-        return appointment not in self.kept or operation["id"] in self.kept[appointment]
-
-    def authorizes(self, operation: Json) -> bool:
-        author, under = operation["author"], operation["under"]
-        if self.ended and not self.covers(under, operation):
-            return False
-        return author == self.owner or any(
-            self.appointed.get(key) == author and self.covers(key, operation)
-            for key in (under, *self.handed_over)
-        )
-
-    def pairs(self, operation: Json) -> Iterator[tuple[str, tuple[int, bool]]]:
-        """The `(round, removed)` that an operation gives each account."""
-        if operation["type"] == "add" and self.authorizes(operation):
-            for account, round_ in operation["members"].items():
-                yield account, (round_, False)
-        elif operation["type"] == "remove":
-            author, account = operation["author"], operation["account"]
-            outranks = author == self.owner or account not in self.admins
-            if author == account or (outranks and self.authorizes(operation)):
-                yield account, (operation["round"], True)
-        elif operation["type"] == "retire":
-            yield operation["account"], (operation["round"], True)
-
-    def rank(self, account: str, members: list[Json]) -> tuple[bool, int, bytes]:
-        dates = (one["date"] for one in members if one["account"] == account)
-        return account not in self.admins, next(dates, 2**64 - 1), account_bytes(account)
-
-
-def members_of(create: Json, operations: list[Json], authority: Authority) -> list[Json]:
-    """The members, sorted by account (16.5, steps 4 to 7)."""
-    decided = {create["author"]: ((0, False), create)}
-    for operation in operations:
-        for account, state in authority.pairs(operation):
-            if account not in decided or state > decided[account][0]:
-                decided[account] = state, operation
-    joins = {(one["author"], one["round"]) for one in of_type(operations, "join")}
-    members: list[Json] = [
-        {
-            "account": account,
-            "admin": account in authority.admins,
-            "date": operation["date"],
-            "joined": operation is create or (account, round_) in joins,
-            "round": round_,
-        }
-        for account, ((round_, removed), operation) in decided.items()
-        if not removed
-    ]
-    ranked = sorted(members, key=lambda one: authority.rank(one["account"], members))
-    return sorted(ranked[:MAX_MEMBERS], key=lambda one: account_bytes(one["account"]))
-
-
-def handovers_of(create: Json, operations: list[Json], authority: Authority) -> list[Json]:
-    """The operations that end the term of `authority` (16.5, "Terms")."""
-    owner = authority.owner
-    in_term = [one for one in operations if one.get("term") == len(authority.ended)]
-    if transfers := [one for one in of_type(in_term, "transfer") if one["author"] == owner]:
-        return transfers
-    own = [one for one in operations if one["author"] == owner]
-    exits = of_type(operations, "retire") + of_type(own, "remove")
-    claims = of_type(in_term, "claim")
-    if not claims or all(one["account"] != owner for one in exits):
-        return []
-    no_removals = [one for one in operations if one["type"] not in ("remove", "retire")]
-    members = members_of(create, no_removals, authority)
-    winner = min((one["author"] for one in claims), key=lambda who: authority.rank(who, members))
-    return [one for one in claims if one["author"] == winner]
-
-
-def last_authority(create: Json, operations: list[Json]) -> Authority:
-    """Follows the handovers from term 0 to the last term."""
-    authority = Authority(create["author"], [], operations)
-    for _ in range(LAST_TERM):
-        handovers = handovers_of(create, operations, authority)
-        if not handovers:
-            break
-        first = handovers[0]
-        owner = first["account"] if first["type"] == "transfer" else first["author"]
-        ended = [*authority.ended, Term(authority.owner, handovers)]
-        authority = Authority(owner, ended, operations)
-    return authority
-
-
 def read_roster(given: Json) -> Json:
     """The owner, name and members that a set of operations gives (16.5)."""
-    operations = [read_operation(payload) for payload in given["entries"]]
-    operations.sort(key=lambda one: (one["date"], unbase64(one["id"])))
-    creations = of_type(operations, "create")
-    if not creations:
-        return {"members": [], "name": None, "owner": None}
-    authority = last_authority(creations[0], operations)
-    names = [one["name"] for one in of_type(operations, "name") if authority.authorizes(one)]
-    return {
-        "members": members_of(creations[0], operations, authority),
-        "name": names[-1] if names else None,
-        "owner": authority.owner,
-    }
+    state = read_link_roster(given)
+    for member in state["members"]:
+        del member["link"]
+    return {key: state[key] for key in ("members", "name", "owner")}
 
 
-def read_invitation(given: Json) -> Json:
-    """An invitation link (16.10), as the device with the given ticket key reads it."""
-    with failing_as("format"):
-        account, rest = given["text"].split("?invite=")
-        token, _, peers = rest.partition("&")
-        link = f"{account}?{peers}" if peers else account
-        data = base64.urlsafe_b64decode(token + "==")
-        payload = data[:-4]
-        if len(payload) < 25 or hashlib.sha256(link.encode() + payload).digest()[:4] != data[-4:]:
-            raise ValueError("checksum")
-        name, group = payload[25 : 25 + payload[24]], payload[25 + payload[24] :]
-        tag = hmac.digest(bytes.fromhex(given["key"]), payload[:10], "sha256")[:14]
-        return {
-            "name": name.decode(),
-            "expires": int.from_bytes(payload[:4], "big") * 60_000,
-            "own": hmac.compare_digest(tag, payload[10:24]),
-            "group": [group[:32].hex(), group[32:].decode()] if group else None,
-        }
+def read_link_roster(given: Json) -> Json:
+    """The same, with the description, the open links and the banned accounts (16.11)."""
+    return roster_of([read_operation(payload) for payload in given["entries"]])
 
 
 def judge(given: Json) -> tuple[str, Json | None]:
@@ -428,7 +329,9 @@ def judge(given: Json) -> tuple[str, Json | None]:
         "extension": read_extension,
         "entry": read_entry,
         "roster": read_roster,
+        "link_roster": read_link_roster,
         "invitation": read_invitation,
+        "link_keys": read_link_keys,
     }[given["kind"]]
     try:
         return "valid", read(given)

@@ -92,6 +92,10 @@ def unseal(key: bytes, counter: int, aad: bytes, sealed: bytes) -> bytes:
         raise Refused("authentication") from error
 
 
+def address_of(key: coincurve.PublicKey) -> str:
+    return address(keccak(key.format(compressed=False)[1:])[12:])
+
+
 def signer_of(data: bytes, signature: bytes) -> str:
     """The address that made `Sign(data)` (11.2 and chapter 1.2)."""
     parity, s = divmod(int.from_bytes(signature[32:], "big"), 1 << 255)
@@ -100,7 +104,7 @@ def signer_of(data: bytes, signature: bytes) -> str:
         recoverable = signature[:32] + s.to_bytes(32, "big") + bytes([parity])
         digest = hashlib.sha256(data).digest()
         key = coincurve.PublicKey.from_signature_and_message(recoverable, digest, hasher=None)
-    return address(keccak(key.format(compressed=False)[1:])[12:])
+    return address_of(key)
 
 
 def fields(required: dict[str, Parser], **optional: Parser) -> Parser:

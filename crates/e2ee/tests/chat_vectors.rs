@@ -9,12 +9,10 @@ use ourspace_e2ee::{
     device,
     extension::Extension,
     group::{Body, Content, Context, Entry, GroupId, Operation, Roster},
-    invitation::{Invitation, Ticket},
     prekey,
 };
 use ourspace_protocol::{
     grant::Grant,
-    link::Link,
     signature::Scheme,
     succession::{Succession, claim, successor_hash},
 };
@@ -26,12 +24,18 @@ use serde_json::{Value, json};
 
 use crate::{
     judge::hex,
+    link_vectors,
     samples::{Person, person, rng},
 };
 
-const SALT: MessageId = MessageId([5; 16]);
+pub(crate) const SALT: MessageId = MessageId([5; 16]);
 
-fn vector(name: &str, verdict: &str, input: &Value, result: Result<Value, Invalid>) -> Value {
+pub(crate) fn vector(
+    name: &str,
+    verdict: &str,
+    input: &Value,
+    result: Result<Value, Invalid>,
+) -> Value {
     assert_eq!(
         result
             .as_ref()
@@ -126,7 +130,7 @@ fn extensions(all: &mut Vec<Value>) {
     }
 }
 
-fn sign(by: &Person, seq: u32, under: Option<MessageId>, body: Body) -> Vec<u8> {
+pub(crate) fn sign(by: &Person, seq: u32, under: Option<MessageId>, body: Body) -> Vec<u8> {
     let content = Content {
         context: None,
         group: GroupId::new(person("ada").account, SALT),
@@ -187,7 +191,7 @@ fn entries(all: &mut Vec<Value>) {
     }
 }
 
-fn entry(name: &str, verdict: &str, payload: Vec<u8>) -> Value {
+pub(crate) fn entry(name: &str, verdict: &str, payload: Vec<u8>) -> Value {
     let result = Entry::verify(&payload).map(|one| json!({ "id": one.id, "author": one.author, "device": one.device, "date": one.date, "content": one.content }));
     vector(
         name,
@@ -260,10 +264,15 @@ fn retirement(name: &str, successor: &str) -> Operation {
 }
 
 /// A history, with a vector after some of its steps.
-struct History<'a>(Vec<Vec<u8>>, &'a mut Vec<Value>);
+pub(crate) struct History<'a>(pub(crate) Vec<Vec<u8>>, pub(crate) &'a mut Vec<Value>);
 
 impl History<'_> {
-    fn act(&mut self, by: &Person, under: Option<MessageId>, operation: Operation) -> MessageId {
+    pub(crate) fn act(
+        &mut self,
+        by: &Person,
+        under: Option<MessageId>,
+        operation: Operation,
+    ) -> MessageId {
         self.0.insert(
             0,
             sign(by, self.0.len() as u32, under, Body::Operation(operation)),
@@ -271,8 +280,8 @@ impl History<'_> {
         Entry::verify(&self.0[0]).unwrap().id
     }
 
-    /// The owner comes first.
-    fn gives(&mut self, name: &str, expected: &[&Person]) {
+    /// The roster, which must have these members. The owner comes first.
+    pub(crate) fn roster(&self, name: &str, expected: &[&Person]) -> Roster {
         let roster = Roster::of(&Vec::from_iter(
             self.0
                 .iter()
@@ -286,6 +295,11 @@ impl History<'_> {
             "{name}"
         );
         assert_eq!(roster.owner, Some(expected[0].account), "{name}");
+        roster
+    }
+
+    fn gives(&mut self, name: &str, expected: &[&Person]) {
+        let roster = self.roster(name, expected);
         let members = roster.members.iter().map(|(account, one)| json!({ "account": account, "admin": roster.is_admin(*account), "joined": one.joined, "round": one.round, "date": one.date }));
         let decoded = json!({ "owner": roster.owner, "members": Vec::from_iter(members), "name": roster.name.map(|one| one.1) });
         let input =
@@ -413,45 +427,6 @@ fn owners(mut history: History<'_>) {
     }
 }
 
-fn invitations(all: &mut Vec<Value>) {
-    let key = [2; 32];
-    let peer = format!("/ip4/192.0.2.1/tcp/4011/p2p/{}", "a".repeat(52));
-    let link = |key, group| {
-        Invitation {
-            link: Link::new(person("ada").account, [peer.as_str()]),
-            name: "Zoë".to_owned(),
-            ticket: Ticket::new(&key, NOW, [4; 6]),
-            group,
-        }
-        .encode()
-    };
-    for (name, verdict, text) in [
-        ("invitation", "valid", link(key, None)),
-        (
-            "group link",
-            "valid",
-            link(key, Some((GroupId([3; 32]), "Choir".to_owned()))),
-        ),
-        ("invitation by another device", "valid", link([3; 32], None)),
-        (
-            "invitation without its end",
-            "format",
-            link(key, None).split_once('&').unwrap().0.to_owned(),
-        ),
-    ] {
-        let found = Invitation::find(&text).map(|one| {
-            json!({
-                "name": one.name,
-                "expires": one.ticket.expires(),
-                "own": one.ticket.is_issued_with(&key),
-                "group": one.group.map(|(id, name)| json!([Hex(id.0.to_vec()), name])),
-            })
-        });
-        let input = json!({ "kind": "invitation", "text": text, "key": Hex(key.to_vec()) });
-        all.push(vector(name, verdict, &input, found.ok_or(Invalid::Format)));
-    }
-}
-
 #[test]
 fn the_published_vectors_are_current() {
     let mut all = Vec::new();
@@ -461,7 +436,7 @@ fn the_published_vectors_are_current() {
     rosters(History(Vec::new(), &mut all));
     contexts(&mut all);
     owners(History(Vec::new(), &mut all));
-    invitations(&mut all);
+    link_vectors::add(&mut all);
     let made = format!(
         "[\n{}\n]\n",
         Vec::from_iter(all.iter().map(Value::to_string)).join(",\n")

@@ -7,6 +7,7 @@ mod contact_vectors;
 mod encryption_vectors;
 mod formats;
 mod judge;
+mod link_vectors;
 mod peers_hpke;
 mod recovery_vectors;
 mod rosters;
