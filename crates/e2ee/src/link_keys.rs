@@ -171,6 +171,15 @@ mod tests {
     }
 
     #[test]
+    fn a_domain_of_60_characters_gives_a_link_of_100() {
+        let link = ShortLink {
+            origin: format!("https://{}.example", "a".repeat(52)),
+            secret: ShortSecret([255; 16]),
+        };
+        assert_eq!(link.encode().len(), 100);
+    }
+
+    #[test]
     fn a_record_opens_only_with_its_key_and_context() {
         let key = Key([1; 32]);
         let sealed = seal(&key, b"a", b"text").unwrap();

@@ -2,7 +2,7 @@
 
 use crate::{
     chain::{list, text},
-    chats::{agree, group},
+    chats::{agree, group, refuses},
     hosting::mirror,
     links::{choir, create, links, member_of, open, person},
     nodes::until,
@@ -77,4 +77,17 @@ fn the_long_form_outlasts_its_mirror_and_an_unsent_answer_says_so() {
         ada.shell.json(&["invite", "revoke", "--group", id])["pending"],
         true
     );
+}
+
+#[test]
+fn a_group_has_at_most_50_open_links() {
+    let ada = person("Ada");
+    let id = &choir(&ada);
+    let all = Vec::from_iter((0..50).map(|_| create(&ada, &["--group", id, "--uses", "1"])));
+    let another = ["invite", "create", "--group", id];
+    refuses(&ada.shell, &another, "at most 50 open links");
+    let first = text(&all[0]["id"]);
+    ada.shell.run(&["invite", "revoke", first]).ok();
+    ada.shell.run(&another).ok();
+    assert_eq!(links(&ada).len(), 50);
 }

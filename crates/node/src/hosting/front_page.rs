@@ -237,3 +237,47 @@ pub(crate) fn answer(
     }
     Ok(())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn change(home: &Home, [name, contact, rules]: [usize; 3]) -> Result<(), HostError> {
+        let change = FrontPageChange {
+            name: Some("n".repeat(name)),
+            contact: Some("c".repeat(contact)),
+            rules: Some("r".repeat(rules)),
+            ask_to_join: Some(true),
+        };
+        home.store()
+            .write(|writer| FrontPage::change(writer, change))
+    }
+
+    #[test]
+    fn texts_beyond_their_limits_change_nothing() {
+        let folder = tempfile::tempdir().unwrap();
+        let home = &Home::open_or_make(folder.path()).unwrap();
+        change(home, [160, 300, 8_000]).unwrap();
+        for lengths in [[161, 1, 1], [1, 301, 1], [1, 1, 8_001]] {
+            assert!(matches!(change(home, lengths), Err(HostError::FrontPage)));
+        }
+        assert_eq!(public_page(home).unwrap().0.rules.len(), 8_000);
+    }
+
+    #[test]
+    fn a_hundred_requests_wait_for_30_days() {
+        let folder = tempfile::tempdir().unwrap();
+        let home = &Home::open_or_make(folder.path()).unwrap();
+        change(home, [1; 3]).unwrap();
+        let is_taken = |now| {
+            let secret = home.store().write(|writer| ask(writer, "Bea", "", now));
+            secret.unwrap().is_some()
+        };
+        let month = 30 * 86_400_000;
+        assert!((0..100).all(|_| is_taken(0)));
+        assert!(!is_taken(month));
+        assert!(is_taken(month + 1));
+        let waiting = requests(home.store().read().unwrap().private().unwrap());
+        assert_eq!(waiting.unwrap().len(), 1);
+    }
+}
