@@ -76,9 +76,12 @@ export class Computer {
     });
   }
 
-  async start() {
+  async start(niceness = 0) {
     const line = "run --json --local --no-browser --no-tox --port 0 --feed-port 0".split(" ");
-    this.process = spawn(PROGRAM, [...line, ...this.flags], { ...this.options, stdio: ["ignore", "pipe", "inherit"] });
+    this.process = spawn("nice", [`-n${niceness}`, PROGRAM, ...line, ...this.flags], {
+      ...this.options,
+      stdio: ["ignore", "pipe", "inherit"],
+    });
     this.exited = once(this.process, "exit");
     const [first] = await once(createInterface(this.process.stdout), "line", { signal: AbortSignal.timeout(60_000) });
     this.app = JSON.parse(first).app;

@@ -13,6 +13,8 @@ const NEWCOMERS = Number(process.env.OURSPACE_NEWCOMERS ?? 30);
 const PHONES = Math.min(4, NEWCOMERS - 1);
 // All of these nodes share this machine's cores.
 const PATIENCE_MS = 600_000;
+// A real mirror has a machine of its own, and does not wait for its users' work.
+const NEWCOMER_NICENESS = 19;
 
 async function freePort() {
   const server = createServer().listen(0, "127.0.0.1");
@@ -85,7 +87,7 @@ test("a club joins by one link and talks while its organizer is off", async (t) 
     one.options.env.SSL_CERT_FILE = authority.trust;
     await one.run("init", "--yes");
     await one.run("profile", "--name", `Singer ${number}`);
-    await one.start();
+    await one.start(NEWCOMER_NICENESS);
   }
   const phones = Array.from({ length: PHONES }, () => new Phone(t));
   for (const [number, phone] of phones.entries()) {
@@ -101,10 +103,8 @@ test("a club joins by one link and talks while its organizer is off", async (t) 
   };
   await Promise.all(phones.map(joinByPhone));
   const answers = await Promise.all(computers.map((one) => one.run("invite", "accept", link)));
-  // A node whose call has timed out says that it is waiting, and joins by itself.
-  const delayed = computers.filter((_, at) => answers[at].state !== "accepted");
-  for (const one of delayed) await until("a join", async () => (await one.run("chat", "list"))[0].members.length, PATIENCE_MS);
-  t.diagnostic(`${NEWCOMERS} have joined, ${delayed.length} of them delayed, after ${(Date.now() - start) / 1000} s`);
+  assert.deepEqual(new Set(answers.map(({ state }) => state)), new Set(["accepted"]));
+  t.diagnostic(`${NEWCOMERS} have joined after ${(Date.now() - start) / 1000} s`);
 
   for (const phone of phones) {
     await phone.app.getByText("Say hello").click();
