@@ -4,6 +4,7 @@ use std::str;
 
 use ourspace_protocol::{
     account::Account,
+    event::{self, Event, ical::Calendar},
     feed::{
         check, clean,
         json::{
@@ -16,6 +17,27 @@ use ourspace_protocol::{
         text::is_xml_char,
     },
 };
+
+/// The `event` field of a post. The same text is its title and description, and ends up in a calendar.
+pub fn event(bytes: &[u8]) {
+    let text = String::from_utf8_lossy(bytes);
+    let mut item = Item::new(ItemId([0; 10]), 0, &*text);
+    item.title = Some(text.to_string());
+    item.more.insert(event::FIELD.to_owned(), text.to_string());
+    let Some(event) = Event::of(&item) else {
+        return;
+    };
+    assert!(event.over_at() >= event.start.instant());
+    assert_eq!(event.strip(&event.with_summary("Text")), "Text");
+    let mut calendar = Calendar::new(Some(&text));
+    calendar.add(Account([1; 20]), &item, false);
+    let ics = calendar.finish();
+    assert!(
+        ics.split("\r\n")
+            .all(|line| line.len() <= 75 && !line.contains(char::is_control))
+    );
+    assert_eq!(ics.matches("\r\nEND:").count(), 2);
+}
 
 /// `feed.json` or a page of the archive.
 pub fn page(bytes: &[u8]) {

@@ -207,6 +207,10 @@ pub const TARGETS: &[Target] = &[
         run: payments::request,
     },
     Target {
+        name: "event",
+        run: feed::event,
+    },
+    Target {
         name: "tip",
         run: payments::tip,
     },

@@ -1,6 +1,8 @@
 //! The `more` key of envelopes and Tox packets, which release 0.2.0 ignores (spec 16.2).
 
 use ourspace_protocol::{
+    event::Attendance,
+    feed::model::ItemId,
     host::invitation::Denial,
     link::is_peer,
     time::{MAX_MILLIS, Millis},
@@ -87,6 +89,12 @@ pub enum Request {
     Answer {
         ticket: Ticket,
         denial: Option<Denial>,
+    },
+    /// Answers one of the recipient's events (spec 4.14). The answer with the greatest date counts.
+    Rsvp {
+        event: ItemId,
+        answer: Attendance,
+        date: Millis,
     },
 }
 

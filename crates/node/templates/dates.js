@@ -2,11 +2,22 @@
 for (const time of document.querySelectorAll("time")) {
   const date = new Date(time.dateTime);
   const language = document.documentElement.lang;
-  if (date.getDate() !== date.getUTCDate())
-    time.textContent = date.toLocaleDateString(/^(de|es|ar)\b/.test(language) ? language : "en-GB", {
-      dateStyle: "long",
+  const locale = /^(de|es|ar)\b/.test(language) ? language : "en-GB";
+  if (time.dataset.end) {
+    // An all-day event is on the same date everywhere.
+    /** @type {Intl.DateTimeFormatOptions} */
+    const clock = time.dateTime.includes("T") ? { hour: "numeric", minute: "2-digit", timeZoneName: "short" } : { timeZone: "UTC" };
+    const format = new Intl.DateTimeFormat(locale, {
+      weekday: "short",
+      day: "numeric",
+      month: "long",
+      year: "numeric",
       numberingSystem: "latn",
+      ...clock,
     });
+    time.textContent = format.formatRange(date, new Date(time.dataset.end));
+  } else if (date.getDate() !== date.getUTCDate())
+    time.textContent = date.toLocaleDateString(locale, { dateStyle: "long", numberingSystem: "latn" });
 }
 
 // Around New Year, that can be another year, so the archive is grouped again.

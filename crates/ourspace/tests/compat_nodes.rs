@@ -107,6 +107,22 @@ fn the_release_reads_polls_and_articles_and_verifies_a_websites_feed() {
 }
 
 #[test]
+fn a_released_node_shows_an_event_and_its_cancellation_as_text() {
+    let ada = Node::new();
+    let old = Node::of(released());
+    old.follow(&ada.account, &ada);
+    let link = &crate::events::create(&ada.shell, &["--place", "Town hall", "--show-counts"]);
+    let summary = "2041-05-01 19:00 (UTC+02:00)\n📍 Town hall";
+    until("the event", || {
+        old.texts(&ada.account) == [format!("📅 {summary}")]
+    });
+    crate::events::event(&ada.shell, &["cancel", link]);
+    until("the cancellation", || {
+        old.texts(&ada.account) == [format!("📅 CANCELED: {summary}")]
+    });
+}
+
+#[test]
 fn the_release_verifies_a_current_export() {
     let current = Shell::new();
     let old = released();

@@ -20,6 +20,8 @@ pub mod contact;
 pub mod dag;
 pub mod delta;
 pub mod eip712;
+#[doc(hidden)]
+pub mod event;
 pub mod feed;
 #[doc(hidden)]
 pub mod foreign;

@@ -64,6 +64,7 @@ pub use private::{
 pub use private::{
     chats::{EntryRow, QueuedEntry},
     documents::Document,
+    events::EventAnswer,
     foreign_accounts::{ForeignFollow, ForeignPerson},
     foreign_copies::CopyRow,
     foreign_posts::ForeignPost,

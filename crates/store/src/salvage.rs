@@ -28,7 +28,8 @@ use crate::{
 };
 
 /// The tables that hold feeds, or follow from them.
-const FEED_TABLES: [&str; 25] = [
+const FEED_TABLES: [&str; 26] = [
+    "event_post",
     "media_post",
     "web_answer",
     "post",

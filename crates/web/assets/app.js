@@ -62,7 +62,7 @@ document.addEventListener("submit", (event) => {
   if (sure === undefined) return;
   event.preventDefault();
   const old = form.closest("article") ?? form;
-  const body = new URLSearchParams(new FormData(form));
+  const body = new URLSearchParams(new FormData(form, event.submitter));
   // It stays what somebody has passed on.
   if (old.dataset.by) body.set("by", old.dataset.by);
   if (!sure || confirm(sure)) swap(old, form.action, body);

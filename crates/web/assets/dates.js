@@ -1,8 +1,24 @@
 // Shows dates and times in the browser's time zone, which the node may not know.
 const language = document.documentElement.lang === "en" ? "en-GB" : document.documentElement.lang;
 
+/** Shows the times of an event. An all-day one is on the same date everywhere. @param {HTMLTimeElement} time */
+function localizeRange(time) {
+  /** @type {Intl.DateTimeFormatOptions} */
+  const clock = time.dateTime.includes("T") ? { hour: "numeric", minute: "2-digit", timeZoneName: "short" } : { timeZone: "UTC" };
+  const format = new Intl.DateTimeFormat(language, {
+    weekday: "short",
+    day: "numeric",
+    month: "short",
+    year: "numeric",
+    numberingSystem: "latn",
+    ...clock,
+  });
+  time.textContent = format.formatRange(new Date(time.dateTime), new Date(time.dataset.end ?? ""));
+}
+
 /** @param {HTMLTimeElement} time */
 function localize(time) {
+  if (time.dataset.end) return localizeRange(time);
   const date = new Date(time.dateTime);
   const text = time.textContent ?? "";
   /** @type {string[]} */

@@ -27,6 +27,7 @@ static FILES: &[(&str, &str, &[u8])] = &[
         JS,
         include_bytes!("../assets/field-error.js"),
     ),
+    ("event.js", JS, include_bytes!("../assets/event.js")),
     ("invite.js", JS, include_bytes!("../assets/invite.js")),
     ("inbox.js", JS, include_bytes!("../assets/inbox.js")),
     ("mentions.js", JS, include_bytes!("../assets/mentions.js")),

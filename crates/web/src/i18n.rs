@@ -244,13 +244,7 @@ impl Locale {
 
     /// Formats a date in this computer's time zone. `dates.js` corrects it for a browser in another.
     pub(crate) fn day(self, at: Millis) -> String {
-        let instant = Timestamp::from_millisecond(at.cast_signed()).unwrap_or_default();
-        // The browser app has no access to a time zone.
-        let zone = match crate::ON_DESKTOP {
-            true => TimeZone::system(),
-            false => TimeZone::UTC,
-        };
-        let date = zone.to_datetime(instant).to_string();
+        let date = local_time(at).to_string();
         let part = |from: usize, to: usize| date.get(from..to).unwrap_or_default();
         let mut args = FluentArgs::new();
         args.set("day", part(8, 10).trim_start_matches('0').to_owned());
@@ -275,6 +269,15 @@ impl Locale {
             false => size,
         }
     }
+}
+
+/// An instant on this computer's clock. The browser app has no access to a time zone, and uses UTC.
+pub(crate) fn local_time(at: Millis) -> jiff::civil::DateTime {
+    let zone = match crate::ON_DESKTOP {
+        true => TimeZone::system(),
+        false => TimeZone::UTC,
+    };
+    zone.to_datetime(Timestamp::from_millisecond(at.cast_signed()).unwrap_or_default())
 }
 
 /// A language's messages by key, for the test that compares languages.

@@ -114,3 +114,10 @@ pub struct Revoked {
     /// Whether a link's mirror could not be told yet. It admits people until the running node has reached it.
     pub pending: bool,
 }
+
+/// Events for a calendar app.
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct CalendarFile {
+    /// An iCalendar file (RFC 5545).
+    pub ics: String,
+}

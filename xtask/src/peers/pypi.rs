@@ -57,7 +57,7 @@ pub(super) fn clients() -> Result<Part> {
     const PINS: &str = "peers/clients/requirements.txt";
     Part::new(
         "python-clients",
-        "Mastodon clients and a generator from PyPI",
+        "Mastodon and calendar clients, and a generator, from PyPI",
         "25 MB download",
         &[PINS],
         |folder| environment(folder, "venv", PINS),

@@ -6,6 +6,7 @@ mod thread;
 
 use ourspace_e2ee::post::PostId;
 use ourspace_protocol::{
+    event::{self, Event},
     feed::model::{Target, canonical},
     time::Millis,
 };
@@ -18,6 +19,7 @@ use crate::{
         outbox::{self, CopyOptions},
     },
     people::{
+        events::EventError,
         friends::{
             FriendError,
             posts::{self, Readers},
@@ -26,7 +28,8 @@ use crate::{
     },
     publishing::{
         attach::Attacher,
-        compose::{self, Draft, Posted, Relation, Syntax},
+        compose::{self, Draft, Key, Posted, Relation, Syntax},
+        events::EventChange,
         polls::{self, Poll},
         publish::PublishError,
         reply_policy::{self, ReplyPolicy},
@@ -44,6 +47,7 @@ pub struct Composer<'n> {
     also: Vec<Network>,
     copying: CopyOptions,
     poll: Option<Poll>,
+    event: Option<Event>,
     replies: ReplyPolicy,
     audience: String,
     /// The texts of further posts.
@@ -100,6 +104,7 @@ impl Node {
             also: Vec::new(),
             copying: CopyOptions::default(),
             poll: None,
+            event: None,
             replies: ReplyPolicy::Everyone,
             audience: audience.unwrap_or("public").to_owned(),
             thread: Vec::new(),
@@ -236,6 +241,26 @@ impl<'n> Composer<'n> {
         Ok(())
     }
 
+    /// Publishes a new event.
+    #[doc(hidden)]
+    pub fn publish_event(
+        mut self,
+        new: EventChange,
+        key: Option<Key>,
+    ) -> Result<Posted, EventError> {
+        let event = new.apply(None, self.node.home().is_tor_only()?)?;
+        if event.over_at() < self.node.now() {
+            return Err(EventError::Past);
+        }
+        self.event = Some(event);
+        Ok(self.publish(Draft {
+            title: new.title,
+            text: new.text.unwrap_or_default(),
+            key,
+            ..Draft::default()
+        })?)
+    }
+
     /// The attacher for the post's files.
     pub fn attacher(&mut self) -> &mut Attacher<'n> {
         &mut self.attacher
@@ -278,7 +303,7 @@ impl<'n> Composer<'n> {
             .collect())
     }
 
-    /// Converts the text to Markdown, and adds the relation, the poll and the reply limit.
+    /// Converts the text to Markdown, and adds the relation, the poll or event and the reply limit.
     fn complete(&self, draft: Draft) -> Draft {
         let mut draft = Draft {
             relation: self.relation.clone(),
@@ -288,6 +313,10 @@ impl<'n> Composer<'n> {
         if let Some(poll) = &self.poll {
             draft.text = poll.with_options(&draft.text);
             draft.more.insert(polls::FIELD.to_owned(), canonical(poll));
+        }
+        if let Some(event) = &self.event {
+            draft.text = event.with_summary(&draft.text);
+            draft.more.insert(event::FIELD.to_owned(), canonical(event));
         }
         if self.replies != ReplyPolicy::Everyone {
             draft.more.insert(

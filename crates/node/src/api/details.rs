@@ -8,13 +8,10 @@ use ourspace_store::Hit;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{Notification, PostView, Snapshot, Thread};
+use super::{EventView, Notification, PostView, Snapshot, Thread};
 use crate::{
     blog::articles::Article,
-    publishing::{
-        polls::{self, PollView},
-        reply_policy::ReplyPolicy,
-    },
+    publishing::{events, polls::PollView, reply_policy::ReplyPolicy},
     reading::{
         read::{self, ReadError},
         view::ItemView,
@@ -28,12 +25,15 @@ pub struct PostDetails {
     /// The item.
     #[serde(flatten)]
     pub post: PostView,
-    /// Its text, without the options of its poll.
+    /// Its text, without the summary of its event or the options of its poll.
     #[serde(skip)]
     pub text: String,
     /// Its poll, with the votes that this node knows of.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub poll: Option<PollView>,
+    /// Its time, place and state, if it is an event.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub event: Option<EventView>,
     /// Who may reply, unless everyone may.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replies: Option<ReplyPolicy>,
@@ -153,7 +153,8 @@ impl Snapshot<'_> {
             .map(|name| name.to_string());
         Ok(PostDetails {
             post: self.with_audience(ItemView::new(account, item))?,
-            text: polls::question(item).to_owned(),
+            text: events::own_text(item).to_owned(),
+            event: self.event(account, item)?,
             poll: self.poll(account, item)?,
             replies: Some(ReplyPolicy::of(item)).filter(|policy| *policy != ReplyPolicy::Everyone),
             pinned: self.is_pinned(account, item.id)?,
@@ -196,6 +197,15 @@ impl Snapshot<'_> {
     pub fn page_details(&self, hits: &[Hit]) -> Result<Vec<PostDetails>, ReadError> {
         hits.iter()
             .map(|hit| self.details(hit.account, &hit.item))
+            .collect()
+    }
+
+    /// The same for the [upcoming events](Self::upcoming_events).
+    #[doc(hidden)]
+    pub fn upcoming_event_details(&self) -> Result<Vec<PostDetails>, ReadError> {
+        let all = self.upcoming_events()?;
+        all.iter()
+            .map(|(organizer, item)| self.details(*organizer, item))
             .collect()
     }
 

@@ -1,6 +1,8 @@
 //! Friends and audiences.
 
+use ourspace_e2ee::extension::Request;
 use ourspace_protocol::account::Account;
+use ourspace_store::EventAnswer;
 
 use super::{FollowTarget, FollowsError, LookError, Node, Otherwise, Snapshot, Wake};
 use crate::home::catch_up::CatchUp;
@@ -83,9 +85,29 @@ impl Node {
         self.decrypt()?;
         let own = self.account();
         let now = self.now();
-        while receive::requests(self.home(), now, |writer, from, name, request| {
-            crate::messages::requests::receive(writer, own, now, from, name, request)
-        })? {
+        while receive::requests(
+            self.home(),
+            now,
+            |writer, from, name, request| match request {
+                Request::Rsvp {
+                    event,
+                    answer,
+                    date,
+                } => {
+                    let answer = EventAnswer {
+                        event,
+                        account: from,
+                        answer,
+                        date,
+                        came: now,
+                    };
+                    crate::people::events::guests::receive(writer, &answer, name)
+                }
+                request => {
+                    crate::messages::requests::receive(writer, own, now, from, name, request)
+                }
+            },
+        )? {
             if let Some(messenger) = self.daemon().messenger() {
                 messenger.notify();
             }

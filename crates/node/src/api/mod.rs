@@ -22,6 +22,7 @@ mod details;
 mod directory;
 mod display_names;
 mod encryption;
+mod events;
 mod export;
 mod feed_timelines;
 mod feeds;
@@ -90,6 +91,8 @@ pub use self::{
     phone_link::{PhoneLink, PhoneLinkView, join_by_link},
 };
 pub use crate::identity::vault::VaultState;
+#[doc(hidden)]
+pub use crate::people::events::EventError;
 pub use composer::Composer;
 #[doc(hidden)]
 pub use conversation_events::{ConversationEvent, Occurrence};
@@ -103,6 +106,8 @@ pub use directory::Directory;
 #[doc(hidden)]
 pub use display_names::NameQuery;
 pub use display_names::{Among, DisplayNameError};
+#[doc(hidden)]
+pub use events::{EventView, Guest, GuestCounts};
 pub use export::KeepError;
 pub use follows::{FollowOptions, Followed, FollowsError};
 pub use held::{HeldError, HeldItem, HeldItems, HeldView};

@@ -27,6 +27,7 @@ use crate::{
     },
     people::{
         contacts::{NOTICE_ID, NOTICE_REASON},
+        events,
         friends::FriendState,
     },
     reading::read::{self, ReadError},
@@ -71,6 +72,11 @@ const REASONS: [&str; 12] = [
 /// Whether a private notice is about its sender, and not about an item.
 fn has_no_item(id: ItemId) -> bool {
     id == REQUEST || id == NOTICE_ID || id == people::PROFILE
+}
+
+/// Whether a private notice is about an answer to an event. Its ID is the event's.
+fn is_answer(reason: &str) -> bool {
+    events::ANSWERED.contains(&reason)
 }
 
 impl Snapshot<'_> {
@@ -184,7 +190,9 @@ impl Snapshot<'_> {
                 continue;
             }
             let exists = has_no_item(notice.key.1)
-                || notice.reason == tips::PAYMENT
+                || [tips::PAYMENT, events::CHANGED, events::CANCELED]
+                    .contains(&notice.reason.as_str())
+                || is_answer(&notice.reason) && self.item(self.own, notice.key.1)?.is_some()
                 || is_foreign && self.item(notice.key.0, notice.key.1)?.is_some()
                 || self.private_item(notice.key)?.is_some()
                 || self.is_demo_item(notice.key)?;
@@ -208,6 +216,8 @@ impl Snapshot<'_> {
         let reason = REASONS
             .into_iter()
             .chain(alerts::REASONS)
+            .chain(events::ANSWERED)
+            .chain([events::CHANGED, events::CANCELED])
             .find(|reason| *reason == notice.reason);
         let mut view = NotificationView {
             reason: reason.unwrap_or("mention"),
@@ -231,6 +241,11 @@ impl Snapshot<'_> {
             view.about = about
                 .map(|about| about.target)
                 .filter(|_| view.reason != "mention");
+        }
+        if is_answer(view.reason) {
+            view.near = self.follow(account)?.is_some();
+        } else if [events::CHANGED, events::CANCELED].contains(&view.reason) {
+            view.about = Some(Target::Item(account, id));
         }
         let mut tip = None;
         if view.reason == tips::PAYMENT {

@@ -176,7 +176,7 @@ impl Node {
         )
     }
 
-    fn apply_edit(
+    pub(super) fn apply_edit(
         &self,
         id: ItemId,
         edit: Edit,
@@ -237,6 +237,7 @@ impl Node {
             false => self.published(compose::delete(self.home(), self.now(), &own))?,
         };
         self.delete_foreign(&foreign)?;
+        crate::people::events::guests::forget(self.home(), &own)?;
         self.decrypt()?;
         Ok(published)
     }

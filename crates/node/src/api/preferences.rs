@@ -1,4 +1,4 @@
-//! Keeps quiet follows, hashtags, mutes, blocks, removed contacts and invitations the same on the user's devices
+//! Keeps quiet follows, hashtags, mutes, blocks, removed contacts, invitations and answers to events the same on the user's devices
 //! and in the vault. Local changes are found by comparison, so the code that makes them need not know of this.
 
 use std::collections::BTreeSet;
@@ -23,7 +23,7 @@ use crate::{
         FriendError,
         preferences::{self, Values},
     },
-    people::links,
+    people::{events::answered, links},
     publishing::mailbox::DEMO_SETTING,
     sync::{
         internal_follows::{self, AUTOMATIC},
@@ -161,6 +161,7 @@ fn current(reader: &Reader<'_>, own: Account) -> Result<Values, FriendError> {
             .map(|key| (key, String::new())),
     );
     values.extend(links::preferences(reader.private()?)?);
+    values.extend(answered::preferences(reader.private()?)?);
     Ok(values)
 }
 
@@ -230,6 +231,8 @@ impl Node {
                     links::apply_shared(writer.private(), self.account(), value, revoked)
                 })?
             }
+            (answered::PREFERENCE, _) if let Some(value) = value => store
+                .write(|writer| answered::apply_shared(writer.private(), subject, value, now))?,
             ("hashtag", _) => self.follow_hashtag(subject, value.is_some())?,
             ("hide-reposts", Some(account)) => self.hide_reposts(account, value.is_some())?,
             ("feed", _) => self.apply_web_feed(subject, options)?,

@@ -92,24 +92,33 @@ impl Node {
             poll if poll.own_vote.is_some() => Err(PollError::Voted),
             _ => Ok(()),
         }?;
-        let target = Target::Item(account, id);
-        let is_private = snapshot.audience(account, id)?.is_some();
         drop(snapshot);
-        if is_private {
-            let more = BTreeMap::from([(polls::VOTE.to_owned(), choice.to_string())]);
-            self.composer(None, Relation::Like(target, None), self.now())?
-                .publish(Draft {
-                    more,
-                    ..Draft::default()
-                })?;
-            return Ok(());
-        }
-        Ok(self
-            .vote_publicly(target, choice)
-            .map_err(FriendError::from)?)
+        Ok(self.publish_vote((account, id), choice.to_string(), false)?)
     }
 
-    fn vote_publicly(&self, target: Target, choice: usize) -> Result<(), PublishError> {
+    /// Publishes a vote with the audience of its post. `has_caught_up` says that the caller has just done so.
+    pub(super) fn publish_vote(
+        &self,
+        post: PostId,
+        value: String,
+        has_caught_up: bool,
+    ) -> Result<(), FriendError> {
+        let target = Target::Item(post.0, post.1);
+        if !self.home().store().read()?.private()?.is_private(post)? {
+            return Ok(self.vote_publicly(target, value)?);
+        }
+        let mut composer = self.composer(None, Relation::Like(target, None), self.now())?;
+        if has_caught_up {
+            composer.skip_catching_up();
+        }
+        let vote = Draft {
+            more: BTreeMap::from([(polls::VOTE.to_owned(), value)]),
+            ..Draft::default()
+        };
+        composer.publish(vote).map(drop)
+    }
+
+    fn vote_publicly(&self, target: Target, value: String) -> Result<(), PublishError> {
         if let Target::Item(account, _) = target
             && self.home().store().read()?.is_placeholder(account)?
         {
@@ -120,7 +129,7 @@ impl Node {
         let about = Some(About {
             target,
             thread: None,
-            value: Some(choice.to_string()),
+            value: Some(value),
         });
         self.publish_with(|home, now| {
             publish(home, now, |feed| {

@@ -5,6 +5,7 @@ mod account;
 mod alerts;
 mod connections;
 mod drafts;
+mod events;
 mod export;
 mod host_attachments;
 mod host_backups;
@@ -46,7 +47,7 @@ pub enum BackgroundCheck {
     Friends,
     /// Updates the exported folder.
     Export,
-    /// Follows moves, reviews devices and syncs preferences.
+    /// Follows moves, reviews devices, and syncs preferences and answers to events.
     Account,
     /// Makes the automatic backups.
     Backups,
@@ -117,7 +118,9 @@ impl Node {
                 BackgroundCheck::Friends => {
                     tokio::join!(self.watch_own_feed(), self.watch_friends(events.hear()));
                 }
-                BackgroundCheck::Account => self.watch_account().await,
+                BackgroundCheck::Account => {
+                    tokio::join!(self.watch_account(), self.watch_events());
+                }
                 BackgroundCheck::Hosts => {
                     tokio::join!(self.watch_hosts(), self.watch_links());
                 }

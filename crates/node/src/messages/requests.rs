@@ -4,17 +4,10 @@
 use ourspace_e2ee::{
     chat::{DirectMessage, MessageId},
     details::Event,
-    extension::{Extension, Request},
+    extension::Request,
     group::{GroupId, MAX_NAME},
-    message::Message,
 };
-use ourspace_protocol::{
-    account::Account,
-    feed::{clean, state::FeedState as _},
-    limits,
-    time::Millis,
-    tox::Peer,
-};
+use ourspace_protocol::{account::Account, feed::clean, limits, time::Millis, tox::Peer};
 use ourspace_store::{Contact, ContactState, Private, StoreError, Writer};
 use serde::{Deserialize, Serialize};
 
@@ -29,7 +22,6 @@ use crate::{
         held::{self, SENT_REQUESTS as SENT},
     },
     people::friends::{requests, session},
-    publishing::mailbox,
 };
 
 /// An unanswered request is sent again before mailboxes drop it.
@@ -258,26 +250,7 @@ pub(super) fn send(home: &Home, own: Account, now: Millis) -> Result<bool, Messa
                     super::unmirrored::mark_sent(writer, stored)?;
                 }
             }
-            let message = Message {
-                name: writer.feed(own)?.profile()?.display_name.value,
-                more: Extension {
-                    prekey: session.prekey()?,
-                    request: Some(request),
-                    ..Extension::default()
-                },
-                ..Message::default()
-            };
-            let heads = private.heads(to)?;
-            let notice = requests::seal(
-                &message,
-                to,
-                &heads,
-                &session.identity.device,
-                now,
-                &mut session.rng,
-            )?;
-            let sender = Some(notice.record().signer());
-            mailbox::note(writer, notice, mailbox::Concerned::new(), now)?;
+            let (sender, devices) = session.send_request(to, request)?;
             // After a withdrawal, the next message takes its place.
             if shown.as_ref().is_some_and(|one| one.text.is_empty()) {
                 writer.remove_setting(&setting)?;
@@ -287,11 +260,9 @@ pub(super) fn send(home: &Home, own: Account, now: Millis) -> Result<bool, Messa
                 &setting,
                 &Sent {
                     message: shown.map(|one| one.id),
-                    sender,
+                    sender: Some(sender),
                     at: now,
-                    devices: requests::devices(&heads)
-                        .map(|head| head.signer())
-                        .collect(),
+                    devices,
                 },
             )?;
         }
@@ -365,6 +336,8 @@ pub(crate) fn receive(
                 history::accept(writer, own, now, &message, None, false)?;
             }
         }
+        // It is no chat request.
+        Request::Rsvp { .. } => return Ok(false),
         Request::Join { group, .. } => links::apply(writer, group, from)?,
         Request::Answer { ticket, denial } => {
             joining::receive_answer(writer, own, now, from, ticket, denial)?

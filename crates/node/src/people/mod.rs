@@ -1,6 +1,7 @@
 //! Other people: friends, finding accounts, and choosing whose posts to see.
 
 pub mod contacts;
+pub(crate) mod events;
 pub mod feeds;
 pub mod friends;
 pub(crate) mod links;

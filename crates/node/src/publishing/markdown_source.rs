@@ -9,6 +9,7 @@ use comrak::{
 };
 
 use ourspace_protocol::feed::markdown::is_safe_link;
+pub(crate) use ourspace_protocol::feed::text::escape_markdown as escape;
 
 /// A part of the source, and its replacement.
 type Replacement = (Range<usize>, String);
@@ -151,19 +152,6 @@ fn is_footnote(line: &str) -> bool {
     label.is_some_and(|(label, rest)| {
         rest.starts_with(':') && !label.is_empty() && !label.contains(char::is_whitespace)
     })
-}
-
-/// Text with a backslash before every character that is special within a line.
-pub(crate) fn escape(text: &str) -> String {
-    text.chars()
-        .flat_map(|c| {
-            "\\`*_~[]<>&|"
-                .contains(c)
-                .then_some('\\')
-                .into_iter()
-                .chain([c])
-        })
-        .collect()
 }
 
 /// Escapes what Markdown would take for markup in ordinary text: `2*3*4`, `__init__`, `a[0](x)`, `>50%`.

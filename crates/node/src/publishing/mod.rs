@@ -7,6 +7,8 @@ pub(crate) mod autolink;
 pub mod compose;
 #[doc(hidden)]
 pub mod direction;
+#[doc(hidden)]
+pub mod events;
 pub(crate) mod formulas;
 pub(crate) mod html;
 pub mod import;

@@ -138,13 +138,17 @@ impl Poll {
 
     /// The choice of a vote, from 1, unless it is late or for no option.
     pub(crate) fn choice(&self, vote: &Item) -> Option<usize> {
-        let value = match vote.kind {
-            Kind::Vote => vote.about.as_ref()?.value.as_ref()?,
-            _ => vote.more.get(VOTE)?,
-        };
-        value.parse().ok().filter(|choice| {
+        value_of(vote)?.parse().ok().filter(|choice| {
             (1..=self.options.len()).contains(choice) && vote.date.max(vote.written()) < self.ends
         })
+    }
+}
+
+/// The value of a public or an encrypted vote.
+pub(crate) fn value_of(vote: &Item) -> Option<&String> {
+    match vote.kind {
+        Kind::Vote => vote.about.as_ref()?.value.as_ref(),
+        _ => vote.more.get(VOTE),
     }
 }
 

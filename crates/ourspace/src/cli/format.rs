@@ -8,7 +8,7 @@ use std::{collections::BTreeMap, fmt::Write as _, path::Path};
 use jiff::{Timestamp, tz::TimeZone};
 use ourspace_node::{
     Home,
-    api::{PostDetails, PostView},
+    api::{EventView, PostDetails, PostView},
     publishing::compose::unescaped,
     reading::view::AttachmentView,
 };
@@ -73,11 +73,16 @@ pub(crate) fn counted(count: u64, what: &str) -> String {
     format!("{count} {what}{end}")
 }
 
-/// The items, with their polls, pins and reply limits written into their texts.
+/// The items, with their events, polls, pins and reply limits written into their texts.
 pub(crate) fn readable(all: &[PostDetails]) -> Vec<PostView> {
     let readable = |details: &PostDetails| {
         let mut post = details.post.clone();
         let mut text = details.text.clone();
+        if let Some(event) = &details.event {
+            text = format!("{}\n{text}", event_lines(event))
+                .trim_end()
+                .to_owned();
+        }
         if let Some(poll) = &details.poll {
             for (number, option) in (1..).zip(&poll.options) {
                 let mark = if poll.own_vote == Some(number) {
@@ -110,6 +115,29 @@ pub(crate) fn readable(all: &[PostDetails]) -> Vec<PostView> {
         post
     };
     all.iter().map(readable).collect()
+}
+
+/// An event's time on this computer's clock, its place, and its answers.
+fn event_lines(event: &EventView) -> String {
+    let day = |text: &String| match text.parse::<jiff::civil::Date>() {
+        Ok(date) if event.all_day => date.strftime("%-d %b %Y").to_string(),
+        _ => local_date(text),
+    };
+    let times = Vec::from_iter([&event.start].into_iter().chain(&event.end).map(day));
+    let status = if event.canceled { "CANCELED: " } else { "" };
+    let mut lines = vec![format!("When: {status}{}", times.join(" to "))];
+    lines.extend((!event.place.is_empty()).then(|| format!("Where: {}", event.place)));
+    lines.extend(
+        event
+            .counts
+            .map(|counts| format!("[{} going, {} maybe]", counts.going, counts.maybe)),
+    );
+    lines.extend(
+        event
+            .own_answer
+            .map(|answer| format!("[your answer: {}]", answer.name())),
+    );
+    lines.join("\n")
 }
 
 /// Formats items, separated by blank lines.

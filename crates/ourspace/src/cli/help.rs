@@ -12,6 +12,7 @@ const COMMON: [(&str, &[&str]); 5] = [
         &[
             "post",
             "reply",
+            "event",
             "timeline",
             "notifications",
             "search",
@@ -42,8 +43,8 @@ const GROUPS: [(&str, &[&str]); 15] = [
     (
         "Posting",
         &[
-            "post", "reply", "like", "repost", "vote", "article", "drafts", "edit", "delete",
-            "pin", "unpin", "profile", "website",
+            "post", "reply", "like", "repost", "vote", "event", "article", "drafts", "edit",
+            "delete", "pin", "unpin", "profile", "website",
         ],
     ),
     (

@@ -203,6 +203,21 @@ fn month(civil: &Civil) -> &'static str {
     MONTHS[(civil.month.clamp(1, 12) - 1) as usize]
 }
 
+/// Escapes the characters that start inline Markdown (spec 4.13).
+#[doc(hidden)]
+#[must_use]
+pub fn escape_markdown(text: &str) -> String {
+    text.chars()
+        .flat_map(|c| {
+            "\\`*_~[]<>&|"
+                .contains(c)
+                .then_some('\\')
+                .into_iter()
+                .chain([c])
+        })
+        .collect()
+}
+
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;

@@ -10,8 +10,9 @@ pub(crate) const FULL: &str = "*";
 pub(crate) const OUTDATE: &str = "UPDATE backup_round SET outdated = round WHERE outdated < round;";
 
 /// The tables whose changed rows go into an increment, with their primary keys.
-pub(crate) const BY_ROW: [(&str, &[&str]); 22] = [
+pub(crate) const BY_ROW: [(&str, &[&str]); 25] = [
     ("accepted_link", &["id"]),
+    ("answered_event", &["id"]),
     ("bookmark", &["address", "id"]),
     ("chat_context", &["entry"]),
     ("chat_entry", &["number"]),
@@ -23,6 +24,8 @@ pub(crate) const BY_ROW: [(&str, &[&str]); 22] = [
     ("contact", &["peer"]),
     ("draft", &["id"]),
     ("draft_image", &["draft", "name"]),
+    ("event_answer", &["event", "address"]),
+    ("event_recount", &["event"]),
     ("foreign_copy", &["id", "address", "sender"]),
     ("held_message", &["number"]),
     ("invitation_link", &["id"]),
@@ -190,7 +193,7 @@ mod tests {
     /// mirror uses. Blocks and quiet follows come back from the vault.
     const REBUILT: &str = "about account alerted_envelope answer audience_key authored backup_chain \
         backup_change backup_round block carrier commitment contact_claim contact_topic contact_withdrawal \
-        denied_account device_key device_peer dictionary discussed early early_sender edge fetched file_use \
+        denied_account device_key device_peer dictionary discussed early early_sender edge event_post fetched file_use \
         follow_change follow_revision followed foreign_file foreign_id foreign_media foreign_person foreign_post \
         former_name friend_group friend_status front_page guest_code hosted_change hosted_feed hosted_handle hosted_limit \
         hosted_link hosted_link_record hosted_size internal_follow item_count join_request \

@@ -54,10 +54,11 @@ const MIGRATIONS: &[&str] = &[
     ADDED[19],
     ADDED[20],
     ADDED[21],
+    ADDED[22],
 ];
 
 /// The migrations since release 0.1.0, which only add tables, up to any `WRITERS_ONLY`.
-const ADDED: [&str; 22] = [
+const ADDED: [&str; 23] = [
     include_str!("../../migrations/0014_friends.sql"),
     include_str!("../../migrations/0015_messages.sql"),
     include_str!("../../migrations/0016_address_book.sql"),
@@ -80,6 +81,7 @@ const ADDED: [&str; 22] = [
     include_str!("../../migrations/0033_conversation_events.sql"),
     include_str!("../../migrations/0034_queues.sql"),
     include_str!("../../migrations/0035_links.sql"),
+    include_str!("../../migrations/0036_events.sql"),
 ];
 const WRITERS_ONLY: &str = "-- Writers only";
 /// The layouts of releases 0.1.0 to 0.4.0. They can be read without the rest of [`ADDED`].

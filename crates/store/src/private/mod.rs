@@ -22,6 +22,7 @@ pub(crate) mod contacts;
 mod device_peers;
 pub(crate) mod documents;
 mod drafts;
+pub(crate) mod events;
 pub(crate) mod files;
 pub(crate) mod foreign_accounts;
 pub(crate) mod foreign_copies;

@@ -1,7 +1,8 @@
-//! The indexes of posts with attachments, and of likes and reposts of web pages.
+//! The indexes of posts with attachments, of events, and of likes and reposts of web pages.
 
 use ourspace_protocol::{
     carrier::is_carrier,
+    event::Event,
     feed::model::{Item, Kind, Target},
     hash::sha256,
 };
@@ -37,6 +38,18 @@ pub(crate) fn set(
             false => "DELETE FROM media_post WHERE date = ? AND id = ? AND account = ?",
         })?;
         change.execute(params![instant(item.date)?, item.id.0, account])?;
+    }
+    match Event::of(item) {
+        Some(event) if is_present => {
+            let mut add = conn.prepare_cached("REPLACE INTO event_post VALUES (?, ?, ?)")?;
+            add.execute(params![account, item.id.0, instant(event.over_at())?])?;
+        }
+        Some(_) => {
+            let sql = "DELETE FROM event_post WHERE account = ? AND id = ?";
+            conn.prepare_cached(sql)?
+                .execute(params![account, item.id.0])?;
+        }
+        None => {}
     }
     if let Some(Target::Url(url)) = item.about.as_ref().map(|about| &about.target)
         && matches!(item.kind, Kind::Like | Kind::Repost)

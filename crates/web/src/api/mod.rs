@@ -7,6 +7,7 @@
 mod admin;
 mod answer;
 mod apps;
+mod calendar;
 // axum's WebSockets do not compile for WASI.
 #[cfg(not(target_os = "wasi"))]
 mod call;
@@ -163,6 +164,7 @@ fn routes() -> impl Iterator<Item = &'static Route> {
         .chain(connections::ROUTES)
         .chain(import::ROUTES)
         .chain(interact::ROUTES)
+        .chain(calendar::ROUTES)
         .chain(drafts::ROUTES)
         .chain(website::ROUTES)
         .chain(recovery::ROUTES)

@@ -6,7 +6,7 @@ pub(super) const TAGS: [(&str, bool, &str); 10] = [
     (
         "posts",
         true,
-        "timeline items search notifications bookmarks hashtags uploads events",
+        "timeline items search notifications bookmarks hashtags uploads events calendar",
     ),
     ("feeds", true, "feeds lists"),
     (

@@ -73,6 +73,12 @@ const SHARED: &[Entry] = schemas! {
     "device-list" as DeviceList: Vec<devices::DeviceView>;
     /// ourspace drafts. The drafts, the last one saved first.
     "drafts" as Drafts: Vec<articles::ArticleDraft>;
+    /// Output of `ourspace event guests --json`. Who has answered one of your events.
+    "event-guests" as EventGuests: Vec<api::Guest>;
+    /// Output of `ourspace event ics --json`.
+    "event-ics" as CalendarFile: responses::CalendarFile;
+    /// Output of `ourspace event list --json`. The upcoming events, soonest first.
+    "event-list" as EventList: Vec<api::PostDetails>;
     /// Output of `ourspace export --show --json` and `--stop`. The folder that the node keeps up to
     /// date.
     "export-folder" as ExportFolder: responses::ExportFolder;
@@ -388,6 +394,10 @@ const REQUESTS: &[Entry] = schemas! {
     "vault_switch" as VaultSwitch: super::recovery::VaultSwitch;
     /// A vote.
     "vote" as Vote: super::interact::Vote;
+    /// A new event, or a change to one. Omitted fields are unchanged.
+    "event_change" as EventChange: ourspace_node::publishing::events::EventChange;
+    /// An answer to an event.
+    "event_answer" as EventAnswer: super::calendar::Rsvp;
     /// Changes to the website.
     "website_change" as WebsiteChange: website::WebsiteChange;
     /// A folder.

@@ -231,7 +231,7 @@ impl ApiCall {
     }
 
     /// The caller's idempotency key, if any, bound to the request body.
-    fn key(&self) -> Option<Key> {
+    pub(super) fn key(&self) -> Option<Key> {
         let name = self.headers.get(KEY)?;
         Some(Key::new(name.as_bytes(), &self.body))
     }

@@ -8,6 +8,7 @@ use ourspace_node::{
 };
 use ourspace_protocol::{
     account::Account,
+    event::Attendance,
     feed::model::{ItemId, Target},
     time::Millis,
 };
@@ -52,6 +53,8 @@ pub(super) struct Sent {
     /// The option of a poll.
     #[serde(default)]
     choice: usize,
+    /// The answer to an event.
+    answer: Option<Attendance>,
 }
 
 /// Delete confirmation page for browsers without JavaScript.
@@ -180,6 +183,7 @@ fn on_post(
         "unrepost" => node.undo_reaction(Reaction::Repost, (account, id))?,
         "bookmark" | "unbookmark" => node.bookmark((account, id), what == "bookmark")?,
         "vote" => node.vote((account, id), sent.choice)?,
+        "answer" => node.answer_event((account, id), sent.answer.ok_or_else(PageError::absent)?)?,
         "pin" | "unpin" => node.pin(id, what == "pin")?,
         "website-show" | "website-hide" => {
             node.show_on_website((account, id), what == "website-show")?

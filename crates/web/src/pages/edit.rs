@@ -17,6 +17,7 @@ use ourspace_node::{
     },
 };
 use ourspace_protocol::{
+    event::Event,
     feed::model::{Item, ItemId, Kind},
     time::{Millis, rfc3339},
 };
@@ -69,6 +70,9 @@ pub(super) fn edit(request: &PageRequest, Path(id): Path<String>) -> PageResult 
         .ok_or_else(PageError::absent)?;
     if Article::of(&item).is_some() {
         return Ok(go(&format!("/articles/{id}")));
+    }
+    if Event::of(&item).is_some() {
+        return Ok(go(&format!("/events/{id}")));
     }
     let view = request.view(&snapshot)?;
     let (text, names) = mentions::with_names(&view, &as_typed(polls::question(&item)))?;

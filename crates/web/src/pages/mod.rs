@@ -31,6 +31,7 @@ mod directory;
 mod edit;
 mod encryption;
 mod error;
+mod events;
 mod feeds;
 mod first_link;
 mod friends;
@@ -245,6 +246,7 @@ fn browser_only() -> Router<Arc<AppState>> {
 fn writing() -> Router<Arc<AppState>> {
     articles::router()
         .merge(feeds::router())
+        .merge(events::router())
         .route(
             "/write",
             get(Blocking(compose::page))

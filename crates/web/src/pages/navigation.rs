@@ -41,6 +41,8 @@ const ROUTES: &[(&str, &str, Parent)] = &[
     ("/articles", "blog", None),
     ("/website", "blog#publish-your-website", None),
     ("/feeds", "start#lists-feeds-and-bookmarks", None),
+    ("/events/", "post#events", Some(("/events", "events"))),
+    ("/events", "post#events", None),
     ("/write", "post", None),
     ("/edit", "post#edit-or-delete", None),
     ("/search", "start#search", None),

@@ -64,6 +64,7 @@ impl Alert {
         match self.kind {
             _ if self.tip.is_some() => "tip",
             "vote" => "poll",
+            kind if kind.starts_with("event_") => "calendar",
             "like" => "liked",
             "repost" | "quote" => "repost",
             "reply" | "thread" | "mention" => "reply",
@@ -145,14 +146,19 @@ fn alert(view: &View<'_>, notification: &Notification) -> Result<Alert, PageErro
         post = Some(view.post(one.account, &known)?);
     }
     let about = match &one.about {
+        Some(Target::Item(..)) if one.reason == "event_canceled" && item.is_none() => {
+            Some("/events".to_owned())
+        }
         Some(Target::Item(account, id)) => Some(format!("/at/{account}/{id}")),
         _ => page_of(one.reason, one.account),
     };
     let excerpt = match one.about {
-        Some(Target::Item(account, id)) if post.is_none() => view
-            .snapshot
-            .item(account, id)?
-            .map(|item| view.line(account, &item).excerpt),
+        Some(Target::Item(account, id)) if post.is_none() => {
+            match view.snapshot.item(account, id)? {
+                Some(item) => Some(view.line(account, &item).excerpt),
+                None => view.snapshot.answered_title((account, id))?,
+            }
+        }
         _ => None,
     };
     let has_action = one.reason == "follow"

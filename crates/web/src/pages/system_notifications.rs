@@ -149,6 +149,7 @@ fn activity(view: &View<'_>, one: &Notification) -> Result<Unread, PageError> {
         _ if one.tip.is_some() => "money",
         "reply" | "thread" | "quote" | "mention" => "replies",
         "like" | "repost" | "vote" | "follow" | "contact" => "reactions",
+        "event_going" | "event_maybe" | "event_declined" => "reactions",
         _ => "requests",
     };
     let post = one

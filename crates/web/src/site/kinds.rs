@@ -25,6 +25,7 @@ pub(crate) fn kind(path: &str) -> Kind {
         "json" if is_feed => "application/feed+json; charset=utf-8",
         "json" => "application/json",
         "opml" => "text/x-opml; charset=utf-8",
+        "ics" => ourspace_protocol::event::ical::MEDIA_TYPE,
         "txt" => "text/plain; charset=utf-8",
         "ico" => "image/x-icon",
         "cbor" => "application/vnd.ipld.dag-cbor",

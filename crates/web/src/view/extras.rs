@@ -1,8 +1,9 @@
-//! The optional parts of a post: an article's card, a poll, a pin and a limit on replies.
+//! The optional parts of a post: an article's card, an event, a poll, a pin and a limit on replies.
 
 use std::collections::hash_map::Entry;
 
 use ourspace_node::{
+    api::{EventView, GuestCounts},
     blog::articles::Article,
     publishing::{polls::PollView, reply_policy::ReplyPolicy},
     reading::read::ReadError,
@@ -27,6 +28,9 @@ pub(crate) struct Teaser {
 /// What the user can do with a post, besides liking and reposting.
 #[derive(Clone, Debug)]
 pub(crate) struct Controls {
+    pub(crate) event: Option<EventView>,
+    /// The current numbers of answers, if the event is the user's.
+    pub(crate) guests: Option<GuestCounts>,
     pub(crate) poll: Option<PollView>,
     pub(crate) time_left: String,
     /// Whether it is the user's, and pinned.
@@ -105,7 +109,13 @@ impl View<'_> {
             ReplyPolicy::Nobody => Some("replies-nobody"),
             _ => None,
         };
+        let event = self.snapshot.event(account, item)?;
+        let is_organizer = event.is_some() && account == self.own;
         Ok(Controls {
+            guests: is_organizer
+                .then(|| self.snapshot.guest_counts(item.id))
+                .transpose()?,
+            event,
             poll,
             on_website: self.on_website(account, item)?,
             link: self.link(account, item)?,

@@ -11,7 +11,7 @@ use ourspace_node::{
     api::Snapshot,
     foreign::{CopyState, CopyView},
     people::starter_pack::StarterPack,
-    publishing::{direction, polls},
+    publishing::{direction, events},
     reading::read::ReadError,
     sync::{
         notices::Echo,
@@ -21,6 +21,7 @@ use ourspace_node::{
 };
 use ourspace_protocol::{
     account::Account,
+    event::Attendance,
     feed::{
         markdown,
         model::{Item, ItemId, Kind, Target},
@@ -168,6 +169,7 @@ impl Post {
             .as_ref()
             .filter(|poll| self.own || poll.ended || poll.own_vote.is_some());
         (results, self.controls.limit).hash(&mut hasher);
+        (&self.controls.event, self.controls.guests).hash(&mut hasher);
         let said = hasher.finish();
         (
             self.bookmarked,
@@ -231,7 +233,7 @@ impl View<'_> {
             joint: Joint::None,
             id: item.id,
             author: self.person(account)?,
-            body: self.brief(account, item, polls::question(item))?,
+            body: self.brief(account, item, events::own_text(item))?,
             controls: self.controls(account, item)?,
             answers: about.transpose()?,
             by: None,

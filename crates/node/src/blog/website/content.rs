@@ -8,6 +8,7 @@ use std::{
 use bytes::Bytes;
 use ourspace_protocol::{
     account::Account,
+    event::Event,
     feed::{
         model::{Item, ItemId, Kind, Profile, Target},
         state::FeedState as _,
@@ -30,6 +31,7 @@ use crate::{
 /// The folder of the signed feed within a website.
 pub const FEED: &str = "feed/";
 pub(super) const RSS: &str = "rss.xml";
+pub(super) const CALENDAR: &str = "calendar.ics";
 pub(super) const PER_PAGE: usize = 12;
 /// Older short posts are only in the signed feed, and so are articles beyond this much text.
 const MAX_NOTES: usize = 600;
@@ -49,6 +51,9 @@ pub(super) enum Page {
     Moved(usize),
     /// A tag, and its articles.
     Tag(String, Vec<usize>),
+    /// The iCalendar file of an event.
+    Event(usize),
+    Calendar,
     Archive,
     Search,
     Follow,
@@ -93,6 +98,7 @@ pub struct Website {
     pub(super) mirror: Option<OnMirror>,
     /// Whether a post has audio or video.
     pub(super) has_episodes: bool,
+    pub(super) has_events: bool,
     /// The images of link previews that were made last, by path.
     pub(super) previews: Mutex<VecDeque<(String, Bytes)>>,
     /// Roughly the memory that its posts take.
@@ -116,6 +122,10 @@ pub(crate) fn article_path(slug: &str) -> String {
         slug if RESERVED.split(' ').any(|name| name == slug) => format!("{slug}-article/"),
         slug => format!("{slug}/"),
     }
+}
+
+pub(super) fn event_path(id: ItemId) -> String {
+    format!("event-{id}.ics")
 }
 
 pub(super) fn tag_path(tag: &str) -> String {
@@ -251,6 +261,7 @@ impl Website {
             pages: BTreeMap::new(),
             mirror,
             has_episodes: false,
+            has_events: false,
             previews: Mutex::default(),
             bytes: 0,
         };
@@ -344,6 +355,10 @@ impl Website {
                     free.insert(Page::Moved(at));
                 }
             }
+            if Event::of(item).is_some() {
+                self.has_events = true;
+                self.pages.insert(event_path(item.id), Page::Event(at));
+            }
             for tag in &item.labels.tags {
                 if let Page::Tag(_, tagged) = self
                     .pages
@@ -383,6 +398,7 @@ impl Website {
             ("search/", Page::Search, true),
             ("follow/", Page::Follow, true),
             ("tip/", Page::Tip, !self.settings.no_tips),
+            (CALENDAR, Page::Calendar, true),
             ("site.css", Page::Style, true),
             ("search.js", Page::Script, true),
             ("follow.js", Page::FollowScript, true),

@@ -8,6 +8,7 @@ use std::{
 use askama::Template;
 use ourspace_media::Qr;
 use ourspace_protocol::{
+    event::ical::Calendar,
     feed::{
         markdown,
         model::{Item, canonical},
@@ -157,6 +158,8 @@ impl Website {
             }
             .render()
             .ok(),
+            Page::Event(at) => Some(self.calendar(None, &self.articles[*at..=*at])),
+            Page::Calendar => Some(self.calendar(Some(view("").site_title()), &self.articles)),
             Page::Archive => self.archive(view(labels.archive)).render().ok(),
             Page::Search => self.search(view(labels.search)).render().ok(),
             Page::Follow => AddressPage {
@@ -193,6 +196,15 @@ impl Website {
             )),
             Page::Articles(_) | Page::Notes(_) | Page::Tag(..) => None,
         }
+    }
+
+    /// The events among some articles, as iCalendar.
+    fn calendar(&self, name: Option<&str>, stories: &[Story]) -> String {
+        let mut calendar = Calendar::new(name);
+        for story in stories {
+            calendar.add(self.account, &story.item, false);
+        }
+        calendar.finish()
     }
 
     fn article(&self, at: usize) -> ArticlePage<'_> {

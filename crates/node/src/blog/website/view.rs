@@ -1,6 +1,7 @@
 //! What the website's templates call. Links are relative, so that it works from any folder.
 
 use ourspace_protocol::{
+    event::Event,
     feed::{
         markdown,
         model::{Attachment, Item, Link},
@@ -11,7 +12,7 @@ use ourspace_protocol::{
 use percent_encoding::{CONTROLS, NON_ALPHANUMERIC, utf8_percent_encode};
 
 use super::{
-    content::{FEED, RSS, Story, Website, tag_path},
+    content::{CALENDAR, FEED, RSS, Story, Website, event_path, tag_path},
     previews::first_image,
 };
 use crate::{blog::articles, publishing::direction};
@@ -178,8 +179,23 @@ impl View<'_> {
         )
     }
 
+    /// The event that a page shows as a card, with the link to its file. RSS keeps the summary in the text.
+    pub(super) fn event(&self, item: &Item) -> Option<(Event, String)> {
+        let event = Event::of(item).filter(|_| self.path != RSS)?;
+        Some((event, self.link(&event_path(item.id))))
+    }
+
+    pub(super) fn calendar(&self) -> String {
+        self.link(CALENDAR)
+    }
+
     /// The HTML of the author's post.
     pub(super) fn text(&self, item: &Item) -> String {
+        let description = self.event(item).map(|(event, _)| Item {
+            text: event.strip(&item.text).to_owned(),
+            ..item.clone()
+        });
+        let item = description.as_ref().unwrap_or(item);
         let mut html = if item.title.is_some() {
             articles::render(item)
         } else {

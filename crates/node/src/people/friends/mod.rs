@@ -58,6 +58,7 @@ pub(crate) mod receive;
 pub(crate) mod relay;
 pub(crate) mod requests;
 pub(crate) mod roster;
+mod send_request;
 pub(crate) mod session;
 pub(crate) mod share;
 pub(crate) mod tickets;

@@ -2,8 +2,9 @@
 
 use ourspace_protocol::{
     account::Account,
+    event::{self, Event},
     feed::{
-        model::{Item, ItemId, Kind},
+        model::{Item, ItemId, Kind, canonical},
         set::Changes,
         state::FeedState,
     },
@@ -46,6 +47,8 @@ pub(crate) struct EditOptions {
     pub(crate) new_mentions: Vec<Account>,
     /// A new limit on replies.
     pub(crate) replies: Option<ReplyPolicy>,
+    /// The new time, place and state of an event.
+    pub(crate) event: Option<Event>,
     pub(crate) syntax: Syntax,
 }
 
@@ -91,6 +94,15 @@ pub(crate) fn edited(
                 .more
                 .insert(reply_policy::FIELD.to_owned(), policy.name().to_owned()),
         };
+    }
+    if let Some(before) = Event::of(old) {
+        if new.title.is_none() {
+            return Err(PublishError::refused("an event needs a title"));
+        }
+        if let Some(after) = options.event.as_ref().filter(|after| **after != before) {
+            new.text = fit::text(&after.with_summary(before.strip(&new.text)))?;
+            new.more.insert(event::FIELD.to_owned(), canonical(after));
+        }
     }
     if new == *old {
         return Ok(None);
@@ -160,8 +172,12 @@ fn apply(mut item: Item, edit: Edit, options: &EditOptions) -> Result<Item, Publ
     Ok(item)
 }
 
-/// The Markdown for an item's new text, with the options of its poll.
+/// The Markdown for an item's new text, with the summary of its event or the options of its poll.
 fn markdown(item: &Item, text: &str, syntax: Syntax) -> String {
+    if let Some(event) = Event::of(item) {
+        return event
+            .with_summary(&syntax.prepare_edit(event.strip(&item.text), event.strip(text)));
+    }
     if let Some(poll) = Poll::of(item) {
         return poll.with_options(&syntax.prepare_edit(polls::question(item), poll.strip(text)));
     }

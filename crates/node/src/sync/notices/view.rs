@@ -31,7 +31,8 @@ pub struct NotificationView {
     #[schemars(extend("enum" = ["reply", "quote", "repost", "like", "vote", "thread", "mention",
         "follow", "contact", "friend_request", "payment", "friend_accept", "moved", "move_conflict",
         "recovered", "new_device", "friend_device", "friends_restored", "vault_on", "guardian",
-        "guardian_release"]))]
+        "guardian_release", "event_going", "event_maybe", "event_declined", "event_changed",
+        "event_canceled"]))]
     pub reason: &'static str,
     /// The account that caused it.
     pub account: Account,
@@ -47,7 +48,7 @@ pub struct NotificationView {
     pub unread: bool,
     /// Pagination cursor: send it to the API as `before` to get older notifications.
     pub cursor: String,
-    /// Your item that the notification is about.
+    /// Your item that the notification is about, or an event that you have answered.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub about: Option<Target>,
     /// Their item; a follow has none.

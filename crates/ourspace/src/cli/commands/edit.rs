@@ -71,7 +71,7 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
         None => {
             let old = reader.snapshot()?.item(reader.account(), id)?;
             let old = old
-                .map(|item| compose::as_typed(ourspace_node::publishing::polls::question(&item)))
+                .map(|item| compose::as_typed(ourspace_node::publishing::events::own_text(&item)))
                 .unwrap_or_default();
             Some(post_text::written(context, &old)?)
         }

@@ -144,7 +144,7 @@ fn pin(post: &str, on: bool, context: &Context) -> Result<(), Failure> {
     )
 }
 
-fn show(
+pub(super) fn show(
     node: &Node,
     account: Account,
     id: ItemId,

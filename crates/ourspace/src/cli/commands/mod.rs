@@ -31,6 +31,7 @@ mod device;
 mod doctor;
 mod edit;
 mod encryption;
+mod event;
 mod export;
 mod feed;
 mod follow;
@@ -140,6 +141,9 @@ pub(crate) enum Command {
     Interact(interact::Command),
     #[command(flatten)]
     Articles(article::Command),
+    /// Post, answer and list events
+    #[command(aliases = ["events"])]
+    Event(Box<event::Arguments>),
     /// Edit a post
     Edit(edit::Arguments),
     /// Delete posts
@@ -378,6 +382,7 @@ fn dispatch(command: Command, context: &Context) -> Outcome {
         Command::Post(arguments) => post::run(*arguments, context),
         Command::Interact(command) => interact::run(command, context),
         Command::Articles(command) => article::run(command, context),
+        Command::Event(arguments) => event::run(*arguments, context),
         Command::Edit(arguments) => edit::run(arguments, context),
         Command::Delete(arguments) => delete::run(&arguments, context),
         Command::Profile(arguments) => profile::run(&arguments, context),

@@ -109,6 +109,11 @@ fn text(
         "friends_restored" => {
             "has its friend list back; check it for anyone you had removed (`ourspace friend list`)"
         }
+        "event_going" => "is going to your event",
+        "event_maybe" => "may go to your event",
+        "event_declined" => "can't go to your event",
+        "event_changed" => "changed an event that you have answered",
+        "event_canceled" => "canceled an event that you have answered",
         "friend_device" => "added a device",
         "vault_on" => {
             "had its vault turned on from another device (if that was you, run `ourspace vault on` here too)"

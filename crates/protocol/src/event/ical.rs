@@ -1,0 +1,124 @@
+//! Events as iCalendar (RFC 5545).
+
+use super::{Event, EventTime};
+use crate::{
+    account::Account,
+    feed::{
+        markdown,
+        model::{Item, Target},
+    },
+    time::{Millis, rfc3339},
+};
+
+pub const MEDIA_TYPE: &str = "text/calendar; charset=utf-8";
+/// The longest line, without its CRLF (section 3.1).
+const LINE_BYTES: usize = 75;
+const DAY: Millis = 86_400_000;
+
+/// A calendar that is being written.
+#[derive(Debug)]
+pub struct Calendar(String);
+
+impl Calendar {
+    /// Calendar apps show the name of a feed. A file with one event has none, so that it is imported into an
+    /// existing calendar.
+    pub fn new(name: Option<&str>) -> Self {
+        let mut calendar = Self(String::new());
+        calendar.line("BEGIN", "VCALENDAR");
+        calendar.line("VERSION", "2.0");
+        calendar.line("PRODID", "-//OurSpace//Events//EN");
+        if let Some(name) = name {
+            calendar.text("X-WR-CALNAME", name);
+        }
+        calendar
+    }
+
+    /// Adds a post, if it is an event. Its `UID` is the same in every version.
+    pub fn add(&mut self, organizer: Account, item: &Item, is_private: bool) {
+        let Some(event) = Event::of(item) else { return };
+        self.line("BEGIN", "VEVENT");
+        self.text("UID", &Target::Item(organizer, item.id).to_string());
+        self.line("DTSTAMP", &utc(item.written()));
+        self.line(
+            "SEQUENCE",
+            &item.edits.min(i32::MAX.cast_unsigned()).to_string(),
+        );
+        self.time("DTSTART", &event.start, 0);
+        match &event.end {
+            // The end of an all-day event is exclusive.
+            end if event.start.is_date() => {
+                self.time("DTEND", end.as_ref().unwrap_or(&event.start), DAY);
+            }
+            Some(end) if end.instant() > event.start.instant() => self.time("DTEND", end, 0),
+            _ => {}
+        }
+        self.text("SUMMARY", item.title.as_deref().unwrap_or_default());
+        self.text("LOCATION", &event.place);
+        let description = Item {
+            text: event.strip(&item.text).to_owned(),
+            ..item.clone()
+        };
+        self.text("DESCRIPTION", markdown::plain_text(&description).trim());
+        self.line(
+            "STATUS",
+            if event.canceled {
+                "CANCELLED"
+            } else {
+                "CONFIRMED"
+            },
+        );
+        self.line("CLASS", if is_private { "PRIVATE" } else { "PUBLIC" });
+        self.line("END", "VEVENT");
+    }
+
+    pub fn finish(mut self) -> String {
+        self.line("END", "VCALENDAR");
+        self.0
+    }
+
+    /// Times are in UTC, because apps disagree about floating ones.
+    fn time(&mut self, name: &str, time: &EventTime, later: Millis) {
+        let utc = utc(time.instant() + later);
+        match utc.split_once('T').filter(|_| time.is_date()) {
+            Some((date, _)) => self.line(&format!("{name};VALUE=DATE"), date),
+            None => self.line(name, &utc),
+        }
+    }
+
+    /// Writes a TEXT value (section 3.3.11), unless it is empty.
+    fn text(&mut self, name: &str, value: &str) {
+        let mut escaped = String::new();
+        for c in value.chars() {
+            match c {
+                '\\' | ';' | ',' => escaped.extend(['\\', c]),
+                '\n' => escaped.push_str("\\n"),
+                c if c.is_control() => escaped.push(' '),
+                c => escaped.push(c),
+            }
+        }
+        if !escaped.is_empty() {
+            self.line(name, &escaped);
+        }
+    }
+
+    /// Writes a content line, folded between characters.
+    fn line(&mut self, name: &str, value: &str) {
+        let mut length = 0;
+        for c in name.chars().chain([':']).chain(value.chars()) {
+            if length + c.len_utf8() > LINE_BYTES {
+                self.0.push_str("\r\n ");
+                length = 1;
+            }
+            self.0.push(c);
+            length += c.len_utf8();
+        }
+        self.0.push_str("\r\n");
+    }
+}
+
+/// An instant such as `20270501T170000Z`.
+fn utc(at: Millis) -> String {
+    let text = rfc3339(at);
+    let seconds = text.split('.').next().unwrap_or_default();
+    seconds.replace(['-', ':'], "") + "Z"
+}

@@ -1,0 +1,314 @@
+//! The pages of events: the upcoming ones, the organizer's form and guest list, and calendar files.
+
+use askama::Template;
+use axum::{
+    Form, Router,
+    extract::Path,
+    http::header::{CONTENT_DISPOSITION, CONTENT_TYPE},
+    response::{IntoResponse as _, Response},
+    routing::get,
+};
+use ourspace_node::{
+    api::EventError,
+    publishing::{
+        compose::{Key, Relation, as_typed},
+        events::{EventChange, EventFieldError},
+    },
+};
+use ourspace_protocol::{
+    account::Account,
+    event::{Attendance, Event, EventTime, InvalidEvent, ical},
+    feed::model::ItemId,
+    time::Millis,
+};
+use serde::Deserialize;
+
+use super::{
+    blocking::Blocking,
+    error::{PageError, PageResult},
+    held::refuse_once,
+    request::{PageRequest, Shell, go, html},
+};
+use crate::{
+    i18n::local_time,
+    state::AppState,
+    view::{Person, Post},
+};
+
+/// The most events on the page.
+const SHOWN: usize = 100;
+
+pub(super) fn router() -> Router<std::sync::Arc<AppState>> {
+    Router::new()
+        .route("/events", get(Blocking(list)))
+        .route("/events/new", get(Blocking(new)).post(create))
+        .route("/events/calendar.ics", get(Blocking(calendar)))
+        .route("/events/{id}", get(Blocking(edit)).post(save))
+        .route("/events/{id}/guests", get(Blocking(guests)))
+        .route("/at/{account}/{id}/event.ics", get(Blocking(file)))
+}
+
+impl From<EventError> for PageError {
+    fn from(error: EventError) -> Self {
+        Self::known(match error {
+            EventError::NotFound => return Self::absent(),
+            EventError::Read(error) => return error.into(),
+            EventError::Publish(error) => return error.into(),
+            EventError::Past => "event-past",
+            EventError::Over => "event-over",
+            EventError::Canceled => "event-canceled",
+            EventError::Field(EventFieldError::NoTitle) => "event-no-title",
+            EventError::Field(EventFieldError::Skipped(_)) => "event-skipped",
+            EventError::Field(EventFieldError::Invalid(InvalidEvent::EndsEarly)) => {
+                "event-ends-early"
+            }
+            EventError::Field(EventFieldError::Invalid(InvalidEvent::MixedTimes)) => "event-mixed",
+            error => return Self::refused(error),
+        })
+    }
+}
+
+#[derive(Template)]
+#[template(path = "events.html")]
+struct ListPage {
+    shell: Shell,
+    posts: Vec<Post>,
+}
+
+fn list(request: &PageRequest) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let all = snapshot.upcoming_events()?;
+    let posts = all
+        .iter()
+        .take(SHOWN)
+        .map(|(organizer, item)| view.post(*organizer, item));
+    html(&ListPage {
+        posts: posts.collect::<Result<_, _>>()?,
+        shell: request.shell(&view, "events", request.words.t("events"))?,
+    })
+}
+
+/// The fields of the form.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "kebab-case")]
+struct Fields {
+    title: String,
+    text: String,
+    place: String,
+    start_date: String,
+    start_time: String,
+    end_date: String,
+    end_time: String,
+    /// The browser's offsets from UTC at those times. Without JavaScript, the node's time zone applies.
+    start_offset: String,
+    end_offset: String,
+    counts: Option<String>,
+    audience: Option<String>,
+    /// Identifies the form of a new event, which is posted once.
+    once: String,
+    /// The version that is being edited.
+    written: Option<Millis>,
+    /// Sent alone, by the button that cancels an event or undoes that.
+    canceled: Option<bool>,
+}
+
+impl Fields {
+    fn change(&self) -> EventChange {
+        let join = |date: &str, time: &str, offset: &str| match time {
+            "" => date.to_owned(),
+            time => format!("{date}T{time}{offset}"),
+        };
+        let end_date = match self.end_date.as_str() {
+            "" if !self.end_time.is_empty() => &self.start_date,
+            date => date,
+        };
+        EventChange {
+            title: Some(self.title.clone()),
+            text: Some(self.text.replace("\r\n", "\n")),
+            start: Some(join(&self.start_date, &self.start_time, &self.start_offset)),
+            end: Some(join(end_date, &self.end_time, &self.end_offset)),
+            place: Some(self.place.clone()),
+            show_counts: Some(self.counts.is_some()),
+            ..EventChange::default()
+        }
+    }
+}
+
+/// The inputs for the start or the end.
+#[derive(Default)]
+struct TimeInputs {
+    date: String,
+    time: String,
+    /// The stored value, which `event.js` shows in the browser's time zone.
+    stored: String,
+}
+
+impl TimeInputs {
+    fn of(at: &EventTime) -> Self {
+        let local = local_time(at.instant()).to_string();
+        let (date, time) = match local.get(..16).and_then(|local| local.split_once('T')) {
+            Some(local) if !at.is_date() => local,
+            _ => (at.date(), ""),
+        };
+        Self {
+            date: date.to_owned(),
+            time: time.to_owned(),
+            stored: at.as_str().to_owned(),
+        }
+    }
+}
+
+#[derive(Template)]
+#[template(path = "event_form.html")]
+struct FormPage {
+    shell: Shell,
+    /// `None` for a new one.
+    event: Option<Event>,
+    fields: Fields,
+    start: TimeInputs,
+    end: TimeInputs,
+    groups: Vec<String>,
+}
+
+fn new(request: &PageRequest) -> PageResult {
+    let snapshot = request.snapshot()?;
+    html(&FormPage {
+        shell: request.shell(
+            &request.view(&snapshot)?,
+            "events",
+            request.words.t("event-new"),
+        )?,
+        event: None,
+        fields: Fields::default(),
+        start: TimeInputs::default(),
+        end: TimeInputs::default(),
+        groups: snapshot.group_names()?,
+    })
+}
+
+fn edit(request: &PageRequest, Path(id): Path<ItemId>) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let item = snapshot
+        .item(request.own(), id)?
+        .ok_or_else(PageError::absent)?;
+    let event = Event::of(&item).ok_or_else(PageError::absent)?;
+    html(&FormPage {
+        shell: request.shell(
+            &request.view(&snapshot)?,
+            "events",
+            request.words.t("event-edit"),
+        )?,
+        start: TimeInputs::of(&event.start),
+        end: event.end.as_ref().map(TimeInputs::of).unwrap_or_default(),
+        fields: Fields {
+            text: as_typed(event.strip(&item.text)),
+            place: event.place.clone(),
+            written: Some(item.written()),
+            title: item.title.unwrap_or_default(),
+            ..Fields::default()
+        },
+        event: Some(event),
+        groups: Vec::new(),
+    })
+}
+
+async fn create(request: PageRequest, Form(fields): Form<Fields>) -> Response {
+    let has_caught_up = request
+        .catch_up(fields.audience.clone(), Some(Relation::Post))
+        .await;
+    let create = move |request: &PageRequest| {
+        if !has_caught_up {
+            refuse_once(&fields.once)?;
+        }
+        let node = request.node();
+        // A form without its audience must not become public.
+        let audience = fields.audience.as_deref().unwrap_or("friends");
+        let mut composer = node.composer(Some(audience), Relation::Post, node.now())?;
+        composer.skip_catching_up();
+        let change = fields.change();
+        let key = Key::new(
+            format!("{}{audience}{change:?}", fields.once).as_bytes(),
+            &[],
+        );
+        let posted = composer.publish_event(change, Some(key))?;
+        Ok(go(&format!("/at/{}/{}", posted.account, posted.id)))
+    };
+    request.answer(create).await
+}
+
+async fn save(
+    request: PageRequest,
+    Path(id): Path<ItemId>,
+    Form(fields): Form<Fields>,
+) -> Response {
+    let has_caught_up = request.catch_up_for_edit(id).await;
+    let save = move |request: &PageRequest| {
+        let item = request.snapshot()?.item(request.own(), id)?;
+        let item = item.ok_or_else(|| PageError::known("edit-gone"))?;
+        let change = match fields.canceled {
+            Some(canceled) => EventChange {
+                canceled: Some(canceled),
+                ..EventChange::default()
+            },
+            None if fields.written != Some(item.written()) => {
+                return Err(PageError::known("edit-changed"));
+            }
+            None => fields.change(),
+        };
+        if !has_caught_up {
+            refuse_once(&id.to_string())?;
+        }
+        request.node().edit_event(id, change)?;
+        Ok(go(&format!("/at/{}/{id}", request.own())))
+    };
+    request.answer(save).await
+}
+
+#[derive(Template)]
+#[template(path = "event_guests.html")]
+struct GuestsPage {
+    shell: Shell,
+    id: ItemId,
+    /// The message key of each answer, and those who gave it.
+    groups: Vec<(String, Vec<Person>)>,
+}
+
+fn guests(request: &PageRequest, Path(id): Path<ItemId>) -> PageResult {
+    let snapshot = request.snapshot()?;
+    let view = request.view(&snapshot)?;
+    let all = snapshot.guests(id)?;
+    let mut groups = Vec::new();
+    for answer in Attendance::ALL {
+        let guests = all.iter().filter(|one| one.answer == answer);
+        let people = guests
+            .map(|one| view.person(one.account))
+            .collect::<Result<Vec<_>, _>>()?;
+        groups.extend((!people.is_empty()).then(|| (format!("event-{}", answer.name()), people)));
+    }
+    let title = snapshot
+        .item(request.own(), id)?
+        .and_then(|item| item.title);
+    html(&GuestsPage {
+        shell: request.shell(&view, "events", title.unwrap_or_default())?,
+        id,
+        groups,
+    })
+}
+
+fn download(name: &str, ics: String) -> Response {
+    let disposition = format!("attachment; filename=\"{name}.ics\"");
+    let headers = [
+        (CONTENT_TYPE, ical::MEDIA_TYPE),
+        (CONTENT_DISPOSITION, &disposition),
+    ];
+    (headers, ics).into_response()
+}
+
+fn file(request: &PageRequest, Path(post): Path<(Account, ItemId)>) -> PageResult {
+    Ok(download("event", request.snapshot()?.event_file(post)?))
+}
+
+fn calendar(request: &PageRequest) -> PageResult {
+    Ok(download("calendar", request.snapshot()?.calendar()?))
+}

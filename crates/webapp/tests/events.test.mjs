@@ -1,0 +1,56 @@
+// Events on a phone, in its time zone.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { club } from "./native.mjs";
+import { Phone } from "./phone.mjs";
+
+test("a phone posts and changes an event, answers another and hears of its cancellation", async (t) => {
+  const { ada, invite } = await club(t);
+  const bea = await new Phone(t, { timezoneId: "Europe/Berlin" }).join(await invite(), "Bea");
+  await ada.sees('"state":"friends"', "friend", "list");
+  await bea.go("/events");
+  await bea.inspect("events-empty");
+  await bea.app.getByText("New event").click();
+  const fill = (name, value) => bea.app.locator(`[name=${name}]`).fill(value);
+  await fill("title", "Rehearsal");
+  await fill("start-date", "2041-03-31");
+  await fill("start-time", "02:30");
+  assert.match(await bea.app.locator("[name=start-time]").evaluate((input) => input.validationMessage), /clocks go forward/);
+  await fill("start-time", "19:00");
+  await fill("end-time", "18:00");
+  await fill("place", "Town hall");
+  await bea.press("Post event");
+  await bea.sees("ends before it starts");
+  await fill("end-time", "21:00");
+  await bea.inspect("event-form");
+  await bea.press("Post event");
+  await bea.sees(/31 Mar 2041, 19:00\s*–\s*21:00 CEST/);
+  await ada.sees('"start":"2041-03-31T19:00:00+02:00"', "event", "list");
+  const [{ uri, audience }] = await ada.run("event", "list");
+  assert.ok(audience);
+  await ada.run("event", "answer", uri, "going");
+  await bea.sees("Going: 1");
+  await bea.app.getByText("Guest list").click();
+  await bea.sees("Ada <b>");
+  await bea.inspect("event-guests");
+  await bea.go(`/events/${uri.split("/").pop()}`);
+  await fill("start-date", "2041-03-30");
+  await bea.press("Save");
+  await ada.sees('"end":"2041-03-30T21:00:00+01:00"', "event", "list");
+  await ada.sees("event_changed", "notifications");
+
+  const { id } = await ada.run("event", "create", "Concert", "--start", "2041-01-10T19:00-05:00", "--place", "Boston");
+  await bea.go("/events");
+  await bea.sees(/11 Jan 2041, 0?1:00 CET/);
+  await bea.press("Maybe");
+  await bea.app.getByRole("button", { name: "Maybe", pressed: true }).waitFor();
+  await bea.inspect("events");
+  await ada.sees('"answer":"maybe"', "event", "guests", id);
+  assert.match(readFileSync(await bea.download(bea.app.getByText("Add to calendar").first()), "utf8"), /DTSTART:20410111T000000Z/);
+  await ada.run("event", "cancel", id);
+  await bea.go("/alerts");
+  await bea.sees("canceled an event");
+  await bea.inspect("event-alerts");
+  await bea.leave();
+});
