@@ -1949,7 +1949,7 @@ invite-admits = { $n ->
     [many] لـ { $n } شخصًا
    *[other] لـ { $n } شخص
 }
-invite-admits-any = لأي عدد من الأشخاص
+invite-admits-any = قابل لإعادة الاستخدام
 invite-used = عدد من استخدموه: { $n }
 invite-until = حتى { $x }
 invite-needs-approval = يتطلب موافقة
@@ -1967,7 +1967,7 @@ invite-places = { $n ->
 }
 invite-new = إنشاء رابط بخيارات أخرى
 invite-uses = عدد الأشخاص
-invite-uses-group = عدد الأشخاص (اتركه فارغًا لأي عدد)
+invite-uses-group = عدد الأشخاص (اختياري)
 invite-lifetime = مدة الصلاحية
 invite-approval = يحتاج كل شخص إلى موافقة
 invite-history = السماح لهم بقراءة منشوراتي السابقة المخصصة للأصدقاء

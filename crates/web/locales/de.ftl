@@ -1849,7 +1849,7 @@ invite-admits = { $n ->
     [one] Für eine Person
    *[other] Für { $n } Personen
 }
-invite-admits-any = Für beliebig viele Personen
+invite-admits-any = Mehrfach verwendbar
 invite-used = Von { $n } verwendet
 invite-until = Bis { $x }
 invite-needs-approval = Bestätigung nötig
@@ -1864,7 +1864,7 @@ invite-places = { $n ->
 }
 invite-new = Link mit anderen Optionen erstellen
 invite-uses = Anzahl der Personen
-invite-uses-group = Anzahl der Personen (leer für beliebig viele)
+invite-uses-group = Anzahl der Personen (optional)
 invite-lifetime = Gültig für
 invite-approval = Jede Person muss bestätigt werden
 invite-history = Sie dürfen meine früheren Beiträge für Freunde lesen

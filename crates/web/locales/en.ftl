@@ -1850,7 +1850,7 @@ invite-admits = { $n ->
     [one] For one person
    *[other] For { $n } people
 }
-invite-admits-any = For any number of people
+invite-admits-any = Reusable
 invite-used = Used by { $n }
 invite-until = Until { $x }
 invite-needs-approval = Needs approval
@@ -1865,7 +1865,7 @@ invite-places = { $n ->
 }
 invite-new = Make a link with other options
 invite-uses = Number of people
-invite-uses-group = Number of people (empty for any number)
+invite-uses-group = Number of people (optional)
 invite-lifetime = Valid for
 invite-approval = Each person needs approval
 invite-history = Let them read my earlier friends-only posts

@@ -1849,7 +1849,7 @@ invite-admits = { $n ->
     [one] Para una persona
    *[other] Para { $n } personas
 }
-invite-admits-any = Para cualquier número de personas
+invite-admits-any = Reutilizable
 invite-used = Usado por { $n }
 invite-until = Hasta el { $x }
 invite-needs-approval = Requiere aprobación
@@ -1864,7 +1864,7 @@ invite-places = { $n ->
 }
 invite-new = Crear un enlace con otras opciones
 invite-uses = Número de personas
-invite-uses-group = Número de personas (vacío para no poner límite)
+invite-uses-group = Número de personas (opcional)
 invite-lifetime = Válido durante
 invite-approval = Cada persona necesita aprobación
 invite-history = Permitir que lean mis publicaciones anteriores solo para amigos

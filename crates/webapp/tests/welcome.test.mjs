@@ -140,7 +140,9 @@ test("a restore replaces the account that a failed join or the phrase alone has 
   await next.page.getByText("has been used").waitFor();
   await next.close();
   await next.open(link);
-  await next.page.click("[data-text=returns]");
+  // The unfinished join is tried again first.
+  await next.page.getByText("has been used").waitFor();
+  await next.page.getByRole("button", { name: "I have an account" }).click();
   await next.sees("already has an account");
   await next.inspect("start-over");
   await next.press("Erase and restore");
@@ -148,8 +150,7 @@ test("a restore replaces the account that a failed join or the phrase alone has 
   await next.inspect("return");
   await next.app.locator('[action$="/return/words"] [name=list]').fill(phrase);
   await next.app.locator('[action$="/return/words"] button').click();
-  await next.app.locator(".invited").waitFor();
-  await next.go("/");
+  await next.sees("Looking for your posts");
   await next.app.getByText("Restore from your mirror").click();
   await next.press("Erase and restore");
   await next.app.getByText("Restore from your mirror").click();

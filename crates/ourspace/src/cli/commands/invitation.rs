@@ -83,7 +83,7 @@ pub(super) struct Create {
     /// The ID or name of a group of which you are an admin
     #[arg(long)]
     group: Option<String>,
-    /// How many people it admits, up to 250 [default: one friend, or any number of members]
+    /// How many people it admits, up to 250 [default: 1 for a friend, 250 for a group]
     #[arg(long, value_name = "N")]
     uses: Option<u32>,
     /// After how long it expires, such as 6h or 30d, or on which date; at most 180 days [default: 14d]
