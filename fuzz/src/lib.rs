@@ -7,6 +7,7 @@
 
 pub mod chats;
 pub mod clients;
+pub mod community;
 pub mod contacts;
 pub mod dag;
 pub mod encryption;
@@ -245,6 +246,10 @@ pub const TARGETS: &[Target] = &[
     Target {
         name: "tox",
         run: encryption::tox,
+    },
+    Target {
+        name: "community",
+        run: community::decode,
     },
     Target {
         name: "chats",

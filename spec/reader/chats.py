@@ -145,9 +145,17 @@ MESSAGE = fields(
 STATE = fields({}, read=TIME, muted=pair(TIME, FLAG), timer=pair(TIME, SECONDS))
 HAVE = fields({"held": mapping(ACCOUNT, array(pair(U32, U32))), "until": TIME})
 UPDATE = fields({"group": GROUP_ID}, entries=array(encoded()), have=HAVE, partial=FLAG)
+REQUEST_TYPES = ("message", "invitation", "join", "answer", "rsvp")
 REQUEST = tagged(
     message={"message": MESSAGE, "complete": FLAG},
     invitation={"group": GROUP_ID, "name": sources.string, "round": U32},
+    join={"group": GROUP_ID, "ticket": encoded(24)},
+    answer={"ticket": encoded(24)},
+    rsvp={
+        "event": checked(sources.string, lambda one: re.fullmatch("[a-z2-7]{16}", one)),
+        "answer": checked(sources.string, lambda one: one in ("going", "maybe", "no")),
+        "date": number(0, 2**64 - 1),
+    },
 )
 EXTENSION = fields(
     {},
@@ -157,7 +165,7 @@ EXTENSION = fields(
     conversations=array(pair(parse_peer, STATE)),
     read=array(pair(parse_peer, checked(array(ID), lambda ids: len(ids) <= 16))),
     prekey=encoded(),
-    request=checked(REQUEST, lambda request: request["type"] in ("message", "invitation")),
+    request=checked(REQUEST, lambda request: request["type"] in REQUEST_TYPES),
 )
 GROUP_MESSAGE = checked(
     fields({"text": text(0, MAX_TEXT)}, file=FILE, details=DETAILS),
@@ -175,9 +183,10 @@ MIRROR = checked(
     has_own_addresses,
 )
 TERMS = {"key": ACCOUNT, "id": encoded(32), "expires": TIME}
+PASS = fields({"link": ACCOUNT, "signature": encoded(64)})
 OPTIONAL_KEYS: dict[str, dict[str, Parser]] = {
     "add": {"link": ACCOUNT},
-    "join": {"pass": fields({"link": ACCOUNT, "signature": encoded(64)})},
+    "join": {"pass": PASS},
     "link": {"uses": number(1, MAX_USES), "approve": FLAG, "mirror": MIRROR},
 }
 OPERATION = tagged(
@@ -273,6 +282,14 @@ def check_proof(proof: bytes, account: str) -> None:
     demand(grant["account"] == account)
 
 
+def check_pass(given: Json, group: str, author: bytes, round_: int) -> None:
+    """Checks a link's signature for an account (16.11)."""
+    signed, signer = unbase64(group) + author + round_.to_bytes(4, "big"), None
+    with suppress(Refused):
+        signer = signer_of(b"ourspace/pass/1" + signed, unbase64(given["signature"]))
+    refuse("content", signer != given["link"])
+
+
 def read_entry(given: Json) -> Json:
     """Verifies a group entry (16.4)."""
     body, label = body_of(given, GROUP_ENTRY), b"ourspace/group-entry/1"
@@ -285,12 +302,8 @@ def read_entry(given: Json) -> Json:
     elif operation.get("type") == "retire":
         with failing_as("content"):
             check_proof(unbase64(operation["proof"]), operation["account"])
-    elif given_pass := operation.get("pass"):
-        signed = unbase64(content["group"]) + author + operation["round"].to_bytes(4, "big")
-        signer = None
-        with suppress(Refused):
-            signer = signer_of(b"ourspace/pass/1" + signed, unbase64(given_pass["signature"]))
-        refuse("content", signer != given_pass["link"])
+    elif "pass" in operation:
+        check_pass(operation["pass"], content["group"], author, operation["round"])
     digest = hashlib.sha256(author + account_bytes(grant["device"]) + u64(date) + data).digest()
     return {
         "author": grant["account"],
@@ -339,8 +352,8 @@ def judge(given: Json) -> tuple[str, Json | None]:
         return refused.name, None
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description="Judge the vectors of chapter 16.")
+def main(chapter: int, judge: Callable[[Json], tuple[str, Json | None]]) -> int:
+    parser = argparse.ArgumentParser(description=f"Judge the vectors of chapter {chapter}.")
     parser.add_argument("file", type=Path, metavar="FILE")
     vectors = json.loads(parser.parse_args().file.read_text("utf-8"))
     disagreements = []
@@ -355,4 +368,4 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main(16, judge))

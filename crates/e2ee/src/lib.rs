@@ -9,6 +9,7 @@
 //! outbox        envelopes with direct messages (`spec/12-messages.md`)  `chat`
 //! prekey        a rotating key for messages (`spec/16-chats.md`)       `prekey`
 //! group entry   a signed message or membership operation               `group`
+//! community     signed posts and decisions (`spec/19-communities.md`) `community`
 //! vault key     a pair key's recipient that the account key derives       `vault`
 //! share         a guardian's part of the successor phrase               `share`
 //! contact key   a slow hash of identifiers (`spec/14-contacts.md`)   `contact`
@@ -17,6 +18,8 @@
 //! Like `protocol`, this crate does no I/O. The caller seeds the [`Rng`] and supplies the time.
 
 pub mod chat;
+#[doc(hidden)]
+pub mod community;
 pub mod contact;
 #[doc(hidden)]
 pub mod details;

@@ -3,6 +3,8 @@
 #![expect(clippy::unwrap_used, reason = "test helpers fail by panicking")]
 
 mod chat_vectors;
+mod communities;
+mod community_vectors;
 mod contact_vectors;
 mod encryption_vectors;
 mod formats;

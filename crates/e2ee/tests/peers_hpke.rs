@@ -65,3 +65,16 @@ fn the_python_reader_agrees_on_prekeys_entries_and_rosters() {
     let report = python(&["reader/chats.py", "vectors/chats.json"]);
     assert_eq!(report.trim(), "55 vectors agree");
 }
+
+#[test]
+fn the_python_reader_agrees_on_communities() {
+    let report = python(&["reader/communities.py", "vectors/communities.json"]);
+    assert_eq!(report.trim(), "18 vectors agree");
+
+    let cast = crate::communities::Cast::new();
+    let histories = (2..42).map(|seed| crate::community_vectors::random_history(&cast, seed));
+    let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join("community-histories.json");
+    fs::write(&path, serde_json::Value::from_iter(histories).to_string()).unwrap();
+    let report = python(&["reader/communities.py", path.to_str().unwrap()]);
+    assert_eq!(report.trim(), "40 vectors agree");
+}

@@ -354,7 +354,7 @@ impl Pass {
         })
     }
 
-    fn is_for(&self, group: GroupId, account: Account, round: u32) -> bool {
+    pub(crate) fn is_for(&self, group: GroupId, account: Account, round: u32) -> bool {
         let signed: [&[u8]; 4] = [PASS_LABEL, &group.0, &account.0, &round.to_be_bytes()];
         encoding::signer(self.signature, &signed) == Ok(self.link)
     }

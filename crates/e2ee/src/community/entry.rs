@@ -1,0 +1,306 @@
+//! The entries of a community (spec 19.1).
+
+use std::fmt;
+
+use ourspace_protocol::{
+    account::Account,
+    feed::{
+        check::{self, forms},
+        model::{Item, ItemId, Kind},
+    },
+    grant::SignedGrant,
+    hash::sha256,
+    seams::Signer,
+    time::{MAX_MILLIS, Millis},
+};
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    Invalid,
+    chat::MessageId,
+    device, encoding,
+    group::{GroupId, LinkTerms, MAX_NAME, MAX_PICTURE, Pass},
+    post::PostId,
+};
+
+const TYPE: u8 = 12;
+const LABEL: &[u8] = b"ourspace/community-entry/1";
+/// The most bytes of an entry's JSON.
+const MAX_CONTENT: usize = 40_000;
+/// The most IDs, tags or accounts in one list. Several entries can continue it.
+pub const MAX_LISTED: usize = 800;
+const MAX_RULES: usize = 8_000;
+const MAX_PINS: usize = 10;
+const MAX_CHATS: usize = 20;
+const MAX_CHAT_LINK: usize = 1_500;
+
+fn short_hash(parts: &[&[u8]]) -> MessageId {
+    MessageId(
+        sha256(&parts.concat())
+            .first_chunk()
+            .copied()
+            .unwrap_or_default(),
+    )
+}
+
+pub fn community_id(founder: Account, salt: MessageId) -> GroupId {
+    GroupId(sha256(
+        &[b"ourspace/community/1".as_slice(), &founder.0, &salt.0].concat(),
+    ))
+}
+
+/// Stands for a member in an `admit`. Until they reveal the salt in an entry, it does not say who they are.
+pub fn member_tag(community: GroupId, account: Account, salt: Option<MessageId>) -> MessageId {
+    let salt = salt.map_or([0; 16], |salt| salt.0);
+    short_hash(&[
+        b"ourspace/community-member/1",
+        &community.0,
+        &account.0,
+        &salt,
+    ])
+}
+
+/// Who may post.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Posting {
+    #[default]
+    Members,
+    /// A member's items are held until a moderator has approved the member.
+    Approved,
+    /// Members only reply, like and vote.
+    Moderators,
+}
+
+/// Whether a member is in the list of members.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Presence {
+    Shown,
+    /// Only once they have posted.
+    Quiet,
+    Left,
+}
+
+/// An invitation to a group chat.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChatLink {
+    pub name: String,
+    pub link: String,
+}
+
+impl fmt::Debug for ChatLink {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("ChatLink(..)")
+    }
+}
+
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+pub enum Body {
+    Create {
+        salt: MessageId,
+    },
+
+    // A moderator's decisions.
+    Appoint {
+        account: Account,
+    },
+    /// Ends an appointment. Of the entries under it, only those in `keep` still count.
+    Dismiss {
+        appointment: MessageId,
+        keep: Vec<MessageId>,
+    },
+    Link(LinkTerms),
+    /// Ends the link with this key. Its passes no longer count, so its users are admitted first.
+    Revoke {
+        link: Account,
+    },
+    /// Makes those with these [tags](member_tag) members, whatever becomes of their link.
+    Admit {
+        members: Vec<MessageId>,
+    },
+    Approve {
+        accounts: Vec<Account>,
+    },
+    /// Of the account's entries, only those in `keep` still show.
+    Ban {
+        account: Account,
+        keep: Vec<MessageId>,
+    },
+    Unban {
+        account: Account,
+    },
+    Remove {
+        account: Account,
+        item: ItemId,
+    },
+    Name {
+        name: String,
+    },
+    Rules {
+        text: String,
+    },
+    Picture {
+        #[serde(with = "encoding::base64")]
+        webp: Vec<u8>,
+    },
+    Pins {
+        items: Vec<PostId>,
+    },
+    Chats {
+        chats: Vec<ChatLink>,
+    },
+    /// Applies to the items that are dated `from` or later.
+    Posting {
+        mode: Posting,
+        from: Millis,
+    },
+
+    // A member's entries.
+    Item {
+        item: Box<Item>,
+    },
+    Delete {
+        item: ItemId,
+    },
+    Member {
+        name: String,
+        presence: Presence,
+    },
+    /// Voids what these devices of the author have signed in earlier epochs, except the entries in `keep`.
+    RevokeDevices {
+        devices: Vec<Account>,
+        keep: Vec<MessageId>,
+    },
+
+    /// An entry of a later release. It has no effect.
+    #[serde(other)]
+    Unknown,
+}
+
+impl fmt::Debug for Body {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Body(..)")
+    }
+}
+
+impl Body {
+    fn is_valid(&self) -> bool {
+        let is_name = |name: &str| forms::line("name", name, MAX_NAME).is_ok();
+        match self {
+            Self::Dismiss { keep: ids, .. }
+            | Self::Ban { keep: ids, .. }
+            | Self::Admit { members: ids } => ids.len() <= MAX_LISTED,
+            Self::Approve { accounts } => accounts.len() <= MAX_LISTED,
+            Self::RevokeDevices { devices, keep } => devices.len().max(keep.len()) <= MAX_LISTED,
+            Self::Link(terms) => terms.is_valid(),
+            Self::Name { name } => is_name(name),
+            Self::Member { name, .. } => name.is_empty() || is_name(name),
+            Self::Rules { text } => text.len() <= MAX_RULES,
+            Self::Picture { webp } => webp.len() <= MAX_PICTURE,
+            Self::Pins { items } => items.len() <= MAX_PINS,
+            Self::Chats { chats } => {
+                let is_valid = |one: &ChatLink| {
+                    is_name(&one.name) && forms::line("link", &one.link, MAX_CHAT_LINK).is_ok()
+                };
+                chats.len() <= MAX_CHATS && chats.iter().all(is_valid)
+            }
+            Self::Posting { from, .. } => *from <= MAX_MILLIS,
+            Self::Item { item } => item.kind != Kind::Repost && check::item(item).is_ok(),
+            _ => true,
+        }
+    }
+}
+
+/// What a device signs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Content {
+    pub community: GroupId,
+    /// The appointment that a moderator acts under.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub under: Option<MessageId>,
+    /// A link's signature for the author, in round 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pass: Option<Pass>,
+    /// The salt of the author's [tag](member_tag).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub salt: Option<MessageId>,
+    /// One more than that of the entry that this replaces. Dates are claims, and decide nothing between those.
+    #[serde(default)]
+    pub round: u32,
+    pub body: Body,
+}
+
+impl Content {
+    pub fn new(community: GroupId, body: Body) -> Self {
+        Self {
+            community,
+            under: None,
+            pass: None,
+            salt: None,
+            round: 0,
+            body,
+        }
+    }
+
+    pub fn sign(
+        &self,
+        date: Millis,
+        grant: &SignedGrant,
+        device: &dyn Signer,
+    ) -> Result<Vec<u8>, Invalid> {
+        let json = serde_json::to_vec(self).map_err(|_| Invalid::Content)?;
+        device::sign(TYPE, LABEL, &json, grant, device, date)
+    }
+
+    /// Parses and checks what an account has signed.
+    pub fn parse(json: &[u8], author: Account) -> Result<Self, Invalid> {
+        let content: Self = serde_json::from_slice(json).map_err(|_| Invalid::Content)?;
+        let is_valid = content.body.is_valid()
+            && content
+                .pass
+                .is_none_or(|pass| pass.is_for(content.community, author, 0))
+            && !matches!(content.body, Body::Create { salt } if community_id(author, salt) != content.community);
+        is_valid.then_some(content).ok_or(Invalid::Content)
+    }
+}
+
+/// A verified entry.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Entry {
+    pub id: MessageId,
+    pub author: Account,
+    pub device: Account,
+    /// The epoch of the device's grant.
+    pub epoch: u64,
+    pub date: Millis,
+    pub content: Content,
+}
+
+impl Entry {
+    pub fn verify(payload: &[u8]) -> Result<Self, Invalid> {
+        let signed = device::verify(TYPE, LABEL, payload, |json| json.len() <= MAX_CONTENT)?;
+        // The ID covers all that the state depends on, so two payloads with one ID are interchangeable.
+        let id = short_hash(&[
+            &signed.account.0,
+            &signed.device.0,
+            &signed.epoch.to_be_bytes(),
+            &signed.created.to_be_bytes(),
+            &signed.public,
+        ]);
+        Ok(Self {
+            id,
+            author: signed.account,
+            device: signed.device,
+            epoch: signed.epoch,
+            date: signed.created,
+            content: Content::parse(&signed.public, signed.account)?,
+        })
+    }
+
+    /// Orders the entries that replace each other. The greatest counts.
+    pub(super) fn version(&self) -> (u32, MessageId) {
+        (self.content.round, self.id)
+    }
+}

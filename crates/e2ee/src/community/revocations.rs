@@ -1,0 +1,45 @@
+//! The entries that are void because their device was revoked (spec 19.2).
+
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+};
+
+use ourspace_protocol::account::Account;
+
+use super::entry::{Body, Entry};
+use crate::chat::MessageId;
+
+/// For each account and device, the epochs in which it was revoked, each with the entries that stay.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Revocations(BTreeMap<(Account, Account), BTreeMap<u64, BTreeSet<MessageId>>>);
+
+impl Revocations {
+    pub(super) fn of(entries: &[&Entry]) -> Self {
+        let mut sorted = entries.to_vec();
+        sorted.retain(|one| matches!(one.content.body, Body::RevokeDevices { .. }));
+        // Only a later epoch can void a revocation, such as a thief's.
+        sorted.sort_by_key(|one| Reverse(one.epoch));
+        let mut all = Self::default();
+        for one in sorted {
+            if let Body::RevokeDevices { devices, keep } = &one.content.body
+                && !all.voids(one)
+            {
+                for device in devices {
+                    let epochs = all.0.entry((one.author, *device)).or_default();
+                    epochs.entry(one.epoch).or_default().extend(keep);
+                }
+            }
+        }
+        all
+    }
+
+    pub(super) fn voids(&self, entry: &Entry) -> bool {
+        let mut epochs = self
+            .0
+            .get(&(entry.author, entry.device))
+            .into_iter()
+            .flatten();
+        epochs.any(|(epoch, keep)| *epoch > entry.epoch && !keep.contains(&entry.id))
+    }
+}

@@ -1,0 +1,279 @@
+//! The state of a community, as a function of the set of its entries (spec 19.4, 19.5).
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ourspace_protocol::{
+    account::Account,
+    feed::model::{Item, Kind},
+    time::Millis,
+};
+
+use super::{
+    entry::{Body, ChatLink, Entry, Posting, Presence, member_tag},
+    moderators::{Appointment, appointments},
+    revocations::Revocations,
+};
+use crate::{
+    chat::MessageId,
+    group::{GroupId, LinkTerms},
+    post::PostId,
+};
+
+/// What becomes of a member's entry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Verdict {
+    Shown,
+    /// Only moderators and its author see it, until the author is approved.
+    Held,
+    /// It is neither shown nor stored.
+    Refused,
+}
+
+/// What a community's entries other than its items say. Each item is judged against this alone, so a device needs
+/// only the items that it shows.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Community {
+    pub id: GroupId,
+    pub founder: Account,
+    pub appointments: BTreeMap<MessageId, Appointment>,
+    pub name: String,
+    pub rules: String,
+    pub picture: Vec<u8>,
+    pub pins: Vec<PostId>,
+    pub chats: Vec<ChatLink>,
+    /// The links that are not revoked, by their keys. They may have expired.
+    pub links: BTreeMap<Account, LinkTerms>,
+    /// The banned accounts, each with its entries that still show.
+    pub bans: BTreeMap<Account, BTreeSet<MessageId>>,
+    /// The accounts that have ever had an appointment, and those that have an active one.
+    appointed: BTreeSet<Account>,
+    moderators: BTreeSet<Account>,
+    admitted: BTreeSet<MessageId>,
+    approved: BTreeSet<Account>,
+    /// The items that were removed or deleted.
+    erased: BTreeSet<PostId>,
+    /// Each mode with the date from which it applies, in ascending order of version.
+    posting: Vec<(Millis, Posting)>,
+    revocations: Revocations,
+}
+
+impl std::fmt::Debug for Community {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Community").finish_non_exhaustive()
+    }
+}
+
+/// The entries of one account's greatest round of bans. A ban beats a concurrent `unban`.
+#[derive(Default)]
+struct BanRound {
+    round: u32,
+    keep: Option<BTreeSet<MessageId>>,
+}
+
+impl BanRound {
+    /// Notes a ban, or without `keep` an `unban`. They come in ascending order of their rounds.
+    fn note(&mut self, round: u32, keep: Option<&Vec<MessageId>>) {
+        if round > self.round {
+            *self = Self { round, keep: None };
+        }
+        if let Some(keep) = keep {
+            self.keep.get_or_insert_default().extend(keep);
+        }
+    }
+}
+
+impl Community {
+    /// Computes the state. Order and duplicates make no difference. `None` until the `create` is among the entries.
+    pub fn of(id: GroupId, entries: &[Entry]) -> Option<Self> {
+        let is_relevant = |one: &&Entry| {
+            one.content.community == id && !matches!(one.content.body, Body::Item { .. })
+        };
+        let mut entries = Vec::from_iter(entries.iter().filter(is_relevant));
+        entries.sort_by_key(|one| one.version());
+        entries.dedup_by_key(|one| one.id);
+        let create = entries
+            .iter()
+            .find(|one| matches!(one.content.body, Body::Create { .. }))?;
+        let revocations = Revocations::of(&entries);
+        let appointments = appointments(create.author, &entries, &revocations);
+        let active = appointments.values().filter(|one| one.is_active());
+        let mut community = Self {
+            id,
+            founder: create.author,
+            moderators: active.map(|one| one.account).collect(),
+            appointed: appointments.values().map(|one| one.account).collect(),
+            appointments,
+            name: String::new(),
+            rules: String::new(),
+            picture: Vec::new(),
+            pins: Vec::new(),
+            chats: Vec::new(),
+            links: BTreeMap::new(),
+            bans: BTreeMap::new(),
+            admitted: BTreeSet::new(),
+            approved: BTreeSet::new(),
+            erased: BTreeSet::new(),
+            posting: Vec::new(),
+            revocations,
+        };
+        community.apply(&entries);
+        Some(community)
+    }
+
+    /// Applies entries in ascending order of version.
+    fn apply(&mut self, entries: &[&Entry]) {
+        let mut revoked = BTreeSet::new();
+        let mut bans: BTreeMap<Account, BanRound> = BTreeMap::new();
+        for one in entries {
+            let round = one.content.round;
+            match &one.content.body {
+                Body::Delete { item } if !self.revocations.voids(one) => {
+                    self.erased.extend([(one.author, *item)])
+                }
+                _ if !self.authorizes(one) => {}
+                Body::Link(terms) => self.links.extend([(terms.key, terms.clone())]),
+                Body::Revoke { link } => revoked.extend([*link]),
+                Body::Admit { members } => self.admitted.extend(members),
+                Body::Approve { accounts } => self.approved.extend(accounts),
+                Body::Ban { account, keep } => {
+                    bans.entry(*account).or_default().note(round, Some(keep))
+                }
+                Body::Unban { account } => bans.entry(*account).or_default().note(round, None),
+                Body::Remove { account, item } => self.erased.extend([(*account, *item)]),
+                Body::Name { name } => self.name.clone_from(name),
+                Body::Rules { text } => self.rules.clone_from(text),
+                Body::Picture { webp } => self.picture.clone_from(webp),
+                Body::Pins { items } => self.pins.clone_from(items),
+                Body::Chats { chats } => self.chats.clone_from(chats),
+                Body::Posting { mode, from } => self.posting.push((*from, *mode)),
+                _ => {}
+            }
+        }
+        self.links.retain(|key, _| !revoked.contains(key));
+        // A moderator has to be dismissed first, which takes a senior one.
+        bans.retain(|account, _| !self.is_moderator(*account));
+        let banned = |(account, last): (Account, BanRound)| Some((account, last.keep?));
+        self.bans = bans.into_iter().filter_map(banned).collect();
+    }
+
+    pub fn is_moderator(&self, account: Account) -> bool {
+        self.moderators.contains(&account)
+    }
+
+    /// Whether an entry counts as a moderator's.
+    pub fn authorizes(&self, entry: &Entry) -> bool {
+        let appointment = entry
+            .content
+            .under
+            .and_then(|id| self.appointments.get(&id));
+        appointment.is_some_and(|one| one.authorizes(entry, &self.revocations))
+    }
+
+    /// Who may post an item with this date.
+    pub fn posting(&self, date: Millis) -> Posting {
+        let last = self.posting.iter().rfind(|(from, _)| *from <= date);
+        last.map(|(_, mode)| *mode).unwrap_or_default()
+    }
+
+    /// Whether an entry proves that its author is a member.
+    fn proves_membership(&self, entry: &Entry) -> bool {
+        let is_admitted = |salt| {
+            self.admitted
+                .contains(&member_tag(self.id, entry.author, salt))
+        };
+        let link = entry
+            .content
+            .pass
+            .and_then(|pass| self.links.get(&pass.link));
+        self.appointed.contains(&entry.author)
+            || link.is_some_and(|link| !link.approve)
+            || is_admitted(entry.content.salt)
+            || is_admitted(None)
+    }
+
+    /// Judges an `item` or a `member` entry.
+    pub fn judge(&self, entry: &Entry) -> Verdict {
+        let is_moderators = self.authorizes(entry);
+        let ban = self.bans.get(&entry.author);
+        if entry.content.community != self.id
+            || !is_moderators && self.revocations.voids(entry)
+            || !self.proves_membership(entry)
+            || ban.is_some_and(|keep| !keep.contains(&entry.id))
+        {
+            return Verdict::Refused;
+        }
+        let item = match &entry.content.body {
+            Body::Item { item } if !self.erased.contains(&(entry.author, item.id)) => item,
+            Body::Member { .. } => return Verdict::Shown,
+            _ => return Verdict::Refused,
+        };
+        let is_approved =
+            self.approved.contains(&entry.author) || self.appointed.contains(&entry.author);
+        match self.posting(item.date) {
+            Posting::Approved if !is_approved => Verdict::Held,
+            Posting::Moderators
+                if !is_moderators && matches!(item.kind, Kind::Post | Kind::Quote) =>
+            {
+                Verdict::Refused
+            }
+            _ => Verdict::Shown,
+        }
+    }
+
+    /// The newest version of each item that is not refused.
+    pub fn items<'e>(
+        &self,
+        entries: &'e [Entry],
+    ) -> BTreeMap<PostId, (&'e Entry, &'e Item, Verdict)> {
+        let mut all = BTreeMap::new();
+        for entry in by_version(entries) {
+            if let Body::Item { item } = &entry.content.body
+                && let verdict @ (Verdict::Shown | Verdict::Held) = self.judge(entry)
+            {
+                all.insert((entry.author, item.id), (entry, &**item, verdict));
+            }
+        }
+        all
+    }
+
+    /// The listed members and their names: the moderators, and those who have posted or chosen to show.
+    pub fn members(&self, entries: &[Entry]) -> BTreeMap<Account, String> {
+        let mut stated = BTreeMap::new();
+        for entry in by_version(entries) {
+            if let Body::Member { name, presence } = &entry.content.body
+                && self.judge(entry) == Verdict::Shown
+            {
+                stated.insert(entry.author, (name, *presence));
+            }
+        }
+        let presence = |account: &Account| stated.get(account).map(|(_, presence)| *presence);
+        let posts = self.items(entries).into_values();
+        let posts =
+            posts.filter(|(_, item, verdict)| item.kind.is_post() && *verdict == Verdict::Shown);
+        let mut listed = BTreeSet::from_iter(posts.map(|(entry, ..)| entry.author));
+        listed.retain(|account| presence(account) != Some(Presence::Left));
+        listed.extend(
+            stated
+                .keys()
+                .filter(|account| presence(account) == Some(Presence::Shown)),
+        );
+        listed.extend(&self.moderators);
+        listed.retain(|account| !self.bans.contains_key(account));
+        let name = |account| {
+            stated
+                .get(&account)
+                .map(|(name, _)| (*name).clone())
+                .unwrap_or_default()
+        };
+        listed
+            .into_iter()
+            .map(|account| (account, name(account)))
+            .collect()
+    }
+}
+
+fn by_version(entries: &[Entry]) -> Vec<&Entry> {
+    let mut sorted = Vec::from_iter(entries);
+    sorted.sort_by_key(|one| one.version());
+    sorted
+}

@@ -1,0 +1,29 @@
+//! The entries of communities, and the state that they give.
+
+use ourspace_e2ee::community::{Community, Content, Entry, FOUNDER};
+use ourspace_protocol::account::Account;
+
+const AUTHOR: Account = Account([1; 20]);
+
+/// Whatever parses survives a round trip, and no set of entries lists a banned account as a member.
+pub fn decode(bytes: &[u8]) {
+    drop(Entry::verify(bytes));
+    if let Ok(content) = Content::parse(bytes, AUTHOR) {
+        let json = serde_json::to_vec(&content).unwrap_or_default();
+        assert_eq!(Content::parse(&json, AUTHOR), Ok(content));
+    }
+    let entries: Vec<Entry> = serde_json::from_slice(bytes).unwrap_or_default();
+    let id = entries.first().map(|one| one.content.community);
+    if let Some(state) = id.and_then(|id| Community::of(id, &entries)) {
+        assert_eq!(
+            state.appointments.get(&FOUNDER).map(|one| one.rank),
+            Some(0)
+        );
+        assert!(
+            state
+                .members(&entries)
+                .keys()
+                .all(|one| !state.bans.contains_key(one))
+        );
+    }
+}

@@ -1,0 +1,299 @@
+"""The entries of a community, and the state that they give (chapter 19).
+
+communities.py FILE      judges the vectors in FILE (../vectors/communities.json)
+"""
+
+import base64
+import hashlib
+import re
+import sys
+from collections import defaultdict
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import Any
+
+import chats
+import items
+import sources
+from chats import GROUP_ID, PASS, U32, blob, checked, pair, tagged, text
+from encryption import (
+    ACCOUNT,
+    ID,
+    TIME,
+    Parser,
+    account_bytes,
+    array,
+    fields,
+    parse_json,
+    refuse,
+    u64,
+    unbase64,
+)
+from items import Json, demand
+from rosters import of_type
+from verdicts import Refused
+
+
+def base64_of(data: bytes) -> str:
+    return base64.b64encode(data).decode().rstrip("=")
+
+
+def at_most(count: int, of: Parser) -> Parser:
+    return checked(array(of), lambda values: len(values) <= count)
+
+
+def one_of(*words: str) -> Parser:
+    return checked(sources.string, lambda word: word in words)
+
+
+def parse_name(value: Any) -> str:
+    return items.line(value, 160)
+
+
+ZERO = base64_of(bytes(16))
+IDS, ACCOUNTS = at_most(800, ID), at_most(800, ACCOUNT)
+ITEM_ID = checked(sources.string, lambda one: re.fullmatch("[a-z2-7]{16}", one))
+CHAT = fields({"name": parse_name, "link": lambda link: items.line(link, 1500)})
+BODY = tagged(
+    {"link": chats.OPTIONAL_KEYS["link"]},
+    create={"salt": ID},
+    appoint={"account": ACCOUNT},
+    dismiss={"appointment": ID, "keep": IDS},
+    link=chats.TERMS,
+    revoke={"link": ACCOUNT},
+    admit={"members": IDS},
+    approve={"accounts": ACCOUNTS},
+    ban={"account": ACCOUNT, "keep": IDS},
+    unban={"account": ACCOUNT},
+    remove={"account": ACCOUNT, "item": ITEM_ID},
+    name={"name": parse_name},
+    rules={"text": text(0, 8000)},
+    picture={"webp": blob(12_000)},
+    pins={"items": at_most(10, pair(ACCOUNT, ITEM_ID))},
+    chats={"chats": at_most(20, CHAT)},
+    posting={"mode": one_of("members", "approved", "moderators"), "from": TIME},
+    item={"item": checked(items.valid_item, lambda item: item["kind"] != "repost")},
+    delete={"item": ITEM_ID},
+    member={
+        "name": lambda name: name if name == "" else parse_name(name),
+        "presence": one_of("shown", "quiet", "left"),
+    },
+    revoke_devices={"devices": ACCOUNTS, "keep": IDS},
+)
+CONTENT = fields(
+    {"community": GROUP_ID, "body": BODY}, **{"under": ID, "pass": PASS, "salt": ID, "round": U32}
+)
+
+
+def verify(payload: str) -> Json:
+    """The keys of an entry's body, with those of the entry (19.1)."""
+    body, label = chats.body_of({"bytes": payload}, b"\x0c"), b"ourspace/community-entry/1"
+    grant, data, date = chats.read_signed(body, label, lambda data: demand(len(data) <= 40_000))
+    content, author = parse_json(data, CONTENT), account_bytes(grant["account"])
+    if content["body"]["type"] == "create":
+        founded = b"ourspace/community/1" + author + unbase64(content["body"]["salt"])
+        refuse("content", base64_of(hashlib.sha256(founded).digest()) != content["community"])
+    if "pass" in content:
+        chats.check_pass(content["pass"], content["community"], author, 0)
+    signed = author + account_bytes(grant["device"]) + u64(grant["epoch"]) + u64(date) + data
+    return {
+        **content["body"],
+        "id": base64_of(hashlib.sha256(signed).digest()[:16]),
+        "author": grant["account"],
+        "device": grant["device"],
+        "epoch": grant["epoch"],
+        "date": date,
+        "community": content["community"],
+        "under": content.get("under"),
+        "pass_link": content.get("pass", {}).get("link"),
+        "tag_salt": content.get("salt", ZERO),
+        "round": content.get("round", 0),
+    }
+
+
+def kept_by(entries: Iterable[Json]) -> set[str]:
+    return {key for one in entries for key in one["keep"]}
+
+
+@dataclass
+class Appointment:
+    account: str
+    dismissers: list[set[str]]
+    resignations: list[Json]
+
+
+class Community:
+    """The state of the entries, which are sorted by version."""
+
+    def __init__(self, founder: str, entries: list[Json]) -> None:
+        self.entries = entries
+        self.revocations: list[Json] = []
+        for one in sorted(of_type(entries, "revoke_devices"), key=lambda one: -one["epoch"]):
+            if not self.is_revoked(one):
+                self.revocations.append(one)
+        self.appointments: dict[str, Appointment] = {}
+        level = [(ZERO, founder)]
+        while level:
+            for key, account in level:
+                self.settle(key, account)
+            new = [one for one in self.decisions("appoint") if one["id"] not in self.appointments]
+            new.sort(key=lambda one: (one["date"], unbase64(one["id"])))
+            level = [(one["id"], one["account"]) for one in new]
+        self.appointed = {one.account for one in self.appointments.values()}
+        self.moderators = [
+            one.account
+            for one in self.appointments.values()
+            if not one.dismissers and not one.resignations
+        ]
+        revoked = {one["link"] for one in self.decisions("revoke")}
+        self.links = {
+            one["key"]: one for one in self.decisions("link") if one["key"] not in revoked
+        }
+        self.bans = self.find_bans()
+
+    def is_revoked(self, entry: Json) -> bool:
+        """19.2."""
+        epochs = defaultdict(list)
+        for one in self.revocations:
+            if one["author"] == entry["author"] and entry["device"] in one["devices"]:
+                epochs[one["epoch"]].append(one)
+        return any(
+            epoch > entry["epoch"] and entry["id"] not in kept_by(those)
+            for epoch, those in epochs.items()
+        )
+
+    def settle(self, key: str, account: str) -> None:
+        """Adds an appointment, after all senior ones (19.3)."""
+        by_dismisser, resignations = defaultdict(list), []
+        for one in of_type(self.entries, "dismiss"):
+            if one["appointment"] != key:
+                continue
+            if self.authorizes(one):
+                by_dismisser[one["under"]].append(one)
+            elif (one["under"], one["author"]) == (key, account) and not self.is_revoked(one):
+                resignations.append(one)
+        dismissers = [kept_by(those) for those in by_dismisser.values()]
+        self.appointments[key] = Appointment(account, dismissers, resignations)
+
+    def authorizes(self, entry: Json) -> bool:
+        under = self.appointments.get(entry["under"])
+        if under is None or under.account != entry["author"]:
+            return False
+        if under.dismissers:
+            return all(entry["id"] in keep for keep in under.dismissers)
+        is_kept = not under.resignations or entry["id"] in kept_by(under.resignations)
+        return is_kept and not self.is_revoked(entry)
+
+    def decisions(self, *kinds: str) -> list[Json]:
+        return [one for one in self.entries if one["type"] in kinds and self.authorizes(one)]
+
+    def find_bans(self) -> dict[str, set[str]]:
+        """The banned accounts, with the entries that stay (19.4)."""
+        last = {one["account"]: one["round"] for one in self.decisions("ban", "unban")}
+        bans: dict[str, set[str]] = defaultdict(set)
+        for one in self.decisions("ban"):
+            if one["round"] == last[one["account"]] and one["account"] not in self.moderators:
+                bans[one["account"]].update(one["keep"])
+        return dict(bans)
+
+    def proves_membership(self, entry: Json) -> bool:
+        start = b"ourspace/community-member/1" + unbase64(entry["community"])
+        tags = {
+            base64_of(
+                hashlib.sha256(start + account_bytes(entry["author"]) + unbase64(salt)).digest()[:16]
+            )
+            for salt in (entry["tag_salt"], ZERO)
+        }
+        link = self.links.get(entry["pass_link"])
+        return (
+            entry["author"] in self.appointed
+            or (link is not None and not link.get("approve"))
+            or any(tags.intersection(one["members"]) for one in self.decisions("admit"))
+        )
+
+    def is_erased(self, author: str, item: str) -> bool:
+        deletions = (one for one in of_type(self.entries, "delete") if not self.is_revoked(one))
+        return any((one["author"], one["item"]) == (author, item) for one in deletions) or any(
+            (one["account"], one["item"]) == (author, item) for one in self.decisions("remove")
+        )
+
+    def judge(self, entry: Json) -> str:
+        """`refused`, `held` or `shown`, for an `item` or a `member` entry (19.5)."""
+        author, is_authorized = entry["author"], self.authorizes(entry)
+        if (
+            not self.proves_membership(entry)
+            or (self.is_revoked(entry) and not is_authorized)
+            or entry["id"] not in self.bans.get(author, {entry["id"]})
+        ):
+            return "refused"
+        if entry["type"] == "member":
+            return "shown"
+        item = entry["item"]
+        modes = [one["mode"] for one in self.decisions("posting") if one["from"] <= item["date"]]
+        mode = modes[-1] if modes else "members"
+        is_restricted = mode == "moderators" and item["kind"] in ("post", "quote")
+        if self.is_erased(author, item["id"]) or (is_restricted and not is_authorized):
+            return "refused"
+        approved = self.appointed.union(*(one["accounts"] for one in self.decisions("approve")))
+        return "held" if mode == "approved" and author not in approved else "shown"
+
+    def accepted(self, kind: str) -> list[Json]:
+        return [one for one in of_type(self.entries, kind) if self.judge(one) != "refused"]
+
+    def items(self, verdict: str) -> list[Json]:
+        """The entries that count for their items and have this verdict, by author and item."""
+        newest = {
+            (account_bytes(one["author"]), base64.b32decode(one["item"]["id"].upper())): one
+            for one in self.accepted("item")
+        }
+        return [newest[key] for key in sorted(newest) if self.judge(newest[key]) == verdict]
+
+    def members(self) -> list[list[str]]:
+        stated = {one["author"]: one for one in self.accepted("member")}
+        listed = {
+            one["author"]
+            for one in self.items("shown")
+            if one["item"]["kind"] in ("post", "reply", "quote")
+            and stated.get(one["author"], {}).get("presence") != "left"
+        }
+        listed |= {account for account, one in stated.items() if one["presence"] == "shown"}
+        listed = listed.difference(self.bans).union(self.moderators)
+        return [
+            [account, stated.get(account, {}).get("name", "")]
+            for account in sorted(listed, key=account_bytes)
+        ]
+
+
+def read_entry(given: Json) -> Json:
+    entry = verify(given["bytes"])
+    return {key: entry[key] for key in ("id", "author", "epoch")}
+
+
+def read_community(given: Json) -> Json:
+    distinct = {one["id"]: one for one in map(verify, given["entries"])}
+    entries = [one for one in distinct.values() if one["community"] == given["id"]]
+    entries.sort(key=lambda one: (one["round"], unbase64(one["id"])))
+    state = Community(of_type(entries, "create")[0]["author"], entries)
+    names = ["", *(one["name"] for one in state.decisions("name"))]
+    return {
+        "name": names[-1],
+        "moderators": state.moderators,
+        "links": sorted(state.links, key=account_bytes),
+        "banned": sorted(state.bans, key=account_bytes),
+        "members": state.members(),
+        "shown": [one["id"] for one in state.items("shown")],
+        "held": [one["id"] for one in state.items("held")],
+    }
+
+
+def judge(given: Json) -> tuple[str, Json | None]:
+    """The verdict on a vector's `input`, and the decoded value if it is valid."""
+    read = {"entry": read_entry, "community": read_community}[given["kind"]]
+    try:
+        return "valid", read(given)
+    except Refused as refused:
+        return refused.name, None
+
+
+if __name__ == "__main__":
+    sys.exit(chats.main(19, judge))
