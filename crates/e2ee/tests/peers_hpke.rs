@@ -74,7 +74,7 @@ fn the_python_reader_agrees_on_communities() {
     let cast = crate::communities::Cast::new();
     let histories = (2..42).map(|seed| crate::community_vectors::random_history(&cast, seed));
     let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join("community-histories.json");
-    fs::write(&path, serde_json::Value::from_iter(histories).to_string()).unwrap();
+    std::fs::write(&path, Value::from_iter(histories).to_string()).unwrap();
     let report = python(&["reader/communities.py", path.to_str().unwrap()]);
     assert_eq!(report.trim(), "40 vectors agree");
 }
