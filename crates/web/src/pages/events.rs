@@ -32,7 +32,7 @@ use super::{
 use crate::{
     i18n::local_time,
     state::AppState,
-    view::{Person, Post},
+    view::{Person, Post, answer_key},
 };
 
 /// The most events on the page.
@@ -85,7 +85,7 @@ fn list(request: &PageRequest) -> PageResult {
         .map(|(organizer, item)| view.post(*organizer, item));
     html(&ListPage {
         posts: posts.collect::<Result<_, _>>()?,
-        shell: request.shell(&view, "events", request.words.t("events"))?,
+        shell: request.shell(&view, "people", request.words.t("events"))?,
     })
 }
 
@@ -176,7 +176,7 @@ fn new(request: &PageRequest) -> PageResult {
     html(&FormPage {
         shell: request.shell(
             &request.view(&snapshot)?,
-            "events",
+            "people",
             request.words.t("event-new"),
         )?,
         event: None,
@@ -196,7 +196,7 @@ fn edit(request: &PageRequest, Path(id): Path<ItemId>) -> PageResult {
     html(&FormPage {
         shell: request.shell(
             &request.view(&snapshot)?,
-            "events",
+            "people",
             request.words.t("event-edit"),
         )?,
         start: TimeInputs::of(&event.start),
@@ -271,7 +271,7 @@ struct GuestsPage {
     shell: Shell,
     id: ItemId,
     /// The message key of each answer, and those who gave it.
-    groups: Vec<(String, Vec<Person>)>,
+    groups: Vec<(&'static str, Vec<Person>)>,
 }
 
 fn guests(request: &PageRequest, Path(id): Path<ItemId>) -> PageResult {
@@ -284,13 +284,13 @@ fn guests(request: &PageRequest, Path(id): Path<ItemId>) -> PageResult {
         let people = guests
             .map(|one| view.person(one.account))
             .collect::<Result<Vec<_>, _>>()?;
-        groups.extend((!people.is_empty()).then(|| (format!("event-{}", answer.name()), people)));
+        groups.extend((!people.is_empty()).then(|| (answer_key(answer), people)));
     }
     let title = snapshot
         .item(request.own(), id)?
         .and_then(|item| item.title);
     html(&GuestsPage {
-        shell: request.shell(&view, "events", title.unwrap_or_default())?,
+        shell: request.shell(&view, "people", title.unwrap_or_default())?,
         id,
         groups,
     })

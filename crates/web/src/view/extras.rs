@@ -10,6 +10,7 @@ use ourspace_node::{
 };
 use ourspace_protocol::{
     account::Account,
+    event::Attendance,
     feed::model::{Item, ItemId, Kind, Target},
     time::parse_rfc3339,
 };
@@ -134,6 +135,15 @@ impl View<'_> {
                 None => true,
             },
         })
+    }
+}
+
+/// The message key of an answer to an event.
+pub(crate) fn answer_key(answer: Attendance) -> &'static str {
+    match answer {
+        Attendance::Going => "event-going",
+        Attendance::Maybe => "event-maybe",
+        Attendance::No => "event-no",
     }
 }
 

@@ -34,6 +34,7 @@ use ourspace_protocol::{
 };
 
 pub(crate) use article::Reading;
+pub(crate) use extras::answer_key;
 pub(crate) use feed::FeedCard;
 pub(crate) use payment::{PaymentRow, amount_error, status_text, warning_text};
 pub(crate) use person::Person;
