@@ -1,10 +1,11 @@
-//! The service of a mirror-only node, which answers its users and holds back their watches of links.
+//! The service that answers requests and holds back watches. A node that is no mirror answers only about communities.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use ourspace_node::api::Node;
 use ourspace_protocol::host::{
     call::{AnonymousCall, Reply},
+    community::{self, MAX_COMMUNITIES},
     invitation::{MAX_WATCHED, Watch},
 };
 use tokio::{
@@ -25,9 +26,16 @@ const WATCH_TIME: Duration = Duration::from_secs(15);
 /// The shortest time between two checks of the watches.
 const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 
+/// What a watch is about.
+#[derive(Clone)]
+enum Watched {
+    Links(Vec<Watch>),
+    Communities(Vec<community::Watch>),
+}
+
 /// A peer's watch that has no change to report yet.
 struct Waiting {
-    links: Vec<Watch>,
+    watched: Watched,
     respond: oneshot::Sender<Vec<u8>>,
     until: Instant,
 }
@@ -35,21 +43,28 @@ struct Waiting {
 impl Waiting {
     /// Sends a reply, or says that nothing has changed.
     fn end(self, reply: Option<Vec<u8>>) {
-        let unchanged = || serde_json::to_vec(&Reply::Versions(Vec::new())).unwrap_or_default();
+        let unchanged = match self.watched {
+            Watched::Links(_) => Reply::Versions(Vec::new()),
+            Watched::Communities(_) => Reply::Summaries(Vec::new()),
+        };
+        let unchanged = || serde_json::to_vec(&unchanged).unwrap_or_default();
         // The peer may have disconnected.
         drop(self.respond.send(reply.unwrap_or_else(unchanged)));
     }
 }
+
+/// The watches by peer, and by whether they are about links. So the limit of connections bounds them.
+type Watches = BTreeMap<(String, bool), Waiting>;
 
 pub(crate) async fn serve(
     node: Arc<Node>,
     parts: Arc<Parts>,
     stop: CancellationToken,
 ) -> Result<()> {
+    let is_mirror = node.home().is_mirror_only()?;
     let mut requests = parts.node.serve_hosting().await;
     let mut watcher = node.home().changes().watch_store(CHECK_INTERVAL);
-    // One for each peer, so the limit of connections bounds them.
-    let mut waiting: BTreeMap<String, Waiting> = BTreeMap::new();
+    let mut waiting = Watches::new();
     loop {
         let (peer, request, respond) = tokio::select! {
             () = stop.cancelled() => return Ok(()),
@@ -65,40 +80,75 @@ pub(crate) async fn serve(
                 None => return Ok(()),
             },
         };
-        let call = AnonymousCall::decode(&request);
-        if let Some(AnonymousCall::Watch(mut links)) = call {
-            links.truncate(MAX_WATCHED);
-            let until = Instant::now() + WATCH_TIME;
-            if let Some(earlier) = waiting.insert(
-                peer,
-                Waiting {
-                    links,
-                    respond,
-                    until,
-                },
-            ) {
-                earlier.end(None);
-            }
-            watcher.wake_in(Duration::ZERO);
-            continue;
-        }
         let node = Arc::clone(&node);
-        // The request may have timed out.
-        drop(respond.send(spawn_blocking(move || node.serve_host_request(&peer, &request)).await?));
-        sleep(call.map_or(REQUEST_PAUSE, |_| ANONYMOUS_PAUSE)).await;
+        let watched = match AnonymousCall::decode(&request) {
+            Some(AnonymousCall::WatchCommunities(mut all)) => {
+                all.truncate(MAX_COMMUNITIES);
+                Watched::Communities(all)
+            }
+            Some(AnonymousCall::Community(id, action)) => {
+                let reply = spawn_blocking(move || node.communities().serve(&peer, id, &action));
+                // The request may have timed out.
+                drop(respond.send(reply.await?));
+                sleep(ANONYMOUS_PAUSE).await;
+                continue;
+            }
+            _ if !is_mirror => continue,
+            Some(AnonymousCall::Watch(mut links)) => {
+                links.truncate(MAX_WATCHED);
+                Watched::Links(links)
+            }
+            call => {
+                let reply = spawn_blocking(move || node.serve_host_request(&peer, &request));
+                drop(respond.send(reply.await?));
+                sleep(call.map_or(REQUEST_PAUSE, |_| ANONYMOUS_PAUSE)).await;
+                continue;
+            }
+        };
+        let key = (peer, matches!(watched, Watched::Links(_)));
+        let until = Instant::now() + WATCH_TIME;
+        if let Some(earlier) = waiting.insert(
+            key,
+            Waiting {
+                watched,
+                respond,
+                until,
+            },
+        ) {
+            earlier.end(None);
+        }
+        watcher.wake_in(Duration::ZERO);
     }
 }
 
-/// Answers the watches that have a changed link, or have waited long enough.
-async fn end_watches(node: &Arc<Node>, waiting: &mut BTreeMap<String, Waiting>) -> Result<()> {
-    let links = Vec::from_iter(waiting.values().map(|one| one.links.clone()));
+/// The reply to each watch that has a change.
+fn replies(node: &Node, all: &[(String, Watched)]) -> Result<Vec<Option<Vec<u8>>>> {
+    let links = all.iter().map(|(_, watched)| match watched {
+        Watched::Links(links) => links.clone(),
+        Watched::Communities(_) => Vec::new(),
+    });
+    let mut replies = node.serve_watches(&Vec::from_iter(links))?;
+    for ((peer, watched), reply) in all.iter().zip(&mut replies) {
+        if let Watched::Communities(watches) = watched {
+            *reply = node.communities().serve_watch(peer, watches)?;
+        }
+    }
+    Ok(replies)
+}
+
+/// Answers the watches that have a change, or have waited long enough.
+async fn end_watches(node: &Arc<Node>, waiting: &mut Watches) -> Result<()> {
+    let all = waiting
+        .iter()
+        .map(|((peer, _), one)| (peer.clone(), one.watched.clone()));
+    let all = Vec::from_iter(all);
     let node = Arc::clone(node);
-    let replies = spawn_blocking(move || node.serve_watches(&links)).await??;
+    let replies = spawn_blocking(move || replies(&node, &all)).await??;
     let now = Instant::now();
-    for ((peer, one), reply) in std::mem::take(waiting).into_iter().zip(replies) {
+    for ((key, one), reply) in std::mem::take(waiting).into_iter().zip(replies) {
         match reply.is_some() || one.until <= now {
             true => one.end(reply),
-            false => drop(waiting.insert(peer, one)),
+            false => drop(waiting.insert(key, one)),
         }
     }
     Ok(())

@@ -201,3 +201,17 @@ pub(crate) fn verify(
         public: public.to_vec(),
     })
 }
+
+/// Reads a statement that was verified before.
+pub(crate) fn read(kind: u8, payload: &[u8]) -> Result<DeviceKey, Invalid> {
+    let statement = parse(kind, payload)?;
+    let grant = SignedGrant::from_bytes(statement.grant)?.grant;
+    Ok(DeviceKey {
+        account: grant.account,
+        device: grant.device,
+        epoch: grant.epoch,
+        expires: grant.expires_at,
+        created: statement.created,
+        public: statement.public.to_vec(),
+    })
+}

@@ -15,6 +15,8 @@ const MARKER: &str = "?invite=";
 const MINUTE: Millis = 60_000;
 /// The longest name of an inviter, in bytes.
 const MAX_INVITER: usize = 60;
+/// Precedes the name of a community. It is not UTF-8, so release 0.4.0 does not take the link for a group's.
+const COMMUNITY: u8 = 0xff;
 /// The longest link that is put together from wrapped lines.
 const MAX_BYTES: usize = 2_048;
 
@@ -66,7 +68,7 @@ impl fmt::Debug for Ticket {
     }
 }
 
-/// An invitation to be friends, or to join a group. Nothing proves its names.
+/// An invitation to be friends, or to join a group or a community. Nothing proves its names.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Invitation {
     /// The inviter's account and peers.
@@ -74,6 +76,8 @@ pub struct Invitation {
     pub name: String,
     pub ticket: Ticket,
     pub group: Option<(GroupId, String)>,
+    /// Whether `group` is a community.
+    pub is_community: bool,
 }
 
 impl Invitation {
@@ -121,7 +125,9 @@ impl Invitation {
         let (length, rest) = rest.split_first()?;
         let (name, rest) = rest.split_at_checked(usize::from(*length))?;
         let line = |bytes, limit| clean::line(str::from_utf8(bytes).ok()?, limit);
+        let is_community = rest.get(size_of::<GroupId>()) == Some(&COMMUNITY);
         let group = match rest.split_first_chunk() {
+            Some((id, [COMMUNITY, name @ ..])) => Some((GroupId(*id), line(name, MAX_NAME)?)),
             Some((id, name)) => Some((GroupId(*id), line(name, MAX_NAME)?)),
             None if rest.is_empty() => None,
             None => return None,
@@ -131,6 +137,7 @@ impl Invitation {
             name: line(name, MAX_INVITER).unwrap_or_default(),
             ticket: Ticket(*ticket),
             group,
+            is_community,
         })
     }
 
@@ -142,7 +149,9 @@ impl Invitation {
         bytes.extend(u8::try_from(name.len()));
         bytes.extend(name.bytes());
         if let Some((id, name)) = &self.group {
-            bytes.extend(id.0.into_iter().chain(name.bytes()));
+            bytes.extend(id.0);
+            bytes.extend(self.is_community.then_some(COMMUNITY));
+            bytes.extend(name.bytes());
         }
         bytes.extend(checksum(&link, &bytes));
         let token = BASE64URL_NOPAD.encode(&bytes);
@@ -168,8 +177,10 @@ mod tests {
     #[test]
     fn a_wrapped_invitation_is_found_and_a_shortened_one_is_not() {
         let peer = format!("/ip4/192.0.2.1/tcp/4011/p2p/{}", "a".repeat(52));
-        for group in [None, Some((GroupId([3; 32]), "Chœur".to_owned()))] {
+        let choir = Some((GroupId([3; 32]), "Chœur".to_owned()));
+        for (group, is_community) in [(None, false), (choir.clone(), false), (choir, true)] {
             let invitation = Invitation {
+                is_community,
                 link: Link::new(Account([1; 20]), [peer.as_str(); 2]),
                 name: "Zoë".to_owned(),
                 ticket: Ticket::new(&[2; 32], 5 * MINUTE, [4; 6]),

@@ -32,6 +32,7 @@ fn invitations(all: &mut Vec<Value>) {
     let peer = format!("/ip4/192.0.2.1/tcp/4011/p2p/{}", "a".repeat(52));
     let link = |key, group| {
         Invitation {
+            is_community: false,
             link: Link::new(person("ada").account, [peer.as_str()]),
             name: "Zoë".to_owned(),
             ticket: Ticket::new(&key, NOW, [4; 6]),

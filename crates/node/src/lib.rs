@@ -15,6 +15,7 @@
 //! | [`payments`] | payments, tips, chains, and domain and ENS names |
 //! | [`people`] | friends, contact discovery, previews, starter packs, moderation and custom feeds |
 //! | [`messages`] | direct messages, group chats and calls |
+//! | [`communities`] | the entries of communities, their moderation, and serving them |
 //! | [`account`] | creating the account, its phrases and devices, browser logins and apps |
 //! | [`hosting`] | always-on mirrors and phone alerts |
 //! | [`recovery`] | status, backups, repair, guardians and moves |
@@ -30,6 +31,8 @@ pub mod account;
 pub mod api;
 pub mod background;
 pub mod blog;
+#[doc(hidden)]
+pub mod communities;
 mod compat;
 pub mod foreign;
 pub mod home;

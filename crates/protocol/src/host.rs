@@ -10,6 +10,8 @@ pub mod backup;
 pub mod call;
 mod code;
 #[doc(hidden)]
+pub mod community;
+#[doc(hidden)]
 pub mod invitation;
 #[doc(hidden)]
 pub mod link;
@@ -227,7 +229,7 @@ pub struct Usage {
     pub media: u64,
     /// Their backups.
     pub backups: u64,
-    /// The text of the other feeds that are kept for them.
+    /// The text of the other feeds that are kept for them, and their share of their communities.
     pub other_text: u64,
     /// The cached media of those, which gives way to all the rest.
     pub other_media: u64,

@@ -63,6 +63,8 @@ pub use private::{
 #[doc(hidden)]
 pub use private::{
     chats::{EntryRow, QueuedEntry},
+    communities::CommunityRow,
+    community_entries::{EntryKind, Selection, StoredEntry},
     documents::Document,
     events::EventAnswer,
     foreign_accounts::{ForeignFollow, ForeignPerson},

@@ -2,6 +2,8 @@
 
 const TICKET_BYTES = 24;
 const GROUP_ID_BYTES = 32;
+/** The byte before the name of a community. */
+const COMMUNITY = 0xff;
 const CHECKSUM_BYTES = 4;
 const MINUTE_MS = 60_000;
 const BASE32 = "abcdefghijklmnopqrstuvwxyz234567";
@@ -34,10 +36,11 @@ export function inviter(link) {
 /** @param {string} link An invitation. */
 export const hasExpired = (link) => new DataView(decode(link).buffer).getUint32(0) * MINUTE_MS < Date.now();
 
-/** Empty unless it invites to a group. @param {string} link An invitation. */
+/** Empty unless it invites to a group or a community. @param {string} link An invitation. */
 export function groupName(link) {
   const bytes = decode(link).subarray(TICKET_BYTES, -CHECKSUM_BYTES);
-  return new TextDecoder().decode(bytes.subarray(1 + bytes[0] + GROUP_ID_BYTES));
+  const name = bytes.subarray(1 + bytes[0] + GROUP_ID_BYTES);
+  return new TextDecoder().decode(name.subarray(name[0] === COMMUNITY ? 1 : 0));
 }
 
 /** The guest code's secret, its mirror's addresses, and a checksum. @param {string} link */

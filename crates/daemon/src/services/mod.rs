@@ -73,14 +73,14 @@ pub(crate) fn all(
         check("account", node, BackgroundCheck::Account),
         check("alerts", node, BackgroundCheck::Alerts),
     ]);
+    let state = (Arc::clone(node), Arc::clone(parts));
+    all.push(Service::new(
+        "hosting",
+        Producers,
+        &state,
+        |(node, parts), stop| mirror_server::serve(node, parts, stop),
+    ));
     if parts.home.is_mirror_only()? {
-        let state = (Arc::clone(node), Arc::clone(parts));
-        all.push(Service::new(
-            "hosting",
-            Producers,
-            &state,
-            |(node, parts), stop| mirror_server::serve(node, parts, stop),
-        ));
         if let Some(https) = &parts.https {
             let server = Arc::new(https::Server::new(
                 https,

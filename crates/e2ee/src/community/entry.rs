@@ -10,6 +10,8 @@ use ourspace_protocol::{
     },
     grant::SignedGrant,
     hash::sha256,
+    host::{MAX_ADDRESSES, addresses_of},
+    link::is_peer,
     seams::Signer,
     time::{MAX_MILLIS, Millis},
 };
@@ -18,7 +20,8 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Invalid,
     chat::MessageId,
-    device, encoding,
+    device::{self, DeviceKey},
+    encoding,
     group::{GroupId, LinkTerms, MAX_NAME, MAX_PICTURE, Pass},
     post::PostId,
 };
@@ -29,9 +32,9 @@ const LABEL: &[u8] = b"ourspace/community-entry/1";
 const MAX_CONTENT: usize = 40_000;
 /// The most IDs, tags or accounts in one list. Several entries can continue it.
 pub const MAX_LISTED: usize = 800;
-const MAX_RULES: usize = 8_000;
-const MAX_PINS: usize = 10;
-const MAX_CHATS: usize = 20;
+pub const MAX_RULES: usize = 8_000;
+pub const MAX_PINS: usize = 10;
+pub const MAX_CHATS: usize = 20;
 const MAX_CHAT_LINK: usize = 1_500;
 
 fn short_hash(parts: &[&[u8]]) -> MessageId {
@@ -60,7 +63,7 @@ pub fn member_tag(community: GroupId, account: Account, salt: Option<MessageId>)
     ])
 }
 
-/// Who may post.
+/// The posting mode.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Posting {
@@ -173,6 +176,15 @@ pub enum Body {
         devices: Vec<Account>,
         keep: Vec<MessageId>,
     },
+    /// Names a mirror or a node of the author's that keeps the community. A node has no addresses.
+    Holder {
+        peer: String,
+        addresses: Vec<String>,
+    },
+    /// Takes one use of the link in its pass for the member with this tag. Its author is a one-time account.
+    Use {
+        tag: MessageId,
+    },
 
     /// An entry of a later release. It has no effect.
     #[serde(other)]
@@ -185,9 +197,25 @@ impl fmt::Debug for Body {
     }
 }
 
+fn is_name(name: &str) -> bool {
+    forms::line("name", name, MAX_NAME).is_ok()
+}
+
 impl Body {
-    fn is_valid(&self) -> bool {
-        let is_name = |name: &str| forms::line("name", name, MAX_NAME).is_ok();
+    /// Whether every reader needs it before any item. A holder applies a `remove` or a `delete` itself.
+    pub fn is_state(&self) -> bool {
+        !matches!(
+            self,
+            Self::Item { .. }
+                | Self::Member { .. }
+                | Self::Remove { .. }
+                | Self::Delete { .. }
+                | Self::Use { .. }
+                | Self::Unknown
+        )
+    }
+
+    pub fn is_valid(&self) -> bool {
         match self {
             Self::Dismiss { keep: ids, .. }
             | Self::Ban { keep: ids, .. }
@@ -205,6 +233,11 @@ impl Body {
                     is_name(&one.name) && forms::line("link", &one.link, MAX_CHAT_LINK).is_ok()
                 };
                 chats.len() <= MAX_CHATS && chats.iter().all(is_valid)
+            }
+            Self::Holder { peer, addresses } => {
+                is_peer(peer)
+                    && addresses.len() <= MAX_ADDRESSES
+                    && addresses_of(peer, addresses.clone()) == *addresses
             }
             Self::Posting { from, .. } => *from <= MAX_MILLIS,
             Self::Item { item } => item.kind != Kind::Repost && check::item(item).is_ok(),
@@ -226,6 +259,9 @@ pub struct Content {
     /// The salt of the author's [tag](member_tag).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub salt: Option<MessageId>,
+    /// The author's name, since members do not follow each other.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
     /// One more than that of the entry that this replaces. Dates are claims, and decide nothing between those.
     #[serde(default)]
     pub round: u32,
@@ -239,6 +275,7 @@ impl Content {
             under: None,
             pass: None,
             salt: None,
+            name: None,
             round: 0,
             body,
         }
@@ -258,6 +295,7 @@ impl Content {
     pub fn parse(json: &[u8], author: Account) -> Result<Self, Invalid> {
         let content: Self = serde_json::from_slice(json).map_err(|_| Invalid::Content)?;
         let is_valid = content.body.is_valid()
+            && content.name.as_deref().is_none_or(is_name)
             && content
                 .pass
                 .is_none_or(|pass| pass.is_for(content.community, author, 0))
@@ -281,6 +319,20 @@ pub struct Entry {
 impl Entry {
     pub fn verify(payload: &[u8]) -> Result<Self, Invalid> {
         let signed = device::verify(TYPE, LABEL, payload, |json| json.len() <= MAX_CONTENT)?;
+        Ok(Self::new(
+            &signed,
+            Content::parse(&signed.public, signed.account)?,
+        ))
+    }
+
+    /// Reads a payload that was verified before it was stored.
+    pub fn of_stored(payload: &[u8]) -> Result<Self, Invalid> {
+        let signed = device::read(TYPE, payload)?;
+        let content = serde_json::from_slice(&signed.public).map_err(|_| Invalid::Content)?;
+        Ok(Self::new(&signed, content))
+    }
+
+    fn new(signed: &DeviceKey, content: Content) -> Self {
         // The ID covers all that the state depends on, so two payloads with one ID are interchangeable.
         let id = short_hash(&[
             &signed.account.0,
@@ -289,18 +341,28 @@ impl Entry {
             &signed.created.to_be_bytes(),
             &signed.public,
         ]);
-        Ok(Self {
+        Self {
             id,
             author: signed.account,
             device: signed.device,
             epoch: signed.epoch,
             date: signed.created,
-            content: Content::parse(&signed.public, signed.account)?,
-        })
+            content,
+        }
+    }
+
+    /// The item that it holds or erases.
+    pub fn post(&self) -> Option<PostId> {
+        match &self.content.body {
+            Body::Item { item } => Some((self.author, item.id)),
+            Body::Delete { item } => Some((self.author, *item)),
+            Body::Remove { account, item } => Some((*account, *item)),
+            _ => None,
+        }
     }
 
     /// Orders the entries that replace each other. The greatest counts.
-    pub(super) fn version(&self) -> (u32, MessageId) {
+    pub fn version(&self) -> (u32, MessageId) {
         (self.content.round, self.id)
     }
 }

@@ -6,7 +6,8 @@ mod revocations;
 mod state;
 
 pub use entry::{
-    Body, ChatLink, Content, Entry, MAX_LISTED, Posting, Presence, community_id, member_tag,
+    Body, ChatLink, Content, Entry, MAX_CHATS, MAX_LISTED, MAX_PINS, MAX_RULES, Posting, Presence,
+    community_id, member_tag,
 };
 pub use moderators::{Appointment, FOUNDER};
-pub use state::{Community, Verdict};
+pub use state::{Community, Holder, Verdict};

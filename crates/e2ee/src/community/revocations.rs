@@ -34,6 +34,15 @@ impl Revocations {
         all
     }
 
+    /// The accounts with a revocation that is new or different.
+    pub(super) fn changed_since<'r>(&'r self, old: &'r Self) -> impl Iterator<Item = Account> + 'r {
+        let changed = self
+            .0
+            .iter()
+            .filter(|(key, new)| old.0.get(key) != Some(new));
+        changed.map(|((account, _), _)| *account)
+    }
+
     pub(super) fn voids(&self, entry: &Entry) -> bool {
         let mut epochs = self
             .0

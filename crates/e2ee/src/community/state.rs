@@ -43,6 +43,8 @@ pub struct Community {
     pub chats: Vec<ChatLink>,
     /// The links that are not revoked, by their keys. They may have expired.
     pub links: BTreeMap<Account, LinkTerms>,
+    /// The newest `holder` entry of each account about each peer.
+    pub holders: BTreeMap<(Account, String), Holder>,
     /// The banned accounts, each with its entries that still show.
     pub bans: BTreeMap<Account, BTreeSet<MessageId>>,
     /// The accounts that have ever had an appointment, and those that have an active one.
@@ -55,6 +57,13 @@ pub struct Community {
     /// Each mode with the date from which it applies, in ascending order of version.
     posting: Vec<(Millis, Posting)>,
     revocations: Revocations,
+}
+
+/// A mirror or a node that a member has announced.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Holder {
+    pub entry: MessageId,
+    pub addresses: Vec<String>,
 }
 
 impl std::fmt::Debug for Community {
@@ -109,6 +118,7 @@ impl Community {
             pins: Vec::new(),
             chats: Vec::new(),
             links: BTreeMap::new(),
+            holders: BTreeMap::new(),
             bans: BTreeMap::new(),
             admitted: BTreeSet::new(),
             approved: BTreeSet::new(),
@@ -154,6 +164,17 @@ impl Community {
         bans.retain(|account, _| !self.is_moderator(*account));
         let banned = |(account, last): (Account, BanRound)| Some((account, last.keep?));
         self.bans = bans.into_iter().filter_map(banned).collect();
+        for one in entries {
+            if let Body::Holder { peer, addresses } = &one.content.body
+                && self.is_in_good_standing(one)
+            {
+                let holder = Holder {
+                    entry: one.id,
+                    addresses: addresses.clone(),
+                };
+                self.holders.insert((one.author, peer.clone()), holder);
+            }
+        }
     }
 
     pub fn is_moderator(&self, account: Account) -> bool {
@@ -169,14 +190,14 @@ impl Community {
         appointment.is_some_and(|one| one.authorizes(entry, &self.revocations))
     }
 
-    /// Who may post an item with this date.
+    /// The posting mode for an item with this date.
     pub fn posting(&self, date: Millis) -> Posting {
         let last = self.posting.iter().rfind(|(from, _)| *from <= date);
         last.map(|(_, mode)| *mode).unwrap_or_default()
     }
 
     /// Whether an entry proves that its author is a member.
-    fn proves_membership(&self, entry: &Entry) -> bool {
+    pub fn proves_membership(&self, entry: &Entry) -> bool {
         let is_admitted = |salt| {
             self.admitted
                 .contains(&member_tag(self.id, entry.author, salt))
@@ -189,6 +210,71 @@ impl Community {
             || link.is_some_and(|link| !link.approve)
             || is_admitted(entry.content.salt)
             || is_admitted(None)
+    }
+
+    fn is_in_good_standing(&self, entry: &Entry) -> bool {
+        self.proves_membership(entry)
+            && !self.revocations.voids(entry)
+            && !self.bans.contains_key(&entry.author)
+    }
+
+    /// An account's most senior active appointment.
+    pub fn appointment_of(&self, account: Account) -> Option<(MessageId, &Appointment)> {
+        let all = self.appointments.iter().map(|(id, one)| (*id, one));
+        all.filter(|(_, one)| one.account == account && one.is_active())
+            .min_by_key(|(_, one)| one.rank)
+    }
+
+    /// Judges any entry (spec 19.6). The entries that are not refused give the same state as all of them.
+    pub fn weigh(&self, entry: &Entry) -> Verdict {
+        let is_intact = !self.revocations.voids(entry);
+        let counts = match &entry.content.body {
+            _ if entry.content.community != self.id => false,
+            Body::Item { .. } | Body::Member { .. } => return self.judge(entry),
+            Body::Create { .. } => true,
+            Body::Dismiss { appointment, .. } if entry.content.under == Some(*appointment) => {
+                let own = self.appointments.get(appointment);
+                is_intact && own.is_some_and(|one| one.account == entry.author)
+            }
+            Body::Delete { .. } | Body::RevokeDevices { .. } => {
+                is_intact && self.proves_membership(entry)
+            }
+            Body::Holder { peer, .. } => {
+                let newest = self.holders.get(&(entry.author, peer.clone()));
+                newest.is_some_and(|one| one.entry == entry.id)
+            }
+            Body::Use { .. } => {
+                let pass = entry.content.pass;
+                pass.is_some_and(|pass| self.links.contains_key(&pass.link))
+            }
+            Body::Unknown => self.is_in_good_standing(entry),
+            _ => self.authorizes(entry),
+        };
+        match counts {
+            true => Verdict::Shown,
+            false => Verdict::Refused,
+        }
+    }
+
+    /// The authors of the entries that an older state shows and this one may not. `None` stands for everyone.
+    pub fn affected_since(&self, old: &Self) -> Option<BTreeSet<Account>> {
+        let keeps_link = |(key, old): (&Account, &LinkTerms)| {
+            self.links
+                .get(key)
+                .is_some_and(|new| new.approve == old.approve)
+        };
+        let keeps_members = old.links.iter().all(keeps_link)
+            && old.admitted.is_subset(&self.admitted)
+            && old.approved.is_subset(&self.approved)
+            && old.posting == self.posting;
+        let mut all = BTreeSet::from_iter(self.revocations.changed_since(&old.revocations));
+        for (id, one) in &old.appointments {
+            all.extend((self.appointments.get(id) != Some(one)).then_some(one.account));
+        }
+        for (account, keep) in &self.bans {
+            all.extend((old.bans.get(account) != Some(keep)).then_some(*account));
+        }
+        keeps_members.then_some(all)
     }
 
     /// Judges an `item` or a `member` entry.

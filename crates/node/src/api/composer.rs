@@ -4,15 +4,20 @@
 mod schedule;
 mod thread;
 
-use ourspace_e2ee::post::PostId;
+use ourspace_e2ee::{group::GroupId, post::PostId};
 use ourspace_protocol::{
     event::{self, Event},
     feed::model::{Target, canonical},
     time::Millis,
 };
+use ourspace_store::Private;
 
 use super::{Node, Wake};
 use crate::{
+    communities::{
+        CommunityError,
+        membership::{Membership, id_of, of_audience},
+    },
     foreign::{
         CopyPreview, ForeignError, Network,
         connection::Connection,
@@ -42,6 +47,8 @@ pub struct Composer<'n> {
     relation: Relation,
     /// `None` for a public post.
     readers: Option<Readers>,
+    /// The community that it is for, instead of the feed.
+    community: Option<GroupId>,
     attacher: Attacher<'n>,
     /// The networks to cross-post to.
     also: Vec<Network>,
@@ -71,8 +78,37 @@ fn foreign_target(relation: &Relation) -> Option<(Network, PostId)> {
     }
 }
 
+/// The community that a new item is for. A reply or like is in that of its target.
+fn community(
+    private: Private<'_>,
+    audience: Option<&str>,
+    relation: &Relation,
+) -> Result<Option<GroupId>, CommunityError> {
+    let chosen = audience.and_then(of_audience).map(id_of).transpose()?;
+    let (target, is_unlisted) = match relation.target() {
+        Some(&Target::Item(account, id)) => (
+            private.item((account, id))?,
+            private.is_private((account, id))?,
+        ),
+        _ => (None, false),
+    };
+    match (relation, target.and_then(|row| row.community())) {
+        (Relation::Quote(_) | Relation::Repost(_), Some(_)) => Err(CommunityError::NotShareable),
+        (_, Some(id)) if audience.is_none() || chosen == Some(id) => Ok(Some(id)),
+        (_, None) if chosen.is_none() => Ok(None),
+        (Relation::Quote(_), None) if is_unlisted => Err(FriendError::NotShareable.into()),
+        (Relation::Post | Relation::Quote(_), None) => {
+            let joined = chosen.map_or(Ok(None), |id| Membership::load(private, id))?;
+            joined
+                .map(|one| Some(one.id))
+                .ok_or(CommunityError::NotFound)
+        }
+        _ => Err(FriendError::AudienceOfThread.into()),
+    }
+}
+
 impl Node {
-    /// Starts a post of this `date` for an audience: `public`, `friends` or a group's name. Without
+    /// Starts a post of this `date` for an audience: `public`, `friends`, a group's name or `community:ID`. Without
     /// one, a reply or like has the audience of its target, and anything else is public. A reply, like
     /// or repost of another network's post goes only to that network.
     ///
@@ -91,7 +127,12 @@ impl Node {
         {
             return Err(PublishError::refused("the author of this thread has limited who can reply; you can quote the post instead").into());
         }
-        let readers = posts::readers(reader.private()?, self.account(), audience, &relation)?;
+        let community =
+            community(reader.private()?, audience, &relation).map_err(PublishError::from)?;
+        let readers = match community {
+            Some(_) => None,
+            None => posts::readers(reader.private()?, self.account(), audience, &relation)?,
+        };
         let attacher = match readers {
             Some(_) => Attacher::encrypting(self.home(), date)?,
             None => Attacher::new(self.home(), date)?,
@@ -100,6 +141,7 @@ impl Node {
             node: self,
             relation,
             readers,
+            community,
             attacher,
             also: Vec::new(),
             copying: CopyOptions::default(),
@@ -122,6 +164,12 @@ impl Node {
         relation: &Relation,
     ) -> Result<Option<bool>, FriendError> {
         let reader = self.home().store().read()?;
+        if community(reader.private()?, audience, relation)
+            .map_err(PublishError::from)?
+            .is_some()
+        {
+            return Ok(None);
+        }
         let readers = posts::readers(reader.private()?, self.account(), audience, relation)?;
         Ok(readers.map(|readers| readers.is_audience(self.account())))
     }
@@ -168,6 +216,13 @@ impl<'n> Composer<'n> {
         self.readers.is_some()
     }
 
+    /// Whether the post will be in the user's public feed, and neither encrypted nor in a community.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_for_feed(&self) -> bool {
+        self.readers.is_none() && self.community.is_none()
+    }
+
     /// Whether the friend list decides who reads it. A response to a friend's post goes only to that friend.
     #[doc(hidden)]
     #[must_use]
@@ -199,6 +254,11 @@ impl<'n> Composer<'n> {
     /// [`ForeignError`] unless it is a public post and they are connected.
     pub fn also(&mut self, networks: &[Network]) -> Result<(), ForeignError> {
         for network in networks {
+            if self.community.is_some() {
+                return Err(ForeignError::refused(
+                    "a community's post is never sent to other services; turn them off",
+                ));
+            }
             if self.is_private() {
                 return Err(ForeignError::refused(
                     "a friends-only post is never sent to other services; make it public, or turn them off",
@@ -335,6 +395,10 @@ impl<'n> Composer<'n> {
         let draft = self.complete(draft);
         let (stage, keys) = self.attacher.finish_with_keys();
         let stage = (!draft.attachments.is_empty()).then_some(stage);
+        if let Some(id) = self.community {
+            let posted = node.communities().post(id, draft, stage);
+            return Ok(posted.map_err(PublishError::from)?);
+        }
         if let Some((network, target)) = foreign_target(&draft.relation) {
             return Ok(node
                 .respond(network, target, draft, stage, &self.copying)

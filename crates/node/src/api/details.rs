@@ -11,6 +11,7 @@ use serde::Serialize;
 use super::{EventView, Notification, PostView, Snapshot, Thread};
 use crate::{
     blog::articles::Article,
+    communities::InCommunity,
     publishing::{events, polls::PollView, reply_policy::ReplyPolicy},
     reading::{
         read::{self, ReadError},
@@ -31,6 +32,9 @@ pub struct PostDetails {
     /// Its poll, with the votes that this node knows of.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub poll: Option<PollView>,
+    /// The community that it is in.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub community: Option<InCommunity>,
     /// Its time, place and state, if it is an event.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub event: Option<EventView>,
@@ -154,6 +158,7 @@ impl Snapshot<'_> {
         Ok(PostDetails {
             post: self.with_audience(ItemView::new(account, item))?,
             text: events::own_text(item).to_owned(),
+            community: self.community_of((account, item.id))?,
             event: self.event(account, item)?,
             poll: self.poll(account, item)?,
             replies: Some(ReplyPolicy::of(item)).filter(|policy| *policy != ReplyPolicy::Everyone),

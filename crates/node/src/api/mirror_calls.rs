@@ -10,7 +10,7 @@ use ourspace_protocol::host::{
 
 use super::Node;
 use crate::{
-    hosting::{HostCall, HostError, MirrorAddress, NodeAddresses, calls},
+    hosting::{HostCall, HostError, MirrorAddress, NodeAddresses, calls, communities},
     identity::Identity,
 };
 
@@ -90,6 +90,11 @@ impl Node {
             }
             (SignedCall::List(is_listed), Some(user)) => {
                 calls::set_listed(home, user.account, is_listed).map(|()| Reply::Done {})
+            }
+            (SignedCall::Keep(wanted), Some(user)) => {
+                let store = home.store();
+                store.write(|writer| communities::keep(writer, &user, grant.device, &wanted))?;
+                Ok(Reply::Done {})
             }
             (SignedCall::Operate(call), Some(user)) if user.is_operator => {
                 Ok(Reply::Operated(self.operator()?.serve(call)))

@@ -11,6 +11,7 @@ mod alert_subjects;
 mod apps;
 mod articles;
 mod chats;
+pub(crate) mod communities;
 mod composer;
 mod connections;
 mod contacts;
@@ -84,6 +85,7 @@ mod website_urls;
 
 #[doc(hidden)]
 pub use self::{
+    communities::Communities,
     hosted_sites::{HostedPage, HostedSites},
     hosts::Hosts,
     mirror_restore::{MirrorRestore, NodeRunner},

@@ -7,6 +7,7 @@ use ourspace_store::{Muted, StoreError};
 
 use super::{daemon::Wake, node::Node, snapshot::Snapshot};
 use crate::{
+    communities::items::refresh_author,
     home::HomeError,
     people::moderation::{
         block_lists::{self, Listing, Subject},
@@ -73,6 +74,7 @@ impl Node {
         mirror::purge(self.home(), what)?;
         if let Purge::Account(account) = what {
             self.remove_history(account);
+            self.refresh_in_communities(account)?;
             follows::unlist(self.home(), self.now(), account)?;
         }
         self.daemon().wake(Wake::Purged);
@@ -86,9 +88,17 @@ impl Node {
     /// [`ModerationError`].
     pub fn unblock(&self, what: Purge) -> Result<(), ModerationError> {
         mirror::unpurge(self.home(), what)?;
+        if let Purge::Account(account) = what {
+            self.refresh_in_communities(account)?;
+        }
         self.daemon().wake(Wake::Resync);
         self.refresh_clients();
         Ok(())
+    }
+
+    fn refresh_in_communities(&self, author: Account) -> Result<(), PublishError> {
+        let store = self.home().store();
+        Ok(store.write(|writer| refresh_author(writer, self.account(), author, self.now()))?)
     }
 
     /// Removes what was purged from the database log and, if no daemon runs, from the files.

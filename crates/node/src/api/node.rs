@@ -10,6 +10,7 @@ use super::{
 };
 use crate::{
     account::access::rate_limit::RateLimit,
+    communities::serve::Uploads,
     foreign::runtime::Runtime,
     home::{Home, HomeError},
     people::moderation::block_lists,
@@ -29,6 +30,7 @@ pub struct Node {
     block_lists: block_lists::Cache,
     pub(super) password_attempts: RateLimit,
     pub(crate) foreign: Runtime,
+    pub(super) uploads: Uploads,
 }
 
 impl fmt::Debug for Node {
@@ -57,6 +59,7 @@ impl Node {
             block_lists: block_lists::Cache::default(),
             password_attempts: RateLimit::default(),
             foreign: Runtime::default(),
+            uploads: Uploads::default(),
         }
     }
 

@@ -19,6 +19,7 @@ use super::{
     settings::{DEMO_ACCOUNTS, HIDDEN_NOTIFICATIONS},
 };
 use crate::{
+    communities::items::NEW_POST,
     foreign::{Network, people},
     identity::alerts,
     payments::{
@@ -217,7 +218,7 @@ impl Snapshot<'_> {
             .into_iter()
             .chain(alerts::REASONS)
             .chain(events::ANSWERED)
-            .chain([events::CHANGED, events::CANCELED])
+            .chain([events::CHANGED, events::CANCELED, NEW_POST])
             .find(|reason| *reason == notice.reason);
         let mut view = NotificationView {
             reason: reason.unwrap_or("mention"),

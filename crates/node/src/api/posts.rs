@@ -1,5 +1,7 @@
 //! Publishing: posts, edits, deletions, reactions and the profile. Also bookmarks, which are local.
 
+use std::collections::BTreeMap;
+
 use ourspace_protocol::{
     account::Account,
     feed::model::{ItemId, Target},
@@ -148,7 +150,7 @@ impl Node {
     pub fn is_edit_for_audience(&self, id: ItemId) -> Result<bool, PublishError> {
         let own = self.account();
         let item = self.home().store().read()?.private()?.item((own, id))?;
-        Ok(item.is_some_and(|item| item.root.0 == own))
+        Ok(item.is_some_and(|item| item.root.0 == own && item.community().is_none()))
     }
 
     /// Like [`Composer::catch_up`](super::Composer::catch_up), before an edit.
@@ -189,6 +191,11 @@ impl Node {
                 "this post is only on {network}, and cannot be edited here; delete it and write it again"
             )));
         }
+        if let Some(community) = self.communities().of_own_item(id)? {
+            return Ok(self
+                .communities()
+                .edit_item(community, id, edit, &options)?);
+        }
         if self
             .home()
             .store()
@@ -226,17 +233,26 @@ impl Node {
     pub fn delete(&self, ids: &[ItemId]) -> Result<Published, PublishError> {
         let mut own = Vec::new();
         let mut foreign = Vec::new();
+        let mut in_communities = BTreeMap::new();
         for &id in ids {
+            if let Some(community) = self.communities().of_own_item(id)? {
+                in_communities.insert(id, community);
+                continue;
+            }
             match outbox::author(self.home().store().read()?.private()?, id)? {
                 Some(account) => foreign.push((account, id)),
                 None => own.push(id),
             }
         }
-        let published = match own.is_empty() && !foreign.is_empty() {
+        let published = match own.is_empty() && !ids.is_empty() {
             true => self.unchanged_feed()?,
             false => self.published(compose::delete(self.home(), self.now(), &own))?,
         };
         self.delete_foreign(&foreign)?;
+        for (id, community) in in_communities {
+            self.communities().delete_item(community, id)?;
+            own.push(id);
+        }
         crate::people::events::guests::forget(self.home(), &own)?;
         self.decrypt()?;
         Ok(published)

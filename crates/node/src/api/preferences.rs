@@ -1,4 +1,4 @@
-//! Keeps quiet follows, hashtags, mutes, blocks, removed contacts, invitations and answers to events the same on the user's devices
+//! Keeps quiet follows, hashtags, mutes, blocks, removed contacts, invitations, answers to events and communities the same on the user's devices
 //! and in the vault. Local changes are found by comparison, so the code that makes them need not know of this.
 
 use std::collections::BTreeSet;
@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Node, TimelineOptions, Wake, timeline_options};
 use crate::{
+    communities::membership,
     identity::device_trust::OwnDevices,
     people::friends::{
         FriendError,
@@ -161,6 +162,7 @@ fn current(reader: &Reader<'_>, own: Account) -> Result<Values, FriendError> {
             .map(|key| (key, String::new())),
     );
     values.extend(links::preferences(reader.private()?)?);
+    values.extend(membership::preferences(reader.private()?)?);
     values.extend(answered::preferences(reader.private()?)?);
     Ok(values)
 }
@@ -233,6 +235,9 @@ impl Node {
             }
             (answered::PREFERENCE, _) if let Some(value) = value => store
                 .write(|writer| answered::apply_shared(writer.private(), subject, value, now))?,
+            (membership::PREFERENCE, _) => {
+                store.write(|writer| membership::apply_shared(writer, subject, value, now))?
+            }
             ("hashtag", _) => self.follow_hashtag(subject, value.is_some())?,
             ("hide-reposts", Some(account)) => self.hide_reposts(account, value.is_some())?,
             ("feed", _) => self.apply_web_feed(subject, options)?,

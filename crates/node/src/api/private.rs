@@ -1,4 +1,4 @@
-//! The reads of decrypted items. All of them find nothing in a [public](Snapshot::public_only)
+//! The reads of decrypted items and those of communities. All of them find nothing in a [public](Snapshot::public_only)
 //! snapshot.
 
 use std::collections::{BTreeSet, HashMap};
@@ -16,6 +16,7 @@ use ourspace_store::{Cursor, Hit, KeptFile, Private, PrivateFile, PrivateItem, S
 
 use super::Snapshot;
 use crate::{
+    communities,
     people::friends::{Audience, view},
     reading::read::ReadError,
     sync::notices::{self, Echo, Outline},
@@ -70,12 +71,15 @@ impl Snapshot<'_> {
         self.private(|private| private.account_timeline(account, from, limit))
     }
 
-    /// The audience of an item; `None` if it is public.
+    /// The audience of an item; `None` if it is in a public feed. A community counts as the group `community:ID`.
     pub fn audience(&self, account: Account, id: ItemId) -> Result<Option<Audience>, ReadError> {
         Ok(self.private(|private| {
             let row = private.item((account, id))?;
-            row.map(|row| view::audience_of(private, self.own, &row))
-                .transpose()
+            row.map(|row| match row.community() {
+                Some(id) => Ok(Audience::Group(Some(communities::audience(id.peer())))),
+                None => view::audience_of(private, self.own, &row),
+            })
+            .transpose()
         })?)
     }
 
@@ -86,7 +90,7 @@ impl Snapshot<'_> {
             return Ok(false);
         }
         let row = self.private_item((account, id))?;
-        Ok(row.is_some_and(|row| row.root.0 != account && row.relay.is_none()))
+        Ok(row.is_some_and(|row| row.root.0 != account && row.direct && row.relay.is_none()))
     }
 
     /// The file at a path of an account's decrypted items.
@@ -137,8 +141,10 @@ impl Snapshot<'_> {
             if !private.is_private(id)? {
                 return Ok(None);
             }
-            let root = private.item(id)?.map_or(id, |row| row.root);
-            let replies = private.replies(root, MAX_REPLIES)?;
+            let row = private.item(id)?;
+            let root = row.as_ref().map_or(id, |row| row.root);
+            let replies =
+                private.replies_in(row.and_then(|row| row.community()), root, MAX_REPLIES)?;
             let dates: HashMap<PostId, _> = replies
                 .iter()
                 .map(|row| ((row.author, row.item.id), row.item.date))

@@ -158,7 +158,13 @@ impl<'n> Snapshot<'n> {
             None => ourspace_protocol::feed::check::forms::media_cid(path)
                 .and_then(|cid| cid.parse().ok()),
         };
-        Ok(cid.map_or(Ok(false), |cid| self.reader.has_file(cid))?)
+        let Some(cid) = cid else {
+            return Ok(false);
+        };
+        Ok(self.reader.has_file(cid)?
+            || !self
+                .private(|private| private.communities_with_file(cid))?
+                .is_empty())
     }
 
     /// The time up to which another node is known to have the user's posts.

@@ -67,18 +67,29 @@ impl Snapshot<'_> {
         limit: usize,
     ) -> Result<(Vec<Hit>, Option<Cursor>), ReadError> {
         let page = self.reader.home_timeline(self.own, from, limit)?;
-        let private = self.private(|private| private.home_timeline(self.own, from, limit + 1))?;
+        let private = self.home_outside_feeds(from, limit + 1)?;
         Ok(merge(page, private, limit))
     }
 
-    /// The same, but without public posts that have no attachments.
+    /// The home timeline's decrypted posts and those of communities, in no order.
+    fn home_outside_feeds(
+        &self,
+        from: Option<Cursor>,
+        limit: usize,
+    ) -> Result<Vec<Hit>, ReadError> {
+        let mut all = self.private(|private| private.home_timeline(self.own, from, limit))?;
+        all.extend(self.home_communities(from, limit)?);
+        Ok(all)
+    }
+
+    /// The home timeline without the user's filter, and without public posts that have no attachments.
     pub(super) fn unfiltered_media(
         &self,
         from: Option<Cursor>,
         limit: usize,
     ) -> Result<(Vec<Hit>, Option<Cursor>), ReadError> {
         let page = self.reader.media_timeline(self.own, from, limit)?;
-        let private = self.private(|private| private.home_timeline(self.own, from, limit + 1))?;
+        let private = self.home_outside_feeds(from, limit + 1)?;
         Ok(merge(page, private, limit))
     }
 
@@ -87,7 +98,9 @@ impl Snapshot<'_> {
         account: Account,
         item: &Item,
     ) -> Result<bool, ReadError> {
-        Ok(self.is_cross_post(account, item)? || self.is_internal_follow(account)?)
+        Ok(self.is_cross_post(account, item)?
+            || self.is_internal_follow(account)?
+                && self.community_of((account, item.id))?.is_none())
     }
 
     /// Posts by the members of a list, newest first; `None` if there is no such list.
@@ -150,7 +163,7 @@ impl Snapshot<'_> {
     }
 
     /// Reads pages until `limit` posts have passed the filter.
-    fn fill<C>(
+    pub(super) fn fill<C>(
         &self,
         mut from: Option<C>,
         limit: usize,

@@ -3,6 +3,7 @@
 
 mod account;
 mod alerts;
+mod communities;
 mod connections;
 mod drafts;
 mod events;
@@ -51,7 +52,7 @@ pub enum BackgroundCheck {
     Account,
     /// Makes the automatic backups.
     Backups,
-    /// Keeps the user's always-on mirrors up to date, and syncs invitation links with theirs.
+    /// Keeps the user's always-on mirrors up to date, and syncs invitation links and communities.
     Hosts,
     /// Sends phone alerts. On a mirror, it also applies the quotas.
     Alerts,
@@ -122,7 +123,11 @@ impl Node {
                     tokio::join!(self.watch_account(), self.watch_events());
                 }
                 BackgroundCheck::Hosts => {
-                    tokio::join!(self.watch_hosts(), self.watch_links());
+                    tokio::join!(
+                        self.watch_hosts(),
+                        self.watch_links(),
+                        self.watch_communities()
+                    );
                 }
                 BackgroundCheck::Drafts => self.watch_drafts().await,
                 _ => self.desktop_check(check, events, &stop).await,

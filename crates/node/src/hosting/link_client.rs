@@ -127,7 +127,9 @@ pub(crate) fn plan(
     let is_missing = hosted.version.is_some_and(|version| version.log == 0);
     let mut users = link.friends.clone();
     let mut is_complete = true;
-    if let Some(id) = link.group {
+    // The holders of a community count its joins, so the log of its link stays empty.
+    let chat = link.group.filter(|_| !link.is_community);
+    if let Some(id) = chat {
         let group = Group::load(private, id.peer())?.unwrap_or_default();
         let is_member = group.has(own) && group.state(own) == ChatState::Joined;
         // Someone who is only invited contacts no mirror of the group. One who has left still reports that.
@@ -162,7 +164,7 @@ pub(crate) fn plan(
     let sync = &plan.sync;
     let has_news = sync.close || !sync.append.is_empty() || !sync.decide.is_empty();
     plan.has_changes = plan.offer.is_some() || has_news && !is_missing;
-    let is_watched = link.group.is_some() || terms.approve;
+    let is_watched = chat.is_some() || terms.approve;
     let is_behind = hosted.version.is_none() || hosted.read < hosted.count;
     plan.is_due = plan.has_changes
         || is_watched && (plan.is_ending || is_behind || sync.capacity.is_some() && !is_missing);

@@ -27,6 +27,7 @@ pub mod bundle;
 mod call;
 pub(crate) mod calls;
 pub(crate) mod client;
+pub(crate) mod communities;
 mod error;
 pub(crate) mod feeds;
 pub(crate) mod front_page;

@@ -12,13 +12,19 @@ pub(super) const CACHE: u64 = 64_000_000;
 const MIN_TEXT: u64 = 64_000;
 
 pub(super) fn usage(home: &Home, private: Private<'_>, user: &User) -> Result<Usage, StoreError> {
-    Ok(add_up(home, user, &private.hosted_sizes(user.account)?))
+    add_up(home, private, user, &private.hosted_sizes(user.account)?)
 }
 
-fn add_up(home: &Home, user: &User, sizes: &[(Account, u64, u64)]) -> Usage {
+fn add_up(
+    home: &Home,
+    private: Private<'_>,
+    user: &User,
+    sizes: &[(Account, u64, u64)],
+) -> Result<Usage, StoreError> {
     let mut usage = Usage {
         quota: user.quota,
         backups: Backups::of(home, user.account).bytes(),
+        other_text: private.community_share(user.account)?,
         ..Usage::default()
     };
     for &(feed, text, media) in sizes {
@@ -30,7 +36,7 @@ fn add_up(home: &Home, user: &User, sizes: &[(Account, u64, u64)]) -> Usage {
             usage.other_media += media;
         }
     }
-    usage
+    Ok(usage)
 }
 
 /// The limit for each of some caches that keeps them all within a budget. It doubles only if they would fit at twice
@@ -60,7 +66,7 @@ pub(crate) fn apply(
 ) -> Result<Vec<Account>, StoreError> {
     let private = writer.private();
     let mut sizes = private.hosted_sizes(user.account)?;
-    let usage = add_up(home, user, &sizes);
+    let usage = add_up(home, private, user, &sizes)?;
     sizes.retain(|(feed, ..)| *feed != user.account);
     let (old_text, old_cache) = private
         .hosted_limits(user.account)?

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     HostError, alert_queue,
     backup_files::Backups,
-    feeds,
+    communities, feeds,
     guests::{self, CODE_LIFETIME},
     handles,
     links::HostedLink,
@@ -345,6 +345,7 @@ fn save(home: &Home, writer: &Writer<'_>, user: &User, now: Millis) -> Result<()
         writer.remove_setting(&rendezvous::key(account))?;
         writer.remove_setting(&alert_queue::cursor_key(account))?;
         writer.private().forget_guest_codes(account)?;
+        communities::release(writer, account, |_, _| true)?;
         writer.private().remove_hosted_links(account)?;
         writer.private().remove_hosted_limits(account)?;
         return Ok(feeds::update(writer, user, home.account()?, now)?);

@@ -34,6 +34,9 @@ pub(crate) struct ManagedLink {
     pub(crate) terms: LinkTerms,
     /// `None` if it makes friends.
     pub(crate) group: Option<GroupId>,
+    /// Whether `group` is a community.
+    #[serde(default)]
+    pub(crate) is_community: bool,
     pub(crate) by: Account,
     pub(crate) created: Millis,
     /// Whether a friend may read earlier posts.
@@ -143,6 +146,7 @@ impl ManagedLink {
         Self {
             terms,
             group,
+            is_community: false,
             by,
             created,
             history: false,
@@ -165,7 +169,7 @@ impl ManagedLink {
         group: Option<GroupId>,
     ) -> Result<Option<Self>, StoreError> {
         let link = private.document::<Self>(&ticket.short_secret().id())?;
-        Ok(link.filter(|link| link.group == group))
+        Ok(link.filter(|link| link.group == group && !link.is_community))
     }
 
     /// Changes a stored link, if it exists.
@@ -198,6 +202,34 @@ impl ManagedLink {
         for mut row in private.documents::<Self>()? {
             if row.group == Some(group) && !links.contains_key(&row.terms.key) {
                 row.revoke(now);
+                private.put_document(&row)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The same for a community's open links. Only a moderator gets new rows.
+    pub(crate) fn track_community(
+        private: Private<'_>,
+        id: GroupId,
+        open: Vec<Self>,
+        is_moderator: bool,
+        now: Millis,
+    ) -> Result<(), StoreError> {
+        for mut row in private.documents::<Self>()? {
+            if row.group == Some(id) && open.iter().all(|one| one.terms.key != row.terms.key) {
+                row.revoke(now);
+                private.put_document(&row)?;
+            }
+        }
+        for mut row in open
+            .into_iter()
+            .filter(|row| is_moderator && !row.has_ended(now))
+        {
+            row.is_community = true;
+            // The entry is not trusted to name a mirror.
+            row.terms.mirror = None;
+            if private.document::<Self>(&row.terms.id)?.is_none() {
                 private.put_document(&row)?;
             }
         }

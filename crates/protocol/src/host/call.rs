@@ -3,7 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Blob, Peers, Refusal, decode_from_device, encode,
+    Blob, Peers, Refusal,
+    community::{self, CommunityId, Summary},
+    decode_from_device, encode,
     invitation::{Denial, LinkId, Log, Offer, Sync, Version, Watch},
 };
 use crate::{
@@ -27,6 +29,10 @@ pub enum AnonymousCall {
     Directory {},
     /// Asks for the user with a handle.
     Handle(String),
+    /// Reads or extends a community. A member's node answers this and the next one too.
+    Community(CommunityId, community::Action),
+    /// Waits until one of these communities has another summary.
+    WatchCommunities(Vec<community::Watch>),
 }
 
 /// A call that a device signs.
@@ -39,6 +45,8 @@ pub enum SignedCall {
     Enter { secret: [u8; 16], note: Blob },
     /// Sets whether the user is in the directory.
     List(bool),
+    /// Sets the communities that the mirror keeps for the device.
+    Keep(Vec<CommunityId>),
     /// A command of the operator. Its JSON belongs to the implementation.
     Operate(serde_json::Value),
 }
@@ -77,6 +85,9 @@ pub enum Reply {
     /// The current version of each watched link.
     Versions(Vec<(LinkId, Version)>),
     Users(Vec<ListedUser>),
+    Community(community::Response),
+    /// The watched communities that have changed.
+    Summaries(Vec<(CommunityId, Summary)>),
     /// The result of [`SignedCall::Operate`].
     Operated(serde_json::Value),
 }

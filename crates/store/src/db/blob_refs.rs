@@ -49,10 +49,13 @@ fn volume_of(conn: &Connection, cid: Cid) -> Result<Option<i64>, StoreError> {
     Ok(number.optional()?)
 }
 
-/// Whether any feed references a file.
+/// Whether any feed or community references a file.
 pub(crate) fn is_used(conn: &Connection, cid: Cid) -> Result<bool, StoreError> {
-    let mut find = conn.prepare_cached("SELECT 1 FROM file_use WHERE digest = ? AND uses > 0")?;
-    Ok(find.exists([cid.digest()])?)
+    let mut find = conn.prepare_cached(
+        "SELECT 1 FROM file_use WHERE digest = ? AND uses > 0
+         UNION ALL SELECT 1 FROM community_file WHERE cid = ? AND bytes IS NOT NULL",
+    )?;
+    Ok(find.exists(params![cid.digest(), cid.to_bytes()])?)
 }
 
 /// Pending changes to each pack's file count and dead bytes.
@@ -138,13 +141,17 @@ impl Writer<'_> {
     /// # Errors
     /// [`StoreError`] on a database error.
     pub fn release(&self, cid: Cid) -> Result<(), StoreError> {
-        let mut attached = self
-            .conn
-            .prepare_cached("SELECT 1 FROM message WHERE file_cid = ? AND file_state = 2")?;
-        if !is_used(self.conn, cid)? && !attached.exists([cid.to_bytes()])? {
+        if !self.is_needed(cid)? {
             self.drop_file(cid)?;
         }
         Ok(())
+    }
+
+    pub(crate) fn is_needed(&self, cid: Cid) -> Result<bool, StoreError> {
+        let mut attached = self
+            .conn
+            .prepare_cached("SELECT 1 FROM message WHERE file_cid = ? AND file_state = 2")?;
+        Ok(is_used(self.conn, cid)? || attached.exists([cid.to_bytes()])?)
     }
 
     /// Deletes a file even if it is referenced. On commit, its bytes are erased from the data

@@ -10,7 +10,7 @@ pub(crate) const FULL: &str = "*";
 pub(crate) const OUTDATE: &str = "UPDATE backup_round SET outdated = round WHERE outdated < round;";
 
 /// The tables whose changed rows go into an increment, with their primary keys.
-pub(crate) const BY_ROW: [(&str, &[&str]); 25] = [
+pub(crate) const BY_ROW: [(&str, &[&str]); 26] = [
     ("accepted_link", &["id"]),
     ("answered_event", &["id"]),
     ("bookmark", &["address", "id"]),
@@ -20,6 +20,7 @@ pub(crate) const BY_ROW: [(&str, &[&str]); 25] = [
     ("chat_queue", &["chat", "recipient", "entry"]),
     ("chat_receipt", &["entry", "device"]),
     ("chat_superseded", &["entry"]),
+    ("community_membership", &["id"]),
     ("connection", &["address"]),
     ("contact", &["peer"]),
     ("draft", &["id"]),
@@ -192,7 +193,8 @@ mod tests {
     /// The tables that a restored node fills again from feeds, mailboxes and other networks, or that only a
     /// mirror uses. Blocks and quiet follows come back from the vault.
     const REBUILT: &str = "about account alerted_envelope answer audience_key authored backup_chain \
-        backup_change backup_round block carrier commitment contact_claim contact_topic contact_withdrawal \
+        backup_change backup_round block carrier commitment community community_author community_entry \
+        community_file community_holder community_sum hosted_community contact_claim contact_topic contact_withdrawal \
         denied_account device_key device_peer dictionary discussed early early_sender edge event_post fetched file_use \
         follow_change follow_revision followed foreign_file foreign_id foreign_media foreign_person foreign_post \
         former_name friend_group friend_status front_page guest_code hosted_change hosted_feed hosted_handle hosted_limit \

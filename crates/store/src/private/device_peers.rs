@@ -13,6 +13,11 @@ impl Private<'_> {
         self.one(sql, [device.0], |row| Ok(row.get(0)?))
     }
 
+    pub fn device_peers(&self) -> Result<Vec<(Account, String)>, StoreError> {
+        let sql = "SELECT device, peer FROM device_peer";
+        self.all(sql, [], |row| Ok((Account(row.get(0)?), row.get(1)?)))
+    }
+
     pub fn put_device_peer(&self, device: Account, peer: &str) -> Result<(), StoreError> {
         let sql = "INSERT OR REPLACE INTO device_peer VALUES (?, ?)";
         self.execute(sql, params![device.0, peer]).map(drop)

@@ -1,7 +1,8 @@
-//! Decrypted posts, replies and likes.
+//! The posts, replies and likes that are in no public feed: decrypted ones, and those of communities.
 
 use ourspace_e2ee::{
     Key,
+    group::GroupId,
     message::AudienceId,
     post::{PostId, Proof},
 };
@@ -57,6 +58,34 @@ pub struct Relay {
     pub written: Millis,
 }
 
+#[doc(hidden)]
+impl PrivateItem {
+    /// The row of a community's item. No feed has it, and its key is the community's ID.
+    #[must_use]
+    pub fn of_community(id: GroupId, author: Account, item: Item, root: PostId) -> Self {
+        Self {
+            author,
+            item,
+            root,
+            audience: AudienceId(id.0.first_chunk().copied().unwrap_or_default()),
+            key: Key(id.0),
+            direct: false,
+            relay: None,
+            relay_due: false,
+            proof: None,
+        }
+    }
+
+    #[must_use]
+    pub fn community(&self) -> Option<GroupId> {
+        (!self.direct && self.relay.is_none()).then_some(GroupId(self.key.0))
+    }
+}
+
+/// The condition for a row that is not a community's, and the ID of the community of one that is.
+const IS_DECRYPTED: &str = "(direct OR relay IS NOT NULL)";
+const COMMUNITY: &str = "iif(direct OR relay IS NOT NULL, NULL, key)";
+
 fn item_of(row: &Row<'_>) -> Result<PrivateItem, StoreError> {
     let written = uint(row, 7)?;
     let proof = row.get::<_, Option<String>>(9)?;
@@ -106,21 +135,34 @@ impl Private<'_> {
         self.items(rest, [])
     }
 
-    /// The replies in a thread.
-    pub fn replies(
+    /// The replies in an encrypted thread.
+    pub fn replies(&self, root: PostId, limit: usize) -> Result<Vec<PrivateItem>, StoreError> {
+        self.replies_in(None, root, limit)
+    }
+
+    /// The same for a thread that may be in a community. Anyone can name its first post from elsewhere.
+    #[doc(hidden)]
+    pub fn replies_in(
         &self,
+        community: Option<GroupId>,
         (account, id): PostId,
         limit: usize,
     ) -> Result<Vec<PrivateItem>, StoreError> {
-        let rest = "root_address = ?1 AND root_id = ?2 AND +is_post
-                    AND NOT (address = ?1 AND id = ?2) LIMIT ?3";
-        self.items(rest, params![account.0, id.0, most(limit)])
+        let rest = format!(
+            "root_address = ?1 AND root_id = ?2 AND +is_post AND {COMMUNITY} IS ?4
+             AND NOT (address = ?1 AND id = ?2) LIMIT ?3"
+        );
+        let community = community.map(|id| id.0);
+        self.items(&rest, params![account.0, id.0, most(limit), community])
     }
 
     /// The replies to an item and its likes, as their IDs and whether they are replies.
     pub fn reactions(&self, (account, id): PostId) -> Result<Vec<(PostId, bool)>, StoreError> {
-        let sql = "SELECT address, id, is_post FROM private_item WHERE target_address = ? AND target_id = ?";
-        self.all(sql, params![account.0, id.0], |row| {
+        let sql = format!(
+            "SELECT address, id, is_post FROM private_item WHERE target_address = ?1 AND target_id = ?2
+             AND {COMMUNITY} IS (SELECT {COMMUNITY} FROM private_item WHERE address = ?1 AND id = ?2)"
+        );
+        self.all(&sql, params![account.0, id.0], |row| {
             Ok(((Account(row.get(0)?), ItemId(row.get(1)?)), row.get(2)?))
         })
     }
@@ -139,8 +181,12 @@ impl Private<'_> {
 
     /// The number of an account's posts and replies.
     pub fn count_posts(&self, account: Account) -> Result<u64, StoreError> {
-        let sql = "SELECT count(*) FROM private_item WHERE address = ? AND is_post";
-        Ok(self.one(sql, [account.0], |row| uint(row, 0))?.unwrap_or(0))
+        let sql = format!(
+            "SELECT count(*) FROM private_item WHERE address = ? AND is_post AND {IS_DECRYPTED}"
+        );
+        Ok(self
+            .one(&sql, [account.0], |row| uint(row, 0))?
+            .unwrap_or(0))
     }
 
     /// Whether an item is encrypted, or was before it was deleted.
@@ -157,9 +203,11 @@ impl Private<'_> {
         from: Option<Cursor>,
         limit: usize,
     ) -> Result<Vec<Hit>, StoreError> {
-        let filter = "(+address = ?5 OR EXISTS (SELECT 1 FROM account
-                        JOIN follow ON follow.account = number WHERE address = item.address))";
-        self.timeline(filter, own, from, limit)
+        let filter = format!(
+            "{IS_DECRYPTED} AND (+address = ?5 OR EXISTS (SELECT 1 FROM account
+               JOIN follow ON follow.account = number WHERE address = item.address))"
+        );
+        self.timeline(&filter, &own.0, from, limit)
     }
 
     /// The posts and replies of one account before a cursor, newest first.
@@ -169,13 +217,26 @@ impl Private<'_> {
         from: Option<Cursor>,
         limit: usize,
     ) -> Result<Vec<Hit>, StoreError> {
-        self.timeline("address = ?5", account, from, limit)
+        let filter = format!("address = ?5 AND {IS_DECRYPTED}");
+        self.timeline(&filter, &account.0, from, limit)
+    }
+
+    /// The posts that start a community's threads before a cursor, newest first.
+    #[doc(hidden)]
+    pub fn community_timeline(
+        &self,
+        id: GroupId,
+        from: Option<Cursor>,
+        limit: usize,
+    ) -> Result<Vec<Hit>, StoreError> {
+        let filter = "key = ?5 AND target_id IS NULL AND NOT direct AND relay IS NULL";
+        self.timeline(filter, &id.0, from, limit)
     }
 
     fn timeline(
         &self,
         filter: &str,
-        account: Account,
+        subject: &[u8],
         from: Option<Cursor>,
         limit: usize,
     ) -> Result<Vec<Hit>, StoreError> {
@@ -186,7 +247,7 @@ impl Private<'_> {
              ORDER BY date DESC, id DESC, address DESC LIMIT ?4"
         );
         let date = instant(from.key.date)?;
-        let values = params![date, from.key.id.0, from.account.0, most(limit), account.0];
+        let values = params![date, from.key.id.0, from.account.0, most(limit), subject];
         self.all(&sql, values, |row| {
             Ok(Hit {
                 account: Account(row.get(0)?),

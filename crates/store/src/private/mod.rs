@@ -17,6 +17,10 @@ pub(crate) mod address_book;
 mod carriers;
 mod chat_context;
 pub(crate) mod chats;
+#[doc(hidden)]
+pub(crate) mod communities;
+#[doc(hidden)]
+pub(crate) mod community_entries;
 pub(crate) mod contact_topics;
 pub(crate) mod contacts;
 mod device_peers;

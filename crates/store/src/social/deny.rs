@@ -130,8 +130,8 @@ impl Writer<'_> {
         Ok(uses)
     }
 
-    /// Evicts a stored file, even a referenced one, unless the user's feed or a pinned follow uses
-    /// it. Returns whether it was removed.
+    /// Evicts a stored file, even a referenced one, unless the user's feed, a pinned follow or a
+    /// community uses it. Returns whether it was removed.
     ///
     /// # Errors
     /// [`StoreError`] on a database error.
@@ -139,9 +139,10 @@ impl Writer<'_> {
         let mut stays = self.conn.prepare_cached(
             "SELECT 1 FROM file_use JOIN account ON number = file_use.account
              WHERE digest = ?1 AND uses > 0 AND (address = ?2 OR EXISTS
-               (SELECT 1 FROM follow WHERE follow.account = number AND pinned = 1))",
+               (SELECT 1 FROM follow WHERE follow.account = number AND pinned = 1))
+             UNION ALL SELECT 1 FROM community_file WHERE cid = ?3 AND bytes IS NOT NULL",
         )?;
-        if !self.has_file(cid)? || stays.exists(params![cid.digest(), own.0])? {
+        if !self.has_file(cid)? || stays.exists(params![cid.digest(), own.0, cid.to_bytes()])? {
             return Ok(false);
         }
         self.drop_file(cid)?;

@@ -106,7 +106,8 @@ pub(crate) fn layout_13(home: &Path) -> rusqlite::Connection {
         include_str!("../../migrations/0032_catch_up.sql"),
         include_str!("../../migrations/0034_queues.sql"),
         include_str!("../../migrations/0035_links.sql"),
-        include_str!("../../migrations/0036_events.sql")
+        include_str!("../../migrations/0036_events.sql"),
+        include_str!("../../migrations/0037_communities.sql")
     );
     for kind in ["TRIGGER", "INDEX", "TABLE"] {
         for rest in migrations.split(&format!("CREATE {kind} ")).skip(1) {

@@ -46,7 +46,7 @@ const MIRROR_ADDRESSES: usize = 3;
 /// The choices for a new invitation. By default it admits one friend, or anyone to a group, for 14 days.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LinkOptions {
-    /// The group that it leads to.
+    /// The group or community that it leads to.
     pub group: Option<Peer>,
     /// How many people it admits.
     pub uses: Option<u32>,
@@ -233,10 +233,15 @@ impl Invitations<'_> {
         self.publish(id).await
     }
 
-    /// Stores a new link, and for a group signs its authorization.
+    /// Makes and stores a new link.
     fn issue(self, options: LinkOptions, form: &Form<'_>) -> Result<LinkId> {
         options.check()?;
         self.check_admin(options.group)?;
+        let community = self.moderated(options.group)?;
+        let is_community = community.is_some();
+        if is_community && options.approve {
+            return Err(InvitationError::CommunityApproval);
+        }
         let node = self.0;
         let own = self.0.account();
         let now = node.safe_time();
@@ -246,6 +251,7 @@ impl Invitations<'_> {
         let group = options
             .group
             .map_or(Ok(None), |id| Group::load(private, id))?;
+        let group = community.or(group.map(|one| (one.id, one.name().to_owned())));
         // A group's roster has the link key. A friend's ticket counts only on the device that can check its tag.
         let key = match group {
             Some(_) => rng.key().0.into(),
@@ -260,11 +266,12 @@ impl Invitations<'_> {
         };
         let ticket = Ticket::new(&key, expires.next_multiple_of(MINUTE), rng.bytes());
         let secret = ticket.short_secret();
-        let mut invitation = Invitation {
+        let invitation = Invitation {
             link: Link::new(own, [""; 0]),
             name: read::name(&reader, own)?,
             ticket,
-            group: group.as_ref().map(|one| (one.id, one.name().to_owned())),
+            group: group.clone(),
+            is_community,
         };
         drop(reader);
 
@@ -275,28 +282,7 @@ impl Invitations<'_> {
             addresses.truncate(MIRROR_ADDRESSES);
             PairingCode::new(secret.guest_secret(), host.peer, addresses)
         });
-        // The mirror has the user's feed, so the form that it keeps needs no peers.
-        let bare = invitation.encode();
-        let (link, kept) = match *form {
-            Form::Phone(app, code) => {
-                let link = with_code(bare, Some(code));
-                (format!("{app}#{link}"), link)
-            }
-            Form::Web(link) => {
-                invitation.link = link.parse().map_err(InvitationError::Link)?;
-                let link = node
-                    .snapshot()?
-                    .web_links(own)?
-                    .invite(&invitation.encode());
-                // Without new choices, it has the form of release 0.4.0.
-                let is_default = options == LinkOptions::to(options.group);
-                let code = code.as_ref();
-                (
-                    with_code(link, code.filter(|_| !is_default)),
-                    with_code(bare, code),
-                )
-            }
-        };
+        let (link, kept) = self.encode(invitation, options, form, code.as_ref())?;
         let sealed = link_keys::seal(&secret.key(), &[], kept.as_bytes());
         let terms = LinkTerms {
             key: joining::link_key(ticket)?.address(),
@@ -311,7 +297,8 @@ impl Invitations<'_> {
                 log_key: ticket.log_key(),
             }),
         };
-        let mut row = ManagedLink::new(terms, group.map(|one| one.id), own, now);
+        let mut row = ManagedLink::new(terms, group.map(|(id, _)| id), own, now);
+        row.is_community = is_community;
         row.history = options.history;
         row.issued = Some(Issued {
             ticket,
@@ -325,17 +312,82 @@ impl Invitations<'_> {
                 Form::Web(_) => None,
             },
         });
+        self.store_new(&row, now).map(|()| row.terms.id)
+    }
+
+    /// The long form of a new link, and the form that its mirror keeps.
+    fn encode(
+        self,
+        mut invitation: Invitation,
+        options: LinkOptions,
+        form: &Form<'_>,
+        code: Option<&PairingCode>,
+    ) -> Result<(String, String)> {
+        let node = self.0;
+        let own = node.account();
+        // A community's link also works through its other mirrors.
+        let mut mirrors = Vec::new();
+        if let Some((id, _)) = invitation
+            .group
+            .as_ref()
+            .filter(|_| invitation.is_community)
+        {
+            mirrors = node
+                .communities()
+                .mirror_addresses(*id)
+                .map_err(InvitationError::Community)?;
+            invitation.link = Link::new(own, mirrors.iter().map(String::as_str));
+        }
+        // The mirror has the user's feed, so the form that it keeps needs no peers.
+        let bare = invitation.encode();
+        Ok(match *form {
+            Form::Phone(app, code) => {
+                let link = with_code(bare, Some(code));
+                (format!("{app}#{link}"), link)
+            }
+            Form::Web(link) => {
+                invitation.link = link.parse().map_err(InvitationError::Link)?;
+                if !mirrors.is_empty() {
+                    let own_peers = invitation.link.peers().iter().map(|one| one.as_str());
+                    invitation.link = Link::new(
+                        own,
+                        mirrors.iter().map(String::as_str).take(2).chain(own_peers),
+                    );
+                }
+                let link = node
+                    .snapshot()?
+                    .web_links(own)?
+                    .invite(&invitation.encode());
+                // Without new choices, it has the form of release 0.4.0.
+                let is_default =
+                    options == LinkOptions::to(options.group) && !invitation.is_community;
+                (
+                    with_code(link, code.filter(|_| !is_default)),
+                    with_code(bare, code),
+                )
+            }
+        })
+    }
+
+    /// Stores a new link, and for a group or a community signs its authorization.
+    fn store_new(self, row: &ManagedLink, now: Millis) -> Result<()> {
+        if let Some(id) = row.group.filter(|_| row.is_community) {
+            let created = self.0.communities().edit(id, |editor| {
+                editor.create_link(&row.terms)?;
+                Ok(editor.ledger.writer.private().put_document(row)?)
+            });
+            return created.map_err(InvitationError::Community);
+        }
         self.write(|home, writer| {
-            writer.private().put_document(&row)?;
-            let Some(id) = options.group else {
+            writer.private().put_document(row)?;
+            let Some(id) = row.group else {
                 return Ok(());
             };
-            let group = Group::load(writer.private(), id)?.ok_or(ChatError::Unknown)?;
+            let group = Group::load(writer.private(), id.peer())?.ok_or(ChatError::Unknown)?;
             Ok(manage::edit(home, writer, group, now, |editor| {
                 editor.create_link(row.terms.clone())
             })?)
-        })?;
-        Ok(row.terms.id)
+        })
     }
 
     /// Gives a new link to its mirror. If that fails, the running node tries again.
@@ -346,6 +398,13 @@ impl Invitations<'_> {
             tracing::debug!(%error, "could not give a new link to the mirror");
         }
         self.0.daemon().wake(Wake::Changed);
+        let link = self.load(&id)?;
+        if let Some(community) = link
+            .group
+            .filter(|_| link.is_community && link.terms.mirror.is_some())
+        {
+            self.0.communities().deliver(community).await;
+        }
         self.describe(&id, None)
     }
 
@@ -353,7 +412,8 @@ impl Invitations<'_> {
     fn describe(self, id: &LinkId, current: Option<&str>) -> Result<NewInvitation> {
         let link = self.load(id)?;
         let mut issued = link.issued.clone().ok_or(InvitationError::NoLink)?;
-        if let Some(current) = current.filter(|_| issued.guest_code.is_none()) {
+        if let Some(current) = current.filter(|_| issued.guest_code.is_none() && !link.is_community)
+        {
             let invitation = Invitation {
                 link: current.parse().map_err(InvitationError::Link)?,
                 ..find(&issued.link)?

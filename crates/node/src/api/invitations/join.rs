@@ -150,6 +150,11 @@ impl Invitations<'_> {
         let invitation = find(text)?;
         let code = own_code(&invitation, text);
         let is_new = matches!(view.state, InvitationState::Open | InvitationState::Refused);
+        if invitation.is_community && is_new && (code.is_some() || !IN_BROWSER) {
+            let takes_place = takes_place && view.place.is_some();
+            Box::pin(self.join_community(&invitation, text, takes_place)).await?;
+            return self.show(text);
+        }
         if IN_BROWSER && !self.0.hosts().has_active()? && (code.is_none() || !is_new) {
             match guest_code(text) {
                 _ if view.state == InvitationState::Approval => {}
@@ -182,7 +187,10 @@ impl Invitations<'_> {
             return Ok(view);
         }
         let invitation = find(text)?;
-        self.present(self.accepted_link(&invitation, text)?, &invitation)?;
+        match invitation.is_community {
+            true => self.accept_community(&invitation, text)?,
+            false => self.present(self.accepted_link(&invitation, text)?, &invitation)?,
+        }
         self.show(text)
     }
 
@@ -202,7 +210,7 @@ impl Invitations<'_> {
         Ok(invitation.group.as_ref().map_or(Ok(()), check)?)
     }
 
-    fn accepted_link(self, invitation: &Invitation, text: &str) -> Result<AcceptedLink> {
+    pub(super) fn accepted_link(self, invitation: &Invitation, text: &str) -> Result<AcceptedLink> {
         let mut mirrors: BTreeMap<String, Vec<String>> = BTreeMap::new();
         match guest_code(text).and_then(|code| code.parse::<PairingCode>().ok()) {
             Some(code) => mirrors.extend([(code.peer, code.addresses)]),
@@ -286,7 +294,7 @@ impl Invitations<'_> {
     }
 
     /// Makes the user a guest of a link's mirror, unless they have one. False if the link does not admit them yet.
-    async fn take_place(self, link: &AcceptedLink) -> Result<bool> {
+    pub(super) async fn take_place(self, link: &AcceptedLink) -> Result<bool> {
         let code = guest_code(&link.link).filter(|_| link.takes_place);
         let Some(code) = code.filter(|_| !self.0.hosts().has_active().unwrap_or(true)) else {
             return Ok(true);

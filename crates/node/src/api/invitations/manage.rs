@@ -36,7 +36,10 @@ pub struct OpenLink {
     pub id: String,
     /// The group that it leads to; null if it makes friends.
     pub group: Option<Peer>,
-    /// That group's name.
+    /// The community that it leads to. `group` is then that too.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub community: Option<Peer>,
+    /// The name of that group or community.
     pub group_name: Option<String>,
     /// The account that made it.
     pub made_by: Account,
@@ -104,7 +107,15 @@ impl Invitations<'_> {
                 let open = group.roster.links.get(&link.terms.key);
                 users.extend(open.iter().flat_map(|one| &one.users));
             }
-            let used = u32::try_from(users.len()).map_or(u32::MAX, |used| used.max(link.used));
+            let community = match link.is_community {
+                true => self.community_link(private, &link)?,
+                false => None,
+            };
+            if link.is_community && community.is_none() {
+                continue;
+            }
+            let used = community.as_ref().map_or(users.len(), |(_, used)| *used);
+            let used = u32::try_from(used).map_or(u32::MAX, |used| used.max(link.used));
             if link.terms.uses == Some(1) && used > 0 {
                 continue;
             }
@@ -129,7 +140,10 @@ impl Invitations<'_> {
             let view = OpenLink {
                 id: link.short_id(),
                 group: peer,
-                group_name: group.map(|group| group.name().to_owned()),
+                community: peer.filter(|_| link.is_community),
+                group_name: community
+                    .map(|(name, _)| name)
+                    .or(group.map(|group| group.name().to_owned())),
                 made_by: link.by,
                 created: rfc3339(link.created),
                 expires: rfc3339(link.terms.expires),
@@ -194,7 +208,9 @@ impl Invitations<'_> {
     ///
     /// It blocks its thread, although it is `async`.
     pub async fn revoke(self, group: Option<Peer>) -> Result<bool> {
-        group.map(|id| self.0.snapshot()?.chat(id)).transpose()?;
+        if self.moderated(group)?.is_none() {
+            group.map(|id| self.0.snapshot()?.chat(id)).transpose()?;
+        }
         self.0
             .hosts()
             .revoke_guest_codes(|one| one.group == group)?;
@@ -235,7 +251,13 @@ impl Invitations<'_> {
             }
             Ok(())
         })?;
-        let is_closed = unreachable.is_empty();
+        let mut is_closed = unreachable.is_empty();
+        if let Some(id) = all
+            .iter()
+            .find_map(|link| link.group.filter(|_| link.is_community))
+        {
+            is_closed = self.close_community_links(id, all).await?;
+        }
         self.try_sync(all, &mut unreachable).await;
         Ok(is_closed)
     }

@@ -1,12 +1,14 @@
 //! Invitations to be friends, and the links of groups (spec 16.10, 16.11).
 //!
 //! ```text
-//! create   makes a link
-//! manage   lists and revokes links, and approves those who use them
-//! join     accepts a link
-//! sync     keeps links in step with their mirrors
+//! create        makes a link
+//! manage        lists and revokes links, and approves those who use them
+//! join          accepts a link
+//! sync          keeps links in step with their mirrors
+//! communities   what differs for a community's link
 //! ```
 
+mod communities;
 mod create;
 mod join;
 mod manage;
@@ -32,6 +34,7 @@ pub use self::{
 };
 use super::{Node, Wake};
 use crate::{
+    communities::CommunityError,
     home::Home,
     hosting::{HostError, MirrorOffer, operator},
     messages::{
@@ -87,6 +90,14 @@ pub enum InvitationError {
     /// Earlier posts were to be included in a group's link.
     #[error("only an invitation to be friends can include earlier posts")]
     GroupHistory,
+    /// A community's link was to need approval.
+    #[error(
+        "anyone can read a public community, so its links need no approval; to hold a newcomer's first post, run `ourspace community edit ID --posting approved`"
+    )]
+    CommunityApproval,
+    /// See [`CommunityError`].
+    #[error(transparent)]
+    Community(CommunityError),
     /// No link has that ID.
     #[error("no such link; `ourspace invite list` shows their IDs")]
     NoLink,
@@ -135,9 +146,12 @@ pub struct InvitationView {
     pub account: Account,
     /// The name that they give themselves; may be empty.
     pub display_name: String,
-    /// The group's ID, unless it is an invitation to be friends.
+    /// The group's ID, if it is an invitation to one.
     pub group: Option<Peer>,
-    /// The group's name.
+    /// The community's ID, if it is an invitation to one. `group` is then null.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub community: Option<Peer>,
+    /// The name of the group or community.
     pub group_name: Option<String>,
     /// How far it has come.
     pub state: InvitationState,
@@ -238,7 +252,8 @@ impl Invitations<'_> {
         let known = Some(read::name(&reader, account)?).filter(|name| !name.is_empty());
         // A request is encrypted to the inviter's devices, which only their record names.
         let unsent = state == InvitationState::Waiting
-            && (reader.heads(account)?.newest().is_none()
+            && (invitation.is_community
+                || reader.heads(account)?.newest().is_none()
                 || reader.notice_recipients()?.contains(&(account, true)));
         let hosts = self.0.hosts();
         let is_answered = matches!(
@@ -251,7 +266,8 @@ impl Invitations<'_> {
         Ok(InvitationView {
             account,
             display_name: known.unwrap_or(invitation.name),
-            group,
+            group: group.filter(|_| !invitation.is_community),
+            community: group.filter(|_| invitation.is_community),
             group_name,
             state,
             refusal,
@@ -293,6 +309,13 @@ impl Invitations<'_> {
 
     fn state(self, invitation: &Invitation) -> Result<(InvitationState, Option<Denial>)> {
         use InvitationState::{Accepted, Approval, Open, Refused, Used, Waiting};
+        if let Some((id, _)) = invitation
+            .group
+            .as_ref()
+            .filter(|_| invitation.is_community)
+        {
+            return self.community_state(*id);
+        }
         let own = self.0.account();
         let inviter = invitation.link.account;
         let ticket = invitation.ticket;
@@ -331,6 +354,9 @@ impl Invitations<'_> {
     }
 
     fn check_admin(self, group: Option<Peer>) -> Result<()> {
+        if self.moderated(group)?.is_some() {
+            return Ok(());
+        }
         let own = self.0.account();
         let chat = group.map(|id| self.0.snapshot()?.chat(id)).transpose()?;
         let mut members = chat.iter().flat_map(|chat| &chat.members);

@@ -41,7 +41,9 @@ impl PlannedPost {
     #[doc(hidden)]
     #[must_use]
     pub fn is_for_friends(&self) -> bool {
-        self.reply.is_some() || !self.audience.trim().eq_ignore_ascii_case("public")
+        self.reply.is_some()
+            || !self.audience.trim().eq_ignore_ascii_case("public")
+                && crate::communities::of_audience(&self.audience).is_none()
     }
 
     /// The post's audience and relation, as a composer takes them.

@@ -24,7 +24,8 @@ pub struct ChatView {
     pub id: Peer,
     /// Its name.
     pub name: String,
-    /// What its admins say about it, as plain text; may be empty.
+    /// What its admins say about it, as plain text; may be empty. Release 0.4.0 leaves it out.
+    #[schemars(skip_serializing_if = "String::is_empty")]
     pub description: String,
     /// The user's place in it.
     pub state: ChatState,

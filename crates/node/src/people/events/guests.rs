@@ -52,7 +52,10 @@ fn eligibility<'r>(
     event: ItemId,
 ) -> Result<impl Fn(Account) -> Result<bool, StoreError> + 'r, StoreError> {
     let private = reader.private()?;
-    let audience = match private.item((own, event))? {
+    let audience = match private
+        .item((own, event))?
+        .filter(|row| row.community().is_none())
+    {
         Some(row) => Some((Roster::load(private, own)?, row.audience)),
         None => None,
     };

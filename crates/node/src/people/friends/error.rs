@@ -59,9 +59,7 @@ pub enum FriendError {
     )]
     AudienceOfThread,
     /// The post was deleted or cannot be decrypted.
-    #[error(
-        "that friends-only post was deleted, or this device cannot read it; nothing was published"
-    )]
+    #[error("that post was deleted, or this device cannot read it; nothing was published")]
     Unavailable,
     /// The plaintext does not fit into a carrier.
     #[error(

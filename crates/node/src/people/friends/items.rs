@@ -36,7 +36,9 @@ pub(super) fn receive(
     let old = private.item(id)?;
     // A reply in someone else's thread counts only once its author has relayed it.
     if ![feed, own].contains(&root.0) && feed != own
-        || old.as_ref().is_some_and(|old| old.root != root)
+        || old
+            .as_ref()
+            .is_some_and(|old| old.root != root || old.community().is_some())
     {
         return Ok(Err(Invalid::Content));
     }
@@ -134,7 +136,7 @@ pub(super) fn is_relayed(private: Private<'_>, row: &PrivateItem) -> Result<bool
 }
 
 /// The reason to notify the user of an item, and the user's item that it is about.
-fn reason(row: &PrivateItem, own: Account) -> Option<(Reason, Option<ItemId>)> {
+pub(crate) fn reason(row: &PrivateItem, own: Account) -> Option<(Reason, Option<ItemId>)> {
     let target = match row.item.about.as_ref().map(|about| &about.target) {
         Some(Target::Item(account, id)) if *account == own => Some(*id),
         _ => None,
@@ -164,7 +166,10 @@ pub(super) fn delete(
     own: Account,
     carrier: PostId,
 ) -> Result<(), StoreError> {
-    if let Some(row) = private.item(carrier)? {
+    if let Some(row) = private
+        .item(carrier)?
+        .filter(|row| row.community().is_none())
+    {
         if let Some(relay) = row.relay.filter(|_| row.root.0 == own) {
             private.set_state((own, relay.id), Some(CarrierState::Obsolete))?;
         }

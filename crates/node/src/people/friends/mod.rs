@@ -44,7 +44,7 @@ mod error;
 pub(crate) mod follows;
 pub(crate) mod guarded;
 pub(crate) mod invitations;
-mod items;
+pub(crate) mod items;
 pub(crate) mod manage;
 mod media;
 pub(crate) mod outbox;

@@ -32,7 +32,7 @@ pub struct NotificationView {
         "follow", "contact", "friend_request", "payment", "friend_accept", "moved", "move_conflict",
         "recovered", "new_device", "friend_device", "friends_restored", "vault_on", "guardian",
         "guardian_release", "event_going", "event_maybe", "event_declined", "event_changed",
-        "event_canceled"]))]
+        "event_canceled", "community_post"]))]
     pub reason: &'static str,
     /// The account that caused it.
     pub account: Account,

@@ -1,0 +1,193 @@
+//! The exchange of a community's files with its holders (spec 19.7).
+
+use std::time::Duration;
+
+use ourspace_platform::IN_BROWSER;
+use ourspace_protocol::{
+    backoff::Backoff,
+    dag::Cid,
+    feed::check::forms,
+    host::{
+        Blob,
+        community::{Action, FILE_BYTES, PAGE_BYTES, Rejection},
+    },
+};
+use ourspace_store::{CommunityRow, KeptFile, StoreError};
+
+use super::{
+    Communities,
+    exchange::{Exchange, Remote, Result},
+};
+use crate::{
+    communities::{
+        ledger::MAX_BYTES,
+        progress::HolderState,
+        serve::{read_file, store_file},
+    },
+    home::disk,
+};
+
+/// The wait before a device uploads the files of others. Their authors go first.
+const UPLOAD_DELAY: Backoff = Backoff::new(Duration::from_secs(10), Duration::from_mins(10));
+/// The most missing files that are considered, and the most that one turn downloads.
+const MAX_MISSING: usize = 2_000;
+const MAX_DOWNLOADS: usize = 8;
+
+impl Exchange<'_> {
+    fn row(&self) -> Result<Option<CommunityRow>> {
+        Ok(self
+            .node
+            .home()
+            .store()
+            .read()?
+            .private()?
+            .community(self.id)?)
+    }
+
+    /// Uploads the files that the holder lacks. A computer also downloads, so that it can fill a new mirror.
+    pub(super) async fn transfer_files(&mut self) -> Result<()> {
+        let Some((summary, row)) = self.remote.summary.zip(self.row()?) else {
+            return Ok(());
+        };
+        let transfers = &mut self.remote.transfers;
+        let has_sent = std::mem::take(&mut transfers.has_sent);
+        if summary.missing == 0 {
+            transfers.upload.finish(true);
+        } else if has_sent
+            || transfers
+                .upload
+                .is_due(UPLOAD_DELAY, self.node.now(), self.wake)
+        {
+            let mut was_useful = false;
+            for cid in self.call(Action::MissingFiles {}).await?.files {
+                was_useful |= self.upload(&row, cid).await?;
+            }
+            self.remote.transfers.upload.finish(was_useful);
+            *self.wake = Some(0);
+        }
+        if IN_BROWSER || row.bytes > MAX_BYTES / 2 || disk::is_full(self.node.home().path()) {
+            return Ok(());
+        }
+        let transfers = &mut self.remote.transfers;
+        if std::mem::replace(&mut transfers.files, summary.files) != summary.files {
+            transfers.absent.clear();
+        }
+        let store = self.node.home().store();
+        let mut missing = store
+            .read()?
+            .private()?
+            .missing_community_files(&row, MAX_MISSING)?;
+        missing.retain(|cid| summary.files > 0 && !transfers.absent.contains(cid));
+        if missing.len() > MAX_DOWNLOADS {
+            *self.wake = Some(0);
+        }
+        for cid in missing.into_iter().take(MAX_DOWNLOADS) {
+            if !self.download(cid).await? {
+                self.remote.transfers.absent.insert(cid);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns whether this device has the file, and the holder has taken it.
+    async fn upload(&mut self, row: &CommunityRow, cid: Cid) -> Result<bool> {
+        let store = self.node.home().store();
+        for offset in (0..=FILE_BYTES).step_by(PAGE_BYTES) {
+            let Some(bytes) = read_file(&store.read()?, row, cid, offset)? else {
+                break;
+            };
+            let is_last = bytes.len() < PAGE_BYTES;
+            let bytes = Blob(bytes);
+            match self
+                .call(Action::WriteFile { cid, offset, bytes })
+                .await?
+                .rejection
+            {
+                None if is_last => return Ok(true),
+                None => {}
+                Some(Rejection::Full) => {
+                    store.write(|writer| {
+                        HolderState::update(writer.private(), &self.holder.address.peer, |one| {
+                            one.progress.entry(self.id).or_default().rejection =
+                                Some(Rejection::Full);
+                        })
+                    })?;
+                    break;
+                }
+                Some(_) => break,
+            }
+        }
+        Ok(false)
+    }
+
+    /// Returns whether the holder has the file.
+    async fn download(&mut self, cid: Cid) -> Result<bool> {
+        if self.node.home().store().read()?.denies(&cid)? {
+            return Ok(false);
+        }
+        let mut bytes = Vec::new();
+        while let offset @ ..=FILE_BYTES = bytes.len() as u64 {
+            let Some(Blob(part)) = self.call(Action::ReadFile { cid, offset }).await?.data else {
+                break;
+            };
+            bytes.extend(&part);
+            if part.len() < PAGE_BYTES {
+                return Ok(store_file(self.node.home(), self.id, cid, &bytes)?);
+            }
+        }
+        Ok(false)
+    }
+}
+
+impl Communities<'_> {
+    /// The CID of the file at an item's path, and the communities whose entries name it.
+    fn with_file(
+        self,
+        path: &str,
+    ) -> std::result::Result<Option<(Cid, Vec<CommunityRow>)>, StoreError> {
+        let cid = forms::media_cid(path).filter(|_| forms::media_path(path).is_ok());
+        let Some(cid) = cid.and_then(|cid| cid.parse().ok()) else {
+            return Ok(None);
+        };
+        let all = self
+            .0
+            .home()
+            .store()
+            .read()?
+            .private()?
+            .communities_with_file(cid)?;
+        Ok((!all.is_empty()).then_some((cid, all)))
+    }
+
+    /// Whether a path is that of a file in one of the user's communities.
+    #[must_use]
+    pub fn names_file(self, path: &str) -> bool {
+        matches!(self.with_file(path), Ok(Some(_)))
+    }
+
+    /// Opens such a file, and first downloads it if necessary. `None` if no holder within reach has it.
+    ///
+    /// It blocks its thread, although it is `async`.
+    pub async fn open_file(self, path: &str) -> Option<KeptFile> {
+        let (cid, rows) = self.with_file(path).ok()??;
+        let stored = || self.0.home().store().read().ok()?.file(cid).ok()?;
+        if let Some(file) = stored() {
+            return Some(file);
+        }
+        for row in rows {
+            for holder in &self.holders_of(row.id) {
+                let mut exchange = Exchange {
+                    node: self.0,
+                    holder,
+                    id: row.id,
+                    remote: &mut Remote::default(),
+                    wake: &mut None,
+                };
+                if exchange.download(cid).await.is_ok_and(|has_it| has_it) {
+                    return stored();
+                }
+            }
+        }
+        None
+    }
+}

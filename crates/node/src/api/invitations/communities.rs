@@ -1,0 +1,180 @@
+//! The links of communities (spec 19.8). A holder of the community counts their uses, in place of a link's log.
+
+use ourspace_e2ee::{group::GroupId, invitation::Invitation};
+use ourspace_platform::IN_BROWSER;
+use ourspace_protocol::{
+    host::{PairingCode, invitation::Denial},
+    tox::Peer,
+};
+use ourspace_store::{Private, Selection};
+
+use super::{InvitationError, InvitationState, Invitations, Result, guest_code};
+use crate::{
+    communities::{
+        CommunityError, CommunityView, MemberState,
+        editor::use_link,
+        ledger,
+        membership::{self, Membership, id_of},
+    },
+    people::{friends::FriendError, links::ManagedLink},
+    publishing::attach,
+};
+
+impl Invitations<'_> {
+    /// The user's community with the ID that a link has as its group.
+    pub(super) fn community(self, id: Option<Peer>) -> Result<Option<CommunityView>> {
+        match id.map(|id| self.0.snapshot()?.community(id)) {
+            None | Some(Err(CommunityError::NotFound)) => Ok(None),
+            Some(view) => view.map(Some).map_err(InvitationError::Community),
+        }
+    }
+
+    pub(super) fn community_state(self, id: GroupId) -> Result<(InvitationState, Option<Denial>)> {
+        let Some(view) = self.community(Some(id.peer()))? else {
+            return Ok((InvitationState::Open, None));
+        };
+        Ok(match view.state {
+            MemberState::Joining => (InvitationState::Waiting, None),
+            MemberState::Refused => (InvitationState::Refused, view.refusal),
+            MemberState::NotAdmitted => (InvitationState::Open, None),
+            MemberState::Member | MemberState::Moderator => (InvitationState::Accepted, None),
+            MemberState::Banned => return Err(InvitationError::Community(CommunityError::Banned)),
+        })
+    }
+
+    /// Stores a membership that a holder has yet to accept.
+    pub(super) fn accept_community(self, invitation: &Invitation, text: &str) -> Result<()> {
+        let (id, name) = invitation.group.as_ref().ok_or(InvitationError::Damaged)?;
+        let now = self.0.safe_time();
+        let mut rng = attach::rng()?;
+        let code = guest_code(text).and_then(|code| code.parse::<PairingCode>().ok());
+        let peers = invitation
+            .link
+            .peers()
+            .iter()
+            .map(|one| one.as_str().to_owned());
+        let addresses = code
+            .into_iter()
+            .flat_map(|code| code.addresses)
+            .chain(peers);
+        let begun = self.0.communities().write(|writer| {
+            let known = Membership::load(writer.private(), *id)?;
+            if known.is_none() {
+                membership::forget(writer, *id)?;
+            }
+            let mut new = known.unwrap_or(Membership::new(*id, name, now));
+            new.set_addresses(addresses.collect());
+            use_link(&mut new, self.0.account(), invitation.ticket, &mut rng, now)
+                .map_err(FriendError::from)?;
+            new.begin(writer.private())
+        });
+        begun.map_err(InvitationError::Community)
+    }
+
+    /// The same, and waits for a holder's answer and the first page. If none is within reach, the running node goes on.
+    pub(super) async fn join_community(
+        self,
+        invitation: &Invitation,
+        text: &str,
+        takes_place: bool,
+    ) -> Result<()> {
+        let id = invitation.group.as_ref().ok_or(InvitationError::Damaged)?.0;
+        let is_new = self.community(Some(id.peer()))?.is_none();
+        self.accept_community(invitation, text)?;
+        let is_answered = || {
+            self.0.snapshot().is_ok_and(|snapshot| {
+                let has_posts = || {
+                    snapshot
+                        .community_timeline(id.peer(), None, 1)
+                        .is_ok_and(|page| !page.hits.is_empty())
+                };
+                snapshot
+                    .community(id.peer())
+                    .is_ok_and(|view| match view.state {
+                        MemberState::Joining => false,
+                        MemberState::Refused => true,
+                        _ => view.has_history || has_posts(),
+                    })
+            })
+        };
+        Box::pin(self.0.communities().sync_now(id, is_answered)).await;
+        if let (_, Some(denial)) = self.community_state(id)? {
+            if is_new {
+                self.write(|_, writer| Ok(membership::forget(writer, id)?))?;
+            }
+            return Err(denial.into());
+        }
+        let mut link = self.accepted_link(invitation, text)?;
+        link.takes_place = takes_place || IN_BROWSER;
+        // A member can read and post without a mirror of their own.
+        if let Err(error) = self.take_place(&link).await {
+            tracing::debug!(%error, "could not become a guest of the link's mirror");
+        }
+        Ok(())
+    }
+
+    /// The name of a link's community and the number of its uses, if the user is a moderator and it is open.
+    pub(super) fn community_link(
+        self,
+        private: Private<'_>,
+        link: &ManagedLink,
+    ) -> Result<Option<(String, usize)>> {
+        let Some(row) = link.group.map_or(Ok(None), |id| private.community(id))? else {
+            return Ok(None);
+        };
+        let is_managed = Membership::load(private, row.id)?.is_some()
+            && ledger::state(private, &row)?
+                .is_some_and(|state| state.is_moderator(self.0.account()));
+        let used = private.count_community_entries(&row, &Selection::Uses(link.terms.key))?;
+        Ok(is_managed.then_some((row.name, used)))
+    }
+
+    /// Revokes in their community the links that are marked as revoked, and returns whether that is done.
+    ///
+    /// A revocation keeps only the members whom this device has seen join, so it first syncs with a holder. If none is
+    /// within reach, the running node revokes later.
+    pub(super) async fn close_community_links(
+        self,
+        id: GroupId,
+        links: &[ManagedLink],
+    ) -> Result<bool> {
+        let communities = self.0.communities();
+        let is_done = || {
+            let check = || {
+                let reader = self.0.home().store().read()?;
+                let private = reader.private()?;
+                let row = private.community(id)?.ok_or(InvitationError::NoLink)?;
+                let state = ledger::state(private, &row)?.ok_or(InvitationError::NoLink)?;
+                let unsent =
+                    private.count_community_entries(&row, &Selection::Local(row.delivered))?;
+                let is_closed = |link: &ManagedLink| !state.links.contains_key(&link.terms.key);
+                Ok::<_, InvitationError>(unsent == 0 && links.iter().all(is_closed))
+            };
+            check().unwrap_or(false)
+        };
+        // Nobody can use such a link without reaching this node.
+        let is_only_here =
+            |link: &ManagedLink| link.issued.is_some() && link.terms.mirror.is_none();
+        let has_mirrors = !communities
+            .mirror_addresses(id)
+            .map_err(InvitationError::Community)?
+            .is_empty();
+        if links.iter().all(is_only_here) && !has_mirrors {
+            let closed = communities.edit(id, |editor| editor.close_links());
+            return closed.map(|()| true).map_err(InvitationError::Community);
+        }
+        Ok(Box::pin(communities.sync_now(id, is_done)).await)
+    }
+
+    /// The ID of a community that the user moderates, if that is what a new link is for.
+    pub(super) fn moderated(self, id: Option<Peer>) -> Result<Option<(GroupId, String)>> {
+        let check = |view: CommunityView| match view.state {
+            MemberState::Moderator => Ok((id_of(view.id)?, view.name)),
+            _ => Err(CommunityError::NotModerator),
+        };
+        self.community(id)?
+            .map(check)
+            .transpose()
+            .map_err(InvitationError::Community)
+    }
+}

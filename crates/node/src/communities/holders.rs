@@ -1,0 +1,83 @@
+//! The mirrors and nodes that members announce as holders of a community (spec 19.7).
+
+use ourspace_e2ee::community::{Body, Community};
+use ourspace_protocol::account::Account;
+use ourspace_store::{EntryKind, Selection};
+
+use super::{CommunityError, editor::Editor};
+
+/// The most announced holders that a device syncs with, and the most of one account's.
+const MAX_HOLDERS: usize = 8;
+const ACCOUNT_HOLDERS: usize = 2;
+
+/// An announced mirror or node.
+pub(crate) struct Announced<'s> {
+    pub(crate) account: Account,
+    pub(crate) peer: &'s str,
+    pub(crate) addresses: &'s [String],
+}
+
+/// The announced holders that every member syncs with: moderators' before members', and mirrors before nodes.
+pub(crate) fn announced(state: &Community) -> Vec<Announced<'_>> {
+    let mut all = Vec::from_iter(&state.holders);
+    all.sort_by_key(|((account, _), one)| {
+        (
+            !state.is_moderator(*account),
+            one.addresses.is_empty(),
+            one.entry,
+        )
+    });
+    let mut chosen: Vec<Announced<'_>> = Vec::new();
+    for ((account, peer), one) in all {
+        if chosen.len() < MAX_HOLDERS
+            && chosen.iter().all(|other| other.peer != peer)
+            && chosen
+                .iter()
+                .filter(|other| other.account == *account)
+                .count()
+                < ACCOUNT_HOLDERS
+        {
+            chosen.push(Announced {
+                account: *account,
+                peer,
+                addresses: &one.addresses,
+            });
+        }
+    }
+    chosen
+}
+
+impl Editor<'_, '_> {
+    /// Announces a mirror or the node of the user's, if the community can use it and does not know where it is.
+    pub(crate) fn announce(
+        &mut self,
+        peer: &str,
+        addresses: &[String],
+    ) -> Result<(), CommunityError> {
+        let state = self.state()?;
+        let chosen = announced(state);
+        let is_current = |known: &[String]| {
+            addresses.is_empty() || known.iter().any(|one| addresses.contains(one))
+        };
+        let is_needed = match state.holders.get(&(self.own, peer.to_owned())) {
+            Some(own) => !is_current(&own.addresses),
+            None => {
+                chosen.iter().all(|one| one.peer != peer)
+                    && (chosen.len() < MAX_HOLDERS || state.is_moderator(self.own))
+            }
+        };
+        if !is_needed {
+            return Ok(());
+        }
+        let own = self
+            .ledger
+            .select(&Selection::AuthorKind(self.own, EntryKind::State))?;
+        let earlier = own.iter().map(|one| &one.entry.content);
+        let earlier = earlier.filter(|one| matches!(one.body, Body::Holder { .. }));
+        let body = Body::Holder {
+            peer: peer.to_owned(),
+            addresses: addresses.to_vec(),
+        };
+        self.write(body, earlier.map(|one| one.round).max())
+    }
+}

@@ -1,0 +1,398 @@
+//! Stores the entries of a community that count, and judges them again when its state changes (spec 19.6).
+
+use std::collections::BTreeSet;
+
+use ourspace_e2ee::{
+    community::{Body, Community, Entry, Verdict},
+    group::GroupId,
+    post::PostId,
+};
+use ourspace_platform::IN_BROWSER;
+use ourspace_protocol::{
+    account::Account,
+    host::{Blob, community::Rejection},
+    limits::CLOCK_SKEW,
+    time::{MAX_MILLIS, Millis},
+};
+use ourspace_store::{
+    CommunityRow, EntryKind, Private, Selection, StoreError, StoredEntry, Writer,
+};
+
+use super::{
+    items::{self, Reader},
+    membership::Membership,
+};
+use crate::people::links::ManagedLink;
+
+type Result<T> = std::result::Result<T, StoreError>;
+
+/// The most bytes that a member's device stores of one community.
+pub(crate) const MAX_BYTES: u64 = if IN_BROWSER {
+    200_000_000
+} else {
+    4_000_000_000
+};
+/// The most entries of one author that are dated in one hour, and the most bytes of all.
+const HOURLY_ENTRIES: usize = 300;
+const AUTHOR_BYTES: u64 = 32_000_000;
+/// The most entries that a member who is no moderator has in the state.
+const MEMBER_STATE_ENTRIES: usize = 50;
+const HOUR: Millis = 3_600_000;
+/// How long a refused entry is kept, in case a decision that arrives later lets it count again.
+const REFUSED_LIFETIME: Millis = 30 * 24 * HOUR;
+/// The entries that are read at a time when all are judged again.
+const BATCH: usize = 1_000;
+
+/// A verified entry with its payload.
+pub(crate) struct Signed {
+    pub(crate) entry: Entry,
+    pub(crate) payload: Vec<u8>,
+}
+
+impl Signed {
+    /// Verifies payloads, which takes too long for a transaction. Invalid ones are left out, and so are stored ones.
+    pub(crate) fn verify_new(
+        private: Private<'_>,
+        row: &CommunityRow,
+        payloads: Vec<Blob>,
+    ) -> Result<(Vec<Self>, Option<Rejection>)> {
+        let mut all = Vec::new();
+        let mut rejection = None;
+        for Blob(payload) in payloads {
+            if let Ok(claimed) = Entry::of_stored(&payload)
+                && private.count_community_entries(row, &Selection::Id(claimed.id.0))? > 0
+            {
+                continue;
+            }
+            match Entry::verify(&payload) {
+                Ok(entry) if entry.content.community == row.id => all.push(Self { entry, payload }),
+                _ => rejection = Some(Rejection::Refused),
+            }
+        }
+        Ok((all, rejection))
+    }
+}
+
+pub(crate) fn state_entries(private: Private<'_>, row: &CommunityRow) -> Result<Vec<Entry>> {
+    let all = private.community_entries(row, &Selection::State, usize::MAX)?;
+    Ok(all.into_iter().map(|one| one.entry).collect())
+}
+
+/// A community's state; `None` until its `create` is stored.
+pub(crate) fn state(private: Private<'_>, row: &CommunityRow) -> Result<Option<Community>> {
+    Ok(Community::of(row.id, &state_entries(private, row)?))
+}
+
+/// One community within a transaction.
+pub(crate) struct Ledger<'t, 'w> {
+    pub(crate) writer: &'t Writer<'w>,
+    pub(crate) row: CommunityRow,
+    pub(crate) state: Option<Community>,
+    /// `None` on a mirror, and after the user has left.
+    pub(crate) reader: Option<Reader>,
+    /// The clock that dates are checked against.
+    pub(crate) now: Millis,
+    /// Without space, only decisions and erasures are stored.
+    pub(crate) has_space: bool,
+    /// Whether this device signs the entries that are received.
+    pub(crate) is_local: bool,
+}
+
+impl<'t, 'w> Ledger<'t, 'w> {
+    pub(crate) fn open(
+        writer: &'t Writer<'w>,
+        own: Account,
+        id: GroupId,
+        now: Millis,
+    ) -> Result<Option<Self>> {
+        let private = writer.private();
+        let Some(row) = private.community(id)? else {
+            return Ok(None);
+        };
+        Ok(Some(Self {
+            writer,
+            state: state(private, &row)?,
+            reader: Membership::load(private, id)?.map(|membership| Reader { own, membership }),
+            now,
+            has_space: row.bytes < MAX_BYTES,
+            is_local: false,
+            row,
+        }))
+    }
+
+    pub(crate) fn select(&self, selection: &Selection) -> Result<Vec<StoredEntry>> {
+        let private = self.writer.private();
+        private.community_entries(&self.row, selection, usize::MAX)
+    }
+
+    pub(crate) fn count(&self, selection: &Selection) -> Result<usize> {
+        let private = self.writer.private();
+        private.count_community_entries(&self.row, selection)
+    }
+
+    /// Stores the entries that count. Returns why one of the others was not stored.
+    pub(crate) fn receive(&mut self, batch: Vec<Signed>) -> Result<Option<Rejection>> {
+        let (state, rest): (Vec<_>, Vec<_>) = batch
+            .into_iter()
+            .partition(|one| one.entry.content.body.is_state());
+        let mut rejection = None;
+        if !state.is_empty() {
+            rejection = self.receive_state(&state)?;
+        }
+        for one in &rest {
+            rejection = self.receive_one(one)?.or(rejection);
+        }
+        Ok(rejection)
+    }
+
+    fn store(&self, one: &Signed, verdict: Verdict) -> Result<()> {
+        let private = self.writer.private();
+        private.add_community_entry(&self.row, &one.entry, &one.payload, verdict, self.is_local)
+    }
+
+    fn is_too_large(&self, one: &Signed) -> Result<bool> {
+        let private = self.writer.private();
+        let stored = private.community_author_bytes(&self.row, one.entry.author)?;
+        Ok(stored + one.payload.len() as u64 > AUTHOR_BYTES)
+    }
+
+    /// Entries of the state are judged together, because one may authorize another.
+    fn receive_state(&mut self, batch: &[Signed]) -> Result<Option<Rejection>> {
+        let private = self.writer.private();
+        let mut all = state_entries(private, &self.row)?;
+        all.extend(batch.iter().map(|one| one.entry.clone()));
+        let Some(trial) = Community::of(self.row.id, &all) else {
+            return Ok(Some(Rejection::Refused));
+        };
+        let mut rejection = None;
+        let mut has_changed = false;
+        for one in batch {
+            let entry = &one.entry;
+            let own = Selection::AuthorKind(entry.author, EntryKind::State);
+            if self.count(&Selection::Id(entry.id.0))? > 0 {
+                continue;
+            } else if trial.weigh(entry) == Verdict::Refused {
+                rejection = Some(Rejection::Refused);
+            } else if self.is_too_large(one)? {
+                rejection = Some(Rejection::Size);
+            } else if !trial
+                .appointments
+                .values()
+                .any(|one| one.account == entry.author)
+                && (!self.has_space || self.count(&own)? >= MEMBER_STATE_ENTRIES)
+            {
+                rejection = Some(Rejection::Full);
+            } else {
+                self.store(one, Verdict::Shown)?;
+                has_changed = true;
+            }
+        }
+        if has_changed {
+            let old = std::mem::replace(&mut self.state, state(private, &self.row)?);
+            self.judge_again(old.as_ref())?;
+            self.describe()?;
+            self.purge()?;
+        }
+        Ok(rejection)
+    }
+
+    fn receive_one(&self, one: &Signed) -> Result<Option<Rejection>> {
+        let entry = &one.entry;
+        let verdict = self.state.as_ref().map(|state| state.weigh(entry));
+        let Some(verdict @ (Verdict::Shown | Verdict::Held)) = verdict else {
+            return Ok(Some(Rejection::Refused));
+        };
+        if self.count(&Selection::Id(entry.id.0))? > 0 {
+            return Ok(None);
+        }
+        let related = match entry.post() {
+            Some(post) => self.select(&Selection::Post(post))?,
+            None => Vec::new(),
+        };
+        let is_erased = related.iter().any(is_erasure);
+        let rejection = match EntryKind::of(entry) {
+            // Erasing a stored item is always possible, and frees space.
+            EntryKind::Erasure if !related.is_empty() && !is_erased => None,
+            // The erasure is on its way to the sender.
+            EntryKind::Post | EntryKind::Reaction if is_erased => return Ok(None),
+            _ => self.check_limits(one)?,
+        };
+        if rejection.is_none() {
+            self.store(one, verdict)?;
+            self.apply(entry, verdict)?;
+        }
+        Ok(rejection)
+    }
+
+    fn check_limits(&self, one: &Signed) -> Result<Option<Rejection>> {
+        let entry = &one.entry;
+        let latest = match &entry.content.body {
+            Body::Item { item } => entry.date.max(item.date).max(item.written()),
+            _ => entry.date,
+        };
+        Ok(if latest > self.now.saturating_add(CLOCK_SKEW) {
+            Some(Rejection::Future)
+        } else if !self.has_space {
+            Some(Rejection::Full)
+        } else if self.is_too_large(one)? {
+            Some(Rejection::Size)
+        } else if let (Body::Use { .. }, Some(pass)) = (&entry.content.body, entry.content.pass) {
+            // Several holders may each have given out the last uses.
+            let link = self
+                .state
+                .as_ref()
+                .and_then(|state| state.links.get(&pass.link));
+            let limit = 2 * link.map_or(0, |link| link.limit() as usize);
+            (self.count(&Selection::Uses(pass.link))? >= limit).then_some(Rejection::Refused)
+        } else {
+            (!self.make_place(entry)?).then_some(Rejection::Rate)
+        })
+    }
+
+    /// Keeps the earliest entries of an author's hour, so that all nodes keep the same ones of a flood.
+    fn make_place(&self, entry: &Entry) -> Result<bool> {
+        let start = entry.date / HOUR * HOUR;
+        let hour = Selection::Author(entry.author, start..=start + HOUR - 1);
+        if EntryKind::of(entry) == EntryKind::Erasure || self.count(&hour)? < HOURLY_ENTRIES {
+            return Ok(true);
+        }
+        let mut all = self.select(&hour)?;
+        all.retain(|one| {
+            !matches!(
+                EntryKind::of(&one.entry),
+                EntryKind::State | EntryKind::Erasure
+            )
+        });
+        let Some(StoredEntry { entry: last, .. }) = all.get(HOURLY_ENTRIES - 1) else {
+            return Ok(true);
+        };
+        let is_earlier = !self.is_local && (entry.date, entry.id) < (last.date, last.id);
+        if is_earlier {
+            self.remove(last)?;
+        }
+        Ok(is_earlier)
+    }
+
+    fn remove(&self, entry: &Entry) -> Result<()> {
+        self.writer.remove_community_entry(&self.row, entry)?;
+        entry.post().map_or(Ok(()), |post| self.refresh(post))
+    }
+
+    fn refresh(&self, post: PostId) -> Result<()> {
+        self.reader.as_ref().map_or(Ok(()), |reader| {
+            reader.refresh(self.writer, &self.row, post, self.now)
+        })
+    }
+
+    /// Carries out what follows from an entry that is new, or has a new verdict.
+    fn apply(&self, entry: &Entry, verdict: Verdict) -> Result<()> {
+        let Some(post) = entry.post() else {
+            return Ok(());
+        };
+        if EntryKind::of(entry) == EntryKind::Erasure && verdict == Verdict::Shown {
+            for one in self.select(&Selection::Post(post))? {
+                if EntryKind::of(&one.entry) != EntryKind::Erasure {
+                    self.writer.remove_community_entry(&self.row, &one.entry)?;
+                }
+            }
+            self.writer.outdate_backups()?;
+        }
+        self.refresh(post)
+    }
+
+    /// Judges the entries again whose verdict may differ from that in an older state.
+    fn judge_again(&self, old: Option<&Community>) -> Result<()> {
+        let Some(state) = &self.state else {
+            return Ok(());
+        };
+        let judge = |all: Vec<StoredEntry>| all.iter().try_for_each(|one| self.judge(state, one));
+        judge(self.select(&Selection::State)?)?;
+        judge(self.select(&Selection::NotShown)?)?;
+        if let Some(authors) = old.map_or(Some(BTreeSet::new()), |old| state.affected_since(old)) {
+            return authors.into_iter().try_for_each(|author| {
+                judge(self.select(&Selection::Author(author, 0..=MAX_MILLIS))?)
+            });
+        }
+        let mut after = 0;
+        loop {
+            let private = self.writer.private();
+            let some = private.community_entries(&self.row, &Selection::All(after), BATCH)?;
+            let Some(last) = some.last() else {
+                return Ok(());
+            };
+            after = last.position;
+            judge(some)?;
+        }
+    }
+
+    fn judge(&self, state: &Community, one: &StoredEntry) -> Result<()> {
+        let entry = &one.entry;
+        let verdict = state.weigh(entry);
+        // A ban that keeps nothing is meant to erase.
+        let is_purged = verdict == Verdict::Refused
+            && !entry.content.body.is_state()
+            && state
+                .bans
+                .get(&entry.author)
+                .is_some_and(BTreeSet::is_empty);
+        if is_purged {
+            self.remove(entry)
+        } else if verdict != one.verdict {
+            let private = self.writer.private();
+            private.set_verdict(&self.row, entry, verdict, self.now)?;
+            self.apply(entry, verdict)
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Stores what is read too often to compute the state for it, and a moderator's list of links.
+    fn describe(&self) -> Result<()> {
+        let private = self.writer.private();
+        let Some(state) = &self.state else {
+            return Ok(());
+        };
+        let Some(Reader { own, .. }) = &self.reader else {
+            return private.describe_community(&self.row, &state.name, self.row.is_served);
+        };
+        // Answering would reveal a member whom nothing else names.
+        let is_announced = state.holders.keys().any(|(account, _)| account == own);
+        let is_moderator = state.is_moderator(*own);
+        private.describe_community(&self.row, &state.name, is_announced || is_moderator)?;
+        let mut open = Vec::new();
+        for entry in state_entries(private, &self.row)? {
+            if let Body::Link(terms) = entry.content.body
+                && state.links.get(&terms.key) == Some(&terms)
+            {
+                open.push(ManagedLink::new(
+                    terms,
+                    Some(state.id),
+                    entry.author,
+                    entry.date,
+                ));
+            }
+        }
+        ManagedLink::track_community(private, state.id, open, is_moderator, self.now)
+    }
+
+    /// Deletes the entries that have long been refused, except the user's own.
+    fn purge(&self) -> Result<()> {
+        let own = self.reader.as_ref().map(|reader| reader.own);
+        let old = Selection::RefusedBefore(self.now.saturating_sub(REFUSED_LIFETIME));
+        for one in self.select(&old)? {
+            if Some(one.entry.author) != own {
+                self.writer.remove_community_entry(&self.row, &one.entry)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The version of an item that counts.
+    pub(crate) fn newest(&self, post: PostId) -> Result<Option<StoredEntry>> {
+        items::newest(self.writer.private(), &self.row, post)
+    }
+}
+
+fn is_erasure(one: &StoredEntry) -> bool {
+    one.verdict == Verdict::Shown && EntryKind::of(&one.entry) == EntryKind::Erasure
+}

@@ -1,0 +1,230 @@
+//! The user's membership of a community. It reaches their other devices and the vault as a preference.
+
+use ourspace_e2ee::{
+    chat::MessageId,
+    community::{Body, Content},
+    group::{GroupId, Pass},
+};
+use ourspace_protocol::{
+    feed::model::canonical,
+    host::{
+        Blob,
+        community::{MAX_COMMUNITIES, Position},
+        invitation::Denial,
+    },
+    time::Millis,
+    tox::Peer,
+};
+use ourspace_store::{Document, Private, StoreError, Writer};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::{CommunityError, progress};
+
+/// The kind of the preference.
+pub(crate) const PREFERENCE: &str = "community";
+const AUDIENCE: &str = "community:";
+/// The most bytes of the addresses in a membership, so that it fits in a preference.
+const ADDRESS_BYTES: usize = 1_500;
+
+/// The audience that stands for a community.
+#[must_use]
+pub fn audience(id: Peer) -> String {
+    format!("{AUDIENCE}{id}")
+}
+
+/// Reverses [`audience`].
+#[must_use]
+pub fn of_audience(audience: &str) -> Option<Peer> {
+    audience.trim().strip_prefix(AUDIENCE)?.parse().ok()
+}
+
+/// The ID that users see as a [`Peer`], like that of a group.
+pub(crate) fn id_of(id: Peer) -> Result<GroupId, CommunityError> {
+    let bytes = id.as_bytes().try_into();
+    bytes.map(GroupId).map_err(|_| CommunityError::NotFound)
+}
+
+/// What the user is notified of in a community.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum NotificationLevel {
+    /// Every new post too.
+    All,
+    /// Replies, mentions, likes and votes.
+    #[default]
+    Replies,
+    /// Nothing.
+    Off,
+}
+
+/// The part of a membership that all devices of the user's share.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Shared {
+    /// The name in the link, which stands in until the entries arrive.
+    pub(crate) name: String,
+    pub(crate) pass: Option<Pass>,
+    pub(crate) salt: Option<MessageId>,
+    /// The multiaddrs in the link.
+    pub(crate) addresses: Vec<String>,
+    pub(crate) in_home: bool,
+    pub(crate) notifications: NotificationLevel,
+}
+
+/// How far the history has been fetched.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Backfill {
+    pub(crate) before: Option<Position>,
+    /// The holder of the last page, and when it came. The others wait while it goes on.
+    pub(crate) source: Option<(String, Millis)>,
+}
+
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Membership {
+    pub(crate) id: GroupId,
+    pub(crate) shared: Shared,
+    /// When it began on this device. Older items cause no notification.
+    pub(crate) since: Millis,
+    /// The `use` entry, until a holder has accepted it.
+    pub(crate) joining: Option<Blob>,
+    pub(crate) denial: Option<Denial>,
+    /// `None` once the history is complete.
+    pub(crate) backfill: Option<Backfill>,
+    /// When the user left. The row stays until their last entries are delivered.
+    pub(crate) left: Option<Millis>,
+}
+
+impl Document for Membership {
+    const TABLE: &'static str = "community_membership";
+
+    fn id(&self) -> [u8; 32] {
+        self.id.0
+    }
+}
+
+impl Membership {
+    pub(crate) fn new(id: GroupId, name: &str, now: Millis) -> Self {
+        Self {
+            id,
+            shared: Shared {
+                name: name.to_owned(),
+                in_home: true,
+                ..Shared::default()
+            },
+            since: now,
+            joining: None,
+            denial: None,
+            backfill: Some(Backfill::default()),
+            left: None,
+        }
+    }
+
+    /// The membership of a community that the user has not left.
+    pub(crate) fn load(private: Private<'_>, id: GroupId) -> Result<Option<Self>, StoreError> {
+        Ok(private
+            .document::<Self>(&id.0)?
+            .filter(|one| one.left.is_none()))
+    }
+
+    pub(crate) fn all(private: Private<'_>) -> Result<Vec<Self>, StoreError> {
+        let mut all = private.documents::<Self>()?;
+        all.retain(|one| one.left.is_none());
+        Ok(all)
+    }
+
+    /// Stores a new membership, or one with a new pass.
+    pub(crate) fn begin(&self, private: Private<'_>) -> Result<(), CommunityError> {
+        let all = private.documents::<Self>()?;
+        if all.iter().filter(|one| one.id != self.id).count() >= MAX_COMMUNITIES {
+            return Err(CommunityError::TooMany);
+        }
+        private.add_community(self.id)?;
+        Ok(private.put_document(self)?)
+    }
+
+    /// Changes a stored membership, if it exists.
+    pub(crate) fn update(
+        private: Private<'_>,
+        id: GroupId,
+        change: impl FnOnce(&mut Self),
+    ) -> Result<(), StoreError> {
+        let Some(mut one) = private.document(&id.0)? else {
+            return Ok(());
+        };
+        change(&mut one);
+        private.put_document(&one)
+    }
+
+    pub(crate) fn set_addresses(&mut self, mut all: Vec<String>) {
+        while all.iter().map(String::len).sum::<usize>() > ADDRESS_BYTES {
+            all.pop();
+        }
+        self.shared.addresses = all;
+    }
+
+    /// An entry's content with the user's proof of membership.
+    pub(crate) fn content(&self, body: Body) -> Content {
+        Content {
+            pass: self.shared.pass,
+            salt: self.shared.salt,
+            ..Content::new(self.id, body)
+        }
+    }
+}
+
+/// Ends a membership on this device. The entries stay until the user's last ones are delivered.
+pub(crate) fn end(writer: &Writer<'_>, id: GroupId, now: Millis) -> Result<(), StoreError> {
+    let private = writer.private();
+    Membership::update(private, id, |one| one.left = one.left.or(Some(now)))?;
+    if let Some(row) = private.community(id)? {
+        private.describe_community(&row, &row.name, false)?;
+    }
+    writer.clear_community_items(id)
+}
+
+/// Deletes a membership with all that is stored of its community.
+pub(crate) fn forget(writer: &Writer<'_>, id: GroupId) -> Result<(), StoreError> {
+    let private = writer.private();
+    private.remove_document::<Membership>(&id.0)?;
+    progress::forget(private, id)?;
+    writer.clear_community_items(id)?;
+    private
+        .community(id)?
+        .map_or(Ok(()), |row| writer.remove_community(&row))
+}
+
+pub(crate) fn preferences(private: Private<'_>) -> Result<Vec<(String, String)>, StoreError> {
+    let mut all = Membership::all(private)?;
+    all.retain(|one| one.joining.is_none() && one.denial.is_none());
+    let preference = |one: Membership| {
+        let key = format!("{PREFERENCE}/{}", one.id.peer());
+        (key, canonical(&one.shared))
+    };
+    Ok(all.into_iter().map(preference).collect())
+}
+
+/// Applies such a preference from another of the user's devices. Without a value, they have left.
+pub(crate) fn apply_shared(
+    writer: &Writer<'_>,
+    subject: &str,
+    value: Option<&str>,
+    now: Millis,
+) -> Result<(), CommunityError> {
+    let id = id_of(subject.parse().map_err(|_| CommunityError::NotFound)?)?;
+    let Some(value) = value else {
+        return Ok(end(writer, id, now)?);
+    };
+    let shared = serde_json::from_str(value).map_err(|_| CommunityError::NotFound)?;
+    let known = Membership::load(writer.private(), id)?;
+    if known.is_none() {
+        forget(writer, id)?;
+    }
+    let membership = Membership {
+        shared,
+        joining: None,
+        denial: None,
+        ..known.unwrap_or(Membership::new(id, "", now))
+    };
+    membership.begin(writer.private())
+}

@@ -1,0 +1,30 @@
+//! Communities (spec 19). The rules are in `e2ee::community`, and the entry points in `api::communities`.
+//!
+//! ```text
+//! membership   the user's part in one: their pass, and their choices
+//! ledger       stores the entries that count, and judges them again when the state changes
+//! items        shows a community's items beside the decrypted ones, so threads, polls and search work unchanged
+//! editor       signs the user's entries
+//! moderation   a moderator's decisions
+//! holders      the peers that keep a community
+//! progress     how far each of those is synced
+//! serve        a holder's answers
+//! view         what the frontends show
+//! ```
+
+pub(crate) mod editor;
+mod error;
+pub(crate) mod holders;
+pub(crate) mod items;
+pub(crate) mod ledger;
+pub(crate) mod membership;
+pub(crate) mod moderation;
+pub(crate) mod progress;
+pub(crate) mod serve;
+pub(crate) mod view;
+
+pub use editor::CommunityOptions;
+pub use error::CommunityError;
+pub use membership::{NotificationLevel, audience, of_audience};
+pub use moderation::{CommunityChange, Decision};
+pub use view::{ChatEntry, CommunityMember, CommunityView, InCommunity, MemberState, PostingMode};

@@ -1,0 +1,252 @@
+//! A moderator's decisions (spec 19.3, 19.4).
+
+use ourspace_e2ee::{
+    chat::MessageId,
+    community::{Body, ChatLink, Content, MAX_PINS, MAX_RULES, Posting},
+    group::LinkTerms,
+    invitation::Invitation,
+    link_keys::ShortLink,
+    post::PostId,
+};
+use ourspace_protocol::{
+    account::Account,
+    time::{MAX_MILLIS, Millis},
+};
+use ourspace_store::{EntryKind, Selection};
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::{
+    CommunityError,
+    editor::{Editor, lists, name_of},
+    view::{ChatEntry, PostingMode},
+};
+use crate::people::links::ManagedLink;
+
+type Result<T> = std::result::Result<T, CommunityError>;
+
+/// How long a link that admits nobody new stays open, so that its last uses reach a moderator.
+const LATE_USES: Millis = 86_400_000;
+
+/// A change to a community. Omitted fields are unchanged.
+#[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CommunityChange {
+    /// Its name.
+    pub name: Option<String>,
+    /// Its description and rules, as plain text.
+    pub rules: Option<String>,
+    /// Who may post from now on.
+    pub posting: Option<PostingMode>,
+    /// The group chats that it lists. Every reader sees their links.
+    pub chats: Option<Vec<ChatEntry>>,
+}
+
+/// A moderator's decision about an account or a post.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Decision {
+    Appoint(Account),
+    Dismiss(Account),
+    /// Shows the account's held posts, and its later ones.
+    Approve(Account),
+    /// With `erase`, the account's earlier posts are deleted too.
+    Ban {
+        account: Account,
+        erase: bool,
+    },
+    Unban(Account),
+    Remove(PostId),
+    Pin(PostId),
+    Unpin(PostId),
+}
+
+impl Editor<'_, '_> {
+    pub(crate) fn change(&mut self, change: CommunityChange) -> Result<()> {
+        if let Some(name) = change.name.as_deref().map(name_of).transpose()?
+            && name != self.state()?.name
+        {
+            self.decide(Body::Name { name })?;
+        }
+        if let Some(text) = change.rules {
+            let text = text
+                .trim_start_matches('\u{feff}')
+                .trim()
+                .replace("\r\n", "\n");
+            if text.len() > MAX_RULES {
+                return Err(CommunityError::Rules);
+            } else if text != self.state()?.rules {
+                self.decide(Body::Rules { text })?;
+            }
+        }
+        if let Some(mode) = change.posting.map(Posting::from)
+            && mode != self.state()?.posting(MAX_MILLIS)
+        {
+            self.set_posting(mode)?;
+        }
+        change.chats.map_or(Ok(()), |all| self.set_chats(all))
+    }
+
+    /// Those who have posted so far are no newcomers. The mode begins after the newest post, whatever the clocks say.
+    fn set_posting(&mut self, mode: Posting) -> Result<()> {
+        let mut posts = self.ledger.select(&Selection::Members)?;
+        posts.retain(|one| EntryKind::of(&one.entry) == EntryKind::Post);
+        let last = posts.iter().map(|one| one.entry.date + 1).max();
+        let from = self.ledger.now.max(last.unwrap_or(0));
+        if mode == Posting::Approved && !posts.is_empty() {
+            let authors = lists(&Vec::from_iter(posts.iter().map(|one| one.entry.author)));
+            self.decide_all(
+                authors
+                    .into_iter()
+                    .map(|accounts| Body::Approve { accounts })
+                    .collect(),
+            )?;
+        }
+        self.decide(Body::Posting { mode, from })
+    }
+
+    fn set_chats(&mut self, all: Vec<ChatEntry>) -> Result<()> {
+        let link_of = |one: ChatEntry| {
+            let link = one.link.trim().to_owned();
+            let is_link = ShortLink::find(&link).is_some()
+                || Invitation::find(&link).is_some_and(|one| one.group.is_some());
+            let name = name_of(&one.name).ok().filter(|_| is_link)?;
+            Some(ChatLink { name, link })
+        };
+        let chats = all.into_iter().map(link_of).collect::<Option<_>>();
+        let body = chats
+            .map(|chats| Body::Chats { chats })
+            .filter(Body::is_valid);
+        self.decide(body.ok_or(CommunityError::Chats)?)
+    }
+
+    pub(crate) fn apply(&mut self, decision: Decision) -> Result<()> {
+        self.appointment()?;
+        let state = self.state()?;
+        match decision {
+            Decision::Appoint(account) if state.is_moderator(account) => Ok(()),
+            Decision::Appoint(account) => self.decide(Body::Appoint { account }),
+            Decision::Dismiss(account) => self.dismiss(account),
+            Decision::Approve(account) => self.decide(Body::Approve {
+                accounts: vec![account],
+            }),
+            Decision::Ban { account, .. } if state.is_moderator(account) => {
+                Err(CommunityError::IsModerator)
+            }
+            Decision::Ban { account, erase } => {
+                let mut kept = self
+                    .ledger
+                    .select(&Selection::Author(account, 0..=MAX_MILLIS))?;
+                kept.retain(|one| !erase && matches!(one.entry.content.body, Body::Item { .. }));
+                let keep = lists(&Vec::from_iter(kept.iter().map(|one| one.entry.id)));
+                self.decide_all(
+                    keep.into_iter()
+                        .map(|keep| Body::Ban { account, keep })
+                        .collect(),
+                )
+            }
+            Decision::Unban(account) => self.decide(Body::Unban { account }),
+            Decision::Remove(post) | Decision::Pin(post) if self.ledger.newest(post)?.is_none() => {
+                Err(CommunityError::NoPost)
+            }
+            Decision::Remove((account, item)) => self.decide(Body::Remove { account, item }),
+            Decision::Pin(post) | Decision::Unpin(post) => {
+                let mut items = Vec::from_iter((decision == Decision::Pin(post)).then_some(post));
+                for old in &state.pins {
+                    items.extend(
+                        (*old != post && self.ledger.newest(*old)?.is_some()).then_some(*old),
+                    );
+                }
+                match items.len() <= MAX_PINS {
+                    true => self.decide(Body::Pins { items }),
+                    false => Err(CommunityError::Pins),
+                }
+            }
+        }
+    }
+
+    /// Ends an account's appointments, and keeps what it has decided so far. For the user, that is a resignation.
+    fn dismiss(&mut self, account: Account) -> Result<()> {
+        let state = self.state()?;
+        let own_rank = state.appointment_of(self.own).map(|(_, one)| one.rank);
+        let active = state.appointments.iter().filter(|(_, one)| one.is_active());
+        let (ended, others): (Vec<_>, Vec<_>) = active.partition(|(_, one)| one.account == account);
+        if ended.is_empty() {
+            return Err(CommunityError::NoAppointment);
+        } else if others.is_empty() {
+            return Err(CommunityError::LastModerator);
+        } else if ended.iter().any(|(_, one)| Some(one.rank) < own_rank) {
+            return Err(CommunityError::NotSenior);
+        }
+        let own = self.appointment()?;
+        let written = self
+            .ledger
+            .select(&Selection::Author(account, 0..=MAX_MILLIS))?;
+        let mut all = Vec::new();
+        for (&appointment, _) in ended {
+            let kept = written
+                .iter()
+                .filter(|one| one.entry.content.under == Some(appointment));
+            for keep in lists(&Vec::from_iter(kept.map(|one| one.entry.id))) {
+                all.push(Content {
+                    under: Some(if account == self.own {
+                        appointment
+                    } else {
+                        own
+                    }),
+                    ..Content::new(state.id, Body::Dismiss { appointment, keep })
+                });
+            }
+        }
+        self.sign(all)
+    }
+
+    /// Authorizes a link. What its mirror needs stays out of the entry, which anyone can read.
+    pub(crate) fn create_link(&mut self, terms: &LinkTerms) -> Result<()> {
+        self.decide(Body::Link(LinkTerms {
+            mirror: None,
+            ..terms.clone()
+        }))
+    }
+
+    /// Ends the links that the user has revoked, and those that have admitted nobody new for a while. Their users
+    /// stay members, so this device must have seen their uses.
+    pub(crate) fn close_links(&mut self) -> Result<()> {
+        let state = self.state()?;
+        if !state.is_moderator(self.own) {
+            return Ok(());
+        }
+        let late = self.ledger.now.saturating_sub(LATE_USES);
+        for terms in state.links.clone().into_values() {
+            let row = self
+                .ledger
+                .writer
+                .private()
+                .document::<ManagedLink>(&terms.id)?;
+            let uses = Selection::Uses(terms.key);
+            let is_used_up = self.ledger.count(&uses)? >= terms.limit() as usize
+                && self
+                    .ledger
+                    .select(&uses)?
+                    .iter()
+                    .all(|one| one.entry.date < late);
+            if terms.expires >= late && !is_used_up && row.is_none_or(|row| row.revoked.is_none()) {
+                continue;
+            }
+            let tag = |body: Body| match body {
+                Body::Use { tag } => Some(tag),
+                _ => None,
+            };
+            let uses = self.ledger.select(&uses)?.into_iter();
+            let members: Vec<MessageId> =
+                uses.filter_map(|one| tag(one.entry.content.body)).collect();
+            let admit = (!members.is_empty()).then_some(Body::Admit { members });
+            self.decide_all(
+                admit
+                    .into_iter()
+                    .chain([Body::Revoke { link: terms.key }])
+                    .collect(),
+            )?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,360 @@
+//! A holder's answers to the calls about a community (spec 19.7). Mirrors and members' nodes give the same.
+
+use std::{
+    collections::BTreeMap,
+    io::{Read as _, Seek as _, SeekFrom},
+    sync::{Mutex, PoisonError},
+};
+
+use ourspace_e2ee::{
+    community::{Body, Entry, Verdict},
+    group::GroupId,
+};
+use ourspace_protocol::{
+    account::Account,
+    dag::Cid,
+    host::{
+        Blob,
+        call::Reply,
+        community::{Action, FILE_BYTES, MAX_IDS, PAGE_BYTES, Rejection, Response, Summary, Watch},
+        invitation::Denial,
+    },
+    time::{MAX_MILLIS, Millis},
+};
+use ourspace_store::{
+    ChangeScope, CommunityRow, Private, Reader, Selection, StoreError, StoredEntry,
+};
+
+use super::ledger::{Ledger, Signed};
+use crate::{home::Home, people::links::ManagedLink};
+
+type Result<T> = std::result::Result<T, StoreError>;
+
+/// The most entries in a page. Each has at least 300 bytes.
+pub(crate) const PAGE_ENTRIES: usize = 200;
+/// The most missing files in a reply.
+const MAX_FILES: usize = 200;
+/// The most uploads in progress, and how long one may pause before another replaces it.
+const MAX_UPLOADS: usize = 8;
+const UPLOAD_TIMEOUT: Millis = 30_000;
+
+/// The first of some entries that fit in a page.
+pub(crate) fn page(mut all: Vec<StoredEntry>) -> Vec<StoredEntry> {
+    let mut size = 0;
+    let fits = |one: &&StoredEntry| {
+        size += one.payload.len();
+        size <= PAGE_BYTES
+    };
+    let count = all.iter().take_while(fits).count();
+    all.truncate(count);
+    all
+}
+
+pub(crate) fn payloads(all: Vec<StoredEntry>) -> Vec<Blob> {
+    all.into_iter().map(|one| Blob(one.payload)).collect()
+}
+
+/// A page of a file that was stored for a community. Any other file of this node's is not found.
+pub(crate) fn read_file(
+    reader: &Reader<'_>,
+    row: &CommunityRow,
+    cid: Cid,
+    offset: u64,
+) -> Result<Option<Vec<u8>>> {
+    let is_stored = reader.private()?.has_community_file(row, cid)? == Some(true);
+    let Some(mut file) = reader
+        .file(cid)?
+        .filter(|file| is_stored && offset <= file.size())
+    else {
+        return Ok(None);
+    };
+    let mut bytes = Vec::new();
+    let read = file
+        .seek(SeekFrom::Start(offset))
+        .and_then(|_| file.take(PAGE_BYTES as u64).read_to_end(&mut bytes));
+    Ok(read.ok().map(|_| bytes))
+}
+
+/// Stores a file that an entry names. Returns false if the bytes are not that file, or it is no longer wanted.
+pub(crate) fn store_file(home: &Home, id: GroupId, cid: Cid, bytes: &[u8]) -> Result<bool> {
+    let mut stage = home.store().stage()?;
+    if stage.add(&mut &*bytes)?.cid != cid {
+        return Ok(false);
+    }
+    home.store().write(|writer| {
+        let private = writer.private();
+        let Some(row) = private.community(id)? else {
+            return Ok(false);
+        };
+        if private.has_community_file(&row, cid)?.is_none() || writer.denies(&cid)? {
+            return Ok(false);
+        }
+        writer.set_scope(ChangeScope::People);
+        writer.keep(stage)?;
+        private.note_community_file(&row, cid, bytes.len() as u64)?;
+        Ok(true)
+    })
+}
+
+#[derive(Debug)]
+struct Upload {
+    cid: Cid,
+    bytes: Vec<u8>,
+    /// When its last part came.
+    at: Millis,
+}
+
+/// The files that peers are uploading, one for each.
+#[derive(Debug, Default)]
+pub(crate) struct Uploads(Mutex<BTreeMap<String, Upload>>);
+
+/// One peer's call.
+pub(crate) struct Call<'a> {
+    pub(crate) home: &'a Home,
+    pub(crate) own: Account,
+    pub(crate) peer: &'a str,
+    pub(crate) now: Millis,
+    pub(crate) uploads: &'a Uploads,
+    /// Tests whether the community may grow.
+    pub(crate) has_space: &'a dyn Fn(&CommunityRow) -> Result<bool>,
+}
+
+/// A community, if a peer may read it here.
+fn served(private: Private<'_>, id: GroupId, peer: &str) -> Result<Option<CommunityRow>> {
+    let Some(row) = private.community(id)? else {
+        return Ok(None);
+    };
+    let is_own = || Ok::<_, StoreError>(private.device_peers()?.iter().any(|(_, own)| own == peer));
+    Ok((row.is_served || is_own()?).then_some(row))
+}
+
+/// The summaries that differ from those that a peer knows. A peer with the same checksum has all that was written here.
+pub(crate) fn changed(
+    home: &Home,
+    peer: &str,
+    watches: &[Watch],
+) -> Result<Vec<([u8; 32], Summary)>> {
+    let reader = home.store().read()?;
+    let private = reader.private()?;
+    let mut all = Vec::new();
+    let mut delivered = Vec::new();
+    for watch in watches {
+        let mut summary = Summary::default();
+        if let Some(row) = served(private, GroupId(watch.id), peer)? {
+            summary = private.community_summary(&row)?;
+            let unsent = Selection::Local(row.delivered);
+            if row.sum == watch.sum && private.count_community_entries(&row, &unsent)? > 0 {
+                delivered.push(row);
+            }
+        }
+        all.extend((summary != watch.known).then_some((watch.id, summary)));
+    }
+    drop(reader);
+    for row in delivered {
+        home.store()
+            .write(|writer| writer.private().note_delivered(&row, row.last))?;
+    }
+    Ok(all)
+}
+
+impl Call<'_> {
+    pub(crate) fn answer(&self, id: GroupId, action: &Action) -> Result<Reply> {
+        let store = self.home.store();
+        let Some(row) = served(store.read()?.private()?, id, self.peer)? else {
+            return Ok(Reply::Denied(Denial::NotFound));
+        };
+        let rejection = match action {
+            Action::Put(payloads) => self.put(&row, payloads.clone())?,
+            Action::Join(payload) => match self.join(&row, payload.0.clone())? {
+                Some(denial) => return Ok(Reply::Denied(denial)),
+                None => None,
+            },
+            Action::WriteFile { cid, offset, bytes } => {
+                self.write_file(&row, *cid, *offset, &bytes.0)?
+            }
+            _ => None,
+        };
+        let response = Response {
+            time: self.now,
+            rejection,
+            ..Response::default()
+        };
+        read(&store.read()?, id, action, response)
+    }
+
+    fn edit<T: Default>(
+        &self,
+        row: &CommunityRow,
+        job: impl FnOnce(&mut Ledger<'_, '_>) -> Result<T>,
+    ) -> Result<T> {
+        let has_space = (self.has_space)(row)?;
+        self.home.store().write(|writer| {
+            let Some(mut ledger) = Ledger::open(writer, self.own, row.id, self.now)? else {
+                return Ok(T::default());
+            };
+            writer.set_scope(ChangeScope::People);
+            ledger.has_space = has_space;
+            job(&mut ledger)
+        })
+    }
+
+    fn put(&self, row: &CommunityRow, mut payloads: Vec<Blob>) -> Result<Option<Rejection>> {
+        payloads.truncate(PAGE_ENTRIES);
+        let reader = self.home.store().read()?;
+        let (batch, invalid) = Signed::verify_new(reader.private()?, row, payloads)?;
+        drop(reader);
+        match batch.is_empty() {
+            true => Ok(invalid),
+            false => Ok(self.edit(row, |ledger| ledger.receive(batch))?.or(invalid)),
+        }
+    }
+
+    /// Counts and stores a use in one transaction, so that a link admits no more people than it has uses.
+    fn join(&self, row: &CommunityRow, payload: Vec<u8>) -> Result<Option<Denial>> {
+        let entry = Entry::verify(&payload).ok();
+        let entry = entry.filter(|one| matches!(one.content.body, Body::Use { .. }));
+        let Some((key, entry)) = entry.and_then(|one| Some((one.content.pass?.link, one))) else {
+            return Ok(Some(Denial::NotFound));
+        };
+        self.edit(row, |ledger| {
+            if ledger.count(&Selection::Id(entry.id.0))? > 0 {
+                return Ok(None);
+            }
+            let terms = ledger
+                .state
+                .as_ref()
+                .and_then(|state| state.links.get(&key));
+            let Some(terms) = terms else {
+                let all = ledger.select(&Selection::State)?;
+                let revoke = Body::Revoke { link: key };
+                return Ok(Some(
+                    match all.iter().any(|one| one.entry.content.body == revoke) {
+                        true => Denial::Revoked,
+                        false => Denial::NotFound,
+                    },
+                ));
+            };
+            let managed = ledger.writer.private().document::<ManagedLink>(&terms.id)?;
+            Ok(if managed.is_some_and(|link| link.revoked.is_some()) {
+                Some(Denial::Revoked)
+            } else if terms.expires < self.now {
+                Some(Denial::Expired)
+            } else if ledger.count(&Selection::Uses(key))? >= terms.limit() as usize {
+                Some(Denial::UsedUp)
+            } else {
+                // The joiner's clock must not keep them out.
+                ledger.now = ledger.now.max(entry.date);
+                let rejection = ledger.receive(vec![Signed { entry, payload }])?;
+                rejection.map(|_| Denial::MirrorFull)
+            })
+        })
+    }
+
+    fn write_file(
+        &self,
+        row: &CommunityRow,
+        cid: Cid,
+        offset: u64,
+        part: &[u8],
+    ) -> Result<Option<Rejection>> {
+        let is_stored = self
+            .home
+            .store()
+            .read()?
+            .private()?
+            .has_community_file(row, cid)?;
+        if is_stored != Some(false) {
+            return Ok(Some(Rejection::Refused));
+        } else if offset == 0 && !(self.has_space)(row)? {
+            return Ok(Some(Rejection::Full));
+        }
+        let mut all = self
+            .uploads
+            .0
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        all.retain(|_, one| one.at.abs_diff(self.now) < UPLOAD_TIMEOUT);
+        let earlier = all
+            .remove(self.peer)
+            .filter(|one| one.cid == cid && offset > 0);
+        let mut bytes = earlier.map(|one| one.bytes).unwrap_or_default();
+        let is_last = part.len() < PAGE_BYTES;
+        if bytes.len() as u64 != offset || offset + part.len() as u64 > FILE_BYTES {
+            return Ok(Some(Rejection::Refused));
+        }
+        bytes.extend(part);
+        let is_accepted = if is_last {
+            drop(all);
+            store_file(self.home, row.id, cid, &bytes)?
+        } else {
+            let at = self.now;
+            all.len() < MAX_UPLOADS
+                && all
+                    .insert(self.peer.to_owned(), Upload { cid, bytes, at })
+                    .is_none()
+        };
+        Ok((!is_accepted).then_some(Rejection::Refused))
+    }
+}
+
+/// Adds what an action reads to its response, and the summary as of the same moment.
+fn read(
+    reader: &Reader<'_>,
+    id: GroupId,
+    action: &Action,
+    mut response: Response,
+) -> Result<Reply> {
+    let private = reader.private()?;
+    let Some(row) = private.community(id)? else {
+        return Ok(Reply::Denied(Denial::NotFound));
+    };
+    let select = |selection| private.community_entries(&row, &selection, PAGE_ENTRIES);
+    response.summary = private.community_summary(&row)?;
+    match action {
+        Action::Log { after, only_state } => {
+            let all = select(match only_state {
+                true => Selection::StateLog(*after),
+                false => Selection::Log(*after),
+            })?;
+            let count = all.len();
+            let all = page(all);
+            let is_cut = all.len() < count || count == PAGE_ENTRIES;
+            response.next = all
+                .last()
+                .filter(|_| is_cut)
+                .map_or(row.last, |one| one.position);
+            response.entries = payloads(all);
+        }
+        Action::History { before } => {
+            let before = before.unwrap_or((MAX_MILLIS, [0xff; 16]));
+            response.entries = payloads(page(select(Selection::History(before))?));
+        }
+        Action::Buckets {} => response.sums = private.community_sums(&row)?,
+        Action::Ids(bucket) => {
+            response.data = Some(Blob(
+                private.community_ids(&row, *bucket, MAX_IDS)?.concat(),
+            ));
+        }
+        Action::Get(ids) => {
+            let mut size = 0;
+            for id in ids.0.as_chunks().0.iter().take(PAGE_ENTRIES) {
+                let mut found = select(Selection::Id(*id))?;
+                found.retain(|one| one.verdict != Verdict::Refused);
+                size += found.first().map_or(0, |one| one.payload.len());
+                if size > PAGE_BYTES {
+                    break;
+                }
+                response.entries.extend(payloads(found));
+                response.next += 1;
+            }
+        }
+        Action::MissingFiles {} => {
+            response.files = private.missing_community_files(&row, MAX_FILES)?
+        }
+        Action::ReadFile { cid, offset } => {
+            response.data = read_file(reader, &row, *cid, *offset)?.map(Blob)
+        }
+        Action::Put(_) | Action::Join(_) | Action::WriteFile { .. } => {}
+    }
+    Ok(Reply::Community(response))
+}

@@ -1,0 +1,67 @@
+//! The communities that a mirror keeps for its users, within their quotas (spec 19.7).
+
+use ourspace_e2ee::group::GroupId;
+use ourspace_protocol::{
+    account::Account,
+    host::community::{CommunityId, MAX_COMMUNITIES},
+};
+use ourspace_store::{CommunityRow, StoreError, Writer};
+
+use super::{
+    quota,
+    user::{User, key},
+};
+use crate::home::{Home, disk};
+
+/// Sets the communities that a device has the mirror keep. Those of the user's former devices end only now, so
+/// that a restored device finds them.
+pub(crate) fn keep(
+    writer: &Writer<'_>,
+    user: &User,
+    device: Account,
+    wanted: &[CommunityId],
+) -> Result<(), StoreError> {
+    let private = writer.private();
+    for id in wanted.iter().take(MAX_COMMUNITIES) {
+        let row = private.add_community(GroupId(*id))?;
+        private.describe_community(&row, &row.name, true)?;
+        private.set_hosted_community(&row, user.account, device, true)?;
+    }
+    release(writer, user.account, |other, id| match other == device {
+        true => !wanted.contains(&id.0),
+        false => !user.devices.contains_key(&other),
+    })
+}
+
+/// Stops keeping some communities for devices of a user. One that nobody else needs is deleted.
+pub(super) fn release(
+    writer: &Writer<'_>,
+    user: Account,
+    is_released: impl Fn(Account, GroupId) -> bool,
+) -> Result<(), StoreError> {
+    let private = writer.private();
+    for (device, id) in private.hosted_communities(user)? {
+        if let Some(row) = private.community(id)?.filter(|_| is_released(device, id)) {
+            private.set_hosted_community(&row, user, device, false)?;
+            if private.community_users(&row)?.is_empty() {
+                writer.remove_community(&row)?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Whether a community may grow, which it may while one of its users has quota left.
+pub(crate) fn has_space(home: &Home, row: &CommunityRow) -> Result<bool, StoreError> {
+    let reader = home.store().read()?;
+    let private = reader.private()?;
+    for account in private.community_users(row)? {
+        if let Some(user) = reader.setting::<User>(&key(account))? {
+            let usage = quota::usage(home, private, &user)?;
+            if usage.media < usage.media_limit() {
+                return Ok(!disk::is_full(home.path()));
+            }
+        }
+    }
+    Ok(false)
+}
