@@ -46,6 +46,8 @@ mod cli_site;
 mod cli_texts;
 mod cli_write;
 mod club;
+mod communities;
+mod community_limits;
 mod compat_nodes;
 mod compat_release;
 mod conformance;

@@ -6,7 +6,7 @@ use axum::{
     http::{StatusCode, request::Parts},
     response::{IntoResponse as _, Redirect, Response},
 };
-use ourspace_platform::task::spawn_blocking;
+use ourspace_platform::task::{offload, spawn_blocking};
 
 use crate::{
     site,
@@ -53,6 +53,11 @@ pub async fn give(
     });
     let found = match found.await {
         Ok(Ok((_, Some(file), path))) => return decrypted(node, file, path, request).await,
+        Ok(Ok((Found::Nothing | Found::Coming(..), None, path)))
+            if private && node.communities().names_file(&path) =>
+        {
+            return of_community(node, path, request).await;
+        }
         Ok(Ok((found, ..))) => found,
         Ok(Err(error)) => return failed(&*error),
         Err(error) => return failed(&error),
@@ -97,6 +102,32 @@ async fn remote(
         }
         _ => StatusCode::NOT_FOUND.into_response(),
     })
+}
+
+/// A file of a community's post. Its author may still be uploading it.
+async fn of_community(node: &Arc<Node>, path: String, request: &Parts) -> Response {
+    const ATTEMPTS: u32 = 10;
+    for attempt in 0..ATTEMPTS {
+        tokio::time::sleep(attempt * Duration::from_millis(300)).await;
+        let node = Arc::clone(node);
+        let wanted = path.clone();
+        let file = offload(async move { Box::pin(node.communities().open_file(&wanted)).await });
+        if let Ok(Some(file)) = file.await {
+            let resource = Resource {
+                path,
+                cid: file.cid(),
+                immutable: true,
+                content: Content::Kept(file),
+            };
+            let mut response = site::found(request, Found::File(resource));
+            // The browser's disk cache would keep it after a moderator has removed it.
+            response
+                .headers_mut()
+                .insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+            return response;
+        }
+    }
+    site::found(request, Found::Nothing)
 }
 
 async fn decrypted(node: &Node, file: EncryptedFile, path: String, request: &Parts) -> Response {

@@ -115,6 +115,13 @@ pub struct Revoked {
     pub pending: bool,
 }
 
+/// A report about a post in a community.
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct Reported {
+    /// How many moderators get it as a direct message.
+    pub moderators: usize,
+}
+
 /// Events for a calendar app.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct CalendarFile {

@@ -178,7 +178,16 @@ fn brief(shown: &PostView) -> String {
 pub(crate) fn item(item: &PostView) -> String {
     let content = &item.content;
     let mut out = format!("{}  {}", item.id, local_date(&item.date));
-    if let Some(audience) = &item.audience {
+    if let Some(id) = item
+        .audience
+        .as_deref()
+        .and_then(ourspace_node::communities::of_audience)
+    {
+        push(
+            &mut out,
+            format_args!("  in community {:.8}", id.to_string()),
+        );
+    } else if let Some(audience) = &item.audience {
         push(&mut out, format_args!("  🔒 {}", harmless(audience)));
     }
     if item.awaits_relay {

@@ -19,7 +19,10 @@ const COMMON: [(&str, &[&str]); 5] = [
             "profile",
         ],
     ),
-    ("People", &["follow", "friend", "message", "chat", "pay"]),
+    (
+        "People",
+        &["follow", "friend", "message", "chat", "community", "pay"],
+    ),
     ("Your data", &["backup", "restore", "import"]),
     ("Running", &["run", "stop", "status", "doctor"]),
 ];
@@ -75,7 +78,7 @@ const GROUPS: [(&str, &[&str]); 15] = [
     ),
     (
         "Friends and messages",
-        &["friend", "audience", "message", "chat"],
+        &["friend", "audience", "message", "chat", "community"],
     ),
     (
         "Payments and names",

@@ -36,7 +36,7 @@ pub(super) const ROUTES: &[Route] = &[
                 ),
                 &[(
                     "audience",
-                    "`public` (the default), `friends` or the name of a group.",
+                    "`public` (the default), `friends`, the name of a group, or `community:ID`.",
                 )],
             ),
             &[(

@@ -138,7 +138,7 @@ pub(super) struct Update {
 #[derive(Serialize, JsonSchema)]
 pub(super) struct Picture {
     /// Base64; empty if there is none.
-    webp: String,
+    pub(super) webp: String,
 }
 
 fn id(call: &ApiCall) -> Result<Peer, Problem> {

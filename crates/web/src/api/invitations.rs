@@ -121,6 +121,8 @@ pub(super) const ROUTES: &[Route] = &[
 pub(super) struct NewLink {
     /// A group's ID. Without one, it is an invitation to be friends.
     group: Option<Peer>,
+    /// A community's ID, instead. It needs the friends scope.
+    community: Option<Peer>,
     /// How many people it admits, up to 250. By default, one friend or any number of members.
     uses: Option<u32>,
     /// After how many seconds it expires: at most 180 days, and 14 by default.
@@ -138,7 +140,7 @@ pub(super) struct NewLink {
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Purpose {
-    /// A group's ID. Without one, it is about invitations to be friends.
+    /// The ID of a group or a community. Without one, it is about invitations to be friends.
     group: Option<Peer>,
 }
 
@@ -156,6 +158,7 @@ impl From<InvitationError> for Problem {
     fn from(error: InvitationError) -> Self {
         match error {
             InvitationError::Chat(error) => error.into(),
+            InvitationError::Community(error) => error.into(),
             InvitationError::Host(error) => error.into(),
             InvitationError::NoLink | InvitationError::NoRequest => Self::absent(),
             error => Self::refused(error),
@@ -164,7 +167,13 @@ impl From<InvitationError> for Problem {
 }
 
 pub(super) fn authorize(call: &ApiCall, group: Option<Peer>) -> Result<(), Problem> {
-    match group {
+    let is_community = |id| {
+        call.app
+            .node
+            .snapshot()
+            .is_ok_and(|snapshot| snapshot.community(id).is_ok())
+    };
+    match group.filter(|id| !is_community(*id)) {
         Some(_) => needs_messages(call.access),
         None => call.needs_friends(),
     }
@@ -172,9 +181,10 @@ pub(super) fn authorize(call: &ApiCall, group: Option<Peer>) -> Result<(), Probl
 
 fn create(call: &ApiCall) -> Result<Answer, Problem> {
     let new: NewLink = call.sent()?;
-    authorize(call, new.group)?;
+    let group = new.group.or(new.community);
+    authorize(call, group)?;
     let options = LinkOptions {
-        group: new.group,
+        group,
         uses: new.uses,
         lifetime: new.expires_in.map(|seconds| seconds.saturating_mul(1_000)),
         approve: new.approve,

@@ -13,6 +13,7 @@ mod calendar;
 mod call;
 mod chats;
 mod club;
+mod communities;
 mod connections;
 mod contacts;
 mod describe;
@@ -165,6 +166,7 @@ fn routes() -> impl Iterator<Item = &'static Route> {
         .chain(import::ROUTES)
         .chain(interact::ROUTES)
         .chain(calendar::ROUTES)
+        .chain(communities::ROUTES)
         .chain(drafts::ROUTES)
         .chain(website::ROUTES)
         .chain(recovery::ROUTES)

@@ -2,7 +2,7 @@
 
 /// Each tag, whether apps that signed in through OAuth may use it, and the first words of its paths.
 /// Any other path has the tag `node`.
-pub(super) const TAGS: [(&str, bool, &str); 10] = [
+pub(super) const TAGS: [(&str, bool, &str); 11] = [
     (
         "posts",
         true,
@@ -21,6 +21,7 @@ pub(super) const TAGS: [(&str, bool, &str); 10] = [
         false,
         "friends audiences discovery unreadable invite invitations",
     ),
+    ("communities", false, "communities"),
     ("blog", false, "drafts scheduled website export imports"),
     ("payments", false, "payments balance chains names"),
     (
@@ -59,6 +60,7 @@ pub(super) fn id(method: &str, path: &str) -> String {
         if !segment.starts_with('{') {
             words.push(match segment {
                 "replies" if is_one => "reply",
+                "communities" if is_one => "community",
                 "book" if is_one => "book_entry",
                 _ => segment
                     .strip_suffix('s')

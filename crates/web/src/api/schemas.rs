@@ -73,6 +73,14 @@ const SHARED: &[Entry] = schemas! {
     "device-list" as DeviceList: Vec<devices::DeviceView>;
     /// ourspace drafts. The drafts, the last one saved first.
     "drafts" as Drafts: Vec<articles::ArticleDraft>;
+    /// Output of `ourspace community show --json`, and of the commands that change one.
+    "community" as Community: ourspace_node::communities::CommunityView;
+    /// Output of `ourspace community list --json`.
+    "community-list" as CommunityList: Vec<ourspace_node::communities::CommunityView>;
+    /// Output of `ourspace community members --json`. Moderators come first.
+    "community-members" as CommunityMembers: Vec<ourspace_node::communities::CommunityMember>;
+    /// Output of `ourspace community report --json`.
+    "community-report" as Reported: responses::Reported;
     /// Output of `ourspace event guests --json`. Who has answered one of your events.
     "event-guests" as EventGuests: Vec<api::Guest>;
     /// Output of `ourspace event ics --json`.
@@ -396,6 +404,14 @@ const REQUESTS: &[Entry] = schemas! {
     "vote" as Vote: super::interact::Vote;
     /// A new event, or a change to one. Omitted fields are unchanged.
     "event_change" as EventChange: ourspace_node::publishing::events::EventChange;
+    /// A new community, or a change to one. Omitted fields are unchanged.
+    "community_change" as CommunityChange: ourspace_node::communities::CommunityChange;
+    /// Your own choices for a community. Omitted fields are unchanged.
+    "community_options" as CommunityOptions: ourspace_node::communities::CommunityOptions;
+    /// A community's new picture.
+    "community_picture" as CommunityPicture: super::communities::NewPicture;
+    /// A report about a post.
+    "community_report" as CommunityReport: super::communities::Report;
     /// An answer to an event.
     "event_answer" as EventAnswer: super::calendar::Rsvp;
     /// Changes to the website.

@@ -330,7 +330,7 @@ fn prepare(call: &ApiCall, draft: Draft) -> Result<Prepared<'_>, Problem> {
         .app
         .node
         .composer(audience, draft.targets.relation()?, now)?;
-    if composer.is_private() {
+    if !composer.is_for_feed() {
         call.needs_friends()?;
     }
     draft.configure(&mut composer, now)?;

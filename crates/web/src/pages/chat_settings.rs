@@ -39,7 +39,7 @@ const TIMERS: [u32; 8] = [
 ];
 /// The most people who can join a group with one member.
 pub(super) const MAX_NEWCOMERS: u32 = 49;
-const MAX_PICTURE: usize = 100 << 20;
+pub(super) const MAX_PICTURE: usize = 100 << 20;
 
 pub(super) fn router() -> Router<Arc<AppState>> {
     Router::new()
@@ -224,27 +224,20 @@ fn change(request: &PageRequest, Path(id): Path<String>, Form(fields): Form<Fiel
     Ok(go(&next))
 }
 
-async fn set_picture(
-    request: PageRequest,
-    Path(id): Path<String>,
-    mut body: Multipart,
-) -> Response {
-    let image = async {
-        body.next_field()
-            .await
-            .ok()??
-            .bytes()
-            .await
-            .ok()
-            .filter(|bytes| !bytes.is_empty())
-    }
-    .await;
+/// The content of a form's first field, unless that is empty.
+pub(super) async fn first_file(mut body: Multipart) -> Option<Vec<u8>> {
+    let bytes = body.next_field().await.ok()??.bytes().await.ok()?;
+    (!bytes.is_empty()).then(|| bytes.into())
+}
+
+async fn set_picture(request: PageRequest, Path(id): Path<String>, body: Multipart) -> Response {
+    let image = first_file(body).await;
     request
         .answer(move |request| {
             let image = image.ok_or_else(|| PageError::known("chat-picture-invalid"))?;
             let chat = request
                 .node()
-                .change_chat(peer(&id)?, vec![ChatChange::Picture(image.into())])?;
+                .change_chat(peer(&id)?, vec![ChatChange::Picture(image)])?;
             Ok(go(&format!("/messages/{}/settings", chat.id)))
         })
         .await

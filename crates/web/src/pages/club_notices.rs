@@ -42,6 +42,18 @@ pub(super) fn all(request: &PageRequest) -> Result<Vec<Notice>, PageError> {
             }
         }));
     }
+    for one in node
+        .snapshot()?
+        .communities()?
+        .into_iter()
+        .filter(|one| one.held > 0)
+    {
+        all.push(Notice {
+            text: words.n("community-held-count", one.held),
+            path: format!("/communities/{}/held", one.id),
+            subject: one.name,
+        });
+    }
     if let Ok(open @ 1..) = node.operator().and_then(|operator| operator.open_cases()) {
         all.push(Notice {
             subject: words.t("mirror"),

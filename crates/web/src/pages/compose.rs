@@ -12,6 +12,7 @@ use axum::{
 use ourspace_node::{
     Home,
     api::Composer,
+    communities,
     foreign::{CopyPreview, Network},
     publishing::{
         attach::Attacher,
@@ -22,7 +23,9 @@ use ourspace_node::{
 };
 use ourspace_protocol::{
     feed::model::{Attachment, File, Labels, Target},
-    limits, web_links,
+    limits,
+    tox::Peer,
+    web_links,
 };
 use serde::Deserialize;
 
@@ -112,6 +115,8 @@ fn sheet(
     };
     let mut shell = request.shell(&view, "write", title)?;
     shell.typed.thread = post.as_ref().and_then(|post| post.audience.clone());
+    let within = post.as_ref().and_then(|post| post.community.clone());
+    shell.typed.community = within.map(|one| (one.place.id, one.place.name));
     Ok(Page {
         shell,
         about: post,
@@ -126,6 +131,10 @@ fn again(request: &PageRequest, form: &Form, error: PageError) -> PageResult {
         .into_iter()
         .find_map(|kind| Some((kind, form.given(kind)?.to_owned())));
     let mut page = sheet(request, about)?;
+    // A rejected post for a community must not come back as one for the feed.
+    if let Some(id) = community(form)? {
+        page.shell.typed.community = Some((id, request.snapshot()?.community(id)?.name));
+    }
     let (status, why) = error.said(request.words);
     page.error = Some(why);
     page.shell.typed = Typed {
@@ -326,10 +335,12 @@ fn store(
 
 fn composer<'r>(request: &'r PageRequest, form: &Form) -> Result<Composer<'r>, PageError> {
     let node = request.node();
-    let mut composer = node.composer(form.given("audience"), relation(form)?, node.now())?;
+    let community = community(form)?.map(communities::audience);
+    let audience = community.as_deref().or(form.given("audience"));
+    let mut composer = node.composer(audience, relation(form)?, node.now())?;
     // The switches are hidden, but still sent, while the audience is not public.
     let is_on = |network: &Network| {
-        !composer.is_private() && form.given(&format!("also-{}", network.key())).is_some()
+        composer.is_for_feed() && form.given(&format!("also-{}", network.key())).is_some()
     };
     let networks: Vec<_> = Network::all().filter(is_on).collect();
     composer.also(&networks)?;
@@ -437,6 +448,11 @@ pub(super) async fn emoji() -> String {
             )
         })
         .collect()
+}
+
+fn community(form: &Form) -> Result<Option<Peer>, PageError> {
+    let id = form.given("community").map(str::parse).transpose();
+    id.map_err(|_| PageError::absent())
 }
 
 fn relation(form: &Form) -> Result<Relation, PageError> {

@@ -1,6 +1,7 @@
 //! The state of the composer.
 
 use ourspace_node::foreign::Network;
+use ourspace_protocol::tox::Peer;
 
 /// What was typed into the composer, and the choices that it offers.
 #[derive(Clone, Debug, Default)]
@@ -13,6 +14,8 @@ pub(super) struct Typed {
     pub(super) groups: Vec<String>,
     /// The audience of the encrypted thread that is replied to.
     pub(super) thread: Option<String>,
+    /// The ID and the name of the community that the post or reply is for.
+    pub(super) community: Option<(Peer, String)>,
     /// The number of friends that the user has yet to confirm.
     pub(super) unconfirmed: usize,
     /// Whether the timeline warns that a friends-only post would have no readers.

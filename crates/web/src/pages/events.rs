@@ -3,13 +3,14 @@
 use askama::Template;
 use axum::{
     Form, Router,
-    extract::Path,
+    extract::{Path, Query},
     http::header::{CONTENT_DISPOSITION, CONTENT_TYPE},
     response::{IntoResponse as _, Response},
     routing::get,
 };
 use ourspace_node::{
     api::EventError,
+    communities,
     publishing::{
         compose::{Key, Relation, as_typed},
         events::{EventChange, EventFieldError},
@@ -20,6 +21,7 @@ use ourspace_protocol::{
     event::{Attendance, Event, EventTime, InvalidEvent, ical},
     feed::model::ItemId,
     time::Millis,
+    tox::Peer,
 };
 use serde::Deserialize;
 
@@ -169,10 +171,21 @@ struct FormPage {
     start: TimeInputs,
     end: TimeInputs,
     groups: Vec<String>,
+    /// The audience and the name of each community that the user may post in.
+    communities: Vec<(String, String)>,
 }
 
-fn new(request: &PageRequest) -> PageResult {
+#[derive(Deserialize)]
+struct Chosen {
+    community: Option<Peer>,
+}
+
+fn new(request: &PageRequest, Query(chosen): Query<Chosen>) -> PageResult {
     let snapshot = request.snapshot()?;
+    let open = snapshot
+        .communities()?
+        .into_iter()
+        .filter(|one| one.may_post());
     html(&FormPage {
         shell: request.shell(
             &request.view(&snapshot)?,
@@ -180,10 +193,16 @@ fn new(request: &PageRequest) -> PageResult {
             request.words.t("event-new"),
         )?,
         event: None,
-        fields: Fields::default(),
+        fields: Fields {
+            audience: chosen.community.map(communities::audience),
+            ..Fields::default()
+        },
         start: TimeInputs::default(),
         end: TimeInputs::default(),
         groups: snapshot.group_names()?,
+        communities: open
+            .map(|one| (communities::audience(one.id), one.name))
+            .collect(),
     })
 }
 
@@ -210,6 +229,7 @@ fn edit(request: &PageRequest, Path(id): Path<ItemId>) -> PageResult {
         },
         event: Some(event),
         groups: Vec::new(),
+        communities: Vec::new(),
     })
 }
 

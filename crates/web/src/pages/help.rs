@@ -34,6 +34,7 @@ static GUIDE: Pages = pages!["guide":
     "post",
     "friends",
     "messages",
+    "communities",
     "phone",
     "keep-your-account",
     "who-sees-what",

@@ -52,6 +52,7 @@ impl From<InvitationError> for PageError {
                 return Self::refused(error);
             }
             InvitationError::Chat(error) => return error.into(),
+            InvitationError::Community(error) => return error.into(),
             InvitationError::Host(HostError::Refused(Refusal::Code)) => "invitation-code-used",
             InvitationError::Host(HostError::Unreachable) => "invitation-unreachable",
             InvitationError::Host(error) => return error.into(),
@@ -94,10 +95,18 @@ impl Page {
         self.chat.as_ref().map_or(claimed, |chat| &chat.name)
     }
 
-    fn conversation(&self) -> Peer {
-        self.invitation
-            .group
-            .unwrap_or(Peer::Account(self.invitation.account))
+    /// The page on which the user can say hello.
+    fn destination(&self) -> String {
+        let invitation = &self.invitation;
+        match invitation.community {
+            Some(id) => format!("/communities/{id}"),
+            None => format!(
+                "/messages/{}",
+                invitation
+                    .group
+                    .unwrap_or(Peer::Account(invitation.account))
+            ),
+        }
     }
 }
 
@@ -215,7 +224,10 @@ pub(super) async fn accept(
                 .filter(|_| accepted.mirror.is_none() && !accepted.unsent)
             {
                 Some(id) => format!("/messages/{id}"),
-                None => path(&link)?.unwrap_or_default(),
+                None => match accepted.community.filter(|_| !accepted.unsent) {
+                    Some(id) => format!("/communities/{id}"),
+                    None => path(&link)?.unwrap_or_default(),
+                },
             },
         )
     });

@@ -52,6 +52,8 @@ struct Page {
     url: String,
     shown: Option<Shown>,
     group: Option<Peer>,
+    /// Whether `group` is a community.
+    is_community: bool,
     /// The open links to the group, or for friends.
     links: Vec<OpenLink>,
     requests: Vec<Person>,
@@ -205,7 +207,11 @@ async fn invite(request: PageRequest, Query(Chosen { group, link }): Query<Chose
             let snapshot = request.snapshot()?;
             let view = request.view(&snapshot)?;
             let mut shell = request.shell(&view, "people", request.words.t("invite"))?;
-            if let Some(id) = group {
+            let community = group.and_then(|id| snapshot.community(id).ok());
+            if let Some(community) = &community {
+                shell.title.clone_from(&community.name);
+                shell.navigation = Navigation::of("/communities");
+            } else if let Some(id) = group {
                 shell.title = snapshot.chat(id)?.name;
                 shell.part = "messages";
                 shell.navigation = Navigation::of("/chats");
@@ -240,6 +246,7 @@ async fn invite(request: PageRequest, Query(Chosen { group, link }): Query<Chose
                 no_relay: report.suggests_tor().then(|| explain.reach(&report).text),
                 shell,
                 group,
+                is_community: community.is_some(),
                 links,
                 places,
                 invite,

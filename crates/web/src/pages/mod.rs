@@ -20,6 +20,8 @@ mod chains;
 mod chat;
 mod chat_settings;
 mod club_notices;
+mod communities;
+mod community_settings;
 mod compose;
 mod composer_state;
 mod connections;
@@ -164,6 +166,7 @@ pub(crate) fn router(app: Arc<AppState>) -> Router {
                 .merge(message_files::router())
                 .merge(recipients::router()),
         )
+        .merge(communities::router().merge(community_settings::router()))
         .merge(chat::router().merge(chat_settings::router()))
         .merge(settings_and_access().merge(recovery::router()))
         .merge(writing())

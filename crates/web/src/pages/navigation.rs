@@ -41,6 +41,7 @@ const ROUTES: &[(&str, &str, Parent)] = &[
     ("/articles", "blog", None),
     ("/website", "blog#publish-your-website", None),
     ("/feeds", "start#lists-feeds-and-bookmarks", None),
+    ("/communities", "communities", None),
     ("/events/", "post#events", Some(("/events", "events"))),
     ("/events", "post#events", None),
     ("/write", "post", None),

@@ -64,6 +64,7 @@ impl Alert {
         match self.kind {
             _ if self.tip.is_some() => "tip",
             "vote" => "poll",
+            "community_post" => "people",
             kind if kind.starts_with("event_") => "calendar",
             "like" => "liked",
             "repost" | "quote" => "repost",

@@ -405,6 +405,7 @@ impl Shell {
         };
         !self.typed.networks.is_empty()
             && self.typed.thread.is_none()
+            && self.typed.community.is_none()
             && (!self.replies(relation) || relation.as_ref().is_some_and(is_own))
     }
 

@@ -147,7 +147,7 @@ fn message(view: &View<'_>, contact: ContactView) -> Option<Unread> {
 fn activity(view: &View<'_>, one: &Notification) -> Result<Unread, PageError> {
     let kind = match one.view.reason {
         _ if one.tip.is_some() => "money",
-        "reply" | "thread" | "quote" | "mention" => "replies",
+        "reply" | "thread" | "quote" | "mention" | "community_post" => "replies",
         "like" | "repost" | "vote" | "follow" | "contact" => "reactions",
         "event_going" | "event_maybe" | "event_declined" => "reactions",
         _ => "requests",

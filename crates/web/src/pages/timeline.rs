@@ -95,8 +95,10 @@ impl Tab {
             let href = format!("/{}", FeedCard::query(&feed.name));
             (feed.pinned || href == open).then(|| (href, FeedCard::title_of(words, &feed.name)))
         });
+        let communities = snapshot.community_names()?.into_iter();
         let all = first
             .into_iter()
+            .chain(communities.map(|(id, name)| (format!("/communities/{id}"), name)))
             .chain(feeds)
             .chain(lists)
             .chain(hashtags)

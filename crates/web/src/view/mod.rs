@@ -4,7 +4,9 @@
 //! author's own pages are never shown.
 
 mod article;
+mod community;
 mod emoji;
+mod excerpt;
 mod extras;
 mod feed;
 mod linked;
@@ -19,11 +21,13 @@ use std::{
     cell::{Cell, RefCell},
     collections::HashMap,
     hash::Hash,
+    rc::Rc,
     sync::Arc,
 };
 
 use ourspace_node::{
     api::{Snapshot, WebLinks, settings::DEMO_ACCOUNTS},
+    communities::CommunityView,
     people::preview::Previews,
     reading::read::ReadError,
 };
@@ -31,6 +35,7 @@ use ourspace_protocol::{
     account::Account,
     feed::model::{Item, ItemId, Target},
     time::Millis,
+    tox::Peer,
 };
 
 pub(crate) use article::Reading;
@@ -56,6 +61,7 @@ pub(crate) struct View<'r> {
     targets: RefCell<HashMap<Target, Named>>,
     /// Whether the user may reply in a thread, by its first post.
     open_threads: RefCell<HashMap<(Account, ItemId), bool>>,
+    communities: RefCell<HashMap<Peer, Option<Rc<CommunityView>>>>,
     demo_accounts: Vec<Account>,
     /// The time up to which another node has the user's posts. Only the first later post of a page
     /// is marked as not delivered.
@@ -82,6 +88,7 @@ impl<'r> View<'r> {
             web_links: RefCell::default(),
             targets: RefCell::default(),
             open_threads: RefCell::default(),
+            communities: RefCell::default(),
             demo_accounts: snapshot.setting(&DEMO_ACCOUNTS)?,
             relayed: Vec::new(),
             previews: None,

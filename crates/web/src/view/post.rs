@@ -9,6 +9,7 @@ use askama::{Template, filters::Safe};
 use ourspace_node::blog::articles::typeset;
 use ourspace_node::{
     api::Snapshot,
+    communities::of_audience,
     foreign::{CopyState, CopyView},
     people::starter_pack::StarterPack,
     publishing::{direction, events},
@@ -33,8 +34,9 @@ use ourspace_protocol::{
 use super::emoji::with_emoji;
 use super::{
     Person, View, cached,
+    community::Within,
     extras::{Controls, Teaser},
-    linked::{ADDRESS, linked},
+    linked::linked,
     media::{Media, Shape, time},
 };
 use crate::{assets, i18n::Locale};
@@ -43,9 +45,6 @@ use ourspace_node::people::friends::Audience;
 
 /// The start of an inline image in rendered Markdown.
 const PICTURE: &str = "<img src=\"media/";
-
-/// Length of a parent post's excerpt, in characters.
-const EXCERPT: usize = 90;
 
 /// A post, with its buttons.
 #[derive(Clone, Debug, Template)]
@@ -68,8 +67,9 @@ pub(crate) struct Post {
     pub(crate) bookmarked: bool,
     /// No peer has received it yet.
     pub(crate) waits: bool,
-    /// The name of its audience, unless it is public.
+    /// The name of its audience, if it is encrypted.
     pub(crate) audience: Option<String>,
+    pub(crate) community: Option<Within>,
     /// Whether the thread's author has yet to pass it on.
     pub(crate) awaits_relay: bool,
     /// The message key for the audience of another network's post, unless it is public.
@@ -169,7 +169,7 @@ impl Post {
             .as_ref()
             .filter(|poll| self.own || poll.ended || poll.own_vote.is_some());
         (results, self.controls.limit).hash(&mut hasher);
-        (&self.controls.event, self.controls.guests).hash(&mut hasher);
+        (&self.controls.event, self.controls.guests, &self.community).hash(&mut hasher);
         let said = hasher.finish();
         (
             self.bookmarked,
@@ -228,6 +228,7 @@ impl View<'_> {
         let echo = self.snapshot.reactions((account, item.id))?;
         // Any reaction proves that a peer has received it.
         let heard = echo.replies + echo.passed_on + echo.likes > 0;
+        let community = self.within(account, item.id)?;
         Ok(Post {
             words: self.words,
             joint: Joint::None,
@@ -249,13 +250,14 @@ impl View<'_> {
             }),
             copies: self.snapshot.copies(account, item.id)?,
             bookmarked: self.snapshot.is_bookmarked(account, item.id)?,
-            waits: account == self.own && !heard && self.waits(item.date),
+            waits: account == self.own && community.is_none() && !heard && self.waits(item.date),
+            community,
             audience: self.audience(account, item.id)?,
             awaits_relay: self.snapshot.awaits_relay(account, item.id)?,
         })
     }
 
-    /// The name of an item's audience, unless it is public.
+    /// The name of an item's audience, if it is encrypted.
     pub(crate) fn audience(
         &self,
         account: Account,
@@ -264,6 +266,7 @@ impl View<'_> {
         Ok(self
             .snapshot
             .audience(account, id)?
+            .filter(|audience| of_audience(audience.label()).is_none())
             .map(|audience| match audience {
                 Audience::Friends => self.words.t("friends"),
                 Audience::Group(name) => name.unwrap_or_else(|| self.words.t("audience-some")),
@@ -413,59 +416,10 @@ impl View<'_> {
     }
 }
 
-impl View<'_> {
-    /// The first words of a post, with names for its mentions, or else of its alt text.
-    fn excerpt(&self, item: &Item) -> String {
-        let text = item
-            .title
-            .clone()
-            .unwrap_or_else(|| markdown::plain_text(item));
-        let mut pieces = text.split('@').take(EXCERPT);
-        let mut named = pieces.next().unwrap_or_default().to_owned();
-        for piece in pieces {
-            let mention = piece.split_at_checked(ADDRESS).and_then(|(address, rest)| {
-                Some(self.person(address.parse().ok()?).ok()?.name + rest)
-            });
-            named.extend(["@", mention.as_deref().unwrap_or(piece)]);
-        }
-        match item.attachments.first() {
-            Some(first) if named.trim().is_empty() => shortened(&first.alt),
-            _ => shortened(&named),
-        }
-    }
-
-    /// A one-line summary of a post, with its relative time.
-    pub(crate) fn line(&self, account: Account, item: &Item) -> Named {
-        let text = item
-            .labels
-            .warning
-            .clone()
-            .unwrap_or_else(|| self.excerpt(item));
-        Named {
-            name: self.words.ago(item.date, self.now),
-            href: format!("/at/{account}/{}", item.id),
-            excerpt: match self.snapshot.audience(account, item.id) {
-                Ok(None) => text,
-                _ => format!("🔒 {text}"),
-            },
-        }
-    }
-}
-
 fn chapters(item: &Item) -> Vec<(String, String)> {
     let all = item.more.get(CHAPTERS).map(|text| Chapter::read(text));
     let all = all.unwrap_or_default().into_iter();
     all.map(|one| (time(one.start as u64), one.title)).collect()
-}
-
-/// The first words of a text.
-fn shortened(text: &str) -> String {
-    let mut words = text.split_whitespace().collect::<Vec<_>>().join(" ");
-    if let Some((end, _)) = words.char_indices().nth(EXCERPT) {
-        words.truncate(end);
-        words.push('…');
-    }
-    words
 }
 
 fn target(item: &Item) -> Option<&Target> {

@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use clap::{Args, Subcommand};
 use ourspace_node::{
     api::{Guest, Node},
+    communities,
     publishing::{compose::Relation, events::EventChange},
     reading::item_ref,
 };
@@ -42,6 +43,9 @@ enum Command {
         /// Who can see it: public, friends or a group of friends
         #[arg(long, value_name = "NAME")]
         audience: Option<String>,
+        /// Post it in the community with this ID or name
+        #[arg(long, value_name = "ID", conflicts_with = "audience")]
+        community: Option<String>,
     },
     /// Change one of your events; those who have answered are notified
     Edit {
@@ -129,7 +133,14 @@ pub(crate) fn run(arguments: Arguments, context: &Context) -> Outcome {
             title,
             fields,
             audience,
+            community,
         } => {
+            let community =
+                community.map(|name| super::community::find(&context.read_only_node()?, &name));
+            let audience = community
+                .transpose()?
+                .map(communities::audience)
+                .or(audience);
             create(
                 fields.into_change(Some(title), false),
                 audience.as_deref(),

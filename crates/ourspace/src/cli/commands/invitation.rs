@@ -12,7 +12,7 @@ use ourspace_platform::task::block_on;
 use ourspace_protocol::{account::Account, tox::Peer};
 use ourspace_web::{Explain, responses::Revoked};
 
-use super::{Outcome, chat, message::format::lines};
+use super::{Outcome, chat, community, message::format::lines};
 use crate::{
     cli::{
         context::Context,
@@ -25,7 +25,7 @@ use crate::{
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Action {
-    /// Make an invitation to be friends, or a link to a group
+    /// Make an invitation to be friends, or a link to a group or a community
     #[command(
         after_help = "Examples:\n  ourspace invite create\n  ourspace invite create --group Choir --uses 30 --expires 30d --qr poster.png"
     )]
@@ -36,6 +36,9 @@ pub(super) enum Action {
         /// Only the links of the group with this ID or name
         #[arg(long)]
         group: Option<String>,
+        /// Only those of the community with this ID or name
+        #[arg(long, value_name = "ID", conflicts_with = "group")]
+        community: Option<String>,
     },
     /// Accept an invitation, or the link for a mirror's operator
     #[command(after_help = "Examples:\n  ourspace invite accept < invitation.txt")]
@@ -75,6 +78,9 @@ pub(super) enum Action {
         /// The group's ID or name
         #[arg(long)]
         group: Option<String>,
+        /// The community's ID or name
+        #[arg(long, value_name = "ID", conflicts_with = "group")]
+        community: Option<String>,
     },
 }
 
@@ -83,6 +89,9 @@ pub(super) struct Create {
     /// The ID or name of a group of which you are an admin
     #[arg(long)]
     group: Option<String>,
+    /// The ID or name of a community that you moderate
+    #[arg(long, value_name = "ID", conflicts_with_all = ["group", "history", "phone"])]
+    community: Option<String>,
     /// How many people it admits, up to 250 [default: 1 for a friend, 250 for a group]
     #[arg(long, value_name = "N")]
     uses: Option<u32>,
@@ -122,16 +131,20 @@ pub(super) struct Decision {
 pub(super) fn run(action: &Action, context: &Context) -> Outcome {
     let node = context.read_only_node()?;
     let invitations = node.invitations();
-    let find = |group: &Option<String>| {
-        group
-            .as_ref()
-            .map(|name| chat::find(&node, name))
-            .transpose()
+    let find = |group: &Option<String>, community: &Option<String>| {
+        let group = group.as_ref().map(|name| chat::find(&node, name));
+        let community = community.as_ref().map(|name| community::find(&node, name));
+        group.or(community).transpose()
     };
     match action {
-        Action::Create(arguments) => create(&node, arguments, find(&arguments.group)?, context)?,
-        Action::List { group } => {
-            let all = invitations.list(find(group)?)?;
+        Action::Create(arguments) => create(
+            &node,
+            arguments,
+            find(&arguments.group, &arguments.community)?,
+            context,
+        )?,
+        Action::List { group, community } => {
+            let all = invitations.list(find(group, community)?)?;
             let text = lines(
                 &all,
                 describe,
@@ -167,37 +180,23 @@ pub(super) fn run(action: &Action, context: &Context) -> Outcome {
             show(context, &invitations.show(&link)?)?;
         }
         Action::Approve(who) | Action::Decline(who) => {
-            let is_approved = matches!(action, Action::Approve(_));
-            context.signing_time()?;
-            let waiting = || {
-                Ok::<usize, Failure>(
-                    invitations
-                        .list(None)?
-                        .iter()
-                        .map(|link| link.requests.len())
-                        .sum(),
-                )
-            };
-            let before = waiting()?;
-            let places = block_on(invitations.places())?;
-            block_on(invitations.decide(who.link.as_deref(), who.address, is_approved))?;
-            let decided = before.saturating_sub(waiting()?);
-            if let Some(places) =
-                places.filter(|places| is_approved && (*places as usize) < decided)
-            {
-                let warning = Explain::english().invite_places(places);
-                context.output.say(format_args!("warning: {warning}"));
-            }
-            let text = if is_approved { "approved" } else { "declined" };
-            context.output.done(&invitations.list(None)?, text)?;
+            decide(&node, who, matches!(action, Action::Approve(_)), context)?;
         }
-        Action::Revoke { id, group } => {
-            let group = find(group)?;
+        Action::Revoke {
+            id,
+            group,
+            community,
+        } => {
+            let group = find(group, community)?;
             let (is_closed, text) = match id {
                 Some(id) => (block_on(invitations.revoke_one(id))?, "revoked the link"),
                 None if group.is_some() => (
                     block_on(invitations.revoke(group))?,
-                    "revoked the group's links",
+                    if community.is_some() {
+                        "revoked the community's links"
+                    } else {
+                        "revoked the group's links"
+                    },
                 ),
                 None => (
                     block_on(invitations.revoke(None))?,
@@ -218,6 +217,36 @@ pub(super) fn run(action: &Action, context: &Context) -> Outcome {
         }
     }
     Ok(ExitCode::SUCCESS)
+}
+
+fn decide(
+    node: &Node,
+    who: &Decision,
+    is_approved: bool,
+    context: &Context,
+) -> Result<(), Failure> {
+    let invitations = node.invitations();
+    context.signing_time()?;
+    let waiting = || {
+        Ok::<usize, Failure>(
+            invitations
+                .list(None)?
+                .iter()
+                .map(|link| link.requests.len())
+                .sum(),
+        )
+    };
+    let before = waiting()?;
+    let places = block_on(invitations.places())?;
+    block_on(invitations.decide(who.link.as_deref(), who.address, is_approved))?;
+    let decided = before.saturating_sub(waiting()?);
+    if let Some(places) = places.filter(|places| is_approved && (*places as usize) < decided) {
+        let warning = Explain::english().invite_places(places);
+        context.output.say(format_args!("warning: {warning}"));
+    }
+    let text = if is_approved { "approved" } else { "declined" };
+    context.output.done(&invitations.list(None)?, text)?;
+    Ok(())
 }
 
 /// The milliseconds until a date, or of a duration.
@@ -400,7 +429,7 @@ fn show(context: &Context, view: &InvitationView) -> Result<(), Failure> {
         InvitationState::Used => {
             "it was already used or arrived too late, so they have to accept your friend request"
         }
-        InvitationState::Accepted if view.group.is_some() => "you are a member",
+        InvitationState::Accepted if view.group_name.is_some() => "you are a member",
         InvitationState::Accepted => "you are friends",
     };
     let text = format!(

@@ -22,6 +22,7 @@ mod backups;
 mod balance;
 mod chain;
 mod chat;
+mod community;
 mod completions;
 mod connect;
 mod contacts;
@@ -144,6 +145,9 @@ pub(crate) enum Command {
     /// Post, answer and list events
     #[command(aliases = ["events"])]
     Event(Box<event::Arguments>),
+    /// Found, show and moderate communities
+    #[command(aliases = ["communities"])]
+    Community(Box<community::Arguments>),
     /// Edit a post
     Edit(edit::Arguments),
     /// Delete posts
@@ -383,6 +387,7 @@ fn dispatch(command: Command, context: &Context) -> Outcome {
         Command::Interact(command) => interact::run(command, context),
         Command::Articles(command) => article::run(command, context),
         Command::Event(arguments) => event::run(*arguments, context),
+        Command::Community(arguments) => community::run(*arguments, context),
         Command::Edit(arguments) => edit::run(arguments, context),
         Command::Delete(arguments) => delete::run(&arguments, context),
         Command::Profile(arguments) => profile::run(&arguments, context),

@@ -109,6 +109,7 @@ fn text(
         "friends_restored" => {
             "has its friend list back; check it for anyone you had removed (`ourspace friend list`)"
         }
+        "community_post" => "posted in a community",
         "event_going" => "is going to your event",
         "event_maybe" => "may go to your event",
         "event_declined" => "can't go to your event",

@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use clap::{ArgGroup, Args};
 use ourspace_node::{
     api::Node,
+    communities,
     foreign::Network,
     people::friends::AudienceView,
     publishing::{
@@ -62,6 +63,9 @@ pub(crate) struct Arguments {
     /// Who can read it: public, friends, or a group [default: public; for a reply or like, that of the post]
     #[arg(long, value_name = "public|friends|NAME")]
     audience: Option<String>,
+    /// Post it in the community with this ID or name, instead of your feed
+    #[arg(long, value_name = "ID", conflicts_with_all = ["audience", "also", "repost"])]
+    community: Option<String>,
     /// Also post it from your connected accounts, e.g. bluesky,mastodon,nostr
     #[arg(long, value_name = "NETWORKS", value_delimiter = ',')]
     also: Vec<Network>,
@@ -212,6 +216,10 @@ pub(crate) fn run(mut arguments: Arguments, context: &Context) -> Outcome {
     }
     // Fail early, before the user writes the text.
     drop(context.open_reader()?);
+    if let Some(name) = &arguments.community {
+        let id = super::community::find(&context.read_only_node()?, name)?;
+        arguments.audience = Some(communities::audience(id));
+    }
     let media = arguments.media.open(context)?;
     let words = text(&arguments, context)?;
     words.publish(context, |text| publish(arguments, text, media, context))
@@ -329,7 +337,11 @@ fn publish(arguments: Arguments, text: String, media: Vec<Ready>, context: &Cont
     let mut posted = Posted::new(composer.publish(draft)?);
     posted.warnings = warnings.into_iter().flatten().collect();
     posted.warnings.extend(not_caught_up.map(str::to_owned));
+    let within = node.snapshot()?.community_of((posted.account, posted.id))?;
     let text = match posted.changed {
+        true if within.is_some_and(|one| one.held) => {
+            format!("posted {}; it waits for a moderator's approval", posted.id)
+        }
         true if is_private => format!(
             "published {} ({})",
             posted.id,

@@ -31,6 +31,9 @@ pub(crate) struct Arguments {
     /// Show only this account's posts [default: you and everyone you follow]
     #[arg(long, value_name = "ADDRESS|NAME", value_parser = parse::who)]
     account: Option<Person>,
+    /// Show only the posts of the community with this ID or name
+    #[arg(long, value_name = "ID", conflicts_with = "account")]
+    community: Option<String>,
 }
 
 pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
@@ -54,12 +57,17 @@ pub(crate) fn run(arguments: &Arguments, context: &Context) -> Outcome {
             };
             snapshot.account_timeline(query, |_| true)?
         }
+        None if let Some(name) = &arguments.community => {
+            let from = before.as_ref().map(|place| place.cursor);
+            snapshot.community_timeline(snapshot.find_community(name)?, from, limit)?
+        }
         None => snapshot.home_timeline(before.as_ref().map(|place| place.cursor), limit)?,
     };
     let details = snapshot.page_details(&page.hits)?;
     let items = format::readable(&details);
     let text = match items.as_slice() {
         [] if before.is_some() => "no older posts".to_owned(),
+        [] if arguments.community.is_some() => "no posts in this community yet".to_owned(),
         [] if author.is_some_and(|account| account != own) => {
             let follow = author.map(|account| snapshot.follow(account));
             match follow.transpose()?.flatten() {
