@@ -7,7 +7,12 @@ const AUTHOR: Account = Account([1; 20]);
 
 /// Whatever parses survives a round trip, and no set of entries lists a banned account as a member.
 pub fn decode(bytes: &[u8]) {
-    drop(Entry::verify(bytes));
+    let stored = Entry::of_stored(bytes);
+    assert!(
+        Entry::verify(bytes)
+            .ok()
+            .is_none_or(|entry| stored == Ok(entry))
+    );
     if let Ok(content) = Content::parse(bytes, AUTHOR) {
         let json = serde_json::to_vec(&content).unwrap_or_default();
         assert_eq!(Content::parse(&json, AUTHOR), Ok(content));

@@ -14,6 +14,7 @@ from typing import Any
 
 import chats
 import items
+import links
 import sources
 from chats import GROUP_ID, PASS, U32, blob, checked, pair, tagged, text
 from encryption import (
@@ -53,6 +54,7 @@ def parse_name(value: Any) -> str:
 ZERO = base64_of(bytes(16))
 IDS, ACCOUNTS = at_most(800, ID), at_most(800, ACCOUNT)
 ITEM_ID = checked(sources.string, lambda one: re.fullmatch("[a-z2-7]{16}", one))
+PEER = checked(sources.string, lambda peer: re.fullmatch(links.ID, peer))
 CHAT = fields({"name": parse_name, "link": lambda link: items.line(link, 1500)})
 BODY = tagged(
     {"link": chats.OPTIONAL_KEYS["link"]},
@@ -71,6 +73,7 @@ BODY = tagged(
     picture={"webp": blob(12_000)},
     pins={"items": at_most(10, pair(ACCOUNT, ITEM_ID))},
     chats={"chats": at_most(20, CHAT)},
+    join_button={"link": ACCOUNT, "url": lambda url: items.line(url, 1500)},
     posting={"mode": one_of("members", "approved", "moderators"), "from": TIME},
     item={"item": checked(items.valid_item, lambda item: item["kind"] != "repost")},
     delete={"item": ITEM_ID},
@@ -79,9 +82,12 @@ BODY = tagged(
         "presence": one_of("shown", "quiet", "left"),
     },
     revoke_devices={"devices": ACCOUNTS, "keep": IDS},
+    holder={"peer": PEER, "addresses": array(text(1, 400))},
+    use={"tag": ID},
 )
 CONTENT = fields(
-    {"community": GROUP_ID, "body": BODY}, **{"under": ID, "pass": PASS, "salt": ID, "round": U32}
+    {"community": GROUP_ID, "body": BODY},
+    **{"under": ID, "pass": PASS, "salt": ID, "name": parse_name, "round": U32},
 )
 
 
@@ -93,6 +99,8 @@ def verify(payload: str) -> Json:
     if content["body"]["type"] == "create":
         founded = b"ourspace/community/1" + author + unbase64(content["body"]["salt"])
         refuse("content", base64_of(hashlib.sha256(founded).digest()) != content["community"])
+    if content["body"]["type"] == "holder":
+        refuse("content", not chats.has_own_addresses(content["body"]))
     if "pass" in content:
         chats.check_pass(content["pass"], content["community"], author, 0)
     signed = author + account_bytes(grant["device"]) + u64(grant["epoch"]) + u64(date) + data

@@ -143,7 +143,7 @@ impl Cast {
                 .map(|(id, _)| *id)
         };
         let date = NOW + 1_000 * random.below(4) as u64;
-        let body = match random.below(22) {
+        let body = match random.below(25) {
             0 | 1 => Body::Appoint { account },
             2 | 3 => Body::Dismiss {
                 appointment: appointment_of(account).unwrap_or(SALT),
@@ -185,6 +185,11 @@ impl Cast {
                 devices: vec![self.device(person, random.below(2))],
                 keep: some_of(self.accounts[person], random),
             },
+            22 => Body::Holder {
+                peer: "a".repeat(52),
+                addresses: Vec::new(),
+            },
+            23 => Body::Use { tag: SALT },
             _ => Body::Item {
                 item: Box::new(Item::new(item, date, "Text")),
             },
@@ -281,6 +286,61 @@ fn refused_items_can_be_deleted_without_changing_anything() {
         });
         assert_eq!(outcome(cast, &log), expected);
     });
+}
+
+#[test]
+fn what_a_holder_passes_on_gives_its_reader_the_same_community() {
+    let mut refused = 0;
+    for_each_history(|cast, _, log| {
+        let shown = |log: &[Entry]| {
+            let state = Community::of(cast.id, log).unwrap();
+            let items = Vec::from_iter(
+                state
+                    .items(log)
+                    .into_values()
+                    .map(|(entry, _, verdict)| (entry.id, verdict)),
+            );
+            let moderators =
+                Vec::from_iter(cast.accounts.iter().map(|one| state.is_moderator(*one)));
+            (
+                items,
+                state.members(log),
+                moderators,
+                state.name,
+                state.links,
+                state.bans,
+                state.holders,
+            )
+        };
+        let state = Community::of(cast.id, &log).unwrap();
+        let mut passed = log.clone();
+        passed.retain(|one| state.weigh(one) != Verdict::Refused);
+        refused += log.len() - passed.len();
+        assert_eq!(shown(&passed), shown(&log));
+    });
+    assert!(refused > 1_000, "{refused}");
+}
+
+#[test]
+fn a_new_state_changes_the_verdict_on_shown_entries_only_of_the_authors_that_it_names() {
+    let mut narrow = 0;
+    for_each_history(|cast, random, log| {
+        let end = 2 + random.below(log.len() - 2);
+        let [old, new] = [end - 1, end].map(|end| Community::of(cast.id, &log[..end]).unwrap());
+        let Some(authors) = new.affected_since(&old) else {
+            return;
+        };
+        narrow += 1;
+        for one in log.iter().filter(|one| !one.content.body.is_state()) {
+            let has_changed = old.weigh(one) == Verdict::Shown && new.weigh(one) != Verdict::Shown;
+            // The ledger applies a `delete` itself, apart from the state.
+            let is_erased = log[end - 1]
+                .post()
+                .is_some_and(|post| one.post() == Some(post));
+            assert!(!has_changed || is_erased || authors.contains(&one.author));
+        }
+    });
+    assert!(narrow > SEEDS / 2, "{narrow}");
 }
 
 #[test]

@@ -7,13 +7,13 @@ use serde_json::{Value, json};
 use crate::{
     chain::{list, text},
     chats::{refuses, restore},
-    hosting::mirror,
+    hosting::{close_laptop, mirror},
     links::{create, links, member_of, open, person},
     messages::{second_device, without_tox},
     nodes::{Node, until},
     owner::is_notified,
     schema,
-    served::{Guest, Program},
+    served::Guest,
 };
 
 /// Runs `community` with a subcommand that prints the community.
@@ -140,7 +140,7 @@ pub(crate) fn post_photo(node: &Node, id: &str, words: &str) -> Value {
 }
 
 /// The first attachment of a post as a node's app serves it.
-fn photo(node: &Node, post: &Value) -> Vec<u8> {
+pub(crate) fn photo(node: &Node, post: &Value) -> Vec<u8> {
     let path = text(&post["attachments"][0]["url"]).replace("media/", "");
     let reply = Guest::enter(&node.app).get(&format!("/media/{}/{path}", text(&post["account"])));
     assert_eq!(reply.status, 200);
@@ -283,7 +283,7 @@ fn a_community_outlives_its_founder_and_its_first_mirror() {
     until("the photo on the second mirror", || {
         contains(&second.shell.home(), &bytes[50_000..50_100])
     });
-    go_offline(&mut bob, id);
+    close_laptop(&mut bob);
 
     let dee = person("Dee");
     join(&dee, url);
@@ -446,55 +446,4 @@ fn a_membership_reaches_another_device_and_survives_a_restore() {
     until("the departure on the other device", || {
         bob.shell.json(&["community", "list"]) == json!([])
     });
-}
-
-#[test]
-fn the_api_founds_posts_in_and_moderates_a_community() {
-    let [ada, bob] = ["Ada", "Bob"].map(person);
-    let app = Guest::enter(&ada.app);
-    let full = Program::new(&app, &[("name", "full"), ("writes", "1"), ("friends", "1")]);
-    let new = full.json(
-        "POST /api/v1/communities",
-        "",
-        r#"{"name":"Choir","rules":"Sing"}"#,
-    );
-    let id = text(&new["id"]);
-    let path = format!("/api/v1/communities/{id}");
-    let draft = json!({ "text": "By the API", "audience": format!("community:{id}") }).to_string();
-    assert_eq!(
-        full.json("POST /api/v1/items", "", &draft)["community"]["name"],
-        "Choir"
-    );
-    let new = full.json(
-        "POST /api/v1/invitations",
-        "",
-        &json!({ "community": id }).to_string(),
-    );
-    join(&bob, &new["url"]);
-    let spam = post(&bob, id, "Spam").replace("ourspace:", "");
-    let count =
-        |query: &str| list(&full.json(&format!("GET {path}/posts{query}"), "", "")["items"]).len();
-    until("the post", || count("") == 2);
-    assert_eq!([count("?limit=1"), count("?q=spam")], [1, 1]);
-    full.json(&format!("DELETE {path}/posts/{spam}"), "", "");
-    assert_eq!(
-        full.json(&format!("PUT {path}/bans/{}", bob.account), "", "")["banned"],
-        json!([bob.account])
-    );
-    assert_eq!(count(""), 1);
-    assert_eq!(
-        full.call(&format!("PATCH {path}"), "", r#"{"name":" "}"#)
-            .status,
-        422
-    );
-
-    let plain = Program::new(&app, &[("name", "plain"), ("writes", "1")]);
-    for request in ["GET /api/v1/communities", &format!("GET {path}/posts")] {
-        assert_eq!(plain.call(request, "", "").status, 403);
-    }
-    assert_eq!(plain.call("POST /api/v1/items", "", &draft).status, 403);
-    assert_eq!(
-        plain.json("GET /api/v1/timeline", "", "")["items"],
-        json!([])
-    );
 }

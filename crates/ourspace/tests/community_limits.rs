@@ -9,10 +9,11 @@ use crate::{
     chats::refuses,
     communities::{community, found, go_offline, join, link, post, posts, reaches, show},
     hosting::mirror,
-    links::{create, links, member_of, person},
+    links::{choir, create, links, member_of, person},
     messages::{second_device, without_tox},
     nodes::until,
     owner::{device, set_clock},
+    peers_disk::wav,
     served::{Guest, Program},
     support::Shell,
 };
@@ -230,7 +231,25 @@ fn what_exceeds_a_limit_is_refused_with_its_cause() {
         "at most 10",
     );
 
-    let group = crate::links::choir(&ada);
+    for (size, code) in [(25_000_000, 1), (24_999_000, 0)] {
+        fs::write(ada.shell.folder().join("a.wav"), wav(&vec![1; size])).unwrap();
+        let done = ada.shell.run(&[
+            "post",
+            "--community",
+            id,
+            "--media",
+            "a.wav",
+            "--alt",
+            "A tone",
+        ]);
+        assert!(
+            done.code == code && done.err.contains("at most 25 MB") == (code == 1),
+            "{}",
+            done.err
+        );
+    }
+
+    let group = choir(&ada);
     let chat = create(&ada, &["--group", &group]);
     let add = |number: usize| {
         ada.shell.run(&[

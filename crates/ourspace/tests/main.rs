@@ -48,6 +48,8 @@ mod cli_write;
 mod club;
 mod communities;
 mod community_limits;
+mod community_scale;
+mod community_web;
 mod compat_nodes;
 mod compat_release;
 mod conformance;

@@ -125,9 +125,14 @@ export function patch(part, fresh) {
 // A thread: its parts are asked for anew, and what is the same in them stays.
 async function again(path = location.href) {
   const url = new URL(path, location);
-  url.searchParams.set("shown", all(".thread [data-post]").length + url.searchParams.has("posted"));
+  url.searchParams.set("shown", all(".thread [data-post], .community-posts [data-post]").length + url.searchParams.has("posted"));
   const page = await get(url);
   if (!page) return;
+  if ($("[data-part=community]")) {
+    // The composer comes and goes with the right to post. Its draft is saved.
+    if (!$("[name=community]") !== !$("[name=community]", page)) return location.reload();
+    parts(page);
+  }
   const looks = (part) => all("[data-post]", part).map((post) => key(post) + post.dataset.state).join();
   for (const part of all("[data-thread]")) {
     const fresh = $(`[data-thread=${part.dataset.thread}]`, page);

@@ -154,6 +154,11 @@ pub enum Body {
     Chats {
         chats: Vec<ChatLink>,
     },
+    /// Publishes the URL of the link with this key, for the Join button of the community's web page.
+    JoinButton {
+        link: Account,
+        url: String,
+    },
     /// Applies to the items that are dated `from` or later.
     Posting {
         mode: Posting,
@@ -234,6 +239,7 @@ impl Body {
                 };
                 chats.len() <= MAX_CHATS && chats.iter().all(is_valid)
             }
+            Self::JoinButton { url, .. } => forms::line("url", url, MAX_CHAT_LINK).is_ok(),
             Self::Holder { peer, addresses } => {
                 is_peer(peer)
                     && addresses.len() <= MAX_ADDRESSES

@@ -41,6 +41,8 @@ pub struct Community {
     pub picture: Vec<u8>,
     pub pins: Vec<PostId>,
     pub chats: Vec<ChatLink>,
+    /// The key and the URL of the link on its web page. That link may have ended.
+    pub join_button: Option<(Account, String)>,
     /// The links that are not revoked, by their keys. They may have expired.
     pub links: BTreeMap<Account, LinkTerms>,
     /// The newest `holder` entry of each account about each peer.
@@ -117,6 +119,7 @@ impl Community {
             picture: Vec::new(),
             pins: Vec::new(),
             chats: Vec::new(),
+            join_button: None,
             links: BTreeMap::new(),
             holders: BTreeMap::new(),
             bans: BTreeMap::new(),
@@ -155,6 +158,7 @@ impl Community {
                 Body::Picture { webp } => self.picture.clone_from(webp),
                 Body::Pins { items } => self.pins.clone_from(items),
                 Body::Chats { chats } => self.chats.clone_from(chats),
+                Body::JoinButton { link, url } => self.join_button = Some((*link, url.clone())),
                 Body::Posting { mode, from } => self.posting.push((*from, *mode)),
                 _ => {}
             }

@@ -346,9 +346,14 @@ impl<'t, 'w> Editor<'t, 'w> {
         )
     }
 
-    pub(crate) fn may_write(&self) -> bool {
+    /// Whether this device may sign what the user has not asked for: it has the history, and reveals no membership.
+    pub(crate) fn may_act_unasked(&self) -> Result<bool> {
         let standing = standing(self.ledger.state.as_ref(), &self.membership, self.own);
-        matches!(standing, MemberState::Member | MemberState::Moderator)
+        Ok(
+            matches!(standing, MemberState::Member | MemberState::Moderator)
+                && self.membership.backfill.is_none()
+                && self.is_named()?,
+        )
     }
 
     /// Whether the user has appeared as a member, so that another entry reveals nothing new.

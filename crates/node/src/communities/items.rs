@@ -61,20 +61,19 @@ impl Reader {
             return Ok(());
         }
         let is_blocked = writer.denies_account(post.0)?;
-        let is_visible = |one: &StoredEntry| {
-            !is_blocked && (one.verdict == Verdict::Shown || post.0 == self.own)
-        };
-        let entry = newest(private, row, post)?.filter(is_visible);
-        let Some((new, entry)) = entry.and_then(|one| Some((item_of(&one.entry)?, one.entry)))
-        else {
+        let newest = newest(private, row, post)?.filter(|_| !is_blocked);
+        if let Some(StoredEntry { entry, .. }) = &newest
+            && let Some(name) = entry.content.name.as_ref().filter(|_| post.0 != self.own)
+        {
+            writer.tell_name(post.0, name, entry.date.min(now))?;
+        }
+        let visible = newest.filter(|one| one.verdict == Verdict::Shown || post.0 == self.own);
+        let Some(new) = visible.and_then(|one| item_of(&one.entry)) else {
             private.delete_notice(post)?;
             return private.delete_item(post);
         };
         if old.as_ref() != Some(&new) {
             private.put_item(&new)?;
-        }
-        if let Some(name) = entry.content.name.as_ref().filter(|_| post.0 != self.own) {
-            writer.tell_name(post.0, name, entry.date.min(now))?;
         }
         match old {
             None => self.notify(private, &new, now),

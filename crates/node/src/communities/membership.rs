@@ -228,3 +228,10 @@ pub(crate) fn apply_shared(
     };
     membership.begin(writer.private())
 }
+
+/// Whether one of the user's mirrors lacks something that this device has written in a community.
+pub(crate) fn has_unsent(private: Private<'_>, peer: &str) -> Result<bool, StoreError> {
+    let mut all = Membership::all(private)?;
+    all.retain(|one| one.joining.is_none() && one.denial.is_none());
+    progress::has_unsent(private, peer, &Vec::from_iter(all.iter().map(|one| one.id)))
+}

@@ -9,6 +9,7 @@
 //! holders      the peers that keep a community
 //! progress     how far each of those is synced
 //! serve        a holder's answers
+//! page         a mirror's web page of one
 //! view         what the frontends show
 //! ```
 
@@ -19,6 +20,7 @@ pub(crate) mod items;
 pub(crate) mod ledger;
 pub(crate) mod membership;
 pub(crate) mod moderation;
+pub mod page;
 pub(crate) mod progress;
 pub(crate) mod serve;
 pub(crate) mod view;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ourspace_e2ee::group::GroupId;
 use ourspace_protocol::{hash::sha256, host::community::Rejection};
-use ourspace_store::{Document, Private, StoreError};
+use ourspace_store::{Document, Private, Selection, StoreError};
 use serde::{Deserialize, Serialize};
 
 /// How far a device has come with one holder of a community.
@@ -16,6 +16,9 @@ pub(crate) struct Progress {
     pub(crate) has_state: bool,
     /// The position up to which this device's own entries were sent.
     pub(crate) sent: u64,
+    /// Whether it may lack files of those.
+    #[serde(default)]
+    pub(crate) owes_files: bool,
     /// Why the holder did not store the last of those, or of the files.
     pub(crate) rejection: Option<Rejection>,
 }
@@ -70,4 +73,23 @@ pub(crate) fn forget(private: Private<'_>, id: GroupId) -> Result<(), StoreError
         })?;
     }
     Ok(())
+}
+
+/// Whether one of the user's mirrors has yet to be sent an entry or a file of this device's.
+pub(crate) fn has_unsent(
+    private: Private<'_>,
+    peer: &str,
+    ids: &[GroupId],
+) -> Result<bool, StoreError> {
+    let all = HolderState::load(private, peer)?.progress;
+    for id in ids {
+        let progress = all.get(id).copied().unwrap_or_default();
+        if let Some(row) = private.community(*id)?
+            && (progress.owes_files
+                || private.count_community_entries(&row, &Selection::Local(progress.sent))? > 0)
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }

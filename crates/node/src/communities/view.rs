@@ -10,7 +10,7 @@ use ourspace_protocol::{
     account::Account,
     feed::model::Target,
     host::{community::Rejection, invitation::Denial},
-    time::MAX_MILLIS,
+    time::{MAX_MILLIS, Millis},
     tox::Peer,
 };
 use ourspace_store::{CommunityRow, EntryKind, Reader, Selection, StoreError};
@@ -20,6 +20,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     ledger,
     membership::{Membership, NotificationLevel},
+    page,
     progress::HolderState,
 };
 use crate::reading::read::{self, ReadError};
@@ -97,6 +98,10 @@ pub struct CommunityView {
     pub pins: Vec<Target>,
     /// The group chats that it lists.
     pub chats: Vec<ChatEntry>,
+    /// Its web page on your mirror.
+    pub page: Option<String>,
+    /// Whether its web pages have a Join button whose link still admits people.
+    pub join_button: bool,
     /// Your standing.
     pub state: MemberState,
     /// Why your link has not admitted you.
@@ -193,6 +198,7 @@ pub(crate) fn community(
     own: Account,
     membership: &Membership,
     row: &CommunityRow,
+    now: Millis,
 ) -> Result<CommunityView, StoreError> {
     let private = reader.private()?;
     let state = ledger::state(private, row)?;
@@ -214,6 +220,8 @@ pub(crate) fn community(
         banned: Vec::new(),
         pins: Vec::new(),
         chats: Vec::new(),
+        page: None,
+        join_button: false,
         state: standing(state.as_ref(), membership, own),
         refusal: membership.denial,
         in_home: membership.shared.in_home,
@@ -244,6 +252,7 @@ pub(crate) fn community(
         Posting::Approved => PostingMode::Approved,
         Posting::Moderators => PostingMode::Moderators,
     };
+    view.join_button = page::join_link(private, row, &state, now)?.is_some();
     view.moderators = moderators(&state);
     view.banned = state.bans.into_keys().collect();
     view.picture = !state.picture.is_empty();

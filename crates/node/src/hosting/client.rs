@@ -239,6 +239,14 @@ impl Host {
         Some(url).filter(|url| self.is_active() && handles::is_website(url))
     }
 
+    /// The origin of its HTTPS server, or else of its public web server.
+    pub(crate) fn web_origin(&self) -> Option<String> {
+        let origin = self.response.origin.clone();
+        origin
+            .filter(|origin| handles::is_website(&format!("{origin}/@x/")))
+            .or_else(|| self.page_origin())
+    }
+
     pub(crate) fn app(&self) -> Option<String> {
         super::bundle::app_url(self.response.app.as_ref().filter(|_| self.is_active())?)
     }

@@ -22,7 +22,7 @@ use super::{
     client::{Host, fingerprint},
     link_client,
 };
-use crate::{home::held::SCHEDULED_DRAFTS, messages::contacts};
+use crate::{communities::membership, home::held::SCHEDULED_DRAFTS, messages::contacts};
 
 impl Host {
     pub(crate) fn need(&self, reader: &Reader<'_>) -> Result<Need, StoreError> {
@@ -101,6 +101,9 @@ impl Host {
             None if lacks_media => HostState::Syncing,
             None if has_undelivered(reader, own)? => HostState::Undelivered,
             None if link_client::has_unsent(reader.private()?, own, &self.peer)? => {
+                HostState::Syncing
+            }
+            None if response.calls && membership::has_unsent(reader.private()?, &self.peer)? => {
                 HostState::Syncing
             }
             None => HostState::Synced,

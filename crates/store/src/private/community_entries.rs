@@ -78,6 +78,8 @@ pub enum Selection {
     All(u64),
     /// The entries outside the state before a position, newest first.
     History(Position),
+    /// The versions of the shown posts and replies, newest first.
+    Posts,
     /// An author's entries in a range of dates, oldest first.
     Author(Account, RangeInclusive<Millis>),
     /// An author's entries of one kind.
@@ -128,6 +130,7 @@ impl Selection {
                 "date DESC, id DESC",
                 vec![number(date), blob(id)],
             ),
+            Self::Posts => ("+kind = 1 AND +verdict = 0", "date DESC, id DESC", vec![]),
             Self::Author(author, dates) => (
                 "author = ?2 AND date BETWEEN ?3 AND ?4 AND +verdict < 2",
                 "+date, +id",

@@ -3,9 +3,11 @@
 use axum::http::StatusCode;
 use data_encoding::BASE64;
 use ourspace_node::communities::{CommunityChange, CommunityError, Decision};
+use ourspace_platform::task::block_on;
 use ourspace_protocol::{account::Account, feed::model::ItemId, tox::Peer};
 use schemars::JsonSchema;
 use serde::Deserialize;
+use tokio::runtime::Handle;
 
 use super::{
     ApiCall, Route,
@@ -115,6 +117,18 @@ pub(super) const ROUTES: &[Route] = &[
             set_picture,
         ),
         "community_picture",
+    ),
+    changing(
+        "PUT",
+        "/communities/{community_id}/join-button",
+        "Put a new link on a community's web pages, unless they have one that works.",
+        |call| set_join_button(call, true),
+    ),
+    changing(
+        "DELETE",
+        "/communities/{community_id}/join-button",
+        "Revoke the link on a community's web pages.",
+        |call| set_join_button(call, false),
     ),
     asking(
         route(
@@ -265,6 +279,14 @@ fn set_picture(call: &ApiCall) -> Result<Answer, Problem> {
     let image = image.map_err(|_| Problem::refused("the picture is not Base64"))?;
     let image = Some(image).filter(|image| !image.is_empty());
     Answer::of(&call.app.node.communities().set_picture(id, image)?)
+}
+
+fn set_join_button(call: &ApiCall, is_on: bool) -> Result<Answer, Problem> {
+    let id = id(call)?;
+    let node = &call.app.node;
+    let link = Handle::current().block_on(node.invite()).link;
+    block_on(node.invitations().set_join_button(id, &link, is_on))?;
+    Answer::of(&call.snapshot()?.community(id)?)
 }
 
 fn posts(call: &ApiCall) -> Result<Answer, Problem> {

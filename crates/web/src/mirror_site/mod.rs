@@ -21,7 +21,7 @@ use tokio::sync::Semaphore;
 use self::{ask::JoinRequests, report::Reports};
 use crate::{
     i18n::Locale,
-    site::{Site, mirror, reply},
+    site::{Site, community, mirror, reply},
 };
 
 /// The most requests that read the store at a time. The others wait in order; cached pages do not wait.
@@ -144,6 +144,10 @@ impl MirrorSite {
                 && !self.node.public_server().is_ok_and(|server| server.enabled) =>
             {
                 Found::Nothing
+            }
+            path if let Some(path) = path.strip_prefix(community::PREFIX) => {
+                let origin = format!("https://{}", self.host);
+                community::find(self.node.home(), &origin, path, words, self.node.now())?
             }
             path if let Some(path) = path.strip_prefix('@') => {
                 match self.sites.find(&self.feeds.0, path)? {

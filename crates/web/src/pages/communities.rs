@@ -30,8 +30,9 @@ use crate::{
     view::{Post, View},
 };
 
-/// Posts per page, and the most results of a search.
+/// Posts per page, the limit for a page that has grown while open, and the most results of a search.
 const POSTS: usize = 20;
+const MAX_GROWN: usize = 200;
 const RESULTS: usize = 50;
 
 pub(super) fn router() -> Router<Arc<AppState>> {
@@ -114,6 +115,9 @@ struct Params {
     /// Words to search for.
     #[serde(default)]
     q: String,
+    /// How many posts an open page has by now.
+    #[serde(default)]
+    shown: usize,
 }
 
 #[derive(Template)]
@@ -178,7 +182,7 @@ fn page(request: &PageRequest, Path(id): Path<Peer>, Query(params): Query<Params
     let is_first = from.is_none() && query.is_empty();
     let (mut hits, next) = match query.as_str() {
         "" => snapshot
-            .community_timeline(id, from, POSTS)
+            .community_timeline(id, from, params.shown.clamp(POSTS, MAX_GROWN))
             .map(|page| (page.hits, page.next))?,
         words => (snapshot.search_community(id, words, RESULTS)?, None),
     };

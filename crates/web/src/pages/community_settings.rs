@@ -45,6 +45,7 @@ pub(super) fn router() -> Router<Arc<AppState>> {
             "/communities/{id}/image",
             post(set_picture).layer(DefaultBodyLimit::max(MAX_PICTURE)),
         )
+        .route("/communities/{id}/join-button", post(set_join_button))
         .route("/communities/{id}/leave", post(Blocking(leave)))
         .route(
             "/at/{account}/{id}/report",
@@ -246,6 +247,26 @@ async fn set_picture(request: PageRequest, Path(id): Path<Peer>, body: Multipart
         Ok(back_to_settings(id))
     };
     request.answer(set).await
+}
+
+#[derive(Deserialize)]
+struct Switch {
+    on: Option<String>,
+}
+
+async fn set_join_button(
+    request: PageRequest,
+    Path(id): Path<Peer>,
+    Form(Switch { on }): Form<Switch>,
+) -> Response {
+    let link = request.node().invite().await.link;
+    let set = request.offload(move |node| async move {
+        Box::pin(node.invitations().set_join_button(id, &link, on.is_some())).await
+    });
+    let set = set.await;
+    request
+        .answer(move |_| set.map(|()| back_to_settings(id)))
+        .await
 }
 
 fn leave(request: &PageRequest, Path(id): Path<Peer>) -> PageResult {

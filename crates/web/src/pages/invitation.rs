@@ -48,7 +48,11 @@ impl From<InvitationError> for PageError {
             InvitationError::Claimed => "operator-claimed",
             InvitationError::Banned => "invite-banned",
             InvitationError::NoLink | InvitationError::NoRequest => return Self::absent(),
-            InvitationError::Uses | InvitationError::Lifetime | InvitationError::GroupHistory => {
+            InvitationError::Uses
+            | InvitationError::Lifetime
+            | InvitationError::GroupHistory
+            | InvitationError::CommunityApproval
+            | InvitationError::NoShortLink => {
                 return Self::refused(error);
             }
             InvitationError::Chat(error) => return error.into(),

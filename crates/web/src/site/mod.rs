@@ -12,6 +12,7 @@
 //! (`node::blog::website`), and a page whose scripts (`assets/reader`) verify the signature, the
 //! grant and every block before showing a post.
 
+pub(crate) mod community;
 mod kinds;
 pub(crate) mod mirror;
 mod pay;
@@ -141,17 +142,22 @@ impl Site {
     }
 }
 
-/// The URL under which the client has reached this server, perhaps through a reverse proxy.
-fn base(request: &Parts) -> Option<BaseUrl> {
+/// The origin under which the client has reached this server, perhaps through a reverse proxy.
+fn origin(request: &Parts) -> Option<String> {
     let host = request.headers.get(HOST)?.to_str().ok()?;
     let is_secure = request
         .headers
         .get("x-forwarded-proto")
         .is_some_and(|scheme| scheme == "https");
     let scheme = if is_secure { "https" } else { "http" };
-    BaseUrl::new(&format!("{scheme}://{host}/"))
-        .ok()
-        .filter(|_| !host.contains('/'))
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_.:[]".contains(c);
+    host.chars()
+        .all(is_plain)
+        .then(|| format!("{scheme}://{host}"))
+}
+
+fn base(request: &Parts) -> Option<BaseUrl> {
+    BaseUrl::new(&format!("{}/", origin(request)?)).ok()
 }
 
 async fn answer(
@@ -170,6 +176,10 @@ async fn answer(
     let words = Locale::wanted(&parts.headers);
     let openly = hosts.are_any();
     let podcast = PodcastFiles::has(&path).then(|| base(&parts)).flatten();
+    let origin = path
+        .starts_with(community::PREFIX)
+        .then(|| origin(&parts))
+        .flatten();
     // Rendering and reading are blocking operations.
     let found = spawn_blocking(move || match podcast {
         _ if path.is_empty() && site.home().is_mirror_only()? => {
@@ -182,6 +192,11 @@ async fn answer(
             && site.home().is_mirror_only()? =>
         {
             mirror::preview(site.home(), id, 0)
+        }
+        _ if let Some((path, origin)) = path.strip_prefix(community::PREFIX).zip(origin)
+            && site.home().is_mirror_only()? =>
+        {
+            community::find(site.home(), &origin, path, words, 0)
         }
         Some(base) => site.1.find((site.home(), site.account()), &path, &base),
         None => site.find_with(&path, &query, words, openly),

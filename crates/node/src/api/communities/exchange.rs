@@ -37,6 +37,8 @@ pub(super) type Result<T> = std::result::Result<T, HostError>;
 const MAX_STEPS: usize = 20;
 /// The wait before checksums that differ are compared. Most differences are entries on their way.
 const COMPARE_DELAY: Backoff = Backoff::new(Duration::from_secs(2), Duration::from_mins(10));
+/// The shortest time between two checks of what is to be signed without the user.
+const MAINTENANCE_INTERVAL: Millis = 2_000;
 /// How long the holder that supplies the history may pause before another takes over.
 const BACKFILL_TIMEOUT: Millis = 15_000;
 
@@ -78,9 +80,11 @@ impl Retry {
 /// The state of the exchange of files.
 #[derive(Debug, Default)]
 pub(super) struct Transfers {
-    /// Whether this device has just sent entries, whose files the holder then lacks.
+    /// Whether this device has just passed on entries of others, whose files the holder then lacks.
     pub(super) has_sent: bool,
     pub(super) upload: Retry,
+    /// Whether the holder has rejected a file in the last attempt.
+    pub(super) was_rejected: bool,
     /// The files that the holder did not have when it had stored this many.
     pub(super) absent: BTreeSet<Cid>,
     pub(super) files: u64,
@@ -93,6 +97,8 @@ pub(super) struct Remote {
     /// Whether the holder has said that it does not have the community.
     pub(super) is_missing: bool,
     comparison: Retry,
+    /// When the community was last maintained after an agreement.
+    maintained: Millis,
     pub(super) transfers: Transfers,
 }
 
@@ -245,7 +251,7 @@ impl Exchange<'_> {
         if let Some(entry) = membership.joining {
             self.join(entry).await?;
         } else if summary.is_some_and(|one| one.sum == row.sum && row.sum != 0) {
-            return self.agree(&membership, &row, progress);
+            return self.agree(&membership, &row, progress, !unsent.is_empty());
         } else if self.remote.is_new_holder(&row) {
             self.compare(&row).await?;
         } else if !unsent.is_empty() && summary.is_some() {
@@ -287,12 +293,16 @@ impl Exchange<'_> {
         membership: &Membership,
         row: &CommunityRow,
         old: Progress,
+        has_unsent: bool,
     ) -> Result<bool> {
         self.remote.comparison = Retry::default();
         let progress = Progress {
             read: self.remote.summary.unwrap_or_default().last,
             has_state: true,
             sent: row.last,
+            // Another holder may have passed on the entries, but not their files.
+            owes_files: (old.owes_files || has_unsent)
+                && self.remote.summary.is_some_and(|one| one.missing > 0),
             rejection: old
                 .rejection
                 .filter(|_| self.remote.summary.is_some_and(|one| one.missing > 0)),
@@ -305,6 +315,11 @@ impl Exchange<'_> {
                 self.save(ledger, progress)
             })?;
         }
+        let now = self.node.now();
+        if self.remote.maintained.abs_diff(now) < MAINTENANCE_INTERVAL {
+            return Ok(false);
+        }
+        self.remote.maintained = now;
         if let Err(error) = self.node.communities().maintain(self.id, true) {
             tracing::debug!(%error, "could not maintain a community");
         }
@@ -320,7 +335,7 @@ impl Exchange<'_> {
         let is_next = progress.sent <= row.delivered || progress.rejection.is_none();
         progress.sent = unsent.last().map_or(progress.sent, |one| one.position);
         let response = self.call(Action::Put(payloads(unsent))).await?;
-        self.remote.transfers.has_sent = true;
+        progress.owes_files = response.summary.missing > 0;
         progress.rejection = response
             .rejection
             .or(progress.rejection.filter(|_| !is_next));

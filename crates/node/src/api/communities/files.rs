@@ -49,21 +49,21 @@ impl Exchange<'_> {
         let Some((summary, row)) = self.remote.summary.zip(self.row()?) else {
             return Ok(());
         };
+        let store = self.node.home().store();
+        let peer = &self.holder.address.peer;
+        let progress = HolderState::load(store.read()?.private()?, peer)?.progress;
+        let owes_files = progress.get(&self.id).is_some_and(|one| one.owes_files);
         let transfers = &mut self.remote.transfers;
-        let has_sent = std::mem::take(&mut transfers.has_sent);
+        let is_urgent =
+            std::mem::take(&mut transfers.has_sent) || owes_files && !transfers.was_rejected;
         if summary.missing == 0 {
             transfers.upload.finish(true);
-        } else if has_sent
+        } else if is_urgent
             || transfers
                 .upload
                 .is_due(UPLOAD_DELAY, self.node.now(), self.wake)
         {
-            let mut was_useful = false;
-            for cid in self.call(Action::MissingFiles {}).await?.files {
-                was_useful |= self.upload(&row, cid).await?;
-            }
-            self.remote.transfers.upload.finish(was_useful);
-            *self.wake = Some(0);
+            self.upload_missing(&row).await?;
         }
         if IN_BROWSER || row.bytes > MAX_BYTES / 2 || disk::is_full(self.node.home().path()) {
             return Ok(());
@@ -72,7 +72,6 @@ impl Exchange<'_> {
         if std::mem::replace(&mut transfers.files, summary.files) != summary.files {
             transfers.absent.clear();
         }
-        let store = self.node.home().store();
         let mut missing = store
             .read()?
             .private()?
@@ -89,8 +88,30 @@ impl Exchange<'_> {
         Ok(())
     }
 
-    /// Returns whether this device has the file, and the holder has taken it.
-    async fn upload(&mut self, row: &CommunityRow, cid: Cid) -> Result<bool> {
+    async fn upload_missing(&mut self, row: &CommunityRow) -> Result<()> {
+        let mut rejection = None;
+        let before = self.remote.summary;
+        for cid in self.call(Action::MissingFiles {}).await?.files {
+            rejection = self.upload(row, cid).await?.or(rejection);
+        }
+        let transfers = &mut self.remote.transfers;
+        transfers.upload.finish(self.remote.summary != before);
+        transfers.was_rejected = rejection.is_some();
+        *self.wake = Some(0);
+        Ok(self.node.home().store().write(|writer| {
+            HolderState::update(writer.private(), &self.holder.address.peer, |one| {
+                if let Some(progress) = one.progress.get_mut(&self.id) {
+                    progress.owes_files &= rejection.is_some();
+                    progress.rejection = rejection
+                        .filter(|why| *why == Rejection::Full)
+                        .or(progress.rejection);
+                }
+            })
+        })?)
+    }
+
+    /// Uploads a file if this device has it. Returns why the holder has not taken it.
+    async fn upload(&mut self, row: &CommunityRow, cid: Cid) -> Result<Option<Rejection>> {
         let store = self.node.home().store();
         for offset in (0..=FILE_BYTES).step_by(PAGE_BYTES) {
             let Some(bytes) = read_file(&store.read()?, row, cid, offset)? else {
@@ -98,26 +119,15 @@ impl Exchange<'_> {
             };
             let is_last = bytes.len() < PAGE_BYTES;
             let bytes = Blob(bytes);
-            match self
+            let rejection = self
                 .call(Action::WriteFile { cid, offset, bytes })
                 .await?
-                .rejection
-            {
-                None if is_last => return Ok(true),
-                None => {}
-                Some(Rejection::Full) => {
-                    store.write(|writer| {
-                        HolderState::update(writer.private(), &self.holder.address.peer, |one| {
-                            one.progress.entry(self.id).or_default().rejection =
-                                Some(Rejection::Full);
-                        })
-                    })?;
-                    break;
-                }
-                Some(_) => break,
+                .rejection;
+            if is_last || rejection.is_some() {
+                return Ok(rejection);
             }
         }
-        Ok(false)
+        Ok(None)
     }
 
     /// Returns whether the holder has the file.

@@ -86,7 +86,14 @@ impl Communities<'_> {
     ) -> Result<T> {
         let identity = Identity::load(self.0.home())?;
         let now = self.0.safe_time();
-        self.write(|writer| job(&mut Editor::open(writer, &identity, id, now)?))
+        self.write(|writer| {
+            let mut editor = Editor::open(writer, &identity, id, now)?;
+            // A revoked device must not get a head start on the running node's next check.
+            if editor.may_act_unasked()? {
+                editor.revoke_devices()?;
+            }
+            job(&mut editor)
+        })
     }
 
     fn edited(
@@ -269,14 +276,14 @@ impl Communities<'_> {
                 return Ok(());
             }
             let mut editor = Editor::open(writer, &identity, id, now)?;
-            if !editor.may_write() || editor.membership.backfill.is_some() || !editor.is_named()? {
+            if !editor.may_act_unasked()? {
                 return Ok(());
             }
             for (peer, addresses) in &holders {
                 editor.announce(peer, addresses)?;
             }
+            editor.revoke_devices()?;
             if is_synced {
-                editor.revoke_devices()?;
                 editor.close_links()?;
             }
             Ok(())

@@ -15,6 +15,7 @@ use crate::{
         membership::{Membership, id_of},
         view,
     },
+    hosting::client,
     reading::read::ReadError,
 };
 
@@ -59,7 +60,11 @@ impl Snapshot<'_> {
 
     pub fn community(&self, id: Peer) -> Result<CommunityView> {
         let (membership, row) = self.membership(id)?;
-        Ok(view::community(&self.reader, self.own, &membership, &row)?)
+        let mut view = view::community(&self.reader, self.own, &membership, &row, self.now)?;
+        let mut hosts = client::for_links(&self.reader)?.into_iter();
+        let origin = hosts.find_map(|host| host.web_origin().filter(|_| host.response.calls));
+        view.page = origin.map(|origin| format!("{origin}/c/{id}/"));
+        Ok(view)
     }
 
     /// The user's community with a name, or whose ID begins with a text.

@@ -1,14 +1,17 @@
 //! The links of communities (spec 19.8). A holder of the community counts their uses, in place of a link's log.
 
-use ourspace_e2ee::{group::GroupId, invitation::Invitation};
+use ourspace_e2ee::{community::Body, group::GroupId, invitation::Invitation};
 use ourspace_platform::IN_BROWSER;
 use ourspace_protocol::{
-    host::{PairingCode, invitation::Denial},
+    host::{
+        PairingCode,
+        invitation::{Denial, MAX_LIFETIME},
+    },
     tox::Peer,
 };
 use ourspace_store::{Private, Selection};
 
-use super::{InvitationError, InvitationState, Invitations, Result, guest_code};
+use super::{InvitationError, InvitationState, Invitations, LinkOptions, Result, guest_code};
 use crate::{
     communities::{
         CommunityError, CommunityView, MemberState,
@@ -164,6 +167,58 @@ impl Invitations<'_> {
             return closed.map(|()| true).map_err(InvitationError::Community);
         }
         Ok(Box::pin(communities.sync_now(id, is_done)).await)
+    }
+
+    /// Makes a link for the Join button of a community's web pages, or revokes it. `link` is the node's invite link.
+    ///
+    /// It blocks its thread, although it is `async`.
+    pub async fn set_join_button(self, id: Peer, link: &str, is_on: bool) -> Result<()> {
+        let not_found = InvitationError::Community(CommunityError::NotFound);
+        let (community, _) = self.moderated(Some(id))?.ok_or(not_found)?;
+        if !is_on {
+            return match self.join_button(community)? {
+                Some(link) => self.revoke_one(&link.short_id()).await.map(drop),
+                None => Ok(()),
+            };
+        }
+        if self
+            .community(Some(id))?
+            .is_some_and(|view| view.join_button)
+        {
+            return Ok(());
+        }
+        let options = LinkOptions {
+            lifetime: Some(MAX_LIFETIME),
+            ..LinkOptions::to(Some(id))
+        };
+        let new = Box::pin(self.create(link, options)).await?;
+        if new.url == new.link {
+            self.revoke_one(&new.id).await?;
+            return Err(InvitationError::NoShortLink);
+        }
+        let body = Body::JoinButton {
+            link: self.find(&new.id)?.terms.key,
+            url: new.url,
+        };
+        let decided = self
+            .0
+            .communities()
+            .edit(community, |editor| editor.decide(body));
+        decided.map_err(InvitationError::Community)
+    }
+
+    /// The link that a community has put on its web pages last.
+    fn join_button(self, id: GroupId) -> Result<Option<ManagedLink>> {
+        let reader = self.0.home().store().read()?;
+        let private = reader.private()?;
+        let state = private
+            .community(id)?
+            .map_or(Ok(None), |row| ledger::state(private, &row))?;
+        let key = state
+            .and_then(|state| state.join_button)
+            .map(|(key, _)| key);
+        let mut all = private.documents::<ManagedLink>()?.into_iter();
+        Ok(all.find(|link| link.group == Some(id) && Some(link.terms.key) == key))
     }
 
     /// The ID of a community that the user moderates, if that is what a new link is for.

@@ -95,6 +95,9 @@ pub enum InvitationError {
         "anyone can read a public community, so its links need no approval; to hold a newcomer's first post, run `ourspace community edit ID --posting approved`"
     )]
     CommunityApproval,
+    /// A Join button needs a short link.
+    #[error("a Join button needs a mirror of yours that is within reach and has a web server")]
+    NoShortLink,
     /// See [`CommunityError`].
     #[error(transparent)]
     Community(CommunityError),

@@ -235,6 +235,11 @@ fn describe(view: &CommunityView) -> String {
     );
     lines.extend(view.banned.iter().map(|one| format!("banned: {one}")));
     lines.extend(view.pins.iter().map(|one| format!("pinned: {one}")));
+    lines.extend(
+        view.page
+            .iter()
+            .map(|url| format!("web page: {}", harmless(url))),
+    );
     let chat = |one: &ChatEntry| format!("chat: {} {}", harmless(&one.name), harmless(&one.link));
     lines.extend(view.chats.iter().map(chat));
     lines.push(format!(

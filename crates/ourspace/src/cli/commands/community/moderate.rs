@@ -6,11 +6,13 @@ use std::{
 };
 
 use clap::{Args, Subcommand};
+use ourspace_daemon::{control, invite_link};
 use ourspace_node::{
     api::Node,
     communities::{ChatEntry, Decision},
     reading::item_ref,
 };
+use ourspace_platform::task::block_on;
 use ourspace_protocol::account::Account;
 
 use super::{Fields, Id, changed, find};
@@ -39,6 +41,9 @@ pub(super) enum Command {
         /// List a group chat by its invitation link, which every reader then sees
         #[arg(long, num_args = 2, value_names = ["NAME", "LINK"])]
         add_chat: Vec<String>,
+        /// Let anyone who finds its web page join, for 180 days or 250 people
+        #[arg(long, value_name = "true|false")]
+        join_button: Option<bool>,
         /// Stop listing the group chat with this name
         #[arg(long, value_name = "NAME")]
         remove_chat: Option<String>,
@@ -114,6 +119,7 @@ pub(super) fn run(command: Command, node: &Node, context: &Context) -> Result<()
             picture,
             no_picture,
             add_chat,
+            join_button,
             remove_chat,
         } => {
             let id = find(&id)?;
@@ -125,6 +131,13 @@ pub(super) fn run(command: Command, node: &Node, context: &Context) -> Result<()
             }
             if picture.is_some() || no_picture {
                 communities.set_picture(id, picture.as_deref().map(read_picture).transpose()?)?;
+            }
+            if let Some(is_on) = join_button {
+                let link = invite_link::of(node.account(), &control::network(&context.home)?);
+                block_on(
+                    node.invitations()
+                        .set_join_button(id, &link.to_string(), is_on),
+                )?;
             }
             changed(&communities.change(id, change)?, context)?;
         }
