@@ -127,6 +127,17 @@ fn state_vector(name: &str, cast: &Cast, payloads: &[Vec<u8>]) -> Value {
     vector(name, "valid", &input, Ok(decoded))
 }
 
+#[derive(Clone, Copy)]
+struct Moderator {
+    person: usize,
+    appointment: MessageId,
+}
+
+const FIRST: Moderator = Moderator {
+    person: 0,
+    appointment: FOUNDER,
+};
+
 /// A history whose outcome is written out.
 struct Story<'a> {
     cast: &'a Cast,
@@ -149,13 +160,18 @@ impl<'a> Story<'a> {
         id
     }
 
-    fn decide(&mut self, (person, under): (usize, MessageId), body: Body) -> MessageId {
-        self.add(person, body, |draft| draft.content.under = Some(under))
+    fn decide(&mut self, by: Moderator, body: Body) -> MessageId {
+        self.add(by.person, body, |draft| {
+            draft.content.under = Some(by.appointment)
+        })
     }
 
-    fn appoint(&mut self, by: (usize, MessageId), person: usize) -> (usize, MessageId) {
+    fn appoint(&mut self, by: Moderator, person: usize) -> Moderator {
         let account = self.cast.accounts[person];
-        (person, self.decide(by, Body::Appoint { account }))
+        Moderator {
+            person,
+            appointment: self.decide(by, Body::Appoint { account }),
+        }
     }
 
     /// Signs an entry with the pass of a link.
@@ -183,16 +199,16 @@ impl<'a> Story<'a> {
 
 fn succession(cast: &Cast) -> Value {
     let mut story = Story::new(cast);
-    let dismiss = |(_, appointment), keep: &[MessageId]| Body::Dismiss {
-        appointment,
+    let dismiss = |whom: Moderator, keep: &[MessageId]| Body::Dismiss {
+        appointment: whom.appointment,
         keep: keep.to_vec(),
     };
-    let [bea, cy] = [1, 2].map(|person| story.appoint((0, FOUNDER), person));
+    let [bea, cy] = [1, 2].map(|person| story.appoint(FIRST, person));
     // The founder is gone from here on.
     let dan = story.appoint(cy, 3);
     let link = story.decide(cy, cast.link(0, false));
     let first = story.write(4, 0, post(1, NOW));
-    story.decide(bea, dismiss(cy, &[dan.1, link]));
+    story.decide(bea, dismiss(cy, &[dan.appointment, link]));
     for body in [
         dismiss(bea, &[]),
         Body::Appoint {
@@ -201,7 +217,7 @@ fn succession(cast: &Cast) -> Value {
         cast.link(1, false),
     ] {
         story.add(2, body, |draft| {
-            (draft.date, draft.content.under) = (0, Some(cy.1))
+            (draft.date, draft.content.under) = (0, Some(cy.appointment))
         });
     }
     story.decide(dan, dismiss(bea, &[]));
@@ -223,16 +239,15 @@ fn succession(cast: &Cast) -> Value {
 
 fn membership(cast: &Cast) -> Value {
     let mut story = Story::new(cast);
-    let founder = (0, FOUNDER);
-    story.decide(founder, cast.link(0, false));
-    story.decide(founder, cast.link(1, true));
+    story.decide(FIRST, cast.link(0, false));
+    story.decide(FIRST, cast.link(1, true));
     let [first, _, kept] = [1, 2, 3].map(|person| story.write(person, 0, post(1, NOW)));
     let members = [1, 3]
         .map(|person| member_tag(cast.id, cast.accounts[person], Some(SALT)))
         .to_vec();
-    story.decide(founder, Body::Admit { members });
+    story.decide(FIRST, Body::Admit { members });
     story.decide(
-        founder,
+        FIRST,
         Body::Revoke {
             link: cast.pass(0, 0).link,
         },
@@ -240,17 +255,17 @@ fn membership(cast: &Cast) -> Value {
     story.write(4, 1, post(1, NOW));
     let account = cast.accounts[3];
     story.decide(
-        founder,
+        FIRST,
         Body::Ban {
             account,
             keep: vec![kept],
         },
     );
-    story.decide(founder, Body::Unban { account });
+    story.decide(FIRST, Body::Unban { account });
     story.write(3, 0, post(2, 0));
     story.write(1, 0, post(2, NOW));
     story.decide(
-        founder,
+        FIRST,
         Body::Remove {
             account: cast.accounts[1],
             item: ItemId([2; 10]),
@@ -273,10 +288,9 @@ fn membership(cast: &Cast) -> Value {
 
 fn theft(cast: &Cast) -> Value {
     let mut story = Story::new(cast);
-    let founder = (0, FOUNDER);
-    let link = story.decide(founder, cast.link(0, false));
+    let link = story.decide(FIRST, cast.link(0, false));
     let mode = story.decide(
-        founder,
+        FIRST,
         Body::Posting {
             mode: Posting::Moderators,
             from: NOW + 1,
@@ -284,11 +298,11 @@ fn theft(cast: &Cast) -> Value {
     );
     let early = story.write(1, 0, post(1, NOW));
     story.write(1, 0, post(2, NOW + 1));
-    let news = story.decide(founder, post(1, NOW + 1));
+    let news = story.decide(FIRST, post(1, NOW + 1));
     // The thief's entries.
-    story.appoint(founder, 5);
+    story.appoint(FIRST, 5);
     story.decide(
-        founder,
+        FIRST,
         Body::Dismiss {
             appointment: FOUNDER,
             keep: Vec::new(),

@@ -223,6 +223,8 @@ fn members_post_reply_like_vote_and_search_without_following_each_other() {
     ]);
     until("the notification", || is_notified(&cy, "community_post"));
     assert_eq!(cy.shell.json(&["event", "list"])[0]["uri"], event["uri"]);
+    crate::events::answer(&cy, text(&event["uri"]), "going");
+    crate::events::expects(&bob, text(&event["uri"]), &[(&cy, "going")]);
     until("the member who chose to show", || {
         members(&ada, id) == ["Ada", "Bob", "Cy"]
     });
@@ -246,11 +248,24 @@ fn members_post_reply_like_vote_and_search_without_following_each_other() {
     bob.shell.run(&["export", "export"]).ok();
     assert!(!contains(&bob.shell.folder().join("export"), b"tenors"));
     assert!(!bob.shell.run(&["follows"]).ok().contains(&ada.account));
+}
 
+#[test]
+fn a_member_who_leaves_is_listed_again_after_posting() {
+    let [ada, bob] = ["Ada", "Bob"].map(person);
+    let id = &found(&ada);
+    let url = &link(&ada, id);
+    join(&bob, url);
+    post(&bob, id, "Hello");
+    until("the member", || members(&ada, id) == ["Ada", "Bob"]);
     refuses(&ada.shell, &["community", "leave", id], "only moderator");
     assert_eq!(bob.shell.json(&["community", "leave", id]), json!([]));
     assert_eq!(bob.shell.json(&["timeline"]), json!([]));
-    until("the departure", || members(&ada, id) == ["Ada", "Cy"]);
+    until("the departure", || members(&ada, id) == ["Ada"]);
+    join(&bob, url);
+    reaches(&bob, id, "has_history", &json!(true));
+    post(&bob, id, "Back again");
+    until("the return", || members(&ada, id) == ["Ada", "Bob"]);
 }
 
 #[test]

@@ -61,7 +61,7 @@ fn a_link_admits_no_more_than_its_uses_and_its_revocation_keeps_those_who_only_r
         &["invite", "accept", text(&open["link"])],
         "revoked",
     );
-    assert_eq!(links(&ada), [json!(0); 0]);
+    assert!(links(&ada).is_empty());
     post(reader, id, "Still a member");
     post(admitted[0].0, id, "Me too");
     show(

@@ -1,5 +1,7 @@
 //! A community of 2,000 members.
 
+#![expect(clippy::print_stdout, reason = "it reports the time of each step")]
+
 use std::{
     sync::Arc,
     time::{Duration, Instant},

@@ -45,7 +45,7 @@ fn shown(node: &Node, link: &str) -> Value {
     found.map_or(Value::Null, |one| one["event"].clone())
 }
 
-fn answer(node: &Node, link: &str, answer: &str) {
+pub(crate) fn answer(node: &Node, link: &str, answer: &str) {
     until("the event", || !shown(node, link).is_null());
     assert_eq!(
         event(&node.shell, &["answer", link, answer])["event"]["own_answer"],
@@ -65,7 +65,7 @@ fn guests(organizer: &Node, link: &str) -> BTreeMap<String, String> {
     list(&all).iter().map(pair).collect()
 }
 
-fn expects(organizer: &Node, link: &str, answers: &[(&Node, &str)]) {
+pub(crate) fn expects(organizer: &Node, link: &str, answers: &[(&Node, &str)]) {
     let pair = |(node, answer): &(&Node, &str)| (node.account.clone(), (*answer).to_owned());
     let expected = BTreeMap::from_iter(answers.iter().map(pair));
     until("the answers", || guests(organizer, link) == expected);

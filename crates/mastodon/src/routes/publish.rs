@@ -1,7 +1,7 @@
 //! Publishing, editing and deleting statuses.
 
 use ourspace_node::{
-    api::{Composer, MessageChange, Snapshot},
+    api::{Composer, MessageChange},
     foreign::plain_text::editable,
     people::friends::Audience,
     publishing::{
@@ -18,6 +18,7 @@ use crate::{
     entities::{self, StatusSource, Visibility},
     error::{Error, Result},
     state::lock,
+    view::is_private,
 };
 
 pub(super) const ROUTES: &[Route] = &[
@@ -52,9 +53,7 @@ fn composer<'c>(call: &'c Call, visibility: Option<Visibility>) -> Result<Compos
     }
     let relation = if let Some(id) = call.params.get("in_reply_to_id") {
         let (account, parent) = call.post(id)?;
-        let is_private = call.snapshot()?.audience(account, parent.id)?.is_some()
-            || Snapshot::restriction(account, &parent).is_some();
-        if !is_private && audience == Some("friends") {
+        if audience == Some("friends") && !is_private(&call.snapshot()?, account, &parent)? {
             return Err(Error::refused(
                 "A reply to a public post is public in OurSpace; make it public or direct",
             ));
@@ -237,7 +236,7 @@ fn delete(call: &Call) -> Result {
                 )
             {
                 return Err(Error::refused(
-                    "This post is for some of your friends, and a redraft would go to all; delete it in OurSpace itself",
+                    "This post is for some of your friends or for a community, and a redraft would not be; delete it in OurSpace itself",
                 ));
             }
             // An app that asks to delete the media too is not going to redraft.

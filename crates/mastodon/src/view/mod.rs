@@ -13,7 +13,7 @@ use ourspace_node::api::{Entity, Snapshot, Unnumbered};
 use ourspace_protocol::{account::Account, time::Millis};
 use serde::Serialize;
 
-pub(crate) use status::STAR;
+pub(crate) use status::{STAR, is_private};
 
 use crate::{
     call::{Call, ok},

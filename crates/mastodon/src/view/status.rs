@@ -93,15 +93,14 @@ impl View<'_> {
                 ..status
             });
         }
-        if snapshot.audience(account, item.id)?.is_some()
-            || Snapshot::restriction(account, item).is_some()
-        {
+        if is_private(snapshot, account, item)? {
             status.visibility = Visibility::Private;
-        } else if let Some(page) = snapshot
-            .web_links(account)?
-            .post(item)
-            .or(item.origin.clone())
-            .filter(|url| url.starts_with("http"))
+        } else if snapshot.community_of((account, item.id))?.is_none()
+            && let Some(page) = snapshot
+                .web_links(account)?
+                .post(item)
+                .or(item.origin.clone())
+                .filter(|url| url.starts_with("http"))
         {
             status.url = page;
         }
@@ -372,4 +371,11 @@ fn compact(html: &str) -> String {
     html.replace("</p>\n", "</p>")
         .replace("<br />\n", "<br />")
         .replace("<br>\n", "<br>")
+}
+
+/// Whether only some people can read an item. Anyone with a community's link can read its items.
+pub(crate) fn is_private(snapshot: &Snapshot<'_>, account: Account, item: &Item) -> Result<bool> {
+    Ok(Snapshot::restriction(account, item).is_some()
+        || snapshot.audience(account, item.id)?.is_some()
+            && snapshot.community_of((account, item.id))?.is_none())
 }

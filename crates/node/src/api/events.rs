@@ -285,7 +285,7 @@ impl Snapshot<'_> {
         Ok(counts)
     }
 
-    /// Who has answered one of the user's events, by answer and then by date.
+    /// The answers to one of the user's events, by answer and then by date.
     pub fn guests(&self, id: ItemId) -> Result<Vec<Guest>, EventError> {
         let item = self.item(self.own, id)?.filter(|_| self.shows_private);
         item.as_ref()

@@ -283,6 +283,9 @@ impl<'t, 'w> Editor<'t, 'w> {
             item.labels.language = feed.profile()?.language.value;
         }
         self.write_item(&item, None)?;
+        if item.kind.is_post() && self.presence()?.0 == Presence::Left {
+            self.set_presence(Presence::Quiet)?;
+        }
         stage.map_or(Ok(()), |stage| writer.keep(stage))?;
         for file in item.files() {
             let cid = media_cid(&file.path).and_then(|cid| cid.parse::<Cid>().ok());
@@ -323,7 +326,8 @@ impl<'t, 'w> Editor<'t, 'w> {
         })
     }
 
-    pub(crate) fn set_presence(&mut self, presence: Presence) -> Result<()> {
+    /// The presence that the user has stated last, with the round of that entry.
+    fn presence(&self) -> Result<(Presence, Option<u32>)> {
         let stated = self
             .ledger
             .select(&Selection::AuthorKind(self.own, EntryKind::Member))?;
@@ -335,15 +339,17 @@ impl<'t, 'w> Editor<'t, 'w> {
             Some(Body::Member { presence, .. }) => *presence,
             _ => Presence::Quiet,
         };
+        Ok((current, last.map(|one| one.content.round)))
+    }
+
+    pub(crate) fn set_presence(&mut self, presence: Presence) -> Result<()> {
+        let (current, round) = self.presence()?;
         if current == presence {
             return Ok(());
         }
         let profile = self.ledger.writer.feed(self.own)?.profile()?;
         let name = clean::line(&profile.display_name.value, MAX_NAME).unwrap_or_default();
-        self.write(
-            Body::Member { name, presence },
-            last.map(|one| one.content.round),
-        )
+        self.write(Body::Member { name, presence }, round)
     }
 
     /// Whether this device may sign what the user has not asked for: it has the history, and reveals no membership.

@@ -24,6 +24,10 @@ pub enum CommunityError {
     TooMany,
     #[error("this community has not reached this device yet; keep your node running")]
     NotSynced,
+    #[error(
+        "this device is still fetching the community's earlier posts; try again when it has them"
+    )]
+    NoHistory,
     #[error("a moderator has banned you from this community")]
     Banned,
     #[error("the link that you joined by is no longer valid; ask a moderator for a new one")]

@@ -78,6 +78,9 @@ pub(crate) fn state_entries(private: Private<'_>, row: &CommunityRow) -> Result<
     Ok(all.into_iter().map(|one| one.entry).collect())
 }
 
+/// How far ahead of this device's clock a holder's is believed to be: 30 days.
+const MAX_HOLDER_LEAD: Millis = 30 * 24 * HOUR;
+
 /// A community's state; `None` until its `create` is stored.
 pub(crate) fn state(private: Private<'_>, row: &CommunityRow) -> Result<Option<Community>> {
     Ok(Community::of(row.id, &state_entries(private, row)?))
@@ -90,8 +93,9 @@ pub(crate) struct Ledger<'t, 'w> {
     pub(crate) state: Option<Community>,
     /// `None` on a mirror, and after the user has left.
     pub(crate) reader: Option<Reader>,
-    /// The clock that dates are checked against.
     pub(crate) now: Millis,
+    /// The time at the holder that sent the entries, or 0. This device's clock may be behind.
+    pub(crate) holder_time: Millis,
     /// Without space, only decisions and erasures are stored.
     pub(crate) has_space: bool,
     /// Whether this device signs the entries that are received.
@@ -114,6 +118,7 @@ impl<'t, 'w> Ledger<'t, 'w> {
             state: state(private, &row)?,
             reader: Membership::load(private, id)?.map(|membership| Reader { own, membership }),
             now,
+            holder_time: 0,
             has_space: row.bytes < MAX_BYTES,
             is_local: false,
             row,
@@ -228,9 +233,13 @@ impl<'t, 'w> Ledger<'t, 'w> {
         let entry = &one.entry;
         let latest = match &entry.content.body {
             Body::Item { item } => entry.date.max(item.date).max(item.written()),
+            // A joiner's clock must not keep them out.
+            Body::Use { .. } => 0,
             _ => entry.date,
         };
-        Ok(if latest > self.now.saturating_add(CLOCK_SKEW) {
+        let limit = self.now.saturating_add(MAX_HOLDER_LEAD);
+        let now = self.holder_time.clamp(self.now, limit);
+        Ok(if latest > now.saturating_add(CLOCK_SKEW) {
             Some(Rejection::Future)
         } else if !self.has_space {
             Some(Rejection::Full)

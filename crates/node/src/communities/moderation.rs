@@ -36,7 +36,7 @@ pub struct CommunityChange {
     pub name: Option<String>,
     /// Its description and rules, as plain text.
     pub rules: Option<String>,
-    /// Who may post from now on.
+    /// The posting mode from now on.
     pub posting: Option<PostingMode>,
     /// The group chats that it lists. Every reader sees their links.
     pub chats: Option<Vec<ChatEntry>>,
@@ -88,6 +88,9 @@ impl Editor<'_, '_> {
 
     /// Those who have posted so far are no newcomers. The mode begins after the newest post, whatever the clocks say.
     fn set_posting(&mut self, mode: Posting) -> Result<()> {
+        if mode == Posting::Approved {
+            self.require_history()?;
+        }
         let mut posts = self.ledger.select(&Selection::Members)?;
         posts.retain(|one| EntryKind::of(&one.entry) == EntryKind::Post);
         let last = posts.iter().map(|one| one.entry.date + 1).max();
@@ -102,6 +105,14 @@ impl Editor<'_, '_> {
             )?;
         }
         self.decide(Body::Posting { mode, from })
+    }
+
+    /// A decision that lists what to keep would void the entries that this device has yet to fetch.
+    fn require_history(&self) -> Result<()> {
+        match self.membership.backfill {
+            Some(_) => Err(CommunityError::NoHistory),
+            None => Ok(()),
+        }
     }
 
     fn set_chats(&mut self, all: Vec<ChatEntry>) -> Result<()> {
@@ -133,6 +144,9 @@ impl Editor<'_, '_> {
                 Err(CommunityError::IsModerator)
             }
             Decision::Ban { account, erase } => {
+                if !erase {
+                    self.require_history()?;
+                }
                 let mut kept = self
                     .ledger
                     .select(&Selection::Author(account, 0..=MAX_MILLIS))?;
@@ -177,6 +191,7 @@ impl Editor<'_, '_> {
         } else if ended.iter().any(|(_, one)| Some(one.rank) < own_rank) {
             return Err(CommunityError::NotSenior);
         }
+        self.require_history()?;
         let own = self.appointment()?;
         let written = self
             .ledger

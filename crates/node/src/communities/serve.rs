@@ -242,8 +242,6 @@ impl Call<'_> {
             } else if ledger.count(&Selection::Uses(key))? >= terms.limit() as usize {
                 Some(Denial::UsedUp)
             } else {
-                // The joiner's clock must not keep them out.
-                ledger.now = ledger.now.max(entry.date);
                 let rejection = ledger.receive(vec![Signed { entry, payload }])?;
                 rejection.map(|_| Denial::MirrorFull)
             })

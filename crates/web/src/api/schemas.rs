@@ -431,6 +431,8 @@ const PARAMETERS: &[Entry] = schemas! {
     "held_id" as HeldId: String;
     /// A group's ID.
     "chat_id" as ChatId: String;
+    /// A community's ID.
+    "community_id" as CommunityId: String;
     /// An address, a name, a Tox ID, or the Tox key of a known contact.
     "contact" as Contact: String;
     /// A domain or ENS name.

@@ -52,6 +52,7 @@ impl From<CommunityError> for PageError {
             CommunityError::Banned => "community-banned",
             CommunityError::NotAdmitted => "community-not-admitted",
             CommunityError::NotSynced => "community-joining",
+            CommunityError::NoHistory => "community-loading",
             CommunityError::NotModerator => "community-not-moderator",
             CommunityError::NotSenior => "community-not-senior",
             CommunityError::IsModerator => "community-is-moderator",

@@ -199,11 +199,11 @@ impl Exchange<'_> {
             Signed::verify_new(private, &row, response.entries)?.0
         };
         let has_entries = !batch.is_empty();
-        // This device's clock may be behind.
-        let now = self.node.now().max(response.time);
+        let now = self.node.now();
         home.write(|writer| {
             if let Some(mut ledger) = Ledger::open(writer, self.node.account(), self.id, now)? {
                 writer.set_scope(ChangeScope::People);
+                ledger.holder_time = response.time;
                 ledger.receive(batch)?;
                 job(&ledger)?;
             }

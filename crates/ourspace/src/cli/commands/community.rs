@@ -99,7 +99,7 @@ struct Fields {
     /// Its description and rules
     #[arg(long, value_name = "TEXT")]
     rules: Option<String>,
-    /// Who can post: all members, members whom a moderator has approved once, or only moderators
+    /// Posting mode: all members, members whom a moderator has approved once, or only moderators
     #[arg(long, value_name = "members|approved|moderators", value_parser = choice::<PostingMode>)]
     posting: Option<PostingMode>,
 }

@@ -46,6 +46,12 @@ def privacy():
     ada("audience", "add", "Family", bob.account)
     ada("post", "For a few", "--audience", "Family")
     full(f"DELETE v1/statuses/{full('GET v1/timelines/home').json()[0]['id']}", 422)
+    ada("community", "create", "Choir")
+    ada("post", "For the choir", "--community", "Choir")
+    sung = full("GET v1/timelines/home").json()[0]
+    assert "choir" in sung["content"] and sung["visibility"] == "public"
+    full("POST v1/statuses", 422, status="x", in_reply_to_id=sung["id"], visibility="private")
+    full(f"POST v1/statuses/{sung['id']}/reblog", 422)
 
     files = [one["media_attachments"][0]["url"] for one in (post, message)]
     until(lambda: all(requests.get(url).ok for url in files))
