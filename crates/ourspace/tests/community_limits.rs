@@ -105,6 +105,33 @@ fn a_flood_ends_at_the_hourly_limit_and_others_keep_posting() {
 }
 
 #[test]
+fn a_mirror_keeps_a_community_within_its_members_quota() {
+    let mirror = mirror();
+    let mut ada = member_of(&mirror, "Ada");
+    ada.shell.run(&["host", "backup", "off"]).ok();
+    let id = &found(&ada);
+    reaches(&ada, id, "unsent", &json!(0));
+    let set_quota = |quota| {
+        mirror
+            .shell
+            .run(&["host", "quota", &ada.account, quota])
+            .ok();
+    };
+    set_quota("200kB");
+    for number in 0..12 {
+        post(&ada, id, &format!("{number} {}", "x".repeat(30_000)));
+    }
+    reaches(&ada, id, "rejection", &json!("full"));
+    set_quota("10MB");
+    post(&ada, id, "With space again");
+    let url = link(&ada, id);
+    go_offline(&mut ada, id);
+    let bob = person("Bob");
+    join(&bob, &url);
+    until("all posts", || posts(&bob, id).len() == 13);
+}
+
+#[test]
 fn a_post_from_the_future_waits_and_its_author_is_told() {
     let mirror = mirror();
     let [ada, mut bob] = ["Ada", "Bob"].map(|name| member_of(&mirror, name));

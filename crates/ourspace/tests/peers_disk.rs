@@ -42,9 +42,10 @@ fn full_disk_is_reported_without_changing_state() {
     };
     let wav = wav(&bytes(7));
     fs::write(shell.folder().join("long.wav"), &wav).unwrap();
+    let database = fs::metadata(shell.home().join("store.db")).unwrap().len();
     let output = on_a_disk(
         &shell,
-        1_200,
+        u32::try_from(database / 1_024).unwrap() + 300,
         "set +e; $OURSPACE status --json > status.before; find disk/home -type f | sort > files.before; \
          $OURSPACE post x --media long.wav < /dev/null; echo code $?; \
          dd if=/dev/zero of=disk/rest bs=1k 2>/dev/null; \
