@@ -135,10 +135,8 @@ class Community:
 
     def __init__(self, founder: str, entries: list[Json]) -> None:
         self.entries = entries
-        self.revocations: list[Json] = []
-        for one in sorted(of_type(entries, "revoke_devices"), key=lambda one: -one["epoch"]):
-            if not self.is_revoked(one):
-                self.revocations.append(one)
+        revocations = of_type(entries, "revoke_devices")
+        self.count_revocations(revocations)
         self.appointments: dict[str, Appointment] = {}
         level = [(ZERO, founder)]
         while level:
@@ -158,6 +156,13 @@ class Community:
             one["key"]: one for one in self.decisions("link") if one["key"] not in revoked
         }
         self.bans = self.find_bans()
+        self.count_revocations([one for one in revocations if self.proves_membership(one)])
+
+    def count_revocations(self, entries: Iterable[Json]) -> None:
+        self.revocations: list[Json] = []
+        for one in sorted(entries, key=lambda one: -one["epoch"]):
+            if not self.is_revoked(one):
+                self.revocations.append(one)
 
     def is_revoked(self, entry: Json) -> bool:
         """19.2."""
@@ -220,7 +225,8 @@ class Community:
         )
 
     def is_erased(self, author: str, item: str) -> bool:
-        deletions = (one for one in of_type(self.entries, "delete") if not self.is_revoked(one))
+        intact = (one for one in of_type(self.entries, "delete") if not self.is_revoked(one))
+        deletions = filter(self.proves_membership, intact)
         return any((one["author"], one["item"]) == (author, item) for one in deletions) or any(
             (one["account"], one["item"]) == (author, item) for one in self.decisions("remove")
         )

@@ -10,20 +10,25 @@ use ourspace_e2ee::{
     },
 };
 use ourspace_protocol::feed::model::{Item, ItemId};
-use ourspace_testkit::{random::Random, signing::NOW, vectors::Hex};
+use ourspace_testkit::{
+    communities::{Cast, Draft, SALT},
+    random::Random,
+    signing::NOW,
+    vectors::Hex,
+};
 use serde_json::{Value, json};
 
-use crate::{
-    chat_vectors::{SALT, vector},
-    communities::{Cast, Draft},
-};
+use crate::chat_vectors::vector;
 
 fn post(number: u8, date: u64) -> Body {
     let item = Box::new(Item::new(ItemId([number; 10]), date, "Grüße!"));
     Body::Item { item }
 }
 
-fn entries(cast: &Cast, all: &mut Vec<Value>) {
+/// A vector's name, its verdict and its entry.
+type Case = (&'static str, &'static str, Draft);
+
+fn contents(cast: &Cast) -> Vec<Case> {
     let with_pass = |holder| {
         let mut draft = cast.draft(1, post(1, NOW));
         draft.content.pass = Some(cast.pass(holder, 0));
@@ -60,7 +65,7 @@ fn entries(cast: &Cast, all: &mut Vec<Value>) {
             },
         )
     };
-    for (name, verdict, draft) in [
+    vec![
         (
             "creation",
             "valid",
@@ -86,17 +91,71 @@ fn entries(cast: &Cast, all: &mut Vec<Value>) {
         ("chat without a name", "content", chats("")),
         ("10 pins", "valid", pins(10)),
         ("11 pins", "content", pins(11)),
-    ] {
-        let payload = draft.sign();
-        let result = Entry::verify(&payload)
-            .map(|one| json!({ "id": one.id, "author": one.author, "epoch": one.epoch }));
-        all.push(vector(
-            name,
-            verdict,
-            &json!({ "kind": "entry", "bytes": Hex(payload) }),
-            result,
-        ));
-    }
+    ]
+}
+
+/// The entries that lead to a community: its holders, the uses of its links and its Join button.
+fn entrances(cast: &Cast) -> Vec<Case> {
+    let peer = "a".repeat(52);
+    let holder = |end: &str| {
+        let addresses = vec![format!("/dns4/club.example/tcp/443/wss/p2p/{end}")];
+        cast.draft(
+            1,
+            Body::Holder {
+                peer: peer.clone(),
+                addresses,
+            },
+        )
+    };
+    let button = |url: &str| {
+        let (link, url) = (cast.pass(0, 0).link, url.to_owned());
+        cast.draft(0, Body::JoinButton { link, url })
+    };
+    let mut taken = cast.draft(2, Body::Use { tag: SALT });
+    taken.content.pass = Some(cast.pass(2, 0));
+    let signed_as = |name: &str| {
+        let mut draft = cast.draft(1, post(1, NOW));
+        draft.content.name = Some(name.to_owned());
+        draft
+    };
+    vec![
+        ("holder", "valid", holder(&peer)),
+        (
+            "holder with another's address",
+            "content",
+            holder(&"b".repeat(52)),
+        ),
+        ("use of a link", "valid", taken),
+        (
+            "join button",
+            "valid",
+            button("https://club.example/join#a"),
+        ),
+        (
+            "join button of two lines",
+            "content",
+            button("https://club.example/\njoin"),
+        ),
+        ("post with its author's name", "valid", signed_as("Bea")),
+        (
+            "author's name of 161 bytes",
+            "content",
+            signed_as(&"x".repeat(161)),
+        ),
+    ]
+}
+
+fn entry_vector(case: &Case) -> Value {
+    let (name, verdict, draft) = case;
+    let payload = draft.sign();
+    let result = Entry::verify(&payload)
+        .map(|one| json!({ "id": one.id, "author": one.author, "epoch": one.epoch }));
+    vector(
+        name,
+        verdict,
+        &json!({ "kind": "entry", "bytes": Hex(payload) }),
+        result,
+    )
 }
 
 fn state_vector(name: &str, cast: &Cast, payloads: &[Vec<u8>]) -> Value {
@@ -329,9 +388,9 @@ fn theft(cast: &Cast) -> Value {
 
 #[test]
 fn the_published_vectors_are_current() {
-    let cast = &Cast::new();
-    let mut all = Vec::new();
-    entries(cast, &mut all);
+    let cast = &Cast::default();
+    let cases = [contents(cast), entrances(cast)].concat();
+    let mut all = Vec::from_iter(cases.iter().map(entry_vector));
     all.extend([succession(cast), membership(cast), theft(cast)]);
     all.extend((0..2).map(|seed| random_history(cast, seed)));
     let lines = Vec::from_iter(all.iter().map(Value::to_string));

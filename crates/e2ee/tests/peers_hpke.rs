@@ -69,9 +69,9 @@ fn the_python_reader_agrees_on_prekeys_entries_and_rosters() {
 #[test]
 fn the_python_reader_agrees_on_communities() {
     let report = python(&["reader/communities.py", "vectors/communities.json"]);
-    assert_eq!(report.trim(), "18 vectors agree");
+    assert_eq!(report.trim(), "25 vectors agree");
 
-    let cast = crate::communities::Cast::new();
+    let cast = ourspace_testkit::communities::Cast::default();
     let histories = (2..42).map(|seed| crate::community_vectors::random_history(&cast, seed));
     let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join("community-histories.json");
     std::fs::write(&path, Value::from_iter(histories).to_string()).unwrap();

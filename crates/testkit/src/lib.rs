@@ -2,6 +2,7 @@
 //! Never part of the program.
 
 pub mod client;
+pub mod communities;
 pub mod everyday;
 pub mod internet;
 pub mod keyring;

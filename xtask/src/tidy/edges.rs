@@ -74,7 +74,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "ourspace-web",
         ],
     ),
-    ("ourspace-testkit", &["ourspace-protocol"]),
+    ("ourspace-testkit", &["ourspace-protocol", "ourspace-e2ee"]),
 ];
 
 /// Crates that may depend on any workspace crate: the daemon, the binary, and those never shipped.

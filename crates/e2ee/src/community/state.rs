@@ -130,19 +130,19 @@ impl Community {
             revocations,
         };
         community.apply(&entries);
+        // Holders do not keep the others. Every appointed account is a member, so the decisions stay as they are.
+        entries.retain(|one| community.proves_membership(one));
+        community.apply_members(&entries);
         Some(community)
     }
 
-    /// Applies entries in ascending order of version.
+    /// Applies the decisions, in ascending order of version.
     fn apply(&mut self, entries: &[&Entry]) {
         let mut revoked = BTreeSet::new();
         let mut bans: BTreeMap<Account, BanRound> = BTreeMap::new();
         for one in entries {
             let round = one.content.round;
             match &one.content.body {
-                Body::Delete { item } if !self.revocations.voids(one) => {
-                    self.erased.extend([(one.author, *item)])
-                }
                 _ if !self.authorizes(one) => {}
                 Body::Link(terms) => self.links.extend([(terms.key, terms.clone())]),
                 Body::Revoke { link } => revoked.extend([*link]),
@@ -168,15 +168,24 @@ impl Community {
         bans.retain(|account, _| !self.is_moderator(*account));
         let banned = |(account, last): (Account, BanRound)| Some((account, last.keep?));
         self.bans = bans.into_iter().filter_map(banned).collect();
+    }
+
+    /// Applies the entries that prove membership, in ascending order of version.
+    fn apply_members(&mut self, entries: &[&Entry]) {
+        self.revocations = Revocations::of(entries);
         for one in entries {
-            if let Body::Holder { peer, addresses } = &one.content.body
-                && self.is_in_good_standing(one)
-            {
-                let holder = Holder {
-                    entry: one.id,
-                    addresses: addresses.clone(),
-                };
-                self.holders.insert((one.author, peer.clone()), holder);
+            match &one.content.body {
+                Body::Delete { item } if !self.revocations.voids(one) => {
+                    self.erased.insert((one.author, *item));
+                }
+                Body::Holder { peer, addresses } if self.is_in_good_standing(one) => {
+                    let holder = Holder {
+                        entry: one.id,
+                        addresses: addresses.clone(),
+                    };
+                    self.holders.insert((one.author, peer.clone()), holder);
+                }
+                _ => {}
             }
         }
     }

@@ -405,3 +405,6 @@ impl<'t, 'w> Ledger<'t, 'w> {
 fn is_erasure(one: &StoredEntry) -> bool {
     one.verdict == Verdict::Shown && EntryKind::of(&one.entry) == EntryKind::Erasure
 }
+
+#[cfg(test)]
+mod tests;
