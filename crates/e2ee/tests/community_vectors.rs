@@ -108,7 +108,8 @@ fn entrances(cast: &Cast) -> Vec<Case> {
         )
     };
     let button = |url: &str| {
-        let (link, url) = (cast.pass(0, 0).link, url.to_owned());
+        let link = cast.pass(0, 0).link;
+        let url = url.to_owned();
         cast.draft(0, Body::JoinButton { link, url })
     };
     let mut taken = cast.draft(2, Body::Use { tag: SALT });
